@@ -11,6 +11,10 @@ import { isReconnectReply, isReply } from './redis-fault.ts';
 import { parseRedisUrl, type RedisAddress } from './redis-url.ts';
 import { isCluster } from './server-info.ts';
 
+// ioredis 6 has a class that extends String. That leaves V8 with a slow `String.prototype`, so that no method
+// of any string in the process is inlined any more. Listing the keys of an heir makes it a fast one again.
+for (const key in Object.create(String.prototype)) void key;
+
 const RECONNECT_MAX_MS = 500;
 /** What ioredis says then. */
 const CLOSED = 'Connection is closed.';

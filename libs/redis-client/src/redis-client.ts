@@ -15,7 +15,8 @@ import { createHash } from 'node:crypto';
 import { Fault, silentLogger, sleep, type Clock, type Logger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { slotOf, type Script, type ScriptCall } from '@ringwatch/redis-keyspace';
-import { Cluster, Redis, type ClusterOptions } from 'ioredis';
+import { Cluster, Redis, type ClusterOptions, type Pipeline } from 'ioredis';
+import { BulkCommand } from './bulk-command.ts';
 import {
   COMMAND_OPTIONS,
   optionsOf,
@@ -195,9 +196,9 @@ export class RedisClient {
   }
 
   async #exec(server: Redis, commands: readonly KeyedCommand[]): Promise<RedisReply[]> {
-    const pipeline = server.pipeline();
+    const pipeline = server.pipeline() as Pipeline;
     for (const { name, args, isBinary = false } of commands)
-      pipeline[isBinary ? 'callBuffer' : 'call'](name, ...args);
+      pipeline.sendCommand(new BulkCommand(name, [...args], { replyEncoding: isBinary ? null : 'utf8' }));
     const replies = (await pipeline.exec()) ?? [];
     this.#watch(replies.some(([error]) => error === null || isReply(error)));
     return replies.map(([error, value]) =>

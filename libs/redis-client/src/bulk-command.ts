@@ -1,0 +1,59 @@
+/**
+ * A command with many arguments, some of them bytes. ioredis joins, measures and encodes a text of its own
+ * for each, which is an eighth of a broker's work on raw reports; here they go into one buffer at once.
+ * Source: the Redis serialization protocol, an array of bulk strings.
+ *
+ * Tested by bulk-command.spec.ts.
+ */
+import { Command } from 'ioredis';
+
+/** Of a line that tells a length, and the end of the line after it, at most. */
+const FRAME_BYTES_MAX = 16;
+/** Of a UTF-16 code unit in UTF-8. */
+const UNIT_BYTES_MAX = 3;
+const [ARRAY, BULK, CR, LF, ZERO] = [0x2a, 0x24, 0x0d, 0x0a, 0x30];
+
+export class BulkCommand extends Command {
+  override toWritable(): Buffer {
+    // `Command` has made texts of all others.
+    const parts = [this.name, ...(this.args as (string | Buffer)[])];
+    let bytesMax = FRAME_BYTES_MAX;
+    for (const part of parts)
+      bytesMax += FRAME_BYTES_MAX + (typeof part === 'string' ? part.length * UNIT_BYTES_MAX : part.length);
+    const out = Buffer.allocUnsafe(bytesMax);
+    let at = writeLength(out, 0, ARRAY, parts.length);
+    for (const part of parts)
+      at = typeof part === 'string' ? writeText(out, at, part) : writeBytes(out, at, part);
+    return out.subarray(0, at);
+  }
+}
+
+function writeText(out: Buffer, from: number, text: string): number {
+  const at = writeLength(out, from, BULK, text.length);
+  for (let i = 0; i < text.length; i++) {
+    const code = text.charCodeAt(i);
+    if (code >= 0x80) return writeBytes(out, from, Buffer.from(text));
+    out[at + i] = code;
+  }
+  return endLine(out, at + text.length);
+}
+
+function writeBytes(out: Buffer, from: number, bytes: Buffer): number {
+  const at = writeLength(out, from, BULK, bytes.length);
+  out.set(bytes, at);
+  return endLine(out, at + bytes.length);
+}
+
+function writeLength(out: Buffer, at: number, kind: number, length: number): number {
+  let end = at + 2;
+  for (let power = 10; power <= length; power *= 10) end++;
+  out[at] = kind;
+  for (let i = end - 1, rest = length; i > at; i--, rest = (rest / 10) | 0) out[i] = ZERO + (rest % 10);
+  return endLine(out, end);
+}
+
+function endLine(out: Buffer, at: number): number {
+  out[at] = CR;
+  out[at + 1] = LF;
+  return at + 2;
+}
