@@ -32,8 +32,10 @@ export function preferMemory(): void {
 /**
  * Prefers speed to memory from here on: the heap may double before it is collected as a whole, which takes
  * half of the time for 50 to 100 ms. Left alone V8 begins that for each megabyte that stays, in a broker with
- * 5,000 reports a second every other second.
+ * 5,000 reports a second every other second. Buffers count as a part of the heap: else each 64 MB of new
+ * ones begin a collection, under full load more than one a second.
  */
 export function preferSpeed(): void {
   setFlagsFromString('--heap-growing-percent=100');
+  setFlagsFromString('--external-memory-accounted-in-global-limit');
 }

@@ -14,6 +14,7 @@ import { checkIntegers, TIMER_MAX_MS } from '@ringwatch/kernel';
 import { ServerGrpc } from '@nestjs/microservices';
 import { authorityOf } from '../start-process.ts';
 import { http2ServersOf, widenWindows } from '../widen-windows.ts';
+import { answerTogether } from './answer-together.ts';
 import { CALL, GuardedRoutes, type GuardedRoute, type RouteRights } from './route-rights.ts';
 import { decodeStrictly, refuseUndecodable, type PackageDefinition } from './decode-strictly.ts';
 
@@ -102,7 +103,7 @@ export class GrpcListener extends ServerGrpc {
       ...CHANNEL_OPTIONS,
       'grpc.max_receive_message_length': messageBytesMax,
       'grpc.max_send_message_length': messageBytesMax,
-      interceptors: [refuseUndecodable],
+      interceptors: [refuseUndecodable, answerTogether],
     });
     this.#port = await new Promise<number>((resolve, reject) => {
       server.bindAsync(authority, credentials, (error, bound) => {
