@@ -26,6 +26,8 @@ const START_BUFFER_BYTES = 64 * 1024;
 /** A frame's sum covers its header from here on, a section's sum the section. */
 const FRAME_SUMMED_FROM = 8;
 const SECTION_SUMMED_FROM = 4;
+/** From this size on `fill` copies data faster than `set`. */
+const FILLED_BYTES_MIN = 512;
 /** Offset of the fold in a frame's header. */
 const FOLD_AT = 28;
 
@@ -115,7 +117,9 @@ export class FrameWriter {
 
   data(data: Uint8Array): void {
     this.#reserve(data.length);
-    this.#bytes.set(data, this.#at);
+    // `set` copies memory that threads share byte by byte, unless both ends are aligned alike.
+    if (data.length < FILLED_BYTES_MIN) this.#bytes.set(data, this.#at);
+    else this.#bytes.fill(data, this.#at, this.#at + data.length);
     this.#at += data.length;
   }
 
