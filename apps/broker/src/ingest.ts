@@ -17,7 +17,6 @@ import {
   encodeBlock,
   fromWire,
   JsonReportDecoder,
-  RECORD_HEADER_BYTES,
   RecordCheck,
   recordFault,
   resolveSchemas,
@@ -183,8 +182,7 @@ export class Ingest {
     const itemOf = (i: number): number => positions?.[i] ?? i;
     const nowMs = Math.min(this.options.clock.nowMs(), this.#steady.nowMs());
     const selected = selectRecords({ block, schemas }, (at, i) => {
-      const idAt = at + RECORD_HEADER_BYTES;
-      const partition = partitions.partitionOfBytes(block.bytes.subarray(idAt, idAt + block.hostBytesAt(at)));
+      const partition = partitions.partitionOfBytes(block.hostIdBytesAt(at));
       const { state } = replicas[partition] as Replica;
       outcomes[itemOf(i)] ??= hostFault?.(block.hostIdAt(at), state) ?? this.#expiredFault(block, at, nowMs);
       if (outcomes[itemOf(i)] !== undefined) return undefined;
@@ -209,11 +207,12 @@ export class Ingest {
         for (const i of selection.positions) outcomes[itemOf(i)] = fault;
       }
     };
-    const submitted = Array.from(selected, ([partition, selection]) =>
-      partsOf(selection).map((part) => submit(partition, part)),
-    );
-    await Promise.all(submitted.flat());
-    const refusals = outcomes.flatMap((fault, index) => (fault === undefined ? [] : [{ index, fault }]));
+    const submitted: Promise<void>[] = [];
+    for (const [partition, selection] of selected)
+      for (const part of partsOf(selection)) submitted.push(submit(partition, part));
+    await Promise.all(submitted);
+    const refusals: ItemRefusal[] = [];
+    outcomes.forEach((fault, index) => fault !== undefined && refusals.push({ index, fault }));
     const accepted = outcomes.length - refusals.length - counts.duplicates - counts.late;
     const result = { accepted, ...counts, refusals, applied };
     onResult(result);

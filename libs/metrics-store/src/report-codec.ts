@@ -30,8 +30,7 @@ export class ReportCodec {
 
   encode(report: Report): StoredReport {
     const codec = this.nameOf(report.hostId);
-    // As bytes: a long text costs the socket more than to make them of it.
-    const data = codec === 'json' ? Buffer.from(encodeJsonReport(report)) : encodeColumns(report);
+    const data = codec === 'json' ? encodeJsonReport(report) : encodeColumns(report);
     return { timestamp: report.timestamp, codec, data };
   }
 

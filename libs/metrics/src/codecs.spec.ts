@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { columnsSchemaHash, decodeColumns, encodeColumns } from './columns-codec.ts';
-import { encodeJsonReport, JsonReportDecoder, jsonShapeFault, reportOf } from './json-codec.ts';
+import { JsonReportDecoder, jsonShapeFault, reportOf } from './json-codec.ts';
+import { encodeJsonReport } from './write-json.ts';
 import { DEFAULT_LIMITS } from './limits.ts';
 import { packValues, sameReport, toPlain, type Report } from './report.ts';
 import { schemaOf, SchemaTable } from './schema.ts';
@@ -33,7 +34,7 @@ describe('every codec gives back what it was given', () => {
   test('json', () => {
     fc.assert(
       fc.property(anyReport, (report) => {
-        const decoded = decoder().decode(JSON.parse(encodeJsonReport(report)));
+        const decoded = decoder().decode(JSON.parse(encodeJsonReport(report).toString()));
         expect(sameReport(decoded, report) && decoded.late === report.late).toBe(true);
       }),
     );
@@ -45,7 +46,7 @@ describe('every codec gives back what it was given', () => {
       values: packValues(values),
     });
     const report = lacking(1, Number.NaN, 3);
-    const decoded = decoder().decode(JSON.parse(encodeJsonReport(report)));
+    const decoded = decoder().decode(JSON.parse(encodeJsonReport(report).toString()));
     expect(sameReport(decoded, report)).toBe(true);
     expect(sameReport(decoded, lacking(1, 2, 3))).toBe(false);
     expect(sameReport(decoded, lacking(1, Number.NaN, 4))).toBe(false);
@@ -55,12 +56,14 @@ describe('every codec gives back what it was given', () => {
   test('json text is what JSON.stringify makes of the plain report, and -0 is kept', () => {
     fc.assert(
       fc.property(anyReport, (report) => {
-        const text = encodeJsonReport(report);
+        const text = encodeJsonReport(report).toString();
         expect(JSON.stringify(JSON.parse(text))).toBe(JSON.stringify(toPlain(report)));
       }),
     );
     const report = decoder().decode(JSON.parse('{"hostId":"h","timestamp":1,"metrics":{"a":-0,"b":-0.0}}'));
-    expect(encodeJsonReport(report)).toBe('{"hostId":"h","timestamp":1,"metrics":{"a":-0,"b":-0}}');
+    expect(encodeJsonReport(report).toString()).toBe(
+      '{"hostId":"h","timestamp":1,"metrics":{"a":-0,"b":-0}}',
+    );
   });
 
   test('columns', () => {

@@ -21,7 +21,8 @@ export {
   type Schema,
 } from './schema.ts';
 export { checkHostId, checkLabels, validateReport } from './validate.ts';
-export { encodeJsonReport, JsonReportDecoder, jsonShapeFault, reportOf } from './json-codec.ts';
+export { JsonReportDecoder, jsonShapeFault, reportOf } from './json-codec.ts';
+export { encodeJsonReport } from './write-json.ts';
 export { columnsSchemaHash, decodeColumns, encodeColumns } from './columns-codec.ts';
 export {
   answeredReports,
@@ -42,7 +43,6 @@ export {
   Block,
   BLOCK_HEADER_BYTES,
   BLOCK_VERSION,
-  IS_LITTLE_ENDIAN,
   readLabels,
   RECORD_HEADER_BYTES,
   type BlockSchema,
@@ -61,7 +61,8 @@ export { ReportAggregator, type AggregateOptions } from './aggregations/aggregat
 export { isAggregation, type AggregationName } from './aggregations/aggregation.ts';
 export { Chunk, chunkSchemaHash, splitChunks } from './chunk/chunk.ts';
 export { openChunk, unpackReports, type UnpackOptions } from './chunk/unpack-chunk.ts';
-export { encodeChunk, rowsMaxOf } from './chunk/write-chunk.ts';
+export { encodeChunk, encodeChunkTable } from './chunk/write-chunk.ts';
+export { cellsOf, rowsMaxOf, tabulate, type ChunkTable } from './chunk/chunk-table.ts';
 export { justAfter, justBefore } from './neighbour-times.ts';
 export {
   countedFrom,

@@ -135,37 +135,6 @@ export function reportOf(plain: PlainReport): Report {
   return new JsonReportDecoder(new SchemaTable(1), () => LIMITS_CEILING).decode(plain);
 }
 
-/** `"key":` of each column, by schema: quoting a key again for every report would be most of the work. */
-const quotedKeys = new WeakMap<Schema, readonly string[]>();
-
-/**
- * The canonical JSON text of a report: what `JSON.stringify(toPlain(report))` gives, several times faster,
- * but with -0 as it is.
- */
-export function encodeJsonReport(report: Report): string {
-  const { hostId, timestamp, intervalMs, labels, schema, values, late } = report;
-  let keys = quotedKeys.get(schema);
-  if (keys === undefined) {
-    keys = schema.keys.map((key) => `${JSON.stringify(key)}:`);
-    quotedKeys.set(schema, keys);
-  }
-  let metrics = '';
-  for (let i = 0; i < keys.length; i++) {
-    const value = values.readDoubleLE(i * 8);
-    if (!Number.isNaN(value)) metrics += `${metrics === '' ? '' : ','}${keys[i]}${jsonNumber(value)}`;
-  }
-  const interval = intervalMs > 0 ? `,"intervalMs":${intervalMs}` : '';
-  const labelled = labels === undefined ? '' : `,"labels":${JSON.stringify(labels)}`;
-  const flag = late ? ',"late":true' : '';
-  const head = `{"hostId":${JSON.stringify(hostId)},"timestamp":${timestamp}${interval}${labelled}`;
-  return `${head},"metrics":{${metrics}}${flag}}`;
-}
-
-/** JSON has -0, and `JSON.parse` reads it; only JavaScript's own writers make 0 of it. */
-function jsonNumber(value: number): string {
-  return Object.is(value, -0) ? '-0' : String(value);
-}
-
 /**
  * What is wrong with the shape of a parsed JSON value: nested deeper than `depthMax`, or with a key that
  * would reach a prototype. Walks level by level, so a hostile depth cannot overflow the stack.

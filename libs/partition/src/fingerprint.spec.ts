@@ -9,7 +9,7 @@ test('reports of whole numbers have fingerprints of their own', () => {
     bytes.writeDoubleLE(i % 1_000, 0);
     bytes.writeDoubleLE(Math.floor(i / 1_000), 8);
     bytes.writeDoubleLE((i * 7) % 997, 16);
-    seen.add(fingerprintOf(bytes, 0, bytes.length, 1));
+    seen.add(fingerprintOf(new DataView(bytes.buffer, bytes.byteOffset), 0, bytes.length, 1));
   }
   expect(seen.size).toBe(count);
 });

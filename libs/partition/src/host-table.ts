@@ -1,8 +1,7 @@
-/**
- * Hosts by the bytes of their ids. A key is those bytes as Latin-1 characters: cheap to make, and its order
- * is that of the bytes.
- */
+/** Hosts by their ids, and in the order of the bytes of those. */
 import type { HostRecord } from './host.ts';
+
+const BEYOND_ASCII = /\P{ASCII}/u;
 
 export class HostTable {
   readonly #hosts = new Map<string, HostRecord>();
@@ -13,30 +12,25 @@ export class HostTable {
   }
 
   get(hostId: string): HostRecord | undefined {
-    return this.#hosts.get(keyOf(hostId));
-  }
-
-  /** The host whose id is `bytes` from `start` to `end`. */
-  find(bytes: Buffer, start: number, end: number): HostRecord | undefined {
-    return this.#hosts.get(bytes.toString('latin1', start, end));
+    return this.#hosts.get(hostId);
   }
 
   /** Adds a host that is not in the table. */
   add(host: HostRecord): HostRecord {
-    this.#hosts.set(keyOf(host.hostId), host);
+    this.#hosts.set(host.hostId, host);
     this.#sorted = undefined;
     return host;
   }
 
   remove(hostId: string): void {
-    if (this.#hosts.delete(keyOf(hostId))) this.#sorted = undefined;
+    if (this.#hosts.delete(hostId)) this.#sorted = undefined;
   }
 
   /** Hosts after `after` in the order of the bytes of their ids; all when it is empty. */
   *after(after: string): IterableIterator<HostRecord> {
-    this.#sorted ??= [...this.#hosts.keys()].sort();
+    this.#sorted ??= Array.from(this.#hosts.keys(), keyOf).sort();
     for (let at = firstAfter(this.#sorted, keyOf(after)); at < this.#sorted.length; at++) {
-      const host = this.#hosts.get(this.#sorted[at] as string);
+      const host = this.#hosts.get(idOf(this.#sorted[at] as string));
       if (host !== undefined) yield host;
     }
   }
@@ -47,8 +41,13 @@ export class HostTable {
   }
 }
 
+/** The bytes of an id as Latin-1 characters, whose order is that of the bytes. */
 function keyOf(hostId: string): string {
-  return Buffer.from(hostId).toString('latin1');
+  return BEYOND_ASCII.test(hostId) ? Buffer.from(hostId).toString('latin1') : hostId;
+}
+
+function idOf(key: string): string {
+  return BEYOND_ASCII.test(key) ? Buffer.from(key, 'latin1').toString() : key;
 }
 
 function firstAfter(sorted: readonly string[], after: string): number {

@@ -16,7 +16,7 @@
  * Tested against a model in partition-state.spec.ts. Hot path: it mutates what it owns.
  */
 import { assert } from '@ringwatch/kernel';
-import { RECORD_HEADER_BYTES, type Block } from '@ringwatch/metrics';
+import type { Block } from '@ringwatch/metrics';
 import {
   readEntry,
   type Entry,
@@ -293,8 +293,8 @@ export class PartitionState {
   }
 
   #applyReport(index: number, block: Block, at: number, { schema, seed }: EntrySchema): ReportStatus {
-    const idAt = at + RECORD_HEADER_BYTES;
-    const known = this.hosts.find(block.bytes, idAt, idAt + block.hostBytesAt(at));
+    const hostId = block.hostIdAt(at);
+    const known = this.hosts.get(hostId);
     const timestamp = block.timestampAt(at);
     const fingerprint = recordFingerprint(block, at, seed);
     if (known !== undefined) {
@@ -308,7 +308,7 @@ export class PartitionState {
     }
     const hour = Math.floor(this.timeMs / HOUR_MS);
     if (known === undefined && !this.#admitsHost(hour)) return ReportStatus.hostQuota;
-    const host = known ?? this.#addHost(block.hostIdAt(at), index);
+    const host = known ?? this.#addHost(hostId, index);
     if (!this.#admitsSchema(host, schema, hour)) return ReportStatus.schemaQuota;
     const isLate = timestamp <= host.timeline.forgotten;
     observe(host, { block, at, schema }, this.timeMs, isLate);
@@ -339,7 +339,7 @@ export class PartitionState {
       host.schemaHour = hour;
       host.hourSchemas = host.latestSchema === undefined ? [] : [host.latestSchema.hash];
     }
-    if (host.hourSchemas.includes(hash)) return true;
+    if (hash === host.latestSchema?.hash || host.hourSchemas.includes(hash)) return true;
     if (host.hourSchemas.length > this.settings.newSchemasPerHostHourMax) return false;
     host.hourSchemas.push(hash);
     return true;

@@ -9,7 +9,7 @@
  * Tested by rounding.spec.ts and the simulation in libs/testing/src/replica-simulation. Hot path: it changes
  * the entry in place.
  */
-import { Block, isCounter, RECORD_HEADER_BYTES, roundToDigits } from '@ringwatch/metrics';
+import { Block, isCounter, roundToDigits } from '@ringwatch/metrics';
 import { ENTRY_HEADER_BYTES } from './entry.ts';
 import { recordFingerprint, seedOf } from './fingerprint.ts';
 import type { PartitionState } from './partition-state.ts';
@@ -35,8 +35,7 @@ export function roundReports(
     return { areCounters: countersOf(schemas.get(hash)?.keys ?? named.keys), seed: seedOf(hash) };
   });
   for (let at = block.start; at < block.end; at = block.next(at)) {
-    const idAt = at + RECORD_HEADER_BYTES;
-    const host = hosts.find(block.bytes, idAt, idAt + block.hostBytesAt(at));
+    const host = hosts.get(block.hostIdAt(at));
     const hostId = host?.hostId ?? block.hostIdAt(at);
     const own = columns[block.schemaAt(at)] as Columns;
     const position = host?.timeline.find(block.timestampAt(at)) ?? -1;

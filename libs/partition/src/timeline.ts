@@ -197,11 +197,13 @@ export class Timeline {
   #makeRoom(): void {
     const { length } = this;
     const capacity = this.#numbers.length / STRIDE;
-    const isFull = length > capacity / GROWTH;
-    const numbers = new Float64Array((isFull ? Math.ceil(capacity * GROWTH) : capacity) * STRIDE);
-    numbers.set(this.#numbers.subarray(this.#start * STRIDE, this.#end * STRIDE));
-    this.#numbers = numbers;
-    this.#pairs = new Uint32Array(numbers.buffer);
+    const [from, end] = [this.#start * STRIDE, this.#end * STRIDE];
+    if (length > capacity / GROWTH) {
+      const numbers = new Float64Array(Math.ceil(capacity * GROWTH) * STRIDE);
+      numbers.set(this.#numbers.subarray(from, end));
+      this.#numbers = numbers;
+      this.#pairs = new Uint32Array(numbers.buffer);
+    } else this.#numbers.copyWithin(0, from, end);
     this.#start = 0;
     this.#end = length;
   }

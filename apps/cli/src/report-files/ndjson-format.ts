@@ -6,7 +6,7 @@ import { linesOf, textParts } from './text-file.ts';
 
 export const ndjsonFormat: ReportFormat = {
   encode(pages) {
-    return textParts(pages, (report) => `${encodeJsonReport(report)}\n`);
+    return textParts(pages, (report) => `${encodeJsonReport(report).toString()}\n`);
   },
 
   async *decode(file) {

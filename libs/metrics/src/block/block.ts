@@ -9,12 +9,12 @@
  *    without touching a record (`gatherBlock`).
  */
 import { Fault } from '@ringwatch/kernel';
+import { BufferView } from '../buffer-view.ts';
 import type { Labels } from '../labels.ts';
 import type { Report } from '../report.ts';
 import { SCHEMA_HASH_BYTES, type Schema } from '../schema.ts';
+import { hostIdText } from './host-id-text.ts';
 
-/** Of this machine's memory; blocks always are. */
-export const IS_LITTLE_ENDIAN = new Uint8Array(Uint16Array.of(1).buffer)[0] === 1;
 /** The version that this build writes, and all that it reads. */
 export const BLOCK_VERSION = 1;
 export const BLOCK_HEADER_BYTES = 16;
@@ -71,7 +71,9 @@ export class Block {
   readonly count: number;
   /** Place of the first record; places go on until {@link end} by {@link next}. */
   readonly start: number;
-  #words: Int32Array | null | undefined;
+  /** Of {@link bytes}: numbers are read several times faster by it. */
+  readonly view: DataView;
+  readonly #memory: ArrayBufferLike;
 
   /**
    * @throws {Fault} `unimplemented` for an unknown version, `invalid_argument` (reason `block_malformed`) for
@@ -89,6 +91,8 @@ export class Block {
     }
     this.schemas = readTable(bytes, bytes.readUInt16LE(2), this.start);
     this.count = bytes.readUInt32LE(4);
+    this.#memory = bytes.buffer;
+    this.view = new DataView(this.#memory, bytes.byteOffset, bytes.length);
     this.#checkLengths();
   }
 
@@ -96,47 +100,48 @@ export class Block {
     return this.bytes.length;
   }
 
-  /** Its bytes as words of 32 bits, little-endian; null where they lie otherwise in memory. */
-  get words(): Int32Array | null {
-    if (this.#words !== undefined) return this.#words;
-    const { buffer, byteOffset, length } = this.bytes;
-    const isAligned = IS_LITTLE_ENDIAN && byteOffset % 4 === 0;
-    return (this.#words = isAligned ? new Int32Array(buffer, byteOffset, length >> 2) : null);
-  }
-
   /** The place after the record at `at`. */
   next(at: number): number {
-    return at + this.bytes.readUInt32LE(at);
+    return at + this.view.getUint32(at, true);
   }
 
   /** Place of the schema of the record at `at` in {@link schemas}. */
   schemaAt(at: number): number {
-    return this.bytes.readUInt16LE(at + 4);
+    return this.view.getUint16(at + 4, true);
   }
 
   /** Bytes of the host id, which stands at `at + RECORD_HEADER_BYTES`. */
   hostBytesAt(at: number): number {
-    return this.bytes.readUInt16LE(at + 6);
+    return this.view.getUint16(at + 6, true);
   }
 
   hostIdAt(at: number): string {
     const from = at + RECORD_HEADER_BYTES;
-    return this.bytes.toString('utf8', from, from + this.hostBytesAt(at));
+    return hostIdText(this.bytes, from, from + this.hostBytesAt(at));
+  }
+
+  /** UTF-8, in the block's memory. */
+  hostIdBytesAt(at: number): Buffer {
+    return new BufferView(
+      this.#memory,
+      this.bytes.byteOffset + at + RECORD_HEADER_BYTES,
+      this.hostBytesAt(at),
+    );
   }
 
   /** Unix seconds. */
   timestampAt(at: number): number {
-    return this.bytes.readDoubleLE(at + 16);
+    return this.view.getFloat64(at + 16, true);
   }
 
   /** How often the host reports, milliseconds; 0 when unknown. */
   intervalMsAt(at: number): number {
-    return this.bytes.readUInt32LE(at + 12);
+    return this.view.getUint32(at + 12, true);
   }
 
   /** False when the report says nothing of labels: the host keeps those that it has. */
   hasLabelsAt(at: number): boolean {
-    return (this.bytes.readUInt16LE(at + 10) & FLAG_LABELS) !== 0;
+    return (this.view.getUint16(at + 10, true) & FLAG_LABELS) !== 0;
   }
 
   /** Where the labels of the record at `at` begin, as {@link readLabels} takes them. */
@@ -145,7 +150,7 @@ export class Block {
   }
 
   labelBytesAt(at: number): number {
-    return this.bytes.readUInt16LE(at + 8);
+    return this.view.getUint16(at + 8, true);
   }
 
   /** Where the values of the record at `at` begin; they end with it. */
@@ -161,30 +166,30 @@ export class Block {
     const { bytes } = this;
     const labelsAt = this.labelsAt(at);
     const labelsEnd = labelsAt + this.labelBytesAt(at);
+    const valuesAt = this.valuesAt(at);
     return {
       hostId: this.hostIdAt(at),
       timestamp: this.timestampAt(at),
       intervalMs: this.intervalMsAt(at),
       labels: this.hasLabelsAt(at) ? readLabels(bytes.subarray(labelsAt, labelsEnd)) : undefined,
       schema: schemas[this.schemaAt(at)] as Schema,
-      values: bytes.subarray(this.valuesAt(at), this.next(at)),
-      late: (bytes.readUInt16LE(at + 10) & FLAG_LATE) !== 0,
+      values: new BufferView(this.#memory, bytes.byteOffset + valuesAt, this.next(at) - valuesAt),
+      late: (this.view.getUint16(at + 10, true) & FLAG_LATE) !== 0,
     };
   }
 
   /** Invariant 1, for the records. */
   #checkLengths(): void {
-    const { bytes, schemas, end } = this;
+    const { end } = this;
+    const widths = this.schemas.map(({ columns }) => columns * 8);
     let at = this.start;
     for (let i = 0; i < this.count; i++) {
       if (at + RECORD_HEADER_BYTES > end) throw malformed(`record ${i} begins behind its end`);
-      const schema = schemas[bytes.readUInt16LE(at + 4)];
-      if (schema === undefined) throw malformed(`record ${i} names a schema that its table lacks`);
-      const text = padded(bytes.readUInt16LE(at + 6) + bytes.readUInt16LE(at + 8));
-      if (bytes.readUInt32LE(at) !== RECORD_HEADER_BYTES + text + schema.columns * 8) {
+      const width = widths[this.schemaAt(at)];
+      if (width === undefined) throw malformed(`record ${i} names a schema that its table lacks`);
+      if (this.next(at) !== this.valuesAt(at) + width)
         throw malformed(`record ${i} is not as long as its parts`);
-      }
-      at += bytes.readUInt32LE(at);
+      at = this.next(at);
     }
     if (at !== end) throw malformed(`its ${this.count} records do not end with it`);
   }

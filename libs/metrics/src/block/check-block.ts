@@ -29,12 +29,13 @@ export function checkRecords(
 ): Uint8Array {
   const checks = new Uint8Array(block.count);
   const bounds = { fromMs: nowMs - limits.pastMaxMs, toMs: nowMs + limits.futureMaxMs };
-  const view = new DataView(block.bytes.buffer, block.bytes.byteOffset, block.bytes.length);
+  const fits = block.schemas.map(({ columns }, place) => {
+    const schema = schemas[place];
+    return !(schema instanceof Fault) && schema?.keys.length === columns;
+  });
   for (let at = block.start, i = 0; at < block.end; at = block.next(at), i++) {
-    const schema = schemas[block.schemaAt(at)];
-    if (schema instanceof Fault || schema?.keys.length !== block.schemas[block.schemaAt(at)]?.columns) {
-      checks[i] = RecordCheck.schema;
-    } else if (!isGood(block, view, at, limits, bounds)) checks[i] = RecordCheck.refused;
+    if (fits[block.schemaAt(at)] !== true) checks[i] = RecordCheck.schema;
+    else if (!isGood(block, at, limits, bounds)) checks[i] = RecordCheck.refused;
   }
   return checks;
 }
@@ -68,7 +69,8 @@ interface TimeBounds {
   readonly toMs: number;
 }
 
-function isGood(block: Block, view: DataView, at: number, limits: Limits, bounds: TimeBounds): boolean {
+function isGood(block: Block, at: number, limits: Limits, bounds: TimeBounds): boolean {
+  const { view } = block;
   const hostAt = at + RECORD_HEADER_BYTES;
   const labelsAt = hostAt + view.getUint16(at + 6, true);
   const labelsEnd = labelsAt + view.getUint16(at + 8, true);

@@ -21,12 +21,13 @@ export class ByteWriter {
 
   /** A whole number from 0 to 2^53: seven bits in each byte, the lowest first. */
   varint(value: number): void {
+    const { bytes } = this;
+    let { at } = this;
     let rest = value;
-    while (rest >= 0x80) {
-      this.u8((rest % 0x80) | 0x80);
-      rest = Math.floor(rest / 0x80);
-    }
-    this.u8(rest);
+    // `|` takes the low 32 bits of any whole number, at a fraction of the cost of `%`.
+    for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) bytes[at++] = rest | 0x80;
+    bytes[at] = rest;
+    this.at = at + 1;
   }
 
   /** A whole number of either sign, up to 2^52. */
@@ -35,11 +36,18 @@ export class ByteWriter {
   }
 }
 
+/** What {@link ByteWriter.varint} takes for `value`. */
+export function varintBytes(value: number): number {
+  let bytes = 1;
+  for (let limit = 0x80; value >= limit; limit *= 0x80) bytes++;
+  return bytes;
+}
+
 /** 0, -1, 1, -2 … as 0, 1, 2, 3 …: small numbers of either sign stay small. */
 export function zigzag(value: number): number {
   return value < 0 ? -2 * value - 1 : 2 * value;
 }
 
 export function unzigzag(coded: number): number {
-  return coded % 2 === 0 ? coded / 2 : -(coded + 1) / 2;
+  return (coded & 1) === 0 ? coded / 2 : -(coded + 1) / 2;
 }

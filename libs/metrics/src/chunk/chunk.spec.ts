@@ -10,7 +10,8 @@ import { MetricSelection } from '../select.ts';
 import { crc32 as portableCrc32 } from './checksum.ts';
 import { Chunk, splitChunks } from './chunk.ts';
 import { openChunk, unpackReports } from './unpack-chunk.ts';
-import { encodeChunk, rowsMaxOf } from './write-chunk.ts';
+import { rowsMaxOf } from './chunk-table.ts';
+import { encodeChunk } from './write-chunk.ts';
 
 const NOW = 1_800_000_000;
 const LIFETIME = 1_296_000;

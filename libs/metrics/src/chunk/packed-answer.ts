@@ -5,7 +5,8 @@ import type { Report } from '../report.ts';
 import { SchemaTable, type Schema } from '../schema.ts';
 import { answeredReports, resolveSchemas, toWire, type WireReports, type WireSchema } from '../wire.ts';
 import { openChunk, unpackReports } from './unpack-chunk.ts';
-import { encodeChunk, rowsMaxOf } from './write-chunk.ts';
+import { rowsMaxOf } from './chunk-table.ts';
+import { encodeChunk } from './write-chunk.ts';
 
 export interface PackedAnswer {
   readonly schemas: readonly WireSchema[];

@@ -37,29 +37,34 @@ function parameterOf(average: number): number {
  */
 export function writeRice(to: ByteWriter, numbers: Float64Array, count: number, tag: number): void {
   let sum = 0;
-  let greatest = 0;
-  for (let i = 0; i < count; i++) {
-    const distance = Math.abs(numbers[i] as number);
-    sum += distance;
-    greatest = Math.max(greatest, distance);
-  }
+  for (let i = 0; i < count; i++) sum += Math.abs(numbers[i] as number);
   // Twice as large once they are positive.
-  const lowBits = 2 * greatest < 2 ** CODED_BITS ? 0 : Math.floor(Math.log2(greatest)) + 2 - CODED_BITS;
-  const unit = 2 ** lowBits;
-  const first = Math.min(Math.round(Math.log2(Math.max((2 * sum) / count / unit, 1))), CODED_BITS - 1);
-  to.u8((tag << TAG_SHIFT) | (lowBits === 0 ? first : HAS_LOW_BITS));
-  if (lowBits > 0) {
+  const lowBits = 2 * sum < 2 ** CODED_BITS ? 0 : lowBitsOf(numbers, count);
+  const mean = (2 * sum) / count / (1 << lowBits);
+  // Its logarithm, rounded.
+  const first = Math.min(31 - Math.clz32((mean * Math.SQRT2) | 1), CODED_BITS - 1);
+  if (lowBits === 0) {
+    to.u8((tag << TAG_SHIFT) | first);
+    writeCodes(to, numbers, count, first);
+  } else {
+    to.u8((tag << TAG_SHIFT) | HAS_LOW_BITS);
     to.u8(lowBits);
     to.u8(first);
+    writeLongCodes(to, numbers, count, first, lowBits);
   }
-  if (lowBits === 0) writeCodes(to, numbers, count, first);
-  else writeLongCodes(to, numbers, count, first, lowBits);
+}
+
+/** Invariant 2: how many stand apart. */
+function lowBitsOf(numbers: Float64Array, count: number): number {
+  let greatest = 0;
+  for (let i = 0; i < count; i++) greatest = Math.max(greatest, Math.abs(numbers[i] as number));
+  return 2 * greatest < 2 ** CODED_BITS ? 0 : Math.floor(Math.log2(greatest)) + 2 - CODED_BITS;
 }
 
 /** Nearly all numbers: the bits that are begun stay in registers. */
 function writeCodes(to: ByteWriter, numbers: Float64Array, count: number, first: number): void {
   const { view } = to;
-  let { at } = to;
+  let at = to.at | 0;
   let begun = 0;
   let begunBits = 0;
   let average = 1 << (AVERAGE_SHIFT + first);
@@ -70,9 +75,9 @@ function writeCodes(to: ByteWriter, numbers: Float64Array, count: number, first:
     const coded = (number << 1) ^ (number >> 31);
     const parameter = next;
     next = parameterOf(average);
-    average += coded - (average >> AVERAGE_SHIFT);
-    const quotient = coded >>> parameter;
-    const length = quotient + 1 + parameter;
+    average = (average + coded - (average >> AVERAGE_SHIFT)) | 0;
+    const quotient = coded >> parameter;
+    const length = (quotient + 1 + parameter) | 0;
     if (quotient < ESCAPE && length <= STEP_BITS) {
       const code = (((2 << quotient) - 2) << parameter) | (coded & ((1 << parameter) - 1));
       const word = begun | ((code << (32 - length)) >>> begunBits);
@@ -84,11 +89,15 @@ function writeCodes(to: ByteWriter, numbers: Float64Array, count: number, first:
     } else {
       const out = new BitWriter(view, at, begun, begunBits);
       putCoded(out, coded, parameter);
-      ({ at, begun, begunBits } = out);
+      // Without `| 0` the engine keeps them as objects all through the loop.
+      at = out.at | 0;
+      begun = out.begun | 0;
+      begunBits = out.begunBits | 0;
     }
   }
   to.at = begunBits > 0 ? at + 1 : at;
 }
+
 /** Numbers of which the low bits stand apart. */
 function writeLongCodes(
   to: ByteWriter,
@@ -158,11 +167,11 @@ export function readRice(view: DataView, from: number, numbers: Float64Array, en
     } else {
       slow ??= new BitReader(view, 0);
       slow.at = at;
-      coded = takeCoded(slow, parameter);
-      at = slow.at;
+      coded = takeCoded(slow, parameter) | 0;
+      at = slow.at | 0;
     }
     numbers[i] = (coded >>> 1) ^ -(coded & 1);
-    average += coded - (average >> AVERAGE_SHIFT);
+    average = (average + coded - (average >> AVERAGE_SHIFT)) | 0;
   }
   return (at + 7) >>> 3;
 }

@@ -1,6 +1,7 @@
 /** Reports out of a chunk. Hot path: it works in memory that all chunks share. */
 import { crc32 } from 'node:zlib';
 import { Fault } from '@ringwatch/kernel';
+import { BufferView } from '../buffer-view.ts';
 import { decodeLabels } from '../labels.ts';
 import type { Report } from '../report.ts';
 import type { Schema } from '../schema.ts';
@@ -44,7 +45,7 @@ export function unpackReports(
   const marks = chunk.marks();
   const labels = chunk.labels.map((text) => decodeLabels(Buffer.from(text)));
   const { schema, columns } = select.of(full);
-  const bytes = valuesOf(chunk, columns, from, until);
+  const memory = valuesOf(chunk, columns, from, until);
   const rowBytes = columns.length * 8;
   const reports: Report[] = [];
   for (let row = from; row < until; row++) {
@@ -54,9 +55,9 @@ export function unpackReports(
       hostId,
       timestamp: timestamps[row] as number,
       intervalMs: intervals[row] as number,
-      labels: labels[(mark >> 1) - 1],
+      labels: mark < 2 ? undefined : labels[(mark >> 1) - 1],
       schema,
-      values: bytes.subarray(at, at + rowBytes),
+      values: new BufferView(memory, at, rowBytes),
       late: (mark & 1) === 1,
     });
   }
@@ -64,14 +65,14 @@ export function unpackReports(
 }
 
 /** The values of some columns and rows, row by row. */
-function valuesOf(chunk: Chunk, columns: readonly number[], from: number, until: number): Buffer {
+function valuesOf(chunk: Chunk, columns: readonly number[], from: number, until: number): ArrayBuffer {
   const width = columns.length;
   const matrix = new Float64Array((until - from) * width);
   for (let i = 0; i < width; i++) {
     chunk.column(columns[i] as number, values);
     for (let row = from, at = i; row < until; row++, at += width) matrix[at] = values[row] as number;
   }
-  return Buffer.from(matrix.buffer);
+  return matrix.buffer;
 }
 
 /** The first row that is not before `timestamp`. */

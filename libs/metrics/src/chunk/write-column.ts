@@ -2,7 +2,7 @@
  * Writes a column in the smallest of the forms that column-format.ts names. Hot path: it works in memory that
  * all columns share.
  */
-import type { ByteWriter } from './byte-writer.ts';
+import { varintBytes, zigzag, type ByteWriter } from './byte-writer.ts';
 import {
   FLAG_FACTOR,
   FLAG_GAPS,
@@ -22,32 +22,33 @@ const integers = new Float64Array(ROWS_MAX);
 const differences = new Float64Array(ROWS_MAX);
 /** What a column has besides its numbers, at most. */
 const HEAD_BYTES_MAX = 64 + ROWS_MAX / 8;
-/** From so many bytes a value on the bits of floats may be shorter. */
-const LONG_VALUE_BYTES = 5;
 const INT32_MAX = 2 ** 31 - 1;
-/** A step is rarely shorter than this. */
+/** No step is shorter than this. */
 const STEP_BYTES = 2;
 
-/** Writes the first `count` of `values`, at least one; NaN is an absent one. */
-export function writeColumn(to: ByteWriter, values: Float64Array, count: number): void {
+/** Writes `count` of `values`, at least one, `stride` apart from `from` on; NaN is an absent one. */
+export function writeColumn(to: ByteWriter, values: Float64Array, count: number, from = 0, stride = 1): void {
   to.reserve(count * RICE_BYTES_MAX + HEAD_BYTES_MAX);
   let some = 0;
-  for (let i = 0; i < count; i++) if (!Number.isNaN(values[i])) present[some++] = values[i] as number;
+  for (let i = 0, at = from; i < count; i++, at += stride) {
+    const value = values[at] as number;
+    if (!Number.isNaN(value)) present[some++] = value;
+  }
   if (some === 0) {
     to.u8(Form.other | (Other.absent << 2));
     return;
   }
   const start = to.at;
   to.at++;
-  if (some < count) writeGaps(to, values, count);
+  if (some < count) writeGaps(to, values.subarray(from), count, stride);
   to.bytes[start] = writePresent(to, some) | (some < count ? FLAG_GAPS : 0);
 }
 
-function writeGaps(to: ByteWriter, values: Float64Array, count: number): void {
+function writeGaps(to: ByteWriter, values: Float64Array, count: number, stride: number): void {
   for (let from = 0; from < count; from += 8) {
     let bits = 0;
     const end = Math.min(from + 8, count);
-    for (let i = from; i < end; i++) if (!Number.isNaN(values[i])) bits |= 1 << (i - from);
+    for (let i = from; i < end; i++) if (!Number.isNaN(values[i * stride])) bits |= 1 << (i - from);
     to.u8(bits);
   }
 }
@@ -57,7 +58,6 @@ function writePresent(to: ByteWriter, count: number): number {
   const exponent = toIntegers(count);
   if (exponent < 0) return writeFloats(to, count);
   const begin = exponent << 2;
-  const start = to.at;
   const first = integers[0] as number;
   const slope = count === 1 ? 0 : (integers[1] as number) - first;
   if (isLine(slope, count)) {
@@ -66,29 +66,16 @@ function writePresent(to: ByteWriter, count: number): number {
     return begin | Form.line | (slope === 0 ? 0 : FLAG_FACTOR);
   }
   const factor = commonFactor(count);
-  if (subtract(first, factor, count) > SPAN_MAX) return writeFloats(to, count);
+  if (!subtract(factor, count)) return writeFloats(to, count);
   const head = begin | (factor === 1 ? 0 : FLAG_FACTOR);
-  writeHead(to, start, first, factor);
-  writeCoded(to, count);
-  const codedBytes = to.at - start;
-  if (stepsOf(count) * STEP_BYTES < codedBytes) {
-    writeHead(to, start, first, factor);
-    writeSteps(to, count);
-    if (to.at - start <= codedBytes) return head | Form.steps;
-  } else if (codedBytes > count * LONG_VALUE_BYTES) {
-    to.at = start;
-    const form = writeFloats(to, count);
-    if (to.at - start <= codedBytes) return form;
-  } else return head | Form.coded;
-  writeHead(to, start, first, factor);
-  writeCoded(to, count);
-  return head | Form.coded;
-}
-
-function writeHead(to: ByteWriter, start: number, first: number, factor: number): void {
-  to.at = start;
   to.signed(first);
   if (factor !== 1) to.varint(factor);
+  const start = to.at;
+  writeCoded(to, count);
+  if (!fitAsSteps(count, to.at - start)) return head | Form.coded;
+  to.at = start;
+  writeSteps(to, count);
+  return head | Form.steps;
 }
 
 /**
@@ -102,19 +89,19 @@ function toIntegers(count: number): number {
   let from = 0;
   for (let i = 0; i < count; i++) {
     const value = present[i] as number;
-    let integer = Math.round(value * scale);
-    while (integer / scale !== value || Math.abs(integer) > INTEGER_MAX || Object.is(integer, -0)) {
+    let integer = nearest(value * scale);
+    while (integer / scale !== value || Math.abs(integer) > INTEGER_MAX || Object.is(value, -0)) {
       exponent++;
       if (exponent === POWERS_OF_TEN.length || Object.is(value, -0)) return -1;
       scale = POWERS_OF_TEN[exponent] as number;
-      integer = Math.round(value * scale);
+      integer = nearest(value * scale);
       from = i;
     }
     integers[i] = integer;
   }
   for (let i = 0; i < from; i++) {
     const value = present[i] as number;
-    const integer = Math.round(value * scale);
+    const integer = nearest(value * scale);
     // More decimals may be more than it has digits for.
     if (integer / scale !== value || Math.abs(integer) > INTEGER_MAX) return -1;
     integers[i] = integer;
@@ -122,16 +109,20 @@ function toIntegers(count: number): number {
   return exponent;
 }
 
-/** Makes the integers distances from the first one, in units of `factor`. @returns the greatest. */
-function subtract(first: number, factor: number, count: number): number {
-  let span = 0;
+/** `Math.round` branches, and for scaled decimals at random. */
+function nearest(value: number): number {
+  return Math.floor(value + 0.5);
+}
+
+/** Makes the integers distances from the first one, in units of `factor`. False when one is too far. */
+function subtract(factor: number, count: number): boolean {
+  const first = integers[0] as number;
   for (let i = 0; i < count; i++) {
-    const distance = (integers[i] as number) - first;
+    const distance = ((integers[i] as number) - first) / factor;
+    if (Math.abs(distance) > SPAN_MAX) return false;
     integers[i] = distance;
-    span = Math.max(span, Math.abs(distance));
   }
-  if (factor !== 1) for (let i = 0; i < count; i++) integers[i] = (integers[i] as number) / factor;
-  return span / factor;
+  return true;
 }
 
 function isLine(slope: number, count: number): boolean {
@@ -164,11 +155,18 @@ function commonOf(one: number, other: number): number {
   return c;
 }
 
-/** Rows in which the integer changes. */
-function stepsOf(count: number): number {
+/** True when {@link writeSteps} takes `bytesMax` at most. */
+function fitAsSteps(count: number, bytesMax: number): boolean {
   let steps = 0;
-  for (let i = 1; i < count; i++) if (integers[i] !== integers[i - 1]) steps++;
-  return steps;
+  for (let i = 1; i < count; i++) steps += Number(integers[i] !== integers[i - 1]);
+  let bytes = steps * STEP_BYTES + 1;
+  for (let i = 1, last = 0; i < count && bytes <= bytesMax; i++) {
+    const change = (integers[i] as number) - (integers[i - 1] as number);
+    if (change === 0) continue;
+    bytes += varintBytes(i - last) + varintBytes(zigzag(change)) - STEP_BYTES;
+    last = i;
+  }
+  return bytes <= bytesMax;
 }
 
 /** For each change the rows since the last one and by how much, then a zero. */
