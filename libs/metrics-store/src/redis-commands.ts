@@ -7,6 +7,7 @@ export function commandsOf(keys: Keyspace): readonly RedisCommand[] {
   return [
     ['eval', 'return 1', '0'],
     ['evalsha', '0'.repeat(40), '0'],
+    ['exists', report],
     ['get', keys.canary(keys.beacons[0])],
     ['append', keys.chunk('h', 0), ''],
     ['getrange', keys.chunk('h', 0), '0', '1'],

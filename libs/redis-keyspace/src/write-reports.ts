@@ -60,6 +60,8 @@ export const REPORTS_PER_CALL_MAX = 500;
 
 const ARGS_BEFORE_REPORTS = 7;
 const ARGS_OF_REPORT = 3;
+/** Longer than `zset-max-listpack-value`, 64 bytes. */
+const LONG_MEMBER = '-'.repeat(65);
 
 // KEYS: index, host, report …
 // ARGV: retention, now, host ttl, labels, schema, log, index, then (timestamp, codec, data) …
@@ -81,7 +83,10 @@ if not (last and math.abs(last) < 1e11) then last = nil end
 local isLogged, isSameLog, index = ARGV[6] ~= '', seen[3] == ARGV[6], tonumber(ARGV[7])
 local isDeleted = isSameLog and index <= (tonumber(seen[4] or '') or -1)
 if isLogged and string.find(seen[3] or '', ARGV[6] .. '+', 1, true) == 1 then isDeleted = true end
-local outcomes, newest, oldest, ttl = {}, nil, nil, 0
+-- To look at all at once costs least, and mostly none is there. Equal times may be in one call, too.
+local areNew = isIndex and redis.call('EXISTS', unpack(KEYS, 3)) == 0
+local outcomes, named, newest, oldest, latest, ttl = {}, {}, nil, nil, -1, 0
+local newestTime, oldestTime, nothing = -1, math.huge, {}
 for i = 3, #KEYS do
   local at = ${ARGS_BEFORE_REPORTS + 1} + (i - 3) * ${ARGS_OF_REPORT}
   local timestamp, codec, data = ARGV[at], ARGV[at + 1], ARGV[at + 2]
@@ -91,13 +96,14 @@ for i = 3, #KEYS do
   if left <= 0 or isDeleted then
     outcome = -4
   else
-    local stored = redis.pcall('HMGET', KEYS[i], 'data', 'codec')
+    local stored = nothing
+    if not areNew or time <= latest then stored = redis.pcall('HMGET', KEYS[i], 'data', 'codec') end
     if stored.err and not string.find(stored.err, 'WRONGTYPE') then return stored end
     if stored.err or not isIndex then
       outcome = -3
     elseif not stored[1] then
       redis.call('HSET', KEYS[i], 'data', data, 'codec', codec)
-      redis.call('PEXPIRE', KEYS[i], left)
+      redis.call('PEXPIRE', KEYS[i], string.format('%d', left))
       outcome = 1
     elseif stored[2] ~= codec then
       outcome = -2
@@ -106,16 +112,23 @@ for i = 3, #KEYS do
     end
   end
   if outcome > -3 then
-    redis.call('ZADD', KEYS[1], timestamp, KEYS[i])
+    named[#named + 1], named[#named + 2] = timestamp, KEYS[i]
     if left > ttl then ttl = left end
   end
+  if time > latest then latest = time end
   if outcome >= 0 then
-    if not newest or time >= tonumber(ARGV[newest]) then newest = at end
-    if not oldest or time < tonumber(ARGV[oldest]) then oldest = at end
+    if time >= newestTime then newest, newestTime = at, time end
+    if time < oldestTime then oldest, oldestTime = at, time end
   end
   outcomes[i - 2] = outcome
 end
 if ttl == 0 then return outcomes end
+redis.call('ZADD', KEYS[1], unpack(named))
+-- A small set is a list, all of whose scores are parsed for each new member. A long one makes it a skip list.
+if members == 0 then
+  redis.call('ZADD', KEYS[1], 0, '${LONG_MEMBER}')
+  redis.call('ZREM', KEYS[1], '${LONG_MEMBER}')
+end
 -- What was written under a longer retention lives on.
 local keptMs, keptUntil = tonumber(seen[6] or '') or 0, tonumber(seen[7] or '') or 0
 if rawMs > keptMs or nowMs >= keptUntil then keptMs, keptUntil = rawMs, 0 end
@@ -123,13 +136,13 @@ redis.call('ZREMRANGEBYSCORE', KEYS[1], '-inf', (nowMs - keptMs) / 1000)
 if redis.call('PTTL', KEYS[1]) < ttl then redis.call('PEXPIRE', KEYS[1], ttl) end
 if seen.err then return outcomes end
 local fields = {}
-local isNewer = newest and (not last or tonumber(ARGV[newest]) >= last)
+local isNewer = newest and (not last or newestTime >= last)
 if isNewer then
   fields = { 'last_seen', ARGV[newest], 'latest_codec', ARGV[newest + 1], 'latest', ARGV[newest + 2] }
   if ARGV[4] ~= '' then fields[#fields + 1], fields[#fields + 2] = 'labels', ARGV[4] end
   if ARGV[5] ~= '' then fields[#fields + 1], fields[#fields + 2] = 'schema', ARGV[5] end
 end
-if newest and (not first or tonumber(ARGV[oldest]) < first) then
+if newest and (not first or oldestTime < first) then
   fields[#fields + 1], fields[#fields + 2] = 'first_seen', ARGV[oldest]
 end
 if isLogged and not isSameLog then
@@ -144,7 +157,7 @@ if keptMs == rawMs and nowMs + ttl > keptUntil then
 end
 if #fields > 0 then redis.call('HSET', KEYS[2], unpack(fields)) end
 -- Once an hour will do: it lives for days.
-if not last or isNewer and math.floor(last / 3600) < math.floor(ARGV[newest] / 3600) then
+if not last or isNewer and math.floor(last / 3600) < math.floor(newestTime / 3600) then
   if redis.call('PTTL', KEYS[2]) < tonumber(ARGV[3]) then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end
 end
 return outcomes
