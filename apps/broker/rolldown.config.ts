@@ -2,5 +2,5 @@ import { nestBundle } from '../../rolldown.shared.ts';
 
 export default nestBundle({
   folder: import.meta.dirname,
-  workers: { 'raft-worker': 'src/raft-worker.ts' },
+  workers: { 'raft-worker': 'src/raft-worker.ts', 'pack-worker': 'src/pack-worker.ts' },
 });

@@ -31,6 +31,7 @@ const PROGRESS_EVERY_MS = 2_000;
 const WORK_EVERY_MS = 500;
 /** The Raft worker lies beside a bundled broker; else the library finds its own. */
 const WORKER = new URL('./raft-worker.js', import.meta.url);
+const PACK_WORKER = new URL('./pack-worker.js', import.meta.url);
 
 export interface OpenedPartitions {
   readonly partitions: Partitions;
@@ -236,7 +237,7 @@ async function openEmbedded({ config, logger, onBroken }: OpenPartitionsOptions)
   const folder = foldersOf(config.dataDir).store;
   await mkdir(folder, { recursive: true });
   const { historyWindowSeconds: windowSeconds, storeBytesMax: bytesMax } = config;
-  return EmbeddedStore.open({ folder, logger, onBroken, windowSeconds, bytesMax });
+  return EmbeddedStore.open({ folder, logger, onBroken, windowSeconds, bytesMax, workerUrl: PACK_WORKER });
 }
 
 /**

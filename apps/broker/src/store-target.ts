@@ -16,16 +16,17 @@ export const WRITES_MAX = 2;
 export const REDIS_WRITES_MAX = 8;
 
 /**
- * Packed reports are written together when their window ends, or when so much of a partition's share of the
- * log waits: the more of a host there are, the less each takes. What is not in the store yet is found in the
- * log.
+ * Packed reports are written together when their window ends, or when so much of a partition's part of the
+ * log's limit waits: the more of a host there are, the less each takes. What is not in the store yet is found
+ * in the log. From a quarter on senders are slowed down; beyond an eighth one shared store would count as in
+ * the way of another.
  */
-const PACKED_PART = 1 / 8;
+const PACKED_PART = { local: 3 / 16, shared: 1 / 8 };
 
 /**
  * Of the log, in one write of raw reports: what waits is written together by host, which halves its cost.
  */
-const RAW_BYTES = 2 * 1024 * 1024;
+const RAW_BYTES = 8 * 1024 * 1024;
 
 /** The partition whose reports a target gets. */
 export interface TargetScope {
@@ -73,7 +74,7 @@ export function targetOf({ store, slots }: OpenPlace, scope: TargetScope): Stora
   const { partition, partitions, logBytesMax, settings, before } = scope;
   const packed = (store: SummarisedStore): Partial<StorageTarget> => ({
     ...summarised(store, scope),
-    writeBytes: (logBytesMax / partitions) * PACKED_PART,
+    writeBytes: (logBytesMax / partitions) * PACKED_PART[store instanceof EmbeddedStore ? 'local' : 'shared'],
     gatherMs: store.windowSeconds * 1_000,
     retentionMs: (hostId: string) => settings.historyRetentionMsOf(hostId),
   });

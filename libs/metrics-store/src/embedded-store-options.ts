@@ -11,6 +11,11 @@ export interface EmbeddedStoreOptions {
    * What packed reports may take: beyond it the oldest go. The file is a little larger. Default: no limit.
    */
   readonly bytesMax?: number;
+  /**
+   * A module that imports `@ringwatch/metrics-store/worker`, or that one itself: with it large writes are
+   * packed in a thread of their own. Default: in the event loop.
+   */
+  readonly workerUrl?: URL;
   /** The database can no longer be trusted: see `LmdbTransactions`. */
   readonly onBroken?: (fault: Fault) => void;
 }

@@ -31,6 +31,7 @@ import {
   afterReports,
   decodeHost,
   encodeHost,
+  finderOf,
   HostMemory,
   type HostDocument,
   type HostEntry,
@@ -40,21 +41,21 @@ import { expiryClock } from './expiry-clock.ts';
 import { isFull } from './lmdb-failure.ts';
 import { checkLmdbFile } from './lmdb-file.ts';
 import { LmdbTransactions } from './lmdb-transactions.ts';
-import {
-  type MetricsStore,
-  type StoredHost,
-  type StoredRange,
-  type StoreIdentity,
-  type WriteOptions,
-  type WriteOutcome,
+import type {
+  MetricsStore,
+  StoredHost,
+  StoredRange,
+  StoreIdentity,
+  WriteOptions,
+  WriteOutcome,
 } from './metrics-store.ts';
+import { PackThread } from './pack-thread.ts';
 import {
   admitBatch,
   batchesOf,
   lifetimeOf,
-  packReports,
+  packFresh,
   type Batch,
-  type PackedWindow,
   type WriteCall,
 } from './packed-reports.ts';
 import { packRawReports } from './raw-reports.ts';
@@ -87,6 +88,7 @@ export class EmbeddedStore implements MetricsStore {
   readonly #root: RootDatabase<string, string>;
   readonly #summaryValues: EmbeddedSummaries;
   readonly #chunks: ChunkTree;
+  readonly #packer: PackThread | undefined;
   readonly #bytesMax: number;
   #keptSince: number;
   readonly #schemas: StoredSchemas;
@@ -109,6 +111,7 @@ export class EmbeddedStore implements MetricsStore {
     const { folder, clock = expiryClock(), logger = silentLogger, onBroken = () => undefined } = options;
     this.#bytesMax = options.bytesMax ?? Infinity;
     this.#keptSince = Number(root.get(KEPT_SINCE) ?? Number.NEGATIVE_INFINITY);
+    this.#packer = options.workerUrl && new PackThread({ workerUrl: options.workerUrl, clock, logger });
     this.#clock = clock;
     this.#logger = logger;
     this.#transactions = new LmdbTransactions({ root, clock, isFull: () => isFull(folder), onBroken });
@@ -166,7 +169,8 @@ export class EmbeddedStore implements MetricsStore {
 
   async #write(reports: readonly Report[], options: WriteOptions): Promise<readonly WriteOutcome[]> {
     const call = { reports, options, outcomes: new Array<WriteOutcome>(reports.length) };
-    const batches = batchesOf(reports, this.windowSeconds);
+    const parted = batchesOf(reports, this.windowSeconds);
+    const batches = (await this.#packer?.pack(call, parted)) ?? parted;
     for (let from = 0; from < batches.length;) {
       const work = (isOver: () => boolean): Written => this.#writeFrom(call, batches, from, isOver);
       const written = await this.#transactions.run(work, options.isUrgent ?? (() => true));
@@ -270,8 +274,9 @@ export class EmbeddedStore implements MetricsStore {
     this.#cancelMaintenance?.();
     await this.#maintaining;
     // Closing would wait for whatever broke it.
-    if (this.#transactions.isBroken) return;
+    if (this.#transactions.isBroken) return this.#packer?.end();
     await Promise.all([this.#deleted, ...this.#writing]);
+    await this.#packer?.end();
     await this.#saveNotes();
     await this.#root.close();
   }
@@ -332,16 +337,15 @@ export class EmbeddedStore implements MetricsStore {
       const known = hosts.get(host) ?? host.known;
       const { hostId, window } = batch;
       const nowMs = this.#clock.nowMs();
-      const { fresh, stored } = admitBatch(call, batch, nowMs, this.#finder(hostId, window, host));
+      const find = finderOf(host, () => this.#chunks.read(hostId, window).finder(nowMs));
+      const { fresh, stored } = admitBatch(call, batch, nowMs, find);
       if (stored.length === 0) continue;
       for (const { schema } of fresh) {
-        if (!schemas.has(schema)) this.#schemas.write(schema);
+        if (schemas.has(schema)) continue;
+        this.#schemas.write(schema);
         schemas.add(schema);
       }
-      if (fresh.length > 0) {
-        const lifetimeSeconds = lifetimeOf(hostId, call.options, nowMs);
-        this.#chunks.add(hostId, window, packReports(fresh, lifetimeSeconds));
-      }
+      this.#chunks.add(hostId, window, packFresh(batch, fresh, lifetimeOf(hostId, call.options, nowMs)));
       // A window that had reports before may have a chunk for each call.
       const isMarked = (marked.get(host) ?? host.unmergedWindow) === window && !this.#chunks.isOver(window);
       if (known !== undefined && known.lastSeen >= window && !isMarked) {
@@ -354,20 +358,6 @@ export class EmbeddedStore implements MetricsStore {
     } while (until < batches.length && !isOver());
     this.#chunks.noteExpiries();
     return { until, hosts, schemas, marked, notesSaved: this.#notes.save() };
-  }
-
-  /** What is stored of a host in a window at a timestamp: a new one is not looked for. */
-  #finder(hostId: string, window: number, host: HostEntry): (timestamp: number) => Report | undefined {
-    const nowMs = this.#clock.nowMs();
-    let find: ReturnType<PackedWindow['finder']> | undefined;
-    return (timestamp) => {
-      if (timestamp > host.newestTried) {
-        host.newestTried = timestamp;
-        return undefined;
-      }
-      find ??= this.#chunks.read(hostId, window).finder(nowMs);
-      return find(timestamp);
-    };
   }
 
   async #saveNotes(): Promise<void> {

@@ -62,6 +62,18 @@ export class HostMemory {
   }
 }
 
+type Finder = (timestamp: number) => Report | undefined;
+
+/** What is stored of a host at a timestamp. For one that is newer than all before, `open` is not called. */
+export function finderOf(host: HostEntry, open: () => Finder): Finder {
+  let find: Finder | undefined;
+  return (timestamp) => {
+    if (timestamp <= host.newestTried) return (find ??= open())(timestamp);
+    host.newestTried = timestamp;
+    return undefined;
+  };
+}
+
 /** What is known of a host after more of its reports were stored: at least one, in any order. */
 export function afterReports(known: KnownHost | undefined, reports: readonly Report[]): KnownHost {
   let [oldest, newest] = [reports[0] as Report, reports[0] as Report];

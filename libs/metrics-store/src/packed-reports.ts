@@ -44,6 +44,8 @@ export interface Batch {
   readonly hostId: string;
   readonly window: number;
   readonly places: number[];
+  /** All of them as chunks, where a `PackThread` has made those. */
+  readonly ahead?: { readonly chunks: readonly PackedChunk[]; readonly lifetimeSeconds: number };
 }
 
 /** A batch is some milliseconds of work. */
@@ -114,16 +116,33 @@ export interface PackedChunk {
 
 /** Packs reports of one host, each of another time, into as few chunks as can be. */
 export function packReports(reports: readonly Report[], lifetimeSeconds: number): PackedChunk[] {
-  const chunks: PackedChunk[] = [];
+  return chunkRowsOf(reports).map((rows) =>
+    packedChunk(encodeChunk(rows, lifetimeSeconds), rows, lifetimeSeconds),
+  );
+}
+
+/** As {@link packReports}, for the reports of a batch that {@link admitBatch} found new. */
+export function packFresh(
+  { places, ahead }: Batch,
+  fresh: readonly Report[],
+  lifetimeSeconds: number,
+): readonly PackedChunk[] {
+  const isPacked = ahead?.lifetimeSeconds === lifetimeSeconds && fresh.length === places.length;
+  return isPacked ? ahead.chunks : packReports(fresh, lifetimeSeconds);
+}
+
+/** The reports of each chunk that {@link packReports} makes. */
+export function chunkRowsOf(reports: readonly Report[]): (readonly Report[])[] {
+  const parts: (readonly Report[])[] = [];
   for (const alike of isAlikeInOrder(reports) ? [reports] : bySchema(reports)) {
     const rows = rowsMaxOf((alike[0] as Report).schema.keys.length);
-    for (let from = 0; from < alike.length; from += rows) {
-      const together = alike.slice(from, from + rows);
-      const expirySeconds = (together.at(-1) as Report).timestamp + lifetimeSeconds;
-      chunks.push({ bytes: encodeChunk(together, lifetimeSeconds), expirySeconds });
-    }
+    for (let from = 0; from < alike.length; from += rows) parts.push(alike.slice(from, from + rows));
   }
-  return chunks;
+  return parts;
+}
+
+export function packedChunk(bytes: Buffer, rows: readonly Report[], lifetimeSeconds: number): PackedChunk {
+  return { bytes, expirySeconds: (rows.at(-1) as Report).timestamp + lifetimeSeconds };
 }
 
 /** True of most: they have one schema and ascend in time. */

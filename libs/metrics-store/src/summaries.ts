@@ -105,7 +105,12 @@ export class Summaries {
   async changed(reports: readonly Report[]): Promise<void> {
     const startsOf = (seconds: number): number[] => {
       const starts = new Set<number>();
-      for (const { timestamp } of reports) starts.add(Math.floor(timestamp / seconds) * seconds);
+      let start = Number.NaN;
+      for (const { timestamp } of reports) {
+        if (timestamp >= start && timestamp < start + seconds) continue;
+        start = Math.floor(timestamp / seconds) * seconds;
+        starts.add(start);
+      }
       return [...starts];
     };
     const { values } = this.options;

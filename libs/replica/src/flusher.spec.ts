@@ -145,6 +145,19 @@ describe('flush', () => {
     expect(bench.target.written).toHaveLength(41);
   });
 
+  test('what a full write leaves goes on gathering, until its time is over', async () => {
+    const bench = newBench();
+    Object.assign(bench.target, { gatherMs: 5_000, writeBytes: 1_000 });
+    await bench.clock.advance(1_700);
+    await bench.submit(report('a', bench.now));
+    await bench.submit(...Array.from({ length: 40 }, (_, i) => report('b', bench.now - i)));
+    await bench.submit(report('c', bench.now));
+    await bench.clock.advance(600);
+    expect(bench.target.written).toHaveLength(41);
+    await bench.clock.advance(5_000);
+    expect(bench.target.written).toHaveLength(42);
+  });
+
   test('gathers for a store that takes few large writes, but not when it stops', async () => {
     const bench = newBench();
     Object.assign(bench.target, { gatherMs: 500 });

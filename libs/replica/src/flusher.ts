@@ -274,24 +274,29 @@ export class Flusher {
   }
 
   /**
-   * See {@link StorageTarget.gatherMs}. What has gathered is written as a whole, however many writes it
-   * takes. Ends early when the target has become another one.
+   * See {@link StorageTarget.gatherMs}. What a full write leaves goes on gathering: it would make chunks of a
+   * row or two. Ends early when the target has become another one.
    */
   async #gather(): Promise<void> {
     if (this.flushed < this.#gathered) return;
     await this.#waitForMore();
-    this.#gathered = this.options.state.appliedIndex;
+    if (!this.#hasFullWrite()) this.#gathered = this.options.state.appliedIndex;
+  }
+
+  #hasFullWrite(): boolean {
+    const { retained, target } = this.options;
+    return retained.ledger.bytesAfter(this.flushed) >= (target.writeBytes ?? WRITE_BYTES);
   }
 
   async #waitForMore(): Promise<void> {
     const { clock, retained, target, random, nowMs } = this.options;
-    const { gatherMs = 0, writeBytes = WRITE_BYTES } = target;
+    const { gatherMs = 0 } = target;
     const { signal } = this.#drain;
     if (gatherMs === 0 || retained.newestReports <= this.flushed) return;
     const spreadMs = (LATE_PART + random.next() * SPREAD_PART) * gatherMs;
     const untilMs = clock.monotonicMs() + gatherMs - (nowMs() % gatherMs) + spreadMs;
     let probedAtMs = clock.monotonicMs();
-    while (!signal.aborted && !this.#isOther && retained.ledger.bytesAfter(this.flushed) < writeBytes) {
+    while (!signal.aborted && !this.#isOther && !this.#hasFullWrite()) {
       const leftMs = untilMs - clock.monotonicMs();
       if (leftMs <= 0) return;
       await sleep(clock, Math.min(leftMs, GATHER_LOOK_MS), signal);

@@ -59,7 +59,7 @@ describe('submit', () => {
     const bench = newBench();
     await bench.clock.advance(10);
     bench.target.isFailing = true;
-    bench.shareBytes = 4_000;
+    bench.shareBytes = 3_200;
     await bench.clock.advance(1_000);
     await bench.submit(...Array.from({ length: 40 }, (_, i) => report('a', bench.now - i)));
     let isTold = false;

@@ -66,7 +66,7 @@ const HOST_RETENTION_MS = 15 * 86_400_000;
  * From this part of the log's share on that waits for the target the outcome is told later, up to this long:
  * senders wait for it before they send much more, and the target keeps up.
  */
-const PACED_FILL = 0.4;
+const PACED_FILL = 0.5;
 const PACE_MS_MAX = 250;
 const RETRY_BASE_MS = 5_000;
 const RETRY_SPREAD_MS = 10_000;

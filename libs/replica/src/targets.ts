@@ -74,7 +74,7 @@ export interface History {
 }
 
 /** From this part of the log's share on that waits for targets they hurry: senders are slowed down soon. */
-const URGENT_PART = 0.3;
+const URGENT_PART = 0.4;
 /** Reports are dated ahead by less. */
 const AHEAD_MS_MAX = 3_600_000;
 /** A cluster is in the way when it keeps this part of the log that others have already. */
