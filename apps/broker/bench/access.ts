@@ -1,6 +1,6 @@
 /**
- * What it costs to know who asks: ingest by mutual TLS beside ingest without, in turn; a check of a token;
- * the memory of many; how long others wait beside one that sends far too much.
+ * What it costs to know who asks: ingest by mutual TLS, and with a token, beside ingest without, in turn; a
+ * check of a token; the memory of many; how long others wait beside one that sends far too much.
  *
  * usage: npm run bench -- access [MiB of reports per run, default 400] [rounds, default 5]
  */
@@ -17,7 +17,7 @@ import {
 import { besideFlood } from './beside-flood.ts';
 import { median, offerLoad } from './offer-load.ts';
 import { pushRequests, REPORTS_PER_REQUEST } from './samples.ts';
-import { startBroker, startCertifiedBroker, type TargetServer } from './servers.ts';
+import { startBroker, startBrokerForToken, startCertifiedBroker, type TargetServer } from './servers.ts';
 
 const MIB = 1024 * 1024;
 const IN_FLIGHT = 60;
@@ -69,12 +69,19 @@ function manyRules(): { readonly rules: AccessRules; readonly token: string } {
   return { rules: AccessRules.parse(JSON.stringify(document)), token: given[0] as string };
 }
 
-const rates: { readonly without: number; readonly certified: number }[] = [];
-for (let round = 0; round < rounds; round++)
-  rates.push({ without: await rateOf(startBroker), certified: await rateOf(startCertifiedBroker) });
-const ratio = median(rates.map(({ certified, without }) => certified / without));
-const certified = median(rates.map((rate) => rate.certified));
-print('ingest with mutual TLS', certified, 'reports/s', 'without', certified / ratio);
+const rates: Record<'without' | 'mutual TLS' | 'TLS and a token', number>[] = [];
+for (let round = 0; round < rounds; round++) {
+  rates.push({
+    without: await rateOf(startBroker),
+    'mutual TLS': await rateOf(startCertifiedBroker),
+    'TLS and a token': await rateOf(startBrokerForToken),
+  });
+}
+for (const way of ['mutual TLS', 'TLS and a token'] as const) {
+  const ratio = median(rates.map((rate) => rate[way] / rate.without));
+  const guarded = median(rates.map((rate) => rate[way]));
+  print(`ingest with ${way}`, guarded, 'reports/s', 'without', guarded / ratio);
+}
 
 const before = process.memoryUsage();
 const { rules, token } = manyRules();

@@ -6,16 +6,19 @@
  * 2. Each run begins with an empty folder. Client and server share the machine; the CPU is the server's.
  * 3. What a server promises when it acknowledges differs: see docs/benchmarks.md.
  * 4. Redis keeps all reports of a run: about 5 MB of memory per MiB.
+ * 5. A single broker's store is watched during the run, and read back after it.
  *
  * usage: npm run bench -- ingest [MiB of reports per run, default 3300] [rounds, default 3]
  *        [systems, default transport,victoria-metrics,victoria-metrics-1000,prometheus,round-trip,memory,
  *        embedded,cluster,redis]
  */
 import { fileURLToPath } from 'node:url';
+import { preferSpeed } from '@ringwatch/service';
 import { build } from 'rolldown';
 import { median, offerLoad, type LoadFigures, type LoadOptions } from './offer-load.ts';
 import { HOSTS, METRICS, pushRequests, remoteWriteRequests, REPORTS_PER_REQUEST } from './samples.ts';
 import * as servers from './servers.ts';
+import { readBack, storeLagSeconds } from './store-checks.ts';
 
 const MIB = 1024 * 1024;
 const BATCHES_IN_FLIGHT = 60; // A broker works on 64 of a stream at a time.
@@ -26,6 +29,7 @@ const YARDSTICK_SECONDS_MAX = 20;
 /** A server that meets a series for the first time indexes it; only later samples count. */
 const WARM_UP_REPORTS_PER_HOST = 3;
 const ROUND_TRIP = { warmUpReports: 50_000, secondsMax: 5, targetMs: 2 };
+const LAG_TARGET_SECONDS = 10;
 
 interface System {
   readonly name: string;
@@ -51,8 +55,12 @@ const SYSTEMS: Readonly<Record<string, System>> = {
   redis: { name: 'redis', kind: 'broker', start: servers.startBrokerOnRedis },
 };
 
+interface Figures extends LoadFigures {
+  readonly store?: { readonly lagSeconds: number; readonly readBack: number };
+}
+
 /** The figures of each system, round by round. */
-type Results = Map<System, LoadFigures[]>;
+type Results = Map<System, Figures[]>;
 
 function loadOf({ kind, hosts = HOSTS }: System, reports: number): Omit<LoadOptions, 'pids'> {
   const warmUpReports = reports * WARM_UP_PART;
@@ -80,7 +88,7 @@ function loadOf({ kind, hosts = HOSTS }: System, reports: number): Omit<LoadOpti
 }
 
 /** One run of one system: started, loaded, stopped. Undefined when it cannot be had. */
-async function measure(system: System, mib: number): Promise<LoadFigures | undefined> {
+async function measure(system: System, mib: number): Promise<Figures | undefined> {
   const blocks = pushRequests();
   const requests = system.kind === 'remote-write' ? remoteWriteRequests(system.hosts ?? HOSTS) : blocks;
   const reports = Math.ceil((mib * MIB) / (blocks[0]?.bytes.length as number)) * REPORTS_PER_REQUEST;
@@ -91,7 +99,13 @@ async function measure(system: System, mib: number): Promise<LoadFigures | undef
   }
   try {
     const connection = server.connect();
-    const figures = await offerLoad(connection, requests, { ...loadOf(system, reports), pids: server.pids });
+    const load = offerLoad(connection, requests, { ...loadOf(system, reports), pids: server.pids });
+    const watched = system.kind === 'broker' ? server.listeners : undefined;
+    const store = watched && {
+      lagSeconds: await storeLagSeconds(watched.http, load),
+      readBack: await readBack(watched.grpc, blocks),
+    };
+    const figures = { ...(await load), ...(store && { store }) };
     connection.close();
     console.error(`ingest: ${system.name}: ${JSON.stringify(figures)}`);
     return figures;
@@ -134,6 +148,12 @@ function printAll(results: Results): void {
       for (const other of others)
         print(name, rate * METRICS, 'samples/s', other.name, rateOf(other) * METRICS);
     }
+    const stores = figures.flatMap(({ store }) => store ?? []);
+    if (stores.length > 0) {
+      const lagSeconds = Math.max(...stores.map((store) => store.lagSeconds));
+      print(`${name}, store behind at most`, lagSeconds, 's', `${LAG_TARGET_SECONDS} s`, LAG_TARGET_SECONDS);
+      print(`${name}, read back equal`, median(stores.map((store) => store.readBack)), 'reports');
+    }
     for (const process of Object.keys(figures[0]?.cpuMicros ?? {})) {
       const cpu = median(figures.map(({ cpuMicros }) => cpuMicros[process] as number));
       print(`${name}, CPU of ${process}`, cpu, 'µs/sample');
@@ -165,5 +185,6 @@ async function main(mib: number, rounds: number, names: readonly string[]): Prom
   }
 }
 
+preferSpeed(); // What the client's collections take, the server lacks.
 const [mib = 3_300, rounds = 3, names = Object.keys(SYSTEMS).join(',')] = process.argv.slice(2);
 await main(Number(mib), Number(rounds), names.split(','));

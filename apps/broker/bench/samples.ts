@@ -23,6 +23,14 @@ export interface ReportRequest {
   advance(timeMs: number): void;
 }
 
+export interface PushRequest extends ReportRequest {
+  /** What it has said so far of the host at `place`, oldest first. */
+  sentBy(place: number): {
+    readonly hostId: string;
+    readonly reports: readonly Pick<Report, 'timestamp' | 'values'>[];
+  };
+}
+
 /** What the next report of each host says, by its place in the request. */
 function valuesOf(sequence: number): () => (place: number) => Buffer {
   let row = sequence * REPORTS_PER_REQUEST;
@@ -33,7 +41,7 @@ function valuesOf(sequence: number): () => (place: number) => Buffer {
 }
 
 /** Messages of our protocol. Their sequence is their place in the list. */
-export function pushRequests(hosts = HOSTS, name?: string): ReportRequest[] {
+export function pushRequests(hosts = HOSTS, name?: string): PushRequest[] {
   return hostGroups(hosts, name).map(pushRequest);
 }
 
@@ -48,7 +56,7 @@ function hostGroups(hosts: number, name = 'bench-host'): string[][] {
   );
 }
 
-function pushRequest(hostIds: readonly string[], sequence: number): ReportRequest {
+function pushRequest(hostIds: readonly string[], sequence: number): PushRequest {
   const values = HISTORY[0] as Buffer;
   const reports = hostIds.map((hostId): Report => {
     return { hostId, timestamp: 0, intervalMs: 10_000, labels: undefined, schema, values, late: false };
@@ -59,14 +67,21 @@ function pushRequest(hostIds: readonly string[], sequence: number): ReportReques
   const records: number[] = [];
   for (let at = block.start; at < block.end; at = block.next(at)) records.push(at);
   const next = valuesOf(sequence);
+  const timesMs: number[] = [];
   const advance = (timeMs: number): void => {
+    timesMs.push(timeMs);
     const valuesAt = next();
     for (const [place, at] of records.entries()) {
       block.bytes.writeDoubleLE(timeMs / 1_000, at + 16);
       valuesAt(place).copy(block.bytes, block.valuesAt(at));
     }
   };
-  return { bytes, advance };
+  const sentBy: PushRequest['sentBy'] = (place) => {
+    const again = valuesOf(sequence);
+    const sent = timesMs.map((timeMs) => ({ timestamp: timeMs / 1_000, values: again()(place) }));
+    return { hostId: hostIds[place] as string, reports: sent };
+  };
+  return { bytes, advance, sentBy };
 }
 
 /** Bytes of a present time in milliseconds as a varint. */

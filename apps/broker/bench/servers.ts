@@ -15,7 +15,7 @@ import type { Cluster } from '@ringwatch/contracts';
 import { systemClock } from '@ringwatch/kernel/system';
 import { Certificates } from '@ringwatch/tls';
 import { Authority, writeCertificates } from '@ringwatch/tls/authority';
-import { channelCredentials } from '@ringwatch/tls/grpc';
+import { channelCredentials, guestCredentials } from '@ringwatch/tls/grpc';
 import * as services from '../../../tools/services/index.mjs';
 import { connectPush, connectRemoteWrite, inTurn } from './connections.ts';
 import type { Connection } from './offer-load.ts';
@@ -24,7 +24,14 @@ export interface TargetServer {
   readonly connect: () => Connection;
   /** Its processes by name. */
   readonly pids: Readonly<Record<string, number>>;
+  /** Of a single broker that answers queries: its URL, and `host:port` of its gRPC. */
+  readonly listeners?: Listeners;
   stop(): Promise<void>;
+}
+
+interface Listeners {
+  readonly http: string;
+  readonly grpc: string;
 }
 
 interface OurServer extends TargetServer {
@@ -41,6 +48,7 @@ const CLUSTER_SIZE = 3;
 /** Each broker leads its part of the partitions once all have been there for so long. */
 const HOLD_DOWN_MS = 1_000;
 const LOOK_EVERY_MS = 200;
+const UNREACHED_REPORTS_PER_SECOND = 1_000_000;
 
 export function startTransport(): Promise<TargetServer> {
   return startOurs(() => [fileURLToPath(new URL('./transport-alone.ts', import.meta.url))]);
@@ -85,6 +93,13 @@ export async function startGuardedBroker(clients: number, reportsPerSecond: numb
   const authority = join(folder, 'broker', 'ca.pem');
   const keysOf = (client: number) => ({ tokenFile: join(folder, `token-${client}`), authority });
   return { ...broker, keysOf, stop: () => stopIn(folder, broker) };
+}
+
+/** Its client shows a token over TLS, and is counted against a limit that it never reaches. */
+export async function startBrokerForToken(): Promise<TargetServer> {
+  const broker = await startGuardedBroker(1, UNREACHED_REPORTS_PER_SECOND);
+  const credentials = guestCredentials({ ...broker.keysOf(0), clock: systemClock });
+  return { ...broker, connect: () => connectPush(broker.address, credentials) };
 }
 
 /** Certificates of a broker and of an agent, and flags for the broker. */
@@ -185,14 +200,18 @@ async function startOurs(
     }
     await rm(folder, { recursive: true });
   };
-  const address = await new Promise<string>((resolve, reject) => {
+  const [address, http] = await new Promise<readonly [string, string | undefined]>((resolve, reject) => {
     child.once('close', (code) => reject(new Error(`a server ended with ${code}`)));
     createInterface({ input: child.stdout }).on('line', (line) => {
-      const { msg, grpc, level } = JSON.parse(line) as { msg: string; grpc?: string; level?: string };
-      if (msg === 'listening' && grpc !== undefined) resolve(grpc);
+      const { msg, grpc, http, level } = JSON.parse(line) as Partial<Listeners> & {
+        msg: string;
+        level?: string;
+      };
+      if (msg === 'listening' && grpc !== undefined) resolve([grpc, http]);
       else if (level !== undefined && level !== 'info') console.error(line);
     });
   });
   const connect = () => connectPush(address, credentials);
-  return { address, connect, pids: { server: child.pid as number }, stop };
+  const answering = http === undefined ? {} : { listeners: { http, grpc: address } };
+  return { address, connect, ...answering, pids: { server: child.pid as number }, stop };
 }
