@@ -84,7 +84,7 @@ local isLogged, isSameLog, index = ARGV[6] ~= '', seen[3] == ARGV[6], tonumber(A
 local isDeleted = isSameLog and index <= (tonumber(seen[4] or '') or -1)
 if isLogged and string.find(seen[3] or '', ARGV[6] .. '+', 1, true) == 1 then isDeleted = true end
 -- To look at all at once costs least, and mostly none is there. Equal times may be in one call, too.
-local areNew = isIndex and redis.call('EXISTS', unpack(KEYS, 3)) == 0
+local areNew = isIndex and redis.call('EXISTS', KEYS[3], unpack(KEYS, 4)) == 0
 local outcomes, named, newest, oldest, latest, ttl = {}, {}, nil, nil, -1, 0
 local newestTime, oldestTime, nothing = -1, math.huge, {}
 for i = 3, #KEYS do
