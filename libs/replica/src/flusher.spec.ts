@@ -158,6 +158,19 @@ describe('flush', () => {
     expect(bench.target.written).toHaveLength(42);
   });
 
+  test('what a full write leaves waits no longer when its time has passed meanwhile', async () => {
+    const bench = newBench();
+    Object.assign(bench.target, { gatherMs: 60_000, writeBytes: 1_000 });
+    await bench.clock.advance(1_700);
+    bench.target.isFailing = true;
+    await bench.submit(...Array.from({ length: 40 }, (_, i) => report('a', bench.now - i)));
+    await bench.submit(report('b', bench.now));
+    await bench.clock.advance(70_000);
+    bench.target.isFailing = false;
+    await bench.clock.advance(2_500);
+    expect(bench.target.written).toHaveLength(41);
+  });
+
   test('gathers for a store that takes few large writes, but not when it stops', async () => {
     const bench = newBench();
     Object.assign(bench.target, { gatherMs: 500 });

@@ -24,20 +24,15 @@ import type { Report } from '@ringwatch/metrics';
 import { carry, NEVER_REACHED } from './carry.ts';
 import { FlushProgress } from './flush-progress.ts';
 import type { FlusherOptions } from './flusher-options.ts';
+import { Gathering, WRITE_BYTES } from './gathering.ts';
 import type { StoreIdentity } from '@ringwatch/partition';
 import { logNameOf, type FlushMark, type LogPosition, type StoreOutcome } from './ports.ts';
 import { deletionsAfter, lossOf, resumptionOf } from './resumption.ts';
 import { forgottenHosts, reportsOf, type RetainedEntry } from './retained-log.ts';
 
-/** Of the log, in one write; an entry is never parted. */
-const WRITE_BYTES = 64 * 1024;
 const BACKOFF_BASE_MS = 100;
 const BACKOFF_MAX_MS = 2_000;
 const DRAIN_POLL_MS = 20;
-/** Of the time for which reports gather: partitions write spread over so much of it. */
-const SPREAD_PART = 0.1;
-/** Of it, for so much longer reports gather: what hosts tell of its end has come by then. */
-const LATE_PART = 0.02;
 /** While reports gather, their bytes are looked at this often. */
 const GATHER_LOOK_MS = 250;
 /** An idle target is asked how it is this often, milliseconds. */
@@ -61,13 +56,14 @@ export class Flusher {
   #detail = '';
   #wake: (() => void) | undefined;
   #running: Promise<void> | undefined;
-  /** Up to here reports have gathered for long enough. */
-  #gathered = 0;
+  readonly #gathering: Gathering;
   /** From the begin of the end on nothing gathers any more. */
   readonly #drain = new AbortController();
   readonly #stop = new AbortController();
 
-  constructor(private readonly options: FlusherOptions) {}
+  constructor(private readonly options: FlusherOptions) {
+    this.#gathering = new Gathering(options);
+  }
 
   /** What the target has now; undefined before it was asked who it is. */
   get mark(): FlushMark | undefined {
@@ -273,37 +269,20 @@ export class Flusher {
     return true;
   }
 
-  /**
-   * See {@link StorageTarget.gatherMs}. What a full write leaves goes on gathering: it would make chunks of a
-   * row or two. Ends early when the target has become another one.
-   */
+  /** Waits until a write is due. Ends early when the target has become another one. */
   async #gather(): Promise<void> {
-    if (this.flushed < this.#gathered) return;
-    await this.#waitForMore();
-    if (!this.#hasFullWrite()) this.#gathered = this.options.state.appliedIndex;
-  }
-
-  #hasFullWrite(): boolean {
-    const { retained, target } = this.options;
-    return retained.ledger.bytesAfter(this.flushed) >= (target.writeBytes ?? WRITE_BYTES);
-  }
-
-  async #waitForMore(): Promise<void> {
-    const { clock, retained, target, random, nowMs } = this.options;
-    const { gatherMs = 0 } = target;
+    const { clock } = this.options;
     const { signal } = this.#drain;
-    if (gatherMs === 0 || retained.newestReports <= this.flushed) return;
-    const spreadMs = (LATE_PART + random.next() * SPREAD_PART) * gatherMs;
-    const untilMs = clock.monotonicMs() + gatherMs - (nowMs() % gatherMs) + spreadMs;
     let probedAtMs = clock.monotonicMs();
-    while (!signal.aborted && !this.#isOther && !this.#hasFullWrite()) {
-      const leftMs = untilMs - clock.monotonicMs();
-      if (leftMs <= 0) return;
+    while (!signal.aborted && !this.#isOther) {
+      const leftMs = this.#gathering.leftMs(this.flushed);
+      if (leftMs === 0) return;
       await sleep(clock, Math.min(leftMs, GATHER_LOOK_MS), signal);
       if (clock.monotonicMs() - probedAtMs < PROBE_EVERY_MS) continue;
       probedAtMs = clock.monotonicMs();
       await this.#probe();
     }
+    this.#gathering.end();
   }
 
   async #flushNext(): Promise<void> {
