@@ -5,7 +5,7 @@
  *    but no longer than it would have without that write.
  * 2. What has gathered when the time is over is written as a whole, however many writes it takes.
  *
- * Tested by flusher.spec.ts.
+ * Tested by gathering.spec.ts.
  */
 import type { FlusherOptions } from './flusher-options.ts';
 
