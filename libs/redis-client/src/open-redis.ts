@@ -7,7 +7,7 @@
 import { readFileSync } from 'node:fs';
 import { Fault, silentLogger, type Logger } from '@ringwatch/kernel';
 import { Cluster, Redis, type RedisOptions } from 'ioredis';
-import { isReconnectReply, isReply } from './redis-fault.ts';
+import { isClosed, isReconnectReply, isReply } from './redis-fault.ts';
 import { parseRedisUrl, type RedisAddress } from './redis-url.ts';
 import { isCluster } from './server-info.ts';
 
@@ -16,8 +16,6 @@ import { isCluster } from './server-info.ts';
 for (const key in Object.create(String.prototype)) void key;
 
 const RECONNECT_MAX_MS = 500;
-/** What ioredis says then. */
-const CLOSED = 'Connection is closed.';
 /** Each attempt to connect ends within this time, and says why. */
 const REASON_MS_MAX = 2_000;
 
@@ -131,7 +129,7 @@ export function reasonsOf(client: Redis | Cluster, logger: Logger): RedisConnect
 export function revive(redis: Redis): void {
   let isCutOff = false;
   // One that was closed by its owner tells of no error.
-  redis.on('error', ({ message }: Error) => (isCutOff = message === CLOSED));
+  redis.on('error', (error: Error) => (isCutOff = isClosed(error)));
   redis.on('end', () => {
     const isWanted = isCutOff && typeof redis.options.retryStrategy?.(1) === 'number';
     isCutOff = false;

@@ -52,6 +52,20 @@ test('one that failed is made again for who waits, and after 5 s for who does no
   expect(check.refusal).toBeUndefined();
 });
 
+test('one whose connection is cut is made again, once', async () => {
+  let cuts = 1;
+  const url = await fakeRedis((name) => {
+    if (name === 'info') return '+redis_version:7.2.4';
+    return name === 'get' && cuts-- > 0 ? undefined : '+OK';
+  });
+  const check = new RedisCheck({ url, commands: [['get', 'k']] });
+  await check.pass();
+  expect(check.refusal).toBeUndefined();
+  cuts = 2;
+  check.forget();
+  await expect(check.pass()).rejects.toThrow('closed');
+});
+
 test('a server that is not there is named in the words of the system', async () => {
   const check = new RedisCheck({ url: 'redis://127.0.0.1:1', commands: [] });
   await expect(check.pass()).rejects.toThrow('ECONNREFUSED');

@@ -7,6 +7,7 @@ import { systemClock } from '@ringwatch/kernel/system';
 import { Redis } from 'ioredis';
 import { checkCommands, type RedisCommand } from './check-commands.ts';
 import { optionsOf, PROBE_OPTIONS, reasonsOf, type RedisConnection } from './open-redis.ts';
+import { isCut } from './redis-fault.ts';
 import { parseRedisUrl, type RedisAddress } from './redis-url.ts';
 import { checkServerInfo, readServerInfo } from './server-info.ts';
 
@@ -71,7 +72,11 @@ export class RedisCheck {
 
   #begin(): Promise<void> {
     this.#askedAtMs = this.#clock.monotonicMs();
-    const check = this.#ask().then(
+    // A connection that was cut, by CLIENT KILL for one, says nothing of the next one.
+    const answer = this.#ask().catch((error: unknown) =>
+      isCut(error) ? this.#ask() : Promise.reject(error),
+    );
+    const check = answer.then(
       () => this.#take(undefined),
       (error: unknown) => {
         if (this.#newest === check) this.#newest = undefined;

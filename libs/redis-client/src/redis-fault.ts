@@ -63,6 +63,16 @@ export function isReply(error: unknown): error is Error {
   return error instanceof Error && error.name === 'ReplyError';
 }
 
+/** True when the connection ended, and neither the server nor the system gave a reason. */
+export function isClosed(error: unknown): boolean {
+  return error instanceof Error && error.message === 'Connection is closed.';
+}
+
+/** True when a command met a connection that had ended, or ended while it waited. */
+export function isCut(error: unknown): boolean {
+  return isClosed(error) || (error instanceof Error && error.message.startsWith(NOT_CONNECTED));
+}
+
 /** True when the user may not run the command, or not on these keys or channels. */
 export function isDenied(error: unknown): error is Error {
   return error instanceof Error && error.message.startsWith('NOPERM');

@@ -301,16 +301,23 @@ describe.runIf(redis.available)(`redis${why}`, () => {
     await client.call('ACL', 'SETUSER', name, 'on', '>first', '~*', '+@all');
     const { host } = new URL(url);
     const at = `redis://${name}@${host}?password-file=${file}`;
-    const store = new RedisStore({ url: at, keyspace: new Keyspace({ prefix: name }) });
+    const clock = new FakeClock();
+    const store = new RedisStore({ url: at, keyspace: new Keyspace({ prefix: name }), clock });
+    // It tries a new connection every 5 s, in the background.
+    const caveatLater = async (): Promise<string | undefined> => {
+      await clock.advance(5_000);
+      await store.identity();
+      return store.caveat;
+    };
     await expect.poll(() => store.identity().catch(() => undefined)).toBeDefined();
-    await writeFile(file, 'second');
     await client.call('ACL', 'SETUSER', name, 'resetpass', '>second');
+    await expect.poll(caveatLater, { timeout: 5_000 }).toContain('WRONGPASS');
+    await writeFile(file, 'second');
     await client.call('CLIENT', 'KILL', 'USER', name);
     const write = (): Promise<unknown> =>
       store.write([reportOf('a', 1, { x: 1 })], FOR_A_MINUTE).catch(() => undefined);
     await expect.poll(write, { timeout: 5_000 }).toBeDefined();
-    await store.identity(true);
-    expect(store.caveat).toBeUndefined();
+    await expect.poll(caveatLater, { timeout: 5_000 }).toBeUndefined();
     await store.close();
     await client.call('ACL', 'DELUSER', name);
     await client.quit();
