@@ -42,6 +42,12 @@ export interface MovedHost {
   readonly staying: number;
 }
 
+/** start <= timestamp < end, Unix seconds. */
+interface Span {
+  readonly start: number;
+  readonly end: number;
+}
+
 /** Read and copied together: a minute of raw reports, or a window of packed history. */
 const RAW_SECONDS = 60;
 const WINDOW_REPORTS_MAX = 100_000;
@@ -55,11 +61,8 @@ export async function moveHost(hostId: string, options: MoveHostOptions): Promis
     const { from, to } = store;
     if ('summaryValues' in from && 'summaryValues' in to)
       await copyRollups(hostId, from.summaryValues, to.summaryValues, options.nowMs());
-    const seconds = 'windowSeconds' in from ? from.windowSeconds : RAW_SECONDS;
-    const oldest = (await from.range(hostId, 0, Infinity, 1)).reports[0]?.timestamp ?? Infinity;
-    const newest = (await from.host(hostId))?.latest.timestamp ?? 0;
-    for (let start = Math.floor(newest / seconds) * seconds; start + seconds > oldest; start -= seconds) {
-      const moved = await copyReports(hostId, { start, end: start + seconds }, store, options);
+    for (const span of await spansOf(hostId, from)) {
+      const moved = await copyReports(hostId, span, store, options);
       copied += moved.copied;
       staying += moved.staying;
     }
@@ -68,9 +71,26 @@ export async function moveHost(hostId: string, options: MoveHostOptions): Promis
   return { copied, staying };
 }
 
+/**
+ * All times, newest first. The outermost spans are open: what cannot be read, or is not in the host's
+ * metadata, may lie before the oldest report or after the newest one.
+ */
+async function spansOf(hostId: string, from: MovedStore['from']): Promise<readonly Span[]> {
+  const seconds = 'windowSeconds' in from ? from.windowSeconds : RAW_SECONDS;
+  const oldest = (await from.range(hostId, 0, Infinity, 1)).reports[0]?.timestamp ?? Infinity;
+  const newest = (await from.host(hostId))?.latest.timestamp ?? 0;
+  const spans: Span[] = [];
+  let end = Infinity;
+  for (let start = Math.floor(newest / seconds) * seconds; start > oldest; start -= seconds) {
+    spans.push({ start, end });
+    end = start;
+  }
+  return [...spans, { start: 0, end }];
+}
+
 async function copyReports(
   hostId: string,
-  { start, end }: { readonly start: number; readonly end: number },
+  { start, end }: Span,
   { from, to, retentionMs }: MovedStore,
   { settled, nowMs, pace }: MoveHostOptions,
 ): Promise<MovedHost> {
@@ -81,8 +101,10 @@ async function copyReports(
     return reports.filter((report) => !there.has(checksumOf(report)));
   };
   const { reports, unreadable } = await read(from);
+  // Behind a full answer there may be more.
+  const unread = unreadable.length + (reports.length === WINDOW_REPORTS_MAX ? 1 : 0);
   const copied = reports.length === 0 ? [] : await lacking(reports);
-  if (copied.length === 0) return { copied: 0, staying: unreadable.length };
+  if (copied.length === 0) return { copied: 0, staying: unread };
   await pace(copied.length);
   await to.write(copied, { retentionMs, nowMs: nowMs(), logged: settled });
   // What was deleted or has expired meanwhile is in neither.
@@ -91,7 +113,7 @@ async function copyReports(
   const isExpiring = ({ timestamp }: Report): boolean =>
     Math.abs(timestamp * 1_000 - expiresMs) < EXPIRING_MS;
   const staying = left.filter((report) => !isExpiring(report)).length;
-  return { copied: copied.length - left.length, staying: staying + unreadable.length };
+  return { copied: copied.length - left.length, staying: staying + unread };
 }
 
 /** Over all that a report says. */

@@ -92,13 +92,28 @@ describe.runIf(redis.available)('a host that moves', () => {
     expect(await agesIn(first, 'older')).toEqual([1_800, 1]);
   });
 
-  test('stays while a report of it cannot be read', async () => {
-    await write(first, 'newer', [2, 1], 7);
+  test.each([
+    { which: 'its oldest report', ages: [200, 1], unreadable: 200 },
+    { which: 'one in the middle', ages: [200, 100, 1], unreadable: 100 },
+    { which: 'its only report', ages: [1], unreadable: 1 },
+  ])('stays while $which cannot be read', async ({ ages, unreadable }) => {
+    const hostId = `unreadable-${unreadable}`;
+    const key = `${run}-first:monitor:metrics:${hostId}:${now - unreadable}`;
+    await write(first, hostId, ages, 7);
     const client = new Redis(url);
-    await client.hset(`${run}-first:monitor:metrics:newer:${now - 2}`, 'codec', 'of a later version');
-    expect(await move('newer', first, second, 20)).toEqual({ copied: 1, staying: 1 });
-    expect(await client.exists(`${run}-first:monitor:metrics:newer:${now - 2}`)).toBe(1);
+    await client.hset(key, 'codec', 'of a later version');
+    expect(await move(hostId, first, second, 20)).toEqual({ copied: ages.length - 1, staying: 1 });
+    expect(await client.exists(key)).toBe(1);
     await client.quit();
+  });
+
+  test('takes all along when its metadata is lost', async () => {
+    await write(first, 'unknown', [200, 1], 7);
+    const client = new Redis(url);
+    expect(await client.del(`${run}-first:monitor:hosts:unknown`)).toBe(1);
+    await client.quit();
+    expect(await move('unknown', first, second, 20)).toEqual({ copied: 2, staying: 0 });
+    expect(await agesIn(second, 'unknown')).toEqual([200, 1]);
   });
 
   test('stays deleted when it was deleted meanwhile', async () => {
