@@ -91,12 +91,14 @@ test('the thread begins with a large write, ends when no more come, and begins a
   expect((await pack(reports)).every(({ ahead }) => ahead !== undefined)).toBe(true);
 });
 
-test('a thread that hangs is ended, and its batches are left to the store', async () => {
+test('a thread that hangs is ended though more work comes, and its batches are left to the store', async () => {
   const { clock, pack } = threadOf(programOf('setInterval(() => {}, 1000)'));
   const reports = anyReports(new SeededRandom(1)).filter(({ hostId }) => hostId !== 'host-0');
   const packed = pack(reports);
-  await clock.advance(30_000);
-  expect(await packed).toEqual(batchesOf(reports, 600));
+  await clock.advance(20_000);
+  const later = pack(reports);
+  await clock.advance(10_000);
+  for (const batches of [packed, later]) expect(await batches).toEqual(batchesOf(reports, 600));
 });
 
 test.each([

@@ -3,7 +3,7 @@
  * are. A store loses nothing without it: what was not packed ahead it packs itself.
  *
  * 1. Its chunks have the bytes of those that `packReports` makes.
- * 2. A thread that fails costs no write, and the next large one starts another.
+ * 2. A thread that fails or hangs costs no write, and the next large one starts another.
  * 3. The thread is there only while it has work, and {@link IDLE_MS} longer: a small fleet never starts it.
  *
  * Tested by pack-thread.spec.ts.
@@ -103,9 +103,8 @@ export class PackThread {
     const { worker, waiting, spares } = this.#running;
     const cells = count > JOB_CELLS ? new Float64Array(count) : (spares.pop() ?? new Float64Array(JOB_CELLS));
     worker.postMessage(jobOf(planned, cells), [cells.buffer]);
-    // This also ends a thread that hangs.
-    this.#cancelEnd?.();
-    this.#cancelEnd = this.options.clock.after(IDLE_MS, () => void this.end());
+    // More work is no sign that the thread lives.
+    if (waiting.length === 0) this.#endUnlessAnswered(this.#running);
     const answer = await new Promise<PackAnswer | undefined>((resolve) => waiting.push(resolve));
     if (answer === undefined) return planned.map(({ batch }) => batch);
     if (count <= JOB_CELLS && spares.length < SPARES_MAX) spares.push(answer.cells);
@@ -118,6 +117,16 @@ export class PackThread {
     });
   }
 
+  /** Ends a thread that stays silent: it is idle, or hangs. */
+  #endUnlessAnswered({ waiting }: Running): void {
+    const { clock, logger } = this.options;
+    this.#cancelEnd?.();
+    this.#cancelEnd = clock.after(IDLE_MS, () => {
+      if (waiting.length > 0) logger.warn({ jobs: waiting.length }, 'the thread that packs reports hangs');
+      void this.end();
+    });
+  }
+
   /** Undefined: the system has no thread to give. */
   #start(): Running | undefined {
     const { workerUrl, logger } = this.options;
@@ -126,7 +135,10 @@ export class PackThread {
     try {
       const running: Running = { worker: new Worker(workerUrl), waiting: [], spares: [] };
       running.worker
-        .on('message', (answer: PackAnswer) => running.waiting.shift()?.(answer))
+        .on('message', (answer: PackAnswer) => {
+          running.waiting.shift()?.(answer);
+          if (this.#running === running) this.#endUnlessAnswered(running);
+        })
         .on('error', failed)
         .on('exit', () => {
           if (this.#running === running) this.#running = undefined;
