@@ -37,5 +37,7 @@ export function preferMemory(): void {
  */
 export function preferSpeed(): void {
   setFlagsFromString('--heap-growing-percent=100');
-  setFlagsFromString('--external-memory-accounted-in-global-limit');
+  // An older V8 would print that it does not know this one.
+  if (Number.parseInt(process.versions.node, 10) >= 24)
+    setFlagsFromString('--external-memory-accounted-in-global-limit');
 }

@@ -1,5 +1,14 @@
-import type { ServerInterceptor } from '@grpc/grpc-js';
-import { expect, test } from 'vitest';
+import { promisify } from 'node:util';
+import {
+  Client,
+  credentials,
+  Server,
+  ServerCredentials,
+  status,
+  type ServerDuplexStream,
+  type ServerInterceptor,
+} from '@grpc/grpc-js';
+import { expect, onTestFinished, test } from 'vitest';
 import { answerTogether, UNSENT_MAX } from './answer-together.ts';
 
 type Arguments = Parameters<ServerInterceptor>;
@@ -31,4 +40,28 @@ test('answers leave together and in order, and no more of them than may wait for
 test('the messages of a subscription, which may be large, leave one by one', () => {
   const { read } = counting(false);
   expect([read(), read()]).toEqual([[0], [1]]);
+});
+
+test('an answer that is too large ends the call with its status, after those before it', async () => {
+  const same = (bytes: Buffer): Buffer => bytes;
+  const server = new Server({ interceptors: [answerTogether], 'grpc.max_send_message_length': 10 });
+  const answer = (call: ServerDuplexStream<Buffer, Buffer>): void => {
+    for (const length of [1, 2, 11, 3, 4]) call.write(Buffer.alloc(length));
+  };
+  server.register('/a/b', answer, same, same, 'bidi');
+  const port = await promisify(server.bindAsync.bind(server))(
+    '127.0.0.1:0',
+    ServerCredentials.createInsecure(),
+  );
+  const client = new Client(`127.0.0.1:${port}`, credentials.createInsecure());
+  onTestFinished(() => {
+    client.close();
+    server.forceShutdown();
+  });
+  const lengths: number[] = [];
+  const stream = client.makeBidiStreamRequest('/a/b', same, same, { deadline: Date.now() + 5_000 });
+  stream.on('data', ({ length }: Buffer) => lengths.push(length));
+  const ended = await new Promise((resolve) => stream.on('error', resolve));
+  expect(ended).toMatchObject({ code: status.RESOURCE_EXHAUSTED });
+  expect(lengths).toEqual([1, 2]);
 });

@@ -4,6 +4,7 @@
  * answers to a stream of requests leave together.
  *
  * 1. A client that does not read holds the handler back all the same, after {@link UNSENT_MAX} messages.
+ * 2. A message that grpc-js refuses ends the call with that status. For this it is the first interceptor.
  *
  * Tested by answer-together.spec.ts.
  */
@@ -15,9 +16,17 @@ export const answerTogether: ServerInterceptor = ({ requestStream, responseStrea
   requestStream && responseStream ? new PipelinedCall(call) : new ServerInterceptingCall(call);
 
 class PipelinedCall extends ServerInterceptingCall {
+  readonly #wire: object;
   #unsent = 0;
 
+  constructor(wire: Parameters<ServerInterceptor>[1]) {
+    super(wire);
+    this.#wire = wire;
+  }
+
   override sendMessage(message: unknown, sendNext: () => void): void {
+    // grpc-js tells no interceptor that it has ended the call, and one more message keeps the status back.
+    if ('wantTrailers' in this.#wire && this.#wire.wantTrailers === true) return;
     const isFull = ++this.#unsent >= UNSENT_MAX;
     super.sendMessage(message, () => {
       this.#unsent--;
