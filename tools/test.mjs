@@ -16,7 +16,7 @@ import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'no
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs, stripVTControlCharacters } from 'node:util';
-import { startServices } from './services/index.mjs';
+import { ensureChromium, ensureStrace, startServices } from './services/index.mjs';
 
 const USAGE = `usage: npm test -- [--affected BASE] [PHASE ...]
 
@@ -53,7 +53,7 @@ const BENCHES = {
 const E2E = { name: 'e2e', commands: [nx(['e2e'])], report: 'e2e' };
 /**
  * One turn after the other; the lanes of a turn at the same time: contracts wait more than they compute.
- * Redis and Consul are installed and started beside the first, which does not need them.
+ * Servers and other programs are installed, and the servers started, beside the first, which needs none.
  */
 const TURNS = [
   [[STATIC]],
@@ -211,6 +211,8 @@ function runTurn(lanes) {
 async function openServices() {
   const fromMs = performance.now();
   services = await startServices();
+  // The tests that need them say why when they cannot be had.
+  if (wanted.length === 0) for (const ensure of [ensureChromium, ensureStrace]) await ensure();
   const { redisUrl, consulUrl, reasons } = services;
   if (redisUrl !== undefined) env.RINGWATCH_TEST_REDIS_URL = redisUrl;
   if (consulUrl !== undefined) env.RINGWATCH_TEST_CONSUL_URL = consulUrl;
