@@ -27,6 +27,11 @@ test.each([
   expect(placeOf(URL, storage && ({ ...storage, addresses: [...storage.addresses] } as never))).toBe(place);
 });
 
+test('a document does not take TLS away', () => {
+  const storage = { mode: 'standalone', addresses: ['other:1'], tls: false };
+  expect(placeOf('rediss://app:secret@first:6379', storage as never)).toMatch(/^rediss:.*@other:1/);
+});
+
 test.each([
   ['storage_cluster_unknown', undefined],
   ['storage_cluster_invalid', { mode: 'standalone', addresses: ['127.0.0.1:70000'] }],

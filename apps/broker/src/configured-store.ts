@@ -186,7 +186,8 @@ export function placeOf(url: string, storage: StorageCluster | undefined): strin
   return formatRedisUrl({
     ...login,
     mode,
-    isTls: tls,
+    // A document cannot have the password sent in the clear.
+    isTls: tls || login.isTls,
     nodes: addresses.flatMap((address) => parseRedisUrl(`redis://${address}`).nodes),
     database: mode === 'cluster' ? 0 : database,
     ...(masterName !== undefined && { primary: masterName }),
