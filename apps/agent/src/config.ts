@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import { checkHostId, checkLabels, DEFAULT_LIMITS } from '@ringwatch/metrics';
-import { commonFields, durationMsField, urlsField } from '@ringwatch/service';
+import { commonFields, consulTokenFields, durationMsField, urlsField } from '@ringwatch/service';
 import { z } from 'zod';
 
 const MIB = 1024 * 1024;
@@ -32,7 +32,7 @@ export const agentConfig = z.object({
     ['http', 'https'],
     'Consul, or a config-sync with the embedded one, where brokers are found',
   ),
-  consulToken: z.string().min(1).optional().describe('ACL token for Consul').meta({ secret: true }),
+  ...consulTokenFields(),
   hostId: z
     .string()
     .refine((id) => checkHostId(id, DEFAULT_LIMITS) === undefined, 'not a valid host id')

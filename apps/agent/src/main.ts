@@ -6,6 +6,7 @@ import { Fault } from '@ringwatch/kernel';
 import { acquireFileLock, systemClock } from '@ringwatch/kernel/system';
 import {
   authorityOf,
+  consulLoginOf,
   HealthServer,
   IN_CONFIGURATION,
   logListening,
@@ -33,16 +34,15 @@ await runService(service, async () => {
     throw new Fault('invalid_argument', 'an agent has no configuration to follow');
   await mkdir(dataDir, { recursive: true });
   lifecycle.on('close', 'lock', acquireFileLock(join(dataDir, 'lock')));
-  const { consulUrl: url, consulToken: token } = config;
+  const certificates = processCertificates(config.certificates, 'agent', service, systemClock);
   const addresses = await ServiceAddresses.open({
     given: config.brokers,
-    consul: url === undefined ? undefined : { url, token },
+    consul: consulLoginOf(config, certificates),
     service: BROKER_SERVICE,
     fallback: BROKERS_DEFAULT,
   });
   if (!addresses.areKnown) logger.warn({ brokers: BROKERS_DEFAULT }, NO_BROKERS);
   lifecycle.on('close', 'addresses', () => addresses.close());
-  const certificates = processCertificates(config.certificates, 'agent', service, systemClock);
   const https = httpsOf(config.https, certificates);
   const { tokenFile, authority } = config;
   const credentials =

@@ -2,7 +2,14 @@ import { join } from 'node:path';
 import { REPLICAS_MAX } from '@ringwatch/hash-ring';
 import { parsePrimaryUrl, parseRedisUrl } from '@ringwatch/redis-client';
 import { CHUNK_WINDOW_SECONDS } from '@ringwatch/redis-keyspace';
-import { commonFields, durationMsField, parsedField, portField, urlsField } from '@ringwatch/service';
+import {
+  commonFields,
+  consulTokenFields,
+  durationMsField,
+  parsedField,
+  portField,
+  urlsField,
+} from '@ringwatch/service';
 import { z } from 'zod';
 
 const MIB = 1024 * 1024;
@@ -62,7 +69,7 @@ export const brokerConfig = z.object({
     ['http', 'https'],
     'Consul, or a config-sync with the embedded one; absent means default settings',
   ),
-  consulToken: z.string().min(1).optional().describe('ACL token for Consul').meta({ secret: true }),
+  ...consulTokenFields(),
   configRedisUrl: parsedField(
     parsePrimaryUrl,
     'Redis that holds the fast copy of the configuration; default: that of --redis-url, if it is no cluster',

@@ -12,11 +12,13 @@ import { LIMITS_CEILING } from '@ringwatch/metrics';
 import { parseRedisUrl } from '@ringwatch/redis-client';
 import {
   Clients,
+  consulLoginOf,
   healthOf,
   HealthServer,
   type Https,
   type ProcessLogger,
   TrustedProxies,
+  type ConsulLogin,
   type ServiceProcess,
 } from '@ringwatch/service';
 import { bootstrap, grpcGuests, type RunningApp } from '@ringwatch/service/nest';
@@ -55,7 +57,7 @@ const STARTING = 'start';
  */
 export async function startBroker(service: ServiceProcess<BrokerConfig>): Promise<RunningApp> {
   const { config, logger, lifecycle, metrics, readiness } = service;
-  const { consulUrl, consulToken, redisUrl, dataDir, restore } = config;
+  const { redisUrl, dataDir, restore } = config;
   const isCluster = redisUrl !== undefined && parseRedisUrl(redisUrl).mode === 'cluster';
   const { configRedisUrl = isCluster ? undefined : redisUrl } = config;
   const clock = systemClock;
@@ -66,12 +68,13 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const stopProbes = await answerProbes(service, httpsOf(config.https, certificates));
   if (restore !== undefined) await restoreSnapshot(restore, dataDir, certificates?.current.member.name);
   const folder = foldersOf(dataDir).config;
-  const reader = await openConfigReader({ consulUrl, consulToken, redisUrl: configRedisUrl, folder, logger });
+  const consul = consulLoginOf(config, certificates);
+  const reader = await openConfigReader({ consul, redisUrl: configRedisUrl, folder, logger });
   lifecycle.on('close', 'settings', () => reader.close());
   followAccess(service.access, reader);
   const settings = new SettingsHolder(reader, redisUrl !== undefined);
   const onBroken = (fault: Fault): void => endAtOnce(logger, fault);
-  const directory = openDirectory(service);
+  const directory = openDirectory(service, consul);
   if (directory !== undefined) lifecycle.on('close', 'directory', () => directory.close());
   const membership = await openMembership({ config, certificates, clock, logger, directory });
   lifecycle.on('close', 'membership', membership.close);
@@ -126,18 +129,17 @@ function grpcOf({ access }: ServiceProcess, certificates: Certificates | undefin
   return { package: PACKAGE, packageDefinition, ...guardedGrpc(certificates, { rolesOf, guests }) };
 }
 
-function openDirectory({
-  config,
-  logger,
-  readiness,
-}: ServiceProcess<BrokerConfig>): ConsulDirectory | undefined {
-  const { consulUrl: url, consulToken: token, bootstrapExpect, peers } = config;
-  if (bootstrapExpect !== undefined && (url === undefined || peers.length > 0)) {
+function openDirectory(
+  { config, logger, readiness }: ServiceProcess<BrokerConfig>,
+  consul: ConsulLogin | undefined,
+): ConsulDirectory | undefined {
+  const { bootstrapExpect, peers } = config;
+  if (bootstrapExpect !== undefined && (consul === undefined || peers.length > 0)) {
     const detail = '--bootstrap-expect needs --consul-url, and goes without --peers';
     throw new Fault('failed_precondition', detail, { reason: 'bootstrap_without_consul' });
   }
-  if (url === undefined) return undefined;
-  return new ConsulDirectory({ consul: { url, token }, health: () => healthOf(readiness), logger });
+  if (consul === undefined) return undefined;
+  return new ConsulDirectory({ consul, health: () => healthOf(readiness), logger });
 }
 
 /** Answers those who ask how it is while the other listeners are closed, for that may take long. */

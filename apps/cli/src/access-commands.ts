@@ -1,6 +1,6 @@
 /** `ringwatch access`: the tokens that clients need, and what each may do. */
 import { randomBytes } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import {
   hashOf,
   partsOf,
@@ -18,19 +18,20 @@ import { EXIT, Failure, type GlobalFlags } from './broker-api.ts';
 import { table } from './cluster-view.ts';
 import { alone, replace, withRules, type RulesPlace } from './rules-place.ts';
 
+const OWNER_ONLY = 0o600;
 const DAY_MS = 86_400_000;
 const ROLES: AccessDocument['roles'] = {
   admin: ['report', 'read', 'metrics', 'configure', 'operate'],
   viewer: ['read'],
   sender: ['report'],
   scraper: ['metrics'],
-  process: ['configure'],
 };
 
 interface Flags {
   readonly file: string;
   readonly role: string;
   readonly days?: string;
+  readonly out: string;
 }
 
 const fileOption = (): Option =>
@@ -47,12 +48,8 @@ export function addAccessCommands(program: Command): void {
     .command('init')
     .description(`makes the rules, with the roles ${Object.keys(ROLES).join(', ')} and a token for you`)
     .addOption(fileOption())
-    .action(({ file }: Flags) =>
-      within(file, async (rules) => {
-        if ((await rules.read()) !== undefined) throw new Failure(`${file} has some already`);
-        await addToken(rules, { version: 1, roles: ROLES, tokens: {} }, 'first operator', { role: 'admin' });
-      }),
-    );
+    .option('--out <file>', 'for the token, which only you can read; - prints it', 'operator.token')
+    .action(({ file, out }: Flags) => within(file, (rules) => init(rules, file, out)));
 
   access
     .command('token <name>')
@@ -61,7 +58,9 @@ export function addAccessCommands(program: Command): void {
     .requiredOption('--role <role>', 'one of those in the rules')
     .option('--days <number>', 'how long it is valid; default: until it is revoked')
     .action((name: string, flags: Flags) =>
-      within(flags.file, async (rules) => addToken(rules, await read(rules), name, flags)),
+      within(flags.file, async (rules) => {
+        process.stdout.write(await addToken(rules, await read(rules), name, flags));
+      }),
     );
 
   access
@@ -104,6 +103,23 @@ export function addAccessCommands(program: Command): void {
     );
 }
 
+async function init(rules: RulesPlace, place: string, out: string): Promise<void> {
+  if ((await rules.read()) !== undefined) throw new Failure(`${place} has some already`);
+  const begin = (): Promise<string> =>
+    addToken(rules, { version: 1, roles: ROLES, tokens: {} }, 'first operator', { role: 'admin' });
+  if (out === '-') return void process.stdout.write(await begin());
+  if (existsSync(out)) throw new Failure(`${out} is there already: name another file with --out`);
+  // Before the rules: they would be of no use with a token that could not be kept.
+  writeFileSync(out, '', { flag: 'wx', mode: OWNER_ONLY });
+  try {
+    writeFileSync(out, await begin());
+  } catch (error) {
+    rmSync(out);
+    throw error;
+  }
+  process.stdout.write(`your token is in ${out}\n`);
+}
+
 function revoke(rules: RulesPlace, id: string): Promise<void> {
   return change(rules, id, (rule) => {
     if (rule.revoked !== undefined) throw new Failure(`${id} was revoked on ${rule.revoked}`);
@@ -118,12 +134,13 @@ async function change(rules: RulesPlace, id: string, changed: (rule: TokenRule) 
   await rules.write({ ...rest, tokens: { ...tokens, [id]: changed(rule) } });
 }
 
+/** @returns the token, as a line. */
 async function addToken(
   rules: RulesPlace,
   { tokens, ...rest }: AccessDocument,
   name: string,
   { role, days }: Pick<Flags, 'role' | 'days'>,
-): Promise<void> {
+): Promise<string> {
   if (days !== undefined && !/^[1-9]\d{0,4}$/.test(days))
     throw new Failure(`--days ${days} is no number of days`, EXIT.usage);
   const token = tokenOf(randomBytes(TOKEN_BYTES));
@@ -132,7 +149,7 @@ async function addToken(
     days === undefined ? {} : { expires: new Date(Date.now() + Number(days) * DAY_MS).toISOString() };
   const rule = { name, role, hash: hashOf(secret).toString('hex'), ...expires };
   await rules.write({ ...rest, tokens: { ...tokens, [id]: rule } });
-  process.stdout.write(`${token}\n`);
+  return `${token}\n`;
 }
 
 async function read(rules: RulesPlace): Promise<AccessDocument> {

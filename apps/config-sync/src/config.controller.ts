@@ -1,10 +1,15 @@
+import type { Metadata, ServerUnaryCall } from '@grpc/grpc-js';
 import { Controller } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
-import { ConfigStore } from '@ringwatch/config-store';
+import { ConfigStore, type WriteOptions } from '@ringwatch/config-store';
 import type * as wire from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import { Clients } from '@ringwatch/service';
+import { headersOf } from '@ringwatch/service/nest';
+import { memberIn } from '@ringwatch/tls';
 import { fromStored, fromWrite, parseValue } from './document-message.ts';
+
+type Call = Pick<ServerUnaryCall<unknown, unknown>, 'metadata' | 'getAuthContext'>;
 
 /** The gRPC handlers for documents. */
 @Controller()
@@ -15,31 +20,60 @@ export class ConfigController {
   ) {}
 
   @GrpcMethod('ConfigService', 'PutDocument')
-  async putDocument({ family, key, valueJson, ifVersion }: wire.PutDocumentRequest): Promise<wire.Document> {
-    this.#checkFamily(family);
-    const condition = ifVersion === undefined ? {} : { ifVersion };
-    return fromWrite(await this.store.putJson(family, key, parseValue(valueJson), condition));
+  async putDocument(
+    request: wire.PutDocumentRequest,
+    _metadata: Metadata,
+    call: Call,
+  ): Promise<wire.Document> {
+    const { family, key, valueJson } = request;
+    const options = this.#optionsOf(request, call);
+    return fromWrite(await this.store.putJson(family, key, parseValue(valueJson), options));
   }
 
   @GrpcMethod('ConfigService', 'GetDocument')
-  async getDocument({ family, key }: wire.GetDocumentRequest): Promise<wire.Document> {
+  async getDocument(
+    { family, key }: wire.GetDocumentRequest,
+    _metadata: Metadata,
+    call: Call,
+  ): Promise<wire.Document> {
+    this.#admit(family, call);
     return fromStored(await this.store.get(family, key));
   }
 
   @GrpcMethod('ConfigService', 'ListDocuments')
-  async listDocuments({ family }: wire.ListDocumentsRequest): Promise<wire.ListDocumentsReply> {
+  async listDocuments(
+    { family }: wire.ListDocumentsRequest,
+    _metadata: Metadata,
+    call: Call,
+  ): Promise<wire.ListDocumentsReply> {
+    this.#admit(family, call);
     return { documents: (await this.store.list(family)).documents.map(fromStored) };
   }
 
   @GrpcMethod('ConfigService', 'DeleteDocument')
-  async deleteDocument({ family, key, ifVersion }: wire.DeleteDocumentRequest): Promise<wire.Document> {
-    this.#checkFamily(family);
-    return fromWrite(await this.store.delete(family, key, ifVersion === undefined ? {} : { ifVersion }));
+  async deleteDocument(
+    request: wire.DeleteDocumentRequest,
+    _metadata: Metadata,
+    call: Call,
+  ): Promise<wire.Document> {
+    return fromWrite(await this.store.delete(request.family, request.key, this.#optionsOf(request, call)));
   }
 
-  /** Processes of any role may call this: who changes access rules says who that is, over HTTP. */
-  #checkFamily(family: string): void {
-    if (family !== 'access' || this.clients.access === undefined) return;
-    throw new Fault('permission_denied', 'access rules are written over HTTP', { reason: 'http_only' });
+  #optionsOf({ family, ifVersion }: wire.DeleteDocumentRequest, call: Call): WriteOptions {
+    // Without certificates gRPC is open to this machine.
+    if (family === 'access' && this.clients.access !== undefined)
+      throw new Fault('permission_denied', 'access rules are written over HTTP', { reason: 'http_only' });
+    return { by: this.#admit(family, call), ...(ifVersion !== undefined && { ifVersion }) };
+  }
+
+  /** @returns who calls, where that is known. @throws {Fault} when its token is for other families. */
+  #admit(family: string, call: Call): string | undefined {
+    const member = memberIn(call.getAuthContext().sslPeerCertificate?.subjectaltname);
+    if (member !== undefined) return `${member.role}/${member.name}`;
+    const headers = headersOf(call.metadata);
+    // Where there are certificates, the listener lets no other client in without a token.
+    if (headers.authorization === undefined) return undefined;
+    this.clients.check(headers, `configure:${family}`);
+    return this.clients.nameOf(headers);
   }
 }

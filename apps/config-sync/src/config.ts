@@ -1,5 +1,5 @@
 import { parsePrimaryUrl } from '@ringwatch/redis-client';
-import { commonFields, parsedField, portField, urlsField } from '@ringwatch/service';
+import { commonFields, consulTokenFields, parsedField, portField, urlsField } from '@ringwatch/service';
 import { z } from 'zod';
 
 /** The configuration of config-sync itself. */
@@ -12,7 +12,7 @@ export const configSyncConfig = z.object({
     .default('.ringwatch/config-sync')
     .describe('Folder of the last good copy and, without Consul, of the embedded store'),
   consulUrl: urlsField(['http', 'https'], 'Consul, the authority; absent means the embedded store'),
-  consulToken: z.string().min(1).optional().describe('ACL token for Consul').meta({ secret: true }),
+  ...consulTokenFields(),
   redisUrl: parsedField(parsePrimaryUrl, 'Redis that gets the fast copy; absent means none').meta({
     secret: true,
   }),

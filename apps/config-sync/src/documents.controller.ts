@@ -16,7 +16,8 @@ export class DocumentsController {
   ) {}
 
   @Get(':family')
-  async list(@Param('family') family: string): Promise<object> {
+  async list(@Param('family') family: string, @Headers() headers: IncomingHttpHeaders): Promise<object> {
+    this.clients.check(headers, `configure:${family}`);
     const { documents, unreadable } = await this.store.list(family);
     return { documents: documents.map((document) => this.answers.of(document)), unreadable };
   }
@@ -27,6 +28,7 @@ export class DocumentsController {
     @Param('key') key: string,
     @Res({ passthrough: true }) reply: FastifyReply,
   ): Promise<object> {
+    this.clients.check(reply.request.headers, `configure:${family}`);
     const document = await this.store.get(family, key);
     void reply.header('etag', etagOf(document.version));
     return this.answers.of(document);
@@ -55,6 +57,7 @@ export class DocumentsController {
   }
 
   #optionsOf(family: string, headers: IncomingHttpHeaders): WriteOptions {
+    this.clients.check(headers, `configure:${family}`);
     // Who may write them may do all the rest.
     if (family === 'access') this.clients.check(headers, 'operate');
     const { 'if-match': ifMatch, 'if-none-match': ifNoneMatch } = headers;

@@ -6,30 +6,33 @@
  * blocking query ends when its client goes away or the process stops. As many as may wait are
  * {@link BlockingQueries}'s matter; one too many gets 429, after which clients pause.
  */
-import { CONFIG_PREFIX } from '@ringwatch/config-store';
 import { CONSUL_PATH, handleConsulRequest, type EmbeddedConsul } from '@ringwatch/consul-client';
 import { toFault } from '@ringwatch/kernel';
-import { faultToProblem, isLocalPeer, peerOf, type Access, type TrustedProxies } from '@ringwatch/service';
-import type { FastifyInstance, RouteHandlerMethod } from 'fastify';
+import {
+  faultToProblem,
+  isLocalPeer,
+  peerOf,
+  type Access,
+  type Https,
+  type TrustedProxies,
+} from '@ringwatch/service';
+import type { FastifyInstance, FastifyReply, RouteHandlerMethod } from 'fastify';
 import { BlockingQueries } from './blocking-queries.ts';
-
-const KV_PATH = `${CONSUL_PATH}kv/`;
-const TXN_PATH = `${CONSUL_PATH}txn`;
-const RULES_PREFIX = `${CONFIG_PREFIX}access/`;
+import { mayChangeConfiguration, mayMember, type KvRequest } from './kv-rights.ts';
 
 export interface KvMount {
   readonly kv: EmbeddedConsul;
   readonly trustedProxies: TrustedProxies;
   readonly access?: Access | undefined;
+  /** Tells which clients are processes of the cluster. */
+  readonly https?: Https | undefined;
   /** Aborts when the process stops. */
   readonly stopping: AbortSignal;
 }
 
 /** Adds the store to `fastify`. */
-export async function mountKv(
-  fastify: FastifyInstance,
-  { kv, trustedProxies, access, stopping }: KvMount,
-): Promise<void> {
+export async function mountKv(fastify: FastifyInstance, mount: KvMount): Promise<void> {
+  const { kv, trustedProxies, stopping } = mount;
   const blocking = new BlockingQueries();
   const shareOf = (address: string): string | undefined =>
     isLocalPeer(address) || trustedProxies.has(address) ? undefined : address;
@@ -41,21 +44,14 @@ export async function mountKv(
       const query = new URLSearchParams(text);
       let leave = (): void => undefined;
       try {
-        const refusal =
-          touchesRules(request.method, path, query) && access?.refusal(request.headers, 'operate');
-        if (refusal) throw refusal;
+        guard(mount, { method: request.method, path, query }, reply);
         if (query.has('index')) leave = blocking.enter(shareOf(peerOf(request.raw.socket)));
       } catch (error) {
         const { status, headers, body } = faultToProblem(toFault(error));
         return reply.status(status).headers(headers).send(JSON.stringify(body));
       }
       const gone = new AbortController();
-      // One that waits ends with its token.
-      const stopWatching = access?.watch(request.headers, 'configure', () => reply.raw.destroy());
-      reply.raw.once('close', () => {
-        stopWatching?.();
-        gone.abort();
-      });
+      reply.raw.once('close', () => gone.abort());
       const answer = await handleConsulRequest(kv, {
         method: request.method,
         path,
@@ -71,12 +67,24 @@ export async function mountKv(
 }
 
 /**
- * Whether a write may change who may do what: that takes more than the right to configure, which every
- * process has. Of transactions any may.
+ * Decides what the right of the route does not settle, and logs who changes configuration.
+ * @throws {Fault} when the client may not do this.
  */
-function touchesRules(method: string, path: string, query: URLSearchParams): boolean {
-  if (method === 'GET') return false;
-  if (!path.startsWith(KV_PATH)) return path === TXN_PATH;
-  const key = decodeURIComponent(path.slice(KV_PATH.length));
-  return key.startsWith(RULES_PREFIX) || (query.has('recurse') && RULES_PREFIX.startsWith(key));
+function guard({ access, https, trustedProxies }: KvMount, asked: KvRequest, reply: FastifyReply): void {
+  if (access === undefined) return;
+  const { headers, raw } = reply.request;
+  const member = https?.memberAt(raw.socket);
+  if (member !== undefined && mayMember(member.role, asked)) return;
+  const address = trustedProxies.clientOf(raw);
+  const refusal = access.refusal(headers, 'operate', address);
+  if (refusal !== undefined) throw refusal;
+  const changer = mayChangeConfiguration(asked) ? access.identify(headers) : undefined;
+  // One that waits ends with its token.
+  const stopWatching = access.watch(headers, 'operate', () => reply.raw.destroy());
+  reply.raw.once('close', () => {
+    stopWatching();
+    const status = reply.raw.writableFinished ? reply.raw.statusCode : undefined;
+    if (changer !== undefined)
+      access.changed(changer, { method: asked.method, url: asked.path, status, address });
+  });
 }

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { ConfigStore, RedisCopy } from '@ringwatch/config-store';
 import { ConsulKv, EmbeddedConsul } from '@ringwatch/consul-client';
 import type { Logger } from '@ringwatch/kernel';
+import type { ConsulLogin } from '@ringwatch/service';
 import type { ConfigSyncConfig } from './config.ts';
 
 /** The store with what it runs on. */
@@ -18,11 +19,11 @@ export interface OpenConfigStore {
  * @throws {Fault} `failed_precondition` or `data_loss` when the embedded store cannot be opened.
  */
 export async function openConfigStore(
-  { consulUrl, consulToken, redisUrl, dataDir }: ConfigSyncConfig,
+  { redisUrl, dataDir }: ConfigSyncConfig,
+  login: ConsulLogin | undefined,
   logger: Logger,
 ): Promise<OpenConfigStore> {
-  const token = consulToken === undefined ? {} : { token: consulToken };
-  const consul = consulUrl === undefined ? undefined : new ConsulKv({ url: consulUrl, ...token });
+  const consul = login === undefined ? undefined : new ConsulKv(login);
   const embedded =
     consul === undefined ? await EmbeddedConsul.open({ path: join(dataDir, 'kv') }) : undefined;
   const kv = consul ?? (embedded as EmbeddedConsul);

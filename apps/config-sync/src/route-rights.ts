@@ -8,9 +8,9 @@ export const ROUTE_RIGHTS: RouteRights = {
   'PUT /api/v1/config/*': 'configure',
   'POST /api/v1/config/*': 'configure',
   'DELETE /api/v1/config/*': 'configure',
-  // The embedded Consul.
-  'GET /v1/*': 'configure',
-  'PUT /v1/*': 'configure',
-  'DELETE /v1/*': 'configure',
+  // The embedded Consul; kv-rights.ts has what each member may do there.
+  'GET /v1/*': 'member or operate',
+  'PUT /v1/*': 'member or operate',
+  'DELETE /v1/*': 'member or operate',
   'CALL /ringwatch.v1.ConfigService/*': 'configure',
 };

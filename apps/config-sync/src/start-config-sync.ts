@@ -3,6 +3,7 @@ import { Fault } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import {
   Clients,
+  consulLoginOf,
   IN_CONFIGURATION,
   registrationOf,
   TrustedProxies,
@@ -26,19 +27,22 @@ export async function startConfigSync(service: ServiceProcess<ConfigSyncConfig>)
       reason: 'access_not_a_file',
     });
   const certificates = processCertificates(config.certificates, 'config-sync', service, systemClock);
-  const { store, embedded, close } = await openConfigStore(config, logger);
+  const https = httpsOf(config.https, certificates, { asksForCertificates: true });
+  const consul = consulLoginOf(config, certificates);
+  const { store, embedded, close } = await openConfigStore(config, consul, logger);
   lifecycle.on('close', 'configuration', close);
   await store.start();
   const authority = embedded === undefined ? 'consul' : 'embedded';
   const status = new ConfigStatus(store, authority);
   status.publish(metrics, readiness);
+  const trustedProxies = new TrustedProxies(config.trustedProxies);
   return bootstrap({
     module: ConfigSyncModule.of(
       store,
       status,
       authority,
-      new Clients(service.access),
-      registrationOf('ringwatch-config-sync', config, readiness),
+      new Clients(service.access, trustedProxies),
+      registrationOf('ringwatch-config-sync', consul, config, readiness),
     ),
     config,
     logger,
@@ -47,19 +51,21 @@ export async function startConfigSync(service: ServiceProcess<ConfigSyncConfig>)
     metrics,
     access: service.access,
     rights: ROUTE_RIGHTS,
-    https: httpsOf(config.https, certificates),
+    https,
     http: {
       configure: async (fastify) => {
         if (embedded === undefined) return;
-        const trustedProxies = new TrustedProxies(config.trustedProxies);
         const { access } = service;
-        await mountKv(fastify, { kv: embedded, trustedProxies, access, stopping: lifecycle.signal });
+        await mountKv(fastify, { kv: embedded, trustedProxies, access, https, stopping: lifecycle.signal });
       },
     },
     grpc: {
       package: PACKAGE,
       packageDefinition,
-      ...guardedGrpc(certificates, { guests: grpcGuests(service.access, ROUTE_RIGHTS) }),
+      ...guardedGrpc(certificates, {
+        rolesOf: () => ['operator'],
+        guests: grpcGuests(service.access, ROUTE_RIGHTS),
+      }),
     },
   });
 }

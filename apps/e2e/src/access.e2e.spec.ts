@@ -24,7 +24,7 @@ import { appMain } from './system.ts';
 interface Route {
   readonly method: string;
   readonly url: string;
-  readonly right: Need | 'open';
+  readonly right: Need | 'open' | 'member or operate';
 }
 
 /** Routes that need nothing. Written by hand: who adds one has to say so here. */
@@ -59,7 +59,7 @@ function addToken(name: string, role: string, more: Partial<TokenRule> = {}): vo
 }
 
 beforeAll(async () => {
-  const init = [appMain('cli'), 'access', 'init', '--file', file];
+  const init = [appMain('cli'), 'access', 'init', '--file', file, '--out', '-'];
   tokens.set('admin', execFileSync(process.execPath, init, { encoding: 'utf8' }).trim());
   for (const right of RIGHTS) addToken(right, right);
   addToken('web', 'web');
@@ -115,7 +115,7 @@ test.each(APPS)('%s does what a token allows, on every route', async (name) => {
     const isOpen = route.right === 'open';
     for (const who of ['nothing', 'garbage', 'expired', 'revoked'])
       await expected(route, who, isOpen ? undefined : 401);
-    const needed = route.right.replace(':*', '');
+    const needed = route.right.replace(/^member or |:\*$/, '');
     for (const right of RIGHTS) await expected(route, right, isOpen || right === needed ? undefined : 403);
     // It is for other hosts than the one that is asked for.
     const isForAll = ['report', 'read'].includes(route.right) && !route.url.includes(':hostId');

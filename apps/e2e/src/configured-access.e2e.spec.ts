@@ -1,58 +1,145 @@
-/** Access rules in the configuration: a broker obeys them within moments, and says who changed something. */
+/**
+ * Access rules in the configuration: a broker reads them by its certificate, obeys them within moments, and
+ * says who changed something. Processes change no configuration.
+ */
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ChildApp, stopAll } from '@ringwatch/testing';
-import { afterAll, expect, test } from 'vitest';
+import { json } from 'node:stream/consumers';
+import { status } from '@grpc/grpc-js';
+import { ConfigServiceClient } from '@ringwatch/contracts';
+import { systemClock } from '@ringwatch/kernel/system';
+import { ChildApp, newAuthority, stopAll } from '@ringwatch/testing';
+import type { CertificateTexts, Role } from '@ringwatch/tls';
+import { writeCertificates, type Authority } from '@ringwatch/tls/authority';
+import { guestCredentials } from '@ringwatch/tls/grpc';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { appMain } from './system.ts';
+
+const SOON = { timeout: 3_000 };
+const folder = mkdtempSync(join(tmpdir(), 'ringwatch-configured-'));
+const ownRules = join(folder, 'config-sync.json');
+const operatorFile = join(folder, 'operator.token');
+let authority: Authority;
+let configSync: ChildApp;
+let broker: ChildApp;
+
+const tokenIn = (file: string): string => readFileSync(file, 'utf8').trim();
+
+async function certified(role: Role): Promise<readonly string[]> {
+  const to = join(folder, `certificate-${role}`);
+  await writeCertificates(to, await authority.issue({ role, name: 'one', addresses: ['127.0.0.1'] }));
+  return ['--certificates', to];
+}
+
+/** `ringwatch access`, on the rules in the configuration. */
+function access(...args: readonly string[]): string {
+  const who = ['--token-file', operatorFile, '--certificates', join(folder, 'certificate-operator')];
+  const command = [appMain('cli'), ...who, 'access', ...args, '--file', configSync.http];
+  return execFileSync(process.execPath, command, { encoding: 'utf8' }).trim();
+}
+
+/** The answer of config-sync, or its status when it refuses. @param who a token, or a certificate. */
+function askConfigSync(who: string | CertificateTexts, line: string, body?: string): Promise<unknown> {
+  const [method, path] = line.split(' ');
+  const shown = typeof who === 'string' ? { auth: `:${who}` } : { cert: who.certificate, key: who.key };
+  const headers = body === undefined ? {} : { 'content-type': 'application/json' };
+  const options = { ...shown, method, headers, ca: authority.certificate, agent: false };
+  return new Promise((resolve, reject) => {
+    request(`${configSync.http}${path}`, options, (answer) => {
+      resolve(answer.statusCode === 200 ? json(answer) : answer.resume().statusCode);
+    })
+      .on('error', reject)
+      .end(body);
+  });
+}
+
+beforeAll(async () => {
+  authority = await newAuthority();
+  await certified('operator');
+  const init = ['access', 'init', '--file', ownRules, '--out', operatorFile];
+  execFileSync(process.execPath, [appMain('cli'), ...init]);
+  const start = async (app: Role, ...more: readonly string[]): Promise<ChildApp> => {
+    const own = ['--http-port', '0', '--grpc-port', '0', '--data-dir', join(folder, app)];
+    return ChildApp.start({ main: appMain(app), args: [...own, ...(await certified(app)), ...more] });
+  };
+  configSync = await start('config-sync', '--access', ownRules, '--https');
+  broker = await start('broker', '--access', 'config', '--consul-url', configSync.http);
+});
 
 afterAll(stopAll);
 
+test('the first token is in a file that only its owner reads', () => {
+  expect(statSync(operatorFile).mode & 0o777).toBe(0o600);
+});
+
 test('rules in the configuration are obeyed, changes of them at once, and changes have a name', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'ringwatch-configured-'));
-  const own = join(folder, 'config-sync.json');
-  const tokenFile = join(folder, 'token');
-  const run = (file: string, ...args: readonly string[]): string =>
-    execFileSync(
-      process.execPath,
-      [appMain('cli'), '--token-file', tokenFile, 'access', ...args, '--file', file],
-      { encoding: 'utf8' },
-    ).trim();
-  writeFileSync(tokenFile, '');
-  const operator = run(own, 'init');
-  writeFileSync(tokenFile, operator);
-  const start = (app: string, ...args: readonly string[]): Promise<ChildApp> =>
-    ChildApp.start({
-      main: appMain(app),
-      args: ['--http-port', '0', '--grpc-port', '0', '--data-dir', join(folder, app), ...args],
-    });
-  const configSync = await start('config-sync', '--access', own);
-  const consul = ['--consul-url', configSync.http, '--consul-token', operator];
-  const broker = await start('broker', '--access', 'config', ...consul);
+  const operator = tokenIn(operatorFile);
   const ask = async (token: string, path = 'status', method = 'GET'): Promise<unknown> => {
     const headers = { authorization: `Bearer ${token}` };
     const answer = await fetch(`${broker.http}/api/v1/${path}`, { method, headers });
     return answer.status === 200 ? answer.json() : answer.status;
   };
   expect(await ask(operator)).toBe(401);
-  const token = run(configSync.http, 'init');
-  await expect.poll(() => ask(token), { timeout: 3_000 }).toMatchObject({ partitions: expect.anything() });
+  const token = access('init', '--out', '-');
+  const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' };
+  await expect.poll(() => ask(token), SOON).toMatchObject({ partitions: expect.anything() });
   await expect.poll(() => ask(token, 'cluster/moves/paused', 'PUT'), { timeout: 10_000 }).toBe(204);
-  const reports = { hostId: 'web-1', timestamp: Date.now() / 1_000, metrics: { load1: 1 } };
-  await fetch(`${broker.http}/api/v1/reports`, {
-    method: 'POST',
-    headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
-    body: JSON.stringify(reports),
-  });
+  const body = JSON.stringify({ hostId: 'web-1', timestamp: Date.now() / 1_000, metrics: { load1: 1 } });
+  await fetch(`${broker.http}/api/v1/reports`, { method: 'POST', headers, body });
   expect(await ask(token, 'hosts/web-1', 'DELETE')).toBe(204);
   expect(await ask(token, 'cluster/changes')).toMatchObject([
     { by: 'first operator', kind: 'delete-host', hostId: 'web-1' },
     { by: 'first operator', kind: 'moves' },
   ]);
-  const document = `${configSync.http}/api/v1/config/access/rules`;
-  const headers = { authorization: `Bearer ${operator}` };
-  expect(await (await fetch(document, { headers })).json()).toMatchObject({ by: 'first operator' });
-  run(configSync.http, 'revoke', token.split('_')[1] as string);
-  await expect.poll(() => ask(token), { timeout: 3_000 }).toBe(401);
+  const document = await askConfigSync(operator, 'GET /api/v1/config/access/rules');
+  expect(document).toMatchObject({ by: 'first operator' });
+  const metrics = await (await fetch(`${broker.http}/metrics`, { headers })).text();
+  expect(metrics).toMatch(/access_rules_age_seconds\S* \d/);
+  access('revoke', token.split('_')[1] as string);
+  await expect.poll(() => ask(token), SOON).toBe(401);
+});
+
+test('a certificate reads what its process needs, and changes no configuration', async () => {
+  const lines = [
+    'GET /v1/health/service/ringwatch-broker',
+    'GET /v1/kv/ringwatch/config/?recurse',
+    'PUT /v1/kv/ringwatch/config/storage-clusters/main',
+    'GET /api/v1/config/routes',
+  ];
+  const statusesOf = async (from: Authority, role: Role): Promise<unknown> => {
+    const who = await from.issue({ role, name: 'two' });
+    const answers = await Promise.all(lines.map((line) => askConfigSync(who, line)));
+    return answers.map((answer) => (typeof answer === 'number' ? answer : 200));
+  };
+  expect(await statusesOf(authority, 'gateway')).toEqual([200, 200, 401, 401]);
+  expect(await statusesOf(authority, 'agent')).toEqual([200, 401, 401, 401]);
+  expect(await statusesOf(await newAuthority(), 'gateway')).toEqual([401, 401, 401, 401]);
+});
+
+test('a token for a family reads and writes no other one, over HTTP and gRPC', async () => {
+  const rules = JSON.parse(readFileSync(ownRules, 'utf8')) as { readonly roles: object };
+  const roles = { ...rules.roles, tuner: ['configure:brokers'] };
+  writeFileSync(ownRules, JSON.stringify({ ...rules, roles }));
+  const tokenFile = join(folder, 'tuner.token');
+  const command = [appMain('cli'), 'access', 'token', 'ada', '--role', 'tuner', '--file', ownRules];
+  writeFileSync(tokenFile, execFileSync(process.execPath, command));
+  const ask = (line: string, body?: string) => askConfigSync(tokenIn(tokenFile), line, body);
+  await expect.poll(() => ask('GET /api/v1/config/brokers'), SOON).toMatchObject({ documents: [] });
+  for (const line of ['GET /api/v1/config/access', 'GET /api/v1/config/access/rules', 'GET /v1/kv/?recurse'])
+    expect([line, await ask(line)]).toEqual([line, 403]);
+  expect(await ask('PUT /api/v1/config/routes/all', '{}')).toBe(403);
+  const ca = join(folder, 'certificate-operator', 'ca.pem');
+  const guest = guestCredentials({ tokenFile, authority: ca, clock: systemClock, readsOnce: true });
+  const client = new ConfigServiceClient(configSync.grpc, guest);
+  onTestFinished(() => client.close());
+  const put = (family: string): Promise<unknown> =>
+    new Promise((resolve) => {
+      const document = { family, key: 'settings', valueJson: '{"intervalMs":500}', ifVersion: undefined };
+      client.putDocument(document, (error) => resolve(error?.code));
+    });
+  expect([await put('routes'), await put('brokers')]).toEqual([status.PERMISSION_DENIED, undefined]);
+  expect(await ask('GET /api/v1/config/brokers/settings')).toMatchObject({ by: 'ada' });
 });

@@ -1,5 +1,5 @@
 import { parsePrimaryUrl } from '@ringwatch/redis-client';
-import { commonFields, parsedField, urlsField } from '@ringwatch/service';
+import { commonFields, consulTokenFields, parsedField, urlsField } from '@ringwatch/service';
 import { z } from 'zod';
 
 const address = z.string().regex(/^[^\s:]+:\d{1,5}$|^\[[0-9a-f:]+\]:\d{1,5}$/i, 'expected host:port');
@@ -42,7 +42,7 @@ export const gatewayConfig = z.object({
     ['http', 'https'],
     'Consul, or a config-sync with the embedded one; absent means default settings',
   ),
-  consulToken: z.string().min(1).optional().describe('ACL token for Consul').meta({ secret: true }),
+  ...consulTokenFields(),
   configRedisUrl: parsedField(parsePrimaryUrl, 'Redis that holds the fast copy of the configuration').meta({
     secret: true,
   }),

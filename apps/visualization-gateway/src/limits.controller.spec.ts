@@ -17,6 +17,7 @@ const identity = (id: string, ...rights: Right[]): Identity => ({
   rights: new Set(rights),
   reports: HostScope.ALL,
   reads: HostScope.ALL,
+  configures: new Set(),
   limits: { queries: 4, viewers: 2 },
 });
 const said = { details: 'connect ECONNREFUSED 10.0.0.1:7102', metadata: new Metadata() };

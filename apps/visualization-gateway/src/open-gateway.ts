@@ -10,6 +10,7 @@ import { systemClock } from '@ringwatch/kernel/system';
 import { jsonText } from '@ringwatch/live';
 import {
   Clients,
+  consulLoginOf,
   registrationOf,
   publishLimitUses,
   Sessions,
@@ -42,8 +43,8 @@ const BODY_BYTES_MAX = 16 * 1024;
 export async function openGateway(service: ServiceProcess<GatewayConfig>): Promise<RunningApp> {
   const { config, logger, lifecycle, metrics, readiness, access } = service;
   const { configRedisUrl: redisUrl, dataDir: folder, socketsMax, socketsPerAddressMax } = config;
-  const reader = await openConfigReader({ ...config, redisUrl, folder, logger });
-  const { addresses, link, https } = await brokersOf(service);
+  const { consul, addresses, link, https } = await linksOf(service);
+  const reader = await openConfigReader({ consul, redisUrl, folder, logger });
   followAccess(access, reader);
   const brokers = new BrokerQueries(link);
   const backends = backendsOf(config);
@@ -81,7 +82,7 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
       admission,
       clients: new Clients(access, trustedProxies),
       status,
-      consul: registrationOf('ringwatch-gateway', config, readiness),
+      consul: registrationOf('ringwatch-gateway', consul, config, readiness),
     }),
     config,
     logger,
@@ -104,13 +105,13 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
   });
 }
 
-/** Those that were named, or that Consul knows; how to connect with them, and how clients do with us. */
-async function brokersOf(service: ServiceProcess<GatewayConfig>) {
-  const { brokers: given, consulUrl: url, consulToken: token, certificates: folder } = service.config;
-  const consul = url === undefined ? undefined : { url, token };
-  const places = { given, consul, service: BROKER_SERVICE, fallback: BROKERS_DEFAULT };
+/** How to connect with Consul and with the brokers, and how clients do with us. */
+async function linksOf(service: ServiceProcess<GatewayConfig>) {
+  const { config } = service;
+  const certificates = processCertificates(config.certificates, 'gateway', service, systemClock);
+  const consul = consulLoginOf(config, certificates);
+  const places = { given: config.brokers, consul, service: BROKER_SERVICE, fallback: BROKERS_DEFAULT };
   const addresses = await ServiceAddresses.open(places);
-  const certificates = processCertificates(folder, 'gateway', service, systemClock);
   const link = { brokers: addresses.list, credentials: channelCredentials(certificates) };
-  return { addresses, link, https: httpsOf(service.config.https, certificates) };
+  return { consul, addresses, link, https: httpsOf(config.https, certificates) };
 }

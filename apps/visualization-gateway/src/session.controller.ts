@@ -13,17 +13,13 @@ export class SessionController {
 
   @Post()
   @HttpCode(204)
-  signIn(
-    @Body() body: unknown,
-    @Headers('origin') origin: string | undefined,
-    @Res({ passthrough: true }) reply: FastifyReply,
-  ): void {
+  signIn(@Body() body: unknown, @Res({ passthrough: true }) reply: FastifyReply): void {
     const { token } = checkQuery(signInBody, body);
-    if (!keepsCookies(origin))
+    if (!keepsCookies(reply.request.headers.origin))
       throw new Fault('failed_precondition', 'browsers keep a session over HTTPS only', {
         reason: 'sign_in_needs_https',
       });
-    void reply.header('set-cookie', this.#access.signIn(token));
+    void reply.header('set-cookie', this.#access.signIn(token, this.clients.addressOf(reply.request.raw)));
   }
 
   @Delete()

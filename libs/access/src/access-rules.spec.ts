@@ -6,6 +6,7 @@ import {
   checkRight,
   type AccessDocument,
   type Identity,
+  type Need,
   type TokenRule,
 } from './access-rules.ts';
 import { hashOf, partsOf, tokenIn, tokenOf, TOKEN_BYTES, type TokenParts } from './token.ts';
@@ -58,6 +59,22 @@ test('who may read some hosts may not read what is about all', () => {
   expect(() => checkRight(identityOf('read:web-*'), 'read')).not.toThrow();
   expect(() => checkRight(identityOf('read:web-*'), 'read:*')).toThrow('does not have the right "read:*"');
   for (const right of ['read', 'read:*']) expect(() => checkRight(identityOf(right), 'read:*')).not.toThrow();
+});
+
+test('who may configure some families may not configure the others', () => {
+  const may = (right: string, need: Need): boolean => {
+    const rules = AccessRules.parse(JSON.stringify({ ...documentWith(), roles: { viewer: [right] } }));
+    try {
+      checkRight(rules.identify(token, NOW), need);
+      return true;
+    } catch {
+      return false;
+    }
+  };
+  const needs = ['configure', 'configure:routes', 'configure:brokers', 'configure:*'] as const;
+  expect(needs.map((need) => may('configure:routes', need))).toEqual([true, true, false, false]);
+  expect(needs.map((need) => may('configure', need))).toEqual([true, true, true, true]);
+  expect(needs.map((need) => may('read:routes', need))).toEqual([false, false, false, false]);
 });
 
 test('nothing but the token itself is taken', () => {

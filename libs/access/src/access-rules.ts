@@ -20,8 +20,8 @@ export const RIGHTS = ['report', 'read', 'metrics', 'configure', 'operate'] as c
  * read and write configuration; `operate`: change the cluster, delete hosts.
  */
 export type Right = (typeof RIGHTS)[number];
-/** What something needs: a right, or that to read all hosts, for a role may have it for some. */
-export type Need = Right | 'read:*';
+/** What something needs: a right, also that to read all hosts or to configure one family. */
+export type Need = Right | 'read:*' | `configure:${string}`;
 
 export interface TokenRule {
   /** For whom it is, in words. */
@@ -76,7 +76,7 @@ export interface Claims {
 /** The rules as they are written. */
 export interface AccessDocument {
   readonly version: 1;
-  /** Rights by role; `report:web-*` and `read:web-*` are for some hosts. */
+  /** Rights by role; `report:web-*` and `read:web-*` are for some hosts, `configure:routes` for a family. */
   readonly roles: Readonly<Record<string, readonly string[]>>;
   /** By their ids. */
   readonly tokens: Readonly<Record<string, TokenRule>>;
@@ -95,6 +95,8 @@ export interface Identity {
   /** Hosts that it may report for, and read of; none without the right. */
   readonly reports: HostScope;
   readonly reads: HostScope;
+  /** Families of configuration that it may read and write; `*` is for all. */
+  readonly configures: ReadonlySet<string>;
   readonly limits: RoleLimits;
 }
 
@@ -111,6 +113,7 @@ interface KnownToken {
 /** How far the clocks of an issuer and of ours may be apart. */
 export const SKEW_SECONDS = 60;
 const LIMITS = ['reportsPerSecond', 'samplesPerSecond', 'newHostsPerHour', 'queries', 'viewers'];
+const SCOPED: ReadonlySet<Right> = new Set(['report', 'read', 'configure']);
 const NO_HASH = Buffer.alloc(32);
 const NAME = /^[\w][\w .@-]{0,63}$/;
 
@@ -194,14 +197,22 @@ function validNow({ identity, expiresAtMs, isRevoked }: KnownToken, nowMs: numbe
 function rightsOf(role: string, texts: readonly string[], limits: RoleLimits = {}): RoleRights {
   const given = texts.map(partsOfRight);
   const rights = new Set(given.map(({ right }) => right));
-  return { role, rights, reports: scopeOf(given, 'report'), reads: scopeOf(given, 'read'), limits };
+  const reports = new HostScope(givenFor(given, 'report'));
+  const reads = new HostScope(givenFor(given, 'read'));
+  return { role, rights, reports, reads, configures: new Set(givenFor(given, 'configure')), limits };
 }
 
 /** @throws {Fault} `permission_denied`, with the right that is missing, and nothing of what was asked for. */
-export function checkRight({ role, rights, reads }: Identity, need: Need): void {
-  if (need === 'read:*' ? reads.isAll : rights.has(need)) return;
-  const detail = `the role ${role} does not have the right "${need}"`;
+export function checkRight(identity: Identity, need: Need): void {
+  if (hasRight(identity, need)) return;
+  const detail = `the role ${identity.role} does not have the right "${need}"`;
   throw new Fault('permission_denied', detail, { reason: 'right_missing' });
+}
+
+function hasRight({ rights, reads, configures }: Identity, need: Need): boolean {
+  if (need === 'read:*') return reads.isAll;
+  if (!need.startsWith('configure:')) return rights.has(need as Right);
+  return configures.has('*') || configures.has(partsOfRight(need).scope);
 }
 
 /** @throws {Fault} `invalid_argument`, with the place. */
@@ -218,7 +229,9 @@ export function readAccess(text: string): AccessDocument {
   for (const [role, rights] of Object.entries(roles)) {
     const areKnown = Array.isArray(rights) && rights.every(isRight);
     if (!areKnown)
-      throw unclear(`roles.${role} is a list of ${RIGHTS.join(', ')}, report:HOSTS and read:HOSTS`);
+      throw unclear(
+        `roles.${role} is a list of ${RIGHTS.join(', ')}, report:HOSTS, read:HOSTS and configure:FAMILY`,
+      );
     if (rights.length > PATTERNS_MAX) throw unclear(`roles.${role} has more than ${PATTERNS_MAX} rights`);
   }
   for (const [id, rule] of Object.entries(tokens)) checkToken(id, rule, roles);
@@ -281,23 +294,24 @@ function checkToken(id: string, rule: Partial<TokenRule>, roles: AccessDocument[
 
 interface GivenRight {
   readonly right: Right;
-  readonly hosts: string;
+  /** A pattern of hosts, or a family. */
+  readonly scope: string;
 }
 
-function scopeOf(given: readonly GivenRight[], wanted: Right): HostScope {
-  return new HostScope(given.filter(({ right }) => right === wanted).map(({ hosts }) => hosts));
+function givenFor(given: readonly GivenRight[], wanted: Right): readonly string[] {
+  return given.filter(({ right }) => right === wanted).map(({ scope }) => scope);
 }
 
-/** `report:web-*` in its parts; without a pattern it is for all hosts. */
+/** `report:web-*` in its parts; without a pattern it is for all. */
 function partsOfRight(text: string): GivenRight {
-  const [right, hosts = '*'] = text.split(/:(.*)/s, 2);
-  return { right: right as Right, hosts };
+  const [right, scope = '*'] = text.split(/:(.*)/s, 2);
+  return { right: right as Right, scope };
 }
 
 function isRight(text: unknown): boolean {
   if (typeof text !== 'string') return false;
   const { right } = partsOfRight(text);
-  return RIGHTS.includes(right) && (right === text || right === 'report' || right === 'read');
+  return RIGHTS.includes(right) && (right === text || SCOPED.has(right));
 }
 
 function isRecord(value: unknown): value is object {

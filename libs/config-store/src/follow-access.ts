@@ -6,7 +6,7 @@ import { ACCESS_KEY } from './families.ts';
 export interface AccessFollower {
   /** Whether its rules are in the configuration. */
   readonly isConfigured: boolean;
-  follow(read: () => unknown, onChange: (listener: () => void) => void): void;
+  follow(read: () => unknown, onChange: (listener: () => void) => void, ageMs: () => number): void;
 }
 
 /**
@@ -26,5 +26,6 @@ export function followAccess(access: AccessFollower | undefined, reader: ConfigR
         if (family === 'access') listener();
       });
     },
+    () => reader.get('access', ACCESS_KEY).ageMs,
   );
 }

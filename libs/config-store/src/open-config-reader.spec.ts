@@ -29,7 +29,7 @@ test('with its sources unreachable it starts from the snapshot in its folder, an
   await vi.waitFor(() => expect(before.get('brokers', 'settings').value).toBeDefined());
   await Promise.all([before.close(), store.close()]);
 
-  const unreachable = { consulUrl: 'http://127.0.0.1:1', redisUrl: 'redis://127.0.0.1:1' };
+  const unreachable = { consul: { url: 'http://127.0.0.1:1' }, redisUrl: 'redis://127.0.0.1:1' };
   const reader = await openConfigReader({ ...unreachable, folder, logger: silentLogger });
   expect(reader.get('brokers', 'settings')).toMatchObject({ value: { intervalMs: 500 }, source: 'snapshot' });
   await reader.close();

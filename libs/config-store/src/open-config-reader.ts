@@ -1,15 +1,13 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ConsulKv } from '@ringwatch/consul-client';
+import { ConsulKv, type ConsulOptions } from '@ringwatch/consul-client';
 import type { Logger } from '@ringwatch/kernel';
 import { ConfigReader } from './config-reader.ts';
 import { RedisCopy } from './redis-copy.ts';
 
 export interface OpenConfigReaderOptions {
   /** The authority, or a config-sync with the embedded one. Absent: not followed. */
-  readonly consulUrl?: string | undefined;
-  /** ACL token for it. */
-  readonly consulToken?: string | undefined;
+  readonly consul?: ConsulOptions | undefined;
   /** Redis that holds the fast copy. Absent: not followed. */
   readonly redisUrl?: string | undefined;
   /** Folder of the snapshot; created when missing. */
@@ -23,9 +21,9 @@ export interface OpenConfigReaderOptions {
  * known, at the latest after 5 s; never rejects because a source is unavailable.
  */
 export async function openConfigReader(options: OpenConfigReaderOptions): Promise<ConfigReader> {
-  const { consulUrl: url, consulToken: token, redisUrl, folder, logger } = options;
+  const { consul, redisUrl, folder, logger } = options;
   await mkdir(folder, { recursive: true });
-  const kv = url === undefined ? undefined : new ConsulKv({ url, token });
+  const kv = consul === undefined ? undefined : new ConsulKv(consul);
   const copy = redisUrl === undefined ? undefined : new RedisCopy({ url: redisUrl, logger });
   const reader = new ConfigReader({
     ...(kv !== undefined && { kv }),
@@ -37,6 +35,6 @@ export async function openConfigReader(options: OpenConfigReaderOptions): Promis
     },
     logger,
   });
-  if (url !== undefined || redisUrl !== undefined) await reader.start();
+  if (consul !== undefined || redisUrl !== undefined) await reader.start();
   return reader;
 }

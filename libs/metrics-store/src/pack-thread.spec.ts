@@ -91,7 +91,7 @@ test('the thread begins with a large write, ends when no more come, and begins a
   expect((await pack(reports)).every(({ ahead }) => ahead !== undefined)).toBe(true);
 });
 
-test('a thread that hangs is ended though more work comes, and its batches are left to the store', async () => {
+test('a thread that hangs is ended though more work comes, and the store packs instead', async () => {
   const { clock, pack } = threadOf(programOf('setInterval(() => {}, 1000)'));
   const reports = anyReports(new SeededRandom(1)).filter(({ hostId }) => hostId !== 'host-0');
   const packed = pack(reports);

@@ -11,6 +11,7 @@ import { expect, test } from 'vitest';
 import { Access, IN_CONFIGURATION, RIGHTS_CHANGED } from './access.ts';
 import { Metrics } from './metrics.ts';
 import { Readiness } from './readiness.ts';
+import { Sessions } from './sessions.ts';
 
 const token = tokenOf(randomBytes(TOKEN_BYTES));
 const headers = { authorization: `Bearer ${token}` };
@@ -49,7 +50,11 @@ function configured(issuers: Readonly<Record<string, string>>) {
     ]);
     return { version: 1, roles: { r: ['read'] }, tokens: {}, issuers: Object.fromEntries(rules) };
   };
-  access.follow(read, (listener) => (changed = listener));
+  access.follow(
+    read,
+    (listener) => (changed = listener),
+    () => 0,
+  );
   const change = (to: typeof issuers): void => {
     current = to;
     changed();
@@ -66,10 +71,25 @@ test('a client may do what its token allows, and is told what it lacks', () => {
     reason: 'right_missing',
   });
   expect(access.refusal({}, 'read')).toMatchObject({ code: 'unauthenticated', reason: 'token_missing' });
-  // An attacker fills no log, and secrets are not in there.
-  expect(logger.lines).toHaveLength(1);
-  expect(JSON.stringify(logger.lines)).not.toContain(token);
   close();
+  expect(logger.lines.map(({ fields }) => fields)).toMatchObject([
+    { name: 'a', reasons: { right_missing: 1 } },
+    { reasons: { token_missing: 1 } },
+  ]);
+  expect(JSON.stringify(logger.lines)).not.toContain(token);
+});
+
+test('sign-ins are logged, and those that fail are refusals as any other', async () => {
+  const { access, path, clock, logger, metrics, close } = opened();
+  access.useSessions(await Sessions.open(`${path}.keys`, clock, logger));
+  access.signIn(token, '10.0.0.1');
+  expect(() => access.signIn(`${token.slice(0, -4)}AAAA`, '10.0.0.2')).toThrow('not known');
+  close();
+  expect(logger.lines.map(({ fields }) => fields)).toEqual([
+    { tokenId: partsOf(token)?.id, name: 'a', address: '10.0.0.1', count: 1 },
+    { address: '10.0.0.2', count: 1, reasons: { token_unknown: 1 } },
+  ]);
+  expect(await metrics.text()).toMatch(/access_refusals_total\{.*token_unknown.*\} 1/);
 });
 
 test('who changed something is logged', () => {

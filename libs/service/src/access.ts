@@ -5,15 +5,24 @@
  *
  * 1. Rules that cannot be read are not used: the last good ones stay, and `/readyz` says so.
  * 2. What goes on for long is looked at again when the rules change, and now and then.
- * 3. Refusals are counted; of those in a row one is logged, so that an attacker costs no log.
+ * 3. Refusals are counted. They and sign-ins are logged in sums, so that an attacker fills no log.
  * 4. Who changed something is logged, with what came of it.
  *
  * Tested by access.spec.ts.
  */
 import type { IncomingHttpHeaders } from 'node:http';
-import { AccessRules, checkRight, isSigned, tokenIn, type Identity, type Need } from '@ringwatch/access';
+import {
+  AccessRules,
+  checkRight,
+  isSigned,
+  partsOf,
+  tokenIn,
+  type Identity,
+  type Need,
+} from '@ringwatch/access';
 import { assert, Fault, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import { FollowedFiles } from '@ringwatch/kernel/system';
+import { AccessLog, type LoggedClient } from './access-log.ts';
 import { ConfiguredRules, type RulesSource } from './configured-rules.ts';
 import type { Lifecycle } from './lifecycle.ts';
 import type { Metrics } from './metrics.ts';
@@ -38,13 +47,19 @@ interface Watched {
   readonly onLost: (fault: Fault) => void;
 }
 
+/** What is known of a client that is refused. */
+interface Attempt {
+  readonly identity: Identity | undefined;
+  readonly token: string | undefined;
+  readonly address: string | undefined;
+}
+
 /** In the place of a file: the rules are in the configuration. */
 export const IN_CONFIGURATION = 'config';
 /** Reason of the end of what goes on, when a client can begin it again with other hosts. */
 export const RIGHTS_CHANGED = 'rights_changed';
 /** A token expires without that the rules change. */
 const LOOK_EVERY_MS = 2_000;
-const LOG_EVERY_MS = 10_000;
 
 export class Access {
   readonly #rules: RulesSource;
@@ -53,7 +68,7 @@ export class Access {
   readonly #signed: SignedTokens;
   #sessions: Sessions | undefined;
   readonly #refusals;
-  #loggedMs = Number.NEGATIVE_INFINITY;
+  readonly #log: AccessLog;
   #cancel = (): void => undefined;
 
   /**
@@ -64,6 +79,7 @@ export class Access {
     const { clock, logger, metrics, readiness, lifecycle } = options;
     this.#options = options;
     this.#signed = new SignedTokens(clock);
+    this.#log = new AccessLog(clock, logger);
     try {
       const parse = ([text = '']: readonly string[]): AccessRules => AccessRules.parse(text);
       this.#rules =
@@ -97,13 +113,16 @@ export class Access {
 
   /**
    * Takes the rules from configuration, if that is where they are. @param read what it has now, undefined for
-   * nothing; @param onChange calls a listener when that may have changed.
+   * nothing; @param onChange calls a listener when that may have changed; @param ageMs how long ago
+   * the authority last confirmed it.
    */
-  follow(read: () => unknown, onChange: (listener: () => void) => void): void {
+  follow(read: () => unknown, onChange: (listener: () => void) => void, ageMs: () => number): void {
     const rules = this.#rules;
     if (!(rules instanceof ConfiguredRules)) return;
     rules.take(read());
     onChange(() => rules.take(read()));
+    const help = 'Since the authority of configuration last confirmed the access rules';
+    this.#options.metrics.gauge('access_rules_age_seconds', help, [], () => ageMs() / 1_000);
   }
 
   /** Sessions are taken from now on. */
@@ -118,17 +137,19 @@ export class Access {
     else void checked.then(decide);
   }
 
-  /** Why a client may not do this: `unauthenticated` or `permission_denied`; undefined when it may. */
-  refusal(headers: IncomingHttpHeaders, need: Need): Fault | undefined {
-    const fault = this.#faultOf(headers, need);
-    if (fault === undefined) return undefined;
-    this.#refusals.inc({ reason: fault.reason });
-    const { clock, logger } = this.#options;
-    if (clock.monotonicMs() - this.#loggedMs >= LOG_EVERY_MS) {
-      this.#loggedMs = clock.monotonicMs();
-      logger.warn({ reason: fault.reason, need }, 'refused a request by the access rules');
+  /**
+   * Why a client may not do this: `unauthenticated` or `permission_denied`; undefined when it may.
+   * @param address of the client, for the log.
+   */
+  refusal(headers: IncomingHttpHeaders, need: Need, address?: string): Fault | undefined {
+    let identity: Identity | undefined;
+    try {
+      identity = this.identify(headers);
+      checkRight(identity, need);
+      return undefined;
+    } catch (error) {
+      return this.#refuse(error, { identity, token: tokenOf(headers), address });
     }
-    return fault;
   }
 
   /** Who has the token of a request that was let in. @throws {Fault} when it was revoked since. */
@@ -144,11 +165,17 @@ export class Access {
   }
 
   /** Begins a session for who has a token of ours: the value of `Set-Cookie`. @throws as {@link identify}. */
-  signIn(token: string): string {
-    const rules = this.#rules.current;
-    const identity = rules.identify(token, this.#options.clock.nowMs());
-    checkRight(identity, 'read');
+  signIn(token: string, address?: string): string {
     assert(this.#sessions !== undefined, 'sessions are taken');
+    const rules = this.#rules.current;
+    let identity: Identity | undefined;
+    try {
+      identity = rules.identify(token, this.#options.clock.nowMs());
+      checkRight(identity, 'read');
+    } catch (error) {
+      throw this.#refuse(error, { identity, token, address });
+    }
+    this.#log.signedIn({ tokenId: identity.id, name: identity.name, address });
     return this.#sessions.begin({ tokenId: identity.id, generation: rules.generationOf(identity) });
   }
 
@@ -185,13 +212,12 @@ export class Access {
     return checked?.then(() => this.#checked(headers));
   }
 
-  #faultOf(headers: IncomingHttpHeaders, need: Need): Fault | undefined {
-    try {
-      checkRight(this.identify(headers), need);
-      return undefined;
-    } catch (error) {
-      return toFault(error);
-    }
+  /** Counts a refusal, and sums it for the log. */
+  #refuse(error: unknown, attempt: Attempt): Fault {
+    const fault = toFault(error);
+    this.#refusals.inc({ reason: fault.reason });
+    this.#log.refused(clientOf(attempt, fault), fault.reason);
+    return fault;
   }
 
   async #look(): Promise<void> {
@@ -234,10 +260,18 @@ export class Access {
 
   #close(): void {
     this.#cancel();
+    this.#log.flush();
     this.#rules.close();
     this.#sessions?.close();
     this.#watched.clear();
   }
+}
+
+function clientOf({ identity, token = '', address }: Attempt, { reason }: Fault): LoggedClient {
+  if (identity !== undefined) return { tokenId: identity.id, name: identity.name, address };
+  // These are said only of a token whose secret was right.
+  const tokenId = reason === 'token_revoked' || reason === 'token_expired' ? partsOf(token)?.id : undefined;
+  return tokenId === undefined ? { address } : { tokenId, address };
 }
 
 /** What a client keeps using for as long as something goes on. */

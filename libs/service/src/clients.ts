@@ -25,7 +25,11 @@ export class Clients {
 
   /** What tells a client from the others: its token, or the address that it comes from. */
   keyOf(request: IncomingMessage): string {
-    return this.identify(request.headers)?.id ?? this.#trustedProxies.clientOf(request);
+    return this.identify(request.headers)?.id ?? this.addressOf(request);
+  }
+
+  addressOf(request: IncomingMessage): string {
+    return this.#trustedProxies.clientOf(request);
   }
 
   /** @throws {Fault} `permission_denied` when it may not, for what the route's right does not settle. */

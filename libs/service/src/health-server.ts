@@ -12,6 +12,7 @@ import type { Access } from './access.ts';
 import { answerClientError } from './client-error.ts';
 import { Connections, SERVER_OPTIONS } from './connections.ts';
 import { faultToProblem } from './fault-mapping.ts';
+import { hostRefusal } from './host-guard.ts';
 import { httpsOptions, type Https } from './https.ts';
 import type { Metrics } from './metrics.ts';
 import type { Readiness } from './readiness.ts';
@@ -82,7 +83,10 @@ export class HealthServer {
     const answer = (request: IncomingMessage, response: ServerResponse): void => {
       const path = HEALTH_PATHS.find((each) => each === request.url?.split('?', 1)[0]);
       if (sources.readiness.draining) response.setHeader('connection', 'close');
-      const refusal = path === '/metrics' ? sources.access?.refusal(request.headers, 'metrics') : undefined;
+      const { headers, socket } = request;
+      const refusal =
+        (path === '/livez' ? undefined : hostRefusal(host, headers.host)) ??
+        (path === '/metrics' ? sources.access?.refusal(headers, 'metrics', socket.remoteAddress) : undefined);
       if (path === undefined) refuse(response, elsewhere);
       else if (refusal !== undefined) refuse(response, refusal);
       else if (request.method !== 'GET')

@@ -29,6 +29,7 @@ export {
 } from './config/load-config.ts';
 export {
   commonFields,
+  consulTokenFields,
   parsedField,
   portField,
   urlsField,
@@ -49,6 +50,7 @@ export {
   type ProcessLogger,
 } from './create-logger.ts';
 export { Lifecycle, STAGES, type LifecycleOptions, type Stage } from './lifecycle.ts';
+export { consulLoginOf, type ConsulLogin } from './consul-login.ts';
 export { healthOf, registrationOf } from './registration.ts';
 export { reachableAddress } from './reachable-address.ts';
 export { Readiness, type Check, type CheckState, type ReadinessReport } from './readiness.ts';

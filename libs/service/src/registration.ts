@@ -1,4 +1,5 @@
 /** How processes are told apart by those who look for them: for Consul, which this package does not know. */
+import type { ConsulLogin } from './consul-login.ts';
 import { reachableAddress } from './reachable-address.ts';
 import type { Readiness } from './readiness.ts';
 
@@ -17,9 +18,7 @@ export function healthOf(readiness: Readiness): Health {
   };
 }
 
-interface Registration {
-  readonly url: string;
-  readonly token: string | undefined;
+interface Registration extends ConsulLogin {
   readonly service: {
     readonly name: string;
     readonly address: string;
@@ -31,16 +30,11 @@ interface Registration {
 /** What a process with an HTTP listener is registered as; undefined where no Consul is configured. */
 export function registrationOf(
   name: string,
-  config: {
-    readonly consulUrl?: string | undefined;
-    readonly consulToken?: string | undefined;
-    readonly listen: string;
-    readonly httpPort: number;
-  },
+  consul: ConsulLogin | undefined,
+  { listen, httpPort: port }: { readonly listen: string; readonly httpPort: number },
   readiness: Readiness,
 ): Registration | undefined {
-  const { consulUrl: url, consulToken: token, listen, httpPort: port } = config;
-  if (url === undefined) return undefined;
+  if (consul === undefined) return undefined;
   const checks = [{ kind: 'ttl', health: () => healthOf(readiness) }] as const;
-  return { url, token, service: { name, address: reachableAddress(listen), port, checks } };
+  return { ...consul, service: { name, address: reachableAddress(listen), port, checks } };
 }

@@ -15,10 +15,10 @@ import {
   status,
   type ServerInterceptor,
 } from '@grpc/grpc-js';
-import type { Clock, Logger } from '@ringwatch/kernel';
+import { TIMER_MAX_MS, type Clock, type Logger } from '@ringwatch/kernel';
 import { FollowedFiles } from '@ringwatch/kernel/system';
 import type { Certificates } from './certificates.ts';
-import { clientOptions, watchHandshakes, serverOptions, strangerIn } from './mutual-tls.ts';
+import { certifiedUntil, clientOptions, watchHandshakes, serverOptions, strangerIn } from './mutual-tls.ts';
 import { memberIn, ROLES, type Role } from './tls-member.ts';
 import { WaitingGuests } from './waiting-guests.ts';
 
@@ -54,13 +54,21 @@ export function guardedGrpc(certificates: Certificates | undefined, callers?: Gr
     onSecureServer: (server: Server): void => {
       if (certificates === undefined) return;
       server.prependListener('secureConnection', (socket: TLSSocket) => {
-        if (socket.authorized) return;
-        if (showsCertificate(socket)) endStranger(socket, certificates);
+        if (socket.authorized) endWithCertificate(socket, certificates);
+        else if (showsCertificate(socket)) endStranger(socket, certificates);
         else waiting.enter(socket);
       });
       watchHandshakes(server, certificates);
     },
   };
+}
+
+/** Open streams would outlive it. If it is renewed in time, the connection is replaced by its age before. */
+function endWithCertificate(socket: TLSSocket, certificates: Certificates): void {
+  const leftMs = certifiedUntil(socket) - certificates.nowMs();
+  if (leftMs > TIMER_MAX_MS) return;
+  const timer = setTimeout(() => socket.destroy(), leftMs).unref();
+  socket.once('close', () => clearTimeout(timer));
 }
 
 /** Guests show none. Node has an empty one of them, and none of a connection that has ended. */

@@ -11,5 +11,10 @@ export {
   watchHandshakes,
   type Expected,
 } from './mutual-tls.ts';
-export { httpsOf, processCertificates, type CertifiedProcess } from './process-certificates.ts';
+export {
+  httpsOf,
+  processCertificates,
+  type CertifiedProcess,
+  type HttpsOptions,
+} from './process-certificates.ts';
 export { addressesIn, memberIn, ROLES, uriOf, type Role, type TlsMember } from './tls-member.ts';

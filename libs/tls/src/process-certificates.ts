@@ -1,8 +1,10 @@
+import type { Socket } from 'node:net';
 import { getCACertificates, setDefaultCACertificates, type Server, type TlsOptions } from 'node:tls';
 import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { CertificateSet } from './certificate-set.ts';
 import { Certificates } from './certificates.ts';
-import type { Role } from './tls-member.ts';
+import { memberAt, strangerAt } from './mutual-tls.ts';
+import { ROLES, type Role, type TlsMember } from './tls-member.ts';
 
 /** What a process has to say about its certificate. */
 export interface CertifiedProcess {
@@ -15,6 +17,15 @@ export interface CertifiedProcess {
     counter(name: string, help: string, labels: readonly never[], read: () => number): unknown;
   };
   readonly lifecycle: { on(stage: 'close', name: string, run: () => void): void };
+}
+
+/** For an HTTP listener that speaks TLS. */
+export interface HttpsOptions {
+  readonly options: TlsOptions;
+  /** Lets the server show renewed certificates. */
+  readonly follow: (server: Server) => void;
+  /** The process of our cluster at the other end; undefined for every other client. */
+  readonly memberAt: (socket: Socket) => TlsMember | undefined;
 }
 
 /** Of the system and of Node; older ones cannot add to them. */
@@ -73,13 +84,14 @@ function trust({ context }: CertificateSet): void {
 
 /**
  * Has HTTP listeners speak TLS with the certificate of the process, if it is to. Clients need none: they have
- * tokens.
+ * tokens. With `asksForCertificates` they may show one; a browser would ask its user for it.
  * @throws {Fault} `invalid_argument` without a certificate, or with one that has no address.
  */
 export function httpsOf(
   isWanted: boolean,
   certificates: Certificates | undefined,
-): { readonly options: TlsOptions; readonly follow: (server: Server) => void } | undefined {
+  { asksForCertificates = false } = {},
+): HttpsOptions | undefined {
   if (!isWanted) return undefined;
   if (certificates === undefined)
     throw new Fault('invalid_argument', '--https needs --certificates', {
@@ -90,7 +102,9 @@ export function httpsOf(
     throw new Fault('invalid_argument', detail, { reason: 'certificate_without_address' });
   }
   return {
-    options: certificates.current.context,
+    options: { ...certificates.current.context, requestCert: asksForCertificates, rejectUnauthorized: false },
+    memberAt: (socket) =>
+      strangerAt(socket, certificates, { roles: ROLES }) === undefined ? memberAt(socket) : undefined,
     follow: (server) => void certificates.onRenewed(({ context }) => server.setSecureContext(context)),
   };
 }

@@ -8,11 +8,14 @@ export interface ConsulOptions {
   readonly token?: string | undefined;
   /** A file with the token, which is read again when it changes; it goes before `token`. */
   readonly tokenFile?: string | undefined;
-  /** For `https:` addresses: who is trusted, and the client's own certificate. */
-  readonly tls?: Pick<SecureContextOptions, 'ca' | 'cert' | 'key' | 'passphrase'> | undefined;
+  /** For `https:` addresses. A function is asked for each request: certificates are renewed. */
+  readonly tls?: ConsulTls | (() => ConsulTls) | undefined;
   /** Longest time of a request, beyond the wait of a blocking one, milliseconds. Default 2,000. */
   readonly timeoutMs?: number | undefined;
   /** Default the machine's. */
   readonly clock?: Clock | undefined;
   readonly random?: Random | undefined;
 }
+
+/** Who is trusted, and the client's own certificate. */
+export type ConsulTls = Pick<SecureContextOptions, 'ca' | 'cert' | 'key' | 'passphrase'>;

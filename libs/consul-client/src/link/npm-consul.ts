@@ -1,5 +1,5 @@
 /** The part of npm `consul` 2.0.1 that is used here, as it behaves; its own types miss these options. */
-import { Agent } from 'node:http';
+import { Agent, type AgentOptions, type ClientRequest } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
 import type { Writable } from 'node:stream';
 import { Fault } from '@ringwatch/kernel';
@@ -72,6 +72,18 @@ export function openConsul(url: string, maxSockets: number, tls: ConsulOptions['
   if (!/^https?:/.test(url) || !URL.canParse(url))
     throw new Fault('invalid_argument', `not a Consul URL: ${url}`, { reason: 'consul_url_invalid' });
   const sockets = { keepAlive: true, maxSockets };
-  const agent = url.startsWith('https:') ? new TlsAgent({ ...sockets, ...tls }) : new Agent(sockets);
+  const agent = url.startsWith('https:') ? tlsAgent(sockets, tls) : new Agent(sockets);
   return new Consul({ baseUrl: `${url}/v1`, agent } as object) as unknown as NpmConsul;
+}
+
+/** Node pools connections and sessions by their certificate, so none of a former one is used again. */
+function tlsAgent(sockets: AgentOptions, tls: ConsulOptions['tls']): TlsAgent {
+  if (typeof tls !== 'function') return new TlsAgent({ ...sockets, ...tls });
+  // Every request comes by this method, which Node's types leave out.
+  const agent = new TlsAgent(sockets) as TlsAgent & {
+    addRequest(request: ClientRequest, options: object): void;
+  };
+  const add = agent.addRequest.bind(agent);
+  agent.addRequest = (request, options) => add(request, { ...options, ...tls() });
+  return agent;
 }

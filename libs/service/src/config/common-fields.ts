@@ -62,6 +62,18 @@ export function durationMsField(
     .describe(`${description}, in milliseconds`);
 }
 
+/** For a process that has `consulUrl`: spread these into its schema. */
+export function consulTokenFields() {
+  return {
+    consulToken: z.string().min(1).optional().describe('ACL token for Consul').meta({ secret: true }),
+    consulTokenFile: z
+      .string()
+      .min(1)
+      .optional()
+      .describe('File with the ACL token for Consul, read again when it changes; goes before --consul-token'),
+  };
+}
+
 /** What every process has: spread these into its schema. */
 export function commonFields(defaults: { readonly httpPort: number }) {
   return {

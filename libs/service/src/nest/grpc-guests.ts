@@ -30,7 +30,7 @@ export function grpcGuests(access: Access | undefined, rights: RouteRights): Ser
       const need = routes.needOfCall(path);
       if (need === 'member')
         return new Fault('permission_denied', 'only processes with a certificate may call it');
-      const refusal = access.refusal(headers, need);
+      const refusal = access.refusal(headers, need, call.getPeer().replace(/:\d+$/, ''));
       if (refusal === undefined) stopWatching = access.watch(headers, need, refuse);
       return refusal;
     };

@@ -53,11 +53,13 @@ const post = (length: number, body = ''): string =>
   'POST /echo HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n' +
   `Content-Length: ${length}\r\n\r\n${body}`;
 
-test('a foreign host name is refused on loopback, but for the health paths', async () => {
+test('a foreign host name is refused on loopback, but for /livez', async () => {
   const listener = await opened();
   const refused = await ask(listener, get('/echo', 'evil.example'));
   expect(refused).toMatch(/^HTTP\/1.1 403 /);
   expect(refused).toContain('"reason":"host_not_allowed"');
+  for (const path of ['/readyz', '/metrics'])
+    expect(await ask(listener, get(path, 'evil.example'))).toMatch(/^HTTP\/1.1 403 /);
   expect(await ask(listener, get('/livez', 'evil.example'))).toMatch(/^HTTP\/1.1 200 /);
   expect(await ask(await opened({ listen: '0.0.0.0' }), get('/echo', 'name.example'))).toMatch(
     /^HTTP\/1.1 404 /,

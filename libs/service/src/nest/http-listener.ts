@@ -2,7 +2,7 @@
  * Fastify as a public listener: bounded connections, bodies and parameters, no trusted headers, the health
  * paths, and a drain of its own.
  *
- * 1. On loopback only loopback names are answered ({@link hostRefusal}), but for the health paths.
+ * 1. On loopback only loopback names are answered ({@link hostRefusal}), but for `/livez`.
  * 2. Connections are bounded as in {@link Connections}. Bodies under way are bounded together, as announced:
  *    one that is announced and not sent counts as well.
  * 3. What the parser refuses is a problem document too.
@@ -173,9 +173,11 @@ export class HttpListener {
 
   #admit(request: FastifyRequest, reply: FastifyReply): Fault | undefined {
     const refusal = this.#accessRefusal(request, reply);
-    if (refusal !== undefined || HEALTH_PATHS.some((path) => path === request.routeOptions.url))
-      return refusal;
+    const { url } = request.routeOptions;
+    if (refusal !== undefined || url === '/livez') return refusal;
     const { host } = request.headers;
+    // Probes may name no host; a browser always does.
+    if (HEALTH_PATHS.some((path) => path === url)) return hostRefusal(this.#options.listen, host);
     if (host === undefined && request.raw.httpVersion !== '1.0')
       return new Fault('invalid_argument', 'the request names no host', { reason: 'host_missing' });
     return (
@@ -188,13 +190,15 @@ export class HttpListener {
 
   #accessRefusal(request: FastifyRequest, { raw: response }: FastifyReply): Fault | undefined {
     const { method, url, headers, routeOptions, raw } = request;
-    const { access, trustedProxies = new TrustedProxies() } = this.#options;
+    const { access, https, trustedProxies = new TrustedProxies() } = this.#options;
     const right = this.#routes.rightFor(method, routeOptions.url);
     if (access === undefined || right === 'open') return undefined;
-    const refusal = access.refusal(headers, right);
-    if (refusal !== undefined || !isChange(method, right, routeOptions.url)) return refusal;
-    const identity = access.identify(headers);
+    if (right === 'member or operate' && https?.memberAt(raw.socket) !== undefined) return undefined;
+    const need = right === 'member or operate' ? 'operate' : right;
     const address = trustedProxies.clientOf(raw);
+    const refusal = access.refusal(headers, need, address);
+    if (refusal !== undefined || !isChange(method, need, routeOptions.url)) return refusal;
+    const identity = access.identify(headers);
     response.once('close', () => {
       // A client that has not waited may have changed it all the same.
       const status = response.writableFinished ? response.statusCode : undefined;

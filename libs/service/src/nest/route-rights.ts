@@ -10,15 +10,18 @@ import { assert } from '@ringwatch/kernel';
 /**
  * By method and path as it is registered, `GET /hosts/:id`; one that ends in `*` is for all below. `open`
  * needs nothing, and below what is `unknown` each has to be named. Those of gRPC are
- * `CALL /package.Service/Method`; what is for a `member`, with a certificate, no token will do for.
+ * `CALL /package.Service/Method`; what is for a `member`, with a certificate, no token will do for. Over
+ * HTTP there is `member or operate`.
  */
-export type RouteRights = Readonly<Record<string, Need | 'open' | 'unknown' | 'member'>>;
+export type RouteRights = Readonly<Record<string, GuardedRoute['right'] | 'unknown'>>;
+
+type HttpNeed = Need | 'open' | 'member or operate';
 
 /** A route as it was registered. */
 export interface GuardedRoute {
   readonly method: string;
   readonly url: string;
-  readonly right: Need | 'open' | 'member';
+  readonly right: HttpNeed | 'member';
 }
 
 /** In the place of a method, for calls of gRPC. */
@@ -47,15 +50,16 @@ export class GuardedRoutes {
   }
 
   /** What a request needs; where nothing is there, to read, so that it cannot be found out. */
-  rightFor(method: string, url: string | undefined): Need | 'open' {
+  rightFor(method: string, url: string | undefined): HttpNeed {
     const right = this.#routes.get(`${method} ${url}`)?.right ?? 'read';
-    assert(right !== 'member', 'HTTP does not tell a member from others');
+    assert(right !== 'member', 'over HTTP a token has to do, too');
     return right;
   }
 
   /** What a guest needs for a call of gRPC. */
   needOfCall(path: string): Need | 'member' {
     const right = this.#declared(CALL, path);
+    if (right === 'member or operate') return 'operate';
     return right === undefined || right === 'open' ? 'member' : right;
   }
 
