@@ -4,20 +4,29 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { hashOf, partsOf, RIGHTS, tokenOf, TOKEN_BYTES } from '@ringwatch/access';
+import { getCACertificates, setDefaultCACertificates } from 'node:tls';
+import { hashOf, partsOf, RIGHTS, tokenOf, TOKEN_BYTES, type RoleLimits } from '@ringwatch/access';
 import { newAuthority } from '@ringwatch/testing';
-import type { Role } from '@ringwatch/tls';
+import { CERTIFICATE_FILES, type Role } from '@ringwatch/tls';
 import { writeCertificates, type Applicant, type Authority } from '@ringwatch/tls/authority';
 import { TEST_TOKEN } from './authorized-fetch.ts';
-import { CLIENT_CERTIFICATES } from './client-credentials.ts';
+import { CLIENT_CERTIFICATES, CLIENT_TOKEN_FILE } from './client-credentials.ts';
 
 /** Processes read their certificates again each second. */
 const TAKEN_MS = 2_500;
+/** Every limit is counted, and no load of a test comes near one. */
+export const GENEROUS_LIMITS: Required<RoleLimits> = {
+  reportsPerSecond: 1_000_000,
+  samplesPerSecond: 50_000_000,
+  newHostsPerHour: 36_000_000,
+  queries: 10_000,
+  viewers: 100,
+};
 
 let authority: Authority | undefined;
-/** Access rules for all processes that have certificates. */
-let rules: readonly string[] = [];
-/** By role and name. */
+/** The file with the access rules of all processes, once they are guarded. */
+let rules: string | undefined;
+/** By role, name and addresses. */
 const certified = new Map<string, { readonly applicant: Applicant; readonly folder: string }>();
 
 /** From now on processes that are started have certificates of one authority, and clients, too. */
@@ -28,18 +37,27 @@ export async function certifyAll(): Promise<Authority> {
 }
 
 /**
- * As {@link certifyAll}, and from now on processes let in who has a token. That of the test is shown by its
- * programs, see authorized-fetch.ts.
+ * As {@link certifyAll}, and from now on processes speak HTTPS and ask for a token, whose role has limits.
+ * The test and its programs trust the authority and show the token: see authorized-fetch.ts and
+ * client-credentials.ts.
  */
 export async function guardAll(): Promise<void> {
-  await certifyAll();
+  const { certificate } = await certifyAll();
   const token = tokenOf(randomBytes(TOKEN_BYTES));
   const { id = '', secret = '' } = partsOf(token) ?? {};
   const tokens = { [id]: { name: 'test', role: 'all', hash: hashOf(secret).toString('hex') } };
-  const path = join(mkdtempSync(join(tmpdir(), 'ringwatch-access-')), 'access.json');
-  writeFileSync(path, JSON.stringify({ version: 1, roles: { all: RIGHTS }, tokens }));
-  rules = ['--access', path];
+  const folder = mkdtempSync(join(tmpdir(), 'ringwatch-access-'));
+  const write = (name: string, text: string): string => {
+    writeFileSync(join(folder, name), text);
+    return join(folder, name);
+  };
+  const limits = { all: GENEROUS_LIMITS };
+  rules = write('access.json', JSON.stringify({ version: 1, roles: { all: RIGHTS }, tokens, limits }));
   process.env[TEST_TOKEN] = token;
+  process.env[CLIENT_TOKEN_FILE] = write('token', token);
+  // Node reads the variable at its start only: it is for the programs, the call for this process.
+  process.env['NODE_EXTRA_CA_CERTS'] = write(CERTIFICATE_FILES.ca, certificate);
+  setDefaultCACertificates([...getCACertificates('default'), certificate]);
   const program = join(import.meta.dirname, 'authorized-fetch.ts');
   process.env['NODE_OPTIONS'] = `${process.env['NODE_OPTIONS'] ?? ''} --import ${program}`;
 }
@@ -54,7 +72,9 @@ export async function certificateFlags(
   addresses: readonly string[] = [],
 ): Promise<readonly string[]> {
   if (authority === undefined) return [];
-  return ['--certificates', await folderOf(authority, { role, name, addresses }), ...rules];
+  if (rules === undefined) return ['--certificates', await folderOf(authority, { role, name, addresses })];
+  const folder = await folderOf(authority, { role, name, addresses: ['127.0.0.1', ...addresses] });
+  return ['--certificates', folder, '--access', rules, '--https'];
 }
 
 /** Gives the authority another key, in its three steps, and renews all certificates in each. */
@@ -74,7 +94,8 @@ export async function replaceAuthority(): Promise<void> {
 }
 
 async function folderOf(from: Authority, applicant: Applicant): Promise<string> {
-  const key = `${applicant.role}/${applicant.name}`;
+  // A broker of the same name has other addresses in another scenario.
+  const key = [applicant.role, applicant.name, ...(applicant.addresses ?? [])].join('/');
   const known = certified.get(key);
   if (known !== undefined) return known.folder;
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-certificates-'));

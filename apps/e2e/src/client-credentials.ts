@@ -1,10 +1,13 @@
+import { join } from 'node:path';
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import { systemClock } from '@ringwatch/kernel/system';
-import { Certificates } from '@ringwatch/tls';
-import { channelCredentials } from '@ringwatch/tls/grpc';
+import { CERTIFICATE_FILES, Certificates } from '@ringwatch/tls';
+import { channelCredentials, guestCredentials } from '@ringwatch/tls/grpc';
 
 /** Names the folder of the certificate by which programs of a test connect to brokers. */
 export const CLIENT_CERTIFICATES = 'RINGWATCH_TEST_CERTIFICATES';
+/** Names the file with the token that some of them show in its place. */
+export const CLIENT_TOKEN_FILE = 'RINGWATCH_TEST_TOKEN_FILE';
 
 /** Unencrypted, unless the test has given its programs a certificate. */
 export function clientCredentials(): ChannelCredentials {
@@ -12,4 +15,11 @@ export function clientCredentials(): ChannelCredentials {
   return channelCredentials(
     folder === undefined ? undefined : Certificates.open(folder, { clock: systemClock }),
   );
+}
+
+/** Of a client with a token and no certificate; undefined unless the test has given its programs a token. */
+export function tokenCredentials(): ChannelCredentials | undefined {
+  const [folder, tokenFile] = [process.env[CLIENT_CERTIFICATES], process.env[CLIENT_TOKEN_FILE]];
+  if (folder === undefined || tokenFile === undefined) return undefined;
+  return guestCredentials({ tokenFile, authority: join(folder, CERTIFICATE_FILES.ca), clock: systemClock });
 }

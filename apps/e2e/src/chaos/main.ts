@@ -7,7 +7,8 @@
  *
  * `redis` names all that Redis has a part in as a whole: failovers, several at once, other servers.
  *
- * With `--guarded` all processes talk over mutual TLS, and ask for tokens.
+ * With `--guarded` all processes talk over mutual TLS and HTTPS, and ask for tokens, whose role has limits;
+ * half of the load shows a token in the place of a certificate.
  *
  * Prints a line for each check and ends in `N passed, N failed`. Linux; the disks need root.
  */

@@ -91,9 +91,11 @@ export class BrokerCluster {
     const args = [...listeners.map(String), ...(this.#consul ?? peers), ...folder, ...certified];
     const started = { main: this.main, args, log: join(this.#folder, `${index}.log`) };
     if (network === undefined) return ChildApp.start(started);
-    args.push('--insecure', '--listen', '0.0.0.0', '--advertise', network.addressOf(index));
+    const isGuarded = args.includes('--https');
+    if (!isGuarded) args.push('--insecure');
+    args.push('--listen', '0.0.0.0', '--advertise', network.addressOf(index));
     const broker = await ChildApp.start({ ...started, under: network.on(index) });
-    broker.http = `http://${network.testAddressOf(index)}:${http}`;
+    broker.http = `${isGuarded ? 'https' : 'http'}://${network.testAddressOf(index)}:${http}`;
     broker.grpc = `${network.testAddressOf(index)}:${grpc}`;
     return broker;
   }

@@ -1,7 +1,8 @@
 /**
  * Clients of a cluster that lives through something: they send reports and ask for them again, by way of the
  * client library, which tries again by itself. Prints each second how many reports were acknowledged in it,
- * and what they saw, as JSON, when it gets SIGTERM.
+ * and what they saw, as JSON, when it gets SIGTERM. Where the test has a token, every other stream and query
+ * shows that, and no certificate.
  *
  * usage: node clients.ts REPORTS_PER_SECOND GRPC_ADDRESS ...
  */
@@ -9,7 +10,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { BrokerQueries, IngestStream } from '@ringwatch/broker-client';
 import { toFault } from '@ringwatch/kernel';
 import { packValues, schemaOf } from '@ringwatch/metrics';
-import { clientCredentials } from '../client-credentials.ts';
+import { clientCredentials, tokenCredentials } from '../client-credentials.ts';
 
 const HOSTS = 500;
 const REPORTS_PER_BATCH = 20;
@@ -29,10 +30,17 @@ interface Known {
   readonly value: number;
 }
 
+interface Sender {
+  readonly stream: IngestStream;
+  readonly hasToken: boolean;
+}
+
 export interface ClientFigures {
   /** Acknowledged reports, and those that were refused for good. */
   readonly sent: number;
   readonly refused: number;
+  /** Those of the acknowledged ones that were sent with a token. */
+  readonly sentByToken: number;
   readonly asked: number;
   /** Queries that failed, lacked something by the broker's own word, or did not have what was sent. */
   readonly failed: number;
@@ -43,9 +51,21 @@ export interface ClientFigures {
 }
 
 const [perSecond, ...brokers] = process.argv.slice(2);
-const link = { brokers, credentials: clientCredentials() };
-const queries = new BrokerQueries(link);
-const seen = { sent: 0, refused: 0, asked: 0, failed: 0, partial: 0, missing: 0, faults: [] as string[] };
+const byToken = tokenCredentials();
+const links = [clientCredentials(), ...(byToken === undefined ? [] : [byToken])].map((credentials) => {
+  return { brokers, credentials };
+});
+const askers = links.map((link) => new BrokerQueries(link));
+const seen = {
+  sent: 0,
+  sentByToken: 0,
+  refused: 0,
+  asked: 0,
+  failed: 0,
+  partial: 0,
+  missing: 0,
+  faults: [] as string[],
+};
 const known: Known[] = [];
 const FAULTS_MAX = 10;
 const startedAt = Date.now() / 1_000;
@@ -57,7 +77,7 @@ function wrong(what: 'refused' | 'failed' | 'partial' | 'missing', why: string):
   if (seen.faults.length < FAULTS_MAX) seen.faults.push(`${new Date().toISOString()} ${what}: ${why}`);
 }
 
-async function send(stream: IngestStream): Promise<void> {
+async function send({ stream, hasToken }: Sender): Promise<void> {
   const batch = Array.from({ length: REPORTS_PER_BATCH }, (): Known => {
     const value = number++;
     // When it was due: after a pause many are sent at once.
@@ -70,13 +90,17 @@ async function send(stream: IngestStream): Promise<void> {
   const { refusals } = await stream.send(reports);
   for (const { fault } of refusals) wrong('refused', fault.message);
   seen.sent += REPORTS_PER_BATCH - refusals.length;
+  if (hasToken) seen.sentByToken += REPORTS_PER_BATCH - refusals.length;
   if (refusals.length === 0) remember(batch[0] as Known);
 }
 
 /** At a steady rate, whatever becomes of it; each stream begins at another broker. */
 async function sendAll(): Promise<void> {
-  const streams = brokers.map(
-    (_, i) => new IngestStream({ ...link, key: `client-${i}`, inFlightMax: WAITING_MAX }),
+  const senders = brokers.flatMap((_, i) =>
+    links.map((link): Sender => {
+      const stream = new IngestStream({ ...link, key: `client-${i}`, inFlightMax: WAITING_MAX });
+      return { stream, hasToken: link.credentials === byToken };
+    }),
   );
   const waiting = new Set<Promise<void>>();
   const startMs = performance.now();
@@ -84,7 +108,7 @@ async function sendAll(): Promise<void> {
     const due = ((performance.now() - startMs) / 1_000) * (Number(perSecond) / REPORTS_PER_BATCH);
     for (; made < due; made++) {
       if (waiting.size === WAITING_MAX) continue;
-      const sent = send(streams[made % streams.length] as IngestStream);
+      const sent = send(senders[made % senders.length] as Sender);
       waiting.add(sent);
       void sent.then(() => waiting.delete(sent));
     }
@@ -102,7 +126,7 @@ async function askOnce(): Promise<void> {
   const wanted = known[Math.floor(Math.random() * known.length)];
   if (wanted === undefined) return;
   const { hostId, timestamp, value } = wanted;
-  seen.asked++;
+  const queries = askers[seen.asked++ % askers.length] as BrokerQueries;
   try {
     const when = { $case: 'at', value: timestamp } as const;
     const { reports, completeness } = await queries.getMetrics({ hostId, when, metrics: [], limit: 0 });

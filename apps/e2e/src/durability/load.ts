@@ -2,18 +2,21 @@
  * Sends batches to a broker for as long as it takes them. Prints the number of each acknowledged one, and
  * `refused: REASON` for each that was refused and is sent again.
  *
- * usage: node load.ts GRPC_ADDRESS START_SECONDS FIRST_SEQUENCE [REPORTS_PER_SECOND]
+ * usage: node load.ts GRPC_ADDRESS START_SECONDS FIRST_SEQUENCE [REPORTS_PER_SECOND [token]]
+ *
+ * With `token` it shows the token of the test and no certificate, if the test has one.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { IngestServiceClient } from '@ringwatch/contracts';
-import { clientCredentials } from '../client-credentials.ts';
+import { clientCredentials, tokenCredentials } from '../client-credentials.ts';
 import { batchOf, REPORTS_PER_BATCH, sequenceAt } from './report-source.ts';
 
 const IN_FLIGHT = 8;
 const RETRY_AFTER_MS = 100;
 
-const [address, start, first, perSecond = '0'] = process.argv.slice(2) as [string, string, string, string?];
-const client = new IngestServiceClient(address, clientCredentials());
+const [address = '', start, first, perSecond = '0', shown] = process.argv.slice(2);
+const credentials = (shown === 'token' ? tokenCredentials() : undefined) ?? clientCredentials();
+const client = new IngestServiceClient(address, credentials);
 const stream = client.push();
 /** Between two batches; 0: as fast as they are taken. */
 const spacingMs = Number(perSecond) > 0 ? (1_000 * REPORTS_PER_BATCH) / Number(perSecond) : 0;

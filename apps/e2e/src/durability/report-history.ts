@@ -40,6 +40,7 @@ export class ReportHistory {
   /** When the last one was: Unix milliseconds. */
   newestAtMs = 0;
   #next = 0;
+  #loads = 0;
 
   /** Acknowledged reports. */
   get size(): number {
@@ -50,6 +51,8 @@ export class ReportHistory {
   send({ grpc }: Pick<ChildApp, 'grpc'>, perSecond = 0): Load {
     const program = join(import.meta.dirname, 'load.ts');
     const args = [program, grpc, String(this.start), String(this.#next), String(perSecond)];
+    // Limits hold for tokens only, so every other load shows one.
+    if (this.#loads++ % 2 === 0) args.push('token');
     const loader = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
     const load = { batches: 0, refusals: [] as string[], isOver: false };
     const waiting = new Set<() => void>();
