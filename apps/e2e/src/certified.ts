@@ -6,14 +6,15 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { hashOf, partsOf, RIGHTS, tokenOf, TOKEN_BYTES, type RoleLimits } from '@ringwatch/access';
+import { replaceFile } from '@ringwatch/kernel/system';
 import { newAuthority } from '@ringwatch/testing';
 import { CERTIFICATE_FILES, type Role } from '@ringwatch/tls';
 import { writeCertificates, type Applicant, type Authority } from '@ringwatch/tls/authority';
 import { TEST_TOKEN } from './authorized-fetch.ts';
 import { CLIENT_CERTIFICATES, CLIENT_TOKEN_FILE } from './client-credentials.ts';
 
-/** Processes read their certificates again each second. */
-const TAKEN_MS = 2_500;
+/** Processes read their certificates and rules again each second. */
+export const TAKEN_MS = 2_500;
 /** Every limit is counted, and no load of a test comes near one. */
 export const GENEROUS_LIMITS: Required<RoleLimits> = {
   reportsPerSecond: 1_000_000,
@@ -34,6 +35,14 @@ export async function certifyAll(): Promise<Authority> {
   authority = await newAuthority();
   process.env[CLIENT_CERTIFICATES] = await folderOf(authority, { role: 'agent', name: 'client' });
   return authority;
+}
+
+/** Takes {@link certifyAll} back, for what is started from now on. */
+export function uncertifyAll(): void {
+  authority = undefined;
+  certified.clear();
+  delete process.env[CLIENT_CERTIFICATES];
+  delete process.env[CLIENT_TOKEN_FILE];
 }
 
 /**
@@ -77,17 +86,26 @@ export async function certificateFlags(
   return ['--certificates', folder, '--access', rules, '--https'];
 }
 
-/** Gives the authority another key, in its three steps, and renews all certificates in each. */
-export async function replaceAuthority(): Promise<void> {
+/**
+ * Gives the authority another key, in its three steps, and renews all certificates in each.
+ * @param betweenFilesMs from one of the three files of a process to the next; their order differs by step.
+ */
+export async function replaceAuthority(betweenFilesMs = 0): Promise<void> {
   const [before, next] = [authority as Authority, await newAuthority()];
   const both = `${before.certificate}${next.certificate}`;
-  for (const [issuer, ca] of [
-    [before, both],
-    [next, both],
-    [next, next.certificate],
+  for (const [issuer, ca, order] of [
+    [before, both, ['ca', 'certificate', 'key']],
+    [next, both, ['key', 'ca', 'certificate']],
+    [next, next.certificate, ['certificate', 'ca', 'key']],
   ] as const) {
+    const renewed = [];
     for (const { applicant, folder } of certified.values())
-      await writeCertificates(folder, { ...(await issuer.issue(applicant)), ca });
+      renewed.push({ folder, texts: { ...(await issuer.issue(applicant)), ca } });
+    for (const file of order) {
+      if (file !== order[0]) await delay(betweenFilesMs);
+      for (const { folder, texts } of renewed)
+        await replaceFile(join(folder, CERTIFICATE_FILES[file]), texts[file]);
+    }
     await delay(TAKEN_MS);
   }
   authority = next;
