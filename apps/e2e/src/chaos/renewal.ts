@@ -1,22 +1,28 @@
 /**
  * All that lets processes and clients in is replaced while they work: the key of the authority, every
  * certificate, every token. Each process is on a machine of its own; no client may notice.
+ *
+ * 1. The files of a certificate are replaced one by one, so slowly that every process finds them not to fit.
+ * 2. No request fails: over gRPC with a certificate or a token, or over HTTPS.
+ * 3. A revoked token is refused; a WebSocket ends for that and nothing else, and goes on with the new token.
+ * 4. The agent's reports of every second are stored.
  */
-import { randomBytes } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { request } from 'node:https';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { hashOf, partsOf, tokenOf, TOKEN_BYTES, type TokenRule } from '@ringwatch/access';
 import { ChildApp } from '@ringwatch/testing';
-import type { Role } from '@ringwatch/tls';
-import { certificateFlags, certifyAll, replaceAuthority } from '../certified.ts';
+import { CERTIFICATE_FILES, type Role } from '@ringwatch/tls';
+import { certificateFlags, certifyAll, replaceAuthority, uncertifyAll } from '../certified.ts';
+import { CLIENT_CERTIFICATES, CLIENT_TOKEN_FILE } from '../client-credentials.ts';
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
 import { BrokerNetwork } from '../cluster/broker-network.ts';
 import { loadOf } from '../cluster/client-load.ts';
 import { appMain } from '../system.ts';
 import { QUICK } from './clusters.ts';
+import { Asking, askOnce, Watching, type Endpoint } from './https-clients.ts';
+import { RotatedRules } from './rotated-rules.ts';
 import type { Scenario } from './scenario.ts';
+import type { Trial } from './trial.ts';
 
 const BROKERS = 3;
 const OTHERS = ['visualization-gateway', 'config-sync', 'agent'] as const;
@@ -26,84 +32,17 @@ const ROLES: Readonly<Record<(typeof OTHERS)[number], Role>> = {
   agent: 'agent',
 };
 const PER_SECOND = 1_000;
-const ASK_EVERY_MS = 50;
-/** Processes read the rules again each second. */
-const TAKEN_MS = 2_500;
+/** A process looks at its files each second, and logs them as not fitting at the second look. */
+const BETWEEN_FILES_MS = 3_000;
+/** It reports at every full second. */
+const AGENT_HOST = 'renewed';
+const STORED_WITHIN_MS = 5_000;
 
-/** The rules of all processes, of which one token is in use. */
-class Rules {
-  readonly path: string;
-  token = '';
-  readonly #tokens: Record<string, TokenRule> = {};
-
-  constructor(folder: string) {
-    this.path = join(folder, 'access.json');
-  }
-
-  /** The one before is worth nothing once all have another one. */
-  async rotate(): Promise<void> {
-    const before = partsOf(this.token)?.id;
-    const token = tokenOf(randomBytes(TOKEN_BYTES));
-    const { id = '', secret = '' } = partsOf(token) ?? {};
-    this.#tokens[id] = { name: 'client', role: 'client', hash: hashOf(secret).toString('hex') };
-    this.#write();
-    await delay(TAKEN_MS);
-    this.token = token;
-    await delay(TAKEN_MS);
-    if (before === undefined) return;
-    this.#tokens[before] = { ...(this.#tokens[before] as TokenRule), revoked: new Date().toISOString() };
-    this.#write();
-  }
-
-  #write(): void {
-    const roles = { client: ['read', 'configure'] };
-    writeFileSync(this.path, JSON.stringify({ version: 1, roles, tokens: this.#tokens }));
-  }
-}
-
-/** A client of HTTPS that knows the authority by its file, and asks over and over. */
-class Asking {
-  answered = 0;
-  readonly faults: string[] = [];
-  readonly #url: string;
-  readonly #authority: string;
-  readonly #rules: Rules;
-  readonly #over = new AbortController();
-  readonly #done: Promise<void>;
-
-  constructor(url: string, authority: string, rules: Rules) {
-    this.#url = url;
-    this.#authority = authority;
-    this.#rules = rules;
-    this.#done = this.#run();
-  }
-
-  async end(): Promise<void> {
-    this.#over.abort();
-    await this.#done;
-  }
-
-  async #run(): Promise<void> {
-    while (!this.#over.signal.aborted) {
-      const outcome = await this.#ask();
-      if (outcome === '200') this.answered++;
-      else this.faults.push(`${new Date().toISOString()} ${this.#url}: ${outcome}`);
-      await delay(ASK_EVERY_MS);
-    }
-  }
-
-  #ask(): Promise<string> {
-    const headers = { authorization: `Bearer ${this.#rules.token}` };
-    const ca = readFileSync(this.#authority, 'utf8');
-    return new Promise((resolve) => {
-      request(this.#url, { ca, headers, agent: false, timeout: 5_000 }, (answer) => {
-        answer.resume();
-        resolve(String(answer.statusCode));
-      })
-        .on('error', ({ message }) => resolve(message))
-        .end();
-    });
-  }
+/** The processes that clients ask; the last two by their URLs. */
+interface Started {
+  readonly cluster: BrokerCluster;
+  readonly gateway: string;
+  readonly sync: string;
 }
 
 export const renewal: Scenario = {
@@ -113,45 +52,108 @@ export const renewal: Scenario = {
   unguarded: 'it has certificates and tokens of its own',
   async run(trial, rounds) {
     await certifyAll();
-    const network = new BrokerNetwork(BROKERS + OTHERS.length);
-    trial.onEnd(() => network.remove());
-    const rules = new Rules(trial.folder);
+    trial.onEnd(uncertifyAll);
+    const rules = new RotatedRules(trial.folder);
     await rules.rotate();
-    const flags = [...QUICK, '--access', rules.path];
-    const cluster = await BrokerCluster.start(BROKERS, trial.folder, flags, { network });
-    const brokers = cluster.brokers.map(({ grpc }, i) => `${network.addressOf(i)}:${grpc.split(':')[1]}`);
-    const start = async (app: (typeof OTHERS)[number], machine: number): Promise<Asking | undefined> => {
-      const address = network.testAddressOf(machine);
-      const certified = await certificateFlags(ROLES[app], 'one', [address, network.addressOf(machine)]);
-      const known = app === 'config-sync' ? [] : brokers.flatMap((broker) => ['--brokers', broker]);
-      const guarded = ['--listen', '0.0.0.0', '--https', '--access', rules.path, ...certified];
-      const args = ['--data-dir', join(trial.folder, app), '--http-port', '0', ...known, ...guarded];
-      const log = join(trial.folder, `${app}.log`);
-      const { http } = await ChildApp.start({ main: appMain(app), args, under: network.on(machine), log });
-      const path = {
-        'config-sync': '/api/v1/status',
-        'visualization-gateway': '/api/v1/hosts',
-        agent: undefined,
-      }[app];
-      if (path === undefined) return undefined;
-      const url = `https://${address}:${new URL(http).port}${path}`;
-      return new Asking(url, join(certified[1] as string, 'ca.pem'), rules);
-    };
-    const asking = await Promise.all(OTHERS.map((app, i) => start(app, BROKERS + i)));
+    process.env[CLIENT_TOKEN_FILE] = rules.tokenFile;
+    const { cluster, gateway, sync } = await startAll(trial, rules);
     const clients = await loadOf(cluster.brokers, trial.scaled(PER_SECOND));
+    const statuses = [...cluster.brokers.map(({ http }) => http), sync].map((url) => `${url}/api/v1/status`);
+    const endpoints = [...statuses, `${gateway}/api/v1/hosts`].map(endpointAt);
+    const asking = endpoints.map((endpoint) => new Asking(endpoint, rules));
+    const watching = new Watching(endpointAt(`${gateway}/live`), rules, AGENT_HOST);
+    const fromSeconds = Math.ceil(Date.now() / 1_000);
     for (let round = 0; round < rounds; round++) {
-      await replaceAuthority();
+      await replaceAuthority(BETWEEN_FILES_MS);
       await rules.rotate();
     }
-    const { sent, asked } = await clients.undisturbed();
-    let answered = 0;
-    for (const client of asking) {
-      await client?.end();
-      answered += client?.answered ?? 0;
-      if (client !== undefined && client.faults.length > 0)
-        throw new Error(client.faults.slice(0, 10).join('\n'));
-    }
-    const figures = `${sent} reports, ${asked} queries and ${answered} requests over HTTPS`;
+    const untilSeconds = Math.floor(Date.now() / 1_000);
+    await Promise.all([...asking, watching].map((client) => client.end()));
+    const { sent, sentByToken, asked } = await clients.undisturbed();
+    const faults = [...asking, watching].flatMap((client) => client.faults.slice(0, 10));
+    if (faults.length > 0) throw new Error(faults.join('\n'));
+    const answered = asking.reduce((sum, client) => sum + client.answered, 0);
+    const reports = `${sent} reports (${sentByToken} with a token)`;
+    const figures = `${reports}, ${asked} queries and ${answered} requests over HTTPS`;
+    if (sentByToken < sent / 3) throw new Error(figures);
     trial.say(`${rounds} times all keys and tokens were replaced: ${figures}, none failed`);
+    const socket = `a WebSocket had ${watching.updates} updates, and ended ${watching.reopened} times`;
+    if (watching.reopened !== rounds) throw new Error(socket);
+    trial.say(`${socket}, each for its revoked token`);
+    await checkRevoked(endpoints, rules);
+    trial.say(await checkAgent(gateway, rules, fromSeconds, untilSeconds));
+    trial.say(checkMisfits(trial, rounds));
   },
 };
+
+async function startAll(trial: Trial, rules: RotatedRules): Promise<Started> {
+  const network = new BrokerNetwork(BROKERS + OTHERS.length);
+  trial.onEnd(() => network.remove());
+  const guarded = ['--https', '--access', rules.path];
+  const cluster = await BrokerCluster.start(BROKERS, trial.folder, [...QUICK, ...guarded], { network });
+  const brokers = cluster.brokers.map(({ grpc }, i) => `${network.addressOf(i)}:${grpc.split(':')[1]}`);
+  const start = async (app: (typeof OTHERS)[number], machine: number): Promise<string> => {
+    const address = network.testAddressOf(machine);
+    const certified = await certificateFlags(ROLES[app], 'one', [address, network.addressOf(machine)]);
+    const known = app === 'config-sync' ? [] : brokers.flatMap((broker) => ['--brokers', broker]);
+    const listening = ['--listen', '0.0.0.0', '--http-port', '0'];
+    const args = ['--data-dir', join(trial.folder, app), ...listening, ...known, ...guarded, ...certified];
+    if (app === 'agent') args.push('--host-id', AGENT_HOST, '--interval-ms', '1000');
+    const log = join(trial.folder, `${app}.log`);
+    const { http } = await ChildApp.start({ main: appMain(app), args, under: network.on(machine), log });
+    return `https://${address}:${new URL(http).port}`;
+  };
+  const [gateway = '', sync = ''] = await Promise.all(OTHERS.map((app, i) => start(app, BROKERS + i)));
+  return { cluster, gateway, sync };
+}
+
+/** For a client that has a copy of the authority's file, which is replaced with all the others. */
+function endpointAt(url: string): Endpoint {
+  return { url, authority: join(process.env[CLIENT_CERTIFICATES] as string, CERTIFICATE_FILES.ca) };
+}
+
+/** @throws when a process takes a token that was revoked. */
+async function checkRevoked(endpoints: readonly Endpoint[], { revoked }: RotatedRules): Promise<void> {
+  for (const endpoint of endpoints) {
+    for (const token of revoked) {
+      const { status } = await askOnce(endpoint, token);
+      if (status !== '401') throw new Error(`${endpoint.url} answers a revoked token with ${status}`);
+    }
+  }
+}
+
+/** @throws when the agent's report of one of these seconds is not stored. */
+async function checkAgent(
+  gateway: string,
+  { token }: RotatedRules,
+  fromSeconds: number,
+  untilSeconds: number,
+): Promise<string> {
+  const wanted = Array.from({ length: untilSeconds - fromSeconds }, (_, i) => fromSeconds + i);
+  const query = `host=${AGENT_HOST}&start=${fromSeconds}&end=${untilSeconds}&limit=10000`;
+  const untilMs = performance.now() + STORED_WITHIN_MS;
+  for (;;) {
+    const { status, body } = await askOnce(endpointAt(`${gateway}/api/v1/metrics?${query}`), token);
+    if (status !== '200') throw new Error(`the agent's reports were answered with ${status} ${body}`);
+    const { reports } = JSON.parse(body) as { readonly reports: readonly { readonly timestamp: number }[] };
+    const stored = new Set(reports.map(({ timestamp }) => timestamp));
+    const missing = wanted.filter((timestamp) => !stored.has(timestamp));
+    const line = `${missing.length} of the agent's ${wanted.length} reports are missing`;
+    if (missing.length === 0) return line;
+    if (performance.now() > untilMs) throw new Error(`${line}: ${missing.join(', ')}`);
+    await delay(500);
+  }
+}
+
+/** @throws when a process has logged files that do not fit less often than there were rounds. */
+function checkMisfits({ folder }: Trial, rounds: number): string {
+  const names = [...Array.from({ length: BROKERS }, (_, i) => String(i)), ...OTHERS];
+  const counts = names.map((name) => {
+    const lines = readFileSync(join(folder, `${name}.log`), 'utf8').split('\n');
+    const notUsed = lines.filter((line) => line.includes('changed files are not used'));
+    return notUsed.filter((line) => line.includes(CERTIFICATE_FILES.key)).length;
+  });
+  const line = `the processes found certificate files that do not fit ${counts.join(', ')} times`;
+  if (Math.min(...counts) < rounds) throw new Error(line);
+  return line;
+}
