@@ -6,6 +6,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { compileGlob } from '@ringwatch/kernel';
 import type { ChildApp } from '@ringwatch/testing';
 import { startRedis, type Server } from '../../../../tools/services/index.mjs';
+import { CLIENT_TOKEN_FILE } from '../client-credentials.ts';
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
 import { appMain } from '../system.ts';
 import { configure, placeOf, startConfigSync } from './configuration.ts';
@@ -132,7 +133,9 @@ export const storeMove: Scenario = {
 /** Runs `ringwatch store move`, for at most `forMs`. @returns what it said last. */
 function move({ http }: ChildApp, [from, to]: readonly [Server, Server], forMs = 0): Promise<string> {
   const place = ['--from', from.url, '--to', to.url, '--cluster', 'second'];
-  return ringwatch(['--broker', http, 'store', 'move', ...place, '--rate', '20000'], forMs);
+  const tokenFile = process.env[CLIENT_TOKEN_FILE];
+  const token = tokenFile === undefined ? [] : ['--token-file', tokenFile];
+  return ringwatch(['--broker', http, ...token, 'store', 'move', ...place, '--rate', '20000'], forMs);
 }
 
 /** @throws when it fails of itself. */
