@@ -13,7 +13,7 @@ import { configure, placeOf, startConfigSync } from './configuration.ts';
 import { killedAmid } from './redis-groups.ts';
 import type { Scenario } from './scenario.ts';
 import { redisCli } from './stored-in-redis.ts';
-import type { Trial } from './trial.ts';
+import { WINDOW_SECONDS, type Trial } from './trial.ts';
 
 const BROKERS = 3;
 const PER_SECOND = 2_000;
@@ -133,9 +133,10 @@ export const storeMove: Scenario = {
 /** Runs `ringwatch store move`, for at most `forMs`. @returns what it said last. */
 function move({ http }: ChildApp, [from, to]: readonly [Server, Server], forMs = 0): Promise<string> {
   const place = ['--from', from.url, '--to', to.url, '--cluster', 'second'];
+  const pace = ['--rate', '20000', '--window', String(WINDOW_SECONDS)];
   const tokenFile = process.env[CLIENT_TOKEN_FILE];
   const token = tokenFile === undefined ? [] : ['--token-file', tokenFile];
-  return ringwatch(['--broker', http, ...token, 'store', 'move', ...place, '--rate', '20000'], forMs);
+  return ringwatch(['--broker', http, ...token, 'store', 'move', ...place, ...pace], forMs);
 }
 
 /** @throws when it fails of itself. */
