@@ -108,3 +108,14 @@ test('while one authority replaces another, certificates of both are taken', asy
   expect(certificates.current.context.cert).toBe(reissued.certificate);
   certificates.close();
 });
+
+test('all refusals are counted, and in ten seconds each of up to eight reasons is logged once', async () => {
+  const { certificates, clock, logger } = await opened();
+  const logged = (): readonly unknown[] => logger.lines.map(({ fields }) => 'why' in fields && fields.why);
+  for (const why of 'aababcdefghij') certificates.refused(why, {});
+  expect([certificates.refusals, logged().join('')]).toEqual([13, 'abcdefgh']);
+  certificates.close();
+  await clock.advance(10_000);
+  certificates.refused('a', {});
+  expect(logged().join('')).toBe('abcdefgha');
+});

@@ -14,8 +14,10 @@ import { checkCertificates, type CertificateSet } from './certificate-set.ts';
 import { uriOf } from './tls-member.ts';
 
 export const CERTIFICATE_FILES = { ca: 'ca.pem', certificate: 'certificate.pem', key: 'key.pem' } as const;
-/** A stranger may come again and again: all are counted, and one is logged in this time. */
+/** A stranger may come again and again: all are counted, and each reason is logged once in this time. */
 const REFUSAL_EVERY_MS = 10_000;
+/** Reasons that are logged in that time; more are only counted. */
+const REASONS_MAX = 8;
 
 export interface CertificatesOptions {
   readonly clock: Clock;
@@ -32,7 +34,9 @@ export class Certificates {
   readonly #options: CertificatesOptions;
   readonly #files: FollowedFiles<CertificateSet>;
   #refusals = 0;
-  #refusalAtMs = Number.NEGATIVE_INFINITY;
+  /** The reasons that were logged since `#loggedSinceMs`. */
+  readonly #logged = new Set<string>();
+  #loggedSinceMs = Number.NEGATIVE_INFINITY;
 
   private constructor(folder: string, options: CertificatesOptions) {
     this.folder = folder;
@@ -80,8 +84,12 @@ export class Certificates {
     const { clock, logger = silentLogger, onRefused } = this.#options;
     if (onRefused !== undefined) return onRefused(why, what);
     this.#refusals++;
-    if (clock.monotonicMs() - this.#refusalAtMs < REFUSAL_EVERY_MS) return;
-    this.#refusalAtMs = clock.monotonicMs();
+    if (clock.monotonicMs() - this.#loggedSinceMs >= REFUSAL_EVERY_MS) {
+      this.#loggedSinceMs = clock.monotonicMs();
+      this.#logged.clear();
+    }
+    if (this.#logged.has(why) || this.#logged.size >= REASONS_MAX) return;
+    this.#logged.add(why);
     logger.warn({ ...what, why, refusals: this.#refusals }, 'refused a process by its certificate');
   }
 
