@@ -120,6 +120,10 @@ export class PeerAcceptor {
     if (answer !== 'welcome') {
       const fields = { ...hello, address: this.#socket.remoteAddress, answer };
       this.#context.logger.warn(fields, 'refused a connection');
+      if (answer === 'other-name') {
+        const why = `it is broker ${memberAt(this.#socket)?.name}, not node ${hello.from}`;
+        this.#context.certificates?.refused(why, { address: fields.address });
+      }
       this.#refuse(answer);
       return;
     }
