@@ -1,10 +1,18 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { AccessRules, type IssuerRule } from '@ringwatch/access';
+import { AccessRules, tokenIn, type IssuerRule } from '@ringwatch/access';
 import { toFault } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import fc from 'fast-check';
-import { exportJWK, generateKeyPair, SignJWT, UnsecuredJWT, type JWK, type JWTPayload } from 'jose';
+import {
+  CompactSign,
+  exportJWK,
+  generateKeyPair,
+  SignJWT,
+  UnsecuredJWT,
+  type JWK,
+  type JWTPayload,
+} from 'jose';
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { SignedTokens } from './signed-tokens.ts';
 
@@ -197,6 +205,59 @@ test('a token that names no key is of any that the issuer has', async () => {
     new SignJWT(payload).setProtectedHeader({ alg: 'ES256' }).sign(by);
   expect(await reasonOf(await sign(key))).toBe('ada');
   expect(await reasonOf(await sign((await generateKeyPair('ES256')).privateKey))).toBe('token_unknown');
+});
+
+/** JSON as text, which no serialiser would write: nested `depth` deep, or about as long. */
+const MONSTERS: readonly ((depth: number) => string)[] = [
+  (depth) => `${'['.repeat(depth)}${']'.repeat(depth)}`,
+  (depth) => `${'{"a":'.repeat(depth)}0${'}'.repeat(depth)}`,
+  (depth) => '['.repeat(depth),
+  (depth) => `"${'a'.repeat(depth)}"`,
+  (depth) => `[${'"b64",'.repeat(depth)}"b64"]`,
+  (depth) => '9'.repeat(depth),
+];
+/** Many times what the run takes; work that grows with the square of the size takes minutes. */
+const CPU_MS_MAX = 10_000;
+
+test('huge and deeply nested tokens are refused, with one request for keys and bounded work', async () => {
+  const [header = '', payload = '', signature] = (await signed()).split('.');
+  // Of two fields with one name the later one holds.
+  const withField = (part: string, name: string, json: string): string => {
+    const text = `${Buffer.from(part, 'base64url').toString().slice(0, -1)},"${name}":${json}}`;
+    return Buffer.from(text).toString('base64url');
+  };
+  const texts = fc
+    .tuple(
+      fc.constantFrom('alg', 'kid', 'crit', 'jwk', 'b64', 'iss', 'aud', 'sub', 'exp', 'groups'),
+      fc.constantFrom(...MONSTERS),
+      fc.constantFrom(100, 1_000, 2_900, 20_000),
+    )
+    .map(([name, monster, depth]) =>
+      ['alg', 'kid', 'crit', 'jwk', 'b64'].includes(name)
+        ? `${withField(header, name, monster(depth))}.${payload}.${signature}`
+        : `${header}.${withField(payload, name, monster(depth))}.${signature}`,
+    );
+  const deep = `${'['.repeat(20_000)}${']'.repeat(20_000)}`;
+  const deepHeader = `${withField(header, 'jwk', deep)}.${payload}.${signature}`;
+  const before = process.cpuUsage();
+  const isRefused = async (text: string): Promise<boolean> => (await reasonOf(text)) === 'token_unknown';
+  await fc.assert(fc.asyncProperty(texts, isRefused), { numRuns: 150, examples: [[deepHeader]] });
+  const { user, system } = process.cpuUsage(before);
+  expect((user + system) / 1_000).toBeLessThan(CPU_MS_MAX);
+  expect(asked).toBe(1);
+});
+
+test('a token in a header of more than 8,192 characters is not looked into, even a right one', async () => {
+  const [fits, huge] = [await signed({ pad: 'a'.repeat(5_000) }), await signed({ pad: 'a'.repeat(7_000) })];
+  expect([tokenIn(`Bearer ${fits}`), tokenIn(`Bearer ${huge}`)]).toEqual([fits, undefined]);
+});
+
+test('a token inside a token is not unwrapped', async () => {
+  const inner = Buffer.from(await signed());
+  const outer = await new CompactSign(inner)
+    .setProtectedHeader({ alg: 'ES256', kid: 'k1', cty: 'JWT' })
+    .sign(key);
+  expect([await reasonOf(outer), asked]).toEqual(['token_unknown', 0]);
 });
 
 test('no text makes it throw, let in, or work long', async () => {

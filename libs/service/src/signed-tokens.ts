@@ -179,6 +179,8 @@ function faultOf(error: unknown): Fault {
     return refused('the token is not signed by its issuer');
   if (error instanceof errors.JOSEAlgNotAllowed || error instanceof errors.JOSENotSupported)
     return refused('the token is signed in a way that is not taken');
+  // jose copies the header, by recursion.
+  if (error instanceof RangeError) return refused('the token is nested too deeply');
   return new Fault('unavailable', 'the keys of the issuer cannot be had', {
     cause: error,
     reason: 'issuer_unavailable',
