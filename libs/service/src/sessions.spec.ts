@@ -1,11 +1,16 @@
 import { mkdtempSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { SessionKeys } from '@ringwatch/access';
 import { silentLogger } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
-import { expect, test } from 'vitest';
+import fc from 'fast-check';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { Sessions } from './sessions.ts';
 
+const HUGE_CHARS = 256 * 1024;
+/** Some fifty times what reading such headers takes; work that grows with the square takes far longer. */
+const CPU_MS_MAX = 5_000;
 const started = { tokenId: '3f9a0c2e71d4', generation: 0 };
 const newPath = (): string => join(mkdtempSync(join(tmpdir(), 'ringwatch-sessions-')), 'keys.json');
 const open = (path: string): Promise<Sessions> => Sessions.open(path, new FakeClock(), silentLogger);
@@ -57,6 +62,44 @@ test('one sign-out a day ends no session of others with the same token', async (
   sessions.end(sent(sessions.begin(started)));
   expect(sessions.in(other)).toBeDefined();
   sessions.close();
+});
+
+test('no Cookie header makes it throw, or opens a session without the whole cookie', async () => {
+  const sessions = await open(newPath());
+  const [pair = ''] = sessions.begin(started).split(';', 1);
+  const [name = '', value = ''] = pair.split('=');
+  const damaged = fc
+    .tuple(fc.nat(pair.length - 1), fc.string({ maxLength: 2 }))
+    .map(([at, text]) => `${pair.slice(0, at)}${text}${pair.slice(at + 1)}`);
+  const marks = fc.constantFrom(';', '; ', '=', ' ', '"', ',', '%', '\0', '__proto__');
+  const names = fc.constantFrom(pair, `${name}=`, `${name.toLowerCase()}=`, 'ringwatch=', value);
+  const piece = fc.oneof(marks, names, damaged, fc.string({ unit: 'binary-ascii' }));
+  const headers = fc.array(piece, { maxLength: 6 }).map((pieces) => pieces.join(''));
+  const whole = new RegExp(`(^|;)\\s*${pair.replace('.', '\\.')}(=|\\s*(;|$))`);
+  let opened = 0;
+  const isSound = (header: string): boolean => {
+    const session = sessions.in(header);
+    if (session !== undefined) opened++;
+    return session === undefined || (session.tokenId === started.tokenId && whole.test(header));
+  };
+  fc.assert(fc.property(headers, isSound), { numRuns: 1_000 });
+  expect(opened).toBeGreaterThan(0);
+});
+
+test('a huge Cookie header costs one attempt to open a cookie, and bounded work', async () => {
+  const sessions = await open(newPath());
+  const [pair = ''] = sessions.begin(started).split(';', 1);
+  const opening = vi.spyOn(SessionKeys.prototype, 'open');
+  onTestFinished(() => opening.mockRestore());
+  const before = process.cpuUsage();
+  for (const unit of [';', '=', ' ', 'a=b; ', `${pair}A; `, '__Host-ringwatch=']) {
+    opening.mockClear();
+    // Sixteen times what Node takes as headers.
+    expect(sessions.in(`${unit.repeat(HUGE_CHARS / unit.length)}x`)).toBeUndefined();
+    expect(opening.mock.calls.length).toBeLessThanOrEqual(1);
+  }
+  const { user, system } = process.cpuUsage(before);
+  expect((user + system) / 1_000).toBeLessThan(CPU_MS_MAX);
 });
 
 test('keys that cannot be read are refused', async () => {
