@@ -1,26 +1,61 @@
-/** Calls of gRPC by clients that have a token and no certificate: every method, with every kind of token. */
+/** Every method of gRPC, with every kind of token and of certificate; and the listeners beside it. */
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
-import { Client, Metadata, status, type ChannelCredentials } from '@grpc/grpc-js';
+import { Client, credentials, Metadata, status, type ChannelCredentials } from '@grpc/grpc-js';
 import { hashOf, partsOf, RIGHTS, tokenOf, TOKEN_BYTES, type TokenRule } from '@ringwatch/access';
 import { systemClock } from '@ringwatch/kernel/system';
 import { ChildApp, newAuthority, stopAll } from '@ringwatch/testing';
+import { ROLES, type CertificateTexts, type Role } from '@ringwatch/tls';
 import { writeCertificates, type Authority } from '@ringwatch/tls/authority';
 import { guestCredentials } from '@ringwatch/tls/grpc';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { getSecurely, scrapeAsPrometheus } from './documented-clients.ts';
+import { listenersOf } from './listeners.ts';
+import { strangersOf } from './strangers.ts';
 import { appMain } from './system.ts';
 
 const APPS = ['broker', 'config-sync'] as const;
+const ALL: readonly Role[] = ['broker', 'gateway', 'config-sync', 'agent', 'operator'];
+/** The roles whose certificates may call a method. Written by hand: a new method has to be added here. */
+const CALLERS: Readonly<Record<(typeof APPS)[number], Readonly<Record<string, readonly Role[]>>>> = {
+  broker: {
+    'IngestService/Push': ALL,
+    'IngestService/Upload': ALL,
+    'MonitorService/AggregateHosts': ALL,
+    'MonitorService/DeleteHost': ['gateway', 'operator'],
+    'MonitorService/GetClientUses': ['gateway', 'operator'],
+    'MonitorService/GetCluster': ALL,
+    'MonitorService/GetHost': ALL,
+    'MonitorService/GetLatest': ALL,
+    'MonitorService/GetMetrics': ALL,
+    'MonitorService/ListHosts': ALL,
+    'MonitorService/Subscribe': ALL,
+    'PeerService/DeleteHost': ['broker'],
+    'PeerService/Forward': ['broker'],
+  },
+  'config-sync': {
+    'ConfigService/DeleteDocument': ['operator'],
+    'ConfigService/GetDocument': ['operator'],
+    'ConfigService/ListDocuments': ['operator'],
+    'ConfigService/PutDocument': ['operator'],
+  },
+};
+/** What a handler answers to an empty message. A failure of the server or of the connection is not here. */
+const LET_IN = new Set(['OK', 'INVALID_ARGUMENT', 'NOT_FOUND']);
 const folder = mkdtempSync(join(tmpdir(), 'ringwatch-guests-'));
 const rulesFile = join(folder, 'access.json');
 const authorityFile = join(folder, 'ca.pem');
 const apps = new Map<string, ChildApp>();
 const rules: Record<string, TokenRule> = {};
+let authority: Authority;
+/** Its HTTP listener has the same rules. */
+let agent: ChildApp;
 const appOf = (name: string): ChildApp => apps.get(name) as ChildApp;
 const tokenFile = (name: string): string => join(folder, name);
+const tokenOfName = (name: string): string => readFileSync(tokenFile(name), 'utf8');
 
 function addToken(name: string, role: string, more: Partial<TokenRule> = {}): void {
   const token = tokenOf(randomBytes(TOKEN_BYTES));
@@ -32,10 +67,14 @@ function addToken(name: string, role: string, more: Partial<TokenRule> = {}): vo
   writeFileSync(tokenFile(name), token);
 }
 
-async function certified(authority: Authority, role: 'broker' | 'config-sync'): Promise<readonly string[]> {
+async function certified(role: 'broker' | 'config-sync'): Promise<readonly string[]> {
   const to = join(folder, `certificate-${role}`);
-  await writeCertificates(to, await authority.issue({ role, name: 'one', addresses: ['127.0.0.1'] }));
+  await writeCertificates(
+    to,
+    await authority.issue({ role, name: 'one', addresses: ['127.0.0.1', 'localhost'] }),
+  );
   return [
+    '--https',
     '--certificates',
     to,
     '--access',
@@ -48,14 +87,14 @@ async function certified(authority: Authority, role: 'broker' | 'config-sync'): 
 }
 
 beforeAll(async () => {
-  const authority = await newAuthority();
+  authority = await newAuthority();
   writeFileSync(authorityFile, authority.certificate);
   for (const right of [...RIGHTS, 'web']) addToken(right, right);
   addToken('expired', 'operate', { expires: '2020-01-01T00:00:00Z' });
   writeFileSync(tokenFile('garbage'), 'rw_garbage');
   const ports = ['--http-port', '0', '--grpc-port', '0'];
   for (const name of APPS) {
-    const args = [...ports, ...(await certified(authority, name))];
+    const args = [...ports, ...(await certified(name))];
     apps.set(name, await ChildApp.start({ main: appMain(name), args }));
   }
 }, 60_000);
@@ -65,13 +104,23 @@ afterAll(stopAll);
 const guest = (name: string): ChannelCredentials =>
   guestCredentials({ tokenFile: tokenFile(name), authority: authorityFile, clock: systemClock });
 
+/** Shows this certificate or none, and no token. */
+function showing(own?: CertificateTexts): ChannelCredentials {
+  const [key, certificate] = own === undefined ? [] : [Buffer.from(own.key), Buffer.from(own.certificate)];
+  return credentials.createSsl(Buffer.from(authority.certificate), key, certificate);
+}
+
 const bytes = (value: Buffer): Buffer => value;
 
-/** The status of a call with an empty message; of one that goes on, OK when the first answer comes. */
-async function call(app: string, path: string, credentials: ChannelCredentials): Promise<string> {
-  const client = new Client(appOf(app).grpc, credentials, { 'grpc.use_local_subchannel_pool': 1 });
+function clientOf(app: string, shown: ChannelCredentials): Client {
+  const options = { 'grpc.use_local_subchannel_pool': 1, 'grpc.ssl_target_name_override': 'localhost' };
+  return new Client(appOf(app).grpc, shown, options);
+}
+
+/** The status of a call with an empty message, or `let in` when its handler has answered. */
+async function call(client: Client, path: string): Promise<string> {
   const stream = client.makeBidiStreamRequest(path, bytes, bytes, new Metadata(), {
-    deadline: Date.now() + 1_500,
+    deadline: Date.now() + 10_000,
   });
   const code = await new Promise<number>((resolve) => {
     stream.on('data', () => resolve(status.OK)).on('error', () => undefined);
@@ -80,8 +129,8 @@ async function call(app: string, path: string, credentials: ChannelCredentials):
     stream.end();
   });
   stream.cancel();
-  client.close();
-  return status[code] as string;
+  const name = status[code] as string;
+  return LET_IN.has(name) ? 'let in' : name;
 }
 
 interface Route {
@@ -103,14 +152,14 @@ test.each(APPS)(
     expect(calls.length).toBeGreaterThan(3);
     const wrong: string[] = [];
     const expected = async ({ url, right }: Route, who: string, wanted: string): Promise<void> => {
-      const code = await call(name, url, guest(who));
-      const isRefused = code === 'UNAUTHENTICATED' || code === 'PERMISSION_DENIED';
-      if (wanted === 'let in' ? isRefused : code !== wanted)
-        wrong.push(`${url} (${right}) with ${who}: ${code}`);
+      const client = clientOf(name, who === 'nothing' ? showing() : guest(who));
+      const code = await call(client, url);
+      client.close();
+      if (code !== wanted) wrong.push(`${url} (${right}) with ${who}: ${code}`);
     };
     for (const route of calls) {
       const refusal = route.right === 'member' ? 'PERMISSION_DENIED' : 'UNAUTHENTICATED';
-      const checks = ['garbage', 'expired'].map((who) => expected(route, who, refusal));
+      const checks = ['nothing', 'garbage', 'expired'].map((who) => expected(route, who, refusal));
       for (const who of RIGHTS) {
         const may = who === route.right.replace(':*', '');
         checks.push(expected(route, who, may ? 'let in' : 'PERMISSION_DENIED'));
@@ -123,9 +172,58 @@ test.each(APPS)(
   60_000,
 );
 
+test.each(APPS)('%s lets a certificate call what its role allows', async (name) => {
+  const methods = callsOf(name).map(({ url }) => url.replace('/ringwatch.v1.', ''));
+  expect(methods.toSorted()).toEqual(Object.keys(CALLERS[name]));
+  const answersTo = async (own: CertificateTexts): Promise<readonly string[]> => {
+    const client = clientOf(name, showing(own));
+    const calls = methods.map(
+      async (method) => `${method}: ${await call(client, `/ringwatch.v1.${method}`)}`,
+    );
+    return Promise.all(calls).finally(() => client.close());
+  };
+  for (const role of ROLES) {
+    const wanted = (method: string) =>
+      CALLERS[name][method]?.includes(role) ? 'let in' : 'PERMISSION_DENIED';
+    const answers = await answersTo(await authority.issue({ role, name: 'caller' }));
+    expect([role, answers]).toEqual([role, methods.map((method) => `${method}: ${wanted(method)}`)]);
+  }
+  const strangers = await strangersOf(authority, 'caller');
+  // A certificate that TLS refuses ends the connection.
+  for (const [who, code] of [
+    ['another cluster', 'UNAUTHENTICATED'],
+    ['another authority', 'UNAVAILABLE'],
+    ['expired', 'UNAVAILABLE'],
+  ] as const)
+    expect([who, await answersTo(strangers[who])]).toEqual([who, methods.map((one) => `${one}: ${code}`)]);
+});
+
+test('each process listens on the ports that are listed here, and refuses TLS 1.2', async () => {
+  const of = ({ pid, http, grpc }: ChildApp) => listenersOf(pid, { http, grpc });
+  const both = ['grpc: TLS 1.3 only', 'http: TLS 1.3 only'];
+  expect(await of(appOf('config-sync'))).toEqual(both);
+  // A broker without peers has its Raft listener on any free port, and no cluster port.
+  expect(await of(appOf('broker'))).toEqual([...both, 'unnamed: TLS 1.3 only']);
+});
+
+test('Prometheus scrapes brokers with the snippet of docs/operations.md', async () => {
+  const scrape = (who: string) =>
+    scrapeAsPrometheus(
+      { 7101: appOf('broker').http },
+      {
+        '/etc/prometheus/ringwatch-ca.pem': authority.certificate,
+        '/etc/prometheus/ringwatch-token': tokenOfName(who),
+      },
+    );
+  const scraped = { status: 200, body: expect.stringContaining('# TYPE ringwatch_') as unknown };
+  expect(await scrape('metrics')).toEqual([scraped, scraped]);
+  expect(await scrape('read')).toMatchObject([{ status: 403 }, { status: 403 }]);
+});
+
 test('an agent reports with a token, for its own hosts alone, until that is revoked', async () => {
   addToken('agent', 'web');
   const args = ['--token-file', tokenFile('agent'), '--authority', authorityFile, '--http-port', '0'];
+  args.push('--access', rulesFile);
   const { grpc } = appOf('broker');
   const start = (hostId: string): Promise<ChildApp> =>
     ChildApp.start({
@@ -133,15 +231,43 @@ test('an agent reports with a token, for its own hosts alone, until that is revo
       args: [...args, '--brokers', grpc, '--host-id', hostId, '--data-dir', join(folder, hostId)],
     });
   const [own, other] = await Promise.all([start('web-1'), start('db-1')]);
-  const authorization = `Bearer ${readFileSync(tokenFile('read'), 'utf8')}`;
+  agent = other;
+  const url = `${appOf('broker').http}/api/v1/status`;
   const cluster = async (): Promise<string> =>
-    (await fetch(`${appOf('broker').http}/api/v1/status`, { headers: { authorization } })).text();
+    (await getSecurely(url, authority.certificate, `Bearer ${tokenOfName('read')}`)).body;
   await expect.poll(cluster, { timeout: 10_000 }).toContain('"hosts":1');
   await expect.poll(() => other.lines.join('\n'), { timeout: 10_000 }).toContain('host_not_permitted');
   const [id = ''] = Object.entries(rules).findLast(([, { name }]) => name === 'agent') ?? [];
   rules[id] = { ...(rules[id] as TokenRule), revoked: new Date().toISOString() };
   addToken('later', 'read');
   await expect.poll(() => own.lines.join('\n'), { timeout: 10_000 }).toContain('the token was revoked');
+});
+
+test('the metrics of an agent need a token with that right, and only its probes are open', async () => {
+  const ask = async (path: string, who: string): Promise<number> => {
+    const headers = new Headers();
+    if (who !== 'nothing') headers.set('authorization', `Bearer ${tokenOfName(who)}`);
+    const answer = await fetch(`${agent.http}${path}`, { headers });
+    await answer.arrayBuffer();
+    return answer.status;
+  };
+  const wanted = {
+    nothing: 401,
+    garbage: 401,
+    expired: 401,
+    metrics: 200,
+    report: 403,
+    read: 403,
+    configure: 403,
+    operate: 403,
+    web: 403,
+  };
+  for (const [who, metrics] of Object.entries(wanted)) {
+    const paths = ['/metrics', '/livez', '/readyz', '/api/v1/status'];
+    const answers = await Promise.all(paths.map((path) => ask(path, who)));
+    const others = [200, expect.toBeOneOf([200, 503]), expect.toBeOneOf([401, 403, 404])] as unknown[];
+    expect([who, ...answers]).toEqual([who, metrics, ...others]);
+  }
 });
 
 test('connections that show nothing take no places', async () => {

@@ -1,0 +1,26 @@
+/** Certificates that say "broker" and that no process of a cluster may accept. */
+import { newAuthority } from '@ringwatch/testing';
+import type { CertificateTexts } from '@ringwatch/tls';
+import type { Authority } from '@ringwatch/tls/authority';
+import { vi } from 'vitest';
+
+export type Stranger = 'another authority' | 'another cluster' | 'expired';
+
+/** Each has the name `name` and trusts `authority`, so that only its own certificate is wrong. */
+export async function strangersOf(
+  authority: Authority,
+  name: string,
+): Promise<Readonly<Record<Stranger, CertificateTexts>>> {
+  const applicant = { role: 'broker', name } as const;
+  const foreign = await (await newAuthority(authority.cluster)).issue(applicant);
+  const expired = await authority.issue(applicant, -0.01);
+  // A team's own authority may sign for several clusters. Ours cannot, so it is misled about the member's.
+  const cluster = vi.spyOn(authority, 'cluster', 'get').mockReturnValueOnce('other');
+  const other = await authority.issue(applicant);
+  cluster.mockRestore();
+  return {
+    'another authority': { ...foreign, ca: authority.certificate },
+    'another cluster': other,
+    expired,
+  };
+}
