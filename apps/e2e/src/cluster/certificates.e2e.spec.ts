@@ -1,30 +1,45 @@
 /** A cluster whose processes know each other by certificates, clients that must not notice, and strangers. */
 import { execFile } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { cpSync, mkdtempSync } from 'node:fs';
+import { cpSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { get } from 'node:https';
 import { connect, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { certify, ChildApp, newAuthority, stopAll } from '@ringwatch/testing';
-import type { Role } from '@ringwatch/tls';
+import { hashOf, partsOf, tokenOf, TOKEN_BYTES } from '@ringwatch/access';
+import { ChildApp, stopAll } from '@ringwatch/testing';
+import { ROLES, type CertificateTexts, type Role } from '@ringwatch/tls';
 import { writeCertificates, type Authority } from '@ringwatch/tls/authority';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { freePort } from '../../../../tools/services/index.mjs';
 import { certificateFlags, certifyAll, replaceAuthority } from '../certified.ts';
+import { askAsGrafana, getSecurely } from '../documented-clients.ts';
+import { listenersOf } from '../listeners.ts';
+import { strangersOf } from '../strangers.ts';
 import { appMain } from '../system.ts';
 import { ready } from '../chaos/clusters.ts';
 import { within } from '../chaos/scenario.ts';
 import { BrokerCluster } from './broker-cluster.ts';
 import { loadOf } from './client-load.ts';
-import { clusterAt } from './cluster-state.ts';
+import { clusterAt, memberAt } from './cluster-state.ts';
+import { command, exchange, OTHER_NAME, usurpation } from './peer-by-hand.ts';
 
 const PER_SECOND = 500;
+const WAIT = { timeout: 10_000 };
+/** Raft ids of the four partitions and of the control group. */
+const GROUPS = [1, 2, 3, 4, 1_000_000];
+/** May read at the gateway. */
+const TOKEN = tokenOf(randomBytes(TOKEN_BYTES));
 
 const newFolder = (): string => mkdtempSync(join(tmpdir(), 'ringwatch-certified-'));
 let authority: Authority;
 let cluster: BrokerCluster;
+let agent: ChildApp;
+let gateway: ChildApp;
+/** What a client may show: a certificate of each role, and those of strangers, all with the name `b1`. */
+let shown: Readonly<Record<string, CertificateTexts | undefined>>;
 /** Speaks TLS over HTTP, too. */
 let web: ChildApp;
 /** Connections to it on which nothing comes. */
@@ -32,7 +47,14 @@ let silent: readonly Socket[];
 
 beforeAll(async () => {
   authority = await certifyAll();
-  cluster = await BrokerCluster.start(3, newFolder(), ['--partitions', '4']);
+  // Leaders stay where they were elected, so that any change is a stranger's doing.
+  cluster = await BrokerCluster.start(3, newFolder(), ['--partitions', '4', '--hold-down-ms', '600000']);
+  const own = ROLES.map(async (role) => [role, await authority.issue({ role, name: 'b1' })] as const);
+  shown = {
+    ...Object.fromEntries(await Promise.all(own)),
+    ...(await strangersOf(authority, 'b1')),
+    'no certificate': undefined,
+  };
 }, 60_000);
 
 afterAll(stopAll);
@@ -52,28 +74,118 @@ async function startStranger(flags: readonly string[], folder = newFolder()): Pr
   );
 }
 
+/** A file of rules with {@link TOKEN}. */
+function rulesFile(): string {
+  const { id = '', secret = '' } = partsOf(TOKEN) ?? {};
+  const tokens = { [id]: { name: 'grafana', role: 'viewer', hash: hashOf(secret).toString('hex') } };
+  const path = join(newFolder(), 'access.json');
+  writeFileSync(path, JSON.stringify({ version: 1, roles: { viewer: ['read'] }, tokens }));
+  return path;
+}
+
+async function addressesOf(index: number): Promise<Readonly<Record<string, string>>> {
+  return memberAt(await clusterAt(broker(index)), broker(index)).addresses;
+}
+
+function nodeIdOf(index: number): number {
+  const text = readFileSync(join(cluster.folderOf(index), 'cluster.json'), 'utf8');
+  return (JSON.parse(text) as { readonly nodeId: number }).nodeId;
+}
+
+/** Members, leaders and terms, as each broker knows them. */
+function views(): Promise<readonly string[]> {
+  const viewOf = async (app: ChildApp): Promise<string> => {
+    const { leader, members, partitions } = await clusterAt(app);
+    const status = await (await fetch(`${app.http}/api/v1/status`)).json();
+    const { partitions: hosted } = status as { readonly partitions: readonly { readonly term: number }[] };
+    return JSON.stringify({
+      members: members.map(({ id, state }) => [id, state]),
+      leaders: [leader, ...partitions.map((partition) => partition.leader)],
+      terms: hosted.map(({ term }) => term),
+    });
+  };
+  return Promise.all(cluster.brokers.map(viewOf));
+}
+
+async function refusalsAt({ http }: ChildApp): Promise<number> {
+  const metrics = await (await fetch(`${http}/metrics`)).text();
+  return Number(/^\w*certificate_refusals_total\S* (\d+)$/m.exec(metrics)?.[1]);
+}
+
 test('an agent reports, and a gateway answers', async () => {
   const brokers = cluster.brokers.flatMap(({ grpc }) => ['--brokers', grpc]);
-  const args = ['--http-port', '0', ...brokers, '--data-dir'];
+  const args = ['--http-port', '0', '--https', ...brokers, '--data-dir'];
   const start = async (app: string, role: Role, ...more: string[]): Promise<ChildApp> => {
-    const certified = await certificateFlags(role, 'one');
+    const certified = await certificateFlags(role, 'one', ['127.0.0.1']);
     return ChildApp.start({ main: appMain(app), args: [...args, newFolder(), ...certified, ...more] });
   };
-  await start('agent', 'agent', '--host-id', 'certified', '--interval-ms', '500');
-  const gateway = await start('visualization-gateway', 'gateway');
-  const latest = async (): Promise<number> =>
-    (await fetch(`${gateway.http}/api/v1/latest?host=certified`)).status;
-  await expect.poll(latest, { timeout: 10_000 }).toBe(200);
+  agent = await start('agent', 'agent', '--host-id', 'certified', '--interval-ms', '500');
+  gateway = await start('visualization-gateway', 'gateway', '--access', rulesFile());
+  const url = `${gateway.http}/api/v1/latest?host=certified`;
+  const latest = () => getSecurely(url, authority.certificate, `Bearer ${TOKEN}`);
+  await expect.poll(latest, WAIT).toMatchObject({ status: 200 });
 });
 
-test('a broker without a certificate of the cluster stays outside, and is named in the log', async () => {
-  const foreign = await certify(await newAuthority(), 'broker', 'b0');
-  const strangers = [startStranger([]), startStranger(['--certificates', foreign])];
-  const said = (): string => cluster.brokers.flatMap(({ lines }) => lines).join('\n');
-  await expect.poll(said, { timeout: 15_000 }).toContain('refused a process by its certificate');
-  for (const outcome of await Promise.all(strangers))
-    expect(String(outcome)).toContain('did not start (late)');
-  expect((await clusterAt(broker(0))).members).toHaveLength(3);
+test('Grafana reads from a gateway with the snippet of docs/operations.md', async () => {
+  const ask = (token: string) =>
+    askAsGrafana(
+      '/hosts',
+      { 7301: gateway.http },
+      { '/etc/grafana/ringwatch-ca.pem': authority.certificate, '/etc/grafana/ringwatch-token': token },
+    );
+  const listed = { status: 200, body: expect.stringContaining('"certified"') as unknown };
+  await expect.poll(() => ask(TOKEN), WAIT).toEqual(listed);
+  expect(await ask('rw_garbage')).toMatchObject({ status: 401 });
+});
+
+test.each([
+  { who: 'no certificate', as: 1, logged: 'it shows no certificate' },
+  { who: 'another authority', as: 1, logged: 'its certificate is refused: UNABLE_TO_VERIFY_LEAF_SIGNATURE' },
+  { who: 'another cluster', as: 1, logged: 'it is broker b1 of other, not of test' },
+  { who: 'expired', as: 1, logged: 'its certificate is refused: CERT_HAS_EXPIRED' },
+  { who: 'agent', as: 1, logged: 'it is agent b1 of test, not broker' },
+  { who: 'broker', as: 2, logged: 'it is broker b1, not node' },
+])('a Raft peer ($who, as b$as) is refused, logged and counted, and changes nothing', async (stranger) => {
+  const { who, as, logged } = stranger;
+  const { id } = await clusterAt(broker(0));
+  // All know the same, and every group has a leader.
+  await expect
+    .poll(async () => [...new Set(await views())], WAIT)
+    .toEqual([expect.not.stringContaining('null')]);
+  const [before, refusals] = [await views(), await refusalsAt(broker(0))];
+  const { raft = '' } = await addressesOf(0);
+  const answer = await exchange(raft, shown[who], usurpation(id, nodeIdOf(as), nodeIdOf(0), GROUPS));
+  // This answer also shows that the hello is right in all but the name.
+  expect(answer).toEqual(who === 'broker' ? OTHER_NAME : Buffer.alloc(0));
+  await expect.poll(() => refusalsAt(broker(0)), WAIT).toBe(refusals + 1);
+  await expect.poll(() => broker(0).lines.join('\n'), WAIT).toContain(`"why":"${logged}`);
+  expect(await views()).toEqual(before);
+});
+
+test.each(['greet', 'propose'])('only a broker gets an answer to "%s"', async (pattern) => {
+  const known = await clusterAt(broker(1));
+  const { cluster: address = '' } = await addressesOf(0);
+  // The greeting of b1, and a proposal that changes nothing.
+  const proposal = { clusterId: 'none', entry: { kind: 'moves', arePaused: false }, isHandedOn: false };
+  const request = command(pattern, pattern === 'greet' ? { member: memberAt(known, broker(1)) } : proposal);
+  const answers = await Promise.all(
+    Object.entries(shown).map(async ([who, own]) => [who, String(await exchange(address, own, request))]),
+  );
+  expect(answers.filter(([, answer]) => answer !== '')).toEqual([
+    ['broker', expect.stringMatching(/^\d+#\{"response":/)],
+  ]);
+});
+
+test('each process listens on the ports that are listed here, and refuses TLS 1.2', async () => {
+  expect(await listenersOf(broker(1).pid, await addressesOf(1))).toEqual([
+    'cluster: TLS 1.3 only',
+    'grpc: TLS 1.3 only',
+    // Started without --https; guests.e2e.spec.ts has a broker with it, and config-sync.
+    'http: plain',
+    'raft: TLS 1.3 only',
+  ]);
+  for (const { pid, http } of [agent, gateway])
+    expect(await listenersOf(pid, { http })).toEqual(['http: TLS 1.3 only']);
 });
 
 test('the data of a broker is of no use under another name', async () => {
@@ -112,8 +224,8 @@ test('HTTPS is for clients that trust the authority, by address, and for the com
   expect(await ask(authority.certificate)).toBe(200);
   expect(await ask()).toContain('certificate');
   const operator = await certificateFlags('operator', 'me');
-  const command = [appMain('cli'), '--broker', url, ...operator, 'members'];
-  const { stdout } = await promisify(execFile)(process.execPath, command);
+  const members = [appMain('cli'), '--broker', url, ...operator, 'members'];
+  const { stdout } = await promisify(execFile)(process.execPath, members);
   expect(stdout).toContain('active');
 });
 
