@@ -1,6 +1,7 @@
 /** Every route of every process, asked with every kind of token; and the page in a browser that has one. */
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { on, once } from 'node:events';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,10 +16,13 @@ import {
   type Right,
   type TokenRule,
 } from '@ringwatch/access';
+import type { ClientFrame } from '@ringwatch/live';
 import { ChildApp, stopAll } from '@ringwatch/testing';
+import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import { openBrowser } from './browser.ts';
+import { attackFromOtherOrigin } from './other-origin.ts';
 import { appMain } from './system.ts';
 
 interface Route {
@@ -108,7 +112,9 @@ test.each(APPS)('%s does what a token allows, on every route', async (name) => {
   const wrong: string[] = [];
   const expected = async (route: Route, who: string, wanted: number | undefined): Promise<void> => {
     const status = await ask(name, route, who === 'nothing' ? {} : bearer(who));
-    const isRight = wanted === undefined ? status !== 401 && status !== 403 : status === wanted;
+    // The embedded Consul answers 501 to a path that it does not have.
+    const hasFailed = status >= 500 && !(status === 501 && route.url === '/v1/*');
+    const isRight = wanted === undefined ? !hasFailed && status !== 401 && status !== 403 : status === wanted;
     if (!isRight) wrong.push(`${route.method} ${route.url} with ${who}: ${status}`);
   };
   for (const route of routes) {
@@ -215,6 +221,41 @@ test('who may read some hosts sees nothing of the others, in any answer', async 
   expect(await closed).toBe(1001);
 });
 
+test('no frame of the live protocol tells of hosts that the token is not for', async () => {
+  // The hosts of the test before; the compiler asks for an entry for each type of frame.
+  const said: { readonly [Type in ClientFrame['type']]: readonly Extract<ClientFrame, { type: Type }>[] } = {
+    subscribe: [
+      { type: 'subscribe', id: 'ids', hosts: { ids: ['db-1'] } },
+      { type: 'subscribe', id: 'globs', hosts: { globs: ['db-*'] } },
+      { type: 'subscribe', id: 'labels', hosts: { labels: { of_hidden: 'db-1' } } },
+      { type: 'subscribe', id: 'metrics', metrics: { names: ['hidden'] } },
+    ],
+    unsubscribe: [{ type: 'unsubscribe', id: 'ids' }],
+    ping: [{ type: 'ping', nonce: 7 }],
+  };
+  const answersTo = async (who: string): Promise<readonly string[]> => {
+    const socket = new WebSocket(`${appOf('visualization-gateway').http}/live`, { headers: bearer(who) });
+    const incoming = on(socket, 'message');
+    /** The next frame but for those about the gateway itself, which may come at any time. */
+    const next = async (): Promise<string> => {
+      const text = String((await incoming.next()).value);
+      return /"type":"(welcome|status|settings)"/.test(text) ? next() : text;
+    };
+    await once(socket, 'message');
+    const answers: string[] = [];
+    for (const frame of Object.values(said).flat()) {
+      socket.send(JSON.stringify({ v: 1, ...frame }));
+      if (frame.type !== 'unsubscribe') answers.push(await next());
+    }
+    socket.close();
+    return answers.map(
+      (text) => `${/"type":"(\w+)"/.exec(text)?.[1]}${/db-|hidden/.test(text) ? ' of db' : ''}`,
+    );
+  };
+  expect(await answersTo('read')).toEqual([...said.subscribe.map(() => 'snapshot of db'), 'pong']);
+  expect(await answersTo('web')).toEqual([...said.subscribe.map(() => 'snapshot'), 'pong']);
+});
+
 test('who changed something is in the log, however the path was written', async () => {
   const broker = appOf('broker');
   const url = `${broker.http}/%61pi/v1/cluster/moves/paused`;
@@ -257,6 +298,28 @@ test('an open socket ends when its token is revoked, and none opens without', as
   expect(await closed).toBe(1008);
 });
 
+async function signIn(page: Page, token = ''): Promise<void> {
+  await page.getByLabel('Token').fill(token);
+  await page.getByRole('button', { name: 'Sign in' }).click();
+}
+
+/** How often the page of a host offers to delete it, once it shows its other buttons and knows the viewer. */
+async function deleteButtons(page: Page): Promise<number> {
+  for (const name of ['Pause', 'Sign out']) await page.getByRole('button', { name }).waitFor();
+  return page.getByRole('button', { name: 'Delete …' }).count();
+}
+
+/** Runs in a page before its own scripts: tells the console how its sockets fare. */
+function watchSockets(): void {
+  globalThis.WebSocket = class extends globalThis.WebSocket {
+    constructor(url: string | URL) {
+      super(url);
+      this.addEventListener('message', () => console.info('socket open'), { once: true });
+      this.addEventListener('close', ({ code }) => console.info(`socket closed ${code}`));
+    }
+  };
+}
+
 test('the page asks who looks, and a session ends with all that is open', async () => {
   const { http } = appOf('visualization-gateway');
   const headers = { ...bearer('report'), 'content-type': 'application/json' };
@@ -267,46 +330,38 @@ test('the page asks who looks, and a session ends with all that is open', async 
   const browser = await openBrowser();
   try {
     const page = await browser.newPage();
-    await page.goto(http);
-    const signIn = async (token: string): Promise<void> => {
-      await page.getByLabel('Token').fill(token);
-      await page.getByRole('button', { name: 'Sign in' }).click();
-    };
-    await signIn('rw_nothing');
-    await page.waitForSelector('text=the token is not known');
-    await signIn(tokens.get('read') ?? '');
-    await page.waitForSelector('text=guarded', { timeout: 15_000 });
-    // What one may not do is not offered, and refused to who asks all the same.
     await page.goto(`${http}/hosts/guarded`);
-    await page.waitForSelector('text=Sign out');
-    expect(await page.getByText('Delete …').count()).toBe(0);
+    await signIn(page, 'rw_nothing');
+    await page.waitForSelector('text=the token is not known');
+    await signIn(page, tokens.get('read'));
+    // What one may not do is not offered, and refused to who asks all the same.
+    expect(await deleteButtons(page)).toBe(0);
     const call = async (method: string, path: string): Promise<number> =>
       page.evaluate(async (asked) => (await fetch(asked.path, asked)).status, { method, path });
     expect(await call('DELETE', '/api/v1/hosts/guarded')).toBe(403);
     expect(await call('GET', '/api/v1/hosts/guarded')).toBe(200);
     expect(await page.evaluate(() => document.cookie)).toBe('');
-    // Another origin has the same browser, and neither reads nor writes.
+    await page.getByText('Sign out').click();
+    await signIn(page, tokens.get('admin'));
+    expect(await deleteButtons(page)).toBe(1);
+    // This session may delete the host; a page of another origin in the same browser may not.
+    const refused = { read: 'blocked', write: 'blocked', live: 'blocked', form: 'other_site' };
+    expect(await attackFromOtherOrigin(browser, http, 'guarded')).toEqual(refused);
+    expect(await call('GET', '/api/v1/hosts/guarded')).toBe(200);
     const [session] = await browser.cookies(http);
     const cookie = `${session?.name}=${session?.value}`;
+    // As a browser that does not say Sec-Fetch-Site.
     const foreign = { cookie, origin: 'https://evil.example' };
     const write = await fetch(`${http}/api/v1/session`, { method: 'DELETE', headers: foreign });
     expect(((await write.json()) as { readonly reason: string }).reason).toBe('other_site');
-    const stranger = await browser.newPage();
-    await stranger.goto(`${appOf('config-sync').http}/livez`);
-    const read = await stranger.evaluate(
-      (url) =>
-        fetch(url, { credentials: 'include' }).then(
-          (answer) => answer.text(),
-          () => 'nothing',
-        ),
-      `${http}/api/v1/hosts`,
-    );
-    expect(read).toBe('nothing');
-    const socket = new WebSocket(`${http}/live`, { headers: { cookie } });
-    await new Promise((resolve) => socket.once('message', resolve));
-    const closed = new Promise((resolve) => socket.once('close', resolve));
+    // The tab that signs out loads anew, which ends its socket anyway. The gateway ends that of another.
+    const tab = await browser.newPage();
+    const told: string[] = [];
+    await tab.on('console', (message) => told.push(message.text())).addInitScript(watchSockets);
+    await tab.goto(http);
+    await expect.poll(() => told, WAIT).toContain('socket open');
     await page.getByText('Sign out').click();
-    expect(await closed).toBe(1008);
+    await expect.poll(() => told, WAIT).toContain('socket closed 1008');
     await page.waitForSelector('text=Token');
     expect((await fetch(`${http}/api/v1/hosts`, { headers: { cookie } })).status).toBe(401);
   } finally {
