@@ -22,16 +22,22 @@ export interface Endpoint {
   readonly authority: string;
 }
 
-/** The status and body of one answer; without one, the status says why. */
-export function askOnce(endpoint: Endpoint, token: string): Promise<{ status: string; body: string }> {
+/** The status and body of one answer; without one, the status says why. @param put JSON to write there. */
+export function askOnce(
+  endpoint: Endpoint,
+  token: string,
+  put?: string,
+): Promise<{ status: string; body: string }> {
   const options = { ...optionsOf(endpoint, token), signal: AbortSignal.timeout(ANSWER_WITHIN_MS) };
   return new Promise((resolve) => {
     const failed = ({ message }: Error): void => resolve({ status: message, body: '' });
-    request(endpoint.url, { ...options, agent: false }, (answer) => {
+    const method = put === undefined ? 'GET' : 'PUT';
+    request(endpoint.url, { ...options, method, agent: false }, (answer) => {
       text(answer).then((body) => resolve({ status: String(answer.statusCode), body }), failed);
     })
+      .setHeader('content-type', 'application/json')
       .on('error', failed)
-      .end();
+      .end(put);
   });
 }
 

@@ -6,13 +6,14 @@
  * 2. No request fails: over gRPC with a certificate or a token, or over HTTPS.
  * 3. A revoked token is refused; a WebSocket ends for that and nothing else, and goes on with the new token.
  * 4. The agent's reports of every second are stored.
+ * 5. All find each other and their settings through config-sync, which knows them by their certificates.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ChildApp } from '@ringwatch/testing';
 import { CERTIFICATE_FILES, type Role } from '@ringwatch/tls';
-import { certificateFlags, certifyAll, replaceAuthority, uncertifyAll } from '../certified.ts';
+import { certificateFlags, certifyAll, replaceAuthority, TAKEN_MS, uncertifyAll } from '../certified.ts';
 import { CLIENT_CERTIFICATES, CLIENT_TOKEN_FILE } from '../client-credentials.ts';
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
 import { BrokerNetwork } from '../cluster/broker-network.ts';
@@ -36,6 +37,7 @@ const PER_SECOND = 1_000;
 const BETWEEN_FILES_MS = 3_000;
 /** It reports at every full second. */
 const AGENT_HOST = 'renewed';
+const HOUR_MS = 3_600_000;
 const STORED_WITHIN_MS = 5_000;
 
 /** The processes that clients ask; the last two by their URLs. */
@@ -56,7 +58,8 @@ export const renewal: Scenario = {
     const rules = new RotatedRules(trial.folder);
     await rules.rotate();
     process.env[CLIENT_TOKEN_FILE] = rules.tokenFile;
-    const { cluster, gateway, sync } = await startAll(trial, rules);
+    const started = await startAll(trial, rules);
+    const { cluster, gateway, sync } = started;
     const clients = await loadOf(cluster.brokers, trial.scaled(PER_SECOND));
     const statuses = [...cluster.brokers.map(({ http }) => http), sync].map((url) => `${url}/api/v1/status`);
     const endpoints = [...statuses, `${gateway}/api/v1/hosts`].map(endpointAt);
@@ -66,6 +69,7 @@ export const renewal: Scenario = {
     for (let round = 0; round < rounds; round++) {
       await replaceAuthority(BETWEEN_FILES_MS);
       await rules.rotate();
+      await checkFollowed(started, rules, round);
     }
     const untilSeconds = Math.floor(Date.now() / 1_000);
     await Promise.all([...asking, watching].map((client) => client.end()));
@@ -90,21 +94,43 @@ async function startAll(trial: Trial, rules: RotatedRules): Promise<Started> {
   const network = new BrokerNetwork(BROKERS + OTHERS.length);
   trial.onEnd(() => network.remove());
   const guarded = ['--https', '--access', rules.path];
-  const cluster = await BrokerCluster.start(BROKERS, trial.folder, [...QUICK, ...guarded], { network });
-  const brokers = cluster.brokers.map(({ grpc }, i) => `${network.addressOf(i)}:${grpc.split(':')[1]}`);
-  const start = async (app: (typeof OTHERS)[number], machine: number): Promise<string> => {
+  const start = async (app: (typeof OTHERS)[number], ...more: readonly string[]): Promise<string> => {
+    const machine = BROKERS + OTHERS.indexOf(app);
     const address = network.testAddressOf(machine);
     const certified = await certificateFlags(ROLES[app], 'one', [address, network.addressOf(machine)]);
-    const known = app === 'config-sync' ? [] : brokers.flatMap((broker) => ['--brokers', broker]);
-    const listening = ['--listen', '0.0.0.0', '--http-port', '0'];
-    const args = ['--data-dir', join(trial.folder, app), ...listening, ...known, ...guarded, ...certified];
-    if (app === 'agent') args.push('--host-id', AGENT_HOST, '--interval-ms', '1000');
+    const own = ['--data-dir', join(trial.folder, app), '--listen', '0.0.0.0', '--http-port', '0'];
+    const args = [...own, ...guarded, ...certified, ...more];
     const log = join(trial.folder, `${app}.log`);
     const { http } = await ChildApp.start({ main: appMain(app), args, under: network.on(machine), log });
     return `https://${address}:${new URL(http).port}`;
   };
-  const [gateway = '', sync = ''] = await Promise.all(OTHERS.map((app, i) => start(app, BROKERS + i)));
+  const sync = await start('config-sync');
+  const syncAddress = network.addressOf(BROKERS + OTHERS.indexOf('config-sync'));
+  const consul = ['--consul-url', `https://${syncAddress}:${new URL(sync).port}`];
+  const flags = [...QUICK, ...guarded, ...consul];
+  const cluster = await BrokerCluster.start(BROKERS, trial.folder, flags, { network });
+  const [gateway] = await Promise.all([
+    start('visualization-gateway', ...consul),
+    start('agent', ...consul, '--host-id', AGENT_HOST, '--interval-ms', '1000'),
+  ]);
   return { cluster, gateway, sync };
+}
+
+/** @throws when a broker does not take a changed setting from config-sync. */
+async function checkFollowed(
+  { cluster, sync }: Started,
+  { token }: RotatedRules,
+  round: number,
+): Promise<void> {
+  const setting = `"rawRetentionMs":${(round + 1) * HOUR_MS}`;
+  const written = await askOnce(endpointAt(`${sync}/api/v1/config/brokers/settings`), token, `{${setting}}`);
+  if (written.status !== '200')
+    throw new Error(`a setting was not written: ${written.status} ${written.body}`);
+  await delay(TAKEN_MS);
+  for (const { http } of cluster.brokers) {
+    const { body } = await askOnce(endpointAt(`${http}/api/v1/status`), token);
+    if (!body.includes(setting)) throw new Error(`${http} does not follow config-sync any more`);
+  }
 }
 
 /** For a client that has a copy of the authority's file, which is replaced with all the others. */
