@@ -72,10 +72,14 @@ export const hostStorageAnswer = z
       .nullable()
       .meta({ description: 'Who that is, as its Redis says; null: it was not reached yet' }),
     before: z.array(z.string()).meta({ description: 'Those that may have older ones' }),
-    settled: z.object({ log: z.string(), index: count }).nullable().meta({
-      description:
-        'All have what the log has up to here, and nothing more will come to those of before; null: not yet',
-    }),
+    settled: z
+      .object({ log: z.string(), index: count, appliedIndex: count })
+      .nullable()
+      .meta({
+        description:
+          'All have what the log has up to index, none has more than up to appliedIndex, and nothing more ' +
+          'will come to those of before; null: not yet',
+      }),
     digits: count.nullable().meta({
       description: 'Significant digits that its new values are rounded to; null: they are not',
     }),

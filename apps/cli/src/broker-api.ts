@@ -49,7 +49,7 @@ export interface HostPlaces {
   /** Who that is, once it was reached. */
   readonly identity: { readonly server: string; readonly data: string } | null;
   /** Up to where of the log all that have some are settled; null: not since its route changed. */
-  readonly settled: { readonly log: string; readonly index: number } | null;
+  readonly settled: { readonly log: string; readonly index: number; readonly appliedIndex: number } | null;
 }
 
 /** Of `/readyz`. */

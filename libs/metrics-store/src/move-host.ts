@@ -25,8 +25,8 @@ export interface MovedStore<Store extends RedisStore | RedisHistory = RedisStore
 
 export interface MoveHostOptions {
   readonly stores: readonly MovedStore[];
-  /** All have what the log has up to here, and have heard of all deletions. */
-  readonly settled: LogPosition;
+  /** All have what the log has up to `index`, deletions too; none has more than up to `appliedIndex`. */
+  readonly settled: LogPosition & { readonly appliedIndex: number };
   readonly nowMs: () => number;
   /** Called before so many reports are copied; resolves when it is their turn. */
   readonly pace: (reports: number) => Promise<void>;
@@ -67,7 +67,9 @@ export async function moveHost(hostId: string, options: MoveHostOptions): Promis
       staying += moved.staying;
     }
   }
-  if (staying === 0) for (const { from } of stores) await from.forget([hostId], settled);
+  // A write counts as of its last entry, which may be beyond `index`: a removal before that would be ignored.
+  const removed = { log: settled.log, index: settled.appliedIndex };
+  if (staying === 0) for (const { from } of stores) await from.forget([hostId], removed);
   return { copied, staying };
 }
 

@@ -61,7 +61,7 @@ test('hosts go where their route leads from then on, and are read in both places
     identity: { server: 'first', data: 'first' },
     cluster: 'second',
     before: ['main'],
-    settled: { log: 'memory', index: expect.any(Number) },
+    settled: { log: 'memory', index: expect.any(Number), appliedIndex: bench.replica.state.appliedIndex },
   };
   expect(bench.replica.targets.placesOf('db-1')).toEqual(places);
 });

@@ -59,10 +59,10 @@ export interface HostPlaces {
   /** Where they went, as far as something may be left. */
   readonly before: readonly string[];
   /**
-   * All of them have what the log has up to here, and nothing more will come to those of before. Undefined
-   * while they are behind the last change of routes.
+   * All of them have what the log has up to `index`, none has more than up to `appliedIndex`, and nothing
+   * more will come to those of before. Undefined while they are behind the last change of routes.
    */
-  readonly settled: LogPosition | undefined;
+  readonly settled: (LogPosition & { readonly appliedIndex: number }) | undefined;
   /** Significant digits that its new values are rounded to; undefined: they are not. */
   readonly digits: number | undefined;
 }
@@ -196,14 +196,14 @@ export class Targets {
 
   /** Where the reports of a host are. */
   placesOf(hostId: string): HostPlaces {
-    const { routes } = this.#options.state;
+    const { routes, appliedIndex } = this.#options.state;
     const cluster = this.isShared ? routes.clusterAt(hostId, Infinity) : MAIN_CLUSTER;
     const before = (this.isShared ? routes.clustersOf(hostId) : []).filter((one) => one !== cluster);
     const places = this.#places.filter((place) => [cluster, ...before].includes(clusterOf(place)));
     const index = Math.min(...places.map((place) => this.markOf(place)?.flushed ?? 0));
     const { ends = 0, identity } = this.markOf(cluster) ?? {};
     const log = logNameOf(this.#options.logId, ends);
-    const settled = index >= routes.since ? { log, index } : undefined;
+    const settled = index >= routes.since ? { log, index, appliedIndex } : undefined;
     return { cluster, identity, before, settled, digits: routes.digitsAt(hostId, Infinity) };
   }
 

@@ -35,8 +35,14 @@ describe.runIf(redis.available)('a host that moves', () => {
     );
   const agesIn = async (store: RedisStore, hostId: string): Promise<number[]> =>
     (await store.range(hostId, 0, Infinity, 100)).reports.map(({ timestamp }) => now - timestamp);
-  const move = (hostId: string, from: RedisStore, to: RedisStore, index: number): Promise<MovedHost> => {
-    const settled = { log: LOG, index };
+  const move = (
+    hostId: string,
+    from: RedisStore,
+    to: RedisStore,
+    index: number,
+    appliedIndex = index,
+  ): Promise<MovedHost> => {
+    const settled = { log: LOG, index, appliedIndex };
     return moveHost(hostId, {
       stores: [{ from, to, retentionMs: RETENTION_MS }],
       settled,
@@ -73,7 +79,10 @@ describe.runIf(redis.available)('a host that moves', () => {
       { from: first, to: second, retentionMs: RETENTION_MS },
     ];
     const options = { stores, nowMs: Date.now, pace: async () => undefined };
-    const moved = await moveHost('packed', { ...options, settled: { log: LOG, index: 20 } });
+    const moved = await moveHost('packed', {
+      ...options,
+      settled: { log: LOG, index: 20, appliedIndex: 20 },
+    });
     expect(moved).toEqual({ copied: 7, staying: 0 });
     const lengths = [packed, packedTo, first, second].map(async (store) => {
       return (await store.range('packed', 0, Infinity, 100)).reports.length;
@@ -105,6 +114,12 @@ describe.runIf(redis.available)('a host that moves', () => {
     expect(await move(hostId, first, second, 20)).toEqual({ copied: ages.length - 1, staying: 1 });
     expect(await client.exists(key)).toBe(1);
     await client.quit();
+  });
+
+  test('is gone from the first one, though that was written further than the others', async () => {
+    await write(first, 'ahead', [2, 1], 22);
+    expect(await move('ahead', first, second, 20, 25)).toEqual({ copied: 2, staying: 0 });
+    expect([await agesIn(first, 'ahead'), await agesIn(second, 'ahead')]).toEqual([[], [2, 1]]);
   });
 
   test('takes all along when its metadata is lost', async () => {
