@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib';
 import { Fault } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import fc from 'fast-check';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import type { Labels } from '../labels.ts';
 import { packValues, type Report } from '../report.ts';
 import { schemaOf } from '../schema.ts';
@@ -216,6 +216,10 @@ describe('bytes that were damaged', () => {
   });
 
   test('give a fault or some values when their checksum was made to fit', { timeout: 120_000 }, () => {
+    // Most of the time would go into the stacks of faults.
+    const { stackTraceLimit } = Error;
+    Error.stackTraceLimit = 0;
+    onTestFinished(() => void (Error.stackTraceLimit = stackTraceLimit));
     const random = new SeededRandom(7);
     const wide = encodeChunk(reportsOf(Array.from({ length: 9 }, () => [1.5, random.next(), 4_096, -0])), 60);
     const [start, into] = [process.memoryUsage().arrayBuffers, new Float64Array(16_384)];
