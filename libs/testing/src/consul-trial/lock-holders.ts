@@ -57,8 +57,7 @@ export class LockHolders {
 
   async #lose(): Promise<void> {
     const consul = new Consul(this.direct);
-    const { session } = (await consul.kv.get(KEY)) ?? {};
-    await consul.close();
+    const { session } = (await consul.kv.get(KEY).finally(() => consul.close())) ?? {};
     const headers = { 'x-consul-token': this.direct.token ?? '' };
     const [url] = this.direct.url.split(',');
     await fetch(`${url}/v1/session/destroy/${session}`, { method: 'PUT', headers });
@@ -74,7 +73,8 @@ export class LockHolders {
     if (token <= before) this.violation ??= `the token ${token} was given after ${before}`;
     this.#tokens.add(token);
     this.#newest = Math.max(this.#newest, token);
-    if (this.random.next() < LOST) await this.#lose();
+    // Consul may be down just now; the lock has to be released all the same.
+    if (this.random.next() < LOST) await this.#lose().catch(() => undefined);
     for (let uses = 0; uses < 3; uses++) {
       if (token < this.#seen) this.refused++;
       this.#seen = Math.max(this.#seen, token);
