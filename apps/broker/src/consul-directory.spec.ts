@@ -1,9 +1,10 @@
 import type { Founding } from '@ringwatch/cluster';
+import { FOUNDING_KEY } from '@ringwatch/config-store';
 import { profileOf } from '@ringwatch/cluster/fake';
 import { Consul, EmbeddedConsul, serveConsul } from '@ringwatch/consul-client';
 import { MemoryLogger } from '@ringwatch/kernel/fake';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { ConsulDirectory, FOUNDING_KEY } from './consul-directory.ts';
+import { ConsulDirectory } from './consul-directory.ts';
 
 let embedded: EmbeddedConsul;
 let served: Awaited<ReturnType<typeof serveConsul>>;

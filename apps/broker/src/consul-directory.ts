@@ -10,6 +10,7 @@
  */
 import { BROKER_SERVICE } from '@ringwatch/broker-client';
 import type { Founding, MemberProfile } from '@ringwatch/cluster';
+import { FOUNDING_KEY } from '@ringwatch/config-store';
 import {
   Consul,
   type ConsulOptions,
@@ -19,9 +20,6 @@ import {
 } from '@ringwatch/consul-client';
 import { Fault, sleep, toFault, type Logger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
-
-/** Of the cluster, as JSON. */
-export const FOUNDING_KEY = 'ringwatch/founding';
 
 const RESTORE_EVERY_MS = 1_000;
 

@@ -1,6 +1,7 @@
 /** `ringwatch access`: the tokens that clients need, and what each may do. */
 import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import {
   hashOf,
   partsOf,
@@ -108,6 +109,7 @@ async function init(rules: RulesPlace, place: string, out: string): Promise<void
   const begin = (): Promise<string> =>
     addToken(rules, { version: 1, roles: ROLES, tokens: {} }, 'first operator', { role: 'admin' });
   if (out === '-') return void process.stdout.write(await begin());
+  if (resolve(out) === resolve(place)) throw new Failure('--out is the file of the rules', EXIT.usage);
   if (existsSync(out)) throw new Failure(`${out} is there already: name another file with --out`);
   // Before the rules: they would be of no use with a token that could not be kept.
   writeFileSync(out, '', { flag: 'wx', mode: OWNER_ONLY });

@@ -18,7 +18,7 @@ import {
 } from '@ringwatch/service';
 import type { FastifyInstance, FastifyReply, RouteHandlerMethod } from 'fastify';
 import { BlockingQueries } from './blocking-queries.ts';
-import { mayChangeConfiguration, mayMember, type KvRequest } from './kv-rights.ts';
+import { HEALTH_PATH, isDiscovery, isRegistration, mayMember, type KvRequest } from './kv-rights.ts';
 
 export interface KvMount {
   readonly kv: EmbeddedConsul;
@@ -44,7 +44,7 @@ export async function mountKv(fastify: FastifyInstance, mount: KvMount): Promise
       const query = new URLSearchParams(text);
       let leave = (): void => undefined;
       try {
-        guard(mount, { method: request.method, path, query }, reply);
+        guard(mount, { method: request.method, path }, reply);
         if (query.has('index')) leave = blocking.enter(shareOf(peerOf(request.raw.socket)));
       } catch (error) {
         const { status, headers, body } = faultToProblem(toFault(error));
@@ -63,11 +63,13 @@ export async function mountKv(fastify: FastifyInstance, mount: KvMount): Promise
     };
     const method = ['GET', 'PUT', 'DELETE'];
     scope.route({ method, url: `${CONSUL_PATH}*`, exposeHeadRoute: false, handler });
+    // A route of its own, for it has a right of its own.
+    scope.route({ method: 'GET', url: `${HEALTH_PATH}*`, exposeHeadRoute: false, handler });
   });
 }
 
 /**
- * Decides what the right of the route does not settle, and logs who changes configuration.
+ * Decides what the right of the route does not settle, and logs who changes something.
  * @throws {Fault} when the client may not do this.
  */
 function guard({ access, https, trustedProxies }: KvMount, asked: KvRequest, reply: FastifyReply): void {
@@ -76,11 +78,12 @@ function guard({ access, https, trustedProxies }: KvMount, asked: KvRequest, rep
   const member = https?.memberAt(raw.socket);
   if (member !== undefined && mayMember(member.role, asked)) return;
   const address = trustedProxies.clientOf(raw);
-  const refusal = access.refusal(headers, 'operate', address);
+  const need = isDiscovery(asked) ? 'report' : 'operate';
+  const refusal = access.refusal(headers, need, address);
   if (refusal !== undefined) throw refusal;
-  const changer = mayChangeConfiguration(asked) ? access.identify(headers) : undefined;
+  const changer = asked.method === 'GET' || isRegistration(asked) ? undefined : access.identify(headers);
   // One that waits ends with its token.
-  const stopWatching = access.watch(headers, 'operate', () => reply.raw.destroy());
+  const stopWatching = access.watch(headers, need, () => reply.raw.destroy());
   reply.raw.once('close', () => {
     stopWatching();
     const status = reply.raw.writableFinished ? reply.raw.statusCode : undefined;

@@ -9,6 +9,7 @@ export const ROUTE_RIGHTS: RouteRights = {
   'POST /api/v1/config/*': 'configure',
   'DELETE /api/v1/config/*': 'configure',
   // The embedded Consul; kv-rights.ts has what each member may do there.
+  'GET /v1/health/*': 'member or report',
   'GET /v1/*': 'member or operate',
   'PUT /v1/*': 'member or operate',
   'DELETE /v1/*': 'member or operate',

@@ -19,7 +19,7 @@ import {
 import type { ClientFrame } from '@ringwatch/live';
 import { ChildApp, stopAll } from '@ringwatch/testing';
 import type { Page } from 'playwright-core';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { openBrowser } from './browser.ts';
 import { attackFromOtherOrigin } from './other-origin.ts';
@@ -28,7 +28,7 @@ import { appMain } from './system.ts';
 interface Route {
   readonly method: string;
   readonly url: string;
-  readonly right: Need | 'open' | 'member or operate';
+  readonly right: Need | 'open' | `member or ${Right}`;
 }
 
 /** Routes that need nothing. Written by hand: who adds one has to say so here. */
@@ -84,6 +84,9 @@ beforeAll(async () => {
   };
   await Promise.all([start('broker', '--grpc-port', '0'), start('config-sync', '--grpc-port', '0')]);
   await start('visualization-gateway', '--brokers', appOf('broker').grpc);
+  // Until the control group has a leader, changes of the cluster are answered 503.
+  const resume = { method: 'DELETE', url: '/api/v1/cluster/moves/paused', right: 'operate' } as const;
+  await vi.waitUntil(async () => (await ask('broker', resume, bearer('operate'))) === 204, WAIT);
 }, 60_000);
 
 afterAll(stopAll);
@@ -113,7 +116,7 @@ test.each(APPS)('%s does what a token allows, on every route', async (name) => {
   const expected = async (route: Route, who: string, wanted: number | undefined): Promise<void> => {
     const status = await ask(name, route, who === 'nothing' ? {} : bearer(who));
     // The embedded Consul answers 501 to a path that it does not have.
-    const hasFailed = status >= 500 && !(status === 501 && route.url === '/v1/*');
+    const hasFailed = status >= 500 && !(status === 501 && route.url.startsWith('/v1/'));
     const isRight = wanted === undefined ? !hasFailed && status !== 401 && status !== 403 : status === wanted;
     if (!isRight) wrong.push(`${route.method} ${route.url} with ${who}: ${status}`);
   };
@@ -124,7 +127,7 @@ test.each(APPS)('%s does what a token allows, on every route', async (name) => {
     const needed = route.right.replace(/^member or |:\*$/, '');
     for (const right of RIGHTS) await expected(route, right, isOpen || right === needed ? undefined : 403);
     // It is for other hosts than the one that is asked for.
-    const isForAll = ['report', 'read'].includes(route.right) && !route.url.includes(':hostId');
+    const isForAll = /(^|or )(report|read)$/.test(route.right) && !route.url.includes(':hostId');
     await expected(route, 'web', isOpen || isForAll ? undefined : 403);
   }
   expect(wrong).toEqual([]);

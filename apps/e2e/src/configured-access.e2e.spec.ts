@@ -4,10 +4,10 @@
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { request } from 'node:https';
+import { get, request } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { json } from 'node:stream/consumers';
+import { json, text } from 'node:stream/consumers';
 import { status } from '@grpc/grpc-js';
 import { ConfigServiceClient } from '@ringwatch/contracts';
 import { systemClock } from '@ringwatch/kernel/system';
@@ -142,4 +142,9 @@ test('a token for a family reads and writes no other one, over HTTP and gRPC', a
     });
   expect([await put('routes'), await put('brokers')]).toEqual([status.PERMISSION_DENIED, undefined]);
   expect(await ask('GET /api/v1/config/brokers/settings')).toMatchObject({ by: 'ada' });
+  const auth = `:${tokenIn(operatorFile)}`;
+  const scraped = new Promise<string>((resolve) => {
+    get(`${configSync.http}/metrics`, { auth, ca: authority.certificate }, (answer) => resolve(text(answer)));
+  });
+  expect(await scraped).toMatch(/access_refusals_total\S*right_missing\S* 5\n/);
 });

@@ -22,6 +22,9 @@ const FORMAT = 1;
 /** Prefix of everything that configuration keeps in Consul. */
 export const CONFIG_PREFIX = 'ringwatch/config/';
 
+/** Beside the configuration: which cluster the brokers have founded, as JSON. */
+export const FOUNDING_KEY = 'ringwatch/founding';
+
 /** Key of the authority's own record: the epoch. No family can be named like it. */
 export const META_KEY = `${CONFIG_PREFIX}.meta`;
 

@@ -36,6 +36,6 @@ export { Authority } from './authority.ts';
 export type { Drift } from './drift.ts';
 export { ConfigRelay, type ConfigRelayOptions, type RelayReport } from './config-relay.ts';
 export { MemoryCopy, type CopyListener, type FastCopy } from './fast-copy.ts';
-export { CONFIG_PREFIX, META_KEY, type ConfigDocument } from './document.ts';
+export { CONFIG_PREFIX, FOUNDING_KEY, META_KEY, type ConfigDocument } from './document.ts';
 export { canonicalJson, hashOf, type JsonValue } from './canonical-json.ts';
 export type { Source } from './document-table.ts';

@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
-import { checkRight, type Identity, type Need } from '@ringwatch/access';
+import type { Identity, Need } from '@ringwatch/access';
 import type { Access } from './access.ts';
 import { TrustedProxies } from './client-address.ts';
 
@@ -34,7 +34,7 @@ export class Clients {
 
   /** @throws {Fault} `permission_denied` when it may not, for what the route's right does not settle. */
   check(headers: IncomingHttpHeaders, need: Need): void {
-    const identity = this.identify(headers);
-    if (identity !== undefined) checkRight(identity, need);
+    const refusal = this.access?.refusal(headers, need);
+    if (refusal !== undefined) throw refusal;
   }
 }

@@ -29,7 +29,7 @@ import { answerHealth, HEALTH_PATHS, type HealthSources } from '../health-server
 import { httpsOptions } from '../https.ts';
 import { hostRefusal, originRefusal, siteRefusal } from '../host-guard.ts';
 import { faultOfFastify } from './fault-filter.ts';
-import { GuardedRoutes, type GuardedRoute, type RouteRights } from './route-rights.ts';
+import { GuardedRoutes, needOfToken, type GuardedRoute, type RouteRights } from './route-rights.ts';
 
 export interface HttpListenerOptions extends HealthSources, ConnectionsOptions {
   readonly clock: Clock;
@@ -48,6 +48,7 @@ export interface HttpListenerOptions extends HealthSources, ConnectionsOptions {
 
 const BODY_BYTES_MAX = 1024 * 1024;
 const BODIES_BYTES_MAX = 256 * 1024 * 1024;
+const FORBIDDEN = 403;
 const IDLE_GRACE_MS = 300;
 const IDLE_POLL_MS = 50;
 const DRAIN_GRACE_MS = 10_000;
@@ -193,8 +194,9 @@ export class HttpListener {
     const { access, https, trustedProxies = new TrustedProxies() } = this.#options;
     const right = this.#routes.rightFor(method, routeOptions.url);
     if (access === undefined || right === 'open') return undefined;
-    if (right === 'member or operate' && https?.memberAt(raw.socket) !== undefined) return undefined;
-    const need = right === 'member or operate' ? 'operate' : right;
+    const need = needOfToken(right);
+    const isForMembers = need !== right;
+    if (isForMembers && https?.memberAt(raw.socket) !== undefined) return undefined;
     const address = trustedProxies.clientOf(raw);
     const refusal = access.refusal(headers, need, address);
     if (refusal !== undefined || !isChange(method, need, routeOptions.url)) return refusal;
@@ -202,7 +204,8 @@ export class HttpListener {
     response.once('close', () => {
       // A client that has not waited may have changed it all the same.
       const status = response.writableFinished ? response.statusCode : undefined;
-      access.changed(identity, { method, url, status, address });
+      // A refusal is in the sums.
+      if (status !== FORBIDDEN) access.changed(identity, { method, url, status, address });
     });
     return undefined;
   }

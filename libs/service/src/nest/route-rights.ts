@@ -4,18 +4,18 @@
  *
  * Tested by bootstrap.spec.ts, and for all processes by apps/e2e/src/access.e2e.spec.ts.
  */
-import type { Need } from '@ringwatch/access';
+import type { Need, Right } from '@ringwatch/access';
 import { assert } from '@ringwatch/kernel';
 
 /**
  * By method and path as it is registered, `GET /hosts/:id`; one that ends in `*` is for all below. `open`
  * needs nothing, and below what is `unknown` each has to be named. Those of gRPC are
  * `CALL /package.Service/Method`; what is for a `member`, with a certificate, no token will do for. Over
- * HTTP there is `member or operate`.
+ * HTTP a certificate is never the only way: `member or operate`.
  */
 export type RouteRights = Readonly<Record<string, GuardedRoute['right'] | 'unknown'>>;
 
-type HttpNeed = Need | 'open' | 'member or operate';
+type HttpNeed = Need | 'open' | `member or ${Right}`;
 
 /** A route as it was registered. */
 export interface GuardedRoute {
@@ -59,8 +59,7 @@ export class GuardedRoutes {
   /** What a guest needs for a call of gRPC. */
   needOfCall(path: string): Need | 'member' {
     const right = this.#declared(CALL, path);
-    if (right === 'member or operate') return 'operate';
-    return right === undefined || right === 'open' ? 'member' : right;
+    return right === undefined || right === 'open' || right === 'member' ? 'member' : needOfToken(right);
   }
 
   #declared(method: string, url: string): GuardedRoute['right'] | undefined {
@@ -75,4 +74,9 @@ export class GuardedRoutes {
     }
     return undefined;
   }
+}
+
+/** What a client needs that has no certificate. */
+export function needOfToken(right: Exclude<HttpNeed, 'open'>): Need {
+  return right.replace(/^member or /, '') as Need;
 }
