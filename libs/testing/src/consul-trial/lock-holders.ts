@@ -57,7 +57,9 @@ export class LockHolders {
 
   async #lose(): Promise<void> {
     const consul = new Consul(this.direct);
-    const { session } = (await consul.kv.get(KEY).finally(() => consul.close())) ?? {};
+    const { session } = (await consul.kv.get(KEY).catch(() => undefined)) ?? {};
+    await consul.close();
+    if (session === undefined) return;
     const headers = { 'x-consul-token': this.direct.token ?? '' };
     const [url] = this.direct.url.split(',');
     await fetch(`${url}/v1/session/destroy/${session}`, { method: 'PUT', headers });
