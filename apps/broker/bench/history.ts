@@ -8,7 +8,14 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { encodeChunk, MetricSelection, packValues, schemaOf, type Report } from '@ringwatch/metrics';
+import {
+  encodeChunk,
+  MetricSelection,
+  packValues,
+  roundToDigits,
+  schemaOf,
+  type Report,
+} from '@ringwatch/metrics';
 import { digestOf, madeUpReports, madeUpSchema, METRICS } from '@ringwatch/metrics/fake';
 import { RedisHistory, RedisStore, type MetricsStore } from '@ringwatch/metrics-store';
 import { chunkWindowStart, CHUNK_WINDOW_SECONDS } from '@ringwatch/redis-keyspace';
@@ -41,6 +48,10 @@ const SHAPES: Readonly<Record<string, Shape>> = {
     ...report,
     values: packValues(valuesOf(report).map(Math.cbrt)),
   }),
+  'the same rounded to 6 digits': (report) => ({
+    ...report,
+    values: packValues(valuesOf(report).map((value) => roundToDigits(Math.cbrt(value), 6))),
+  }),
   'a schema of each host': (report, host) => {
     return { ...report, schema: schemaOf(madeUpSchema.keys.map((key) => `h${host}_${key}`)) };
   },
@@ -69,7 +80,7 @@ if (victoria !== undefined && victoria.reason === undefined) {
 }
 await printReads();
 const isShort = hours < 24;
-for (const partitions of isShort ? [] : [16, 64]) {
+for (const partitions of isShort ? [] : [PARTITIONS, 16, 64]) {
   const { all: bytes } = await measure(packed, 1, undefined, undefined, partitions);
   print(`${partitions} partitions`, bytes, 'bytes/sample', 'as they are', all);
 }
