@@ -1,8 +1,8 @@
 import { Fault } from '@ringwatch/kernel';
-import { encodeBlock, packValues, schemaOf, type Report } from '@ringwatch/metrics';
+import { Block, encodeBlock, packValues, schemaOf, type Report } from '@ringwatch/metrics';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { controlEntry, reportsEntry, type ControlBodies, type ControlKind } from './entry.ts';
+import { carriedEntry, controlEntry, reportsEntry, type ControlBodies, type ControlKind } from './entry.ts';
 import { labelsOf, latestOf, statusOf } from './host.ts';
 import { ForgetStatus, PartitionState, ReportStatus } from './partition-state.ts';
 import { SAVED_BYTES } from './timeline.ts';
@@ -331,6 +331,18 @@ test('the last hosts that a client has deleted are known with its name', () => {
   state.apply(2, controlEntry('forget', asked, START_MS));
   state.apply(3, controlEntry('forget', { hostIds: ['web-1'] }, START_MS));
   expect(state.deletions).toEqual([{ hostId: 'web-0', by: 'first operator', timeMs: START_MS }]);
+});
+
+test('a report that is logged again does not count when its host was deleted and has come back since', () => {
+  const state = new PartitionState(settings);
+  const blockAt = (second: number): Buffer =>
+    encodeBlock([reportOf({ host: 0, second, value: 1, schema: 0 })]);
+  state.apply(1, reportsEntry(blockAt(0), START_MS));
+  state.apply(2, controlEntry('forget', { hostIds: ['web-0'] }, START_MS));
+  state.apply(3, reportsEntry(blockAt(1), START_MS));
+  const block = new Block(blockAt(0));
+  const carried = carriedEntry([{ block, schemas: [schemas[0]], records: [block.start] }], 1, START_MS);
+  expect([...state.apply(4, carried).statuses]).toEqual([ReportStatus.duplicate]);
 });
 
 test('a snapshot that is cut, or of another version, is refused', () => {
