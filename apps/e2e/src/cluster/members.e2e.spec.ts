@@ -24,6 +24,13 @@ async function ringwatch(broker: ChildApp, ...words: readonly string[]): Promise
   return stdout;
 }
 
+/** Waits until a member may stop: what the others lack is known when they have said so, a second later. */
+async function mayStop(broker: ChildApp, address: string): Promise<void> {
+  const verdict = (): Promise<string> =>
+    ringwatch(broker, 'health', '--without', address).catch(({ stdout }: { stdout: string }) => stdout);
+  await expect.poll(verdict, { timeout: 10_000, interval: 250 }).toBe('all is well\n');
+}
+
 test('a broker joins under load, another one leaves, and nothing is missing on any that stay', async () => {
   const cluster = await BrokerCluster.start(3, undefined, FLAGS);
   const [first, ...others] = cluster.brokers as [ChildApp, ChildApp, ChildApp];
@@ -38,7 +45,7 @@ test('a broker joins under load, another one leaves, and nothing is missing on a
   await load.more(1_000);
   const leaving = members.find(({ addresses }) => first.http.endsWith(addresses['http'] as string));
   const address = leaving?.addresses['http'] as string;
-  expect(await ringwatch(joined, 'health', '--without', address)).toBe('all is well\n');
+  await mayStop(joined, address);
   expect(await ringwatch(first, 'leave', address)).toBe(`${address} has left and can be stopped\n`);
   const after = await settled(joined, 3);
   expect(after.members.map(known)).toEqual(members.filter((member) => member !== leaving).map(known));
@@ -84,9 +91,7 @@ describe('what an operator does to one cluster, in this order', () => {
 
   test('a broker in maintenance leads nothing, until it is over', async () => {
     const { id, addresses } = memberAt(await settled(broker(1), 3), broker(0));
-    expect(await ringwatch(broker(1), 'health', '--without', addresses['http'] as string)).toBe(
-      'all is well\n',
-    );
+    await mayStop(broker(1), addresses['http'] as string);
     const led = ({ partitions }: Cluster): number => partitions.filter(({ leader }) => leader === id).length;
     await ringwatch(broker(1), 'maintenance', id, 'on');
     const resting = await clusterAt(broker(1));
