@@ -5,7 +5,7 @@
  */
 import 'reflect-metadata';
 import type { PeerCertificate, Server } from 'node:tls';
-import { Controller, Inject, Module, type DynamicModule } from '@nestjs/common';
+import { Controller, Inject, Module, type DynamicModule, type ExecutionContext } from '@nestjs/common';
 import { NestFactory } from '@nestjs/core';
 import {
   ClientProxyFactory,
@@ -20,8 +20,9 @@ import {
 } from '@nestjs/microservices';
 import { faultCodeOf } from '@ringwatch/broker-client';
 import type { ControlEntry, Greeting, MemberProfile } from '@ringwatch/cluster';
-import { Fault, toFault } from '@ringwatch/kernel';
+import { Fault, toFault, type Logger } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
+import { PatternListener } from '@ringwatch/service/nest';
 import {
   clientOptions,
   guardServer,
@@ -33,6 +34,7 @@ import {
 import { firstValueFrom, timeout } from 'rxjs';
 import { nameIn } from './cluster-file.ts';
 import { checkAsker, checkGreeting, checkProposal } from './greeting-checks.ts';
+import { ROUTE_RIGHTS } from './route-rights.ts';
 
 const GREET = 'greet';
 const PROPOSE = 'propose';
@@ -78,6 +80,7 @@ export interface GreetingOptions {
   readonly host: string;
   readonly port: number;
   readonly certificates?: Certificates | undefined;
+  readonly logger?: Logger;
 }
 
 const HANDLER = Symbol('GreetingHandler');
@@ -93,17 +96,16 @@ class GreetingController {
   @MessagePattern(GREET)
   greet(@Payload() said: unknown, @Ctx() context: TcpContext): Greeting {
     const asker = checkAsker(said);
-    this.#check(context, asker.member);
+    checkSender(context, this.options, asker.member);
     return this.handler.greet(asker);
   }
 
   @MessagePattern(PROPOSE)
   async propose(@Payload() said: unknown, @Ctx() context: TcpContext): Promise<ProposalAnswer> {
-    this.#check(context, undefined);
     try {
       const proposal = checkProposal(said);
       const { entry, isHandedOn } = proposal;
-      if (entry.kind === 'join' && !isHandedOn) this.#check(context, entry.member);
+      if (entry.kind === 'join' && !isHandedOn) checkSender(context, this.options, entry.member);
       await this.handler.propose(proposal);
       return {};
     } catch (error) {
@@ -111,18 +113,17 @@ class GreetingController {
       return { fault: { code, reason, detail } };
     }
   }
+}
 
-  /** @throws when the certificate of who asks is not that of `member`. */
-  #check(context: TcpContext, member: MemberProfile | undefined): void {
-    const { certificates } = this.options;
-    if (certificates === undefined) return;
-    const name = member === undefined ? undefined : nameIn(member.id);
-    const { netSocket } = context.getSocketRef();
-    const why = strangerAt(netSocket, certificates, { ...BROKERS, name });
-    if (why === undefined) return;
-    certificates.refused(why, { address: netSocket.remoteAddress });
-    throw new RpcException(why);
-  }
+/** @throws when the certificate of who asks is not that of `member`; without one, of any broker. */
+function checkSender(context: TcpContext, { certificates }: GreetingOptions, member?: MemberProfile): void {
+  if (certificates === undefined) return;
+  const name = member === undefined ? undefined : nameIn(member.id);
+  const { netSocket } = context.getSocketRef();
+  const why = strangerAt(netSocket, certificates, { ...BROKERS, name });
+  if (why === undefined) return;
+  certificates.refused(why, { address: netSocket.remoteAddress });
+  throw new RpcException(why);
 }
 
 @Module({})
@@ -145,16 +146,20 @@ export async function listenForGreetings(
   handler: GreetingHandler,
   options: GreetingOptions,
 ): Promise<() => Promise<void>> {
-  const { host, port, certificates } = options;
+  const { host, port, certificates, logger } = options;
   const module = GreetingModule.of(handler, options);
   const tlsOptions = certificates && serverOptions(certificates);
-  const app = await NestFactory.createMicroservice<MicroserviceOptions>(module, {
-    transport: Transport.TCP,
-    options: { host, port, maxBufferSize: MESSAGE_CHARS_MAX, ...(tlsOptions && { tlsOptions }) },
-    logger: false,
-  });
-  await app.listen();
-  if (certificates !== undefined) guardServer(app.unwrap<Server>(), certificates, BROKERS);
+  const listening = { host, port, maxBufferSize: MESSAGE_CHARS_MAX, ...(tlsOptions && { tlsOptions }) };
+  const strategy = new PatternListener(listening, ROUTE_RIGHTS);
+  if (certificates !== undefined) guardServer(strategy.unwrap<Server>(), certificates, BROKERS);
+  const app = await NestFactory.createMicroservice<MicroserviceOptions>(module, { strategy, logger: false });
+  // With each message, too: a certificate may expire while its connection lasts.
+  const canActivate = (context: ExecutionContext): boolean => {
+    checkSender(context.switchToRpc().getContext<TcpContext>(), options);
+    return true;
+  };
+  await app.useGlobalGuards({ canActivate }).listen();
+  logger?.debug({ routes: strategy.routes }, 'routes');
   return () => app.close();
 }
 

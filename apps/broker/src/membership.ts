@@ -100,7 +100,7 @@ export async function openMembership(options: MembershipOptions): Promise<Member
     if (own.control === undefined) throw new Fault('unavailable', 'this broker is starting');
     await own.control.proposed(proposal);
   };
-  const at = { host: listen, port: clusterPort, certificates };
+  const at = { host: listen, port: clusterPort, certificates, logger: options.logger };
   const stopListening = hasOthers(config) ? await listenForGreetings({ greet, propose }, at) : undefined;
   const close = async (): Promise<void> => {
     own.others?.close();

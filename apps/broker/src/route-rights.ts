@@ -25,4 +25,7 @@ export const ROUTE_RIGHTS: RouteRights = {
   'CALL /ringwatch.v1.MonitorService/DeleteHost': 'operate',
   'CALL /ringwatch.v1.MonitorService/GetClientUses': 'operate',
   'CALL /ringwatch.v1.PeerService/*': 'member',
+  // The cluster port, which takes the certificates of brokers only.
+  'PATTERN /greet': 'member',
+  'PATTERN /propose': 'member',
 };

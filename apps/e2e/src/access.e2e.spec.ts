@@ -1,7 +1,6 @@
 /** Every route of every process, asked with every kind of token; and the page in a browser that has one. */
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { on, once } from 'node:events';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,8 +11,6 @@ import {
   tokenOf,
   TOKEN_BYTES,
   type AccessDocument,
-  type Need,
-  type Right,
   type TokenRule,
 } from '@ringwatch/access';
 import type { ClientFrame } from '@ringwatch/live';
@@ -22,14 +19,10 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { openBrowser } from './browser.ts';
+import { routesOf, type Route } from './declared-routes.ts';
+import { answerTo } from './frame-answer.ts';
 import { attackFromOtherOrigin } from './other-origin.ts';
 import { appMain } from './system.ts';
-
-interface Route {
-  readonly method: string;
-  readonly url: string;
-  readonly right: Need | 'open' | `member or ${Right}`;
-}
 
 /** Routes that need nothing. Written by hand: who adds one has to say so here. */
 const OPEN = ['GET /livez', 'GET /readyz', 'HEAD /livez', 'HEAD /readyz'];
@@ -91,13 +84,6 @@ beforeAll(async () => {
 
 afterAll(stopAll);
 
-/** Those of HTTP, as the process itself tells them; calls of gRPC are asked in guests.e2e.spec.ts. */
-function routesOf(name: (typeof APPS)[number]): readonly Route[] {
-  const line = appOf(name).lines.find((text) => text.includes('"msg":"routes"')) ?? '{"routes":[]}';
-  const { routes } = JSON.parse(line) as { readonly routes: readonly Route[] };
-  return routes.filter(({ method }) => method !== 'CALL');
-}
-
 async function ask(name: (typeof APPS)[number], { method, url }: Route, headers = {}): Promise<number> {
   const path = url.replaceAll(/:\w+|\*/g, 'x');
   const answer = await fetch(`${appOf(name).http}${path}`, { method, headers });
@@ -106,7 +92,7 @@ async function ask(name: (typeof APPS)[number], { method, url }: Route, headers 
 }
 
 test.each(APPS)('%s does what a token allows, on every route', async (name) => {
-  const routes = routesOf(name);
+  const routes = routesOf(appOf(name), 'http');
   expect(routes.length).toBeGreaterThan(8);
   const open = routes.filter(({ right }) => right === 'open').map(({ method, url }) => `${method} ${url}`);
   const isAsset = (route: string): boolean => /^(GET|HEAD) \/(assets\/|[\w.-]+\.\w+$)/.test(route);
@@ -224,39 +210,45 @@ test('who may read some hosts sees nothing of the others, in any answer', async 
   expect(await closed).toBe(1001);
 });
 
-test('no frame of the live protocol tells of hosts that the token is not for', async () => {
-  // The hosts of the test before; the compiler asks for an entry for each type of frame.
-  const said: { readonly [Type in ClientFrame['type']]: readonly Extract<ClientFrame, { type: Type }>[] } = {
-    subscribe: [
-      { type: 'subscribe', id: 'ids', hosts: { ids: ['db-1'] } },
-      { type: 'subscribe', id: 'globs', hosts: { globs: ['db-*'] } },
-      { type: 'subscribe', id: 'labels', hosts: { labels: { of_hidden: 'db-1' } } },
-      { type: 'subscribe', id: 'metrics', metrics: { names: ['hidden'] } },
-    ],
-    unsubscribe: [{ type: 'unsubscribe', id: 'ids' }],
-    ping: [{ type: 'ping', nonce: 7 }],
+/** The compiler asks for an entry for each type. The hosts are those of the test before. */
+const FRAMES: { readonly [Type in ClientFrame['type']]: readonly Extract<ClientFrame, { type: Type }>[] } = {
+  subscribe: [
+    { type: 'subscribe', id: 'ids', hosts: { ids: ['db-1'] } },
+    { type: 'subscribe', id: 'globs', hosts: { globs: ['db-*'] } },
+    { type: 'subscribe', id: 'labels', hosts: { labels: { of_hidden: 'db-1' } } },
+    { type: 'subscribe', id: 'metrics', metrics: { names: ['hidden'] } },
+  ],
+  unsubscribe: [{ type: 'unsubscribe', id: 'ids' }],
+  ping: [{ type: 'ping', nonce: 7 }],
+};
+
+test('the gateway does what a token allows, for every socket and frame', async () => {
+  const gateway = appOf('visualization-gateway');
+  const [sockets, frames] = [routesOf(gateway, 'socket'), routesOf(gateway, 'frame')];
+  expect([sockets.length, frames.length]).toEqual([1, Object.keys(FRAMES).length]);
+  const strangers = ['nothing', 'garbage', 'expired', 'revoked'];
+  const may = (who: string, { right }: Route): boolean =>
+    who === 'web' ? ['read', 'report'].includes(right) : who === right.replace(':*', '');
+  const wanted = (who: string, socket: Route, frame: Route, { type }: ClientFrame): string => {
+    if (!may(who, socket)) return strangers.includes(who) ? '401' : '403';
+    if (!may(who, frame)) return 'error';
+    return { subscribe: who === 'web' ? 'snapshot' : 'snapshot of db', unsubscribe: '', ping: 'pong' }[type];
   };
-  const answersTo = async (who: string): Promise<readonly string[]> => {
-    const socket = new WebSocket(`${appOf('visualization-gateway').http}/live`, { headers: bearer(who) });
-    const incoming = on(socket, 'message');
-    /** The next frame but for those about the gateway itself, which may come at any time. */
-    const next = async (): Promise<string> => {
-      const text = String((await incoming.next()).value);
-      return /"type":"(welcome|status|settings)"/.test(text) ? next() : text;
-    };
-    await once(socket, 'message');
-    const answers: string[] = [];
-    for (const frame of Object.values(said).flat()) {
-      socket.send(JSON.stringify({ v: 1, ...frame }));
-      if (frame.type !== 'unsubscribe') answers.push(await next());
+  const wrong: string[] = [];
+  for (const frame of frames) {
+    const socket = sockets.find(({ url }) => frame.url.startsWith(`${url}/`)) as Route;
+    for (const said of FRAMES[frame.url.slice(socket.url.length + 1) as ClientFrame['type']]) {
+      for (const who of [...strangers, ...RIGHTS, 'web']) {
+        const answer = await answerTo(
+          said,
+          `${gateway.http}${socket.url}`,
+          who === 'nothing' ? {} : bearer(who),
+        );
+        if (answer !== wanted(who, socket, frame, said)) wrong.push(`${frame.url} with ${who}: ${answer}`);
+      }
     }
-    socket.close();
-    return answers.map(
-      (text) => `${/"type":"(\w+)"/.exec(text)?.[1]}${/db-|hidden/.test(text) ? ' of db' : ''}`,
-    );
-  };
-  expect(await answersTo('read')).toEqual([...said.subscribe.map(() => 'snapshot of db'), 'pong']);
-  expect(await answersTo('web')).toEqual([...said.subscribe.map(() => 'snapshot'), 'pong']);
+  }
+  expect(wrong).toEqual([]);
 });
 
 test('who changed something is in the log, however the path was written', async () => {
@@ -267,24 +259,6 @@ test('who changed something is in the log, however the path was written', async 
   const said = (): readonly string[] => broker.lines.filter((line) => line.includes('%61pi'));
   await expect.poll(said, WAIT).toEqual([expect.stringContaining(`"status":204`)]);
   expect(said()[0]).toContain(`"tokenId":"${tokenId}"`);
-});
-
-test('live updates are for who may read', async () => {
-  const open = (who: string): Promise<string> =>
-    new Promise((resolve) => {
-      const headers = who === 'nothing' ? {} : bearer(who);
-      const socket = new WebSocket(`${appOf('visualization-gateway').http}/live`, { headers });
-      socket
-        .once('message', () => resolve('open'))
-        .once('error', ({ message }) => resolve(message.slice(-3)));
-      socket.once('message', () => socket.close());
-    });
-  const expected: Readonly<Record<string, string>> = { read: 'open', web: 'open' };
-  for (const who of [...RIGHTS, 'web', 'nothing', 'garbage', 'expired', 'revoked'])
-    expect([who, await open(who)]).toEqual([
-      who,
-      expected[who] ?? (tokens.has(who) && RIGHTS.includes(who as Right) ? '403' : '401'),
-    ]);
 });
 
 test('an open socket ends when its token is revoked, and none opens without', async () => {

@@ -12,6 +12,7 @@ import { ROLES, type CertificateTexts, type Role } from '@ringwatch/tls';
 import { writeCertificates, type Authority } from '@ringwatch/tls/authority';
 import { guestCredentials } from '@ringwatch/tls/grpc';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { routesOf, type Route } from './declared-routes.ts';
 import { getSecurely, scrapeAsPrometheus } from './documented-clients.ts';
 import { listenersOf } from './listeners.ts';
 import { strangersOf } from './strangers.ts';
@@ -133,22 +134,10 @@ async function call(client: Client, path: string): Promise<string> {
   return LET_IN.has(name) ? 'let in' : name;
 }
 
-interface Route {
-  readonly method: string;
-  readonly url: string;
-  readonly right: string;
-}
-
-function callsOf(name: string): readonly Route[] {
-  const line = appOf(name).lines.find((text) => text.includes('"msg":"routes"')) ?? '{"routes":[]}';
-  const { routes } = JSON.parse(line) as { readonly routes: readonly Route[] };
-  return routes.filter(({ method }) => method === 'CALL');
-}
-
 test.each(APPS)(
   '%s lets a guest call what its token allows',
   async (name) => {
-    const calls = callsOf(name);
+    const calls = routesOf(appOf(name), 'call');
     expect(calls.length).toBeGreaterThan(3);
     const wrong: string[] = [];
     const expected = async ({ url, right }: Route, who: string, wanted: string): Promise<void> => {
@@ -173,7 +162,7 @@ test.each(APPS)(
 );
 
 test.each(APPS)('%s lets a certificate call what its role allows', async (name) => {
-  const methods = callsOf(name).map(({ url }) => url.replace('/ringwatch.v1.', ''));
+  const methods = routesOf(appOf(name), 'call').map(({ url }) => url.replace('/ringwatch.v1.', ''));
   expect(methods.toSorted()).toEqual(Object.keys(CALLERS[name]));
   const answersTo = async (own: CertificateTexts): Promise<readonly string[]> => {
     const client = clientOf(name, showing(own));

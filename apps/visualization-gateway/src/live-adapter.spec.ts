@@ -1,10 +1,12 @@
 import type { IncomingMessage } from 'node:http';
-import { TrustedProxies } from '@ringwatch/service';
+import { Fault } from '@ringwatch/kernel';
+import { TrustedProxies, type Access } from '@ringwatch/service';
 import { expect, test } from 'vitest';
-import { Admission } from './live-adapter.ts';
+import { Admission, type AdmissionOptions } from './live-adapter.ts';
+import { ROUTE_RIGHTS } from './route-rights.ts';
 
 const PER_ADDRESS = 2;
-const admissionOf = (trusted: readonly string[]): Admission =>
+const admissionOf = (trusted: readonly string[], more: Partial<AdmissionOptions> = {}): Admission =>
   new Admission({
     listen: '0.0.0.0',
     allowedOrigins: [],
@@ -12,6 +14,8 @@ const admissionOf = (trusted: readonly string[]): Admission =>
     socketsPerAddressMax: PER_ADDRESS,
     trustedProxies: new TrustedProxies(trusted),
     readiness: { draining: false },
+    rights: ROUTE_RIGHTS,
+    ...more,
   });
 const viewer = (from: string, forwarded: string): IncomingMessage =>
   ({
@@ -42,4 +46,19 @@ test('one client behind the proxy has the share of one', () => {
   for (let i = 0; i < PER_ADDRESS; i++) admission.enter(viewer('10.0.0.1', '203.0.113.1'));
   expect(admission.refusal(viewer('10.0.0.1', '203.0.113.1'))?.status).toBe(429);
   expect(admission.refusal(viewer('10.0.0.1', '203.0.113.2'))).toBeUndefined();
+});
+
+test.each(['UPGRADE /live', 'FRAME /live/ping'])(
+  'the gateway does not start while %s says nothing',
+  (route) => {
+    const { [route]: _, ...rights } = ROUTE_RIGHTS;
+    expect(() => admissionOf([], { rights })).toThrow(`${route} does not say what right it needs`);
+  },
+);
+
+test('a frame that needs more than its socket is refused to who lacks that', () => {
+  const access = { refusal: (_: unknown, need: string) => new Fault('permission_denied', need) };
+  const rights = { ...ROUTE_RIGHTS, 'FRAME /live/ping': 'operate' } as const;
+  const guard = admissionOf([], { rights, access: access as Access }).guardOf(viewer('10.0.0.1', ''));
+  expect([guard('ping')?.detail, guard('subscribe')]).toEqual(['operate', undefined]);
 });

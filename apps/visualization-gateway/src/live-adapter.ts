@@ -1,12 +1,13 @@
 /**
- * Who may open `/live`. Browsers do not guard WebSockets by CORS, so a page of another site is refused here;
- * and no address may take all the sockets.
+ * Who may open `/live`, and send which frames. Browsers do not guard WebSockets by CORS, so a page of another
+ * site is refused here; and no address may take all the sockets.
  */
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { INestApplicationContext } from '@nestjs/common';
 import { WsAdapter } from '@nestjs/platform-ws';
-import { RIGHTS } from '@ringwatch/access';
-import type { Fault } from '@ringwatch/kernel';
+import { RIGHTS, type Need } from '@ringwatch/access';
+import { assert, type Fault } from '@ringwatch/kernel';
+import { CLIENT_FRAME_TYPES, type FrameGuard } from '@ringwatch/live';
 import {
   hostRefusal,
   httpStatusOf,
@@ -14,6 +15,7 @@ import {
   type Readiness,
   type TrustedProxies,
 } from '@ringwatch/service';
+import { FRAME, GuardedRoutes, UPGRADE, type GuardedRoute, type RouteRights } from '@ringwatch/service/nest';
 import type { ServerOptions } from 'ws';
 import type { z } from 'zod';
 import { ClientCounts } from './client-counts.ts';
@@ -30,6 +32,8 @@ export interface AdmissionOptions {
   /** Viewers behind these count by the address that the proxy says. */
   readonly trustedProxies: TrustedProxies;
   readonly readiness: Pick<Readiness, 'draining'>;
+  /** The socket and each type of frame have to be in there. */
+  readonly rights: RouteRights;
   /** Default: every client may look. */
   readonly access?: Access | undefined;
 }
@@ -44,17 +48,30 @@ interface Refusal {
 /** Viewers leave all the time, so that a refusal for lack of room may pass soon. */
 const LATER = { headers: { 'Retry-After': '5' } };
 
+export const LIVE_PATH = '/live';
 const ALL_HOSTS = 'read:*' as const;
 
 /** Counts sockets, and says why one is refused: an HTTP status, or undefined when it is let in. */
 export class Admission {
   readonly #options: AdmissionOptions;
+  readonly #routes: GuardedRoutes;
+  /** To open a socket, and to keep it. */
+  readonly #need: Need;
   readonly #byAddress = new Map<string, number>();
   readonly viewing = new ClientCounts('viewers');
   #sockets = 0;
 
   constructor(options: AdmissionOptions) {
     this.#options = options;
+    this.#routes = new GuardedRoutes(options.rights);
+    this.#routes.add(UPGRADE, LIVE_PATH);
+    for (const type of CLIENT_FRAME_TYPES) this.#routes.add(FRAME, `${LIVE_PATH}/${type}`);
+    this.#need = this.#routes.needOfSocket(UPGRADE, LIVE_PATH);
+  }
+
+  /** The socket and its frames, and what each needs. */
+  get routes(): readonly GuardedRoute[] {
+    return this.#routes.all;
   }
 
   /** Who a client is that was let in, and what it may do: the page offers nothing else. */
@@ -79,7 +96,7 @@ export class Admission {
     const foreign = hostRefusal(listen, request.headers.host);
     if (foreign !== undefined) return { status: 403, why: foreign.detail };
     if (!this.#sameSite(request)) return { status: 403, why: 'this origin is not allowed' };
-    const denied = access?.refusal(request.headers, 'read');
+    const denied = access?.refusal(request.headers, this.#need);
     if (denied !== undefined) return { status: httpStatusOf(denied), why: denied.detail };
     const identity = access?.identify(request.headers);
     if (identity !== undefined && this.viewing.isFull(identity))
@@ -96,7 +113,7 @@ export class Admission {
    * client may not look any more.
    */
   enter(request: IncomingMessage, onDenied = (_why: Fault): void => undefined): () => void {
-    const stopWatching = this.#options.access?.watch(request.headers, 'read', onDenied);
+    const stopWatching = this.#options.access?.watch(request.headers, this.#need, onDenied);
     const identity = this.#options.access?.identify(request.headers);
     const countOut = [countIn(this.#byAddress, this.#clientOf(request))];
     if (identity !== undefined) countOut.push(this.viewing.enter(identity));
@@ -105,6 +122,15 @@ export class Admission {
       stopWatching?.();
       this.#sockets--;
       for (const leave of countOut) leave();
+    };
+  }
+
+  /** For the frames of a socket that was let in. */
+  guardOf({ headers }: IncomingMessage): FrameGuard {
+    return (type) => {
+      const need = this.#routes.needOfSocket(FRAME, `${LIVE_PATH}/${type}`);
+      // What the socket itself needs is watched for as long as it is open.
+      return need === this.#need ? undefined : this.#options.access?.refusal(headers, need);
     };
   }
 
@@ -131,6 +157,7 @@ export class LiveAdapter extends WsAdapter {
   }
 
   override create(port: number, options: Record<string, unknown>): unknown {
+    assert(options['path'] === LIVE_PATH, `${UPGRADE} ${String(options['path'])} has no admission`);
     const verifyClient: ServerOptions['verifyClient'] = ({ req }, answer) => {
       this.#admission.decide(req, (refusal) => {
         if (refusal === undefined) answer(true);
@@ -140,7 +167,7 @@ export class LiveAdapter extends WsAdapter {
     const server: unknown = super.create(port, { ...options, verifyClient } as never);
     // Whatever else asks for an upgrade, as `curl --http2` does of every path, is answered without one.
     this.httpServer.shouldUpgradeCallback = ({ url, headers }: IncomingMessage): boolean =>
-      headers.upgrade?.toLowerCase() === 'websocket' && url?.split('?', 1)[0] === options['path'];
+      headers.upgrade?.toLowerCase() === 'websocket' && url?.split('?', 1)[0] === LIVE_PATH;
     return server;
   }
 }

@@ -19,6 +19,7 @@ import {
   LiveSession,
   updateHead,
   type ChannelUpdate,
+  type FrameGuard,
   type HostLimit,
   type LatestTable,
   type LiveReport,
@@ -119,9 +120,9 @@ export class LiveHub {
     }
   }
 
-  enter(viewer: Viewer): void {
+  enter(viewer: Viewer, guard?: FrameGuard): void {
     const { clock, intervalMs, backends, status } = this.#options;
-    this.#seats.set(viewer, { session: new LiveSession(), subscribers: new Map() });
+    this.#seats.set(viewer, { session: new LiveSession(guard), subscribers: new Map() });
     const serverTimeMs = clock.nowMs();
     this.#say(viewer, {
       type: 'welcome',

@@ -5,7 +5,7 @@ import { CLOSE_GOING_AWAY, CLOSE_POLICY, CLOSE_TRY_AGAIN, FRAME_SIZE_MAX } from 
 import { RIGHTS_CHANGED } from '@ringwatch/service';
 import type { RawData, WebSocket } from 'ws';
 import { FleetViews } from './fleet-views.ts';
-import { Admission } from './live-adapter.ts';
+import { Admission, LIVE_PATH } from './live-adapter.ts';
 import type { LiveHub, Viewer } from './live-hub.ts';
 
 /** A client's message comes in one piece, or nearly. */
@@ -17,7 +17,7 @@ const PING_EVERY_MS = 30_000;
 const CLOSE_GRACE_MS = 2_000;
 
 const SOCKET_OPTIONS = {
-  path: '/live',
+  path: LIVE_PATH,
   maxPayload: FRAME_SIZE_MAX,
   maxFragments: FRAGMENTS_MAX,
   perMessageDeflate: false,
@@ -50,7 +50,7 @@ export class LiveGateway implements OnGatewayConnection<WebSocket> {
       countOut();
       hub.leave(viewer);
     });
-    hub.enter(viewer);
+    hub.enter(viewer, this.admission.guardOf(request));
   }
 
   #hubFor({ headers }: IncomingMessage): LiveHub | Fault {

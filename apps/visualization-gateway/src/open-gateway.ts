@@ -64,7 +64,8 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
   const status = new GatewayStatus({ views, brokers, settings, backends });
   status.publish(metrics, readiness);
   const trustedProxies = new TrustedProxies(config.trustedProxies);
-  const admission = new Admission({ ...config, trustedProxies, readiness, access });
+  const admission = new Admission({ ...config, trustedProxies, readiness, access, rights: ROUTE_RIGHTS });
+  logger.debug({ routes: admission.routes }, 'routes');
   publishLimitUses(metrics, () => admission.viewing.uses());
   const dashboardDir = resolve(config.dashboardDir ?? join(import.meta.dirname, 'dashboard'));
   if (!hasPage(dashboardDir)) logger.warn({ dashboardDir }, 'no built page here: only the APIs are served');

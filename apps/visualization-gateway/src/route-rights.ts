@@ -1,6 +1,6 @@
 import type { RouteRights } from '@ringwatch/service/nest';
 
-/** What clients need for each route of a gateway; `/live`, which is none of them, needs `read`. */
+/** What clients need for each route of a gateway. */
 export const ROUTE_RIGHTS: RouteRights = {
   // The page and its files, which have no secrets: it asks who looks.
   'GET /*': 'open',
@@ -21,4 +21,8 @@ export const ROUTE_RIGHTS: RouteRights = {
   'GET /api/v1/openapi.json': 'read',
   'GET /api/v1/status': 'read',
   'DELETE /api/v1/hosts/:hostId': 'operate',
+  'UPGRADE /live': 'read',
+  'FRAME /live/ping': 'read',
+  'FRAME /live/subscribe': 'read',
+  'FRAME /live/unsubscribe': 'read',
 };

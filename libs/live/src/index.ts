@@ -14,7 +14,7 @@ export {
   type WireSchema,
 } from './frame.ts';
 export { jsonText } from './json-text.ts';
-export { parseClientFrame } from './parse-client-frame.ts';
+export { CLIENT_FRAME_TYPES, parseClientFrame } from './parse-client-frame.ts';
 export { parseServerFrame } from './parse-server-frame.ts';
 export { SchemaBook, type DecodedReport } from './schema-book.ts';
 export {
@@ -28,7 +28,7 @@ export {
   type Viewing,
   type ViewingEvent,
 } from './connection.ts';
-export { LiveSession, type SessionEffect, type SessionMoment } from './session.ts';
+export { LiveSession, type FrameGuard, type SessionEffect, type SessionMoment } from './session.ts';
 export { LiveChannel, type ChannelSnapshot, type ChannelUpdate } from './channel.ts';
 export { compileFilter, type LiveFilter } from './filter.ts';
 export {

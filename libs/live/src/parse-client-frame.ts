@@ -15,6 +15,21 @@ import {
 
 type Json = Readonly<Record<string, unknown>>;
 
+const PARSERS: { readonly [Type in ClientFrame['type']]: (frame: Json) => ClientFrame & { type: Type } } = {
+  subscribe: subscribeOf,
+  unsubscribe: (frame) => {
+    onlyFields(frame, 'frame', ['v', 'type', 'id']);
+    return { type: 'unsubscribe', id: idOf(frame) };
+  },
+  ping: (frame) => {
+    onlyFields(frame, 'frame', ['v', 'type', 'nonce']);
+    return { type: 'ping', ...(frame['nonce'] !== undefined && { nonce: nonceOf(frame['nonce']) }) };
+  },
+};
+
+/** All that {@link parseClientFrame} takes. */
+export const CLIENT_FRAME_TYPES = Object.keys(PARSERS) as readonly ClientFrame['type'][];
+
 /**
  * @throws {Fault} `invalid_argument` with reason `frame_too_large`, `frame_malformed`, `frame_version`,
  * `frame_unknown_type`, `frame_unknown_field`, `too_many_patterns` or `pattern_too_long`.
@@ -23,18 +38,9 @@ export function parseClientFrame(text: string): ClientFrame {
   if (text.length > FRAME_SIZE_MAX) throw refuse('frame_too_large', `more than ${FRAME_SIZE_MAX} bytes`);
   const frame = objectOf(parseJson(text), 'frame');
   if (frame['v'] !== LIVE_VERSION) throw refuse('frame_version', `v must be ${LIVE_VERSION}`);
-  switch (frame['type']) {
-    case 'subscribe':
-      return subscribeOf(frame);
-    case 'unsubscribe':
-      onlyFields(frame, 'frame', ['v', 'type', 'id']);
-      return { type: 'unsubscribe', id: idOf(frame) };
-    case 'ping':
-      onlyFields(frame, 'frame', ['v', 'type', 'nonce']);
-      return { type: 'ping', ...(frame['nonce'] !== undefined && { nonce: nonceOf(frame['nonce']) }) };
-    default:
-      throw refuse('frame_unknown_type', 'type must be subscribe, unsubscribe or ping');
-  }
+  const type = CLIENT_FRAME_TYPES.find((known) => known === frame['type']);
+  if (type === undefined) throw refuse('frame_unknown_type', 'type must be subscribe, unsubscribe or ping');
+  return PARSERS[type](frame);
 }
 
 function subscribeOf(frame: Json): SubscribeFrame {

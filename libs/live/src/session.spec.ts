@@ -1,3 +1,4 @@
+import { Fault } from '@ringwatch/kernel';
 import { describe, expect, test } from 'vitest';
 import {
   CLOSE_FROM_BYTES,
@@ -275,4 +276,13 @@ describe('a slow viewer', () => {
     const closed = session.drain(at(CONFLATE_FROM_BYTES, 20_000 + DRAIN_TIMEOUT_MS));
     expect(closed.at(-1)).toMatchObject({ kind: 'close', code: 1013 });
   });
+});
+
+test('a frame that the viewer may not send is answered with why, and does nothing', () => {
+  const refusal = new Fault('permission_denied', 'it needs more');
+  const session = new LiveSession((type) => (type === 'subscribe' ? refusal : undefined));
+  const effects = session.receive('{"v":1,"type":"subscribe","id":"s"}', at());
+  expect(effects).toHaveLength(1);
+  expect(framesOf(effects)).toMatchObject([{ type: 'error', code: 'permission_denied', id: 's' }]);
+  expect(framesOf(session.receive('{"v":1,"type":"ping"}', at()))).toMatchObject([{ type: 'pong' }]);
 });

@@ -49,6 +49,9 @@ export interface SessionMoment {
   readonly wallMs: number;
 }
 
+/** Why the viewer may not send a frame of this type now; undefined when it may. */
+export type FrameGuard = (type: ClientFrame['type']) => Fault | undefined;
+
 /** Refusals for sending too fast after which a viewer is closed. */
 const RATE_STRIKES_MAX = 100;
 
@@ -59,6 +62,9 @@ export class LiveSession {
   readonly #frames = new Allowance(CLIENT_FRAMES_BURST, CLIENT_FRAMES_PER_SECOND);
   readonly #subscribes = new Allowance(SUBSCRIBES_BURST, SUBSCRIBES_PER_SECOND);
   #strikes = 0;
+
+  /** @param refusalOf default: the viewer may send any frame. */
+  constructor(private readonly refusalOf: FrameGuard = () => undefined) {}
 
   /** The channels that serve this session's subscriptions, by the subscription's id. */
   *channels(): Generator<[id: string, channel: LiveChannel]> {
@@ -76,6 +82,8 @@ export class LiveSession {
     } catch (error) {
       return [errorEffect(toFault(error))];
     }
+    const refusal = this.refusalOf(frame.type);
+    if (refusal !== undefined) return [errorEffect(refusal, 'id' in frame ? frame.id : undefined)];
     switch (frame.type) {
       case 'ping':
         return [{ kind: 'send', text: encodeFrame({ ...frame, type: 'pong', serverTimeMs: at.wallMs }) }];

@@ -15,6 +15,7 @@ import { writeCertificates, type Authority } from '@ringwatch/tls/authority';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { freePort } from '../../../../tools/services/index.mjs';
 import { certificateFlags, certifyAll, replaceAuthority } from '../certified.ts';
+import { routesOf } from '../declared-routes.ts';
 import { askAsGrafana, getSecurely } from '../documented-clients.ts';
 import { listenersOf } from '../listeners.ts';
 import { strangersOf } from '../strangers.ts';
@@ -48,7 +49,8 @@ let silent: readonly Socket[];
 beforeAll(async () => {
   authority = await certifyAll();
   // Leaders stay where they were elected, so that any change is a stranger's doing.
-  cluster = await BrokerCluster.start(3, newFolder(), ['--partitions', '4', '--hold-down-ms', '600000']);
+  const flags = ['--partitions', '4', '--hold-down-ms', '600000', '--log-level', 'debug'];
+  cluster = await BrokerCluster.start(3, newFolder(), flags);
   const own = ROLES.map(async (role) => [role, await authority.issue({ role, name: 'b1' })] as const);
   shown = {
     ...Object.fromEntries(await Promise.all(own)),
@@ -162,18 +164,26 @@ test.each([
   expect(await views()).toEqual(before);
 });
 
-test.each(['greet', 'propose'])('only a broker gets an answer to "%s"', async (pattern) => {
+test('only a broker gets an answer, to every pattern', async () => {
   const known = await clusterAt(broker(1));
   const { cluster: address = '' } = await addressesOf(0);
   // The greeting of b1, and a proposal that changes nothing.
-  const proposal = { clusterId: 'none', entry: { kind: 'moves', arePaused: false }, isHandedOn: false };
-  const request = command(pattern, pattern === 'greet' ? { member: memberAt(known, broker(1)) } : proposal);
-  const answers = await Promise.all(
-    Object.entries(shown).map(async ([who, own]) => [who, String(await exchange(address, own, request))]),
+  const said: Readonly<Record<string, object>> = {
+    '/greet': { member: memberAt(known, broker(1)) },
+    '/propose': { clusterId: 'none', entry: { kind: 'moves', arePaused: false }, isHandedOn: false },
+  };
+  const patterns = routesOf(broker(0), 'pattern');
+  expect(patterns.map(({ url, right }) => [url, right])).toEqual(
+    Object.keys(said).map((url) => [url, 'member']),
   );
-  expect(answers.filter(([, answer]) => answer !== '')).toEqual([
-    ['broker', expect.stringMatching(/^\d+#\{"response":/)],
-  ]);
+  for (const { url } of patterns) {
+    const request = command(url.slice(1), said[url]);
+    const answers = await Promise.all(
+      Object.entries(shown).map(async ([who, own]) => [who, String(await exchange(address, own, request))]),
+    );
+    const answered = answers.filter(([, answer]) => answer !== '');
+    expect([url, answered]).toEqual([url, [['broker', expect.stringMatching(/^\d+#\{"response":/)]]]);
+  }
 });
 
 test('each process listens on the ports that are listed here, and refuses TLS 1.2', async () => {

@@ -1,6 +1,7 @@
 export { bootstrap, type BootstrapOptions, type RunningApp } from './bootstrap.ts';
 export { CONNECTIONS_MAX, CONNECTIONS_PER_ADDRESS_MAX } from '../connections.ts';
-export type { GuardedRoute, RouteRights } from './route-rights.ts';
+export { PatternListener } from './pattern-listener.ts';
+export { FRAME, GuardedRoutes, UPGRADE, type GuardedRoute, type RouteRights } from './route-rights.ts';
 export { FaultFilter, faultOf } from './fault-filter.ts';
 export type { PackageDefinition } from './decode-strictly.ts';
 export { grpcGuests, headersOf } from './grpc-guests.ts';

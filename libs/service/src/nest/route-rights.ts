@@ -10,8 +10,9 @@ import { assert } from '@ringwatch/kernel';
 /**
  * By method and path as it is registered, `GET /hosts/:id`; one that ends in `*` is for all below. `open`
  * needs nothing, and below what is `unknown` each has to be named. Those of gRPC are
- * `CALL /package.Service/Method`; what is for a `member`, with a certificate, no token will do for. Over
- * HTTP a certificate is never the only way: `member or operate`.
+ * `CALL /package.Service/Method`, those of Nest's TCP transport `PATTERN /name`, those of a WebSocket
+ * `UPGRADE /path` and `FRAME /path/type`. What is for a `member`, with a certificate, no token will do for.
+ * Over HTTP a certificate is never the only way: `member or operate`.
  */
 export type RouteRights = Readonly<Record<string, GuardedRoute['right'] | 'unknown'>>;
 
@@ -24,8 +25,11 @@ export interface GuardedRoute {
   readonly right: HttpNeed | 'member';
 }
 
-/** In the place of a method, for calls of gRPC. */
+/** In the place of a method: see {@link RouteRights}. */
 export const CALL = 'CALL';
+export const PATTERN = 'PATTERN';
+export const UPGRADE = 'UPGRADE';
+export const FRAME = 'FRAME';
 const OF_ALL: RouteRights = { 'GET /livez': 'open', 'GET /readyz': 'open', 'GET /metrics': 'metrics' };
 
 export class GuardedRoutes {
@@ -60,6 +64,13 @@ export class GuardedRoutes {
   needOfCall(path: string): Need | 'member' {
     const right = this.#declared(CALL, path);
     return right === undefined || right === 'open' || right === 'member' ? 'member' : needOfToken(right);
+  }
+
+  /** What a client needs to open a WebSocket, or to send a frame on it. */
+  needOfSocket(method: typeof UPGRADE | typeof FRAME, url: string): Need {
+    const right = this.rightFor(method, url);
+    assert(right !== 'open', 'a socket is for who is known');
+    return needOfToken(right);
   }
 
   #declared(method: string, url: string): GuardedRoute['right'] | undefined {

@@ -1,0 +1,25 @@
+/** What a process serves, and what each needs: as its listeners tell it at `--log-level debug`. */
+import type { ChildApp } from '@ringwatch/testing';
+
+export interface Route {
+  readonly method: string;
+  readonly url: string;
+  readonly right: string;
+}
+
+/** Each kind has a matrix of its own; a method that is not named here is asked over HTTP. */
+const KINDS: Readonly<Record<string, RouteKind>> = {
+  CALL: 'call',
+  PATTERN: 'pattern',
+  UPGRADE: 'socket',
+  FRAME: 'frame',
+};
+
+type RouteKind = 'http' | 'call' | 'pattern' | 'socket' | 'frame';
+
+export function routesOf({ lines }: ChildApp, kind: RouteKind): readonly Route[] {
+  return lines
+    .filter((line) => line.includes('"msg":"routes"'))
+    .flatMap((line) => (JSON.parse(line) as { readonly routes: readonly Route[] }).routes)
+    .filter(({ method }) => (KINDS[method] ?? 'http') === kind);
+}
