@@ -66,6 +66,13 @@ test('hosts go where their route leads from then on, and are read in both places
   expect(bench.replica.targets.placesOf('db-1')).toEqual(places);
 });
 
+test('a cluster that has not answered yet is not said to be anybody', async () => {
+  bench = new RoutedBench();
+  bench.second.isFailing = true;
+  await bench.route(TO_SECOND);
+  expect(bench.replica.targets.placesOf('db-1')).toMatchObject({ cluster: 'second', identity: undefined });
+});
+
 test('values are rounded from a change of routes on, in answers of the log and in the store', async () => {
   bench = new RoutedBench();
   await bench.route([{ hosts: 'db-*', cluster: 'main', digits: 3 }]);

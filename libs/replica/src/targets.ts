@@ -21,7 +21,7 @@ import {
   type Watermark,
 } from '@ringwatch/partition';
 import type { Report } from '@ringwatch/metrics';
-import type { CarryOptions } from './carry.ts';
+import { NEVER_REACHED, type CarryOptions } from './carry.ts';
 import { Flusher } from './flusher.ts';
 import { Ledger } from './ledger.ts';
 import { logNameOf, type FlushMark, type LogPosition, type StorageTarget } from './ports.ts';
@@ -163,9 +163,7 @@ export class Targets {
     ).filter((mark) => mark !== undefined);
   }
 
-  /**
-   * What a target has: as its flusher knows, or the log while none runs here or the target does not answer.
-   */
+  /** What a target has: as its flusher knows, or the log while none runs here or it does not answer. */
   markOf(place: string): FlushMark | undefined {
     return this.#writerOf(place)?.mark ?? this.#options.state.targets.get(this.#idOf(place));
   }
@@ -201,7 +199,8 @@ export class Targets {
     const before = (this.isShared ? routes.clustersOf(hostId) : []).filter((one) => one !== cluster);
     const places = this.#places.filter((place) => [cluster, ...before].includes(clusterOf(place)));
     const index = Math.min(...places.map((place) => this.markOf(place)?.flushed ?? 0));
-    const { ends = 0, identity } = this.markOf(cluster) ?? {};
+    const { ends = 0, identity: known } = this.markOf(cluster) ?? NEVER_REACHED;
+    const identity = known.server === NEVER_REACHED.identity.server ? undefined : known;
     const log = logNameOf(this.#options.logId, ends);
     const settled = index >= routes.since ? { log, index, appliedIndex } : undefined;
     return { cluster, identity, before, settled, digits: routes.digitsAt(hostId, Infinity) };
