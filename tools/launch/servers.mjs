@@ -137,6 +137,12 @@ function withPassword(url) {
   return url;
 }
 
+/** Whose certificate the server shows is the apps' matter: they verify it. */
+function tlsOf({ searchParams }) {
+  const read = (name) => (searchParams.has(name) ? readFileSync(searchParams.get(name)) : undefined);
+  return { cert: read('cert-file'), key: read('key-file'), rejectUnauthorized: false };
+}
+
 function credentialsOf({ username, password }) {
   return [...(username === '' ? [] : [decodeURIComponent(username)]), decodeURIComponent(password)];
 }
@@ -145,9 +151,7 @@ function credentialsOf({ username, password }) {
 function redisReplies(url, commands) {
   const address = { host: url.hostname.replace(/^\[|\]$/g, ''), port: Number(url.port) || 6_379 };
   return new Promise((resolve, reject) => {
-    // Whose certificate it is, is the apps' matter: they verify it.
-    const socket =
-      url.protocol === 'rediss:' ? connectTls({ ...address, rejectUnauthorized: false }) : connect(address);
+    const socket = url.protocol === 'rediss:' ? connectTls({ ...address, ...tlsOf(url) }) : connect(address);
     let received = '';
     const end = (settle, value) => {
       clearTimeout(timer);

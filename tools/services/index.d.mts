@@ -32,6 +32,8 @@ export interface ServerOptions {
   readonly durable?: boolean;
   /** Further arguments of the server. */
   readonly args?: readonly string[];
+  /** Consul only: with which it is asked whether it is ready. */
+  readonly token?: string;
   /** Redis only: another server than that of this machine. */
   readonly program?: 'valkey-8.0' | 'redis-6.0';
 }
@@ -89,6 +91,8 @@ export type Program = { readonly path: string; readonly reason?: undefined } | M
 
 export function startServices(): Promise<Services>;
 export function startRedis(options?: ServerOptions): Promise<Server | Missing>;
+export function redisTlsSettings(port: number, folder: string): readonly (readonly [string, string])[];
+export function startSentinel(lines: readonly string[]): Promise<Server>;
 export function startRedisSentinel(options?: SentinelOptions): Promise<ServerGroup | Missing>;
 export function startRedisCluster(options?: ClusterOptions): Promise<ServerGroup | Missing>;
 /** What redis-cli prints for a command to the server on `port`. */

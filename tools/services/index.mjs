@@ -7,8 +7,8 @@ export { startConsulDataCenters, startConsulServers } from './consul-groups.mjs'
 export { startEtcd } from './etcd.mjs';
 export { ensureChromium, ensureConsul, ensureEtcd, ensureRedis, ensureStrace } from './programs.mjs';
 export { startPrometheus } from './prometheus.mjs';
-export { ask as askRedis, startRedisCluster, startRedisSentinel } from './redis-groups.mjs';
-export { startRedis } from './redis.mjs';
+export { ask as askRedis, startRedisCluster, startRedisSentinel, startSentinel } from './redis-groups.mjs';
+export { redisTlsSettings, startRedis } from './redis.mjs';
 export { freePort } from './server-process.mjs';
 export { startVictoriaMetrics } from './victoria-metrics.mjs';
 

@@ -89,7 +89,8 @@ export async function startRedisCluster({
   });
 }
 
-async function startSentinel(lines) {
+/** Starts a Sentinel with these lines in its configuration, where a Redis was started before. */
+export async function startSentinel(lines) {
   const { path } = await ensureRedis();
   const folder = await dataFolder(undefined, 'sentinel');
   const port = await freePort();

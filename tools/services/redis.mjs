@@ -1,5 +1,6 @@
 // A real Redis for tests.
 import { connect } from 'node:net';
+import { join } from 'node:path';
 import { ensureOtherRedis, ensureRedis } from './programs.mjs';
 import { dataFolder, freePort, startProcess } from './server-process.mjs';
 
@@ -41,6 +42,19 @@ export async function startRedis({ port, folder, durable = false, args = [], pro
     probe: () => answersPing(at),
   });
   return { url: `redis://127.0.0.1:${at}`, port: at, folder: data.path, ...server };
+}
+
+/**
+ * Names and values by which a Redis or a Sentinel speaks TLS on `port` besides, and asks for a certificate.
+ * @param folder as `ringwatch certs issue` fills it
+ */
+export function redisTlsSettings(port, folder) {
+  return Object.entries({
+    'tls-port': String(port),
+    'tls-ca-cert-file': join(folder, 'ca.pem'),
+    'tls-cert-file': join(folder, 'certificate.pem'),
+    'tls-key-file': join(folder, 'key.pem'),
+  });
 }
 
 /** True when the server on `port` answers PONG; a server that still loads its data answers LOADING. */

@@ -20,6 +20,7 @@ export {
   type RedisAddress,
   type RedisCredentials,
   type RedisNode,
+  type RedisTls,
 } from './redis-url.ts';
 export type { ReadsFrom } from './read-servers.ts';
 export { isWrongType, redisFault } from './redis-fault.ts';

@@ -8,6 +8,7 @@ import { readFileSync } from 'node:fs';
 import { Fault, silentLogger, type Logger } from '@ringwatch/kernel';
 import { Cluster, Redis, type RedisOptions } from 'ioredis';
 import { isClosed, isReconnectReply, isReply } from './redis-fault.ts';
+import { tlsOptionsOf } from './redis-tls.ts';
 import { parseRedisUrl, type RedisAddress } from './redis-url.ts';
 import { isCluster } from './server-info.ts';
 
@@ -77,7 +78,7 @@ export interface RedisConnection {
  * @param options one of the three sets above
  * @param logger is told why there is no connection; default silent
  * @throws {Fault} `invalid_argument`; `failed_precondition`, reason `redis_is_cluster`, for a Redis Cluster,
- *   which `RedisClient` opens.
+ *   which `RedisClient` opens; reason `redis_tls_files`, for files of TLS that cannot be used.
  */
 export function openRedis(
   url: string,
@@ -163,7 +164,8 @@ export function optionsOf(address: RedisAddress, options: RedisOptions = {}): Re
   const { mode, nodes, user, database: db, isTls, sentinel, primary } = address;
   const password = readPassword(address);
   const login = { ...(user && { username: user }), ...(password && { password }) };
-  const common = { ...login, ...(isTls && { tls: {} }) };
+  const tls = isTls ? tlsOptionsOf(address.tls) : undefined;
+  const common = { ...login, ...(tls && { tls }) };
   if (mode === 'cluster') return common;
   if (mode === 'standalone') return { ...common, ...nodes[0], db };
   return {
@@ -172,7 +174,7 @@ export function optionsOf(address: RedisAddress, options: RedisOptions = {}): Re
     name: primary,
     sentinels: [...nodes],
     enableTLSForSentinelMode: isTls,
-    ...(isTls && { sentinelTLS: {} }),
+    ...(tls && { sentinelTLS: tls }),
     sentinelUsername: sentinel.user,
     sentinelPassword: sentinel.password,
     sentinelCommandTimeout: options.commandTimeout,

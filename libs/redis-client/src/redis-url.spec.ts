@@ -43,6 +43,16 @@ test.each([
     },
   ],
   [
+    'rediss://a?ca-file=ca.pem&cert-file=own.pem&key-file=key.pem&tls-min-version=1.2',
+    {
+      ...base,
+      mode: 'standalone',
+      isTls: true,
+      nodes: [{ host: 'a', port: 6_379 }],
+      tls: { caFile: 'ca.pem', certFile: 'own.pem', keyFile: 'key.pem', minVersion: '1.2' },
+    },
+  ],
+  [
     'rediss-cluster://10.0.0.1:7000,10.0.0.2:7000',
     {
       ...base,
@@ -71,6 +81,10 @@ test.each([
   'redis-cluster://a/1',
   'redis-cluster://a,,b',
   'redis://a?family=6',
+  'redis://a?ca-file=ca.pem',
+  'rediss://a?ca-file=',
+  'rediss://a?cert-file=own.pem',
+  'rediss://a?tls-min-version=1.1',
   'redis://u:%zz@a',
   '',
 ])('%j is refused', (url) => {

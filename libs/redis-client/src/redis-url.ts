@@ -11,6 +11,10 @@
  * - `password-file`: where the password is instead. It is read for each connection, so that another one holds
  *   without a restart.
  * - `sentinel-user`, `sentinel-password`: what Sentinels want, if they want anything.
+ * - `ca-file`: with TLS, the only authority that is trusted. Default: those that the process trusts.
+ * - `cert-file` and `key-file`: with TLS, what the client shows. All three are PEM, and read for each
+ *   connection.
+ * - `tls-min-version`: `1.2` for a server that does not speak TLS 1.3.
  */
 import { Fault } from '@ringwatch/kernel';
 
@@ -24,9 +28,19 @@ export interface RedisCredentials {
   readonly password?: string;
 }
 
+export interface RedisTls {
+  readonly caFile?: string;
+  readonly certFile?: string;
+  readonly keyFile?: string;
+  /** Default `1.3`. */
+  readonly minVersion?: '1.2' | '1.3';
+}
+
 export interface RedisAddress extends RedisCredentials {
   readonly mode: 'standalone' | 'sentinel' | 'cluster';
   readonly isTls: boolean;
+  /** Absent where the URL says nothing more of TLS. */
+  readonly tls?: RedisTls;
   /** The server, the Sentinels, or nodes of the cluster. */
   readonly nodes: readonly RedisNode[];
   readonly database: number;
@@ -66,13 +80,13 @@ export function parseRedisUrl(url: string): RedisAddress {
     database: Number(database),
     ...(primary !== undefined && { primary: decode(primary) }),
     ...credentials(user, password.join(':')),
-    ...parametersOf(query),
+    ...parametersOf(query, secure !== ''),
   };
 }
 
 /** The URL of an address: what {@link parseRedisUrl} reads. */
 export function formatRedisUrl(address: RedisAddress): string {
-  const { mode, isTls, nodes, database, user = '', password, passwordFile, primary, sentinel } = address;
+  const { mode, isTls, nodes, database, user = '', password, passwordFile, primary, sentinel, tls } = address;
   const scheme = `redis${isTls ? 's' : ''}${mode === 'standalone' ? '' : `-${mode}`}`;
   const login = [user, ...(password === undefined ? [] : [password])].map(encodeURIComponent).join(':');
   const hosts = nodes.map(({ host, port }) => `${host.includes(':') ? `[${host}]` : host}:${port}`);
@@ -80,6 +94,10 @@ export function formatRedisUrl(address: RedisAddress): string {
     'password-file': passwordFile,
     'sentinel-user': sentinel.user,
     'sentinel-password': sentinel.password,
+    'ca-file': tls?.caFile,
+    'cert-file': tls?.certFile,
+    'key-file': tls?.keyFile,
+    'tls-min-version': tls?.minVersion,
   }).flatMap(([name, value]) => (value === undefined ? [] : [`${name}=${encodeURIComponent(value)}`]));
   return [
     `${scheme}://${login === '' ? '' : `${login}@`}${hosts.join(',')}`,
@@ -96,7 +114,10 @@ function nodeOf(text: string, defaultPort: number): RedisNode {
   return { host, port: Number(port) };
 }
 
-function parametersOf(query: string): Pick<RedisAddress, 'sentinel' | 'passwordFile'> {
+function parametersOf(
+  query: string,
+  isTls: boolean,
+): Pick<RedisAddress, 'sentinel' | 'passwordFile' | 'tls'> {
   const pairs = query === '' ? [] : query.split('&');
   const parameters = new Map(
     pairs.map((pair): [string, string] => {
@@ -110,10 +131,27 @@ function parametersOf(query: string): Pick<RedisAddress, 'sentinel' | 'passwordF
     return value;
   };
   const [file, user, password] = ['password-file', 'sentinel-user', 'sentinel-password'].map(take);
+  const tls = tlsOf(['ca-file', 'cert-file', 'key-file', 'tls-min-version'].map(take));
+  if (tls !== undefined && !isTls) throw invalid('parameters of TLS need rediss in the place of redis');
   const [unknown] = parameters.keys();
   if (unknown !== undefined) throw invalid(`a Redis URL has no parameter ${unknown}`);
   const sentinel = { ...(user && { user }), ...(password && { password }) };
-  return { sentinel, ...(file && { passwordFile: file }) };
+  return { sentinel, ...(file && { passwordFile: file }), ...(tls && { tls }) };
+}
+
+function tlsOf(parameters: readonly (string | undefined)[]): RedisTls | undefined {
+  if (parameters.every((value) => value === undefined)) return undefined;
+  const [caFile, certFile, keyFile, minVersion] = parameters;
+  if (parameters.includes('')) throw invalid('a parameter of TLS is empty');
+  if ((certFile === undefined) !== (keyFile === undefined))
+    throw invalid('cert-file and key-file go together');
+  if (minVersion !== undefined && minVersion !== '1.2' && minVersion !== '1.3')
+    throw invalid('tls-min-version is 1.2 or 1.3');
+  return {
+    ...(caFile && { caFile }),
+    ...(certFile && keyFile && { certFile, keyFile }),
+    ...(minVersion && { minVersion }),
+  };
 }
 
 function credentials(user: string, password: string): RedisCredentials {

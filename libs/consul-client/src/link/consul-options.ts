@@ -17,5 +17,5 @@ export interface ConsulOptions {
   readonly random?: Random | undefined;
 }
 
-/** Who is trusted, and the client's own certificate. */
-export type ConsulTls = Pick<SecureContextOptions, 'ca' | 'cert' | 'key' | 'passphrase'>;
+/** Who is trusted, the client's own certificate, and the oldest version of TLS: by default 1.3. */
+export type ConsulTls = Pick<SecureContextOptions, 'ca' | 'cert' | 'key' | 'passphrase' | 'minVersion'>;

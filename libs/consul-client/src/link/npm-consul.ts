@@ -1,6 +1,6 @@
 /** The part of npm `consul` 2.0.1 that is used here, as it behaves; its own types miss these options. */
-import { Agent, type AgentOptions, type ClientRequest } from 'node:http';
-import { Agent as TlsAgent } from 'node:https';
+import { Agent, type ClientRequest } from 'node:http';
+import { Agent as TlsAgent, type AgentOptions } from 'node:https';
 import type { Writable } from 'node:stream';
 import { Fault } from '@ringwatch/kernel';
 import Consul from 'consul';
@@ -72,7 +72,9 @@ export function openConsul(url: string, maxSockets: number, tls: ConsulOptions['
   if (!/^https?:/.test(url) || !URL.canParse(url))
     throw new Fault('invalid_argument', `not a Consul URL: ${url}`, { reason: 'consul_url_invalid' });
   const sockets = { keepAlive: true, maxSockets };
-  const agent = url.startsWith('https:') ? tlsAgent(sockets, tls) : new Agent(sockets);
+  const agent = url.startsWith('https:')
+    ? tlsAgent({ ...sockets, minVersion: 'TLSv1.3' }, tls)
+    : new Agent(sockets);
   return new Consul({ baseUrl: `${url}/v1`, agent } as object) as unknown as NpmConsul;
 }
 
