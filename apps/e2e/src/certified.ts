@@ -4,13 +4,12 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { hashOf, partsOf, RIGHTS, tokenOf, TOKEN_BYTES, type RoleLimits } from '@ringwatch/access';
 import { replaceFile } from '@ringwatch/kernel/system';
 import { newAuthority } from '@ringwatch/testing';
 import { CERTIFICATE_FILES, type Role } from '@ringwatch/tls';
 import { writeCertificates, type Applicant, type Authority } from '@ringwatch/tls/authority';
-import { TEST_TOKEN } from './authorized-fetch.ts';
+import { TEST_AUTHORITY, TEST_TOKEN, trustAuthority } from './authorized-fetch.ts';
 import { CLIENT_CERTIFICATES, CLIENT_TOKEN_FILE } from './client-credentials.ts';
 
 /** Processes read their certificates and rules again each second. */
@@ -64,11 +63,21 @@ export async function guardAll(): Promise<void> {
   rules = write('access.json', JSON.stringify({ version: 1, roles: { all: RIGHTS }, tokens, limits }));
   process.env[TEST_TOKEN] = token;
   process.env[CLIENT_TOKEN_FILE] = write('token', token);
-  // Node reads the variable at its start only: it is for the programs, the call for this process.
-  process.env['NODE_EXTRA_CA_CERTS'] = write(CERTIFICATE_FILES.ca, certificate);
-  setDefaultCACertificates([...getCACertificates('default'), certificate]);
+  process.env[TEST_AUTHORITY] = certificate;
+  trustAuthority();
   const program = join(import.meta.dirname, 'authorized-fetch.ts');
   process.env['NODE_OPTIONS'] = `${process.env['NODE_OPTIONS'] ?? ''} --import ${program}`;
+}
+
+/** True after {@link guardAll}. */
+export function isGuarded(): boolean {
+  return rules !== undefined;
+}
+
+/** Certificates for a program that is no process of the cluster; undefined unless all are guarded. */
+export async function guardedFolder(name: string, role: Role = 'agent'): Promise<string | undefined> {
+  if (authority === undefined || !isGuarded()) return undefined;
+  return folderOf(authority, { role, name, addresses: ['127.0.0.1'] });
 }
 
 /**

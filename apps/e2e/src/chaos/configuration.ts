@@ -2,11 +2,13 @@
 import { join } from 'node:path';
 import { ChildApp } from '@ringwatch/testing';
 import type { Server } from '../../../../tools/services/index.mjs';
+import { certificateFlags } from '../certified.ts';
 import { appMain } from '../system.ts';
 import type { Trial } from './trial.ts';
 
-export function startConfigSync({ folder }: Trial): Promise<ChildApp> {
+export async function startConfigSync({ folder }: Trial): Promise<ChildApp> {
   const args = ['--http-port', '0', '--grpc-port', '0', '--data-dir', join(folder, 'config-sync')];
+  args.push(...(await certificateFlags('config-sync', 'one')));
   return ChildApp.start({ main: appMain('config-sync'), args });
 }
 
@@ -20,6 +22,6 @@ export async function configure({ http }: ChildApp, path: string, document?: obj
 }
 
 /** A server as a document of `storage-clusters` has it. */
-export function placeOf({ port }: Server): { readonly mode: string; readonly addresses: readonly string[] } {
-  return { mode: 'standalone', addresses: [`127.0.0.1:${port}`] };
+export function placeOf({ url }: Server): { readonly mode: string; readonly addresses: readonly string[] } {
+  return { mode: 'standalone', addresses: [new URL(url).host] };
 }

@@ -4,12 +4,12 @@
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ChildApp } from '@ringwatch/testing';
-import { startConsul } from '../../../../tools/services/index.mjs';
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
 import { clusterAt } from '../cluster/cluster-state.ts';
 import { checkAll, QUICK } from './clusters.ts';
 import { within, type Scenario } from './scenario.ts';
 import type { Trial } from './trial.ts';
+import { startTrialConsul } from './trial-servers.ts';
 
 const BROKERS = 3;
 const AWAY_MS = 120_000;
@@ -22,9 +22,9 @@ export const consulOutage: Scenario = {
   stores: ['embedded'],
   async run(trial, rounds) {
     const folder = join(trial.folder, 'consul');
-    let consul = await required(startConsul({ folder }));
+    let consul = await startTrialConsul(folder);
     const consulUrl = consul.url;
-    const flags = [...QUICK, '--partitions', String(trial.scaled(16))];
+    const flags = [...QUICK, ...consul.flags, '--partitions', String(trial.scaled(16))];
     const cluster = await BrokerCluster.start(BROKERS, trial.folder, flags, { consulUrl });
     try {
       const load = await trial.load(cluster.brokers[0] as ChildApp, 1_000);
@@ -39,8 +39,7 @@ export const consulOutage: Scenario = {
       await cluster.brokers[1]?.kill();
       await cluster.restart(1);
       await checkAll(trial, cluster, 'a time without Consul');
-      const { port } = new URL(consulUrl);
-      consul = await required(startConsul({ folder, port: Number(port) }));
+      consul = await startTrialConsul(folder, consul);
       await within(JOINED_WITHIN_MS, 'another broker to join', joined(cluster, trial));
     } finally {
       await consul.stop();
@@ -56,12 +55,4 @@ async function joined(cluster: BrokerCluster, trial: Trial): Promise<void> {
     await delay(100);
   }
   trial.say('a fourth broker found the others through Consul');
-}
-
-async function required(
-  starting: ReturnType<typeof startConsul>,
-): Promise<Exclude<Awaited<typeof starting>, { readonly reason: string }>> {
-  const server = await starting;
-  if (server.reason !== undefined) throw new Error(server.reason);
-  return server;
 }

@@ -8,7 +8,8 @@
  * `redis` names all that Redis has a part in as a whole: failovers, several at once, other servers.
  *
  * With `--guarded` all processes talk over mutual TLS and HTTPS, and ask for tokens, whose role has limits;
- * half of the load shows a token in the place of a certificate.
+ * half of the load shows a token in the place of a certificate. Redis and Consul speak TLS and ask for a
+ * certificate; not so the Sentinels and Redis Clusters of `redis`.
  *
  * Prints a line for each check and ends in `N passed, N failed`. Linux; the disks need root.
  */

@@ -7,7 +7,6 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { ChildApp } from '@ringwatch/testing';
 import {
   askRedis,
-  startRedis,
   startRedisCluster,
   startRedisSentinel,
   type Missing,
@@ -21,6 +20,7 @@ import { configure, placeOf, startConfigSync } from './configuration.ts';
 import type { Scenario } from './scenario.ts';
 import { checkCluster, checkRedis } from './stored-in-redis.ts';
 import type { Trial } from './trial.ts';
+import { startTrialRedis } from './trial-servers.ts';
 
 const BROKERS = 3;
 const PER_SECOND = 2_000;
@@ -241,8 +241,7 @@ export const redisStandby: Scenario = {
     const cluster = await BrokerCluster.start(BROKERS, trial.folder, flags);
     for (let round = 1; round <= rounds; round++) {
       const load = await trial.load(cluster.brokers[0] as ChildApp, 2_000, PER_SECOND);
-      const standby = await startRedis();
-      if (standby.reason !== undefined) throw new Error(standby.reason);
+      const standby = await startTrialRedis();
       trial.onEnd(() => void standby.stop());
       await trial.redis?.kill();
       trial.redis = standby;

@@ -5,7 +5,8 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { compileGlob } from '@ringwatch/kernel';
 import type { ChildApp } from '@ringwatch/testing';
-import { startRedis, type Server } from '../../../../tools/services/index.mjs';
+import type { Server } from '../../../../tools/services/index.mjs';
+import { guardedFolder } from '../certified.ts';
 import { CLIENT_TOKEN_FILE } from '../client-credentials.ts';
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
 import { appMain } from '../system.ts';
@@ -14,6 +15,7 @@ import { killedAmid } from './redis-groups.ts';
 import type { Scenario } from './scenario.ts';
 import { redisCli } from './stored-in-redis.ts';
 import { WINDOW_SECONDS, type Trial } from './trial.ts';
+import { startTrialRedis } from './trial-servers.ts';
 
 const BROKERS = 3;
 const PER_SECOND = 2_000;
@@ -33,8 +35,7 @@ interface Routed {
 }
 
 async function startRouted(trial: Trial, flags: readonly string[]): Promise<Routed> {
-  const second = await startRedis();
-  if (second.reason !== undefined) throw new Error(second.reason);
+  const second = await startTrialRedis();
   trial.onEnd(() => void second.stop());
   trial.otherRedis.push(second);
   const sync = await startConfigSync(trial);
@@ -131,12 +132,12 @@ export const storeMove: Scenario = {
 };
 
 /** Runs `ringwatch store move`, for at most `forMs`. @returns what it said last. */
-function move({ http }: ChildApp, [from, to]: readonly [Server, Server], forMs = 0): Promise<string> {
+async function move({ http }: ChildApp, [from, to]: readonly [Server, Server], forMs = 0): Promise<string> {
   const place = ['--from', from.url, '--to', to.url, '--cluster', 'second'];
   const pace = ['--rate', '20000', '--window', String(WINDOW_SECONDS)];
-  const tokenFile = process.env[CLIENT_TOKEN_FILE];
-  const token = tokenFile === undefined ? [] : ['--token-file', tokenFile];
-  return ringwatch(['--broker', http, ...token, 'store', 'move', ...place, ...pace], forMs);
+  const [folder, tokenFile = ''] = [await guardedFolder('test', 'operator'), process.env[CLIENT_TOKEN_FILE]];
+  const login = folder === undefined ? [] : ['--certificates', folder, '--token-file', tokenFile];
+  return ringwatch(['--broker', http, ...login, 'store', 'move', ...place, ...pace], forMs);
 }
 
 /** @throws when it fails of itself. */

@@ -11,12 +11,13 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { randomBelow, type Random } from '@ringwatch/kernel';
 import { ChildApp, stopAll } from '@ringwatch/testing';
-import { startRedis, type Server } from '../../../../tools/services/index.mjs';
+import type { Server } from '../../../../tools/services/index.mjs';
 import { ReportHistory, type Found, type Load } from '../durability/report-history.ts';
 import { keysOf, type ReportKey } from '../durability/report-source.ts';
 import { certificateFlags } from '../certified.ts';
 import { appMain } from '../system.ts';
 import { checkRedis } from './stored-in-redis.ts';
+import { startTrialRedis } from './trial-servers.ts';
 
 const SHORT = 1 / 10;
 /** Acknowledged reports of every trial, at least. */
@@ -89,9 +90,7 @@ export class Trial {
   async startRedis(): Promise<void> {
     // One that was killed still has its folder.
     await this.redis?.stop();
-    const server = await startRedis(this.redis === undefined ? {} : { port: this.redis.port });
-    if (server.reason !== undefined) throw new Error(server.reason);
-    this.redis = server;
+    this.redis = await startTrialRedis(this.redis);
   }
 
   async startBroker({ under = [] }: Life = {}): Promise<ChildApp> {

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { CLUSTER_VERSION } from '@ringwatch/cluster';
 import type { ChildApp } from '@ringwatch/testing';
+import { isGuarded } from '../certified.ts';
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
 import { loadOf } from '../cluster/client-load.ts';
 import { clusterAt } from '../cluster/cluster-state.ts';
@@ -17,13 +18,15 @@ const BROKERS = 3;
 const TOLD_WITHIN_MS = 30_000;
 const POLL_MS = 100;
 const VERSIONS = 'libs/cluster/src/control-entry.ts';
+const GUARDS = 'apps/e2e/src/certified.ts';
 
 export const upgrade: Scenario = {
   rounds: 1,
   stores: ['embedded'],
-  unguarded: 'the version before knows neither certificates nor tokens',
   async run(trial) {
-    const main = buildBefore(join(trial.folder, 'before'), trial.say);
+    const before = commitBefore();
+    trial.say(`building ${before}, whose cluster has version ${versionAt(before)}`);
+    const main = build(before, join(trial.folder, 'before'));
     const cluster = await BrokerCluster.start(BROKERS, trial.folder, [], { main });
     const clients = await loadOf(cluster.brokers, trial.scaled(CLIENTS_PER_SECOND));
     cluster.main = appMain('broker');
@@ -32,22 +35,38 @@ export const upgrade: Scenario = {
       if (code !== 0) throw new Error(`broker ${i + 1} ended with ${code}`);
       await ready(await cluster.restart(i));
     }
-    await finalise(cluster.brokers[0] as ChildApp);
+    if (versionAt(before) < CLUSTER_VERSION) await finalise(cluster.brokers[0] as ChildApp);
     const { sent, asked } = await clients.undisturbed();
     trial.say(`all are replaced: none of ${sent} reports and ${asked} queries failed`);
   },
 };
 
-/** The last commit before the newest version of the cluster. @returns the program of its broker. */
-function buildBefore(folder: string, say: (line: string) => void): string {
-  const [, version] = /CLUSTER_VERSION = (\d+)/.exec(git('show', `HEAD:${VERSIONS}`)) as unknown as string[];
-  const [commit] = git('log', '-S', `CLUSTER_VERSION = ${version}`, '--format=%h', '--', VERSIONS).split(
-    '\n',
-  );
-  say(`building the commit before ${commit}`);
+/**
+ * The last commit before the newest version of the cluster. Where that cannot be guarded and has to be, the
+ * first one that can.
+ */
+function commitBefore(): string {
+  const firstWith = (text: string, file: string): string =>
+    git('log', '--reverse', '-S', text, '--format=%h', '--', file).split('\n')[0] as string;
+  const before = git(
+    'rev-parse',
+    '--short',
+    `${firstWith(`CLUSTER_VERSION = ${CLUSTER_VERSION}`, VERSIONS)}^`,
+  ).trim();
+  if (!isGuarded()) return before;
+  const guardable = firstWith('GENEROUS_LIMITS', GUARDS);
+  return git('rev-list', `${guardable}..${before}`) === '' ? guardable : before;
+}
+
+function versionAt(commit: string): number {
+  return Number(/CLUSTER_VERSION = (\d+)/.exec(git('show', `${commit}:${VERSIONS}`))?.[1]);
+}
+
+/** @returns the program of that commit's broker. */
+function build(commit: string, folder: string): string {
   const archive = join(folder, 'source.tar');
   mkdirSync(folder);
-  git('archive', '--output', archive, `${commit}^`);
+  git('archive', '--output', archive, commit);
   const run = (program: string, ...args: readonly string[]): unknown =>
     execFileSync(program, args, {
       cwd: folder,

@@ -26,9 +26,9 @@ async function ringwatch(broker: ChildApp, ...words: readonly string[]): Promise
 
 /** Waits until a member may stop: what the others lack is known when they have said so, a second later. */
 async function mayStop(broker: ChildApp, address: string): Promise<void> {
-  const verdict = (): Promise<string> =>
+  const health = (): Promise<string> =>
     ringwatch(broker, 'health', '--without', address).catch(({ stdout }: { stdout: string }) => stdout);
-  await expect.poll(verdict, { timeout: 10_000, interval: 250 }).toBe('all is well\n');
+  await expect.poll(health, { timeout: 10_000, interval: 250 }).toBe('all is well\n');
 }
 
 test('a broker joins under load, another one leaves, and nothing is missing on any that stay', async () => {

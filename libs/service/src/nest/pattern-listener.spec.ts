@@ -21,8 +21,12 @@ class PatternModule {}
 async function routesWith(rights: RouteRights): Promise<readonly GuardedRoute[]> {
   const strategy = new PatternListener({ host: '127.0.0.1', port: 0 }, rights);
   const app = await NestFactory.createMicroservice(PatternModule, { strategy, logger: false });
-  await app.listen().finally(() => app.close());
-  return strategy.routes;
+  try {
+    await app.listen();
+    return strategy.routes;
+  } finally {
+    await app.close();
+  }
 }
 
 test('it tells the patterns that it serves', async () => {
