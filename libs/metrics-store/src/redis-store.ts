@@ -46,8 +46,11 @@ const INDEX_PAGE = 1_000;
 /** Reports that are read at a time, at least. */
 const READ_PAGE_MIN = 100;
 
-/** Reports that are sent together, about: each takes some 10 µs to format. */
-const REPORTS_PER_TURN = 200;
+/**
+ * Reports that are sent together, about: each takes some 10 µs to format. With fewer, Redis runs out of work
+ * while this process does something else.
+ */
+const REPORTS_PER_TURN = 600;
 
 /** Part of a write: the reports of one host, with their positions in the whole. */
 interface HostGroup {

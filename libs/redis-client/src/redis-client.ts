@@ -15,7 +15,7 @@ import { createHash } from 'node:crypto';
 import { Fault, silentLogger, sleep, type Clock, type Logger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { slotOf, type Script, type ScriptCall } from '@ringwatch/redis-keyspace';
-import { Cluster, Redis, type ClusterOptions, type Pipeline } from 'ioredis';
+import { Cluster, Redis, type ClusterOptions } from 'ioredis';
 import { BulkCommand } from './bulk-command.ts';
 import {
   COMMAND_OPTIONS,
@@ -196,10 +196,17 @@ export class RedisClient {
   }
 
   async #exec(server: Redis, commands: readonly KeyedCommand[]): Promise<RedisReply[]> {
-    const pipeline = server.pipeline() as Pipeline;
-    for (const { name, args, isBinary = false } of commands)
-      pipeline.sendCommand(new BulkCommand(name, [...args], { replyEncoding: isBinary ? null : 'utf8' }));
-    const replies = (await pipeline.exec()) ?? [];
+    const made = commands.map(({ name, args, isBinary = false }) => {
+      return new BulkCommand(name, [...args], { replyEncoding: isBinary ? null : 'utf8' });
+    });
+    // They leave together, as a pipeline of ioredis would; that copies all their bytes once more.
+    const socket = server.stream as Redis['stream'] | undefined;
+    socket?.cork();
+    const sent = made.map((command) => server.sendCommand(command) as Promise<unknown>);
+    socket?.uncork();
+    const replies = (await Promise.allSettled(sent)).map((settled): RedisReply => {
+      return settled.status === 'fulfilled' ? [null, settled.value] : [settled.reason as Error];
+    });
     this.#watch(replies.some(([error]) => error === null || isReply(error)));
     return replies.map(([error, value]) =>
       error === null ? [null, value] : [this.reasonOf(error) as Error],
