@@ -18,7 +18,7 @@ import { build } from 'rolldown';
 import { median, offerLoad, type LoadFigures, type LoadOptions } from './offer-load.ts';
 import { HOSTS, METRICS, pushRequests, remoteWriteRequests, REPORTS_PER_REQUEST } from './samples.ts';
 import * as servers from './servers.ts';
-import { readBack, storeLagSeconds } from './store-checks.ts';
+import { readBack, storeLag, type StoreLag } from './store-checks.ts';
 
 const MIB = 1024 * 1024;
 const BATCHES_IN_FLIGHT = 60; // A broker works on 64 of a stream at a time.
@@ -56,7 +56,7 @@ const SYSTEMS: Readonly<Record<string, System>> = {
 };
 
 interface Figures extends LoadFigures {
-  readonly store?: { readonly lagSeconds: number; readonly readBack: number };
+  readonly store?: StoreLag & { readonly readBack: number };
 }
 
 /** The figures of each system, round by round. */
@@ -102,7 +102,7 @@ async function measure(system: System, mib: number): Promise<Figures | undefined
     const load = offerLoad(connection, requests, { ...loadOf(system, reports), pids: server.pids });
     const watched = system.kind === 'broker' ? server.listeners : undefined;
     const store = watched && {
-      lagSeconds: await storeLagSeconds(watched.http, load),
+      ...(await storeLag(watched.http, load)),
       readBack: await readBack(watched.grpc, blocks),
     };
     const figures = { ...(await load), ...(store && { store }) };
@@ -150,8 +150,9 @@ function printAll(results: Results): void {
     }
     const stores = figures.flatMap(({ store }) => store ?? []);
     if (stores.length > 0) {
-      const lagSeconds = Math.max(...stores.map((store) => store.lagSeconds));
-      print(`${name}, store behind at most`, lagSeconds, 's', `${LAG_TARGET_SECONDS} s`, LAG_TARGET_SECONDS);
+      const lagSeconds = Math.max(...stores.map((store) => store.packedSeconds));
+      print(`${name}, packed behind at most`, lagSeconds, 's', `${LAG_TARGET_SECONDS} s`, LAG_TARGET_SECONDS);
+      print(`${name}, store behind at most`, Math.max(...stores.map((store) => store.allSeconds)), 's');
       print(`${name}, read back equal`, median(stores.map((store) => store.readBack)), 'reports');
     }
     for (const process of Object.keys(figures[0]?.cpuMicros ?? {})) {

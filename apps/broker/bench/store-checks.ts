@@ -7,27 +7,44 @@ import type { PushRequest } from './samples.ts';
 const LOOK_EVERY_MS = 250;
 const QUERY_MS_MAX = 30_000;
 
+type Partition = StatusAnswer['partitions'][number];
+
 interface Look {
   readonly atMs: number;
-  readonly partitions: StatusAnswer['partitions'];
+  readonly partitions: readonly Partition[];
 }
 
 /**
- * How far the store was behind what was applied, at most, in any partition during the second half of `load`;
- * seconds, too long by up to the time between two looks. @param http the broker's URL.
+ * How far behind what was applied, at most, in any partition during the second half of a load; seconds, too
+ * long by up to the time between two looks.
  */
-export async function storeLagSeconds(http: string, load: Promise<unknown>): Promise<number> {
+export interface StoreLag {
+  /** Packed history. */
+  readonly packedSeconds: number;
+  /** All that the store is to have: with Redis raw reports, too. */
+  readonly allSeconds: number;
+}
+
+/** @param http the broker's URL. */
+export async function storeLag(http: string, load: Promise<unknown>): Promise<StoreLag> {
   const looks: Look[] = [];
   const over = load.then(() => true);
   do {
     const { partitions } = (await (await fetch(`${http}/api/v1/status`)).json()) as StatusAnswer;
     looks.push({ atMs: performance.now(), partitions });
   } while (!(await Promise.race([over, delay(LOOK_EVERY_MS, false)])));
+  return {
+    packedSeconds: lagSecondsOf(looks, ({ packedIndex, flushedIndex }) => packedIndex ?? flushedIndex),
+    allSeconds: lagSecondsOf(looks, ({ flushedIndex }) => flushedIndex),
+  };
+}
+
+function lagSecondsOf(looks: readonly Look[], cursorOf: (partition: Partition) => number): number {
   const first = looks[0] as Look;
   const halfMs = (first.atMs + (looks.at(-1) as Look).atMs) / 2;
   const lagMsOf = ({ atMs, partitions }: Look): number => {
     const isStored = (look: Look): boolean =>
-      look.partitions.every(({ appliedIndex }, i) => appliedIndex <= (partitions[i]?.flushedIndex ?? 0));
+      look.partitions.every(({ appliedIndex }, i) => appliedIndex <= cursorOf(partitions[i] as Partition));
     return atMs - (looks.findLast(isStored) ?? first).atMs;
   };
   return Math.max(0, ...looks.filter(({ atMs }) => atMs >= halfMs).map(lagMsOf)) / 1_000;

@@ -1,9 +1,11 @@
 import type { MetricsStore } from '@ringwatch/metrics-store';
-import { MAIN_CLUSTER } from '@ringwatch/partition';
+import { MAIN_CLUSTER, packedPlaceOf } from '@ringwatch/partition';
 import type { Check, Metrics, Readiness } from '@ringwatch/service';
 import type { Partitions } from './partitions.ts';
 import type { StatusAnswer } from './rest-schemas.ts';
 import type { SettingsHolder } from './settings.ts';
+
+const PACKED = packedPlaceOf(MAIN_CLUSTER);
 
 /** What the broker tells about itself: as a document, as metrics and as readiness. */
 export class BrokerStatus {
@@ -16,8 +18,9 @@ export class BrokerStatus {
   read(): StatusAnswer {
     const { replicas, hosted, clusterId, logBytes } = this.partitions;
     const partitions = replicas.map(
-      ({ state, flushed, isLeading, retainedBytes, unflushedBytes }, partition) => {
+      ({ state, targets, flushed, isLeading, retainedBytes, unflushedBytes }, partition) => {
         const { firstIndex, appliedIndex, hosts } = state;
+        const packed = state.routes.places.includes(PACKED) ? targets.markOf(PACKED) : undefined;
         const bytes = { retainedBytes, unflushedBytes };
         return {
           partition,
@@ -27,6 +30,7 @@ export class BrokerStatus {
           firstIndex,
           appliedIndex,
           flushedIndex: flushed,
+          ...(packed && { packedIndex: packed.flushed }),
           ...bytes,
         };
       },

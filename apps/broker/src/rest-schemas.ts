@@ -141,6 +141,10 @@ export const statusAnswer = z
         firstIndex: logIndex.meta({ description: 'The log is retained from here on' }),
         appliedIndex: logIndex,
         flushedIndex: logIndex.meta({ description: 'Everything up to here is in the store' }),
+        packedIndex: logIndex.optional().meta({
+          description:
+            'With Redis: everything up to here is in the packed history of the main storage cluster',
+        }),
         retainedBytes: bytes,
         unflushedBytes: bytes,
       }),

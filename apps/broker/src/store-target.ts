@@ -18,10 +18,10 @@ export const REDIS_WRITES_MAX = 8;
 /**
  * Packed reports are written together when their window ends, or when so much of a partition's part of the
  * log's limit waits: the more of a host there are, the less each takes. What is not in the store yet is found
- * in the log. From a quarter on senders are slowed down; beyond an eighth one shared store would count as in
- * the way of another.
+ * in the log. From a quarter on senders are slowed down. Redis takes a third of the reports that the embedded
+ * store does, so that a part of the same size would wait three times as long.
  */
-const PACKED_PART = { local: 3 / 16, shared: 1 / 8 };
+const PACKED_PART = { local: 3 / 16, shared: 1 / 16 };
 
 /**
  * Of the log, in one write of raw reports: what waits is written together by host, which halves its cost.
