@@ -66,14 +66,22 @@ test('one without a certificate, or with one of another authority, is not let in
   expect(refusals.at(-1)).toMatch(/^its certificate is refused: /);
 });
 
-test('a session that is resumed ends with its certificate', async () => {
+async function resumes(options: ConnectionOptions): Promise<boolean> {
+  const first = connect({ host: '127.0.0.1', port, ...options });
+  const [session] = (await once(first, 'session')) as [Buffer];
+  first.destroy();
+  const second = connect({ host: '127.0.0.1', port, ...options, session });
+  await once(second, 'secureConnect');
+  const isResumed = second.isSessionReused();
+  second.destroy();
+  return isResumed;
+}
+
+test('no session is resumed, and a certificate ends when it says', async () => {
   const agent = clientOptions(await memberOf(authority, 'agent'), asBroker);
-  const socket = connect({ host: '127.0.0.1', port, ...agent });
-  const [session] = (await once(socket, 'session')) as [Buffer];
-  socket.destroy();
-  expect(await said({ ...agent, session })).toBe('welcome');
+  expect(await resumes(agent)).toBe(false);
   aheadMs = 100 * DAY_MS;
-  expect(await said({ ...agent, session })).not.toBe('welcome');
+  expect(await said(agent)).not.toBe('welcome');
   aheadMs = 0;
   expect(refusals.at(-1)).toContain('whose certificate has expired');
 });
@@ -120,6 +128,7 @@ test('a server shows a renewed certificate without a restart', async () => {
   await writeCertificates(broker.folder, texts);
   await renewed;
   const agent = await memberOf(authority, 'agent');
+  expect(await resumes(clientOptions(agent, asBroker))).toBe(false);
   const socket = connect({ host: '127.0.0.1', port, ...clientOptions(agent, asBroker) });
   await once(socket, 'secureConnect');
   const days = (Date.parse(socket.getPeerCertificate().valid_to) - Date.now()) / 86_400_000;

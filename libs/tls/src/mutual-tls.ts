@@ -3,12 +3,13 @@
  * other. TLS 1.3.
  *
  * 1. Who connects is looked at before anything that it sends is, and ended when it is a stranger.
- * 2. A certificate has to be valid now, also where TLS resumes a session that began when it was.
+ * 2. A certificate has to be valid now, and is shown on each connection: no session is resumed.
  * 3. Connections that do not shake hands take the place of members for a moment only: the oldest of them goes
  *    when there are too many.
  *
  * Tested by libs/testing/src/mutual-tls.spec.ts.
  */
+import { constants } from 'node:crypto';
 import type { Socket } from 'node:net';
 import {
   TLSSocket,
@@ -35,18 +36,26 @@ type Shown = Partial<Pick<PeerCertificate, 'subjectaltname' | 'valid_to'>>;
 const LEFT = 'it ended the connection when it saw our certificate';
 const HANDSHAKE_TIMEOUT_MS = 5_000;
 const REASONS_MAX = 64;
+/** Without tickets a session is resumed from a cache only, and Node keeps none. */
+const NO_RESUMPTION = { secureOptions: constants.SSL_OP_NO_TICKET };
 
 /** For a server that {@link guardServer} guards: it asks for certificates, and the guard looks at them. */
 export function serverOptions({ current }: Certificates): TlsOptions {
   const handshakeTimeout = HANDSHAKE_TIMEOUT_MS;
-  return { ...current.context, requestCert: true, rejectUnauthorized: false, handshakeTimeout };
+  return {
+    ...current.context,
+    ...NO_RESUMPTION,
+    requestCert: true,
+    rejectUnauthorized: false,
+    handshakeTimeout,
+  };
 }
 
 /** Ends connections of strangers, and has the server show renewed certificates. */
 export function guardServer(server: Server, certificates: Certificates, expected: Expected): void {
   server.once(
     'close',
-    certificates.onRenewed(({ context }) => server.setSecureContext(context)),
+    certificates.onRenewed(({ context }) => server.setSecureContext({ ...context, ...NO_RESUMPTION })),
   );
   server.prependListener('secureConnection', (socket: TLSSocket) => {
     const why = strangerAt(socket, certificates, expected);
