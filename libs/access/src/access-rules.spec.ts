@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import {
   AccessRules,
   checkRight,
+  readAccess,
   type AccessDocument,
   type Identity,
   type Need,
@@ -49,8 +50,8 @@ test('rights to report and to read can be for some hosts', () => {
   };
   expect(allowed('report:web-*', 'report:db:*')).toEqual([['web-1', 'db:2'], []]);
   expect(allowed('report', 'report:x', 'read:x')).toEqual([hosts, ['x']]);
-  expect(() => rulesOf('operate:web-*')).toThrow('roles.viewer');
-  expect(() => rulesOf(...Array.from({ length: 65 }, (_, i) => `read:${i}`))).toThrow('more than 64');
+  expect(rulesOf('operate:web-*').unreadable).toMatch('roles.viewer');
+  expect(rulesOf(...Array.from({ length: 65 }, (_, i) => `read:${i}`)).unreadable).toMatch('more than 64');
 });
 
 test('who may read some hosts may not read what is about all', () => {
@@ -137,6 +138,32 @@ const bad: readonly [string, unknown][] = [
   ],
 ];
 
-test.each(bad)('rules are refused as a whole, and the place is named: %s', (place, document) => {
-  expect(() => AccessRules.parse(JSON.stringify(document) ?? '{')).toThrow(place);
-});
+test.each(bad)(
+  'rules that are to be written are refused as a whole, with the place: %s',
+  (place, document) => {
+    expect(() => readAccess(JSON.stringify(document) ?? '{')).toThrow(place);
+  },
+);
+
+test.each([
+  ['.revoked', documentWith({ revoked: 'yesterday' })],
+  ['.expires', documentWith({ expires: 'soon' })],
+  ['roles.viewer', { ...documentWith(), roles: { viewer: ['read', 'all'] } }],
+  ['limits.viewer', { ...documentWith(), limits: { viewer: { querys: 1 } } }],
+])(
+  'a rule that cannot be read allows nothing, and the others hold: %s',
+  (place, { roles, tokens, ...rest }) => {
+    const other = tokenOf(randomBytes(TOKEN_BYTES));
+    const { id: otherId, secret: otherSecret } = partsOf(other) as TokenParts;
+    const rule = { name: 'agent', role: 'sender', hash: hashOf(otherSecret).toString('hex') };
+    const document = {
+      ...rest,
+      roles: { ...roles, sender: ['report'] },
+      tokens: { ...tokens, [otherId]: rule },
+    };
+    const rules = AccessRules.parse(JSON.stringify(document));
+    expect(rules.unreadable).toMatch(place);
+    expect(() => rules.identify(token, NOW)).toThrow('the token is not known');
+    expect(rules.identify(other, NOW).name).toBe('agent');
+  },
+);

@@ -5,11 +5,12 @@
  * 2. A revoked token stays in the rules, as revoked: one that is missing may be missing by mistake.
  * 3. A token is found by its id, and compared as a hash in constant time; one that is not there takes as
  *    long.
+ * 4. A role, token or issuer that cannot be read allows nothing, nor does what needs it. The others hold.
  *
  * Tested by access-rules.spec.ts.
  */
 import { timingSafeEqual } from 'node:crypto';
-import { Fault } from '@ringwatch/kernel';
+import { Fault, toFault } from '@ringwatch/kernel';
 import { HostScope, PATTERNS_MAX } from './host-scope.ts';
 import type { Session } from './session-keys.ts';
 import { hashOf, partsOf } from './token.ts';
@@ -123,8 +124,11 @@ export class AccessRules {
   /** By name. */
   readonly issuers: ReadonlyMap<string, IssuerRule>;
 
-  /** @throws {Fault} `invalid_argument`, with the place, for rules that say nothing clear. */
-  constructor({ roles, tokens, issuers = {}, limits = {} }: AccessDocument) {
+  /** @param unreadable why a rule was left out, with its place. */
+  constructor(
+    { roles, tokens, issuers = {}, limits = {} }: AccessDocument,
+    readonly unreadable?: string,
+  ) {
     for (const [role, rights] of Object.entries(roles))
       this.#roles.set(role, rightsOf(role, rights, limits[role]));
     for (const [id, rule] of Object.entries(tokens)) {
@@ -140,9 +144,10 @@ export class AccessRules {
     this.issuers = new Map(Object.entries(issuers));
   }
 
-  /** @throws {Fault} `invalid_argument`, with the place, for rules that say nothing clear. */
+  /** Invariant 4. @throws {Fault} `invalid_argument` for a text that has no rules at all. */
   static parse(text: string): AccessRules {
-    return new AccessRules(readAccess(text));
+    const { document, unreadable } = readableOf(text);
+    return new AccessRules(document, unreadable?.detail);
   }
 
   /** @throws {Fault} `unauthenticated`: nothing, or nothing that is worth anything now. */
@@ -215,8 +220,51 @@ function hasRight({ rights, reads, configures }: Identity, need: Need): boolean 
   return configures.has('*') || configures.has(partsOfRight(need).scope);
 }
 
-/** @throws {Fault} `invalid_argument`, with the place. */
+/** @throws {Fault} `invalid_argument`, with the place, unless every rule can be read. */
 export function readAccess(text: string): AccessDocument {
+  const { document, unreadable } = readableOf(text);
+  if (unreadable !== undefined) throw unreadable;
+  return document;
+}
+
+/** Invariant 4. `unreadable` tells of the first rule that was left out. */
+function readableOf(text: string): {
+  readonly document: AccessDocument;
+  readonly unreadable?: Fault | undefined;
+} {
+  const { version, roles: all, tokens, issuers, limits } = sectionsOf(text);
+  let unreadable: Fault | undefined;
+  const readable = <Rule>(
+    rules: Readonly<Record<string, Rule>>,
+    check: (name: string, rule: Rule) => void,
+  ): Record<string, Rule> => {
+    const kept = Object.entries(rules).filter(([name, rule]) => {
+      try {
+        check(name, rule);
+        return true;
+      } catch (error) {
+        unreadable ??= toFault(error);
+        return false;
+      }
+    });
+    return Object.fromEntries(kept);
+  };
+  const roles = readable(all, (role, rights) => {
+    checkRole(role, rights);
+    // Without its limits a role would allow more than was meant.
+    if (Object.hasOwn(limits, role)) checkLimits(role, limits[role] as RoleLimits, all);
+  });
+  const document = {
+    version,
+    roles,
+    tokens: readable(tokens, (id, rule) => checkToken(id, rule, roles)),
+    issuers: readable(issuers, (name, rule) => checkIssuer(name, rule, roles)),
+    limits: readable(limits, (role, some) => checkLimits(role, some, roles)),
+  };
+  return { document, unreadable };
+}
+
+function sectionsOf(text: string): Required<AccessDocument> {
   let document: Partial<AccessDocument>;
   try {
     document = (JSON.parse(text) ?? {}) as typeof document;
@@ -226,20 +274,17 @@ export function readAccess(text: string): AccessDocument {
   const { version, roles, tokens, issuers = {}, limits = {} } = document;
   if (version !== 1) throw unclear(`version ${String(version)} is not known`);
   if (!isRecord(roles) || !isRecord(tokens)) throw unclear('"roles" and "tokens" are objects');
-  for (const [role, rights] of Object.entries(roles)) {
-    const areKnown = Array.isArray(rights) && rights.every(isRight);
-    if (!areKnown)
-      throw unclear(
-        `roles.${role} is a list of ${RIGHTS.join(', ')}, report:HOSTS, read:HOSTS and configure:FAMILY`,
-      );
-    if (rights.length > PATTERNS_MAX) throw unclear(`roles.${role} has more than ${PATTERNS_MAX} rights`);
-  }
-  for (const [id, rule] of Object.entries(tokens)) checkToken(id, rule, roles);
   if (!isRecord(issuers)) throw unclear('"issuers" is an object');
-  for (const [name, rule] of Object.entries(issuers)) checkIssuer(name, rule, roles);
   if (!isRecord(limits)) throw unclear('"limits" is an object');
-  for (const [role, some] of Object.entries(limits)) checkLimits(role, some, roles);
   return { version, roles, tokens, issuers, limits };
+}
+
+function checkRole(role: string, rights: readonly string[]): void {
+  if (!Array.isArray(rights) || !rights.every(isRight)) {
+    const known = `${RIGHTS.join(', ')}, report:HOSTS, read:HOSTS and configure:FAMILY`;
+    throw unclear(`roles.${role} is a list of ${known}`);
+  }
+  if (rights.length > PATTERNS_MAX) throw unclear(`roles.${role} has more than ${PATTERNS_MAX} rights`);
 }
 
 function checkLimits(role: string, limits: RoleLimits, roles: AccessDocument['roles']): void {

@@ -202,3 +202,14 @@ test('rules that cannot be read change nothing, and are told of; at the start th
   );
   close();
 });
+
+test('a revocation with a mistake holds all the same, and no process starts with it', async () => {
+  const { access, write, path, look, readiness, clock, logger, close } = opened();
+  write(['read'], { revoked: 'yesterday' });
+  await look();
+  expect(access.refusal(headers, 'read')).toMatchObject({ code: 'unauthenticated' });
+  expect(JSON.stringify(readiness.report())).toContain('.revoked is no time');
+  const parts = { clock, logger, readiness, metrics: new Metrics('b'), lifecycle: { on: () => undefined } };
+  expect(() => new Access(path, parts)).toThrow('.revoked is no time');
+  close();
+});

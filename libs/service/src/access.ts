@@ -3,7 +3,7 @@
  * rules every client may do everything. A client is known by a token, by one that an issuer has signed, or by
  * its session.
  *
- * 1. Rules that cannot be read are not used: the last good ones stay, and `/readyz` says so.
+ * 1. A rule that cannot be read allows nothing; while none can, the last ones stay. `/readyz` says both.
  * 2. What goes on for long is looked at again when the rules change, and now and then.
  * 3. Refusals are counted. They and sign-ins are logged in sums, so that an attacker fills no log.
  * 4. Who changed something is logged, with what came of it.
@@ -86,6 +86,12 @@ export class Access {
         path === IN_CONFIGURATION
           ? new ConfiguredRules()
           : new FollowedFiles({ paths: [path], parse, clock, logger });
+      // Who starts a process is there to mend it.
+      const { unreadable } = this.#rules.current;
+      if (unreadable !== undefined) {
+        this.#rules.close();
+        throw new Fault('invalid_argument', unreadable, { reason: 'bad_access_rules' });
+      }
     } catch (error) {
       const { detail, reason } = toFault(error);
       throw new Fault('failed_precondition', `${path}: ${detail}`, { reason });
@@ -100,9 +106,14 @@ export class Access {
       'reason',
     ]);
     readiness.watch('access', () => {
-      const { problem } = this.#rules;
-      if (problem === undefined) return { state: 'ok' };
-      return { state: 'degraded', detail: `the changed rules are not used: ${problem}` };
+      const { problem, current } = this.#rules;
+      if (problem !== undefined)
+        return { state: 'degraded', detail: `the changed rules are not used: ${problem}` };
+      if (current.unreadable === undefined) return { state: 'ok' };
+      return {
+        state: 'degraded',
+        detail: `a rule that cannot be read allows nothing: ${current.unreadable}`,
+      };
     });
   }
 

@@ -2,7 +2,7 @@
  * Access rules that are configuration.
  *
  * 1. Until they are known every client is refused.
- * 2. Rules that cannot be read are not used, nor are missing ones: what was known last stays.
+ * 2. While there are none, or none that can be read, what was known last stays.
  *
  * Tested by configured-rules.spec.ts.
  */
