@@ -7,7 +7,7 @@
  *
  * Tested by certificates.spec.ts.
  */
-import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { constants, createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
 import { Fault, toFault } from '@ringwatch/kernel';
 import { addressesIn, memberIn, type TlsMember } from './tls-member.ts';
@@ -34,6 +34,8 @@ export interface CertificateSet {
     readonly cert: string;
     readonly key: string;
     readonly minVersion: 'TLSv1.3';
+    /** No tickets: a session is then resumed from a cache only, and Node keeps none. */
+    readonly secureOptions: number;
   };
 }
 
@@ -59,7 +61,8 @@ export function checkCertificates({ ca, certificate, key }: CertificateTexts, no
     if (nowMs < Date.parse(validFrom)) throw unusable(`${what} is valid from ${validFrom}`);
     if (nowMs >= Date.parse(validTo)) throw unusable(`${what} expired on ${validTo}`);
   }
-  const context = { ca, cert: certificate, key, minVersion: 'TLSv1.3' } as const;
+  const secureOptions = constants.SSL_OP_NO_TICKET;
+  const context = { ca, cert: certificate, key, minVersion: 'TLSv1.3', secureOptions } as const;
   try {
     createSecureContext(context);
   } catch (error) {

@@ -9,7 +9,6 @@
  *
  * Tested by libs/testing/src/mutual-tls.spec.ts.
  */
-import { constants } from 'node:crypto';
 import type { Socket } from 'node:net';
 import {
   TLSSocket,
@@ -36,26 +35,18 @@ type Shown = Partial<Pick<PeerCertificate, 'subjectaltname' | 'valid_to'>>;
 const LEFT = 'it ended the connection when it saw our certificate';
 const HANDSHAKE_TIMEOUT_MS = 5_000;
 const REASONS_MAX = 64;
-/** Without tickets a session is resumed from a cache only, and Node keeps none. */
-const NO_RESUMPTION = { secureOptions: constants.SSL_OP_NO_TICKET };
 
 /** For a server that {@link guardServer} guards: it asks for certificates, and the guard looks at them. */
 export function serverOptions({ current }: Certificates): TlsOptions {
   const handshakeTimeout = HANDSHAKE_TIMEOUT_MS;
-  return {
-    ...current.context,
-    ...NO_RESUMPTION,
-    requestCert: true,
-    rejectUnauthorized: false,
-    handshakeTimeout,
-  };
+  return { ...current.context, requestCert: true, rejectUnauthorized: false, handshakeTimeout };
 }
 
 /** Ends connections of strangers, and has the server show renewed certificates. */
 export function guardServer(server: Server, certificates: Certificates, expected: Expected): void {
   server.once(
     'close',
-    certificates.onRenewed(({ context }) => server.setSecureContext({ ...context, ...NO_RESUMPTION })),
+    certificates.onRenewed(({ context }) => server.setSecureContext(context)),
   );
   server.prependListener('secureConnection', (socket: TLSSocket) => {
     const why = strangerAt(socket, certificates, expected);
