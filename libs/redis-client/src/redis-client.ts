@@ -196,8 +196,10 @@ export class RedisClient {
   }
 
   async #exec(server: Redis, commands: readonly KeyedCommand[]): Promise<RedisReply[]> {
-    const made = commands.map(({ name, args, isBinary = false }) => {
-      return new BulkCommand(name, [...args], { replyEncoding: isBinary ? null : 'utf8' });
+    const made = commands.map(({ name, args, isBinary = false }, pipelineIndex) => {
+      const command = new BulkCommand(name, [...args], { replyEncoding: isBinary ? null : 'utf8' });
+      // By this ioredis fails the rest at once when a connection is cut between their replies.
+      return Object.assign(command, { pipelineIndex });
     });
     // They leave together, as a pipeline of ioredis would; that copies all their bytes once more.
     const socket = server.stream as Redis['stream'] | undefined;
