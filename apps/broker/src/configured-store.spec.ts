@@ -1,3 +1,7 @@
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { rootCertificates } from 'node:tls';
 import { silentLogger } from '@ringwatch/kernel';
 import { expect, test } from 'vitest';
 import { ConfiguredStore, placeOf } from './configured-store.ts';
@@ -50,5 +54,22 @@ test.each([
     },
   });
   await expect(async () => store.identity()).rejects.toMatchObject({ code: 'unavailable', reason });
+  await store.close();
+});
+
+test('files for TLS that are missing at first are taken once they are there', async () => {
+  const file = join(mkdtempSync(join(tmpdir(), 'ringwatch-tls-')), 'ca.pem');
+  const store = new ConfiguredStore({
+    isPacked: false,
+    windowSeconds: 600,
+    cluster: 'main',
+    url: `rediss://127.0.0.1:1?ca-file=${file}`,
+    codec: 'json',
+    logger: silentLogger,
+    settings: { storageCluster: () => undefined, codecOf: () => undefined, onChange: () => undefined },
+  });
+  await expect(async () => store.identity()).rejects.toMatchObject({ reason: 'redis_tls_files' });
+  writeFileSync(file, rootCertificates[0] as string);
+  await expect(async () => store.identity()).rejects.toThrow('Redis is unavailable');
   await store.close();
 });

@@ -41,6 +41,8 @@ export interface ConfiguredStoreOptions {
   readonly logger: Logger;
 }
 
+const TLS_FILES = 'redis_tls_files';
+
 export class ConfiguredStore implements MetricsStore {
   readonly kind = 'redis';
   readonly #options: ConfiguredStoreOptions;
@@ -131,6 +133,10 @@ export class ConfiguredStore implements MetricsStore {
 
   /** @throws {Fault} why there is none. */
   get #open(): RedisStore | RedisHistory {
+    const { cluster, settings } = this.#options;
+    // Files may be there by now.
+    if (this.#store instanceof Fault && this.#store.reason === TLS_FILES && !this.#isClosed)
+      this.#store = this.#openAt(settings.storageCluster(cluster));
     if (this.#store instanceof Fault) throw this.#store;
     return this.#store;
   }
@@ -166,6 +172,8 @@ export class ConfiguredStore implements MetricsStore {
         ? RedisHistory.open({ ...options, windowSeconds })
         : new RedisStore({ ...options, codec: codecOf });
     } catch (error) {
+      if (error instanceof Fault && error.reason === TLS_FILES)
+        return new Fault('unavailable', error.detail, { reason: TLS_FILES, cause: error });
       const detail = `where configuration says that the storage cluster ${cluster} is, none can be`;
       const options = { reason: 'storage_cluster_invalid', cause: error };
       return new Fault('unavailable', `${detail}: ${toFault(error).detail}`, options);
