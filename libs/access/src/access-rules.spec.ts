@@ -147,6 +147,7 @@ test.each(bad)(
 
 test.each([
   ['.revoked', documentWith({ revoked: 'yesterday' })],
+  ['a field that is not known', documentWith({ revokd: '2020-01-01' } as object)],
   ['.expires', documentWith({ expires: 'soon' })],
   ['roles.viewer', { ...documentWith(), roles: { viewer: ['read', 'all'] } }],
   ['limits.viewer', { ...documentWith(), limits: { viewer: { querys: 1 } } }],

@@ -298,7 +298,8 @@ function checkLimits(role: string, limits: RoleLimits, roles: AccessDocument['ro
 function checkIssuer(name: string, rule: Partial<IssuerRule>, known: AccessDocument['roles']): void {
   const place = `issuers[${JSON.stringify(name)}]`;
   if (!isRecord(rule)) throw unclear(`${place} is an object`);
-  const { audience, keys, claim, roles, after } = rule;
+  const { audience, keys, claim, roles, after, ...others } = rule;
+  checkNoOthers(place, others);
   if (typeof audience !== 'string' || audience === '') throw unclear(`${place}.audience is a text`);
   if (typeof keys !== 'string' || !isSafeUrl(keys)) throw unclear(`${place}.keys is an https URL`);
   if (claim !== undefined && typeof claim !== 'string') throw unclear(`${place}.claim is a text`);
@@ -316,6 +317,11 @@ function isSafeUrl(text: string): boolean {
   );
 }
 
+/** One that is misspelt may have been meant to end what the rule allows. */
+function checkNoOthers(place: string, others: object): void {
+  if (Object.keys(others).length > 0) throw unclear(`${place} has a field that is not known`);
+}
+
 function checkTimes(place: string, times: Readonly<Record<string, string | undefined>>): void {
   for (const [field, time] of Object.entries(times)) {
     const isTime = time === undefined || (typeof time === 'string' && Number.isFinite(Date.parse(time)));
@@ -328,7 +334,8 @@ function checkToken(id: string, rule: Partial<TokenRule>, roles: AccessDocument[
   if (!/^[0-9a-f]{12}$/.test(id)) throw unclear('a key under tokens is no id, which has twelve hex digits');
   const place = `tokens.${id}`;
   if (!isRecord(rule)) throw unclear(`${place} is an object`);
-  const { name, role, hash, expires, revoked, generation } = rule;
+  const { name, role, hash, expires, revoked, generation, ...others } = rule;
+  checkNoOthers(place, others);
   if (typeof name !== 'string' || !NAME.test(name)) throw unclear(`${place}.name says for whom it is`);
   if (typeof role !== 'string' || !Object.hasOwn(roles, role)) throw unclear(`${place}.role is no role here`);
   if (typeof hash !== 'string' || !/^[0-9a-f]{64}$/.test(hash)) throw unclear(`${place}.hash is no SHA-256`);

@@ -112,7 +112,7 @@ export class Access {
       if (current.unreadable === undefined) return { state: 'ok' };
       return {
         state: 'degraded',
-        detail: `a rule that cannot be read allows nothing: ${current.unreadable}`,
+        detail: `a rule is left out, with all that needs it: ${current.unreadable}`,
       };
     });
   }
