@@ -31,13 +31,14 @@ export class ReportingHosts {
   start(host: number): void {
     const { time, random } = this.options;
     const next = (): void => {
-      void this.#report(host);
+      void this.report(host);
       time.after(REPORT_EVERY_MS * (0.5 + random.next()), next);
     };
     time.after(randomBelow(random, REPORT_EVERY_MS), next);
   }
 
-  async #report(host: number): Promise<void> {
+  /** Host number `host` reports once, now. */
+  async report(host: number): Promise<void> {
     const { time, random, counters } = this.options;
     const report = newReport(random, host, time.nowMs);
     counters.reports++;

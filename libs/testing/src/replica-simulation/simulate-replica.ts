@@ -232,6 +232,7 @@ class Simulation {
   #failStore(store: SimulatedStore): void {
     this.counters.outages++;
     store.isFailing = true;
+    if (this.#storage.hasRoutes && this.#happens(0.5)) this.#replaceHosts(store);
     const forMs = this.#happens(0.3) ? 300_000 : randomBelow(this.#random, 30_000);
     this.#time.after(Math.min(forMs, this.#untilCalmMs()), () => {
       store.isFailing = false;
@@ -259,9 +260,22 @@ class Simulation {
     });
   }
 
-  #delete(): void {
+  #delete(host = randomBelow(this.#random, HOSTS)): void {
     const leader = this.#nodes.get(this.#group.leader);
-    leader?.replica.deleteHost(`web-${randomBelow(this.#random, HOSTS)}`).catch(() => undefined);
+    leader?.replica.deleteHost(`web-${host}`).catch(() => undefined);
+  }
+
+  /** While a store fails, hosts are deleted and are back at once: their old reports may be logged again. */
+  #replaceHosts(store: SimulatedStore): void {
+    this.#time.after(randomBelow(this.#random, 10_000), () => {
+      // So that all three are on their way at once.
+      this.#group.isSlow = store.isFailing;
+      if (!store.isFailing) return;
+      const host = randomBelow(this.#random, HOSTS);
+      this.#delete(host);
+      void this.#hosts.report(host);
+      this.#replaceHosts(store);
+    });
   }
 
   #untilCalmMs(): number {
