@@ -34,7 +34,7 @@ const RETENTION_MS = 15 * 86_400_000;
 const READS = 30;
 /** Chunks whose memory is asked for: one of so many. */
 const SAMPLED = 20;
-const TARGETS = { all: 1.45, chunks: 1.3, beside: 1.2, real: 1.15, hourMs: 5, dayMs: 40 };
+const TARGETS = { all: 1.45, chunks: 1.3, beside: 1.2, chunksBeside: 1.1, real: 1.15, hourMs: 5, dayMs: 40 };
 /** Of the cluster that the hosts are spread over. */
 const PARTITIONS = 4;
 
@@ -75,7 +75,10 @@ print('history chunks', chunks, 'bytes/sample', 'target', TARGETS.chunks);
 if (victoria !== undefined && victoria.reason === undefined) {
   const beside = (await mergedBytes(victoria.url)) / samplesIn(hours);
   print('history all in', all, 'bytes/sample', 'VictoriaMetrics', beside);
-  console.error(`history: at most ${TARGETS.beside} of VictoriaMetrics is wanted`);
+  print('history chunks', chunks, 'bytes/sample', 'VictoriaMetrics', beside);
+  console.error(
+    `history: of VictoriaMetrics at most ${TARGETS.beside} is wanted, of chunks ${TARGETS.chunksBeside}`,
+  );
   await victoria.stop();
 }
 await printReads();
