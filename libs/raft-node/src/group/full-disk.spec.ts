@@ -78,13 +78,19 @@ test('a group that leads again while the log is full refuses, and lives', async 
   let outcome = 'taken';
   for (let i = 0; i < 100 && outcome === 'taken'; i++) outcome = await before.propose(filling, 500);
   expect(outcome).toBe('log_full');
-  // Nor does it take what another leader sends: it could not write that.
-  const { lastIndex: index, term } = filling;
-  const entries = [
-    { index: index + 1, term: term + 1, type: 'EntryNormal', data: Buffer.alloc(500) },
-  ] as const;
-  filling.step({ ...newMessage('MsgApp', 2, 1, term + 1), index, logTerm: term, entries });
-  expect(filling.lastIndex).toBe(index);
+  // Of what another leader sends it takes three quarters of its limit more, and then nothing.
+  const { lastIndex: full, term } = filling;
+  for (let i = 0; i < 30; i++) {
+    const index = filling.lastIndex;
+    const entries = [
+      { index: index + 1, term: term + 1, type: 'EntryNormal', data: Buffer.alloc(500) },
+    ] as const;
+    const logTerm = filling.entryTerm(index) as number;
+    filling.step({ ...newMessage('MsgApp', 2, 1, term + 1), index, logTerm, entries });
+    await before.run();
+  }
+  expect(filling.lastIndex).toBeGreaterThan(full);
+  expect((filling.lastIndex - full) * 500).toBeLessThanOrEqual(0.75 * SMALL.limitBytes);
   await before.raft.close();
 
   const { raft, lead, propose } = node(SMALL);

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { confStateOf, type Entry } from '@ringwatch/raft';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { MultiRaft } from '../multi-raft.ts';
 import { MemoryHub } from '../peers/memory-transport.ts';
 import { nodeLogDisk } from '../wal/node-log-disk.ts';
@@ -35,20 +35,30 @@ class Memory implements StateMachine {
   }
 }
 
-async function open(folder: string, options: Pick<GroupOptions, 'snapshotEveryBytes'> = {}) {
+/** A leader, with its data in `folder`, and that of its followers below. */
+async function open(folder: string, options: Pick<GroupOptions, 'snapshotEveryBytes'> = {}, nodes = [1]) {
   const waiting: (() => void)[] = [];
   const defer = (run: () => void): void => void waiting.push(run);
   const shared = { clock: new FakeClock(), random: new SeededRandom(1), onBroken: () => undefined };
-  const raft = new MultiRaft({
-    ...shared,
-    nodeId: 1,
-    wal: Wal.open({ ...shared, ...LIMIT, disk: nodeLogDisk, folder: join(folder, 'wal') }),
-    snapshots: new SnapshotFiles(nodeLogDisk, join(folder, 'snapshots')),
-    transport: new MemoryHub(defer).join(1),
-    defer,
-  });
-  const machine = new Memory();
-  const group = raft.open({ id: 1, machine, members: confStateOf([1]), holds: true, ...options });
+  const hub = new MemoryHub(defer);
+  const start = (nodeId: number) => {
+    const own = nodeId === 1 ? folder : mkdtempSync(join(folder, 'follower-'));
+    const transport = hub.join(nodeId);
+    const raft = new MultiRaft({
+      ...shared,
+      nodeId,
+      wal: Wal.open({ ...shared, ...LIMIT, disk: nodeLogDisk, folder: join(own, 'wal') }),
+      snapshots: new SnapshotFiles(nodeLogDisk, join(own, 'snapshots')),
+      transport,
+      defer,
+    });
+    transport.setPeers(new Map(nodes.filter((id) => id !== nodeId).map((id) => [id, 'hub'])));
+    const machine = new Memory();
+    const group = raft.open({ id: 1, machine, members: confStateOf(nodes), holds: true, ...options });
+    return { raft, machine, group };
+  };
+  const { raft, machine, group } = start(1);
+  const followers = nodes.slice(1).map(start);
   /** Works until nothing is left to do, also on the real disk. */
   const run = async (): Promise<void> => {
     for (let idle = 0; idle < 5; idle++) {
@@ -60,14 +70,17 @@ async function open(folder: string, options: Pick<GroupOptions, 'snapshotEveryBy
     }
   };
   group.campaign();
-  await run();
+  await vi.waitUntil(() => run().then(() => group.isLeader), { timeout: 10_000, interval: 1 });
   const propose = async (word: string, relieves = false): Promise<number> => {
     const position = group.propose(Buffer.from(word), relieves);
-    position.catch(() => undefined);
+    let isSettled = false;
+    const settle = (): boolean => (isSettled = true);
+    position.then(settle, settle);
     await run();
+    await vi.waitUntil(() => isSettled || run().then(() => false), { timeout: 10_000, interval: 1 });
     return (await position).index;
   };
-  return { raft, group, machine, run, propose };
+  return { raft, group, machine, followers, run, propose };
 }
 
 function firstWords(group: RaftGroup, from: number): string[] {
@@ -135,3 +148,15 @@ test('a full log refuses entries instead of forgetting what is held', async () =
   await expect(propose('y')).resolves.toBeGreaterThan(last);
   await raft.close();
 });
+
+test('followers whose logs are full as well take the entries that free them', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'ringwatch-held-'));
+  const { raft, followers, propose } = await open(folder, {}, [1, 2, 3]);
+  const fill = async (): Promise<void> => {
+    for (let i = 0; i < 40; i++) await propose('x'.repeat(4_000));
+  };
+  await expect(fill()).rejects.toMatchObject({ reason: 'log_full' });
+  expect(followers.map(({ group }) => group.isLogFull)).toEqual([true, true]);
+  await expect(propose('trim', true)).resolves.toBeGreaterThan(5);
+  await Promise.all([raft, ...followers.map((follower) => follower.raft)].map((node) => node.close()));
+}, 30_000);

@@ -254,7 +254,7 @@ export class RaftGroup implements TurnTaker {
   /** For the driver: a message from a peer. */
   step(message: Message): void {
     // What cannot be written must not be taken: the leader sends it again when there is room.
-    if (message.type === 'MsgApp' && message.entries.length > 0 && this.#log.pinsOldest) return;
+    if (message.type === 'MsgApp' && message.entries.length > 0 && this.#log.refusesLeader) return;
     if (message.type === 'MsgTimeoutNow' && this.#applied < this.#node.committed) this.#held = message;
     else this.#guarded(() => this.#node.step(message));
   }

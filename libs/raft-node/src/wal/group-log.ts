@@ -32,7 +32,8 @@ import type { WalSegment } from './wal-segment.ts';
 export interface GroupHost {
   readonly cache: EntryCache;
   /** Must the group not append now, for want of space? */
-  refuses(group: number): boolean;
+  /** @param beyond the part of its limit by which the log may exceed it; default none. */
+  refuses(group: number, beyond?: number): boolean;
   /** Is more than half of the log's limit in use? */
   isTight(): boolean;
   /** The longest entry that is taken. */
@@ -56,6 +57,9 @@ export interface FreedBytes {
   readonly segment: number;
   sizeBytes: number;
 }
+
+/** So much of its limit a follower's log takes beyond it; less than what stops all groups. */
+const FOLLOWER_ROOM = 0.75;
 
 export class GroupLog implements Cached {
   readonly id: number;
@@ -129,6 +133,11 @@ export class GroupLog implements Cached {
    */
   get pinsOldest(): boolean {
     return this.#host.refuses(this.id);
+  }
+
+  /** As {@link pinsOldest}, but later: among a leader's entries may be those by which the log is freed. */
+  get refusesLeader(): boolean {
+    return this.#host.refuses(this.id, FOLLOWER_ROOM);
   }
 
   /** True when the log has no room for what is kept as a favour. */

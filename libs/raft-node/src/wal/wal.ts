@@ -85,7 +85,7 @@ export class Wal {
       cache: new EntryCache(options.cacheBytes),
       staged: (group, bytes) => this.#staged(group, bytes),
       segment: (number) => this.#chain.segment(number),
-      refuses: (group) => this.#refuses(group),
+      refuses: (group, beyond) => this.#refuses(group, beyond),
       isTight: () => this.sizeBytes > options.limitBytes / 2,
       entryBytesMax: Math.min(ENTRY_BYTES_MAX, options.limitBytes * ENTRY_SHARE),
     };
@@ -229,13 +229,13 @@ export class Wal {
   }
 
   /** Must a group not append now? Looks at what stands, so that one turn's check holds for its appends. */
-  #refuses(group: number): boolean {
+  #refuses(group: number, beyond = 0): boolean {
     const { limitBytes } = this.#options;
     const excessBytes = this.sizeBytes - limitBytes;
     return (
       this.#stagedBytes > STAGED_BYTES_MAX ||
       excessBytes > limitBytes * (LIMIT_FACTOR - 1) ||
-      this.#chain.holdsOldest(group, excessBytes) ||
+      this.#chain.holdsOldest(group, excessBytes - beyond * limitBytes) ||
       this.isDiskFull
     );
   }
