@@ -5,6 +5,8 @@
  * 1. Nothing that it may lack is left behind: `carried` moves on when the entries are committed.
  * 2. Reports of hosts that were deleted stay behind; the target is told of the deletions when it can be
  *    reached again: `heard` keeps from where on.
+ * 3. Of several copies of a report one is carried on. Raw reports and packed history of a cluster each find
+ *    those of the other: they would double each time.
  *
  * Tested by carry.spec.ts, targets.spec.ts and the simulation in libs/testing/src/replica-simulation.
  */
@@ -36,6 +38,7 @@ export interface OwnReports extends Pick<CarryOptions, 'takes' | 'log'> {
 export async function carry(mark: FlushMark, options: CarryOptions): Promise<void> {
   const { retained, state, remember } = options;
   const until = state.appliedIndex;
+  const logged = new Set<string>();
   let known = mark;
   for (;;) {
     const trimmed = retained.firstIndex - 1;
@@ -49,19 +52,39 @@ export async function carry(mark: FlushMark, options: CarryOptions): Promise<voi
       const lost = hasLost ? { ...lossOf(state), heard: known.heard ?? flushed } : {};
       known = { ...known, ...lost, believed: trimmed, flushed: Math.max(flushed, trimmed) };
     }
-    const last = await carryPart(Math.max(covered, trimmed) + 1, options);
+    const last = await carryPart(Math.max(covered, trimmed) + 1, until, logged, options);
     known = { ...known, carried: last };
     await remember(known);
   }
 }
 
-/** @returns index of the last entry whose reports were logged again. */
-async function carryPart(from: number, { retained, state, takes, log }: CarryOptions): Promise<number> {
-  const entries = await retained.read(from);
+/**
+ * @param logged the reports of the parts before: invariant 3.
+ * @returns index of the last entry whose reports were logged again.
+ */
+async function carryPart(
+  from: number,
+  until: number,
+  logged: Set<string>,
+  options: CarryOptions,
+): Promise<number> {
+  const { retained, state, takes, log } = options;
+  // What comes later has the copies that were just made.
+  const entries = (await retained.read(from)).filter(({ index }) => index <= until);
   const isThere = (hostId: string, index: number): boolean =>
     takes(hostId, index) && (state.hosts.get(hostId)?.sinceIndex ?? Infinity) <= index;
-  const selections = entries.flatMap((entry) => countedRecords(entry, isThere));
-  const last = entries.at(-1)?.index ?? state.appliedIndex;
+  const isFirst = ({ block }: Selection, at: number): boolean => {
+    const hostId = block.hostIdAt(at);
+    const report = `${state.hosts.get(hostId)?.sinceIndex} ${block.timestampAt(at)} ${hostId}`;
+    if (logged.has(report)) return false;
+    logged.add(report);
+    return true;
+  };
+  const selections = entries
+    .flatMap((entry) => countedRecords(entry, isThere))
+    .map((all) => ({ ...all, records: all.records.filter((at) => isFirst(all, at)) }))
+    .filter(({ records }) => records.length > 0);
+  const last = entries.at(-1)?.index ?? Math.max(until, from - 1);
   if (selections.length > 0) await log(selections, state.appliedIndex);
   return last;
 }

@@ -14,13 +14,20 @@ class RoutedBench extends ReplicaBench {
   constructor(private readonly historyMs = 3_600_000) {
     const settings = { current: LIMITS as PartitionSettings };
     const second = new MemoryTarget();
-    super({ settings: () => settings.current, otherTarget: () => second });
+    const mainPacked = new MemoryTarget();
+    super({
+      settings: () => settings.current,
+      otherTarget: (place) => (place === 'main/packed' ? mainPacked : second),
+    });
     this.second = second;
     this.#settings = settings;
   }
 
-  async route(routes: readonly StorageRoute[]): Promise<void> {
-    this.#settings.current = { ...LIMITS, storage: { routes, historyMs: this.historyMs } };
+  async route(routes: readonly StorageRoute[], layout?: 'raw+packed'): Promise<void> {
+    this.#settings.current = {
+      ...LIMITS,
+      storage: { routes, historyMs: this.historyMs, ...(layout && { layout }) },
+    };
     await this.clock.advance(3_000);
   }
 }
@@ -87,6 +94,20 @@ test('values are rounded from a change of routes on, in answers of the log and i
   await bench.clock.advance(3_000);
   expect(loadsOf(bench.target.written)).toEqual([0.123, load]);
   expect(bench.replica.targets.placesOf('db-1').digits).toBe(3);
+});
+
+test('what waits for both places of an unreachable cluster does not multiply', async () => {
+  bench = new RoutedBench();
+  await bench.route(TO_SECOND, 'raw+packed');
+  bench.second.isFailing = true;
+  bench.shareBytes = 20_000;
+  await bench.submit(report('db-1', bench.now));
+  for (let i = 0; i < 120; i++) {
+    await bench.submit(...Array.from({ length: 20 }, (_, at) => report('web-1', bench.now + at / 100)));
+    await bench.clock.advance(1_000);
+  }
+  expect(bench.replica.state.firstIndex).toBeGreaterThan(100);
+  expect(bench.replica.targets.fillOf('second')).toBeLessThan(0.1);
 });
 
 test('an unreachable cluster holds up only its own hosts, and gets all that they reported', async () => {
