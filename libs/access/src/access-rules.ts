@@ -123,12 +123,10 @@ export class AccessRules {
   readonly #roles = new Map<string, RoleRights>();
   /** By name. */
   readonly issuers: ReadonlyMap<string, IssuerRule>;
+  /** Why a rule was left out, with its place. */
+  readonly unreadable: string | undefined;
 
-  /** @param unreadable why a rule was left out, with its place. */
-  constructor(
-    { roles, tokens, issuers = {}, limits = {} }: AccessDocument,
-    readonly unreadable?: string,
-  ) {
+  constructor({ roles, tokens, issuers = {}, limits = {} }: AccessDocument, unreadable?: string) {
     for (const [role, rights] of Object.entries(roles))
       this.#roles.set(role, rightsOf(role, rights, limits[role]));
     for (const [id, rule] of Object.entries(tokens)) {
@@ -142,6 +140,7 @@ export class AccessRules {
       });
     }
     this.issuers = new Map(Object.entries(issuers));
+    this.unreadable = unreadable;
   }
 
   /** Invariant 4. @throws {Fault} `invalid_argument` for a text that has no rules at all. */
