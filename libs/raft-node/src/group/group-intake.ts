@@ -37,6 +37,8 @@ export interface IntakeContext {
 
 /** A read is asked for about so often before it is given up. */
 const READ_REQUESTS = 8;
+/** An entry up to this size that frees the log is taken however full that is. */
+const SMALL_BYTES = 4_096;
 
 export class GroupIntake {
   readonly #context: IntakeContext;
@@ -143,7 +145,7 @@ export class GroupIntake {
     if (this.#over !== undefined) return this.#over;
     if (!node.isLeader) return notLeader(node.softState.lead);
     if (bytes > log.entryBytesMax) return tooLarge(bytes, log.entryBytesMax);
-    if (log.pinsOldest && !relieves) return logFull();
+    if (relieves ? bytes > SMALL_BYTES && log.refusesRelief : log.pinsOldest) return logFull();
     if (this.#queuedBytes + bytes > settings.queueBytesMax) {
       return busy('too much waits for the log', 'log_queue_full');
     }

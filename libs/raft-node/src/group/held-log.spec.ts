@@ -160,3 +160,14 @@ test('followers whose logs are full as well take the entries that free them', as
   await expect(propose('trim', true)).resolves.toBeGreaterThan(5);
   await Promise.all([raft, ...followers.map((follower) => follower.raft)].map((node) => node.close()));
 }, 30_000);
+
+test('large entries that free a log leave its followers room for a small one', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'ringwatch-held-'));
+  const { raft, followers, propose } = await open(folder, {}, [1, 2, 3]);
+  const fill = async (): Promise<void> => {
+    for (let i = 0; i < 40; i++) await propose('x'.repeat(4_200), true);
+  };
+  await expect(fill()).rejects.toMatchObject({ reason: 'log_full' });
+  await expect(propose('trim', true)).resolves.toBeGreaterThan(LIMIT.limitBytes / 4_200);
+  await Promise.all([raft, ...followers.map((follower) => follower.raft)].map((node) => node.close()));
+}, 30_000);

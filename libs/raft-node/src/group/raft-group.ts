@@ -108,6 +108,7 @@ export class RaftGroup implements TurnTaker {
 
   /**
    * Adds `data` to the log; with `relieves` also to a full one, for the application frees it by this entry.
+   * Half beyond its limit the log takes such entries only up to 4 KiB.
    * @returns where, once it is committed and applied here.
    * @throws {Fault} `unavailable`: not the leader (`not_leader`, the message names it), handing over, too
    *   much waits, or the log is full: it was not taken. `aborted`: it will never count. `deadline_exceeded`:

@@ -60,6 +60,8 @@ export interface FreedBytes {
 
 /** So much of its limit a follower's log takes beyond it; less than what stops all groups. */
 const FOLLOWER_ROOM = 0.75;
+/** So much a leader's takes of large entries that free it; the rest of the followers' is for small ones. */
+const RELIEF_ROOM = 0.5;
 
 export class GroupLog implements Cached {
   readonly id: number;
@@ -133,6 +135,11 @@ export class GroupLog implements Cached {
    */
   get pinsOldest(): boolean {
     return this.#host.refuses(this.id);
+  }
+
+  /** As {@link pinsOldest}, but later: of large entries by which the log is freed. */
+  get refusesRelief(): boolean {
+    return this.#host.refuses(this.id, RELIEF_ROOM);
   }
 
   /** As {@link pinsOldest}, but later: among a leader's entries may be those by which the log is freed. */
