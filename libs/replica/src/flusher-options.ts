@@ -13,7 +13,7 @@ export interface FlusherOptions {
   readonly logger: Logger;
   readonly retained: RetainedLog;
   readonly target: StorageTarget;
-  readonly state: Pick<PartitionState, 'appliedIndex' | 'forgottenUntil' | 'forgotten' | 'hosts'>;
+  readonly state: Pick<PartitionState, 'appliedIndex' | 'forgottenUntil' | 'forgotten'>;
   /** Of several targets: what is this one's own. */
   readonly own: () => OwnReports | undefined;
   /** Takes what the target will never take; the log keeps it as long as it keeps anything. */

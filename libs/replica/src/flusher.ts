@@ -15,13 +15,13 @@
  *    earlier leader sends late brings a host back.
  * 7. A log that cannot be read is a reason to wait, as a target is: the cursor stays where it was.
  * 8. Of several targets each gets the reports of its own hosts, and all deletions. One that is in the way has
- *    its reports logged again (`carry`), and begins after them.
+ *    its reports logged again (`Carrier`), and begins after them.
  *
  * Tested by the simulation in libs/testing/src/replica-simulation.
  */
 import { assert, backoffMs, Fault, sleep, TimeSlices, toFault } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
-import { carry, NEVER_REACHED } from './carry.ts';
+import { NEVER_REACHED } from './carry.ts';
 import { FlushProgress } from './flush-progress.ts';
 import type { FlusherOptions } from './flusher-options.ts';
 import { Gathering, WRITE_BYTES } from './gathering.ts';
@@ -206,12 +206,12 @@ export class Flusher {
 
   /** Invariant 8. */
   async #carry(): Promise<void> {
-    const { recall, retained, state, remember } = this.options;
+    const { recall, remember } = this.options;
     const own = this.options.own();
     const known = this.mark ?? (await recall()) ?? NEVER_REACHED;
     // From now on it is known by what is remembered of it.
     this.#isOther = true;
-    if (own !== undefined) await carry(known, { ...own, retained, state, remember });
+    await own?.carry(known, remember);
   }
 
   /**

@@ -96,18 +96,19 @@ test('values are rounded from a change of routes on, in answers of the log and i
   expect(bench.replica.targets.placesOf('db-1').digits).toBe(3);
 });
 
-test('what waits for both places of an unreachable cluster does not multiply', async () => {
+test('the log has once what waits for both places of an unreachable cluster', async () => {
   bench = new RoutedBench();
   await bench.route(TO_SECOND, 'raw+packed');
   bench.second.isFailing = true;
   bench.shareBytes = 20_000;
-  await bench.submit(report('db-1', bench.now));
+  await bench.submit(...Array.from({ length: 50 }, (_, i) => report('db-1', bench.now - i)));
+  const once = bench.replica.targets.waitingBytes;
   for (let i = 0; i < 120; i++) {
     await bench.submit(...Array.from({ length: 20 }, (_, at) => report('web-1', bench.now + at / 100)));
     await bench.clock.advance(1_000);
   }
   expect(bench.replica.state.firstIndex).toBeGreaterThan(100);
-  expect(bench.replica.targets.fillOf('second')).toBeLessThan(0.1);
+  expect(bench.replica.targets.waitingBytes).toBeLessThan(1.1 * once);
 });
 
 test('an unreachable cluster holds up only its own hosts, and gets all that they reported', async () => {

@@ -4,7 +4,7 @@
  * target always, shared ones while it leads.
  *
  * 1. A place gets the reports of its own hosts, and every deletion. The log may forget what all have.
- * 2. A cluster that is behind does not keep from the log's end what others have: see `carry`.
+ * 2. A cluster that is behind does not keep from the log's end what others have: see `Carrier`.
  * 3. The waiting reports of all clusters share the log; beyond that those are refused that belong to a
  *    cluster which has more than an even part.
  */
@@ -12,7 +12,6 @@ import { Fault, type Clock, type Logger, type Random } from '@ringwatch/kernel';
 import {
   clusterOf,
   MAIN_CLUSTER,
-  ReportStatus,
   targetOf,
   type AppliedEntry,
   type PartitionState,
@@ -21,12 +20,12 @@ import {
   type Watermark,
 } from '@ringwatch/partition';
 import type { Report } from '@ringwatch/metrics';
-import { NEVER_REACHED, type CarryOptions } from './carry.ts';
+import { Carrier, NEVER_REACHED, type CarrierOptions, type OwnReports } from './carry.ts';
 import { Flusher } from './flusher.ts';
-import { Ledger } from './ledger.ts';
+import { PlaceBytes } from './place-bytes.ts';
 import { logNameOf, type FlushMark, type LogPosition, type StorageTarget } from './ports.ts';
 import type { RefusedReports } from './refused-reports.ts';
-import { blockIn, type RetainedLog } from './retained-log.ts';
+import type { RetainedLog } from './retained-log.ts';
 import type { WrittenPlace } from './summary-maker.ts';
 
 export interface TargetsOptions {
@@ -48,7 +47,7 @@ export interface TargetsOptions {
 /** What shared targets need of the leader. */
 export interface TargetLeader {
   propose(kind: 'watermark', body: Watermark): Promise<number>;
-  carry: CarryOptions['log'];
+  carry: CarrierOptions['log'];
 }
 
 /** Names of the storage clusters that have reports of a host. */
@@ -86,11 +85,8 @@ export class Targets {
   readonly #options: TargetsOptions;
   readonly #targets = new Map<string, StorageTarget>();
   readonly #flushers = new Map<string, Flusher>();
-  /**
-   * Where hosts go different ways: by place, the bytes that are its own; of the main one those that are not,
-   * for what is no report counts there.
-   */
-  readonly #ledgers = new Map<string, Ledger>();
+  readonly #carriers = new Map<string, Carrier>();
+  readonly #bytes: PlaceBytes;
   #leader: TargetLeader | undefined;
   /** Resolves when the flushers before have ended. */
   #ended: Promise<unknown> = Promise.resolve();
@@ -99,6 +95,7 @@ export class Targets {
 
   constructor(options: TargetsOptions) {
     this.#options = options;
+    this.#bytes = new PlaceBytes(options.state, options.retained.ledger);
     this.#targets.set(MAIN_CLUSTER, options.main);
     this.#flushers.set(MAIN_CLUSTER, this.#newFlusher(MAIN_CLUSTER));
   }
@@ -134,7 +131,7 @@ export class Targets {
 
   /** All have everything up to here, or it was logged again later. */
   get flushed(): number {
-    return Math.min(...this.#places.map((place) => positionOf(this.markOf(place))));
+    return Math.min(...this.#places.map((place) => this.#reachOf(place)));
   }
 
   /** Bytes of the log that wait for any cluster. */
@@ -216,9 +213,8 @@ export class Targets {
   /** Takes in an applied entry. */
   applied(applied: AppliedEntry): void {
     const { kind } = applied.entry;
-    if (this.isShared && !this.#options.state.routes.isUniform) this.#count(applied);
-    if (kind === 'trim')
-      for (const ledger of this.#ledgers.values()) ledger.dropBefore(this.#options.state.firstIndex);
+    if (this.isShared) this.#bytes.count(applied);
+    if (kind === 'trim') this.#bytes.dropBefore(this.#options.state.firstIndex);
     if (kind === 'trim' || kind === 'settings') this.#follow();
     for (const flusher of this.#flushers.values()) flusher.applied();
   }
@@ -233,6 +229,7 @@ export class Targets {
     this.#leader = leader;
     if (!this.isShared) return;
     this.#flushers.clear();
+    this.#carriers.clear();
     for (const place of this.#places) this.#begin(place);
     this.#hasLostEnd = false;
   }
@@ -285,7 +282,8 @@ export class Targets {
     for (const [place, flusher] of this.#flushers) {
       if (places.includes(place)) continue;
       this.#flushers.delete(place);
-      this.#ledgers.delete(place);
+      this.#carriers.delete(place);
+      this.#bytes.delete(place);
       void this.#end([flusher], 0);
     }
   }
@@ -303,60 +301,64 @@ export class Targets {
     await ended;
   }
 
-  /** Notes how much of an entry belongs to which place. */
-  #count({ entry, index, statuses }: AppliedEntry): void {
-    const block = blockIn(entry);
-    if (block === undefined) return;
-    const { routes, timeMs } = this.#options.state;
-    const noted = new Map<string, number>();
-    for (let at = block.start, i = 0; at < block.end; at = block.next(at), i++) {
-      if (statuses[i] !== ReportStatus.accepted && statuses[i] !== ReportStatus.late) continue;
-      const own = routes.placesAt(block.hostIdAt(at), index);
-      for (const place of this.#places)
-        if (own.includes(place) !== (place === MAIN_CLUSTER))
-          noted.set(place, (noted.get(place) ?? 0) + block.next(at) - at);
-    }
-    for (const [place, bytes] of noted) {
-      const ledger = this.#ledgers.get(place) ?? new Ledger();
-      this.#ledgers.set(place, ledger);
-      ledger.append(index, timeMs, bytes);
-    }
-  }
-
-  #ownBytesAfter(place: string, index: number): number {
-    const all = this.#options.retained.ledger.bytesAfter(index);
-    if (this.#options.state.routes.isUniform) return all;
-    const noted = this.#ledgers.get(place)?.bytesAfter(index) ?? 0;
-    return place === MAIN_CLUSTER ? all - noted : noted;
+  /** Up to here a place has everything, or finds it later in the log: a report and its copy wait once. */
+  #reachOf(place: string): number {
+    const position = this.#writerOf(place)?.position ?? positionOf(this.markOf(place));
+    return this.#carriers.get(clusterOf(place))?.copiedFrom(place, position) ?? position;
   }
 
   #waitingOf(place: string): number {
-    return this.#ownBytesAfter(place, this.#writerOf(place)?.position ?? positionOf(this.markOf(place)));
+    return this.#bytes.after(place, this.#reachOf(place));
   }
 
   /** What waits for several of its places waits once. */
   #waitingOfCluster(cluster: string): number {
-    const own = this.#places.filter((place) => clusterOf(place) === cluster);
-    return Math.max(...own.map((place) => this.#waitingOf(place)));
+    return Math.max(...this.#placesOf(cluster).map((place) => this.#waitingOf(place)));
+  }
+
+  #placesOf(cluster: string): readonly string[] {
+    return this.#places.filter((place) => clusterOf(place) === cluster);
+  }
+
+  #isFailing(place: string): boolean {
+    return this.#flushers.get(place)?.state === 'failing';
   }
 
   /**
    * Invariant 2. What others do not have yet they keep themselves. One that is unreachable, and that no host
-   * is routed to any more, is not waited for.
+   * is routed to any more, is not waited for; nor one for which the other place of its cluster has a copy.
    */
-  #isInTheWay(place: string): boolean {
+  #isInTheWay(place: string, carrier: Carrier): boolean {
     const { routes } = this.#options.state;
     const own = positionOf(this.markOf(place));
     const isLeft = own < routes.since && !routes.isRouted(place);
-    if (isLeft && this.#flushers.get(place)?.state === 'failing') return true;
+    if ((isLeft || carrier.copiedFrom(place, own) > own) && this.#isFailing(place)) return true;
     let held = 0;
     for (const other of this.#clusters) {
       if (other === clusterOf(place)) continue;
       const { flushed = 0 } = this.markOf(other) ?? {};
-      if (flushed > own) held += this.#ownBytesAfter(other, own) - this.#ownBytesAfter(other, flushed);
+      if (flushed > own) held += this.#bytes.after(other, own) - this.#bytes.after(other, flushed);
     }
     // The share is nothing while the log is beyond its limit.
     return held > HELD_PART * Math.max(this.shareBytes, this.#options.retained.ledger.bytes);
+  }
+
+  #carrierOf(cluster: string): Carrier {
+    const { retained, state } = this.#options;
+    const carrier =
+      this.#carriers.get(cluster) ??
+      new Carrier({
+        retained,
+        state,
+        placesAt: (hostId, index) => state.routes.placesAt(hostId, index),
+        failing: () => this.#placesOf(cluster).filter((place) => this.#isFailing(place)),
+        log: async (selections, asOf) => {
+          if (this.#leader === undefined) throw new Fault('unavailable', 'another broker leads');
+          await this.#leader.carry(selections, asOf);
+        },
+      });
+    this.#carriers.set(cluster, carrier);
+    return carrier;
   }
 
   #newFlusher(place: string): Flusher {
@@ -365,13 +367,11 @@ export class Targets {
     const target = this.#targetOf(place);
     const id = this.#idOf(place);
     const { isShared } = this;
-    const own = {
-      takes: (hostId: string, index: number) => state.routes.placesAt(hostId, index).includes(place),
-      log: async (...carried: Parameters<CarryOptions['log']>) => {
-        if (this.#leader === undefined) throw new Fault('unavailable', 'another broker leads');
-        await this.#leader.carry(...carried);
-      },
-      isInTheWay: () => this.#isInTheWay(place),
+    const carrier = this.#carrierOf(clusterOf(place));
+    const own: OwnReports = {
+      takes: (hostId, index) => state.routes.placesAt(hostId, index).includes(place),
+      carry: (mark, remember) => carrier.carry(place, mark, remember),
+      isInTheWay: () => this.#isInTheWay(place, carrier),
     };
     return new Flusher({
       ...shared,
