@@ -98,7 +98,7 @@ export async function startGuardedBroker(clients: number, reportsPerSecond: numb
 /** Its client shows a token over TLS, and is counted against a limit that it never reaches. */
 export async function startBrokerForToken(): Promise<TargetServer> {
   const broker = await startGuardedBroker(1, UNREACHED_REPORTS_PER_SECOND);
-  const credentials = guestCredentials({ ...broker.keysOf(0), clock: systemClock });
+  const credentials = guestCredentials({ ...broker.keysOf(0), clock: systemClock, readsOnce: true });
   return { ...broker, connect: () => connectPush(broker.address, credentials) };
 }
 
