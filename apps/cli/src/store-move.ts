@@ -43,9 +43,12 @@ export interface Moved {
 const PAGE = 1_000;
 const SETTLED_POLL_MS = 1_000;
 const TELL_EVERY = 100;
+/** A route that was set just before the command holds in all partitions so much later, milliseconds. */
+const ROUTED_WITHIN_MS = 3_000;
 
 export async function moveHosts(options: MoveOptions): Promise<Moved> {
   const { broker, cluster, rate, onProgress } = options;
+  const routedAtMs = performance.now() + ROUTED_WITHIN_MS;
   const places = [
     { url: options.from, prefix: options.fromPrefix },
     { url: options.to, prefix: options.toPrefix },
@@ -69,7 +72,7 @@ export async function moveHosts(options: MoveOptions): Promise<Moved> {
     const pace = (reports: number): Promise<void> => delay((reports * 1_000) / rate);
     for (const [i, hostId] of hostIds.entries()) {
       if (i % TELL_EVERY === 0) onProgress(`${i} of ${hostIds.length} hosts`);
-      const settled = await settledIn(cluster, there, hostId, options);
+      const settled = await settledIn(there, hostId, routedAtMs, options);
       if (typeof settled === 'string') {
         others.add(settled);
         moved.passedOver++;
@@ -102,16 +105,16 @@ async function allHosts(store: RedisStore): Promise<string[]> {
 
 /**
  * Waits until brokers write nothing more of the host to where it was before. The name of another storage
- * cluster: it belongs there.
+ * cluster: it belongs there, and still did at `routedAtMs`, monotonic.
  */
 async function settledIn(
-  cluster: string,
   there: string,
   hostId: string,
-  { broker, onProgress }: MoveOptions,
+  routedAtMs: number,
+  { broker, cluster, onProgress }: MoveOptions,
 ): Promise<MoveHostOptions['settled'] | string> {
   for (let polls = 0; ; polls++) {
-    const places = await broker.placesOf(hostId);
+    const places = await routedPlacesOf(hostId, routedAtMs, { broker, cluster });
     if (places.cluster !== cluster) return places.cluster;
     if (places.identity !== null && textOf(places.identity) !== there) {
       const detail = `--to is not where the brokers have ${cluster}: look at its server, database and prefix`;
@@ -122,6 +125,19 @@ async function settledIn(
       onProgress('waiting until brokers have packed what was reported before the route: up to a window');
     await delay(SETTLED_POLL_MS);
   }
+}
+
+/** Where a host seems to belong elsewhere too early, brokers are asked again. */
+async function routedPlacesOf(
+  hostId: string,
+  routedAtMs: number,
+  { broker, cluster }: Pick<MoveOptions, 'broker' | 'cluster'>,
+): Promise<HostPlaces> {
+  const earlyMs = routedAtMs - performance.now();
+  const places = await broker.placesOf(hostId);
+  if (places.cluster === cluster || earlyMs <= 0) return places;
+  await delay(earlyMs);
+  return broker.placesOf(hostId);
 }
 
 function textOf({ server, data }: NonNullable<HostPlaces['identity']>): string {
