@@ -47,8 +47,7 @@ const TELL_EVERY = 100;
 const ROUTED_WITHIN_MS = 3_000;
 
 export async function moveHosts(options: MoveOptions): Promise<Moved> {
-  const { broker, cluster, rate, onProgress } = options;
-  const routedAtMs = performance.now() + ROUTED_WITHIN_MS;
+  const { broker, cluster, rate } = options;
   const places = [
     { url: options.from, prefix: options.fromPrefix },
     { url: options.to, prefix: options.toPrefix },
@@ -70,9 +69,7 @@ export async function moveHosts(options: MoveOptions): Promise<Moved> {
     const moved = { hosts: 0, reports: 0, staying: [] as string[], passedOver: 0 };
     const others = new Set<string>();
     const pace = (reports: number): Promise<void> => delay((reports * 1_000) / rate);
-    for (const [i, hostId] of hostIds.entries()) {
-      if (i % TELL_EVERY === 0) onProgress(`${i} of ${hostIds.length} hosts`);
-      const settled = await settledIn(there, hostId, routedAtMs, options);
+    for await (const [hostId, settled] of settledHosts(hostIds, there, options)) {
       if (typeof settled === 'string') {
         others.add(settled);
         moved.passedOver++;
@@ -104,17 +101,38 @@ async function allHosts(store: RedisStore): Promise<string[]> {
 }
 
 /**
+ * Each host with what {@link settledIn} says of it. Those that seem to belong elsewhere while a new route may
+ * still be on its way are asked for again at the end.
+ */
+async function* settledHosts(
+  hostIds: readonly string[],
+  there: string,
+  options: MoveOptions,
+): AsyncGenerator<readonly [hostId: string, settled: MoveHostOptions['settled'] | string]> {
+  const routedAtMs = performance.now() + ROUTED_WITHIN_MS;
+  const doubtful: string[] = [];
+  for (const [i, hostId] of hostIds.entries()) {
+    if (i % TELL_EVERY === 0) options.onProgress(`${i} of ${hostIds.length} hosts`);
+    const isEarly = performance.now() < routedAtMs;
+    const settled = await settledIn(there, hostId, options);
+    if (isEarly && typeof settled === 'string') doubtful.push(hostId);
+    else yield [hostId, settled];
+  }
+  if (doubtful.length > 0) await delay(Math.max(0, routedAtMs - performance.now()));
+  for (const hostId of doubtful) yield [hostId, await settledIn(there, hostId, options)];
+}
+
+/**
  * Waits until brokers write nothing more of the host to where it was before. The name of another storage
- * cluster: it belongs there, and still did at `routedAtMs`, monotonic.
+ * cluster: it belongs there.
  */
 async function settledIn(
   there: string,
   hostId: string,
-  routedAtMs: number,
   { broker, cluster, onProgress }: MoveOptions,
 ): Promise<MoveHostOptions['settled'] | string> {
   for (let polls = 0; ; polls++) {
-    const places = await routedPlacesOf(hostId, routedAtMs, { broker, cluster });
+    const places = await broker.placesOf(hostId);
     if (places.cluster !== cluster) return places.cluster;
     if (places.identity !== null && textOf(places.identity) !== there) {
       const detail = `--to is not where the brokers have ${cluster}: look at its server, database and prefix`;
@@ -125,19 +143,6 @@ async function settledIn(
       onProgress('waiting until brokers have packed what was reported before the route: up to a window');
     await delay(SETTLED_POLL_MS);
   }
-}
-
-/** Where a host seems to belong elsewhere too early, brokers are asked again. */
-async function routedPlacesOf(
-  hostId: string,
-  routedAtMs: number,
-  { broker, cluster }: Pick<MoveOptions, 'broker' | 'cluster'>,
-): Promise<HostPlaces> {
-  const earlyMs = routedAtMs - performance.now();
-  const places = await broker.placesOf(hostId);
-  if (places.cluster === cluster || earlyMs <= 0) return places;
-  await delay(earlyMs);
-  return broker.placesOf(hostId);
 }
 
 function textOf({ server, data }: NonNullable<HostPlaces['identity']>): string {
