@@ -3,11 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { confStateOf, NO_DATA } from '@ringwatch/raft';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { SnapshotFiles } from './group/snapshot-files.ts';
 import { snapshotOf } from './group/snapshot-source.ts';
 import { MultiRaft } from './multi-raft.ts';
 import { MemoryHub } from './peers/memory-transport.ts';
+import type { PeerHandler } from './peers/peer-transport.ts';
 import { nodeLogDisk } from './wal/node-log-disk.ts';
 import { Wal } from './wal/wal.ts';
 
@@ -29,14 +30,17 @@ function cluster() {
       done();
     },
   };
+  const handlers = new Map<number, PeerHandler | undefined>();
   const nodes = IDS.map((nodeId): MultiRaft => {
     const shared = { clock, random: new SeededRandom(nodeId), onBroken: () => undefined };
     const sizes = { segmentBytes: 64 * 1024, limitBytes: 1024 * 1024 };
     const transport = hub.join(nodeId);
+    const start = vi.spyOn(transport, 'start');
     const disk = nodeLogDisk;
     const wal = Wal.open({ ...shared, ...sizes, disk, folder: join(folder, `${nodeId}`, 'wal') });
     const snapshots = new SnapshotFiles(disk, join(folder, `${nodeId}`, 'snapshots'));
     const raft = new MultiRaft({ ...shared, nodeId, wal, snapshots, transport, defer: later });
+    handlers.set(nodeId, start.mock.calls[0]?.[0]);
     transport.setPeers(new Map(IDS.filter((id) => id !== nodeId).map((id) => [id, 'hub'])));
     for (let id = 1; id <= GROUPS; id++) raft.open({ id, machine, members: confStateOf(IDS) });
     return raft;
@@ -47,7 +51,7 @@ function cluster() {
       for (let i = waiting.length; i > 0; i--) waiting.shift()?.();
     }
   };
-  return { hub, nodes, pass };
+  return { hub, nodes, handlers, pass };
 }
 
 test('when a node ends, all that it led is led again before an election could time out', async () => {
@@ -86,4 +90,17 @@ test('a read whose request is lost on its way is asked for again', async () => {
   for (const read of reads) void read.then(() => answered++);
   await pass(500);
   expect(answered).toBe(GROUPS);
+});
+
+test('nodes that find each other do not call an election while they wait for the end of one', async () => {
+  const { hub, nodes, handlers, pass } = cluster();
+  const [first, ...others] = nodes as [MultiRaft, ...MultiRaft[]];
+  const voted = others.flatMap((node) => [...node.groups()]);
+  for (const group of first.groups()) group.campaign();
+  for (const { nodeId } of others) handlers.get(nodeId)?.onReachable?.(first.nodeId);
+  while (voted.some(({ term }) => term < 2)) await pass(STEP_MS);
+  // Its disk is slow, say: they hear nothing of who has won.
+  for (const { nodeId } of others) hub.cut(first.nodeId, nodeId);
+  await pass(600);
+  expect(new Set(voted.map(({ term }) => term))).toEqual(new Set([2]));
 });

@@ -290,9 +290,7 @@ export class MultiRaft implements GroupContext {
     const turn = (staying.indexOf(this.nodeId) + group.id) % staying.length;
     // The first one waits a little, too: the others have to see the reset before it asks.
     const delayMs = turn * tickMs * heartbeatTicks + randomBelow(this.#options.random, Math.ceil(tickMs));
-    const { term } = group;
-    // In a later term this node has given its vote: that election should end.
-    this.#campaignAfter(group, delayMs, () => group.term === term);
+    this.#campaignAfter(group, delayMs);
   }
 
   /**
@@ -306,13 +304,14 @@ export class MultiRaft implements GroupContext {
       if (group.lead === NONE) this.#campaignAfter(group, randomBelow(this.#options.random, withinMs));
   }
 
-  /** Unless another member leads by then. */
-  #campaignAfter(group: RaftGroup, delayMs: number, isDue = (): boolean => true): void {
+  /** Unless another member leads by then. In a later term this node has voted: that election should end. */
+  #campaignAfter(group: RaftGroup, delayMs: number): void {
     if (this.#campaigning.has(group)) return;
+    const { term } = group;
     this.#campaigning.add(group);
     this.#options.clock.after(delayMs, () => {
       this.#campaigning.delete(group);
-      if (this.#closed || this.#broken !== undefined || group.lead !== NONE || !isDue()) return;
+      if (this.#closed || this.#broken !== undefined || group.lead !== NONE || group.term !== term) return;
       group.campaign();
     });
   }
