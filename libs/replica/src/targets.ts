@@ -131,7 +131,7 @@ export class Targets {
 
   /** All have everything up to here, or it was logged again later. */
   get flushed(): number {
-    return Math.min(...this.#places.map((place) => this.#reachOf(place)));
+    return Math.min(...this.#places.map((place) => this.#reachOf(place, positionOf(this.markOf(place)))));
   }
 
   /** Bytes of the log that wait for any cluster. */
@@ -302,13 +302,13 @@ export class Targets {
   }
 
   /** Up to here a place has everything, or finds it later in the log: a report and its copy wait once. */
-  #reachOf(place: string): number {
-    const position = this.#writerOf(place)?.position ?? positionOf(this.markOf(place));
+  #reachOf(place: string, position: number): number {
     return this.#carriers.get(clusterOf(place))?.copiedFrom(place, position) ?? position;
   }
 
   #waitingOf(place: string): number {
-    return this.#bytes.after(place, this.#reachOf(place));
+    const position = this.#writerOf(place)?.position ?? positionOf(this.markOf(place));
+    return this.#bytes.after(place, this.#reachOf(place, position));
   }
 
   /** What waits for several of its places waits once. */
