@@ -3,7 +3,7 @@
  * all that is read from it have them rounded, and what is compared is what is kept.
  *
  * 1. A report that the log has already is rounded as it was then: the same one again is a duplicate, also
- *    after its route has changed.
+ *    after its route has changed. If the deletion of its host comes between, it is kept so again.
  * 2. Counters stay as they are: what counts is how much they rise, and those digits come last.
  *
  * Tested by rounding.spec.ts and the simulation in libs/testing/src/replica-simulation. Hot path: it changes

@@ -71,13 +71,15 @@ export class ReportingHosts {
   async submit(report: Report): Promise<ReportStatus | undefined> {
     const leader = this.options.leader();
     if (leader === undefined || leader.isOver) return undefined;
+    const before = this.options.truth.hosts.get(report.hostId)?.get(report.timestamp)?.report;
     const block = new Block(encodeBlock([report]));
     const submitted = leader.replica.submit({ block, schemas: [report.schema], records: [block.start] });
     const outcome = await Promise.race([
       submitted.then(
         ({ statuses, index }) => {
           const status = statuses[0] as ReportStatus;
-          if (status === ReportStatus.accepted) this.#compareKept(report, index, leader.replica.state);
+          if (status === ReportStatus.accepted)
+            this.#compareKept(report, before, index, leader.replica.state);
           return status;
         },
         (error: unknown) => {
@@ -92,15 +94,20 @@ export class ReportingHosts {
     return outcome;
   }
 
-  /** The entry at `index` has a report with the digits that its route had there. */
-  #compareKept(report: Report, index: number, { routes }: PartitionState): void {
+  /**
+   * The entry at `index` has a report with the digits that its route had there. A repetition that the
+   * deletion of its host has overtaken may be kept as it was `before`.
+   */
+  #compareKept(report: Report, before: Report | undefined, index: number, { routes }: PartitionState): void {
     const { truth, counters, fail } = this.options;
     const { hostId, timestamp } = report;
     const kept = truth.hosts.get(hostId)?.get(timestamp);
     if (kept?.index !== index) return; // The host was deleted since.
     const digits = routes.digitsAt(hostId, index);
     if (digits !== undefined) counters.roundedReports++;
-    if (!sameReport(kept.report, asKept(report, digits)))
+    const isRepeated = before !== undefined && sameReport(kept.report, before);
+    const allowed = isRepeated ? [...routes.digitsOf(hostId)] : [digits];
+    if (!allowed.some((one) => sameReport(kept.report, asKept(report, one))))
       fail(`${hostId} at ${timestamp} is not kept with ${digits ?? 'all'} digits`);
   }
 
