@@ -4,7 +4,7 @@ import { NUMBER_BYTES_MAX, writeNumber } from './decimal-text.ts';
 
 function textOf(value: number): string {
   const out = Buffer.alloc(NUMBER_BYTES_MAX + 1);
-  return out.toString('latin1', 1, writeNumber(out, 1, value));
+  return out.toString('latin1', 1, writeNumber(new DataView(out.buffer, out.byteOffset), 1, value));
 }
 
 const anyDecimal = fc

@@ -21,59 +21,70 @@ const GROUP = 1e9;
 const ZERO = 48;
 const MINUS = 45;
 const POINT = 46;
+/** The texts from `00` to `99`, the first digit in the high byte. */
+const PAIRS = Uint16Array.from({ length: 100 }, (_, n) => ((ZERO + n / 10) << 8) | (ZERO + (n % 10)));
 
 /** Writes `value` from `at` on. @returns where it ends. */
-export function writeNumber(out: Uint8Array, at: number, value: number): number {
+export function writeNumber(out: DataView, at: number, value: number): number {
   const size = Math.abs(value);
   if (size < EXACT_MAX) {
     const from = value < 0 || Object.is(value, -0) ? writeByte(out, at, MINUS) : at;
-    if (Math.floor(size) === size) return writeInteger(out, from, size);
-    const end = writeDecimal(out, from, size);
-    if (end > 0) return end;
+    const whole = Math.floor(size);
+    const decimals = whole === size ? 0 : countDecimals(size);
+    if (decimals >= 0) {
+      const point = writeInteger(out, from, whole);
+      if (decimals === 0) return point;
+      const fraction = Math.floor((size - whole) * (POWERS[decimals] as number) + 0.5);
+      return writeDigits(out, writeByte(out, point, POINT), fraction, decimals);
+    }
   }
-  const text = String(value);
-  for (let i = 0; i < text.length; i++) out[at + i] = text.charCodeAt(i);
+  return writeAscii(out, at, String(value));
+}
+
+/** @returns where it ends. */
+export function writeAscii(out: DataView, at: number, text: string): number {
+  for (let i = 0; i < text.length; i++) out.setUint8(at + i, text.charCodeAt(i));
   return at + text.length;
 }
 
-/** @returns where it ends; 0 when the text is longer, or another one. */
-function writeDecimal(out: Uint8Array, at: number, size: number): number {
-  for (let decimals = 1; decimals <= DECIMALS_MAX; decimals++) {
+/** Of a number that has some; -1 when its text is longer, or another one. */
+function countDecimals(size: number): number {
+  for (let decimals = 2; decimals <= DECIMALS_MAX; decimals += 2) {
     const power = POWERS[decimals] as number;
     const digits = Math.floor(size * power + 0.5);
-    if (digits >= EXACT_MAX) return 0;
-    if (digits / power !== size) continue;
-    const whole = Math.floor(digits / power);
-    const point = writeInteger(out, at, whole);
-    return writeDigits(out, writeByte(out, point, POINT), digits - whole * power, decimals);
+    if (digits >= EXACT_MAX) return -1;
+    if (digits / power === size) return Math.floor(digits / 10) * 10 === digits ? decimals - 1 : decimals;
   }
-  return 0;
+  return -1;
 }
 
-function writeInteger(out: Uint8Array, at: number, integer: number): number {
-  if (integer < GROUP) return writeDigits(out, at, integer, countDigits(integer));
+function writeInteger(out: DataView, at: number, integer: number): number {
+  if (integer < GROUP) return writeDigits(out, at, integer, countDigits(integer | 0));
   const high = Math.floor(integer / GROUP);
-  return writeDigits(out, writeInteger(out, at, high), integer - high * GROUP, GROUP_DIGITS);
+  const middle = writeDigits(out, at, high, countDigits(high | 0));
+  return writeDigits(out, middle, integer - high * GROUP, GROUP_DIGITS);
 }
 
-/** The last `count` digits of an integer below {@link GROUP}. */
-function writeDigits(out: Uint8Array, at: number, integer: number, count: number): number {
+/** An integer below {@link GROUP} in `count` digits. */
+function writeDigits(out: DataView, at: number, integer: number, count: number): number {
   let rest = integer | 0;
-  for (let i = at + count - 1; i >= at; i--) {
-    const tens = (rest / 10) | 0;
-    out[i] = ZERO + rest - tens * 10;
-    rest = tens;
+  let end = at + count;
+  for (; end - at > 1; end -= 2) {
+    const hundreds = (rest / 100) | 0;
+    out.setUint16(end - 2, PAIRS[rest - hundreds * 100] as number);
+    rest = hundreds;
   }
+  if (end > at) out.setUint8(at, ZERO + rest);
   return at + count;
 }
 
 function countDigits(integer: number): number {
-  let count = 1;
-  for (let power = 10; power <= integer; power *= 10) count++;
-  return count;
+  if (integer < 1e4) return integer < 100 ? (integer < 10 ? 1 : 2) : integer < 1e3 ? 3 : 4;
+  if (integer < 1e6) return integer < 1e5 ? 5 : 6;
+  return integer < 1e8 ? (integer < 1e7 ? 7 : 8) : 9;
 }
 
-function writeByte(out: Uint8Array, at: number, byte: number): number {
-  out[at] = byte;
+function writeByte(out: DataView, at: number, byte: number): number {
+  out.setUint8(at, byte);
   return at + 1;
 }
