@@ -15,7 +15,9 @@ test('a command has the bytes that ioredis gives it', () => {
   fc.assert(
     fc.property(fc.array(anyArgument, { maxLength: 120, size: 'max' }), (args) => {
       const theirs = Buffer.from(new Command('evalsha', args).toWritable({}));
-      expect(new BulkCommand('evalsha', args).toWritable().toString('hex')).toBe(theirs.toString('hex'));
+      expect(new BulkCommand('evalsha', args, null).toWritable().toString('hex')).toBe(
+        theirs.toString('hex'),
+      );
     }),
   );
 });

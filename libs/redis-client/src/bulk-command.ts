@@ -14,18 +14,28 @@ const UNIT_BYTES_MAX = 3;
 const [ARRAY, BULK, CR, LF, ZERO] = [0x2a, 0x24, 0x0d, 0x0a, 0x30];
 
 export class BulkCommand extends Command {
+  constructor(name: string, args: readonly (string | Buffer | number)[], replyEncoding: 'utf8' | null) {
+    // It would copy and look through them several times.
+    super(name, [], { replyEncoding });
+    this.args = args.map((arg) => (typeof arg === 'number' ? textOf(arg) : arg));
+  }
+
   override toWritable(): Buffer {
-    // `Command` has made texts of all others.
-    const parts = [this.name, ...(this.args as (string | Buffer)[])];
-    let bytesMax = FRAME_BYTES_MAX;
+    const parts = this.args as readonly (string | Buffer)[];
+    let bytesMax = 2 * FRAME_BYTES_MAX + this.name.length;
     for (const part of parts)
       bytesMax += FRAME_BYTES_MAX + (typeof part === 'string' ? part.length * UNIT_BYTES_MAX : part.length);
     const out = Buffer.allocUnsafe(bytesMax);
-    let at = writeLength(out, 0, ARRAY, parts.length);
+    let at = writeText(out, writeLength(out, 0, ARRAY, parts.length + 1), this.name);
     for (const part of parts)
       at = typeof part === 'string' ? writeText(out, at, part) : writeBytes(out, at, part);
     return out.subarray(0, at);
   }
+}
+
+/** Redis reads no exponent in an integer. */
+function textOf(number: number): string {
+  return String(Number.isInteger(number) && !Number.isSafeInteger(number) ? BigInt(number) : number);
 }
 
 function writeText(out: Buffer, from: number, text: string): number {

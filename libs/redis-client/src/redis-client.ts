@@ -197,7 +197,7 @@ export class RedisClient {
 
   async #exec(server: Redis, commands: readonly KeyedCommand[]): Promise<RedisReply[]> {
     const made = commands.map(({ name, args, isBinary = false }, pipelineIndex) => {
-      const command = new BulkCommand(name, [...args], { replyEncoding: isBinary ? null : 'utf8' });
+      const command = new BulkCommand(name, args, isBinary ? null : 'utf8');
       // By this ioredis fails the rest at once when a connection is cut between their replies.
       return Object.assign(command, { pipelineIndex });
     });
