@@ -124,7 +124,8 @@ export class RedisWindows {
   async merge(options: WriteOptions, untilMs: number): Promise<void> {
     const { clock, client } = this.link;
     const overSince = clock.nowMs() / 1_000 - SETTLED_SECONDS - this.windowSeconds;
-    const due = [...this.#unmerged].filter(([, { window }]) => window <= overSince);
+    const due: (readonly [key: string, batch: Batch])[] = [];
+    this.#unmerged.forEach((batch, key) => batch.window <= overSince && due.push([key, batch]));
     while (due.length > 0 && clock.monotonicMs() < untilMs) {
       const together = due.splice(0, MERGED_TOGETHER);
       const replies = await client.send(
@@ -252,10 +253,7 @@ export class RedisWindows {
     if (last !== undefined && last.window > window) return;
     this.#known.delete(hostId);
     this.#known.set(hostId, { window, known: { bytes, end }, newest });
-    for (const oldest of this.#known.keys()) {
-      if (this.#known.size <= KNOWN_MAX) break;
-      this.#known.delete(oldest);
-    }
+    if (this.#known.size > KNOWN_MAX) this.#known.delete(this.#known.keys().next().value as string);
     if (isAppended && this.#unmerged.size < UNMERGED_MAX)
       this.#unmerged.set(this.link.keys.chunk(hostId, window), batch);
   }
