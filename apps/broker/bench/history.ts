@@ -19,6 +19,7 @@ import {
 import { digestOf, madeUpReports, madeUpSchema, METRICS } from '@ringwatch/metrics/fake';
 import { RedisHistory, RedisStore, type MetricsStore } from '@ringwatch/metrics-store';
 import { chunkWindowStart, CHUNK_WINDOW_SECONDS } from '@ringwatch/redis-keyspace';
+import { preferSpeed } from '@ringwatch/service';
 import { Redis } from 'ioredis';
 import { startRedis, startVictoriaMetrics } from '../../../tools/services/index.mjs';
 import { hourInPrometheus } from './beside-prometheus.ts';
@@ -57,6 +58,7 @@ const SHAPES: Readonly<Record<string, Shape>> = {
   },
 };
 
+preferSpeed(); // As a broker does, whose reads these are.
 const hours = Number(process.argv[2] ?? 24);
 const end = chunkWindowStart(Date.now() / 1_000);
 const server = await startRedis();
