@@ -8,6 +8,11 @@ import type { Outcome } from './submissions.ts';
 
 /** New reports are refused when this part of the log's share waits for their cluster. */
 export const FILL_MAX = 0.8;
+/** From this part on senders are slowed down. */
+const PACED_FILL = 0.5;
+/** Halfway from there to the refusal, and at most. */
+const PACE_MS = 100;
+const PACE_MS_MAX = 500;
 
 export interface Admission {
   /** What is taken; undefined: nothing. */
@@ -16,6 +21,15 @@ export interface Admission {
   readonly fill: number;
   /** The outcome of all that were asked for, from that of those that are taken; undefined: it is the same. */
   readonly outcomeOf?: (taken: Outcome) => Outcome;
+}
+
+/**
+ * How much later an outcome is told, milliseconds: senders wait for it before they send much more, and the
+ * store keeps up. It rises steeply towards the refusal, after which they would pause for seconds.
+ */
+export function paceMsOf(fill: number): number {
+  if (fill <= PACED_FILL) return 0;
+  return Math.min(PACE_MS_MAX, (PACE_MS * (fill - PACED_FILL)) / Math.max(0, FILL_MAX - fill));
 }
 
 /** @param fillOf the part of the log's share that waits for a cluster. */

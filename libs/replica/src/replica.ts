@@ -20,7 +20,7 @@ import {
   type PartitionSettings,
   type PartitionState,
 } from '@ringwatch/partition';
-import { admit, FILL_MAX } from './admission.ts';
+import { admit, FILL_MAX, paceMsOf } from './admission.ts';
 import type { EntryCache } from './entry-cache.ts';
 import { Feed } from './feed.ts';
 import { FleetQuery } from './fleet-query.ts';
@@ -62,12 +62,6 @@ export interface ReplicaOptions {
 
 const RETAINED_MS = 15 * 60_000;
 const HOST_RETENTION_MS = 15 * 86_400_000;
-/**
- * From this part of the log's share on that waits for the target the outcome is told later, up to this long:
- * senders wait for it before they send much more, and the target keeps up.
- */
-const PACED_FILL = 0.5;
-const PACE_MS_MAX = 250;
 const RETRY_BASE_MS = 5_000;
 const RETRY_SPREAD_MS = 10_000;
 
@@ -322,8 +316,8 @@ export class Replica {
     }
     const submitted = this.#leader.submit(taken);
     const outcome = outcomeOf === undefined ? submitted : submitted.then(outcomeOf);
-    if (fill <= PACED_FILL) return outcome;
-    const paceMs = (PACE_MS_MAX * (fill - PACED_FILL)) / (FILL_MAX - PACED_FILL);
+    const paceMs = paceMsOf(fill);
+    if (paceMs === 0) return outcome;
     return outcome.then((told) => sleep(this.#options.clock, paceMs).then(() => told));
   }
 
