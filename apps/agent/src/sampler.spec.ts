@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { sleep } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { sampleEvery } from './sampler.ts';
@@ -52,6 +52,15 @@ describe('sampling', () => {
     await clock.advance(2_000);
     await stop();
     expect(stampsOf(measured)).toEqual([1, 2, -3_597, -3_596]);
+  });
+
+  test('a timer that is a moment early costs no measurement', async () => {
+    const { clock, measured, stop } = scene(START_MS);
+    await clock.advance(1_999);
+    vi.spyOn(clock, 'nowMs').mockReturnValueOnce(START_MS + 1_999);
+    await clock.advance(1_001);
+    await stop();
+    expect(stampsOf(measured)).toEqual([1, 2, 3]);
   });
 
   test('a measurement that outlasts its interval is never overlapped by the next', async () => {

@@ -19,13 +19,17 @@ export async function sampleEvery(
 ): Promise<void> {
   let lastMs = Number.NEGATIVE_INFINITY;
   let lastMonotonicMs = clock.monotonicMs() - intervalMs;
+  let nowMs = clock.nowMs();
   while (!signal.aborted) {
-    await sleep(clock, Math.ceil(intervalMs - (clock.nowMs() % intervalMs)), signal);
-    const slotMs = Math.floor(clock.nowMs() / intervalMs) * intervalMs;
+    await sleep(clock, Math.ceil(intervalMs - (nowMs % intervalMs)), signal);
+    // Read once: after a timer that was early, a second look may be past the moment, and wait for the next.
+    nowMs = clock.nowMs();
+    const slotMs = Math.floor(nowMs / intervalMs) * intervalMs;
     if (signal.aborted || (slotMs <= lastMs && lastMs - slotMs < STEP_BACK_MAX_MS)) continue;
     const seconds = (clock.monotonicMs() - lastMonotonicMs) / 1_000;
     lastMs = slotMs;
     lastMonotonicMs = clock.monotonicMs();
     await measure(slotMs / 1_000, seconds);
+    nowMs = clock.nowMs();
   }
 }
