@@ -24,6 +24,7 @@ export const OWN_COLUMNS = 3;
 const OWN = { timestamps: 0, intervals: 1, marks: 2 } as const;
 const HASH_AT = 14;
 const HASH_BYTES = 16;
+const HEX_DIGITS = '0123456789abcdef';
 
 export class Chunk {
   /** Reports in it. */
@@ -34,7 +35,7 @@ export class Chunk {
   readonly lifetimeSeconds: number;
   readonly #view: DataView;
   /** Where each column begins, those of {@link OWN_COLUMNS} first; the last is where the labels do. */
-  readonly #starts: Int32Array;
+  readonly #starts: readonly number[];
 
   /**
    * @param checksum CRC-32; that of `node:zlib` is faster than the default.
@@ -109,14 +110,14 @@ export class Chunk {
     throw damaged(`column ${column} cannot be read`);
   }
 
-  #readDirectory(end: number): Int32Array {
-    const starts = new Int32Array(OWN_COLUMNS + this.columns + 1);
+  #readDirectory(end: number): number[] {
+    const starts = [0];
     const from = new ByteReader(this.#view, CHUNK_HEADER_BYTES);
     let bytes = 0;
     try {
-      for (let i = 1; i < starts.length && bytes <= end; i++) {
+      for (let i = 0; i < OWN_COLUMNS + this.columns && bytes <= end; i++) {
         bytes += from.varint();
-        starts[i] = bytes;
+        starts.push(bytes);
       }
     } catch {
       throw damaged('its directory cannot be read');
@@ -151,10 +152,13 @@ function endOfChunk(value: Uint8Array, at: number): number {
 
 /** Hex hash of the schema that the columns of a chunk mean, which need not be whole. */
 export function chunkSchemaHash(bytes: Uint8Array): string {
-  let hash = '';
-  for (const byte of bytes.subarray(HASH_AT, HASH_AT + HASH_BYTES))
-    hash += byte.toString(16).padStart(2, '0');
-  return hash;
+  // Made at once: a string that grew by parts is copied when it is first looked up.
+  const digits: number[] = [];
+  for (let at = HASH_AT; at < Math.min(HASH_AT + HASH_BYTES, bytes.length); at++) {
+    const byte = bytes[at] as number;
+    digits.push(HEX_DIGITS.charCodeAt(byte >> 4), HEX_DIGITS.charCodeAt(byte & 15));
+  }
+  return String.fromCharCode(...digits);
 }
 
 /** Bytes of the chunk that begins at `at`. @throws {Fault} as {@link Chunk}. */

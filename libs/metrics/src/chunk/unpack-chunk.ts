@@ -9,6 +9,9 @@ import { MetricSelection } from '../select.ts';
 import { Chunk } from './chunk.ts';
 import { ROWS_MAX } from './column-format.ts';
 
+const timestamps = new Float64Array(ROWS_MAX);
+const intervals = new Float64Array(ROWS_MAX);
+const marks = new Float64Array(ROWS_MAX);
 const values = new Float64Array(ROWS_MAX);
 const ALL = new MetricSelection([]);
 
@@ -37,12 +40,12 @@ export function unpackReports(
 ): Report[] {
   if (chunk.schemaHash !== full.hash || chunk.columns !== full.keys.length)
     throw new Fault('data_loss', 'a chunk is of another schema', { reason: 'chunk_damaged' });
-  const timestamps = chunk.timestamps();
-  const from = firstFrom(timestamps, start);
-  const until = firstFrom(timestamps, end);
+  chunk.timestamps(timestamps);
+  const from = firstFrom(start, chunk.rows);
+  const until = firstFrom(end, chunk.rows);
   if (from >= until) return [];
-  const intervals = chunk.intervals();
-  const marks = chunk.marks();
+  chunk.intervals(intervals);
+  chunk.marks(marks);
   const labels = chunk.labels.map((text) => decodeLabels(Buffer.from(text)));
   const { schema, columns } = select.of(full);
   const memory = valuesOf(chunk, columns, from, until);
@@ -75,10 +78,10 @@ function valuesOf(chunk: Chunk, columns: readonly number[], from: number, until:
   return matrix.buffer;
 }
 
-/** The first row that is not before `timestamp`. */
-function firstFrom(timestamps: Float64Array, timestamp: number): number {
+/** The first of so many rows that is not before `timestamp`. */
+function firstFrom(timestamp: number, rows: number): number {
   let low = 0;
-  let high = timestamps.length;
+  let high = rows;
   while (low < high) {
     const middle = (low + high) >>> 1;
     if ((timestamps[middle] as number) < timestamp) low = middle + 1;
