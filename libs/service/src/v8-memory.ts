@@ -34,9 +34,13 @@ export function preferMemory(): void {
  * half of the time for 50 to 100 ms. Left alone V8 begins that for each megabyte that stays, in a broker with
  * 5,000 reports a second every other second. Buffers count as a part of the heap: else each 64 MB of new
  * ones begin a collection, under full load more than one a second.
+ *
+ * Every object begins young. Left alone V8 sees that the reports of a summary live long, and from then on
+ * makes those of each query old as well: a long read then takes nearly twice the time.
  */
 export function preferSpeed(): void {
   setFlagsFromString('--heap-growing-percent=100');
+  setFlagsFromString('--no-allocation-site-pretenuring');
   // An older V8 would print that it does not know this one.
   if (Number.parseInt(process.versions.node, 10) >= 24)
     setFlagsFromString('--external-memory-accounted-in-global-limit');
