@@ -11,7 +11,6 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { threadId } from 'node:worker_threads';
 
 const READY_TIMEOUT_MS = 15_000;
 const PROBE_INTERVAL_MS = 20;
@@ -28,12 +27,12 @@ process.once('exit', () => {
 const PORT_MIN = 11_000;
 const PORT_MAX = 19_999;
 /**
- * Each process looks in a part of them: one that restarts a server finds its port as it was, although others
- * look for ports at the same time.
+ * Each process has a part of them to itself: one that restarts a server finds its port as it was, although
+ * others look for ports at the same time. It holds the part by listening on the first of them.
  */
 const PART = 300;
 const PARTS = (PORT_MAX + 1 - PORT_MIN) / PART;
-const first = PORT_MIN + ((process.pid + threadId) % PARTS) * PART;
+let ownPart;
 /** Goes round: a port is handed out again when all others have been. */
 let next = randomInt(PART);
 
@@ -43,18 +42,34 @@ let next = randomInt(PART);
  * @throws when all are taken.
  */
 export async function freePort() {
+  const first = await (ownPart ??= takePart());
   for (let tries = 0; tries < PART; tries++) {
     const port = first + (next++ % PART);
-    if (await isFree(port)) return port;
+    const server = await listenOn(port);
+    if (server !== undefined) return new Promise((resolve) => server.close(() => resolve(port)));
   }
   throw new Error(`no port from ${first} to ${first + PART - 1} is free`);
 }
 
-function isFree(port) {
+/** The first port of a part that is this process's until it ends. */
+async function takePart() {
+  const from = randomInt(PARTS);
+  for (let i = 0; i < PARTS; i++) {
+    const first = PORT_MIN + ((from + i) % PARTS) * PART;
+    const server = await listenOn(first);
+    if (server === undefined) continue;
+    server.unref();
+    return first;
+  }
+  throw new Error(`other processes hold all ports from ${PORT_MIN} to ${PORT_MAX}`);
+}
+
+/** Undefined when the port is taken. */
+function listenOn(port) {
   return new Promise((resolve) => {
-    const server = createServer();
-    server.on('error', () => resolve(false));
-    server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)));
+    const server = createServer((socket) => socket.destroy());
+    server.on('error', () => resolve(undefined));
+    server.listen(port, '127.0.0.1', () => resolve(server));
   });
 }
 

@@ -6,3 +6,15 @@ test('a process that starts many servers finds ports for all, and the same one l
   while (ports.length < 700) ports.push(await freePort());
   for (let i = 0; i + 200 < ports.length; i++) expect(ports.slice(i + 1, i + 200)).not.toContain(ports[i]);
 });
+
+test('of many that look for ports at the same time no two find the same', async () => {
+  const found = await Promise.all(
+    ['a', 'b', 'c'].map(async (copy) => {
+      const other = (await import(/* @vite-ignore */ `./server-process.mjs?${copy}`)) as {
+        freePort: typeof freePort;
+      };
+      return new Set(await Promise.all(Array.from({ length: 200 }, other.freePort)));
+    }),
+  );
+  expect(new Set(found.flatMap((ports) => [...ports])).size).toBe(600);
+});
