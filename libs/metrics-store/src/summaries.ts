@@ -28,6 +28,7 @@ import {
   summaryOf,
   type Hours,
   type HostSummary,
+  type Directory,
   type HostTable,
   type MetricSelection,
   type Report,
@@ -243,13 +244,14 @@ export class Summaries {
     return hours.sort((a, b) => a.start - b.start);
   }
 
-  async #directories(
-    windows: readonly number[],
-  ): Promise<(ReturnType<typeof decodeDirectory> | undefined)[]> {
+  async #directories(windows: readonly number[]): Promise<(Directory | undefined)[]> {
     const stored = await this.options.values.read(
       windows.map((window) => ({ place: this.#placeOf(window) })),
     );
-    return stored.map((bytes) => (bytes === undefined || !this.#isOurs(bytes) ? undefined : decoded(bytes)));
+    const directories: (Directory | undefined)[] = [];
+    for (const bytes of stored)
+      directories.push(bytes && this.#isOurs(bytes) ? decoded(bytes, directories.at(-1)) : undefined);
+    return directories;
   }
 
   /** Host by host, from what the store has. */
@@ -355,9 +357,9 @@ export class Summaries {
 }
 
 /** One that cannot be read is as good as none: it is made again. */
-function decoded(bytes: Uint8Array): ReturnType<typeof decodeDirectory> | undefined {
+function decoded(bytes: Uint8Array, like: Directory | undefined): Directory | undefined {
   try {
-    return decodeDirectory(bytes);
+    return decodeDirectory(bytes, like);
   } catch {
     return undefined;
   }

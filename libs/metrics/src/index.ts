@@ -87,6 +87,7 @@ export {
   type Hours,
   type HourTable,
   type HostSummary,
+  type Directory,
   type HostTable,
   type WindowValues,
 } from './summary/summary-values.ts';

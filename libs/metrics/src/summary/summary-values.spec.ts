@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { madeUpReports } from '../fake.ts';
 import { schemaOf } from '../schema.ts';
@@ -51,6 +52,26 @@ test('a window has a table for each schema, of 512 hosts at most', () => {
   const byName = new Map(found.map((host) => [host.hostId, host.summary]));
   expect(byName.size).toBe(601);
   for (const { hostId, summary: wanted } of [other, ...hosts]) expect(byName.get(hostId)).toEqual(wanted);
+});
+
+test('a directory is read the same beside whatever other one, and shares the names of equal hosts', () => {
+  const summaries = [summary(1, ['a']), summary(2, ['a', 'b'])];
+  const hosts = fc.subarray(['a', 'aa', 'ab', 'b', 'c', 'cc']);
+  const directoryOf = (hostIds: readonly string[]): Buffer => {
+    const summarised = hostIds.map((hostId) => ({
+      hostId,
+      summary: summaries[hostId.length - 1] as Summary,
+    }));
+    return encodeWindow(summarised, HEAD, 1).directory;
+  };
+  fc.assert(
+    fc.property(hosts, hosts, (some, others) => {
+      const [bytes, like] = [directoryOf(some), decodeDirectory(directoryOf(others))];
+      expect(decodeDirectory(bytes, like)).toEqual(decodeDirectory(bytes));
+      expect(decodeDirectory(directoryOf(others), like).tables[0]?.hostIds).toBe(like.tables[0]?.hostIds);
+    }),
+    { numRuns: 1_000 },
+  );
 });
 
 test('a window without reports has an empty directory', () => {

@@ -46,6 +46,13 @@ export interface HostTable {
   readonly head: TableHead;
 }
 
+/** What a window has. */
+export interface Directory {
+  /** See {@link encodeWindow}. */
+  readonly index: number;
+  readonly tables: readonly (HostTable & { readonly storedNames: Uint8Array })[];
+}
+
 /** What a directory begins with, and the mark of an hour is: the version, and by which log it was made. */
 export function summaryHead(log: number): Buffer {
   const head = Buffer.alloc(HEAD_BYTES);
@@ -130,23 +137,30 @@ function unsealed(bytes: Uint8Array): ByteReader {
   return new ByteReader(view, 1);
 }
 
-/** @throws {Fault} `data_loss` for bytes that were changed, `unimplemented` for another version. */
-export function decodeDirectory(bytes: Uint8Array): {
-  readonly index: number;
-  readonly tables: readonly HostTable[];
-} {
+/**
+ * @param like that of another window: where it has the same hosts, their names are not read again.
+ * @throws {Fault} `data_loss` for bytes that were changed, `unimplemented` for another version.
+ */
+export function decodeDirectory(bytes: Uint8Array, like?: Directory): Directory {
   const from = unsealed(bytes);
   from.at = HEAD_BYTES;
   return checked(() => {
     const index = from.varint();
-    const tables: HostTable[] = [];
+    const tables: Directory['tables'][number][] = [];
     for (let left = from.varint(); left > 0; left--) {
       const head = new TableHead(bytes, from.at);
-      from.at = head.end;
-      tables.push({ hostIds: readNames(from, bytes, head.rows), head });
+      const known = like?.tables[tables.length];
+      const isSame = known?.head.rows === head.rows && hasAt(bytes, head.end, known.storedNames);
+      from.at = head.end + (isSame ? known.storedNames.length : 0);
+      const hostIds = isSame ? known.hostIds : readNames(from, bytes, head.rows);
+      tables.push({ hostIds, head, storedNames: bytes.subarray(head.end, from.at) });
     }
     return { index, tables };
   });
+}
+
+function hasAt(bytes: Uint8Array, at: number, part: Uint8Array): boolean {
+  return Buffer.compare(bytes.subarray(at, at + part.length), part) === 0;
 }
 
 function readNames(from: ByteReader, bytes: Uint8Array, count: number): string[] {
