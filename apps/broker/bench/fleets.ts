@@ -6,10 +6,11 @@ import type { HostRecord } from '@ringwatch/partition';
 import { FleetQuery, type StorageTarget } from '@ringwatch/replica';
 
 export const LOG = 'bench';
+/** A day more than is read: nothing expires meanwhile. */
+export const RETENTION_MS = 16 * 86_400_000;
 const HOUR = 3_600;
 const WINDOW = 600;
 const STEP_SECONDS = 10;
-const DAY_MS = 86_400_000;
 const PARTITIONS = 64;
 /** Hosts are this many, over and over. */
 const HISTORIES = 50;
@@ -32,7 +33,7 @@ export interface SummarisedSpan {
 /** Makes the summaries of all windows, as partitions do. */
 export async function summarise(store: RedisHistory, span: SummarisedSpan): Promise<void> {
   const { hostIds, partitions, start, end } = span;
-  const common = { index: 1, lifetimeMs: 15 * DAY_MS };
+  const common = { index: 1, lifetimeMs: RETENTION_MS };
   for (let partition = 0; partition < partitions; partition++) {
     const own = hostIds.filter((_, i) => i % partitions === partition);
     const summaries = store.summariesOf(partition, LOG);
@@ -66,7 +67,7 @@ export async function printFleets(
       const reports = some.flatMap((hostId, i): Report[] =>
         (histories[i % HISTORIES] as Report[]).map((report) => ({ ...report, hostId })),
       );
-      await store.write(reports, { retentionMs: 15 * DAY_MS });
+      await store.write(reports, { retentionMs: RETENTION_MS });
       hostIds.push(...some);
     }
     const begunMs = performance.now();
@@ -107,7 +108,7 @@ async function timeOfAverage(
       read: (...asked: [readonly number[], MetricSelection]) =>
         store.summariesOf(partition, LOG).read(...asked),
     };
-    const target = { summaries, retentionMs: () => 15 * DAY_MS } as unknown as StorageTarget;
+    const target = { summaries, retentionMs: () => RETENTION_MS } as unknown as StorageTarget;
     const fleet = new FleetQuery({
       query: { range: async () => ({ reports: [], nextStart: undefined, missing: [], stalenessMs: 0 }) },
       placeOf: () => ({ target, mark: () => undefined }),

@@ -1,13 +1,12 @@
-/** One metric of one host over all the time that reports are kept. */
+/** One metric of one host over all the time that reports are kept by default. */
 import { MetricSelection, ReportAggregator } from '@ringwatch/metrics';
 import { madeUpReports, madeUpSchema } from '@ringwatch/metrics/fake';
 import type { RedisHistory } from '@ringwatch/metrics-store';
 import { HourQuery, type StorageTarget } from '@ringwatch/replica';
-import { LOG, summarise, type Print } from './fleets.ts';
+import { LOG, RETENTION_MS, summarise, type Print } from './fleets.ts';
 
 const HOUR = 3_600;
 const STEP_SECONDS = 10;
-const RETENTION_MS = 15 * 86_400_000;
 const WRITTEN_TOGETHER = 8_640;
 const READS = 31;
 const TARGETS = { reports: 80, hours: 10 };
@@ -19,8 +18,7 @@ export async function printLongRange(
   print: Print,
 ): Promise<void> {
   const end = Math.floor(now / HOUR) * HOUR;
-  // The first hour may expire meanwhile.
-  const hours = days * 24 - 1;
+  const hours = days * 24;
   const start = end - hours * HOUR;
   const rows = (end - start) / STEP_SECONDS;
   const reports = madeUpReports({ host: 1, start, rows, stepSeconds: STEP_SECONDS });
