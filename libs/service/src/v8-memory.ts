@@ -36,7 +36,7 @@ export function preferMemory(): void {
  * ones begin a collection, under full load more than one a second.
  *
  * Every object begins young. Left alone V8 sees that the reports of a summary live long, and from then on
- * makes those of each query old as well: a long read then takes nearly twice the time.
+ * makes those of each query old as well: a long read then takes half as long again.
  */
 export function preferSpeed(): void {
   setFlagsFromString('--heap-growing-percent=100');

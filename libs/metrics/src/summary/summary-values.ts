@@ -46,11 +46,16 @@ export interface HostTable {
   readonly head: TableHead;
 }
 
+interface ListedTable extends HostTable {
+  /** Its {@link hostIds} as they are stored: to know them again in another directory. */
+  readonly storedNames: Uint8Array;
+}
+
 /** What a window has. */
 export interface Directory {
   /** See {@link encodeWindow}. */
   readonly index: number;
-  readonly tables: readonly (HostTable & { readonly storedNames: Uint8Array })[];
+  readonly tables: readonly ListedTable[];
 }
 
 /** What a directory begins with, and the mark of an hour is: the version, and by which log it was made. */
@@ -146,7 +151,7 @@ export function decodeDirectory(bytes: Uint8Array, like?: Directory): Directory 
   from.at = HEAD_BYTES;
   return checked(() => {
     const index = from.varint();
-    const tables: Directory['tables'][number][] = [];
+    const tables: ListedTable[] = [];
     for (let left = from.varint(); left > 0; left--) {
       const head = new TableHead(bytes, from.at);
       const known = like?.tables[tables.length];
