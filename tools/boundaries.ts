@@ -9,11 +9,11 @@ export type Layer = (typeof LAYERS)[number];
 
 /** Arrows point inward only; no package imports an app. */
 export const MAY_IMPORT: Readonly<Record<Layer, readonly Layer[]>> = {
-  core: ['core'],
-  contract: [],
-  // Benches and build configuration use tools; what is shipped cannot, see tools/tidy/own-folder.ts.
+  // Specs, benches and build configuration use tools; shipped code cannot, see tools/tidy/own-folder.ts.
+  core: ['core', 'tool'],
+  contract: ['tool'],
   adapter: ['core', 'contract', 'adapter', 'tool'],
-  edge: ['core'],
+  edge: ['core', 'tool'],
   test: ['core', 'contract', 'adapter', 'edge', 'test', 'tool'],
   app: ['core', 'contract', 'adapter', 'edge', 'tool'],
   'system-test': ['core', 'contract', 'adapter', 'edge', 'test', 'tool'],

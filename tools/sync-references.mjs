@@ -44,7 +44,7 @@ function filesOf({ folder, pkg }, all) {
   const extendsBase = '../../tsconfig.base.json';
   const dom = pkg.name === `${SCOPE}dashboard`;
   const extra = BROWSER_OPTIONS[pkg.name] ?? {};
-  const specs = dom ? ['src/**/*.spec.ts', 'src/**/*.spec.tsx'] : ['src/**/*.spec.ts'];
+  const specs = ['src/**/*.spec.ts', dom ? 'src/**/*.spec.tsx' : 'src/**/*.suite.ts'];
   const sources = dom ? ['src/**/*.ts', 'src/**/*.tsx'] : ['src/**/*.ts'];
   const programs = PROGRAM_FOLDERS.filter((name) => existsSync(join(root, folder, name))).map(
     (name) => `${name}/**/*.ts`,

@@ -113,3 +113,28 @@ export function ensureEtcd(): Promise<Program>;
 export function ensureRedis(): Promise<Program>;
 export function ensureConsul(): Promise<Program>;
 export function freePort(): Promise<number>;
+
+/** A server's URL, or the reason why there is none. */
+export type TestServer =
+  | { readonly available: true; readonly url: string }
+  | { readonly available: false; readonly reason: string };
+
+/**
+ * The shared server of that kind for this run.
+ * @throws in CI when there is none, so that a suite cannot pass by not running.
+ */
+export function testServer(kind: 'redis' | 'consul'): TestServer;
+
+export interface ReadmeOptions {
+  /** Text to substitute before an example runs, such as an address or a folder. */
+  readonly replace?: Readonly<Record<string, string>>;
+  /** The examples to run, counted from 0. Default: all. */
+  readonly only?: readonly number[];
+}
+
+/**
+ * Runs each `ts` code block of a README as a module, from a Vitest spec. A line of the form
+ * `EXPRESSION; // => VALUE` is a claim, and is checked with `toEqual`.
+ * @returns the number of claims that were checked.
+ */
+export function runReadmeExamples(readme: URL, options?: ReadmeOptions): Promise<number>;

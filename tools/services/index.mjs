@@ -9,7 +9,9 @@ export { ensureChromium, ensureConsul, ensureEtcd, ensureRedis, ensureStrace } f
 export { startPrometheus } from './prometheus.mjs';
 export { ask as askRedis, startRedisCluster, startRedisSentinel, startSentinel } from './redis-groups.mjs';
 export { redisTlsSettings, startRedis } from './redis.mjs';
+export { runReadmeExamples } from './readme-examples.mjs';
 export { freePort } from './server-process.mjs';
+export { testServer } from './test-server.mjs';
 export { startVictoriaMetrics } from './victoria-metrics.mjs';
 
 /**

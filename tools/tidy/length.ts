@@ -27,7 +27,7 @@ export function* length(workspace: Workspace): Generator<Finding> {
       };
     }
     // A describe block, in a spec or in a contract suite, is a list of claims, not a function.
-    if (!isSpec(path) && !path.endsWith('-contract.ts')) yield* functions(workspace, path);
+    if (!isSpec(path)) yield* functions(workspace, path);
   }
 }
 

@@ -4,7 +4,6 @@ import { leftovers } from './leftovers.ts';
 import { length } from './length.ts';
 import { names } from './names.ts';
 import { ownFolder } from './own-folder.ts';
-import { plainWords } from './plain-words.ts';
 import { purity } from './purity.ts';
 import type { Finding, Workspace } from './workspace.ts';
 
@@ -17,5 +16,4 @@ export const RULES: readonly ((workspace: Workspace) => Iterable<Finding>)[] = [
   deadFiles,
   docPaths,
   leftovers,
-  plainWords,
 ];

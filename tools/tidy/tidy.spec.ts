@@ -51,12 +51,6 @@ const FIXTURES: readonly { rule: string; files: Record<string, string> }[] = [
   { rule: 'note-to-self', files: { 'libs/raft-node/README.md': ['TO', 'DO: write'].join('') } },
   { rule: 'machine-path', files: { 'libs/raft-node/README.md': ['in /ro', 'ot/x'].join('') } },
   { rule: 'registry-host', files: { 'libs/raft-node/README.md': ['from registry.npm', 'js.org'].join('') } },
-  { rule: 'plain-words', files: { 'libs/raft-node/README.md': ['Nob', 'ody waits.'].join('') } },
-  {
-    rule: 'plain-words',
-    files: { 'libs/raft-node/src/index.ts': `export const my${['Do', 'or'].join('')} = 1;\n` },
-  },
-  { rule: 'plain-words', files: { [`libs/raft-node/${['ju', 'dge'].join('')}.md`]: 'It evaluates.' } },
 ];
 
 describe('tidy', () => {

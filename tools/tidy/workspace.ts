@@ -65,8 +65,9 @@ export function isGenerated(path: string): boolean {
   return /(^|\/)gen\//.test(path);
 }
 
+/** True for a spec, and for a `.suite.ts` file, which holds test code that several specs share. */
 export function isSpec(path: string): boolean {
-  return /\.spec\.tsx?$/.test(path);
+  return /\.(spec|suite)\.tsx?$/.test(path);
 }
 
 /** The folder `libs/x` or `apps/x` that a path lies in. */

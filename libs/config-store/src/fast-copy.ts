@@ -6,7 +6,7 @@
  * 2. A subscriber learns of each applied change, once it is applied. A message is a hint and may be
  *    lost.
  *
- * Tested by libs/testing/src/config-store-copy-contract.ts.
+ * Tested by libs/config-store/src/fast-copy.suite.ts.
  */
 import type { ConfigMessage, FenceOutcome } from '@ringwatch/redis-keyspace';
 import { hashOf } from './canonical-json.ts';

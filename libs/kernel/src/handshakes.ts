@@ -2,7 +2,7 @@
  * Connections of a TLS server that have not shaken hands. A client needs some milliseconds for it, so there
  * is room for few: one too many takes the place of the oldest, and none that is silent keeps others out.
  *
- * Tested by libs/testing/src/mutual-tls.spec.ts.
+ * Tested by libs/tls/src/mutual-tls.spec.ts.
  */
 import type { Socket } from 'node:net';
 import type { Server } from 'node:tls';

@@ -7,7 +7,7 @@
  * 2. Work in parts remembers where it was; what it has done already it finds done.
  * 3. A window is read for what has expired when its next chunk does, not each second.
  *
- * Tested by embedded-store.spec.ts and libs/testing/src/metrics-store.spec.ts.
+ * Tested by embedded-store.spec.ts and libs/metrics-store/src/metrics-store.spec.ts.
  */
 import type { Clock } from '@ringwatch/kernel';
 import { openChunk, type Schema } from '@ringwatch/metrics';

@@ -5,7 +5,7 @@
  *    other one does not take keeps the host where it is.
  * 2. A host that is deleted meanwhile stays deleted: what is copied says up to where of the log it was there.
  *
- * Tested by libs/testing/src/move-host.contract.spec.ts.
+ * Tested by libs/metrics-store/src/move-host.contract.spec.ts.
  */
 import { createHash } from 'node:crypto';
 import type { Report } from '@ringwatch/metrics';

@@ -5,7 +5,7 @@
  * 1. A report is invisible as soon as it has expired, although its window lives until the last one has.
  * 2. The metadata of a host say in which windows it has a history: nothing is searched for.
  *
- * Tested by libs/testing/src/metrics-store.contract.spec.ts.
+ * Tested by libs/metrics-store/src/metrics-store.contract.spec.ts.
  */
 import { Fault, SharedReads } from '@ringwatch/kernel';
 import { justAfter, type MetricSelection, type Report } from '@ringwatch/metrics';

@@ -6,7 +6,7 @@
  * 2. Reports that come in several calls are put behind those before. When their window is over it is merged,
  *    which takes a part of the time that writing does.
  *
- * Tested by libs/testing/src/redis-history.contract.spec.ts.
+ * Tested by libs/metrics-store/src/redis-history.contract.spec.ts.
  */
 import { Fault } from '@ringwatch/kernel';
 import { chunkSchemaHash, encodeColumns, splitChunks, type Report } from '@ringwatch/metrics';

@@ -11,7 +11,7 @@
  * 3. What is missing is made again, by any process that finds it missing: nothing needs to be remembered.
  * 4. A directory tells how far the log was in the store: a host that is newer has another past.
  *
- * Tested by libs/testing/src/summaries.spec.ts and summaries.contract.spec.ts.
+ * Tested by libs/metrics-store/src/summaries.spec.ts and summaries.contract.spec.ts.
  */
 import { randomUUID } from 'node:crypto';
 import { crc32 } from 'node:zlib';

@@ -9,7 +9,7 @@
  * 3. Commands for different servers have no order among each other.
  * 4. What a replica was asked in vain the primary is asked.
  *
- * Tested by libs/testing/src/redis-modes.contract.spec.ts.
+ * Tested by libs/metrics-store/src/redis-modes.contract.spec.ts.
  */
 import { createHash } from 'node:crypto';
 import { Fault, silentLogger, sleep, type Clock, type Logger } from '@ringwatch/kernel';

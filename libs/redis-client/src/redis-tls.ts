@@ -4,7 +4,7 @@
  * 1. Authority, certificate and key are taken together. While they cannot be read, or do not belong together,
  *    the last ones that did are used.
  *
- * Tested by libs/testing/src/redis-tls.contract.spec.ts.
+ * Tested by libs/redis-client/src/redis-tls.contract.spec.ts.
  */
 import { readFileSync } from 'node:fs';
 import { createSecureContext, type ConnectionOptions, type SecureContext } from 'node:tls';

@@ -12,7 +12,7 @@
  *    tombstones is refused with nothing written. In place of the stream, a record for people, it is passed
  *    over.
  *
- * Tested by libs/testing/src/redis-keyspace.contract.spec.ts.
+ * Tested by libs/redis-keyspace/src/redis-keyspace.contract.spec.ts.
  */
 import { assert } from '@ringwatch/kernel';
 import { CONFIG_STREAM_LENGTH_MAX } from './key-ref.ts';

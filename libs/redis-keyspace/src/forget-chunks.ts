@@ -5,7 +5,7 @@
  * 1. From the first call on `WRITE_CHUNKS` writes nothing that the same log has before the deletion.
  * 2. A call that arrives late does nothing: what came after the deletion stays.
  *
- * Tested by libs/testing/src/redis-keyspace.contract.spec.ts.
+ * Tested by libs/redis-keyspace/src/redis-keyspace.contract.spec.ts.
  */
 import { assert } from '@ringwatch/kernel';
 import type { Keyspace } from './keyspace.ts';

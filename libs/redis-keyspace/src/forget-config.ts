@@ -4,7 +4,7 @@
  * 1. Only what is still deleted in exactly that version is forgotten: a document that was written meanwhile
  *    stays.
  *
- * Tested by libs/testing/src/config-store-copy-contract.ts.
+ * Tested by libs/config-store/src/fast-copy.suite.ts.
  */
 import type { Keyspace } from './keyspace.ts';
 import { encodeName } from './name.ts';

@@ -5,7 +5,7 @@
  *    also when it is sent late: not a leader either that does not know yet that it is none any more.
  * 2. A call that arrives late does nothing: what came after the deletion stays.
  *
- * Tested by libs/testing/src/redis-keyspace.contract.spec.ts.
+ * Tested by libs/redis-keyspace/src/redis-keyspace.contract.spec.ts.
  */
 import { assert } from '@ringwatch/kernel';
 import type { Keyspace } from './keyspace.ts';

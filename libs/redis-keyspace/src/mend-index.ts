@@ -3,7 +3,7 @@
  *
  * 1. Each is looked at in the same step as it is put in or taken out: what is written meanwhile stays.
  *
- * Tested by libs/testing/src/redis-keyspace.contract.spec.ts.
+ * Tested by libs/redis-keyspace/src/redis-keyspace.contract.spec.ts.
  */
 import { assert } from '@ringwatch/kernel';
 import type { Keyspace } from './keyspace.ts';

@@ -3,7 +3,7 @@
  *
  * 1. A value of another kind costs its own place only.
  *
- * Tested by libs/testing/src/redis-keyspace.contract.spec.ts.
+ * Tested by libs/redis-keyspace/src/redis-keyspace.contract.spec.ts.
  */
 import { assert } from '@ringwatch/kernel';
 import type { Script, ScriptCall } from './script.ts';

@@ -11,7 +11,7 @@
  * 5. A value of another kind under one of the keys stays as it is, and so does a history in windows of
  *    another width.
  *
- * Tested by libs/testing/src/redis-keyspace.contract.spec.ts.
+ * Tested by libs/redis-keyspace/src/redis-keyspace.contract.spec.ts.
  */
 import { assert } from '@ringwatch/kernel';
 import type { Keyspace } from './keyspace.ts';

@@ -16,7 +16,7 @@
  *    looked at before anything is written, and never changed. A time that is no number, or no date (most
  *    often milliseconds), counts as none.
  *
- * Tested by libs/testing/src/redis-keyspace.contract.spec.ts.
+ * Tested by libs/redis-keyspace/src/redis-keyspace.contract.spec.ts.
  */
 import { assert } from '@ringwatch/kernel';
 import type { Keyspace } from './keyspace.ts';

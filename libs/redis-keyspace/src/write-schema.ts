@@ -1,6 +1,6 @@
 /**
  * Keeps a schema for the longest that anybody needs it. Tested by
- * libs/testing/src/redis-keyspace.contract.spec.ts.
+ * libs/redis-keyspace/src/redis-keyspace.contract.spec.ts.
  */
 import type { Keyspace } from './keyspace.ts';
 import type { Script, ScriptCall } from './script.ts';

@@ -6,7 +6,7 @@
  * 2. Writing again prolongs nothing: a lifetime counts from what the value speaks of.
  * 3. Days that have outlived their rollups go when a new one begins.
  *
- * Tested by libs/testing/src/summaries.contract.spec.ts.
+ * Tested by libs/metrics-store/src/summaries.contract.spec.ts.
  */
 import type { Keyspace } from './keyspace.ts';
 import type { Script, ScriptCall } from './script.ts';

@@ -1,7 +1,10 @@
 export { ChildApp, stopAll, type ChildAppOptions } from './child-app.ts';
-export { certify, closeMembers, memberOf, newAuthority } from './certified-members.ts';
-export { testServer, type TestServer } from './servers.ts';
-export { SimulatedCrash, SimulatedLogDisk, type SimulatedLogDiskOptions } from './simulated-log-disk.ts';
+export { certify, closeMembers, memberOf, newAuthority } from '@ringwatch/tls/internal';
+export {
+  SimulatedCrash,
+  SimulatedLogDisk,
+  type SimulatedLogDiskOptions,
+} from '@ringwatch/raft-node/internal';
 export {
   checkLinearizability,
   describeResult,

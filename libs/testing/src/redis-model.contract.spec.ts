@@ -9,10 +9,10 @@ import { Keyspace } from '@ringwatch/redis-keyspace';
 import fc from 'fast-check';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { reportOf } from './report-of.ts';
+import { reportOf } from '@ringwatch/metrics/internal';
 import { VirtualTime } from './raft-simulation/virtual-time.ts';
 import { SimulatedStore } from './replica-simulation/simulated-target.ts';
-import { testServer } from './servers.ts';
+import { testServer } from '../../../tools/services/index.mjs';
 
 const RUNS = 150;
 const RETENTION_MS = 900_000;

@@ -2,7 +2,7 @@
  * Mutual TLS for gRPC. Renewed certificates are used from the next connection on, at both ends. A server may
  * let guests in: clients that show no certificate, and are known by something else.
  *
- * Tested by libs/testing/src/mutual-tls-grpc.spec.ts.
+ * Tested by libs/tls/src/mutual-tls-grpc.spec.ts.
  */
 import { isIP, type Socket } from 'node:net';
 import { connect, type ConnectionOptions, type Server, type TLSSocket } from 'node:tls';

@@ -7,7 +7,7 @@
  * 3. Connections that do not shake hands take the place of members for a moment only: the oldest of them goes
  *    when there are too many.
  *
- * Tested by libs/testing/src/mutual-tls.spec.ts.
+ * Tested by libs/tls/src/mutual-tls.spec.ts.
  */
 import type { Socket } from 'node:net';
 import {

@@ -1,6 +1,7 @@
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ChildApp, stopAll, testServer } from '@ringwatch/testing';
+import { ChildApp, stopAll } from '@ringwatch/testing';
+import { testServer } from '../../../../tools/services/index.mjs';
 import { afterEach, describe, expect, test } from 'vitest';
 import { appMain, ensureProgram } from '../system.ts';
 import { recording } from './failing-disk.ts';

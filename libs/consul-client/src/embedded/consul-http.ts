@@ -5,7 +5,7 @@
  *
  * What is not supported is refused with 501 and a sentence, never ignored.
  *
- * Tested by libs/testing/src/embedded-consul.spec.ts and kv-store-differential.contract.spec.ts.
+ * Tested by libs/consul-client/src/embedded/consul-api.spec.ts and kv-store-differential.contract.spec.ts.
  */
 import { posix } from 'node:path';
 import { toFault, type Fault } from '@ringwatch/kernel';

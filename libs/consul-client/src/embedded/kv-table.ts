@@ -7,7 +7,7 @@
  * 3. A removed key leaves a tombstone with its index, so that waiters on its prefix see the removal.
  *    Tombstones are bounded; a listing without any entry or tombstone has the index of the whole store.
  *
- * Tested by libs/testing/src/kv-store-differential.contract.spec.ts.
+ * Tested by libs/consul-client/src/kv/kv-store-differential.contract.spec.ts.
  */
 import { Fault } from '@ringwatch/kernel';
 import { SessionTable, type Session } from './session-table.ts';

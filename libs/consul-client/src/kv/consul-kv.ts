@@ -4,7 +4,7 @@
  * 1. A refused CAS resolves to undefined or false, so success is `=== true` and nothing else.
  * 2. A missing key or prefix is an answer.
  *
- * Tested by consul-kv.spec.ts and libs/testing/src/kv-store.contract.spec.ts.
+ * Tested by consul-kv.spec.ts and libs/consul-client/src/kv/kv-store.contract.spec.ts.
  */
 import type { Fault } from '@ringwatch/kernel';
 import { linkOf, type ConsulLink, type LinkOptions } from '../link/consul-link.ts';

@@ -12,7 +12,7 @@
  * 4. Of a transaction all is done, as one change, or nothing.
  * 5. Failures are faults: `unavailable` may be tried again. The outcome of a write that ended so is unknown.
  *
- * Tested by libs/testing/src/kv-store-contract.ts.
+ * Tested by libs/consul-client/src/kv/kv-store.suite.ts.
  */
 
 import { checkIntegers, TIMER_MAX_MS } from '@ringwatch/kernel';

@@ -12,7 +12,7 @@
  * 5. Consul restored from an older copy may have the lock with a holder of then: one of this client's that is
  *    over is not waited for.
  *
- * Tested by consul-locks.spec.ts and libs/testing/src/consul-contract/locks-contract.ts.
+ * Tested by consul-locks.spec.ts and libs/consul-client/src/lock/locks.suite.ts.
  */
 import { checkIntegers, Fault, sleep, toFault, type Clock } from '@ringwatch/kernel';
 import { CLOSED, closedFault, linkOf, type ConsulLink, type LinkOptions } from '../link/consul-link.ts';

@@ -6,7 +6,7 @@
  *    sent.
  * 2. Once over it stays over, and Consul is told as soon as it answers.
  *
- * Tested by consul-session.spec.ts and libs/testing/src/consul-contract/locks-contract.ts.
+ * Tested by consul-session.spec.ts and libs/consul-client/src/lock/locks.suite.ts.
  */
 import { sleep, toFault, type Clock } from '@ringwatch/kernel';
 import { CLOSED, type ConsulLink } from '../link/consul-link.ts';

@@ -4,7 +4,7 @@
  * 1. Equal questions at the same time are one request.
  * 2. Of several data centers the first one counts that has instances.
  *
- * Tested by libs/testing/src/consul-contract/services-contract.ts.
+ * Tested by libs/consul-client/src/service/services.suite.ts.
  */
 import { Fault, SharedReads, toFault } from '@ringwatch/kernel';
 import type { BalancerOptions } from '../balance/balancer.ts';

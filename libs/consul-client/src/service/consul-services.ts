@@ -7,7 +7,7 @@
  * 3. What the caller has to change is thrown at once; what passes by itself is waited for.
  * 4. Each TTL check is asked and reported by itself: one that is slow to answer lets no other expire.
  *
- * Tested by consul-services.spec.ts and libs/testing/src/consul-contract/services-contract.ts.
+ * Tested by consul-services.spec.ts and libs/consul-client/src/service/services.suite.ts.
  */
 import { checkIntegers, Fault, sleep, TIMER_MAX_MS, toFault } from '@ringwatch/kernel';
 import { isUndone } from '../link/consul-fault.ts';

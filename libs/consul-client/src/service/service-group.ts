@@ -6,7 +6,7 @@
  *    some again, it is that one.
  * 3. When nothing is left the last good instances are used: they may work still, and no others would.
  *
- * Tested by libs/testing/src/consul-contract/services-contract.ts.
+ * Tested by libs/consul-client/src/service/services.suite.ts.
  */
 import { Fault } from '@ringwatch/kernel';
 import { Balancer, type BalancerOptions, type CallOptions } from '../balance/balancer.ts';

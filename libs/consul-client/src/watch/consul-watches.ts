@@ -4,7 +4,7 @@
  * 1. They go on while Consul is unreachable, restarts or loses its state, and end at what it has then.
  * 2. Equal watches share a query, and so do those of many keys in one folder.
  *
- * Tested by libs/testing/src/consul-contract/watches-contract.ts.
+ * Tested by libs/consul-client/src/watch/watches.suite.ts.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { KvEntry } from '../kv/kv-store.ts';

@@ -7,7 +7,7 @@
  * 3. The first state was asked for after its reader began, so it is not older than what the reader knows. Who
  *    begins while Consul does not answer gets what other readers had last.
  *
- * Tested by states.spec.ts and libs/testing/src/consul-contract/watches-contract.ts.
+ * Tested by states.spec.ts and libs/consul-client/src/watch/watches.suite.ts.
  */
 import type { Fault, FaultCode } from '@ringwatch/kernel';
 import { follow, tell, type Answer, type FollowOptions, type Query } from './follow.ts';

@@ -7,7 +7,7 @@
  * 2. A cut link loses what is on its way without a report, as a network does. A node that closes resets its
  *    connections, as a process that ends does.
  *
- * Tested by libs/testing/src/peer-transport.spec.ts.
+ * Tested by libs/raft-node/src/peers/peer-transport.spec.ts.
  */
 import { assert, Fault } from '@ringwatch/kernel';
 import type { Message, NodeId } from '@ringwatch/raft';

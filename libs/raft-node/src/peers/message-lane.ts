@@ -8,7 +8,7 @@
  *    they would be of the past by then.
  * 3. A renewed connection takes the place of the one before without that the peer counts as down.
  *
- * Tested by libs/testing/src/tcp-transport.spec.ts, peer-transport-contract.ts and tcp-renewal.spec.ts.
+ * Tested by tcp-transport.spec.ts, peer-transport.suite.ts and tcp-renewal.spec.ts.
  */
 import type { Message, NodeId } from '@ringwatch/raft';
 import { ByteWriter } from '../byte-writer.ts';

@@ -13,7 +13,7 @@
  *    one that was not answered at all the next one follows at once.
  * 3. Each state is left by one event; what a socket says after its connection was given up is not heard.
  *
- * Tested by libs/testing/src/tcp-transport.spec.ts and tcp-hello.spec.ts.
+ * Tested by libs/raft-node/src/peers/tcp-transport.spec.ts and tcp-hello.spec.ts.
  */
 import type { Socket } from 'node:net';
 import { backoffMs, Fault, type Clock, type Logger, type Random } from '@ringwatch/kernel';

@@ -6,7 +6,7 @@
  * 2. Heartbeats, votes and their answers never queue behind entries, entries never behind a snapshot.
  * 3. What waits for a peer is bounded; beyond that messages are dropped and the peer reported unreachable.
  *
- * Tested by libs/testing/src/peer-transport-contract.ts and tcp-transport.spec.ts.
+ * Tested by libs/raft-node/src/peers/peer-transport.suite.ts and tcp-transport.spec.ts.
  */
 import type { Message, NodeId } from '@ringwatch/raft';
 

@@ -7,7 +7,7 @@
  *    memory nor a fast one keeps this process from everything else.
  * 2. `done` is called once for each snapshot, after its source was closed, and not from within `send`.
  *
- * Tested by libs/testing/src/tcp-transport.spec.ts and peer-transport-contract.ts.
+ * Tested by tcp-transport.spec.ts and peer-transport.suite.ts.
  */
 import { Fault } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';

@@ -17,7 +17,7 @@
  *    that is no reset. A connection ends with the certificate that it was accepted with.
  * 8. The handler is never called from within a call to the transport.
  *
- * Tested by libs/testing/src/tcp-transport.spec.ts, tcp-hello.spec.ts, tcp-strangers.spec.ts
+ * Tested by libs/raft-node/src/peers/tcp-transport.spec.ts, tcp-hello.spec.ts, tcp-strangers.spec.ts
  * and tcp-renewal.spec.ts.
  *
  * Without certificates nothing is encrypted or authenticated: it listens on loopback unless told otherwise.

@@ -7,7 +7,7 @@
  *    that are no longer needed are handed to the flush that makes their removal durable.
  * 3. `firstIndex - 1` is the log's start: its term is known although its entry is gone.
  *
- * Tested by wal.spec.ts and libs/testing/src/wal.simulation.spec.ts.
+ * Tested by wal.spec.ts and libs/raft-node/src/wal/wal.simulation.spec.ts.
  *
  * Mutates owned state; what is appended belongs to the log from then on and must not be changed.
  */

@@ -9,7 +9,7 @@
  * 3. The header of the segment that waits is told now and then how many frames the log has: one that has lost
  *    its end is found by that.
  *
- * Tested by libs/testing/src/wal-space.spec.ts and wal.simulation.spec.ts.
+ * Tested by libs/raft-node/src/wal/wal-space.spec.ts and wal.simulation.spec.ts.
  */
 import { join } from 'node:path';
 import { Fault, type Random } from '@ringwatch/kernel';

@@ -9,7 +9,7 @@
  * 3. Nothing is written. All frames but the last are durable, for each was synced before the next; the last
  *    may be in the kernel's memory only, and be called clean there after a sync that failed.
  *
- * Tested by wal.spec.ts and libs/testing/src/wal.simulation.spec.ts.
+ * Tested by wal.spec.ts and libs/raft-node/src/wal/wal.simulation.spec.ts.
  */
 import { join } from 'node:path';
 import { Fault } from '@ringwatch/kernel';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { testServer } from '../servers.ts';
+import { testServer } from '../../../../tools/services/index.mjs';
 import { tryThreeServers } from './three-servers.ts';
 
 // Where one server can be had, several can.

@@ -12,7 +12,7 @@ import {
   type GroupOptions,
   type RaftGroup,
 } from '@ringwatch/raft-node';
-import { SimulatedCrash, SimulatedLogDisk } from '../simulated-log-disk.ts';
+import { SimulatedCrash, SimulatedLogDisk } from '@ringwatch/raft-node/internal';
 import { KeyValueMachine } from './key-value-machine.ts';
 import { Violation, type RaftInvariants } from './raft-invariants.ts';
 import { SimulatedTransport, type SimulatedNetwork } from './simulated-network.ts';

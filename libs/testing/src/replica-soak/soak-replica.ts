@@ -12,7 +12,7 @@ import { SeededRandom } from '@ringwatch/kernel/fake';
 import { Block, encodeBlock, type Report, type Selection } from '@ringwatch/metrics';
 import { ReportStatus } from '@ringwatch/partition';
 import { VirtualTime } from '../raft-simulation/virtual-time.ts';
-import { SimulatedCrash, SimulatedLogDisk } from '../simulated-log-disk.ts';
+import { SimulatedCrash, SimulatedLogDisk } from '@ringwatch/raft-node/internal';
 import { checkStarted, checkStored } from './check-partition.ts';
 import { codeOfReport, REPORT_EVERY_MS } from './coded-report.ts';
 import { ExpectedPartition } from './expected-partition.ts';

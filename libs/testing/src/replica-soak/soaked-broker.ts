@@ -9,7 +9,7 @@ import type { AppliedEntry, PartitionSettings, PartitionState } from '@ringwatch
 import { EntryCache, PartitionMachine, Replica, type ReplicaLog } from '@ringwatch/replica';
 import { ProcessLife, SimulatedClock } from '../raft-simulation/simulated-process.ts';
 import type { VirtualTime } from '../raft-simulation/virtual-time.ts';
-import { SimulatedLogDisk } from '../simulated-log-disk.ts';
+import { SimulatedLogDisk } from '@ringwatch/raft-node/internal';
 import type { RememberingStore } from './remembering-store.ts';
 
 /** What all processes of a run share. */

@@ -1,0 +1,52 @@
+/** Connections that were made with a certificate, when that is renewed or ends. */
+import { once } from 'node:events';
+import { createServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { connect, createServer as createTlsServer } from 'node:tls';
+import { ConsulKv } from '../index.ts';
+import { FakeClock } from '@ringwatch/kernel/fake';
+import { Certificates, clientOptions, memberAt, serverOptions } from '@ringwatch/tls';
+import { guardedGrpc } from '@ringwatch/tls/grpc';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { certify, closeMembers, memberOf, newAuthority } from '@ringwatch/tls/internal';
+
+afterAll(closeMembers);
+
+test('the next request to Consul has the renewed certificate, though connections are kept', async () => {
+  const authority = await newAuthority();
+  const own = await authority.issue({ role: 'config-sync', name: 'c', addresses: ['127.0.0.1'] });
+  const shown: (string | undefined)[] = [];
+  const options = { ca: own.ca, cert: own.certificate, key: own.key, requestCert: true };
+  const server = createServer(options, ({ socket }, response) => {
+    shown.push(memberAt(socket)?.name);
+    response.writeHead(404, { 'x-consul-index': '1' }).end();
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  let member = await memberOf(authority, 'broker', 'before');
+  const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const kv = new ConsulKv({ url, tls: () => member.current.context });
+  onTestFinished(() => {
+    kv.close();
+    server.close();
+  });
+  await kv.get('a');
+  member = await memberOf(authority, 'broker', 'renewed');
+  await kv.get('a');
+  expect(shown).toEqual(['before', 'renewed']);
+});
+
+test('a connection for gRPC ends with the certificate that it was accepted with', async () => {
+  const authority = await newAuthority();
+  const agent = await memberOf(authority, 'agent');
+  const clock = new FakeClock(agent.current.expiresAtMs - 200);
+  const broker = Certificates.open(await certify(authority, 'broker', 'b', 100), { clock, readsOnce: true });
+  const server = createTlsServer(serverOptions(broker));
+  guardedGrpc(broker).onSecureServer(server);
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  const { port } = server.address() as AddressInfo;
+  const socket = connect({ host: '127.0.0.1', port, ...clientOptions(agent, { roles: ['broker'] }) });
+  await once(socket.resume(), 'secureConnect');
+  await once(socket, 'close');
+  expect(broker.refusals).toBe(0);
+});

@@ -1,0 +1,2 @@
+/** For ringwatch's own packages. This entry point carries no compatibility promise. */
+export { SimulatedCrash, SimulatedLogDisk, type SimulatedLogDiskOptions } from './wal/simulated-log-disk.ts';

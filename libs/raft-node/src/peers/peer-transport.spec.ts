@@ -1,0 +1,62 @@
+import type { NodeId } from '@ringwatch/raft';
+import { MemoryHub } from '../index.ts';
+import { PeerRecorder } from './peer-recorder.suite.ts';
+import { afterAll } from 'vitest';
+import { closeMembers, memberOf, newAuthority } from '@ringwatch/tls/internal';
+import { describePeerTransport, type PeerNetwork, type PeerNode } from './peer-transport.suite.ts';
+import { TcpNetwork } from './tcp-network.suite.ts';
+
+describePeerTransport('memory', () => new MemoryNetwork());
+
+describePeerTransport('TCP', () => new TcpNetwork({ appendBytesMax: 256 * 1024 }));
+
+const authority = await newAuthority();
+const members = new Map(
+  await Promise.all(
+    [1, 2, 3].map(async (id) => [id, await memberOf(authority, 'broker', `n${id}`)] as const),
+  ),
+);
+describePeerTransport('TCP with certificates', () => new TcpNetwork({ appendBytesMax: 256 * 1024 }, members));
+afterAll(closeMembers);
+
+class MemoryNetwork implements PeerNetwork {
+  readonly #hub = new MemoryHub((callback, from, to) => {
+    if (this.#held === undefined || from === to) setImmediate(callback);
+    else this.#held.push(callback);
+  });
+  readonly #nodes = new Map<NodeId, PeerNode>();
+  /** What is on its way and waits. */
+  #held: (() => void)[] | undefined;
+
+  async open(ids: readonly NodeId[]): Promise<ReadonlyMap<NodeId, PeerNode>> {
+    for (const id of ids) this.#join(id, ids);
+    return this.#nodes;
+  }
+
+  async reopen(id: NodeId): Promise<PeerNode> {
+    return this.#join(id, [...this.#nodes.keys()]);
+  }
+
+  hold(): void {
+    this.#held ??= [];
+  }
+
+  release(): void {
+    for (const callback of this.#held ?? []) setImmediate(callback);
+    this.#held = undefined;
+  }
+
+  async close(): Promise<void> {
+    for (const { transport } of this.#nodes.values()) await transport.close();
+  }
+
+  #join(id: NodeId, ids: readonly NodeId[]): PeerNode {
+    const transport = this.#hub.join(id);
+    const recorder = new PeerRecorder();
+    transport.setPeers(new Map(ids.map((id) => [id, 'anywhere'])));
+    transport.start(recorder);
+    const node = { transport, recorder };
+    this.#nodes.set(id, node);
+    return node;
+  }
+}

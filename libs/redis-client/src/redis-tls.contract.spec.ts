@@ -1,0 +1,123 @@
+/** Real servers that speak TLS and ask for a certificate, as Redis does by default once it speaks TLS. */
+import { cpSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { RedisClient } from './index.ts';
+import { CERTIFICATE_FILES } from '@ringwatch/tls';
+import { writeCertificates, type Authority } from '@ringwatch/tls/authority';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import {
+  askRedis,
+  freePort,
+  redisTlsSettings,
+  startRedis,
+  startSentinel,
+  type Server,
+  testServer,
+} from '../../../tools/services/index.mjs';
+import { certify, newAuthority } from '@ringwatch/tls/internal';
+
+const WAIT = { timeout: 10_000 };
+const servers: Server[] = [];
+const clients: RedisClient[] = [];
+let authority: Authority;
+let serverFiles: string;
+
+beforeAll(async () => {
+  authority = await newAuthority();
+  serverFiles = mkdtempSync(join(tmpdir(), 'ringwatch-certificates-'));
+  const applicant = { role: 'agent', name: 'redis', addresses: ['127.0.0.1'] } as const;
+  await writeCertificates(serverFiles, await authority.issue(applicant));
+});
+
+afterAll(async () => {
+  await Promise.all(clients.map((client) => client.close()));
+  await Promise.all(servers.map((server) => server.stop()));
+});
+
+/** `port` is unencrypted, and the test's own. */
+async function start(...more: readonly string[]): Promise<Readonly<Record<'port' | 'tlsPort', number>>> {
+  const tlsPort = await freePort();
+  const settings = redisTlsSettings(tlsPort, serverFiles).flatMap(([name, value]) => [`--${name}`, value]);
+  const server = await startRedis({ args: [...settings, ...more] });
+  if (server.reason !== undefined) throw new Error(server.reason);
+  servers.push(server);
+  return { port: server.port, tlsPort };
+}
+
+function filesIn(folder: string): string {
+  const { ca, certificate, key } = CERTIFICATE_FILES;
+  return `ca-file=${join(folder, ca)}&cert-file=${join(folder, certificate)}&key-file=${join(folder, key)}`;
+}
+
+/** Asks one client: `PONG`, or why not. */
+function pinging(url: string): () => Promise<unknown> {
+  const client = new RedisClient({ url });
+  clients.push(client);
+  return () => client.call({ key: 'k', name: 'ping', args: [] }).catch(String);
+}
+
+describe.skipIf(!testServer('redis').available)('redis over TLS', () => {
+  test('a client needs a certificate, and has to trust that of the server', async () => {
+    const at = `rediss://127.0.0.1:${(await start()).tlsPort}`;
+    const own = await certify(authority, 'broker', 'b');
+    await expect.poll(pinging(`${at}?${filesIn(own)}`), WAIT).toBe('PONG');
+    await expect.poll(pinging(`${at}?ca-file=${join(own, 'ca.pem')}`), WAIT).toMatch('certificate required');
+    const other = await certify(await newAuthority(), 'broker', 'b');
+    await expect.poll(pinging(`${at}?${filesIn(other)}`), WAIT).toMatch(/self-signed|unable to verify/);
+  });
+
+  test('TLS 1.2 has to be asked for', async () => {
+    const { tlsPort } = await start('--tls-protocols', 'TLSv1.2');
+    const url = `rediss://127.0.0.1:${tlsPort}?${filesIn(await certify(authority, 'broker', 'b'))}`;
+    await expect.poll(pinging(url), WAIT).toMatch('protocol version');
+    await expect.poll(pinging(`${url}&tls-min-version=1.2`), WAIT).toBe('PONG');
+  });
+
+  test('each connection has the files of its time, or the last ones that belonged together', async () => {
+    const { port, tlsPort } = await start();
+    const [own, next] = await Promise.all([
+      certify(await newAuthority(), 'broker', 'b'),
+      certify(authority, 'broker', 'b'),
+    ]);
+    const url = `rediss://127.0.0.1:${tlsPort}?${filesIn(own)}`;
+    const ping = pinging(url);
+    await expect.poll(ping, WAIT).toMatch('certificate');
+    cpSync(next, own, { recursive: true });
+    await expect.poll(ping, WAIT).toBe('PONG');
+    const otherKey = join(await certify(authority, 'broker', 'b'), CERTIFICATE_FILES.key);
+    for (const spoil of [
+      () => cpSync(otherKey, join(own, CERTIFICATE_FILES.key)),
+      () => writeFileSync(join(own, CERTIFICATE_FILES.ca), ''),
+    ]) {
+      cpSync(next, own, { recursive: true });
+      spoil();
+      expect(Number(await askRedis(port, 'client', 'kill', 'type', 'normal'))).toBeGreaterThan(0);
+      for (const asking of [ping, pinging(url)]) await expect.poll(asking, WAIT).toBe('PONG');
+    }
+  });
+
+  test('files that never were of use are refused by name', () => {
+    expect(() => pinging('rediss://127.0.0.1:1?ca-file=/nowhere/ca.pem')).toThrow(
+      expect.objectContaining({ reason: 'redis_tls_files', detail: expect.stringContaining('/nowhere') }),
+    );
+  });
+
+  test('as a cluster', async () => {
+    const { port, tlsPort } = await start(
+      ...'--cluster-enabled yes --tls-cluster yes --cluster-announce-ip 127.0.0.1'.split(' '),
+    );
+    await askRedis(port, 'cluster', 'addslotsrange', '0', '16383');
+    const url = `rediss-cluster://127.0.0.1:${tlsPort}?${filesIn(await certify(authority, 'broker', 'b'))}`;
+    await expect.poll(pinging(url), WAIT).toBe('PONG');
+  });
+
+  test('behind a Sentinel', async () => {
+    const [primary, tlsPort] = [await start(), await freePort()];
+    const settings = redisTlsSettings(tlsPort, serverFiles).map((setting) => setting.join(' '));
+    const watching = ['tls-replication yes', `sentinel monitor main 127.0.0.1 ${primary.tlsPort} 1`];
+    servers.push(await startSentinel([...settings, ...watching]));
+    const files = filesIn(await certify(authority, 'broker', 'b'));
+    await expect.poll(pinging(`rediss-sentinel://127.0.0.1:${tlsPort}?${files}#main`), WAIT).toBe('PONG');
+  });
+});

@@ -1,0 +1,37 @@
+/** Members of a cluster with certificates, for tests: each has a folder of its own. */
+import { mkdtempSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { systemClock } from '@ringwatch/kernel/system';
+import { Certificates, type Role } from './index.ts';
+import { Authority, writeCertificates } from './authority.ts';
+
+const newFolder = (): string => mkdtempSync(join(tmpdir(), 'ringwatch-certificates-'));
+const opened: Certificates[] = [];
+
+export function newAuthority(cluster = 'test'): Promise<Authority> {
+  return Authority.found(newFolder(), cluster);
+}
+
+/** @returns a folder for `--certificates`. */
+export async function certify(
+  authority: Authority,
+  role: Role,
+  name: string,
+  days?: number,
+): Promise<string> {
+  const folder = newFolder();
+  await writeCertificates(folder, await authority.issue({ role, name }, days));
+  return folder;
+}
+
+export async function memberOf(authority: Authority, role: Role, name = 'm1'): Promise<Certificates> {
+  const certificates = Certificates.open(await certify(authority, role, name), { clock: systemClock });
+  opened.push(certificates);
+  return certificates;
+}
+
+/** Call it at the end: they read their files each second. */
+export function closeMembers(): void {
+  for (const certificates of opened.splice(0)) certificates.close();
+}

@@ -1,0 +1,101 @@
+import { Client, Server, type ChannelCredentials, type ServiceError } from '@grpc/grpc-js';
+import type { Certificates } from './index.ts';
+import { writeCertificates, type Authority } from './authority.ts';
+import { channelCredentials, serverCredentials } from './grpc.ts';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { closeMembers, memberOf, newAuthority } from './certified-members.ts';
+
+const bytes = (value: Buffer): Buffer => value;
+const codec = {
+  requestStream: false,
+  responseStream: false,
+  requestSerialize: bytes,
+  requestDeserialize: bytes,
+  responseSerialize: bytes,
+  responseDeserialize: bytes,
+} as const;
+
+let authority: Authority;
+let broker: Certificates;
+let server: Server;
+let address: string;
+let handled = 0;
+
+beforeAll(async () => {
+  authority = await newAuthority('prod');
+  broker = await memberOf(authority, 'broker');
+  server = new Server();
+  const echo = (call: { request: Buffer }, answer: (error: null, reply: Buffer) => void): void => {
+    handled++;
+    answer(null, call.request);
+  };
+  const service = { echo: { path: '/s/echo', ...codec }, inner: { path: '/s/inner', ...codec } };
+  server.addService(service, { echo, inner: echo });
+  const rolesOf = (path: string) =>
+    path === '/s/inner' ? (['broker'] as const) : (['broker', 'agent'] as const);
+  const port = await new Promise<number>((resolve, reject) => {
+    server.bindAsync('127.0.0.1:0', serverCredentials(broker, { rolesOf }), (error, bound) => {
+      if (error === null) resolve(bound);
+      else reject(error);
+    });
+  });
+  address = `127.0.0.1:${port}`;
+});
+
+afterAll(() => {
+  server.forceShutdown();
+  closeMembers();
+});
+
+async function call(credentials: ChannelCredentials, path = '/s/echo'): Promise<string> {
+  const client = new Client(address, credentials, { 'grpc.use_local_subchannel_pool': 1 });
+  const answer = new Promise<string>((resolve) => {
+    const done = (error: ServiceError | null, reply?: Buffer): void =>
+      resolve(error === null ? String(reply) : `${error.code}: ${error.details}`);
+    client.makeUnaryRequest(path, bytes, bytes, Buffer.from('hello'), { deadline: Date.now() + 5_000 }, done);
+  });
+  return answer.finally(() => client.close());
+}
+
+test('a member calls what its role may, and no handler hears of the rest', async () => {
+  const agent = await memberOf(authority, 'agent', 'a1');
+  expect(await call(channelCredentials(agent))).toBe('hello');
+  const before = handled;
+  expect(await call(channelCredentials(agent), '/s/inner')).toBe(
+    '7: /s/inner: it is agent a1 of prod, not broker',
+  );
+  expect(handled).toBe(before);
+  expect(await call(channelCredentials(broker), '/s/inner')).toBe('hello');
+});
+
+test('strangers are not let in, and no server of another role is called', async () => {
+  const other = await newAuthority('prod');
+  expect(await call(channelCredentials(undefined))).toMatch(/^14: /);
+  expect(await call(channelCredentials(await memberOf(other, 'agent')))).toMatch(/^14: .*certificate/);
+  const agent = await memberOf(authority, 'agent');
+  expect(await call(channelCredentials(agent, ['gateway']))).toMatch(/^14: .*not gateway/);
+});
+
+test('the authority is replaced in steps, and no call fails', async () => {
+  const agent = await memberOf(authority, 'agent');
+  const next = await newAuthority('prod');
+  const both = `${authority.certificate}${next.certificate}`;
+  const steps = [
+    { issuer: authority, ca: both },
+    { issuer: next, ca: both },
+    { issuer: next, ca: next.certificate },
+  ];
+  for (const { issuer, ca } of steps) {
+    for (const certificates of [broker, agent]) {
+      const renewed = new Promise((resolve) => certificates.onRenewed(resolve));
+      await writeCertificates(certificates.folder, {
+        ...(await issuer.issue(certificates.current.member)),
+        ca,
+      });
+      await renewed;
+      expect(await call(channelCredentials(agent))).toBe('hello');
+    }
+  }
+  // What the old one had issued is worth nothing now.
+  expect(await call(channelCredentials(await memberOf(authority, 'agent')))).toMatch(/^14: /);
+}, 30_000);
