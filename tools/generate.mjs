@@ -66,7 +66,7 @@ function differences(generated, committed) {
 
 /** Writes the configuration reference, or compares it. */
 async function configuration() {
-  const path = join(root, 'docs/configuration.md');
+  const path = join(root, 'docs/reference/flags.md');
   const page = configurationPage(await readConfiguration());
   if (!check) writeFileSync(path, page);
   return existsSync(path) && readFileSync(path, 'utf8') === page ? [] : [path];

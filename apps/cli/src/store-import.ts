@@ -31,7 +31,7 @@ export interface Imported {
 }
 
 interface RefusalReason {
-  /** As docs/formats/ingest.md lists them. */
+  /** As docs/reference/ingest-api.md lists them. */
   readonly reason: string;
   readonly count: number;
   /** Of the first one. */

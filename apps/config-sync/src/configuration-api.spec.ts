@@ -3,7 +3,7 @@ import { FAMILIES, familySchema, type Family } from '@ringwatch/config-store';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 
-const page = readFileSync(new URL('../../../docs/formats/configuration-api.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../../docs/reference/configuration-api.md', import.meta.url), 'utf8');
 const sectionOf = (family: Family): string => page.split(`\n### ${family}\n`)[1]?.split(/\n##+ /)[0] ?? '';
 
 test.each(FAMILIES)('the page names every field of %s, and its example is the one of OpenAPI', (family) => {

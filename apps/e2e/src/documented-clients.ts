@@ -1,6 +1,6 @@
 /**
- * The requests that Prometheus and Grafana make when they are set up as docs/operations.md says. Only
- * addresses and the files that a snippet names are replaced, by those of the test.
+ * The requests that Prometheus and Grafana make when they are set up as docs/security/tokens-and-roles.md
+ * says. Only addresses and the files that a snippet names are replaced, by those of the test.
  */
 import { readFileSync } from 'node:fs';
 import { get } from 'node:https';
@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { parse } from 'yaml';
 
-const DOCUMENT = join(import.meta.dirname, '../../../docs/operations.md');
+const DOCUMENT = join(import.meta.dirname, '../../../docs/security/tokens-and-roles.md');
 
 export interface Answer {
   readonly status: number | undefined;
@@ -73,7 +73,8 @@ export function askAsGrafana(path: string, running: Files, files: Files): Promis
 /** The block of YAML whose first line ends in `# of PROGRAM`. */
 function snippetOf(program: string): unknown {
   const block = new RegExp(`\`\`\`yaml\\n(.* # of ${program}\\n[^\`]*)`).exec(readFileSync(DOCUMENT, 'utf8'));
-  if (block?.[1] === undefined) throw new Error(`docs/operations.md has no snippet of ${program}`);
+  if (block?.[1] === undefined)
+    throw new Error(`docs/security/tokens-and-roles.md has no snippet of ${program}`);
   return parse(block[1]);
 }
 

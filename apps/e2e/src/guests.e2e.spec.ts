@@ -195,7 +195,7 @@ test('each process listens on the ports that are listed here, and refuses TLS 1.
   expect(await of(appOf('broker'))).toEqual([...both, 'unnamed: TLS 1.3 only']);
 });
 
-test('Prometheus scrapes brokers with the snippet of docs/operations.md', async () => {
+test('Prometheus scrapes brokers with the snippet of docs/security/tokens-and-roles.md', async () => {
   const scrape = (who: string) =>
     scrapeAsPrometheus(
       { 7101: appOf('broker').http },

@@ -374,7 +374,7 @@ describe('malformed input', () => {
   });
 
   test('every answer is documented', () => {
-    const documented = readFileSync(join(ROOT, 'docs/formats/ingest.md'), 'utf8');
+    const documented = readFileSync(join(ROOT, 'docs/reference/ingest-api.md'), 'utf8');
     const reasons = [...HTTP, ...GRPC].map(({ reason }) => reason);
     expect(reasons.filter((reason) => !documented.includes(`\`${reason}\``))).toEqual([]);
   });

@@ -96,8 +96,8 @@ test.each([
   expect(() => checkQuery(latestQuery, query)).toThrow(refusal);
 });
 
-test('every question in docs/queries.md is one', () => {
-  const text = readFileSync(new URL('../../../docs/queries.md', import.meta.url), 'utf8');
+test('every question in docs/guides/queries.md is one', () => {
+  const text = readFileSync(new URL('../../../docs/guides/queries.md', import.meta.url), 'utf8');
   const schemas = { metrics: metricsQuery, aggregate: aggregateQuery, latest: latestQuery };
   const urls = Array.from(text.matchAll(/^curl '([^']+)'/gm), ([, url]) => new URL(url as string));
   expect(urls.length).toBeGreaterThan(6);

@@ -1,5 +1,5 @@
 /**
- * Who may do what: tokens with a role each, roles with rights. Drawn in docs/formats/access.md.
+ * Who may do what: tokens with a role each, roles with rights. Drawn in docs/reference/access-rules.md.
  *
  * 1. What the rules do not allow is refused.
  * 2. A revoked token stays in the rules, as revoked: one that is missing may be missing by mistake.

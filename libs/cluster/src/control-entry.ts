@@ -1,5 +1,6 @@
 /**
- * What the control group's log carries: JSON text, for there is little of it (docs/formats/control-entry.md).
+ * What the control group's log carries: JSON text, for there is little of it
+ * (docs/internals/formats/control-entry.md).
  *
  *     {"v": 1, "timeMs": the leader's time, "kind": …, …}
  */

@@ -9,7 +9,7 @@ import { testServer } from '../../../tools/services/index.mjs';
 
 const server = testServer('redis');
 const HEALED_MS = 12_000;
-/** What `docs/operations.md` lists for the copy, beside INFO. */
+/** What `docs/operations/redis.md` lists for the copy, beside INFO. */
 const COMMANDS =
   'auth hello select ping client multi exec eval hget hgetall hexists hset hdel xadd publish subscribe';
 

@@ -140,7 +140,7 @@ export class RedisCopy implements FastCopy {
 
 /**
  * The commands that a Redis user needs for the copy of the configuration, with arguments that Redis accepts.
- * `docs/operations.md` lists them.
+ * `docs/operations/redis.md` lists them.
  */
 function commandsOf(keys: Keyspace): readonly RedisCommand[] {
   const [hash, stream] = [keys.config('routes'), keys.configStream('routes')];

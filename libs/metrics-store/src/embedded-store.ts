@@ -1,11 +1,11 @@
 /**
  * The store inside the process, on lmdb: what a deployment without Redis uses. Reports are packed into chunks
- * (docs/formats/chunk.md), a few for each host and window.
+ * (docs/internals/formats/chunk.md), a few for each host and window.
  *
  *     chunks    [window, hostId, serial]      → a chunk; serials grow
  *     unmerged  [window, hostId]              → ''; where there may be several small ones
  *     expiries  [expiry in s, window]         → ''; when some chunk of a window expires
- *     summaries [partition, window, part]     → what all hosts of a partition did (docs/formats/summary.md)
+ *     summaries [partition, window, part]     → window summary (docs/internals/formats/summary.md)
  *     rollups   [hostId, day]                 → what a host did in the hours of a day
  *     schemas   hash                          → keys joined by "\n"
  *     hosts     hostId                        → JSON: first, last seen, labels, the newest report

@@ -16,7 +16,7 @@ const redis = testServer('redis');
 const prefix = `store-${process.pid}`;
 const why = redis.available ? '' : ` (skipped: ${redis.reason})`;
 
-const operations = readFileSync(new URL('../../../docs/operations.md', import.meta.url), 'utf8');
+const operations = readFileSync(new URL('../../../docs/operations/redis.md', import.meta.url), 'utf8');
 
 describe.runIf(redis.available)(`redis${why}`, () => {
   const url = redis.available ? redis.url : '';
@@ -323,7 +323,7 @@ describe.runIf(redis.available)(`redis${why}`, () => {
     await client.quit();
   });
 
-  test('the commands that operations.md lists suffice, with or without INFO', async () => {
+  test('the commands that redis.md lists suffice, with or without INFO', async () => {
     const client = new Redis(url);
     const [, list = ''] = /ACL SETUSER ringwatch-broker [^+]*(\+[^`]*)/.exec(operations) ?? [];
     const allowed = list

@@ -1,6 +1,7 @@
 /**
  * Packed history in Redis: `monitor:chunks:{host}:{window}` holds what a host reported in ten minutes. The
- * keys are the users' contract (libs/redis-keyspace), the values are drawn in docs/formats/chunk.md.
+ * keys are the users' contract (libs/redis-keyspace), the values are drawn in
+ * docs/internals/formats/chunk.md.
  *
  * 1. A report is invisible as soon as it has expired, although its window lives until the last one has.
  * 2. The metadata of a host say in which windows it has a history: nothing is searched for.

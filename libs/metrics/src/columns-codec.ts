@@ -1,6 +1,6 @@
 /**
  * Reports as bytes: codec `columns` of the raw layout and the embedded store. Drawn in
- * docs/formats/columns.md.
+ * docs/internals/formats/columns.md.
  *
  *     u8 version = 1 | u8 flags | u16 label bytes | u32 interval ms | f64 timestamp | 16 B schema hash
  *     | labels | values

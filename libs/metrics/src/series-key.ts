@@ -1,7 +1,7 @@
 /**
  * Series keys are Prometheus-shaped: `load1`, `cpu_seconds_total{cpu="0",mode="user"}`, and for any other
- * UTF-8 name, as Prometheus 3 writes it, `{"disk.used.percent",mount="/"}`. docs/formats/ingest.md has the
- * grammar.
+ * UTF-8 name, as Prometheus 3 writes it, `{"disk.used.percent",mount="/"}`. docs/reference/ingest-api.md has
+ * the grammar.
  *
  * 1. The canonical form has its labels sorted by name, no spaces, no labels with an empty value (as in
  *    Prometheus the same as no label), quotes only around names that need them, and only the escapes `\\`,

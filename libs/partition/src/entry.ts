@@ -1,8 +1,8 @@
 /**
- * What the partition's log carries (docs/formats/entry.md). All little-endian.
+ * What the partition's log carries (docs/internals/formats/entry.md). All little-endian.
  *
  *     entry    u8 version = 2 | u8 kind | u16 0 | u32 0 | f64 leader's time, Unix ms | body
- *     reports  a block (docs/formats/block.md)
+ *     reports  a block (docs/internals/formats/block.md)
  *     carried  f64 index | a block
  *     others   JSON text
  */

@@ -1,6 +1,6 @@
 /**
- * A partition's state as bytes (docs/formats/snapshot.md), written and read in parts, so that neither holds
- * up the event loop or needs it all at once.
+ * A partition's state as bytes (docs/internals/formats/snapshot.md), written and read in parts, so that
+ * neither holds up the event loop or needs it all at once.
  *
  * 1. It is the state at one index, although entries are applied meanwhile: a host is written before it
  *    changes.

@@ -85,7 +85,7 @@ function checkListener(config: NetworkConfig, logger: ProcessLogger): void {
     logger.warn({ listen, missing }, `${detail}, as --insecure allows`);
     return;
   }
-  logger.error({ detail: `${detail}: see docs/security.md, or say --insecure` }, 'cannot start');
+  logger.error({ detail: `${detail}: see docs/security/setup.md, or say --insecure` }, 'cannot start');
   logger.flushSync();
   process.exit(EXIT_CONFIG);
 }

@@ -6,8 +6,8 @@
  * record  length u32 | crc32 u32 | time f64 | reports u32 | payload (length bytes)
  * ```
  * All little-endian. `crc32` covers time, reports and payload; `time` is when the record was written, in
- * milliseconds. The payload is a block (docs/formats/block.md), with the keys of a schema in the first record
- * of the segment that uses it.
+ * milliseconds. The payload is a block (docs/internals/formats/block.md), with the keys of a schema in the
+ * first record of the segment that uses it.
  *
  * 1. A record is whole or it is not there: the first bad length or checksum ends the segment (a torn write).
  * 2. A segment of another version is refused, never guessed at.

@@ -83,7 +83,7 @@ function Alone(): JSX.Element {
     <p class="note note-info">
       <span>
         This broker is alone: while it is down, no reports are taken. <code>npm start</code> runs three, which
-        replicate every report; <code>docs/operations.md</code> says how others join this one.
+        replicate every report; <code>docs/operations/cluster.md</code> says how others join this one.
       </span>
     </p>
   );

@@ -1,4 +1,7 @@
-/** Reads packed history past the stores, by docs/formats/chunk.md and the keys that each store documents. */
+/**
+ * Reads packed history past the stores, by docs/internals/formats/chunk.md and the keys that each store
+ * documents.
+ */
 import { join } from 'node:path';
 import { openChunk, splitChunks, unpackReports, type Schema } from '@ringwatch/metrics';
 import { Redis } from 'ioredis';

@@ -96,7 +96,10 @@ async function refusal(cluster: BrokerCluster, index: number): Promise<string> {
   return said;
 }
 
-/** As docs/operations.md says it: the broker starts on an empty folder, and the one that it was leaves. */
+/**
+ * As docs/operations/cluster.md says it: the broker starts on an empty folder, and the one that it was
+ * leaves.
+ */
 async function replace(cluster: BrokerCluster, index: number, other: ChildApp): Promise<void> {
   const before = memberAt(await clusterAt(other), cluster.brokers[index] as ChildApp);
   rmSync(cluster.folderOf(index), { recursive: true });

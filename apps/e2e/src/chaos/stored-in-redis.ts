@@ -1,4 +1,4 @@
-/** Looks for reports in Redis with redis-cli, by the keys of docs/formats/redis-keys.md. */
+/** Looks for reports in Redis with redis-cli, by the keys of docs/reference/redis-keys.md. */
 import { spawn } from 'node:child_process';
 import { isDeepStrictEqual } from 'node:util';
 import type { Found } from '../durability/report-history.ts';

@@ -128,7 +128,7 @@ test('an agent reports, and a gateway answers', async () => {
   await expect.poll(latest, WAIT).toMatchObject({ status: 200 });
 });
 
-test('Grafana reads from a gateway with the snippet of docs/operations.md', async () => {
+test('Grafana reads from a gateway with the snippet of docs/security/tokens-and-roles.md', async () => {
   const ask = (token: string) =>
     askAsGrafana(
       '/hosts',

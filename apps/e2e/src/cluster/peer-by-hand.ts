@@ -12,8 +12,8 @@ const HIGH_TERM = 10_000;
 export const OTHER_NAME = frame(KIND.answer, [6]);
 
 /**
- * A hello, and for each group a heartbeat that would depose its leader: docs/formats/peer-frames.md. For
- * node ids below 128.
+ * A hello, and for each group a heartbeat that would depose its leader:
+ * docs/internals/formats/peer-frames.md. For node ids below 128.
  */
 export function usurpation(clusterId: string, from: number, to: number, groups: readonly number[]): Buffer {
   const hello = [0, from, to, clusterId.length, ...Buffer.from(clusterId)];

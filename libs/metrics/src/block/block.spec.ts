@@ -237,7 +237,7 @@ test('a gathered block marks those that came late, and is decoded with the keys 
   expect(() => decodeBlock(gathered, new SchemaTable(), DEFAULT_LIMITS)).toThrow(/send its keys/);
 });
 
-test('its bytes are those of docs/formats/block.md for ever', () => {
+test('its bytes are those of docs/internals/formats/block.md for ever', () => {
   const block = encodeBlock([{ ...reportOf('web-1', { rack: 'r7' }, 1), intervalMs: 10_000 }]);
   const lines = block.toString('hex').match(/.{1,32}/g);
   expect(lines).toEqual([

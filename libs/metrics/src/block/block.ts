@@ -1,6 +1,6 @@
 /**
  * A block: reports as bytes, the one form in which they are buffered, sent, logged and replicated. Drawn in
- * docs/formats/block.md. This file reads one in place, without an object per report.
+ * docs/internals/formats/block.md. This file reads one in place, without an object per report.
  *
  * 1. Lengths add up to the last byte, and each record is as long as its own lengths and its schema's count of
  *    columns say; else the whole block is refused. What was opened can be read without further checks.

@@ -243,7 +243,7 @@ describe('bytes that were damaged', () => {
   });
 });
 
-test('its bytes are those of docs/formats/chunk.md for ever', () => {
+test('its bytes are those of docs/internals/formats/chunk.md for ever', () => {
   const columns = [
     [0.5, 0.25, 0.75, 0.5],
     [100, 107, 113, 121],

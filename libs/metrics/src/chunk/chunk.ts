@@ -1,6 +1,7 @@
 /**
  * A chunk: consecutive reports of one host with the same schema, packed by columns. Drawn in
- * docs/formats/chunk.md. This file and what it imports need nothing of Node: a browser reads chunks as well.
+ * docs/internals/formats/chunk.md. This file and what it imports need nothing of Node: a browser reads chunks
+ * as well.
  *
  * 1. A chunk gives back what the reports were, bit for bit; of NaNs one.
  * 2. Bytes that were changed or cut off are refused: by their checksum, and their length.

@@ -1,5 +1,5 @@
 /**
- * A column of a chunk: float64 values, given back bit for bit. Drawn in docs/formats/chunk.md.
+ * A column of a chunk: float64 values, given back bit for bit. Drawn in docs/internals/formats/chunk.md.
  *
  * Most metrics are whole numbers or have a few decimals. Such a column keeps `value × 10^exponent`, divided
  * by what the distances of these integers have in common, as differences from a prediction: small numbers,

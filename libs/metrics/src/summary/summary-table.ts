@@ -1,6 +1,6 @@
 /**
  * Summaries that share a schema, by columns: of the hosts of a partition in a window, or of the hours of a
- * host. Drawn in docs/formats/summary.md.
+ * host. Drawn in docs/internals/formats/summary.md.
  *
  * 1. A table gives back what it was made of, bit for bit.
  * 2. A series is read without the others: the head says where it lies, and what its checksum is.

@@ -1,6 +1,6 @@
 /**
  * The values that hold summaries: what the hosts of a partition did in a window, as a directory and a body
- * for each table; and what a host did in the hours of a day. Drawn in docs/formats/summary.md.
+ * for each table; and what a host did in the hours of a day. Drawn in docs/internals/formats/summary.md.
  *
  * Bytes that were changed are refused by their checksum, and by those of the series.
  *

@@ -1,5 +1,5 @@
 /**
- * Messages of Raft as bytes. Drawn in docs/formats/peer-frames.md.
+ * Messages of Raft as bytes. Drawn in docs/internals/formats/peer-frames.md.
  *
  *     message   u8 type | varint flags | varint group | the fields that flags name, in the order of FLAGS
  *     entries   varint count | per entry: u8 flags | varint term? | varint index? | varint bytes | data

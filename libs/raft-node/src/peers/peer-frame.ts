@@ -1,5 +1,5 @@
 /**
- * What a connection between two processes carries: frames. Drawn in docs/formats/peer-frames.md.
+ * What a connection between two processes carries: frames. Drawn in docs/internals/formats/peer-frames.md.
  *
  *     frame    u32 bytes of the body | u8 version = 1 | u8 kind | body
  *     hello    u8 lane | varint from | varint to | varint bytes | cluster id, UTF-8 | 16 B log id?

@@ -1,4 +1,6 @@
-/** Frames as docs/formats/peer-frames.md draws them, made without the code that they are to test. */
+/**
+ * Frames as docs/internals/formats/peer-frames.md draws them, made without the code that they are to test.
+ */
 import { connect, type Socket } from 'node:net';
 
 export const HEADER_BYTES = 6;

@@ -1,6 +1,6 @@
 /**
- * Frames: what one flush made durable, for all groups at once. Drawn in docs/formats/wal.md. Little-endian;
- * frames and sections start at multiples of 8.
+ * Frames: what one flush made durable, for all groups at once. Drawn in docs/internals/formats/wal.md.
+ * Little-endian; frames and sections start at multiples of 8.
  *
  *     frame    u32 salt | u32 crc of the header's rest | u32 bytes, all | u32 sections | u64 number
  *              | u32 offset | u32 fold of the sections' sums                                      32 bytes

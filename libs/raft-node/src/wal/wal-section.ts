@@ -1,5 +1,5 @@
 /**
- * What the sections of a frame say. Drawn in docs/formats/wal.md.
+ * What the sections of a frame say. Drawn in docs/internals/formats/wal.md.
  *
  *     segments  per segment in use besides this one: u64 number | u64 bytes used
  *     dropped   u64 number of each segment that nothing needs any more

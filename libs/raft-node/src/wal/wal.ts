@@ -1,6 +1,6 @@
 /**
  * The write-ahead log that all Raft groups of a process share: one frame, one write and one sync per flush,
- * whatever the number of groups (docs/formats/wal.md draws the bytes).
+ * whatever the number of groups (docs/internals/formats/wal.md draws the bytes).
  *
  * 1. A flush is atomic: term, vote and entries of all groups become durable together, or none does.
  * 2. One flush is in flight at a time; what is staged meanwhile waits for the next, unless the frame itself

@@ -262,7 +262,7 @@ export class Nemesis {
 
 /**
  * Where the end of a segment of the log begins: at its last frame but one, for the last one may be torn.
- * Every frame begins with the salt that the segment's header names (docs/formats/wal.md).
+ * Every frame begins with the salt that the segment's header names (docs/internals/formats/wal.md).
  */
 function startOfEnd(segment: Buffer): number {
   const salt = segment.subarray(SALT_AT, SALT_AT + 4);

@@ -29,7 +29,7 @@ export interface Batch {
   /** The reports as messages, for programs that know nothing else. */
   readonly schemas: readonly Schema[];
   readonly reports: readonly Report[];
-  /** The reports as a block (docs/formats/block.md), in place of the above: the fast way. */
+  /** The reports as a block (docs/internals/formats/block.md), in place of the above: the fast way. */
   readonly block?: Buffer | undefined;
 }
 

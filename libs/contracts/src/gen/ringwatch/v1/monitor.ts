@@ -116,7 +116,7 @@ export interface GetMetricsReply {
   readonly completeness:
     | Completeness
     | undefined;
-  /** CRC-32, as zlib has it, of the reports as a block with all keys (docs/formats/block.md). */
+  /** CRC-32, as zlib has it, of the reports as a block with all keys (docs/internals/formats/block.md). */
   readonly checksum?:
     | number
     | undefined;
@@ -124,7 +124,7 @@ export interface GetMetricsReply {
   readonly tier?:
     | string
     | undefined;
-  /** The reports as chunks (docs/formats/chunk.md), one after the other in time, when the request asked for it. */
+  /** The reports as chunks (docs/internals/formats/chunk.md), one after the other in time, when the request asked for it. */
   readonly chunks: readonly Buffer[];
 }
 
@@ -370,7 +370,7 @@ export interface ClientUse {
 export interface SubscribeRequest {
   /** Where to go on; a partition that is not named begins with a reset. */
   readonly cursors: readonly Cursor[];
-  /** Events carry their reports as blocks (docs/formats/block.md) in place of messages: the fast way. */
+  /** Events carry their reports as blocks (docs/internals/formats/block.md) in place of messages: the fast way. */
   readonly blocks: boolean;
 }
 

@@ -27,7 +27,7 @@ export const protobufFileName = "ringwatch/v1/peer.proto";
 export interface Part {
   readonly sequence: number;
   readonly partition: number;
-  /** Checked reports as a block (docs/formats/block.md). */
+  /** Checked reports as a block (docs/internals/formats/block.md). */
   readonly block: Buffer;
 }
 
