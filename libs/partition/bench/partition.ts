@@ -1,8 +1,8 @@
 /**
- * What a partition costs, without any I/O: the broker's work per report from a received block to the applied
- * entry, memory per retained report and per host, and the longest step of a snapshot.
+ * Measures a partition without I/O: CPU time per report from a received block to the applied entry, memory
+ * per retained report and per host, and the longest step of writing a snapshot.
  *
- * usage: npm run bench -- partition [hosts, default 6250: a part of 100,000] [reports per host, default 50]
+ * usage: npm run bench -- partition [hosts, default 6250: 1/16 of 100,000] [reports per host, default 50]
  */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
@@ -38,7 +38,7 @@ table.intern(schema);
 setFlagsFromString('--expose-gc');
 const collect = runInNewContext('gc') as () => void;
 
-/** The block of number `n`, in which each host of some hundred reports once more. */
+/** Builds block number `n`, which holds the next report of each of 100 hosts. */
 function blockOf(n: number, hostCount: number): Buffer {
   const reports = Array.from({ length: REPORTS }, (_, i) => {
     const report = n * REPORTS + i;
@@ -49,8 +49,8 @@ function blockOf(n: number, hostCount: number): Buffer {
   return encodeBlock(reports);
 }
 
-/** Checks a block, splits it, and applies an entry of each part. */
-function take(partitions: readonly PartitionState[], bytes: Buffer): void {
+/** Validates a block, splits it by partition and applies one entry to each partition. */
+function ingestBlock(partitions: readonly PartitionState[], bytes: Buffer): void {
   const block = new Block(bytes);
   const schemas = resolveSchemas(block.schemas, table, DEFAULT_LIMITS);
   const checks = checkRecords(block, schemas, DEFAULT_LIMITS, NOW_MS);
@@ -69,7 +69,7 @@ function print(name: string, value: number, unit: string, against?: string): voi
 }
 
 function memoryBytes(): number {
-  // Buffers that the first collection found are given back by the next.
+  // Buffers found by one garbage collection are freed only by the next.
   for (let i = 0; i < 3; i++) collect();
   const { heapUsed, arrayBuffers } = process.memoryUsage();
   return heapUsed + arrayBuffers;
@@ -83,7 +83,7 @@ function work(): void {
       blockOf(round * ROUND_BATCHES + i, WORK_HOSTS),
     );
     const startMs = performance.now();
-    for (const block of blocks) take(partitions, block);
+    for (const block of blocks) ingestBlock(partitions, block);
     times.push(((performance.now() - startMs) * 1_000) / (ROUND_BATCHES * REPORTS));
   }
   print(
@@ -98,10 +98,10 @@ function memory(): PartitionState {
   const state = new PartitionState(SETTINGS);
   const before = memoryBytes();
   let n = 0;
-  for (; n < hosts / REPORTS; n++) take([state], blockOf(n, hosts));
+  for (; n < hosts / REPORTS; n++) ingestBlock([state], blockOf(n, hosts));
   const withHosts = memoryBytes();
   print('a host, without its newest values', (withHosts - before) / hosts - values.length, 'bytes', '2048');
-  for (; n < (hosts * perHost) / REPORTS; n++) take([state], blockOf(n, hosts));
+  for (; n < (hosts * perHost) / REPORTS; n++) ingestBlock([state], blockOf(n, hosts));
   const grown = (memoryBytes() - withHosts) / (hosts * (perHost - 1));
   if (perHost > 1) print('a retained report more', grown, 'bytes', '32');
   return state;
@@ -118,7 +118,7 @@ function snapshot(state: PartitionState): void {
     bytes += value.length;
     reader.push(value);
   }
-  if (reader.end().hosts.size !== state.hosts.size) throw new Error('the snapshot lacks hosts');
+  if (reader.end().hosts.size !== state.hosts.size) throw new Error('the restored snapshot is missing hosts');
   print('longest step of a snapshot', longestMs, 'ms', '20');
   print('snapshot', bytes / 1024 / 1024, 'MiB');
 }

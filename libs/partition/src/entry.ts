@@ -1,5 +1,5 @@
 /**
- * What the partition's log carries (docs/internals/formats/entry.md). All little-endian.
+ * The entries of a partition's log (docs/internals/formats/entry.md). All numbers are little-endian.
  *
  *     entry    u8 version = 2 | u8 kind | u16 0 | u32 0 | f64 leader's time, Unix ms | body
  *     reports  a block (docs/internals/formats/block.md)
@@ -9,88 +9,88 @@
 import { Fault } from '@ringwatch/kernel';
 import { Block, gatherBlock, type GatherOptions, type Selection } from '@ringwatch/metrics';
 
-/** How a storage cluster keeps reports: a key for each, chunks of ten minutes, or both. */
+/** How a storage cluster stores reports: one key per report (`raw`), 10-minute chunks (`packed`), or both. */
 export type Layout = 'raw' | 'packed' | 'raw+packed';
 
-/** The storage cluster of the hosts that a glob matches. */
+/** Assigns the hosts that match a glob to a storage cluster. */
 export interface StorageRoute {
   readonly hosts: string;
   readonly cluster: string;
-  /** Absent: as hosts without a route. */
+  /** Defaults to the layout of hosts without a route. */
   readonly layout?: Layout;
-  /** Significant digits that values are rounded to. Absent: they stay as they are. */
+  /** Significant digits to round values to. If unset, values are not rounded. */
   readonly digits?: number;
 }
 
-/** Where reports go, when there are several storage clusters. */
+/** Routes reports to storage clusters. */
 export interface StorageRouting {
-  /** The first that matches a host counts. */
+  /** The first route that matches a host applies. */
   readonly routes: readonly StorageRoute[];
-  /** How long a cluster that was routed to may still have reports, milliseconds. */
+  /** How long a previously routed cluster may still hold reports, in milliseconds. */
   readonly historyMs: number;
-  /** Of hosts without a route. Absent: raw. */
+  /** Layout for hosts without a route. Defaults to `raw`. */
   readonly layout?: Layout;
 }
 
-/** What apply depends on. */
+/** The settings that affect the result of applying an entry. */
 export interface PartitionSettings {
   readonly newHostsPerHourMax: number;
   readonly newSchemasPerHostHourMax: number;
-  /** Absent: there is one storage cluster. */
+  /** If unset, there is a single storage cluster. */
   readonly storage?: StorageRouting;
 }
 
-/** Hosts to forget: all of them, or those last seen before a time (Unix milliseconds). */
-export interface ForgetHosts {
+/** Hosts to delete. With `silentBeforeMs` (Unix ms), only hosts last seen before that time are deleted. */
+export interface DeleteHosts {
   readonly hostIds: readonly string[];
   readonly silentBeforeMs?: number;
-  /** Who asked for it; absent: they were silent for too long. */
+  /** The client that requested the deletion. Unset when the hosts expired for inactivity. */
   readonly by?: string | undefined;
 }
 
 /**
- * Who a storage target is. Another server may lack what the one before acknowledged last; with other data all
- * is gone.
+ * Identifies a storage target. If `server` changes (a failover), the most recent acknowledged writes may be
+ * lost. If `data` changes, all data is lost.
  */
 export interface StoreIdentity {
   readonly server: string;
   readonly data: string;
 }
 
-/** What a storage target has, by the word of the leader. */
+/** The leader's record of how far a storage target has been flushed. Positions are log indexes. */
 export interface Watermark {
   readonly target: string;
   readonly identity: StoreIdentity;
-  /** Everything up to here is acknowledged by the target. */
+  /** The target has acknowledged all entries up to this index. */
   readonly flushed: number;
-  /** Everything up to here was acknowledged so long ago that a failover does not lose it. */
+  /** Entries up to this index were acknowledged long enough ago to survive a failover of the target. */
   readonly believed: number;
-  /** It has lost reports that are dated up to this, and the log no longer had them; Unix seconds. */
+  /** The target lost reports with timestamps up to this (Unix seconds) that the log no longer retained. */
   readonly lostUntil?: number;
-  /** How often the log may have lost its end, because members were gone for good. Absent: never. */
+  /** How many times the log may have lost its tail because members were lost permanently. Defaults to 0. */
   readonly ends?: number;
-  /** What it may lack of what came up to here was logged again later. Absent: nothing was. */
+  /** Reports up to this index that the target may be missing were re-logged in later entries, if any. */
   readonly carried?: number;
-  /** It has heard of what was deleted up to here. Absent: up to `flushed`. */
+  /** The target has applied the host deletions up to this index. Defaults to `flushed`. */
   readonly heard?: number;
 }
 
-/** The log is retained from `before` on, and from what the shared storage targets still need. */
+/** Trims the log before index `before`, except for entries that a shared storage target still needs. */
 export interface TrimLog {
   readonly before: number;
-  /** The main one. Absent: each replica has a store of its own. */
+  /** The main storage target. Unset when each replica has its own store. */
   readonly target?: string;
-  /** The log's time may be wrong: routes of before are not forgotten by their age. */
+  /** Set when the log's time may be wrong, so that previous routes do not expire by age. */
   readonly keepsRoutes?: boolean;
 }
 
-/** Bodies of the entries that carry no reports, by kind. */
+/** The bodies of control entries (entries without reports), by kind. `forget` deletes hosts. */
 export interface ControlBodies {
   readonly settings: PartitionSettings;
-  readonly forget: ForgetHosts;
+  readonly forget: DeleteHosts;
   readonly watermark: Watermark;
   readonly trim: TrimLog;
-  /** The entry's time holds, also when it lies before that of the entry before. */
+  /** Sets the partition's time to the entry's time, even if that is earlier than the previous entry's. */
   readonly clock: Readonly<Record<string, never>>;
 }
 export type ControlKind = keyof ControlBodies;
@@ -98,12 +98,10 @@ export type ControlKind = keyof ControlBodies;
 export type Entry =
   | { readonly kind: 'reports'; readonly timeMs: number; readonly block: Block }
   | {
-      /**
-       * Reports that were logged before, and that a storage target still needs: so the log may forget them.
-       */
+      /** Re-logs reports that a storage target still needs, so that their original entries can be trimmed. */
       readonly kind: 'carried';
       readonly timeMs: number;
-      /** Their hosts were there at this index. */
+      /** The log index at which the reports were read. Reports of hosts deleted since then are ignored. */
       readonly asOf: number;
       readonly block: Block;
     }
@@ -117,43 +115,43 @@ export type Entry =
 
 const VERSION = 2;
 const KINDS = ['reports', 'settings', 'forget', 'watermark', 'trim', 'clock', 'carried'] as const;
-/** A multiple of 8, so that the places of a block are aligned in the entry as they are in the block. */
+/** A multiple of 8, so that offsets in a block keep their alignment in the entry. */
 export const ENTRY_HEADER_BYTES = 16;
 const AS_OF_BYTES = 8;
 
-/** An entry with a block of reports. `timeMs` is the leader's time. */
+/** Encodes an entry that holds a block of reports. `timeMs` is the leader's time. */
 export function reportsEntry(block: Buffer, timeMs: number): Buffer {
   return entryOf('reports', block, timeMs);
 }
 
 /**
- * An entry with the selected reports, as {@link gatherBlock} gathers them. `timeMs` is the leader's time.
+ * Encodes an entry that holds the selected reports (see {@link gatherBlock}). `timeMs` is the leader's time.
  */
 export function gatheredEntry(
   selections: readonly Selection[],
   timeMs: number,
   { knows, allocate = Buffer.allocUnsafeSlow }: GatherOptions = {},
 ): Buffer {
-  const entry = gatherBehind(ENTRY_HEADER_BYTES, selections, { ...(knows && { knows }), allocate });
+  const entry = blockAfterHeader(ENTRY_HEADER_BYTES, selections, { ...(knows && { knows }), allocate });
   writeEntryHeader(entry, 'reports', timeMs);
   return entry;
 }
 
-/** An entry that carries reports on whose hosts were there at index `asOf`. */
+/** Encodes an entry that re-logs reports whose hosts existed at index `asOf`. */
 export function carriedEntry(
   selections: readonly Selection[],
   asOf: number,
   timeMs: number,
   options: GatherOptions = {},
 ): Buffer {
-  const entry = gatherBehind(ENTRY_HEADER_BYTES + AS_OF_BYTES, selections, options);
+  const entry = blockAfterHeader(ENTRY_HEADER_BYTES + AS_OF_BYTES, selections, options);
   writeEntryHeader(entry, 'carried', timeMs);
   entry.writeDoubleLE(asOf, ENTRY_HEADER_BYTES);
   return entry;
 }
 
-/** The selected reports as a block behind `headerBytes`. */
-function gatherBehind(
+/** Copies the selected reports into a block, leaving `headerBytes` free in front of it. */
+function blockAfterHeader(
   headerBytes: number,
   selections: readonly Selection[],
   { allocate = Buffer.allocUnsafeSlow, ...options }: GatherOptions,
@@ -169,7 +167,7 @@ function gatherBehind(
   return entry;
 }
 
-/** An entry for the state machine itself. `timeMs` is the leader's time. */
+/** Encodes a control entry. `timeMs` is the leader's time. */
 export function controlEntry<K extends ControlKind>(kind: K, body: ControlBodies[K], timeMs: number): Buffer {
   return entryOf(kind, Buffer.from(JSON.stringify(body)), timeMs);
 }
@@ -188,13 +186,13 @@ function writeEntryHeader(entry: Buffer, kind: Entry['kind'], timeMs: number): v
   entry.writeDoubleLE(timeMs, 8);
 }
 
-/** @throws {Fault} `unimplemented` for an unknown version or kind, `data_loss` for what cannot be read. */
+/** @throws {Fault} `unimplemented` for an unknown version or kind, `data_loss` for a corrupt entry. */
 export function readEntry(bytes: Buffer): Entry {
   const kind = KINDS[bytes[1] ?? KINDS.length];
   if (bytes[0] !== VERSION || kind === undefined) {
     throw new Fault(
       'unimplemented',
-      `an entry of version ${bytes[0]}, kind ${bytes[1]}: version ${VERSION} is read`,
+      `unsupported log entry (version ${bytes[0]}, kind ${bytes[1]}): this build reads version ${VERSION}`,
     );
   }
   const timeMs = bytes.readDoubleLE(8);
@@ -206,6 +204,8 @@ export function readEntry(bytes: Buffer): Entry {
     const value = JSON.parse(body.toString()) as never;
     return { kind, timeMs, body: value };
   } catch (error) {
-    throw new Fault('data_loss', `an entry of kind ${kind} cannot be read`, { cause: error });
+    throw new Fault('data_loss', `a log entry of kind ${kind} is corrupt and cannot be read`, {
+      cause: error,
+    });
   }
 }

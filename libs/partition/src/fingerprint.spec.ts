@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { fingerprintOf } from './fingerprint.ts';
 
-test('reports of whole numbers have fingerprints of their own', () => {
+test('reports with integer values have distinct fingerprints', () => {
   const count = 400_000;
   const bytes = Buffer.alloc(24);
   const seen = new Set<number>();

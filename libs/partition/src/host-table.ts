@@ -1,4 +1,4 @@
-/** Hosts by their ids, and in the order of the bytes of those. */
+/** A partition's hosts, with lookup by id and iteration in the byte order of the ids. */
 import type { HostRecord } from './host.ts';
 
 const BEYOND_ASCII = /\P{ASCII}/u;
@@ -26,7 +26,7 @@ export class HostTable {
     if (this.#hosts.delete(hostId)) this.#sorted = undefined;
   }
 
-  /** Hosts after `after` in the order of the bytes of their ids; all when it is empty. */
+  /** Yields the hosts whose ids sort after `after` in byte order, or all hosts if `after` is empty. */
   *after(after: string): IterableIterator<HostRecord> {
     this.#sorted ??= Array.from(this.#hosts.keys(), keyOf).sort();
     for (let at = firstAfter(this.#sorted, keyOf(after)); at < this.#sorted.length; at++) {
@@ -35,13 +35,13 @@ export class HostTable {
     }
   }
 
-  /** In the order in which they were added. */
+  /** Yields the hosts in insertion order. */
   values(): IterableIterator<HostRecord> {
     return this.#hosts.values();
   }
 }
 
-/** The bytes of an id as Latin-1 characters, whose order is that of the bytes. */
+/** Maps the UTF-8 bytes of an id to Latin-1 characters, so that string order equals byte order. */
 function keyOf(hostId: string): string {
   return BEYOND_ASCII.test(hostId) ? Buffer.from(hostId).toString('latin1') : hostId;
 }

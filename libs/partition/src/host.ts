@@ -1,10 +1,11 @@
 /**
- * What is known of one host: from its newest report, and from when the leader heard of it.
+ * The state of one host: its latest report and the time at which the leader last heard from it.
  *
- * 1. A report is news when it is dated after the newest one, or when that one lies ahead of the leader's
- *    time: then the host's clock went back. Of the newest one's own time the first content stays, also when
- *    that report is not retained any more.
- * 2. The newest record is copied into memory of the host's own, so that one quiet host pins no entry.
+ * 1. A report becomes the latest if its timestamp is newer than the current latest, or if the current latest
+ *    is ahead of the leader's time (the host's clock went back). For equal timestamps the first content wins,
+ *    even after that report was trimmed from the log.
+ * 2. The latest record is copied into the host's own buffer, so that an idle host does not pin a log entry in
+ *    memory.
  */
 import { readLabels, type Block, type Labels, type Report } from '@ringwatch/metrics';
 import type { KnownSchema } from './schema-table.ts';
@@ -14,28 +15,28 @@ export type HostStatus = 'online' | 'late' | 'offline';
 
 const LATE_AFTER_INTERVALS = 1.5;
 const OFFLINE_AFTER_INTERVALS = 3;
-/** Assumed of a host that does not say how often it reports. */
+/** The interval assumed for a host that does not state one. */
 const UNSTATED_INTERVAL_MS = 60_000;
-/** A host's clock may be ahead by this much: its reports that come out of order are older ones, no leap. */
+/** Tolerated clock skew. Within it, an out-of-order report counts as an older report, not a clock jump. */
 const CLOCK_SLACK_MS = 1_000;
 
 export interface HostRecord {
   readonly hostId: string;
-  /** Index of the entry that made the record: a host that was forgotten may come again. */
+  /** Index of the entry that created this record. It distinguishes a deleted host from its successor. */
   readonly sinceIndex: number;
   readonly firstSeenMs: number;
   lastSeenMs: number;
   intervalMs: number;
-  /** As a block has them; undefined while the host stated none. */
+  /** Labels in block encoding. Undefined until the host reports labels. */
   labelBytes: Buffer | undefined;
   latestTimestamp: number;
-  /** Its clock went back: earlier reports were dated up to this. Undefined once reports are dated later. */
+  /** The highest timestamp seen before the host's clock went back. Cleared once reports pass it again. */
   clockWentBackFrom: number | undefined;
   latestSchema: KnownSchema | undefined;
   latestValues: Buffer;
-  /** Hour (since the epoch) that {@link HostRecord.hourSchemas} is about. */
+  /** The hour (since the epoch) that {@link HostRecord.hourSchemas} covers. */
   schemaHour: number;
-  /** Hashes of the schemas that the host used in that hour, and of the one it used last before it. */
+  /** Hashes of the schemas that the host used in that hour, plus the last schema it used before. */
   hourSchemas: string[];
   timeline: Timeline;
 }
@@ -59,8 +60,8 @@ export function newHost(hostId: string, seenMs: number, index: number): HostReco
 }
 
 /**
- * Takes over what the record at `at` says about its host. `seenMs` is the leader's time; a late one is no
- * news.
+ * Updates the host from the record at offset `at`. `seenMs` is the leader's time. A late report never counts
+ * as a clock jump.
  */
 export function observe(
   host: HostRecord,
@@ -76,24 +77,24 @@ export function observe(
   const valuesAt = block.valuesAt(at);
   if (block.hasLabelsAt(at)) {
     const labelsAt = block.labelsAt(at);
-    host.labelBytes = copied(host.labelBytes, block.bytes, labelsAt, labelsAt + block.labelBytesAt(at));
+    host.labelBytes = copyInto(host.labelBytes, block.bytes, labelsAt, labelsAt + block.labelBytesAt(at));
   }
   const from = clockWentBack ? host.latestTimestamp : Number.NEGATIVE_INFINITY;
   const furthest = Math.max(host.clockWentBackFrom ?? Number.NEGATIVE_INFINITY, from);
   host.clockWentBackFrom = furthest > timestamp ? furthest : undefined;
   host.latestTimestamp = timestamp;
   setLatestSchema(host, schema);
-  host.latestValues = copied(host.latestValues, block.bytes, valuesAt, block.next(at));
+  host.latestValues = copyInto(host.latestValues, block.bytes, valuesAt, block.next(at));
 }
 
-/** The bytes from `start` to `end` in `own`, or in a new buffer when it has another length. */
-function copied(own: Buffer | undefined, bytes: Buffer, start: number, end: number): Buffer {
+/** Copies the bytes from `start` to `end` into `own`, or into a new buffer if the length differs. */
+function copyInto(own: Buffer | undefined, bytes: Buffer, start: number, end: number): Buffer {
   const target = own?.length === end - start ? own : Buffer.allocUnsafeSlow(end - start);
   bytes.copy(target, 0, start, end);
   return target;
 }
 
-/** A host's newest schema stays known as long as it is the newest. */
+/** Sets the host's latest schema and updates the reference counts that keep schemas from being trimmed. */
 export function setLatestSchema(host: HostRecord, schema: KnownSchema | undefined): void {
   if (host.latestSchema === schema) return;
   if (host.latestSchema !== undefined) host.latestSchema.hosts--;
@@ -101,17 +102,17 @@ export function setLatestSchema(host: HostRecord, schema: KnownSchema | undefine
   host.latestSchema = schema;
 }
 
-/** How often the host reports, milliseconds: as it says, else a minute. */
+/** Returns the host's reporting interval in milliseconds: the stated interval, or one minute. */
 export function intervalOf({ intervalMs }: HostRecord): number {
   return intervalMs || UNSTATED_INTERVAL_MS;
 }
 
-/** What the host said last of its labels. */
+/** Returns the labels that the host reported last. */
 export function labelsOf({ labelBytes }: HostRecord): Labels | undefined {
   return labelBytes && readLabels(labelBytes);
 }
 
-/** The host's newest report with the labels it is known by, as a copy. */
+/** Returns a copy of the host's latest report, with the host's current labels. */
 export function latestOf(host: HostRecord): Report | undefined {
   const { hostId, intervalMs, latestSchema: schema, latestTimestamp: timestamp } = host;
   if (schema === undefined) return undefined;
@@ -119,7 +120,7 @@ export function latestOf(host: HostRecord): Report | undefined {
   return { hostId, timestamp, intervalMs, labels: labelsOf(host), schema, values, late: false };
 }
 
-/** Online up to 1.5 intervals after the last report, offline from 3 missed intervals on, late between. */
+/** A host is online up to 1.5 intervals after its last report, then late, and offline from 3 intervals on. */
 export function statusOf(host: HostRecord, nowMs: number): HostStatus {
   const intervals = (nowMs - host.lastSeenMs) / intervalOf(host);
   if (intervals >= OFFLINE_AFTER_INTERVALS) return 'offline';

@@ -1,5 +1,5 @@
 export {
-  ForgetStatus,
+  DeleteStatus,
   PartitionState,
   ReportStatus,
   targetOf,
@@ -9,7 +9,7 @@ export {
 export {
   clusterOf,
   MAIN_CLUSTER,
-  packedPlaceOf,
+  packedTierOf,
   PERIODS_MAX,
   type StorageRoutes,
   type RoutePeriod,
@@ -23,7 +23,7 @@ export {
   type ControlBodies,
   type ControlKind,
   type Entry,
-  type ForgetHosts,
+  type DeleteHosts,
   type Layout,
   type PartitionSettings,
   type StorageRoute,
@@ -37,4 +37,5 @@ export { roundReports } from './rounding.ts';
 export type { HostTable } from './host-table.ts';
 export { SnapshotReader, writeSnapshot } from './snapshot.ts';
 export type { KnownSchema, LoggedSchemas } from './schema-table.ts';
-export { Timeline, type Place } from './timeline.ts';
+export { Timeline, type ReportLocation } from './timeline.ts';
+export { ForgetStatus, packedPlaceOf, type ForgetHosts, type Place } from './deprecated.ts';

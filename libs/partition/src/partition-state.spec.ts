@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { carriedEntry, controlEntry, reportsEntry, type ControlBodies, type ControlKind } from './entry.ts';
 import { labelsOf, latestOf, statusOf } from './host.ts';
-import { ForgetStatus, PartitionState, ReportStatus } from './partition-state.ts';
+import { DeleteStatus, PartitionState, ReportStatus } from './partition-state.ts';
 import { SAVED_BYTES } from './timeline.ts';
 import { SnapshotReader, writeSnapshot } from './snapshot.ts';
 
@@ -12,7 +12,7 @@ const START_MS = 1_700_000_000_000;
 const settings = { newHostsPerHourMax: 1_000, newSchemasPerHostHourMax: 100 };
 const schemas = [schemaOf(['load1']), schemaOf(['load1', 'load5'])] as const;
 
-/** One report by small numbers, so that equal keys and equal content are frequent. */
+/** A report described by small numbers, so that equal keys and equal content occur often. */
 interface Sent {
   readonly host: number;
   readonly second: number;
@@ -62,7 +62,7 @@ function reportOf({ host, second, value, schema }: Sent): Report {
   };
 }
 
-/** The entry of a step, given what the leader's state knows. */
+/** Encodes a step as a log entry, based on the leader's state. */
 function entryOf(step: Step, state: PartitionState): Buffer {
   const timeMs = START_MS + state.appliedIndex * 1_000;
   const control = <K extends ControlKind>(kind: K, body: ControlBodies[K], atMs = timeMs): Buffer =>
@@ -93,7 +93,7 @@ function entryOf(step: Step, state: PartitionState): Buffer {
   }
 }
 
-/** The rules in the plainest way: all that was ever accepted, looked through from the start each time. */
+/** A naive reference model: it keeps every accepted report and scans them all for each decision. */
 class Model {
   #accepted: { readonly index: number; readonly sent: Sent }[] = [];
   #watermark = Number.POSITIVE_INFINITY;
@@ -107,7 +107,7 @@ class Model {
       const before = Math.min(index - step.back, index, this.#watermark + 1);
       this.firstIndex = Math.max(this.firstIndex, before);
     }
-    if (step.kind === 'forget' && statuses[0] === ForgetStatus.forgotten)
+    if (step.kind === 'forget' && statuses[0] === DeleteStatus.forgotten)
       this.#accepted = this.#accepted.filter(({ sent }) => sent.host !== step.host);
     if (step.kind !== 'reports') return;
     expect([...statuses]).toEqual(step.sent.map((sent) => this.#statusOf(sent, index)));
@@ -127,7 +127,7 @@ class Model {
   }
 }
 
-/** All that decides later answers. */
+/** Extracts all state that can affect later outcomes. */
 function contentOf(state: PartitionState): object {
   const { appliedIndex, firstIndex, timeMs, conflicts, newHosts, deletions } = state;
   const hosts = Array.from(state.hosts.after(''), (host) => {
@@ -149,7 +149,7 @@ function contentOf(state: PartitionState): object {
   return { ...counts, hosts, known, targets, forgotten, deletions };
 }
 
-test('reports have the outcomes that the rules give them, whatever is trimmed, forgotten or set back', () => {
+test('report outcomes match the model across trims, host deletions and clock changes', () => {
   const seen = new Set<number>();
   fc.assert(
     fc.property(fc.array(anyStep, { minLength: 10, maxLength: 60 }), (steps) => {
@@ -167,7 +167,7 @@ test('reports have the outcomes that the rules give them, whatever is trimmed, f
   expect([...seen].toSorted((a, b) => a - b)).toEqual([0, 1, 2, 3]);
 });
 
-test('a replica that starts from a snapshot, written amid other entries, is as one always there', () => {
+test('a replica restored from a snapshot written during other entries matches the original', () => {
   fc.assert(
     fc.property(fc.array(anyStep, { minLength: 10, maxLength: 60 }), fc.nat(50), (steps, cut) => {
       const state = new PartitionState(settings);
@@ -203,14 +203,14 @@ describe('an entry', () => {
       START_MS,
     );
 
-  test('whose schema is not known refuses its reports and is applied all the same', () => {
+  test('with an unknown schema is applied, but its reports are rejected', () => {
     const state = new PartitionState(settings);
     const { statuses } = state.apply(1, entry([reportOf(one)], true));
     expect([...statuses]).toEqual([ReportStatus.schemaLost]);
     expect([...state.apply(2, entry([reportOf(one)])).statuses]).toEqual([ReportStatus.accepted]);
   });
 
-  test('that cannot be read is refused, and the state is as before', () => {
+  test('that is corrupt is rejected and leaves the state unchanged', () => {
     const state = new PartitionState(settings);
     const good = entry([reportOf(one)]);
     expect(() => state.apply(1, good.subarray(0, -1))).toThrow(
@@ -222,7 +222,7 @@ describe('an entry', () => {
     expect([...state.apply(1, good).statuses]).toEqual([ReportStatus.accepted]);
   });
 
-  test('takes new hosts and new schemas of a host by the hour, up to the quotas', () => {
+  test('is subject to the hourly quotas for new hosts and new schemas', () => {
     const state = new PartitionState({ newHostsPerHourMax: 2, newSchemasPerHostHourMax: 1 });
     const hosts = [0, 1, 2].map((host) => reportOf({ ...one, host }));
     expect([...state.apply(1, entry(hosts)).statuses]).toEqual([0, 0, ReportStatus.hostQuota]);
@@ -242,7 +242,7 @@ describe('an entry', () => {
   });
 });
 
-test('a schema is known by its hash while a retained entry or the newest report of a host names it', () => {
+test('a schema stays known while a retained entry or the latest report of a host references it', () => {
   const state = new PartitionState(settings);
   const apply = (step: Step): unknown => state.apply(state.appliedIndex + 1, entryOf(step, state));
   const report = (second: number, schema: 0 | 1): Step => {
@@ -250,14 +250,14 @@ test('a schema is known by its hash while a retained entry or the newest report 
   };
   apply(report(1, 0));
   apply({ kind: 'trim', back: 0 });
-  expect(state.schemas.get(schemas[0].hash)).toBeDefined(); // Of the newest report.
+  expect(state.schemas.get(schemas[0].hash)).toBeDefined(); // The latest report uses it.
   apply(report(2, 1));
   apply({ kind: 'trim', back: 0 });
   expect(state.schemas.get(schemas[0].hash)).toBeUndefined();
   expect(state.schemas.size).toBe(1);
 });
 
-test('a host is what its newest report says; one whose clock went back says so', () => {
+test('a host reflects its latest report and records that its clock went back', () => {
   const state = new PartitionState(settings);
   const apply = (second: number, timeMs: number): unknown => {
     const report = reportOf({ host: 1, second, value: second % 2, schema: 0 });
@@ -266,7 +266,7 @@ test('a host is what its newest report says; one whose clock went back says so',
   apply(240, START_MS);
   apply(1, START_MS + 1_000);
   const host = state.hosts.get('web-1');
-  if (host === undefined) throw new Fault('internal', 'the host is there');
+  if (host === undefined) throw new Fault('internal', 'the host is missing');
   expect(latestOf(host)).toMatchObject({ timestamp: START_MS / 1_000 + 1, labels: { value: '1' } });
   expect(host.clockWentBackFrom).toBe(START_MS / 1_000 + 240);
   expect([1_400, 2_000, 5_000].map((ms) => statusOf(host, START_MS + 1_000 + ms))).toEqual([
@@ -276,7 +276,7 @@ test('a host is what its newest report says; one whose clock went back says so',
   ]);
 });
 
-test('a part of a snapshot costs as much as its hosts, however many there are', () => {
+test('writing one snapshot part visits only the hosts in that part', () => {
   const state = new PartitionState(settings);
   const reports = Array.from({ length: 500 }, (_, host) =>
     reportOf({ host, second: 0, value: 0, schema: 0 }),
@@ -295,7 +295,7 @@ test('a part of a snapshot costs as much as its hosts, however many there are', 
   expect(seen).toBeLessThan(50);
 });
 
-test('a host keeps its newest report when other content for it comes after the log has let go of it', () => {
+test('a conflicting report does not replace the latest report after that report was trimmed', () => {
   const state = new PartitionState(settings);
   const send = (value: number): Uint8Array => {
     const sent = encodeBlock([reportOf({ host: 0, second: 0, value, schema: 0 })]);
@@ -308,7 +308,7 @@ test('a host keeps its newest report when other content for it comes after the l
   expect(latestOf(state.hosts.get('web-0') as never)?.values).toEqual(packValues([0]));
 });
 
-test('a trim forgets no routes by their age while the time may be wrong', () => {
+test('a trim does not expire routes by age while the time may be wrong', () => {
   const state = new PartitionState(settings);
   const route = (index: number, clusters: readonly string[]): unknown => {
     const storage = { routes: clusters.map((cluster) => ({ hosts: 'db-*', cluster })), historyMs: 1_000 };
@@ -323,7 +323,7 @@ test('a trim forgets no routes by their age while the time may be wrong', () => 
   expect(state.routes.clustersOf('db-1')).toEqual(['main']);
 });
 
-test('the last hosts that a client has deleted are known with its name', () => {
+test('recent host deletions are recorded with the name of the client', () => {
   const state = new PartitionState(settings);
   const reports = [0, 1].map((host) => reportOf({ host, second: 0, value: 1, schema: 0 }));
   state.apply(1, reportsEntry(encodeBlock(reports), START_MS));
@@ -333,7 +333,7 @@ test('the last hosts that a client has deleted are known with its name', () => {
   expect(state.deletions).toEqual([{ hostId: 'web-0', by: 'first operator', timeMs: START_MS }]);
 });
 
-test('a report that is logged again does not count when its host was deleted and has come back since', () => {
+test('a re-logged report is ignored if its host was deleted and recreated since', () => {
   const state = new PartitionState(settings);
   const blockAt = (second: number): Buffer =>
     encodeBlock([reportOf({ host: 0, second, value: 1, schema: 0 })]);
@@ -345,7 +345,7 @@ test('a report that is logged again does not count when its host was deleted and
   expect([...state.apply(4, carried).statuses]).toEqual([ReportStatus.duplicate]);
 });
 
-test('a snapshot that is cut, or of another version, is refused', () => {
+test('a snapshot that is truncated or has an unknown version is rejected', () => {
   const state = new PartitionState(settings);
   const bytes = Buffer.concat([...writeSnapshot(state)]);
   const read = (part: Buffer) => (): PartitionState => {
@@ -354,7 +354,7 @@ test('a snapshot that is cut, or of another version, is refused', () => {
     return reader.end();
   };
   expect(read(bytes)().appliedIndex).toBe(0);
-  expect(read(bytes.subarray(0, -1))).toThrow(/not whole/);
+  expect(read(bytes.subarray(0, -1))).toThrow(/is incomplete/);
   expect(read(Buffer.from(bytes.toString('latin1').replace('"version":2', '"version":7'), 'latin1'))).toThrow(
     /version 7/,
   );

@@ -1,26 +1,27 @@
 /**
- * The partition's state machine: entries in, the outcome of each report out. Pure: it looks at the entry and
- * the state only, so all replicas that applied the same entries answer alike, whenever they restarted.
+ * The partition's state machine. It applies log entries and returns the outcome of each report. It is
+ * deterministic: replicas that applied the same entries give the same results, regardless of restarts.
  *
- * 1. (host, timestamp) is a report's key: equal content again is a duplicate, other content a conflict; the
- *    first stays.
- * 2. The log is retained from `firstIndex` on, which only a trim moves. A report is late when it is not dated
- *    after the newest report of its host that was forgotten: then only the history knows whether it was
- *    there.
- * 3. A trim never passes what a shared storage target that is in use has not acknowledged, unless it was
- *    logged again: then it is as if it had come just now, but for what was deleted meanwhile.
- * 4. Time goes back by a clock entry only. Quotas count by the hour of the entry's time.
- * 5. An entry names by hash what the state knows. If it does not, those reports are refused; the entry is
- *    applied all the same.
+ * 1. The key of a report is (host, timestamp). A second report with the same key is a duplicate if its
+ *    content is equal and a conflict otherwise. The first write wins.
+ * 2. The log is retained from `firstIndex` on, and only a trim entry advances that index. A report is late if
+ *    it is not newer than the newest trimmed report of its host. Only the store can then tell whether it is a
+ *    duplicate.
+ * 3. A trim never removes an entry that an active shared storage target has not acknowledged, unless its
+ *    reports were re-logged. Re-logged reports are treated as newly arrived, except for hosts deleted in the
+ *    meantime.
+ * 4. Only a clock entry can move time backwards. Quotas are counted per hour of entry time.
+ * 5. An entry may reference a known schema by hash alone. If the schema is unknown, its reports are rejected,
+ *    but the entry is still applied.
  *
- * Tested against a model in partition-state.spec.ts. Hot path: it mutates what it owns.
+ * Tested against a model in partition-state.spec.ts. Hot path: the state is mutated in place.
  */
 import { assert } from '@ringwatch/kernel';
 import type { Block } from '@ringwatch/metrics';
 import {
   readEntry,
   type Entry,
-  type ForgetHosts,
+  type DeleteHosts,
   type PartitionSettings,
   type StorageRouting,
   type TrimLog,
@@ -31,9 +32,9 @@ import { newHost, observe, setLatestSchema, type HostRecord } from './host.ts';
 import { HostTable } from './host-table.ts';
 import { LoggedSchemas, type KnownSchema } from './schema-table.ts';
 import { MAIN_CLUSTER, StorageRoutes } from './storage-routes.ts';
-import type { Place } from './timeline.ts';
+import type { ReportLocation } from './timeline.ts';
 
-/** What became of one report. The numbers are stored nowhere. */
+/** The outcome of one report. The numeric values are not persisted. */
 export const ReportStatus = {
   accepted: 0,
   duplicate: 1,
@@ -42,39 +43,39 @@ export const ReportStatus = {
   hostQuota: 4,
   schemaQuota: 5,
   schemaLost: 6,
-  /** It was not logged: too much waits for its storage cluster. */
+  /** The report was not logged because the flush backlog of its storage cluster is too large. */
   storeBehind: 7,
 } as const;
 export type ReportStatus = (typeof ReportStatus)[keyof typeof ReportStatus];
 
-/** What became of a host that was to be forgotten. */
-export const ForgetStatus = { forgotten: 0, kept: 1 } as const;
+/** The outcome of deleting one host: `forgotten` means deleted. */
+export const DeleteStatus = { forgotten: 0, kept: 1 } as const;
 
 /** An applied entry with the outcome of each of its reports. */
 export interface AppliedEntry {
   readonly index: number;
   readonly entry: Entry;
-  /** A {@link ReportStatus} per report, a {@link ForgetStatus} per host to forget; else empty. */
+  /** One {@link ReportStatus} per report or one {@link DeleteStatus} per host to delete; otherwise empty. */
   readonly statuses: Uint8Array;
 }
 
-/** What the records of one entry share. */
+/** A resolved schema and its fingerprint seed, shared by the records of one entry. */
 interface EntrySchema {
   readonly schema: KnownSchema;
   readonly seed: number;
 }
 
-/** A host that someone deleted. */
+/** The audit record of a host that a client deleted. */
 export interface DeletedHost {
   readonly hostId: string;
   readonly by: string;
-  /** Of the leader, Unix milliseconds. */
+  /** The leader's time, in Unix milliseconds. */
   readonly timeMs: number;
 }
 
 const HOUR_MS = 3_600_000;
 export const FORGOTTEN_MAX = 10_000;
-/** Of each partition. */
+/** Maximum number of deletion audit records per partition. */
 export const DELETIONS_MAX = 1_000;
 const NO_STATUSES = new Uint8Array(0);
 const NEW_TARGET = { identity: { server: '', data: '' }, flushed: 0, believed: 0 };
@@ -82,42 +83,49 @@ const NEW_TARGET = { identity: { server: '', data: '' }, flushed: 0, believed: 0
 export class PartitionState {
   readonly hosts = new HostTable();
   readonly schemas = new LoggedSchemas();
-  /** Which storage cluster has what of which host. */
+  /** The current and previous routes of hosts to storage clusters. */
   routes = new StorageRoutes();
-  /** What each storage target has. */
+  /** The watermark of each storage target. */
   readonly targets = new Map<string, Watermark>();
   /**
-   * Index of the entry that forgot a host last, ascending: of those that are retained, of those that a
-   * storage target has not heard of, and of the newest {@link FORGOTTEN_MAX} hosts, for a store may come back
-   * with an older copy of its data.
+   * Tombstones: the index of the entry that last deleted each host, in ascending order. A tombstone is kept
+   * while its entry is retained or a storage target has not applied it. The newest {@link FORGOTTEN_MAX} are
+   * always kept, because a store may come back with an older copy of its data.
    */
   readonly forgotten = new Map<string, number>();
-  /** Hosts that someone deleted, the oldest first: the last {@link DELETIONS_MAX}. */
+  /** The last {@link DELETIONS_MAX} deletions by clients, oldest first. */
   deletions: readonly DeletedHost[] = [];
   appliedIndex = 0;
-  /** First index that is retained. */
+  /** The first retained log index. */
   firstIndex = 1;
-  /** Time of the newest entry, Unix milliseconds. */
+  /** Time of the newest entry, in Unix milliseconds. */
   timeMs = 0;
   conflicts = 0;
-  /** Hosts first seen in the hour (since the epoch) of the newest one. */
+  /** The number of new hosts in the current hour (since the epoch), for the quota. */
   newHosts = { hour: 0, count: 0 };
-  /** Told of a host before it changes or goes, while a snapshot is being written. */
+  /**
+   * Copy-on-write hook. While a snapshot is being written, it is called before a host changes or is deleted.
+   */
   beforeChange: ((host: HostRecord) => void) | undefined;
 
   settings: PartitionSettings;
 
-  /** Routes come by the log only: replicas must not begin with different ones. */
+  /**
+   * Ignores `storage`: routes arrive only through the log, so that all replicas start with the same routes.
+   */
   constructor({ newHostsPerHourMax, newSchemasPerHostHourMax }: PartitionSettings) {
     this.settings = { newHostsPerHourMax, newSchemasPerHostHourMax };
   }
 
   /**
-   * Applies the next entry; its index may leave some out. @throws {Fault} as {@link readEntry}; the state is
-   * as before then.
+   * Applies the next entry. Indexes must increase but may skip values.
+   * @throws {Fault} as {@link readEntry}; the state is then unchanged.
    */
   apply(index: number, bytes: Buffer): AppliedEntry {
-    assert(index > this.appliedIndex, `entry ${index} comes after ${this.appliedIndex}`);
+    assert(
+      index > this.appliedIndex,
+      `entry ${index} must come after the applied index ${this.appliedIndex}`,
+    );
     const entry = readEntry(bytes);
     this.appliedIndex = index;
     this.timeMs = entry.kind === 'clock' ? entry.timeMs : Math.max(this.timeMs, entry.timeMs);
@@ -129,12 +137,12 @@ export class PartitionState {
       case 'reports':
         return this.#applyReports(index, entry.block);
       case 'forget':
-        return this.#forget(index, entry.body);
+        return this.#deleteHosts(index, entry.body);
       case 'carried':
         return this.#applyCarried(index, entry.asOf, entry.block);
       case 'settings':
         this.settings = entry.body;
-        this.#route(index, entry.body.storage);
+        this.#applyRoutes(index, entry.body.storage);
         return NO_STATUSES;
       case 'watermark':
         this.targets.set(entry.body.target, entry.body);
@@ -143,13 +151,13 @@ export class PartitionState {
         this.#trim(entry.body);
         return NO_STATUSES;
       case 'clock':
-        this.#setBack();
+        this.#clampLastSeen();
         return NO_STATUSES;
     }
   }
 
-  /** No host was heard of later than now. */
-  #setBack(): void {
+  /** After the clock was set back, clamps the last-seen time of every host to the new time. */
+  #clampLastSeen(): void {
     for (const host of this.hosts.values()) {
       if (host.lastSeenMs <= this.timeMs) continue;
       this.beforeChange?.(host);
@@ -157,11 +165,11 @@ export class PartitionState {
     }
   }
 
-  /** A place that comes into use needs nothing of what was logged before, but has to hear of deletions. */
-  #route(index: number, { routes = [], layout }: Partial<StorageRouting> = {}): void {
+  /** Applies new routes. A newly used storage tier needs no earlier reports, but must apply deletions. */
+  #applyRoutes(index: number, { routes = [], layout }: Partial<StorageRouting> = {}): void {
     const before = this.routes.places;
     if (!this.routes.change({ since: index, sinceMs: this.timeMs, routes, layout })) return;
-    // A store that others write to already knows the log by its present name.
+    // Inherit `ends`: other writers of the store already use the log's current identity, which includes it.
     const ends = Math.max(0, ...Array.from(this.targets.values(), (mark) => mark.ends ?? 0));
     for (const place of this.routes.places) {
       if (before.includes(place)) continue;
@@ -172,25 +180,23 @@ export class PartitionState {
   }
 
   /**
-   * Up to where the log may be trimmed: first index that a storage target still needs. `main` is the main
-   * one; undefined: none is shared.
+   * Returns the first index that a storage target still needs, which is the limit for trimming. `main` names
+   * the main storage target, and is undefined if no target is shared.
    */
   trimMax(main: string | undefined): number {
-    const needed = this.#leastOf(main, ({ flushed, carried = 0 }) => Math.max(flushed, carried));
+    const needed = this.#minWatermark(main, ({ flushed, carried = 0 }) => Math.max(flushed, carried));
     return Math.min(this.appliedIndex, needed + 1);
   }
 
-  /** The least of what the shared storage targets have; Infinity where none is known. */
-  #leastOf(main: string | undefined, has: (watermark: Watermark) => number): number {
+  /** Returns the minimum of `has` over the shared targets' watermarks, or Infinity if there are none. */
+  #minWatermark(main: string | undefined, has: (watermark: Watermark) => number): number {
     if (main === undefined) return Infinity;
     const known = this.routes.places.flatMap((place) => this.targets.get(targetOf(place, main)) ?? []);
     return Math.min(...known.map(has));
   }
 
-  /**
-   * Where the retained reports of a host lie with start <= timestamp < end, oldest first, at most `limit`.
-   */
-  placesOf(hostId: string, start: number, end: number, limit: number): Place[] {
+  /** Locates up to `limit` retained reports of a host with start <= timestamp < end, oldest first. */
+  placesOf(hostId: string, start: number, end: number, limit: number): ReportLocation[] {
     const host = this.hosts.get(hostId);
     if (host === undefined) return [];
     this.#beforeUse(host);
@@ -198,8 +204,8 @@ export class PartitionState {
   }
 
   /**
-   * All reports of a host that are dated after this are retained, Unix seconds; Infinity: only the history
-   * knows.
+   * Returns the time (Unix seconds) after which all reports of the host are retained in the log. Infinity
+   * means that only the store has its reports.
    */
   retainedAfter(hostId: string): number {
     const host = this.hosts.get(hostId);
@@ -208,10 +214,7 @@ export class PartitionState {
     return host.timeline.retainedAfter;
   }
 
-  /**
-   * The greatest timestamp of a report that is not retained any more, Unix seconds; -Infinity: none was
-   * forgotten.
-   */
+  /** Returns the highest timestamp of any trimmed report (Unix seconds), or -Infinity if none was trimmed. */
   forgottenUntil(): number {
     let until = Number.NEGATIVE_INFINITY;
     for (const host of this.hosts.values()) {
@@ -226,21 +229,21 @@ export class PartitionState {
     this.schemas.trim(this.firstIndex);
     if (!keepsRoutes)
       this.routes.trim(this.firstIndex, this.timeMs - (this.settings.storage?.historyMs ?? 0));
-    const unheard = this.#leastOf(target, ({ flushed }) => flushed) + 1;
+    const unheard = this.#minWatermark(target, ({ flushed }) => flushed) + 1;
     for (const [hostId, index] of this.forgotten) {
       if (this.forgotten.size <= FORGOTTEN_MAX || index >= Math.min(this.firstIndex, unheard)) break;
       this.forgotten.delete(hostId);
     }
   }
 
-  /** The condition is looked at here again: a host may have reported since its end was proposed. */
-  #forget(
+  /** Checks the inactivity condition again: a host may have reported since its deletion was proposed. */
+  #deleteHosts(
     index: number,
-    { hostIds, silentBeforeMs = Number.POSITIVE_INFINITY, by }: ForgetHosts,
+    { hostIds, silentBeforeMs = Number.POSITIVE_INFINITY, by }: DeleteHosts,
   ): Uint8Array {
     return Uint8Array.from(hostIds, (hostId) => {
       const host = this.hosts.get(hostId);
-      if (host === undefined || host.lastSeenMs >= silentBeforeMs) return ForgetStatus.kept;
+      if (host === undefined || host.lastSeenMs >= silentBeforeMs) return DeleteStatus.kept;
       this.beforeChange?.(host);
       setLatestSchema(host, undefined);
       this.hosts.remove(hostId);
@@ -248,7 +251,7 @@ export class PartitionState {
       this.forgotten.set(hostId, index);
       if (by !== undefined)
         this.deletions = [...this.deletions.slice(1 - DELETIONS_MAX), { hostId, by, timeMs: this.timeMs }];
-      return ForgetStatus.forgotten;
+      return DeleteStatus.forgotten;
     });
   }
 
@@ -271,7 +274,9 @@ export class PartitionState {
     });
   }
 
-  /** They lie here from now on. Late ones stay late; those of hosts that were deleted since do not count. */
+  /**
+   * Points re-logged reports at this entry. Late reports stay late; hosts deleted since `asOf` are skipped.
+   */
   #applyCarried(index: number, asOf: number, block: Block): Uint8Array {
     const statuses = new Uint8Array(block.count);
     const schemas = this.#schemasOf(index, block);
@@ -317,7 +322,7 @@ export class PartitionState {
     return ReportStatus.accepted;
   }
 
-  /** What a trim let go of is forgotten of the host now; until here that made no difference. */
+  /** Trims are applied lazily: drops the host's trimmed reports before the host is read or changed. */
   #beforeUse(host: HostRecord): void {
     this.beforeChange?.(host);
     host.timeline.forgetBefore(this.firstIndex, this.appliedIndex);
@@ -333,7 +338,7 @@ export class PartitionState {
     return this.newHosts.count < this.settings.newHostsPerHourMax;
   }
 
-  /** A schema is new when the host used it neither in this hour nor last before it. */
+  /** Enforces the schema quota. A schema is new unless the host used it in this hour or last before it. */
   #admitsSchema(host: HostRecord, { hash }: KnownSchema, hour: number): boolean {
     if (hour !== host.schemaHour) {
       host.schemaHour = hour;
@@ -346,7 +351,7 @@ export class PartitionState {
   }
 }
 
-/** The name of a place's storage target; `main` is that of the main one. */
+/** Returns the name of a storage tier's target. `main` is the name of the main target. */
 export function targetOf(place: string, main: string): string {
   return place === MAIN_CLUSTER ? main : `storage/${place}`;
 }

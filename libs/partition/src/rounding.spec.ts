@@ -9,7 +9,7 @@ const SCHEMA = schemaOf(['busy_seconds_total', 'load1', 'lost']);
 const LOAD = 0.123456789;
 const BUSY = 123_456.789;
 
-/** A partition with a leader that rounds. */
+/** A partition whose leader rounds values. */
 class Partition {
   readonly state = new PartitionState(LIMITS);
 
@@ -18,7 +18,7 @@ class Partition {
     this.state.apply(this.state.appliedIndex + 1, controlEntry('settings', { ...LIMITS, storage }, 1));
   }
 
-  /** What is logged of a report, and what becomes of it. */
+  /** Logs a report and returns the logged values and the outcome. */
   log(report: Report): readonly [readonly number[], number | undefined] {
     const block = new Block(encodeBlock([report]));
     const knows = (hash: string): boolean => this.state.schemas.get(hash) !== undefined;
@@ -37,7 +37,7 @@ function report(hostId: string, timestamp: number, load = LOAD): Report {
   return { hostId, timestamp, intervalMs: 0, labels: undefined, schema: SCHEMA, values, late: false };
 }
 
-test('values of a host are rounded as its route says; counters and absent values stay as they are', () => {
+test('values are rounded according to the route; counters and absent values are unchanged', () => {
   const partition = new Partition();
   expect(partition.log(report('web-1', 1))).toEqual([[BUSY, LOAD, NaN], ReportStatus.accepted]);
   partition.route({ hosts: 'web-2' }, { hosts: 'web-*', digits: 3 });
@@ -46,7 +46,7 @@ test('values of a host are rounded as its route says; counters and absent values
   expect(partition.log(report('db-1', 2))).toEqual([[BUSY, LOAD, NaN], ReportStatus.accepted]);
 });
 
-test('reports that differ in what is rounded away are the same, others are not', () => {
+test('reports that differ only in rounded-off digits are duplicates; other differences conflict', () => {
   const partition = new Partition();
   partition.route({ hosts: '*', digits: 3 });
   partition.log(report('web-1', 1));
@@ -54,7 +54,7 @@ test('reports that differ in what is rounded away are the same, others are not',
   expect(again).toEqual([ReportStatus.duplicate, ReportStatus.duplicate, ReportStatus.conflict]);
 });
 
-test('a report that is sent again after its route has changed is a duplicate', () => {
+test('a report that is resent after its route changed is a duplicate', () => {
   const partition = new Partition();
   for (const [i, digits] of [undefined, 6, 3, undefined].entries()) {
     partition.route({ hosts: '*', ...(digits && { digits }) });

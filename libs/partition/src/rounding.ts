@@ -1,29 +1,30 @@
 /**
- * Rounds the values of new reports as the routes of their hosts say, before they are logged. So the log and
- * all that is read from it have them rounded, and what is compared is what is kept.
+ * Rounds the values of new reports according to their hosts' routes, before they are logged. The log and all
+ * its readers therefore see rounded values, and duplicate detection compares the stored values.
  *
- * 1. A report that the log has already is rounded as it was then: the same one again is a duplicate, also
- *    after its route has changed. If the deletion of its host comes between, it is kept so again.
- * 2. Counters stay as they are: what counts is how much they rise, and those digits come last.
+ * 1. A report that is already in the log is rounded with the precision used then, so a retry is a duplicate
+ *    even after the route changed. If the host is deleted in between, the retry is stored with that earlier
+ *    precision.
+ * 2. Counters are not rounded, because their increases are in the least significant digits.
  *
- * Tested by rounding.spec.ts and the simulation in libs/testing/src/replica-simulation. Hot path: it changes
- * the entry in place.
+ * Tested by rounding.spec.ts and the simulation in libs/testing/src/replica-simulation. Hot path: the entry
+ * is modified in place.
  */
 import { Block, isCounter, roundToDigits } from '@ringwatch/metrics';
 import { ENTRY_HEADER_BYTES } from './entry.ts';
 import { recordFingerprint, seedOf } from './fingerprint.ts';
 import type { PartitionState } from './partition-state.ts';
 
-/** What the records of one schema share. */
+/** Per-schema data shared by the records of an entry. */
 interface Columns {
   readonly areCounters: readonly boolean[];
   readonly seed: number;
 }
 
-/** By the keys of schemas, which the state keeps: it is asked for them with each entry. */
+/** Caches which columns are counters, keyed by the key arrays that the partition state holds. */
 const COUNTERS = new WeakMap<readonly string[], readonly boolean[]>();
 
-/** Rounds the reports of `entry`, a new one that `gatheredEntry` made. */
+/** Rounds the reports of `entry` in place. The entry must be fresh from `gatheredEntry`. */
 export function roundReports(
   entry: Buffer,
   { routes, hosts, schemas }: Pick<PartitionState, 'routes' | 'hosts' | 'schemas'>,
@@ -40,13 +41,16 @@ export function roundReports(
     const own = columns[block.schemaAt(at)] as Columns;
     const position = host?.timeline.find(block.timestampAt(at)) ?? -1;
     const logged = position < 0 ? undefined : host?.timeline.fingerprintAt(position);
-    if (logged !== undefined && becomes(logged, block, at, own, routes.digitsOf(hostId))) continue;
+    if (logged !== undefined && roundToMatch(logged, block, at, own, routes.digitsOf(hostId))) continue;
     roundRecord(block, at, own, routes.digitsAt(hostId, Infinity));
   }
 }
 
-/** Invariant 1. False when with none of `digits` the record becomes what is logged; it is as before then. */
-function becomes(
+/**
+ * Invariant 1: tries each precision in `digits` until the record matches the logged fingerprint. Returns
+ * false and leaves the record unchanged if none matches.
+ */
+function roundToMatch(
   logged: number,
   block: Block,
   at: number,
@@ -72,7 +76,7 @@ function roundRecord(block: Block, at: number, { areCounters }: Columns, digits:
     if (areCounters[column] === true) continue;
     const value = values.getFloat64(column * 8, true);
     const rounded = roundToDigits(value, digits);
-    // NaN differs from itself: what is absent keeps its one pattern of bits.
+    // NaN never equals itself. Skip it, so that absent values keep their canonical bit pattern.
     if (rounded !== value && !Number.isNaN(value)) values.setFloat64(column * 8, rounded, true);
   }
 }

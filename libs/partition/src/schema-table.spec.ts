@@ -2,7 +2,7 @@ import { schemaOf } from '@ringwatch/metrics';
 import { expect, test } from 'vitest';
 import { LoggedSchemas, SCHEMAS_BYTES_MAX } from './schema-table.ts';
 
-test('there is room for new schemas again when a trim has let go of those that filled it', () => {
+test('a trim frees capacity for new schemas', () => {
   const schemas = new LoggedSchemas();
   const large = { hash: 'large', keys: ['k'.repeat(SCHEMAS_BYTES_MAX)] };
   schemas.named(large.hash, large.keys, 1, 7);

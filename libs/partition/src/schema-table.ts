@@ -1,21 +1,22 @@
 /**
- * The schemas that entries may name by their hash alone: those whose keys are in the retained log, and those
- * of the newest reports of hosts.
+ * The schemas that entries may reference by hash alone: schemas whose keys are in the retained log, and the
+ * schema of each host's latest report.
  *
- * 1. A schema leaves by a trim only, and only when no retained entry and no newest report names it. So all
- *    replicas know the same at the same index.
- * 2. It is bounded where reports come in (`hasRoomFor`), never while applying: what is in the log is applied.
+ * 1. Only a trim removes a schema, and only if no retained entry and no latest report references it. All
+ *    replicas therefore know the same schemas at the same index.
+ * 2. The size limit is enforced at ingest (`hasRoomFor`), never during apply: a logged entry is always
+ *    applied.
  */
 import { keyBytesOf, type Schema } from '@ringwatch/metrics';
 
-/** Schemas kept at most, and the memory that their keys take at most. */
+/** Limits on the number of schemas and on the memory of their keys. */
 export const SCHEMAS_MAX = 100_000;
 export const SCHEMAS_BYTES_MAX = 64 * 1024 * 1024;
 
 export interface KnownSchema extends Schema {
-  /** The newest entry that names it. */
+  /** Index of the newest entry that references the schema. */
   lastIndex: number;
-  /** Hosts whose newest report has it. */
+  /** Number of hosts whose latest report uses the schema. */
   hosts: number;
 }
 
@@ -31,12 +32,14 @@ export class LoggedSchemas {
     return this.#byHash.get(hash);
   }
 
-  /** True when reports of this schema may be taken: it is known, or there is room for another. */
+  /** Returns true if the schema is already known or the table has capacity for another. */
   hasRoomFor({ hash }: Schema): boolean {
     return this.#byHash.has(hash) || (this.#byHash.size < SCHEMAS_MAX && this.#bytes < SCHEMAS_BYTES_MAX);
   }
 
-  /** An entry names a schema, with or without its keys. @returns undefined when they are not known. */
+  /**
+   * Records that entry `index` references a schema. Returns undefined if its keys are omitted and unknown.
+   */
   named(hash: string, keys: readonly string[], columns: number, index: number): KnownSchema | undefined {
     const known = this.#byHash.get(hash);
     if (known !== undefined) {
@@ -52,7 +55,7 @@ export class LoggedSchemas {
     return schema;
   }
 
-  /** Drops what only entries before `firstIndex` name. */
+  /** Drops the schemas that only entries before `firstIndex` reference. */
   trim(firstIndex: number): void {
     for (const schema of this.#byHash.values()) {
       if (schema.lastIndex >= firstIndex || schema.hosts > 0) continue;

@@ -1,12 +1,12 @@
 /**
- * A partition's state as bytes (docs/internals/formats/snapshot.md), written and read in parts, so that
- * neither holds up the event loop or needs it all at once.
+ * Serializes a partition's state (docs/internals/formats/snapshot.md). Snapshots are written and read in
+ * parts, so that neither operation blocks the event loop or holds the whole snapshot in memory.
  *
- * 1. It is the state at one index, although entries are applied meanwhile: a host is written before it
- *    changes.
- * 2. It holds no reports, but all that decides later answers: of each retained one its timestamp, its
- *    fingerprint and its index. Their places in the log are not in it: a log is kept from its snapshot on,
- *    and what is read back comes after it.
+ * 1. A snapshot is the state at one index, although entries are applied while it is written: a host is
+ *    written out before it changes (copy-on-write).
+ * 2. A snapshot holds no retained reports, only the data that affects later outcomes: the timestamp,
+ *    fingerprint and log index of each. Record offsets are omitted, because a restored replica reads only the
+ *    entries after its snapshot.
  *
  *     frame   u32 bytes of the body | u8 kind | body
  *     header  JSON; first
@@ -26,7 +26,7 @@ const VERSION = 2;
 const FRAME_HEADER_BYTES = 5;
 const KINDS = ['header', 'schema', 'host', 'end'] as const;
 type Kind = (typeof KINDS)[number];
-/** A part is handed out when it has this much: less than a millisecond of work. */
+/** A part is yielded once it reaches this size, which takes less than a millisecond. */
 const PART_BYTES = 64 * 1024;
 
 interface Header {
@@ -39,9 +39,9 @@ interface Header {
   readonly settings: PartitionSettings;
   readonly targets: readonly Watermark[];
   readonly forgotten: readonly (readonly [hostId: string, index: number])[];
-  /** Absent: no client has deleted a host. */
+  /** Omitted if no client has deleted a host. */
   readonly deletions?: readonly DeletedHost[];
-  /** Absent: there were never any routes. */
+  /** Omitted if no routes were ever configured. */
   readonly routes?: readonly RoutePeriod[];
 }
 
@@ -51,7 +51,7 @@ interface SavedHost {
   readonly firstSeenMs: number;
   readonly lastSeenMs: number;
   readonly intervalMs: number;
-  /** Base64 of them as a block has them. */
+  /** Labels in block encoding, as base64. */
   readonly labels?: string;
   readonly latestTimestamp?: number;
   readonly clockWentBackFrom?: number;
@@ -59,13 +59,13 @@ interface SavedHost {
   readonly valueBytes: number;
   readonly schemaHour: number;
   readonly hourSchemas: readonly string[];
-  /** The greatest timestamp that was forgotten. */
+  /** The highest timestamp that was trimmed. */
   readonly forgotten?: number;
 }
 
 /**
- * The state as it is at the first step, in parts. Entries may be applied between the steps. One snapshot of a
- * state is written at a time; ending the iteration early gives it up.
+ * Yields a snapshot of the state as of the first iteration, in parts. Entries may be applied between
+ * iterations. Only one snapshot of a state may be in progress; ending the iteration early abandons it.
  */
 export function* writeSnapshot(
   state: PartitionState,
@@ -93,17 +93,19 @@ export function* writeSnapshot(
     keys,
     lastIndex,
   }));
-  /** Grows part by part: to list all hosts first would take longer than a part may. */
+  /** Filled incrementally: listing all hosts up front would exceed the time budget of one part. */
   const written = new Set<HostRecord>();
   const frames = frame('header', json(header));
-  /** Hosts that changed while schemas were written, which they name. */
+  /**
+   * Hosts that changed while schemas were being written. They must follow the schemas that they reference.
+   */
   const early: Buffer[] = [];
   let bytes = 0;
   const add = (kind: Kind, body: Buffer, to = frames): void => {
     to.push(...frame(kind, body));
     bytes += body.length;
   };
-  const take = (): Buffer => {
+  const drainFrames = (): Buffer => {
     bytes = 0;
     return Buffer.concat(frames.splice(0));
   };
@@ -116,16 +118,16 @@ export function* writeSnapshot(
   try {
     for (const schema of schemas) {
       add('schema', json(schema));
-      if (bytes >= partBytes) yield take();
+      if (bytes >= partBytes) yield drainFrames();
     }
     frames.push(...early);
     state.beforeChange = (host) => writeHost(host);
     for (const host of state.hosts.values()) {
       writeHost(host);
-      if (bytes >= partBytes) yield take();
+      if (bytes >= partBytes) yield drainFrames();
     }
     add('end', Buffer.alloc(0));
-    yield take();
+    yield drainFrames();
   } finally {
     state.beforeChange = undefined;
   }
@@ -168,34 +170,34 @@ function hostBody(host: HostRecord, firstIndex: number, appliedIndex: number): B
   return body;
 }
 
-/** Takes a snapshot in parts of any length. */
+/** Restores a state from snapshot parts of any length. */
 export class SnapshotReader {
   #rest = Buffer.alloc(0);
   #state: PartitionState | undefined;
   #ended = false;
 
-  /** @throws {Fault} `unimplemented` for another version, `data_loss` for what is no snapshot. */
+  /** @throws {Fault} `unimplemented` for an unknown version, `data_loss` for a corrupt snapshot. */
   push(part: Buffer): void {
     this.#rest = Buffer.concat([this.#rest, part]);
     let at = 0;
     while (this.#rest.length >= at + FRAME_HEADER_BYTES) {
       const end = at + FRAME_HEADER_BYTES + this.#rest.readUInt32LE(at);
       if (end > this.#rest.length) break;
-      this.#take(KINDS[this.#rest.readUInt8(at + 4)], this.#rest.subarray(at + FRAME_HEADER_BYTES, end));
+      this.#readFrame(KINDS[this.#rest.readUInt8(at + 4)], this.#rest.subarray(at + FRAME_HEADER_BYTES, end));
       at = end;
     }
     this.#rest = Buffer.from(this.#rest.subarray(at));
   }
 
-  /** The state, when all parts were pushed. @throws {Fault} `data_loss` when it is not whole. */
+  /** Returns the state after the last part. @throws {Fault} `data_loss` if the snapshot is incomplete. */
   end(): PartitionState {
-    if (this.#state === undefined || !this.#ended || this.#rest.length > 0) throw damaged('it is not whole');
+    if (this.#state === undefined || !this.#ended || this.#rest.length > 0) throw corrupt('it is incomplete');
     return this.#state;
   }
 
-  #take(kind: Kind | undefined, body: Buffer): void {
+  #readFrame(kind: Kind | undefined, body: Buffer): void {
     if (kind === undefined || this.#ended || (kind === 'header') !== (this.#state === undefined)) {
-      throw damaged('its frames are out of order');
+      throw corrupt('its frames are out of order');
     }
     try {
       if (kind === 'header') this.#state = stateOf(JSON.parse(body.toString()) as Header);
@@ -205,7 +207,7 @@ export class SnapshotReader {
       else this.#ended = true;
     } catch (error) {
       if (error instanceof Fault) throw error;
-      throw damaged(`a frame of kind ${kind} cannot be read`, error);
+      throw corrupt(`a frame of kind ${kind} cannot be read`, error);
     }
   }
 }
@@ -214,7 +216,7 @@ function stateOf(header: Header): PartitionState {
   if (header.version !== VERSION) {
     throw new Fault(
       'unimplemented',
-      `a partition snapshot of version ${header.version}: version ${VERSION} is read`,
+      `cannot read a partition snapshot of version ${header.version}: this build reads version ${VERSION}`,
     );
   }
   const state = new PartitionState(header.settings);
@@ -251,6 +253,6 @@ function readHost(state: PartitionState, body: Buffer): void {
   host.timeline = Timeline.restore(body.subarray(timelineAt), forgotten, state.appliedIndex);
 }
 
-function damaged(why: string, cause?: unknown): Fault {
-  return new Fault('data_loss', `the partition's snapshot is damaged: ${why}`, { cause });
+function corrupt(why: string, cause?: unknown): Fault {
+  return new Fault('data_loss', `the partition snapshot is corrupt: ${why}`, { cause });
 }

@@ -14,7 +14,7 @@ function changed(): StorageRoutes {
   return routes;
 }
 
-test('the first route that matches counts, as it was where the log has the report', () => {
+test('the first matching route at the log index of the report applies', () => {
   const routes = changed();
   const at = (index: number): string[] =>
     ['db-1', 'db-2', 'web-1'].map((host) => routes.clusterAt(host, index));
@@ -25,7 +25,7 @@ test('the first route that matches counts, as it was where the log has the repor
   expect(routes.clustersOf('db-2')).toEqual(['main', 'second', 'third']);
 });
 
-test('routes are forgotten when neither the log nor the history has anything that went by them', () => {
+test('old routes are dropped once neither the log nor the history holds reports routed by them', () => {
   const routes = changed();
   routes.trim(20, 1_500);
   expect(routes.clustersOf('db-2')).toEqual(['second', 'third']);
@@ -36,7 +36,7 @@ test('routes are forgotten when neither the log nor the history has anything tha
   expect(new StorageRoutes(routes.periods).clustersOf('db-2')).toEqual(['third']);
 });
 
-test('a place is not asked for what has expired there', () => {
+test('a storage tier is not queried for data that has expired there', () => {
   const routes = changed();
   const longerAgo = (endMs: number, nowMs: number): boolean => nowMs - endMs > 500;
   const at = (nowMs: number): string[] =>
@@ -48,7 +48,7 @@ test('a place is not asked for what has expired there', () => {
   ]);
 });
 
-test('it is known whether any route rounds, or did, and to how many digits', () => {
+test('the rounding precision of current and previous routes is tracked', () => {
   const routes = changed();
   expect([routes.areRounding, routes.digitsAt('db-2', Infinity)]).toEqual([false, undefined]);
   routes.change({ since: 30, sinceMs: 3_000, routes: [{ hosts: 'db-*', cluster: 'third', digits: 6 }] });
@@ -59,7 +59,7 @@ test('it is known whether any route rounds, or did, and to how many digits', () 
   expect(routes.areRounding).toBe(false);
 });
 
-test('the same routes again change nothing', () => {
+test('setting the same routes again changes nothing', () => {
   const routes = changed();
   expect(routes.change({ since: 30, sinceMs: 3_000, routes: toThird })).toBe(false);
   expect(routes.since).toBe(20);

@@ -1,56 +1,57 @@
 /**
- * Where the reports of a host go: to a storage cluster, as raw reports, packed history or both; and how many
- * digits their values have. It is decided by where the log has them, so that a place that is behind gets what
- * was its own when it was logged, however the routes change.
+ * Routes a host's reports to a storage cluster and its tiers (raw, packed or both), and sets their precision.
+ * Routing depends on a report's log index, so a lagging tier receives the reports that were routed to it when
+ * they were logged, even if the routes have changed since. In identifiers, a "place" is a storage tier.
  *
- * 1. Of the routes that match a host the first counts; where none does, the main cluster has it.
- * 2. Routes are remembered while the log has something that they held for, and until the history that went by
- *    them has expired: reads ask there as well.
- * 3. Each cluster in use has a place of raw reports, perhaps without any: it hears of deletions.
+ * 1. The first route that matches a host applies. Hosts without a match go to the main cluster.
+ * 2. Previous routes are kept while the log retains entries from their period, and until the history stored
+ *    under them has expired, because queries must read those tiers too.
+ * 3. Every cluster in use has a raw tier, even if it holds no reports, because that tier applies host
+ *    deletions.
  */
 import { compileGlob } from '@ringwatch/kernel';
 import type { Layout, StorageRoute } from './entry.ts';
 
-/** The cluster of hosts without a route, and the place of its raw reports. */
+/** The cluster of hosts without a route, and also the name of its raw tier. */
 export const MAIN_CLUSTER = 'main';
 const PACKED = '/packed';
-/** Hosts whose route is remembered; then it is looked for again. */
-const REMEMBERED_MAX = 100_000;
-/** Routes that are remembered at most: a leader lets further changes wait. */
+/** Size of the cache of routes by host. A full cache is cleared. */
+const CACHED_HOSTS_MAX = 100_000;
+/** Maximum number of route periods. At this limit, the leader defers further route changes. */
 export const PERIODS_MAX = 256;
 
-/** Of a cluster the place of packed history; that of raw reports has the cluster's name. */
-export function packedPlaceOf(cluster: string): string {
+/** Returns the name of a cluster's packed tier. The raw tier has the name of the cluster. */
+export function packedTierOf(cluster: string): string {
   return cluster + PACKED;
 }
 
-/** The cluster that a place belongs to. */
+/** Returns the cluster that a storage tier belongs to. */
 export function clusterOf(place: string): string {
   return place.endsWith(PACKED) ? place.slice(0, -PACKED.length) : place;
 }
 
-/** The routes of what was logged from `since` on. */
+/** The routes that apply to entries from log index `since` on. */
 export interface RoutePeriod {
   readonly since: number;
-  /** The log's time then, Unix milliseconds. */
+  /** The log's time at that index, in Unix milliseconds. */
   readonly sinceMs: number;
   readonly routes: readonly StorageRoute[];
-  /** Of hosts without one; absent: raw. */
+  /** Layout for hosts without a route. Defaults to `raw`. */
   readonly layout?: Layout | undefined;
 }
 
-/** What a route says of a host. */
-interface Way {
+/** The result of routing one host. */
+interface Destination {
   readonly cluster: string;
   readonly places: readonly string[];
-  /** The one of them that keeps reports longest. */
+  /** The tier in `places` with the longest retention. */
   readonly history: string;
-  /** Significant digits of values; undefined: all. */
+  /** Significant digits of values, or undefined for full precision. */
   readonly digits: number | undefined;
 }
 
-function wayTo(cluster: string, layout: Layout = 'raw', digits?: number): Way {
-  const packed = packedPlaceOf(cluster);
+function destinationIn(cluster: string, layout: Layout = 'raw', digits?: number): Destination {
+  const packed = packedTierOf(cluster);
   switch (layout) {
     case 'raw':
       return { cluster, places: [cluster], history: cluster, digits };
@@ -62,36 +63,36 @@ function wayTo(cluster: string, layout: Layout = 'raw', digits?: number): Way {
 }
 
 class RouteTable {
-  /** Of hosts without a route. */
-  readonly other: Way;
-  readonly routed: readonly (Way & { readonly matches: (hostId: string) => boolean })[];
-  readonly #known = new Map<string, Way>();
+  /** The destination of hosts without a route. */
+  readonly other: Destination;
+  readonly routed: readonly (Destination & { readonly matches: (hostId: string) => boolean })[];
+  readonly #known = new Map<string, Destination>();
 
   constructor(readonly period: RoutePeriod) {
-    this.other = wayTo(MAIN_CLUSTER, period.layout);
+    this.other = destinationIn(MAIN_CLUSTER, period.layout);
     this.routed = period.routes.map(({ hosts, cluster, layout, digits }) => {
-      return { matches: compileGlob(hosts), ...wayTo(cluster, layout ?? period.layout, digits) };
+      return { matches: compileGlob(hosts), ...destinationIn(cluster, layout ?? period.layout, digits) };
     });
   }
 
-  /** It is seldom asked from now on. */
-  rest(): void {
+  /** Frees the cache when this table is superseded and will rarely be used. */
+  clearCache(): void {
     this.#known.clear();
   }
 
-  wayOf(hostId: string): Way {
+  destinationOf(hostId: string): Destination {
     if (this.routed.length === 0) return this.other;
     const known = this.#known.get(hostId);
     if (known !== undefined) return known;
-    const way = this.routed.find(({ matches }) => matches(hostId)) ?? this.other;
-    if (this.#known.size >= REMEMBERED_MAX) this.#known.clear();
-    this.#known.set(hostId, way);
-    return way;
+    const destination = this.routed.find(({ matches }) => matches(hostId)) ?? this.other;
+    if (this.#known.size >= CACHED_HOSTS_MAX) this.#known.clear();
+    this.#known.set(hostId, destination);
+    return destination;
   }
 }
 
 export class StorageRoutes {
-  /** Oldest first, never empty. */
+  /** One table per period, oldest first. Never empty. */
   #tables: RouteTable[];
   #clusters: readonly string[] = [MAIN_CLUSTER];
   #places: readonly string[] = [MAIN_CLUSTER];
@@ -99,100 +100,100 @@ export class StorageRoutes {
 
   constructor(periods: readonly RoutePeriod[] = [{ since: 0, sinceMs: 0, routes: [] }]) {
     this.#tables = periods.map((period) => new RouteTable(period));
-    this.#note();
+    this.#rebuildIndexes();
   }
 
   get periods(): readonly RoutePeriod[] {
     return this.#tables.map(({ period }) => period);
   }
 
-  /** All that may have, or get, something; the main one first. */
+  /** All clusters that may hold or receive reports, the main cluster first. */
   get clusters(): readonly string[] {
     return this.#clusters;
   }
 
-  /** Those of all {@link clusters}, with packed history where there may be any; the main one first. */
+  /** The raw tiers of all {@link clusters} and any packed tiers in use, the main raw tier first. */
   get places(): readonly string[] {
     return this.#places;
   }
 
-  /** True when all hosts go the same way, and always did. */
+  /** True if all hosts have the same destination in every period. */
   get isUniform(): boolean {
     return this.#tables.every(({ routed }) => routed.length === 0);
   }
 
-  /** True when some round values, or did: the log may have rounded ones. */
+  /** True if any current or previous route rounds values, so that the log may hold rounded values. */
   get areRounding(): boolean {
     return this.#areRounding;
   }
 
-  /** Significant digits of what the log has of a host at `index`; undefined: all. */
+  /** Returns the significant digits of a host's reports at log `index`, or undefined for full precision. */
   digitsAt(hostId: string, index: number): number | undefined {
-    return this.#tableAt(index).wayOf(hostId).digits;
+    return this.#tableAt(index).destinationOf(hostId).digits;
   }
 
-  /** All that {@link digitsAt} says of a host for any index. */
+  /** Returns every value that {@link digitsAt} can return for the host. */
   digitsOf(hostId: string): ReadonlySet<number | undefined> {
-    return new Set(this.#tables.map((table) => table.wayOf(hostId).digits));
+    return new Set(this.#tables.map((table) => table.destinationOf(hostId).digits));
   }
 
-  /** The cluster that has what the log has of a host at `index`. */
+  /** Returns the cluster that stores the host's reports at log `index`. */
   clusterAt(hostId: string, index: number): string {
-    return this.#tableAt(index).wayOf(hostId).cluster;
+    return this.#tableAt(index).destinationOf(hostId).cluster;
   }
 
-  /** Where what the log has of a host at `index` belongs. */
+  /** Returns the storage tiers that store the host's reports at log `index`. */
   placesAt(hostId: string, index: number): readonly string[] {
-    return this.#tableAt(index).wayOf(hostId).places;
+    return this.#tableAt(index).destinationOf(hostId).places;
   }
 
-  /** True when hosts go there now. */
+  /** Returns true if the current routes use the storage tier. */
   isRouted(place: string): boolean {
     const { other, routed } = this.#tables.at(-1) as RouteTable;
     return [other, ...routed].some(({ cluster, places }) => cluster === place || places.includes(place));
   }
 
-  /** From here on the present routes hold. */
+  /** The log index from which the current routes apply. */
   get since(): number {
     return (this.#tables.at(-1) as RouteTable).period.since;
   }
 
-  /** All that may have something of a host, the one that had it first at the front. */
+  /** Returns all clusters that may hold reports of the host, in order of first use. */
   clustersOf(hostId: string): string[] {
-    return [...new Set(this.#tables.map((table) => table.wayOf(hostId).cluster))];
+    return [...new Set(this.#tables.map((table) => table.destinationOf(hostId).cluster))];
   }
 
   /**
-   * The places that together have the whole history of a host, the one that had it first at the front.
-   * @param isOver true when a place needs not be asked for what came to it before `end`.
+   * Returns the storage tiers that together hold the host's whole history, in order of first use.
+   * @param isOver returns true if the data that a tier received before period `end` need not be read.
    */
   historiesOf(hostId: string, isOver: (place: string, end: RoutePeriod) => boolean = () => false): string[] {
     const places = new Set<string>();
     for (const [i, table] of this.#tables.entries()) {
-      const { history } = table.wayOf(hostId);
+      const { history } = table.destinationOf(hostId);
       const end = this.#tables[i + 1]?.period;
       if (end === undefined || !isOver(history, end)) places.add(history);
     }
     return [...places];
   }
 
-  /** These routes hold from `since` on. False when they are those that hold already. */
+  /** Starts a new period. Returns false and does nothing if its routes equal the current routes. */
   change(period: RoutePeriod): boolean {
     const last = (this.#tables.at(-1) as RouteTable).period;
     if (sameRoutes(last, period)) return false;
-    this.#tables.at(-1)?.rest();
+    this.#tables.at(-1)?.clearCache();
     this.#tables.push(new RouteTable(period));
-    this.#note();
+    this.#rebuildIndexes();
     return true;
   }
 
-  /** Forgets routes that ended before `firstIndex` of the log, and before `beforeMs`, Unix milliseconds. */
+  /** Drops the periods that ended by log index `firstIndex` and before `beforeMs` (Unix milliseconds). */
   trim(firstIndex: number, beforeMs: number): void {
     const isOver = (next: RouteTable | undefined): boolean =>
       next !== undefined && next.period.since <= firstIndex && next.period.sinceMs < beforeMs;
     if (!isOver(this.#tables[1])) return;
     while (isOver(this.#tables[1])) this.#tables.shift();
-    this.#note();
+    this.#rebuildIndexes();
   }
 
   #tableAt(index: number): RouteTable {
@@ -201,11 +202,11 @@ export class StorageRoutes {
     return this.#tables[at] as RouteTable;
   }
 
-  #note(): void {
-    const ways = this.#tables.flatMap(({ other, routed }) => [other, ...routed]);
-    this.#clusters = [...new Set([MAIN_CLUSTER, ...ways.map(({ cluster }) => cluster)])];
-    this.#places = [...new Set([...this.#clusters, ...ways.flatMap(({ places }) => places)])];
-    this.#areRounding = ways.some(({ digits }) => digits !== undefined);
+  #rebuildIndexes(): void {
+    const destinations = this.#tables.flatMap(({ other, routed }) => [other, ...routed]);
+    this.#clusters = [...new Set([MAIN_CLUSTER, ...destinations.map(({ cluster }) => cluster)])];
+    this.#places = [...new Set([...this.#clusters, ...destinations.flatMap(({ places }) => places)])];
+    this.#areRounding = destinations.some(({ digits }) => digits !== undefined);
   }
 }
 

@@ -1,29 +1,29 @@
 /**
- * The retained reports of one host, sorted by timestamp: where each lies in the log, and a fingerprint that
- * tells a duplicate from a conflict. 24 bytes a report.
+ * An index of one host's retained reports, sorted by timestamp. For each report it stores the log position
+ * and a fingerprint that distinguishes a duplicate from a conflict, in 24 bytes.
  *
- * 1. What lies before the first retained index is forgotten when the host is next looked at (`forgetBefore`):
- *    a trim touches no host. What stays is the greatest timestamp that was forgotten.
- * 2. Indices are kept modulo 2³²: what is retained never spans that many entries.
+ * 1. Trimming is lazy: a trim touches no host, and `forgetBefore` drops the trimmed reports when the host is
+ *    next used. Only the highest trimmed timestamp is kept.
+ * 2. Log indexes are stored modulo 2³², because the retained log never spans that many entries.
  *
- * Mutable and on the hot path: one array, three numbers of 8 bytes a report; appending is the usual case.
+ * Hot path: one mutable array with three 8-byte slots per report, optimized for appending.
  */
 
 import { justBefore } from '@ringwatch/metrics';
 
-/** Where a report lies, and what it is. */
-export interface Place {
+/** The log position and identity of a retained report. */
+export interface ReportLocation {
   readonly timestamp: number;
-  /** Index of its entry in the log. */
+  /** Log index of the entry. */
   readonly index: number;
-  /** Place of its record in the entry's block. */
+  /** Byte offset of the record in the entry's block. */
   readonly at: number;
   readonly fingerprint: number;
 }
 
-/** Numbers of a report: timestamp, fingerprint, and a pair of u32, index and place. */
+/** Slots per report: timestamp, fingerprint, and a pair of u32 (log index, record offset). */
 const STRIDE = 3;
-/** Of a report in a snapshot. */
+/** Size of one report in a snapshot. */
 export const SAVED_BYTES = 24;
 const REPORTS_INITIAL = 8;
 const GROWTH = 1.5;
@@ -31,31 +31,29 @@ const GROWTH = 1.5;
 export class Timeline {
   #numbers = new Float64Array(REPORTS_INITIAL * STRIDE);
   #pairs = new Uint32Array(this.#numbers.buffer);
-  /** Positions of the first report and after the last one. */
+  /** The reports occupy the positions from `#start` (inclusive) to `#end` (exclusive). */
   #start = 0;
   #end = 0;
-  /**
-   * True while reports came in the order of their timestamps, so that the oldest lie first in the log too.
-   */
+  /** True while timestamp order equals log order, so that a trim only needs to drop a prefix. */
   #inOrder = true;
   #forgotten = Number.NEGATIVE_INFINITY;
-  /** The greatest timestamp that was ever here: what is newer need not be looked for. */
+  /** The highest timestamp ever inserted. Lookups of newer timestamps skip the search. */
   #newest = Number.NEGATIVE_INFINITY;
-  /** Up to where {@link forgetBefore} has looked. */
+  /** The `firstIndex` of the last call of {@link forgetBefore}. */
   #forgottenBefore = 0;
 
   get length(): number {
     return this.#end - this.#start;
   }
 
-  /** The greatest timestamp that was forgotten. */
+  /** The highest timestamp that was trimmed. */
   get forgotten(): number {
     return this.#forgotten;
   }
 
   /**
-   * Reports that are dated after this are all here. Without any that was forgotten, it is the first report:
-   * what the host sent before its record began may be in the history.
+   * All of the host's reports after this timestamp are in the timeline. If nothing was trimmed, it is just
+   * before the first report, because the store may hold reports from before the host record was created.
    */
   get retainedAfter(): number {
     if (this.#forgotten > Number.NEGATIVE_INFINITY) return this.#forgotten;
@@ -63,7 +61,7 @@ export class Timeline {
     return this.length === 0 ? Number.POSITIVE_INFINITY : justBefore(first);
   }
 
-  /** Position of the report at exactly `timestamp`; -1 when there is none. */
+  /** Returns the position of the report at exactly `timestamp`, or -1. */
   find(timestamp: number): number {
     if (timestamp > this.#newest) return -1;
     const position = this.#lowerBound(timestamp);
@@ -75,11 +73,11 @@ export class Timeline {
   }
 
   /**
-   * Places with start <= timestamp < end, oldest first, at most `limit`. `lastIndex` is the last index of the
-   * log.
+   * Returns up to `limit` reports with start <= timestamp < end, oldest first. `lastIndex` is the last index
+   * of the log.
    */
-  range(start: number, end: number, limit: number, lastIndex: number): Place[] {
-    const places: Place[] = [];
+  range(start: number, end: number, limit: number, lastIndex: number): ReportLocation[] {
+    const places: ReportLocation[] = [];
     for (let position = this.#lowerBound(start); position < this.#end; position++) {
       const timestamp = this.#numbers[position * STRIDE] as number;
       if (timestamp >= end || places.length === limit) break;
@@ -90,9 +88,9 @@ export class Timeline {
     return places;
   }
 
-  /** Adds a report, whose timestamp must not be present and whose index is that of the newest entry. */
+  /** Adds a report. `timestamp` must not be present yet, and `index` must be the newest entry's. */
   insert(timestamp: number, index: number, at: number, fingerprint: number): void {
-    if (this.#end * STRIDE === this.#numbers.length) this.#makeRoom();
+    if (this.#end * STRIDE === this.#numbers.length) this.#compactOrGrow();
     let position = this.#end;
     if (timestamp > this.#newest) this.#newest = timestamp;
     else if (this.length > 0 && (this.#numbers[(position - 1) * STRIDE] as number) > timestamp) {
@@ -104,14 +102,14 @@ export class Timeline {
     this.#write(position, timestamp, index, at, fingerprint);
   }
 
-  /** The report at `position` lies in the newest entry from now on. */
+  /** Points the report at `position` to a record in the newest entry. */
   move(position: number, index: number, at: number): void {
     this.#pairs[(position * STRIDE + 2) * 2] = index;
     this.#pairs[(position * STRIDE + 2) * 2 + 1] = at;
     this.#inOrder &&= position === this.#end - 1;
   }
 
-  /** Forgets what lies before `firstIndex` in the log. */
+  /** Drops the reports whose log index is below `firstIndex`. */
   forgetBefore(firstIndex: number, lastIndex: number): void {
     if (firstIndex === this.#forgottenBefore) return;
     this.#forgottenBefore = firstIndex;
@@ -130,11 +128,11 @@ export class Timeline {
   }
 
   /**
-   * Writes what decides later answers to `bytes` from `start` on, {@link SAVED_BYTES} a report: timestamp,
-   * fingerprint and index, without its place.
+   * Serializes the timeline into `bytes` at `start`, {@link SAVED_BYTES} per report: timestamp, fingerprint
+   * and log index. The record offset is omitted.
    */
   save(bytes: Buffer, start: number, lastIndex: number): void {
-    // A snapshot writes millions of them: `writeDoubleLE` made an object of each number.
+    // `writeDoubleLE` allocates a heap number per value, and a snapshot writes millions of values.
     const view = new DataView(bytes.buffer, bytes.byteOffset);
     for (let position = this.#start, at = start; position < this.#end; position++, at += SAVED_BYTES) {
       view.setFloat64(at, this.#numbers[position * STRIDE] as number, true);
@@ -143,10 +141,7 @@ export class Timeline {
     }
   }
 
-  /**
-   * The timeline that {@link save} wrote to `bytes`, whole. `forgotten` is the greatest timestamp that was
-   * forgotten.
-   */
+  /** Restores a timeline from the output of {@link save}. `forgotten` is the highest trimmed timestamp. */
   static restore(bytes: Buffer, forgotten: number, lastIndex: number): Timeline {
     const timeline = new Timeline();
     timeline.#forgotten = forgotten;
@@ -180,7 +175,7 @@ export class Timeline {
     return true;
   }
 
-  /** First position whose timestamp is not less than `timestamp`. */
+  /** Returns the first position whose timestamp is not less than `timestamp`. */
   #lowerBound(timestamp: number): number {
     let low = this.#start;
     let high = this.#end;
@@ -193,8 +188,8 @@ export class Timeline {
     return low;
   }
 
-  /** Drops the gap that was left in front, or grows when there is none worth dropping. */
-  #makeRoom(): void {
+  /** Compacts the array if enough space is free at the front, and grows it otherwise. */
+  #compactOrGrow(): void {
     const { length } = this;
     const capacity = this.#numbers.length / STRIDE;
     const [from, end] = [this.#start * STRIDE, this.#end * STRIDE];
