@@ -3,7 +3,7 @@ import { changesBetween } from '@ringwatch/hash-ring';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { encodeControl, type ControlEntry } from './control-entry.ts';
 import type { ControlState } from './control-state.ts';
-import { dutiesOf, leadBy, planOf } from './duties.ts';
+import { controlVotersOf, dutiesOf, leadBy, planOf } from './duties.ts';
 import { foundedState, profileOf } from './fake.ts';
 import { nextStep } from './partition-move.ts';
 
@@ -34,6 +34,27 @@ describe('a member that goes silent', () => {
     apply(state, { kind: 'join', member: profileOf('d') }, 2 * MINUTE_MS);
     expect(dutiesOf(state, [], 3 * MINUTE_MS - 1)).toEqual([]);
     expect(dutiesOf(state, [], 3 * MINUTE_MS)).toMatchObject([{ kind: 'map' }]);
+  });
+});
+
+describe('the voters of the control group', () => {
+  test('are three live members after each of three replacements', () => {
+    const state = foundedState(['a', 'b', 'c']);
+    for (const [i, id] of ['a', 'b', 'c'].entries()) {
+      apply(state, { kind: 'state', id, state: 'down' }, (i + 1) * MINUTE_MS);
+      expect(controlVotersOf(state)).toEqual([i + 2, i + 3, i + 1]);
+      apply(state, { kind: 'join', member: profileOf(`new-${id}`) }, (i + 1) * MINUTE_MS);
+      expect(controlVotersOf(state)).toEqual([i + 2, i + 3, i + 4]);
+    }
+  });
+
+  test('are at most five, and include a member again when it returns', () => {
+    const state = foundedState(['a', 'b', 'c', 'd', 'e', 'f']);
+    expect(controlVotersOf(state)).toEqual([1, 2, 3, 4, 5]);
+    for (const id of ['a', 'b']) apply(state, { kind: 'state', id, state: 'down' }, 0);
+    expect(controlVotersOf(state)).toEqual([3, 4, 5, 6]);
+    apply(state, { kind: 'join', member: profileOf('a') }, 1);
+    expect(controlVotersOf(state)).toEqual([1, 3, 4, 5, 6]);
   });
 });
 

@@ -111,7 +111,8 @@ export function leadBy(
   throw new Fault('failed_precondition', detail, { reason: 'uneven' });
 }
 
-/** Most votes in the control group. */
+/** The control group keeps this many voters even if some of them are down. */
+const CONTROL_VOTERS_MIN = 3;
 const CONTROL_VOTERS_MAX = 5;
 
 /** Those that can lead first, then those in maintenance, then those that are down. */
@@ -122,13 +123,18 @@ export function readiestFirst(members: readonly ClusterMember[]): readonly Clust
 }
 
 /**
- * Nodes that should have a vote in the control group itself, the one that should lead first: of those that
- * are equally ready the ones that joined first.
+ * The nodes that should be voters of the control group, the preferred leader first. Among equally ready
+ * members, the earliest to join comes first.
+ *
+ * A member that is down raises the quorum without counting towards it, so it keeps its vote only while fewer
+ * than {@link CONTROL_VOTERS_MIN} members are up. The member that went down last is the likeliest to return.
  */
 export function controlVotersOf(state: ControlState): readonly number[] {
-  const staying = Array.from(state.members.values()).filter((member) => member.state !== 'leaving');
-  const inOrder = readiestFirst(staying.toSorted((a, b) => a.nodeId - b.nodeId));
-  return inOrder.slice(0, CONTROL_VOTERS_MAX).map(({ nodeId }) => nodeId);
+  const members = Array.from(state.members.values()).toSorted((a, b) => a.nodeId - b.nodeId);
+  const up = readiestFirst(members.filter((member) => member.state !== 'leaving' && member.state !== 'down'));
+  const down = members.filter((member) => member.state === 'down').toSorted((a, b) => b.sinceMs - a.sinceMs);
+  const count = Math.min(Math.max(up.length, CONTROL_VOTERS_MIN), CONTROL_VOTERS_MAX);
+  return [...up, ...down].slice(0, count).map(({ nodeId }) => nodeId);
 }
 
 /** The map that the cluster should have now; that of `state` when nothing has to change. */

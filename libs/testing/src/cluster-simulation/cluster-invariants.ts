@@ -36,6 +36,8 @@ export class ClusterInvariants {
   /** Kept, not thrown: it is found within the code under test. */
   violation: Violation | undefined;
   promotions = 0;
+  /** Nodes whose machines are gone. They may stay members, as long as they are down and have no vote. */
+  readonly destroyed = new Set<NodeId>();
   /** By epoch. */
   readonly #maps: string[] = [];
   /** Time of the last entry by which a broker was found to be down. */
@@ -110,6 +112,7 @@ export class ClusterInvariants {
     const { members, map, places } = state;
     for (const { id, nodeId, state: present } of members.values()) {
       const isUp = brokers.get(nodeId)?.node.isUp === true;
+      if (this.destroyed.has(nodeId) && present === 'down') continue;
       if (!isUp || present !== 'active') return `${id} is ${present}, and ${isUp ? 'up' : 'not up'}`;
     }
     // Some are only due when members have stayed for a while.
@@ -130,7 +133,19 @@ export class ClusterInvariants {
       if (voters.length + learners.length !== members.size) return `group ${group} has not all members`;
       if (nodesOf(places[partition]?.replicas) !== wanted) return `where group ${group} is has not been told`;
     }
-    return undefined;
+    return this.#controlUnrest();
+  }
+
+  /** The control group is at rest when it would survive the loss of any one more machine. */
+  #controlUnrest(): string | undefined {
+    const { brokers, control } = this.world;
+    const groups = Array.from(brokers.values()).flatMap(({ node }) => node.group(control) ?? []);
+    const [leader] = groups.filter(({ isLeader }) => isLeader).toSorted((a, b) => b.term - a.term);
+    if (leader === undefined) return 'the control group has no leader';
+    const dead = leader.status().confState.voters.find((id) => this.destroyed.has(id));
+    return dead === undefined
+      ? undefined
+      : `node ${dead} is destroyed and still a voter of the control group`;
   }
 
   #fail(message: string): void {

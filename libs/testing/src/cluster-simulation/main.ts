@@ -6,6 +6,17 @@ import { simulateCluster } from './simulate-cluster.ts';
 await simulateSeeds({
   url: import.meta.url,
   simulate: (seed) => simulateCluster({ seed, clock: systemClock }),
-  needed: ['joins', 'leaves', 'away', 'lost', 'reweights', 'rests', 'promotions', 'maps', 'operations'],
+  needed: [
+    'joins',
+    'leaves',
+    'away',
+    'lost',
+    'replaced',
+    'reweights',
+    'rests',
+    'promotions',
+    'maps',
+    'operations',
+  ],
   neededRatio: 0.1,
 });

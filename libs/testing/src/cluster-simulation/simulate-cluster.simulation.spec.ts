@@ -8,4 +8,6 @@ test.each(SEEDS)('brokers come and go, and the cluster keeps its promises, seed 
   const { violation, counters } = await simulateCluster({ seed, clock: systemClock });
   expect(violation).toBeUndefined();
   expect(counters.operations).toBeGreaterThan(300);
+  // Every third seed replaces all three machines.
+  expect(counters.replaced).toBe(seed % 3 === 0 ? 3 : 0);
 });

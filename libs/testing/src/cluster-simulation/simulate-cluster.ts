@@ -8,6 +8,7 @@
  * 3. A member that most others hear is not found to be down.
  * 4. Once nothing fails any more every partition comes to where the map wants it, and nothing changes then.
  * 5. What a partition's clients are told stays true: their histories are linearizable.
+ * 6. Every machine can be replaced by an empty one, one after the other, without a command.
  */
 import {
   controlVotersOf,
@@ -18,7 +19,7 @@ import {
 } from '@ringwatch/cluster';
 import { profileOf } from '@ringwatch/cluster/fake';
 import { emptyMap, nextMap } from '@ringwatch/hash-ring';
-import { Fault, randomBelow, type Clock } from '@ringwatch/kernel';
+import { randomBelow, type Clock } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import type { NodeId } from '@ringwatch/raft';
 import type { GroupId, GroupOptions } from '@ringwatch/raft-node';
@@ -37,14 +38,12 @@ import { SimulatedNode, type NodeWorld } from '../raft-simulation/simulated-node
 import { VirtualTime } from '../raft-simulation/virtual-time.ts';
 import { ClusterInvariants, type ClusterSettings } from './cluster-invariants.ts';
 import { SimulatedBroker, type BrokerWorld } from './simulated-broker.ts';
+import { SimulatedOperator, type OperatorCounts } from './simulated-operator.ts';
 
-/** What is done to a cluster, so often; `away`: brokers that came back, `lost`: those that did not. */
-const COUNTS = { joins: 0, leaves: 0, away: 0, lost: 0, reweights: 0, rests: 0, cuts: 0 };
-export type ClusterCounters = typeof COUNTS & Readonly<Record<'promotions' | 'maps' | 'operations', number>>;
+export type ClusterCounters = OperatorCounts & Readonly<Record<'promotions' | 'maps' | 'operations', number>>;
 
 const CONTROL: GroupId = 1;
 const FOUNDERS = 3;
-const MEMBERS_MAX = 6;
 const FAULTS: readonly FaultKind[] = [
   'crash',
   'kill',
@@ -57,15 +56,15 @@ const FAULTS: readonly FaultKind[] = [
   'snapshot',
 ];
 const SETTINGS: ClusterSettings = { offlineMs: 8_000, holdDownMs: 10_000, forgetMs: 40_000, lagMax: 2 };
+/** Every third seed replaces all machines. No member is removed meanwhile, as with the default of 24 h. */
+const REPLACING_EVERY = 3;
+const REPLACING_SETTINGS: ClusterSettings = { ...SETTINGS, forgetMs: 86_400_000 };
 /** How often a new map comes twice, the second time later. */
 const REPEATED_RATIO = 0.2;
 const FAILING_MS = 180_000;
 const SETTLING_MS_MAX = 240_000;
 /** Nothing may change any more for so long. */
 const QUIET_MS = 20_000;
-const OPERATE_MEAN_MS = 12_000;
-/** A broker that stays away for longer may be forgotten. */
-const AWAY_MS_MAX = 35_000;
 const HISTORY_BUDGET_MS = 60_000;
 /** Events between which promises of the production code go on. */
 const EVENTS_PER_TURN = 8;
@@ -96,11 +95,8 @@ class Simulation {
   readonly #clients: SimulatedClient[] = [];
   readonly #nemesis: Nemesis;
   readonly #rules: ClusterInvariants;
-  /** Brokers that do not start again, for now or for ever. */
-  readonly #absent = new Set<SimulatedNode>();
-  readonly #counts = { ...COUNTS };
-  #joining: MemberProfile | undefined;
-  #isOver = false;
+  readonly #operator: SimulatedOperator;
+  readonly #isReplacing: boolean;
 
   constructor(
     seed: number,
@@ -108,6 +104,8 @@ class Simulation {
   ) {
     const random = (this.#random = new SeededRandom(seed));
     const time = this.#time;
+    this.#isReplacing = seed % REPLACING_EVERY === 0;
+    const settings = this.#isReplacing ? REPLACING_SETTINGS : SETTINGS;
     const conditions = {
       lossRatio: random.next() * 0.05,
       doubledRatio: random.next() * 0.05,
@@ -134,7 +132,7 @@ class Simulation {
       optionsOf: (node, group, onApplied) => this.#optionsOf(node, group, onApplied),
     };
     this.#rules = new ClusterInvariants({
-      settings: SETTINGS,
+      settings,
       control: CONTROL,
       partitions: this.#partitions,
       brokers: this.#brokers,
@@ -145,12 +143,13 @@ class Simulation {
       founding: this.#founding,
       control: CONTROL,
       partitions: this.#partitions,
-      settings: SETTINGS,
+      settings,
       nowMs: () => Math.round(time.nowMs),
       heardBy: (from) => this.#heardBy(from),
       rules: this.#rules,
       isRepeated: () => random.next() < REPEATED_RATIO,
     };
+    this.#operator = this.#newOperator(settings);
     for (const [i, member] of members.entries()) this.#add(i + 1, member);
     for (const group of this.#partitions) this.#addClients(group);
     this.#nemesis = new Nemesis({
@@ -166,9 +165,10 @@ class Simulation {
 
   async run(): Promise<void> {
     this.#listen();
-    this.#operate();
+    if (this.#isReplacing) this.#operator.replaceAll();
+    else this.#operator.operateAtRandom();
     await this.#pass(FAILING_MS);
-    this.#isOver = true;
+    this.#operator.stop();
     this.#nemesis.stop();
     this.#network.heal();
     for (const node of this.#nodes) {
@@ -190,7 +190,12 @@ class Simulation {
 
   counters(): ClusterCounters {
     const operations = this.#clients.reduce((sum, { counters }) => sum + counters.answered, 0);
-    return { ...this.#counts, promotions: this.#rules.promotions, maps: this.#state.map.epoch, operations };
+    return {
+      ...this.#operator.counts,
+      promotions: this.#rules.promotions,
+      maps: this.#state.map.epoch,
+      operations,
+    };
   }
 
   /** The newest state of the cluster that any broker has. */
@@ -213,10 +218,24 @@ class Simulation {
 
   async #settle(): Promise<void> {
     const untilMs = this.#time.nowMs + SETTLING_MS_MAX;
-    for (let why = this.#rules.unrest(); why !== undefined; why = this.#rules.unrest()) {
+    const unrest = (): string | undefined => this.#rules.unrest() ?? this.#operator.pending();
+    for (let why = unrest(); why !== undefined; why = unrest()) {
       if (this.#time.nowMs > untilMs) throw new Violation(`no rest after ${SETTLING_MS_MAX} ms: ${why}`);
       await this.#pass(1_000);
     }
+  }
+
+  #newOperator(settings: ClusterSettings): SimulatedOperator {
+    return new SimulatedOperator({
+      settings,
+      time: this.#time,
+      random: this.#random,
+      network: this.#network,
+      brokers: this.#brokers,
+      rules: this.#rules,
+      state: () => this.#state,
+      add: (id, member) => this.#add(id, member),
+    });
   }
 
   #optionsOf(
@@ -248,7 +267,7 @@ class Simulation {
   }
 
   #restart(node: SimulatedNode): void {
-    if (!this.#absent.has(node)) node.start();
+    if (!this.#operator.absent.has(node)) node.start();
   }
 
   #addClients(group: GroupId): void {
@@ -291,104 +310,6 @@ class Simulation {
     return [...this.#brokers.values()].filter(
       (other) => other === from || (isThere(other) && !isCut(from.node.id, other.node.id)),
     );
-  }
-
-  /** What an operator does, and what disks do to an operator. */
-  #operate(): void {
-    this.#time.after(-Math.log(1 - this.#random.next()) * OPERATE_MEAN_MS, () => {
-      if (this.#isOver) return;
-      this.#bury();
-      this.#operateOnce();
-      this.#operate();
-    });
-  }
-
-  #operateOnce(): void {
-    const random = this.#random;
-    const members = [...this.#state.members.values()];
-    const staying = members.filter(({ state, nodeId }) => {
-      const node = this.#brokers.get(nodeId)?.node;
-      return state !== 'leaving' && node !== undefined && !this.#absent.has(node);
-    });
-    const one = members[randomBelow(random, members.length)];
-    const node = this.#brokers.get(one?.nodeId ?? 0)?.node;
-    const chance = random.next();
-    if (this.#joining !== undefined || (chance < 0.35 && members.length < MEMBERS_MAX)) this.#join();
-    else if (one === undefined || node === undefined) return;
-    else if (chance < 0.5 && staying.length > FOUNDERS) {
-      this.#counts.leaves++;
-      this.#propose({ kind: 'state', id: one.id, state: 'leaving' });
-    } else if (chance < 0.6) {
-      this.#counts.reweights++;
-      this.#propose({ kind: 'weight', id: one.id, weight: 1 + randomBelow(random, 3) });
-    } else if (chance < 0.66) {
-      this.#counts.rests++;
-      this.#propose({ kind: 'maintenance', id: one.id, isOn: one.inMaintenance !== true });
-    } else if (chance < 0.75) {
-      this.#counts.cuts++;
-      this.#cut(node, this.#nodes[randomBelow(random, this.#nodes.length)] as SimulatedNode);
-    } else if (this.#absentMembers() === 0 && this.#rules.unrest() === undefined) {
-      const isLost = chance > 0.85 && staying.length > FOUNDERS;
-      this.#counts[isLost ? 'lost' : 'away']++;
-      this.#absent.add(node);
-      node.kill();
-      if (!isLost) this.#time.after(random.next() * AWAY_MS_MAX, () => this.#comeBack(node));
-    }
-  }
-
-  /** Two brokers that do not hear each other for longer than one may be silent. */
-  #cut({ id }: SimulatedNode, { id: other }: SimulatedNode): void {
-    const set = (isCut: boolean): void => {
-      this.#network.setCut(id, other, isCut);
-      this.#network.setCut(other, id, isCut);
-    };
-    set(true);
-    this.#time.after(2 * SETTINGS.offlineMs, () => set(false));
-  }
-
-  #absentMembers(): number {
-    const nodes = Array.from(this.#state.members.values(), ({ nodeId }) => this.#brokers.get(nodeId)?.node);
-    return nodes.filter((node) => node !== undefined && this.#absent.has(node)).length;
-  }
-
-  #comeBack(node: SimulatedNode): void {
-    this.#absent.delete(node);
-    this.#restart(node);
-  }
-
-  /** Brokers that the cluster has forgotten are stopped. */
-  #bury(): void {
-    const { members, nextNodeId } = this.#state;
-    const nodes = new Set(Array.from(members.values(), ({ nodeId }) => nodeId));
-    for (const { node } of this.#brokers.values()) {
-      if (node.id >= nextNodeId || nodes.has(node.id)) continue;
-      this.#absent.add(node);
-      node.kill();
-    }
-  }
-
-  /** A new broker asks until it is taken in, and starts under the number that it was given. */
-  #join(): void {
-    this.#joining ??= profileOf(`b${this.#nodes.length + 1}`);
-    const member = this.#joining;
-    const nodeId = this.#state.members.get(member.id)?.nodeId;
-    if (nodeId === undefined) {
-      this.#propose({ kind: 'join', member });
-      return;
-    }
-    this.#joining = undefined;
-    this.#counts.joins++;
-    this.#add(nodeId, member);
-  }
-
-  #propose(entry: Parameters<SimulatedBroker['propose']>[0]): void {
-    const up = [...this.#brokers.values()].filter(({ node }) => node.isUp);
-    const broker = up[randomBelow(this.#random, up.length)];
-    broker?.node.enter(() => {
-      void broker.propose(entry).catch((error: unknown) => {
-        if (!(error instanceof Fault)) throw error;
-      });
-    });
   }
 }
 

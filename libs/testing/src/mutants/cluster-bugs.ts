@@ -126,4 +126,10 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
       },
     ],
   },
+  {
+    id: 'M11',
+    title: 'a member that is down keeps its vote in the control group',
+    why: 'After one machine was replaced, the loss of a second one leaves the group without a quorum.',
+    edits: [{ file: DUTIES, find: 'Math.max(up.length, CONTROL_VOTERS_MIN)', replace: 'members.length' }],
+  },
 ];

@@ -1,0 +1,186 @@
+/** The operator of a simulated cluster, and the machine failures that the operator responds to. */
+import type { ControlEntry, ControlState, MemberProfile } from '@ringwatch/cluster';
+import { profileOf } from '@ringwatch/cluster/fake';
+import { Fault, randomBelow, type Random } from '@ringwatch/kernel';
+import type { NodeId } from '@ringwatch/raft';
+import type { SimulatedNetwork } from '../raft-simulation/simulated-network.ts';
+import type { SimulatedNode } from '../raft-simulation/simulated-node.ts';
+import type { VirtualTime } from '../raft-simulation/virtual-time.ts';
+import type { ClusterInvariants, ClusterSettings } from './cluster-invariants.ts';
+import type { SimulatedBroker } from './simulated-broker.ts';
+
+/** `away` counts brokers that returned, `lost` those that did not, `replaced` those with a successor. */
+const COUNTS = { joins: 0, leaves: 0, away: 0, lost: 0, replaced: 0, reweights: 0, rests: 0, cuts: 0 };
+export type OperatorCounts = Readonly<typeof COUNTS>;
+
+export interface OperatorWorld {
+  readonly settings: ClusterSettings;
+  readonly time: VirtualTime;
+  readonly random: Random;
+  readonly network: SimulatedNetwork;
+  readonly brokers: ReadonlyMap<NodeId, SimulatedBroker>;
+  readonly rules: ClusterInvariants;
+  /** The newest state that any broker has. */
+  readonly state: () => ControlState;
+  /** Starts a broker on an empty disk. */
+  readonly add: (id: NodeId, member: MemberProfile) => void;
+}
+
+const MEMBERS_MIN = 3;
+const MEMBERS_MAX = 6;
+const OPERATE_MEAN_MS = 12_000;
+/** A broker that stays away for longer may be removed from the cluster. */
+const AWAY_MS_MAX = 35_000;
+/** A replacement starts within this time: before or after its predecessor is marked down. */
+const REPLACE_MS_MAX = 25_000;
+const POLL_MS = 1_000;
+
+export class SimulatedOperator {
+  readonly counts = { ...COUNTS };
+  /** Brokers that must not restart, for now or for ever. */
+  readonly absent = new Set<SimulatedNode>();
+  #joining: MemberProfile | undefined;
+  #toReplace: SimulatedNode[] = [];
+  #isStopped = false;
+
+  constructor(private readonly world: OperatorWorld) {}
+
+  /** Adds, removes, reweights, disconnects and kills brokers until {@link stop}. */
+  operateAtRandom(): void {
+    const { time, random } = this.world;
+    time.after(-Math.log(1 - random.next()) * OPERATE_MEAN_MS, () => {
+      if (this.#isStopped) return;
+      this.#stopRemoved();
+      this.#operateOnce();
+      this.operateAtRandom();
+    });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  /** Destroys each current broker and starts an empty one, each time the cluster is at rest. */
+  replaceAll(): void {
+    this.#toReplace = this.#nodes;
+    this.#replaceNext();
+  }
+
+  /** The unfinished work of {@link replaceAll}; undefined when there is none. */
+  pending(): string | undefined {
+    const { length } = this.#toReplace;
+    return length === 0 ? undefined : `${length} brokers are not replaced yet`;
+  }
+
+  get #nodes(): SimulatedNode[] {
+    return Array.from(this.world.brokers.values(), ({ node }) => node);
+  }
+
+  #replaceNext(): void {
+    const { time, random, rules } = this.world;
+    const node = this.#toReplace[randomBelow(random, this.#toReplace.length)] as SimulatedNode;
+    if (rules.unrest() !== undefined) {
+      time.after(POLL_MS, () => this.#replaceNext());
+      return;
+    }
+    this.absent.add(node);
+    rules.destroyed.add(node.id);
+    node.kill();
+    const join = (): void => {
+      if (!this.#join()) return void time.after(POLL_MS, join);
+      this.counts.replaced++;
+      this.#toReplace = this.#toReplace.filter((other) => other !== node);
+      if (this.#toReplace.length > 0) this.#replaceNext();
+    };
+    time.after(random.next() * REPLACE_MS_MAX, join);
+  }
+
+  #operateOnce(): void {
+    const { random, brokers, rules, time } = this.world;
+    const members = [...this.world.state().members.values()];
+    const staying = members.filter(({ state, nodeId }) => {
+      const node = brokers.get(nodeId)?.node;
+      return state !== 'leaving' && node !== undefined && !this.absent.has(node);
+    });
+    const one = members[randomBelow(random, members.length)];
+    const node = brokers.get(one?.nodeId ?? 0)?.node;
+    const chance = random.next();
+    if (this.#joining !== undefined || (chance < 0.35 && members.length < MEMBERS_MAX)) this.#join();
+    else if (one === undefined || node === undefined) return;
+    else if (chance < 0.5 && staying.length > MEMBERS_MIN) {
+      this.counts.leaves++;
+      this.#propose({ kind: 'state', id: one.id, state: 'leaving' });
+    } else if (chance < 0.6) {
+      this.counts.reweights++;
+      this.#propose({ kind: 'weight', id: one.id, weight: 1 + randomBelow(random, 3) });
+    } else if (chance < 0.66) {
+      this.counts.rests++;
+      this.#propose({ kind: 'maintenance', id: one.id, isOn: one.inMaintenance !== true });
+    } else if (chance < 0.75) {
+      this.counts.cuts++;
+      this.#cut(node, this.#nodes[randomBelow(random, brokers.size)] as SimulatedNode);
+    } else if (!this.#isAnyMemberAbsent() && rules.unrest() === undefined) {
+      const isLost = chance > 0.85 && staying.length > MEMBERS_MIN;
+      this.counts[isLost ? 'lost' : 'away']++;
+      this.absent.add(node);
+      node.kill();
+      if (!isLost) time.after(random.next() * AWAY_MS_MAX, () => this.#bringBack(node));
+    }
+  }
+
+  /** Disconnects two brokers for longer than the failure detector waits. */
+  #cut({ id }: SimulatedNode, { id: other }: SimulatedNode): void {
+    const { network, time, settings } = this.world;
+    const set = (isCut: boolean): void => {
+      network.setCut(id, other, isCut);
+      network.setCut(other, id, isCut);
+    };
+    set(true);
+    time.after(2 * settings.offlineMs, () => set(false));
+  }
+
+  #isAnyMemberAbsent(): boolean {
+    const members = Array.from(this.world.state().members.values());
+    return Array.from(this.absent).some(({ id }) => members.some(({ nodeId }) => nodeId === id));
+  }
+
+  #bringBack(node: SimulatedNode): void {
+    this.absent.delete(node);
+    node.start();
+  }
+
+  /** Stops the brokers that the cluster has removed. */
+  #stopRemoved(): void {
+    const { members, nextNodeId } = this.world.state();
+    const ids = new Set(Array.from(members.values(), ({ nodeId }) => nodeId));
+    for (const node of this.#nodes) {
+      if (node.id >= nextNodeId || ids.has(node.id)) continue;
+      this.absent.add(node);
+      node.kill();
+    }
+  }
+
+  /** One attempt of a new broker to join. @returns true when it was admitted and has started. */
+  #join(): boolean {
+    const member = (this.#joining ??= profileOf(`b${this.world.brokers.size + 1}`));
+    const nodeId = this.world.state().members.get(member.id)?.nodeId;
+    if (nodeId === undefined) {
+      this.#propose({ kind: 'join', member });
+      return false;
+    }
+    this.#joining = undefined;
+    this.counts.joins++;
+    this.world.add(nodeId, member);
+    return true;
+  }
+
+  #propose(entry: ControlEntry): void {
+    const up = [...this.world.brokers.values()].filter(({ node }) => node.isUp);
+    const broker = up[randomBelow(this.world.random, up.length)];
+    broker?.node.enter(() => {
+      void broker.propose(entry).catch((error: unknown) => {
+        if (!(error instanceof Fault)) throw error;
+      });
+    });
+  }
+}
