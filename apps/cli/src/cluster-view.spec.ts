@@ -69,3 +69,15 @@ test('history that is still copied is worth waiting for', () => {
   const copying = clusterOf(member('aaaa'), { ...member('aabb'), lacksUntil: 1_700_000_000 });
   expect(troubles(copying, [])).toEqual(['aabb:7101 (aabb) still copies history from the others']);
 });
+
+test('a replaced broker without a vote is not a problem, and its address names its successor', () => {
+  const old = { ...member('zzzz', 'down'), addresses: { http: 'cccc:7101' } };
+  const replaced = clusterOf(old, ...whole.members);
+  expect(troubles(replaced, [])).toEqual([]);
+  expect(memberOf(replaced, 'cccc:7101').id).toBe('cccc');
+  expect(memberOf(replaced, 'zz').id).toBe('zzzz');
+  expect(troubles({ ...replaced, voters: [...replaced.voters, 'zzzz'] }, [])).toHaveLength(1);
+  const elsewhere = clusterOf(member('zzzz', 'down'), ...whole.members);
+  expect(troubles(elsewhere, [])).toEqual(['zzzz:7101 (zzzz) has been silent for 0 s']);
+  expect(troubles(elsewhere, [member('aaaa')])).toEqual([]);
+});

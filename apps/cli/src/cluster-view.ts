@@ -14,11 +14,23 @@ export function shortId(id: string | undefined): string {
 
 /** The member that `given` means: its id, the beginning of it, or where it is reached. */
 export function memberOf({ members }: Cluster, given: string): ClusterMember {
-  const fitting = members.filter(({ id, addresses }) => id.startsWith(given) || addresses['http'] === given);
+  const fitting = members.filter((member) => {
+    return (
+      member.id.startsWith(given) || (member.addresses['http'] === given && !isReplaced(member, members))
+    );
+  });
   const [member] = fitting;
   if (member === undefined) throw new Failure(`no broker ${given}; see ringwatch members`);
   if (fitting.length > 1) throw new Failure(`${given} is the beginning of ${fitting.length} ids`);
   return member;
+}
+
+/** True for a member that is down and whose address belongs to a member that joined later. */
+function isReplaced(member: ClusterMember, members: readonly ClusterMember[]): boolean {
+  const later = members.slice(members.indexOf(member) + 1);
+  return (
+    member.state === 'down' && later.some(({ addresses }) => addresses['http'] === member.addresses['http'])
+  );
 }
 
 /** All members of the zone that `given` names, or the one that {@link memberOf} finds. */
@@ -105,8 +117,17 @@ export function troubles(
   const leaderless = numbers(({ leader }) => leader === undefined);
   const copying = members.filter(({ id, lacksUntil }) => lacksUntil !== undefined && !away.includes(id));
   const isOver = stopped.length === 0 && isStuck(voters);
+  // A member without a vote does not affect whether another may stop, and a replaced one will not return.
+  const voting = new Set([
+    ...voters,
+    ...partitions.flatMap(({ replicas, wanted }) => [...replicas, ...wanted]),
+  ]);
+  const missed = silent.filter((member) => {
+    const isExpected = member.state === 'down' && (stopped.length > 0 || isReplaced(member, members));
+    return voting.has(member.id) || !isExpected;
+  });
   return [
-    ...silent.map(({ addresses, id, silentMs }) => {
+    ...missed.map(({ addresses, id, silentMs }) => {
       return `${addresses['http']} (${shortId(id)}) has been silent for ${Math.round(silentMs / 1_000)} s`;
     }),
     ...(leaderless === '' ? [] : [`no broker leads the partitions ${leaderless}`]),
