@@ -76,7 +76,10 @@ export interface MadeWindow {
   readonly window: number;
   /** All that may have reported in it, when it is asked. */
   readonly hostIds: () => readonly string[];
-  /** The store has the log up to here. */
+  /**
+   * The rows belong to the hosts that existed at this log index: the store has applied every deletion up to
+   * it. It is read together with {@link hostIds}, so it may be a getter.
+   */
   readonly index: number;
   /** How long it is kept after its end, milliseconds. */
   readonly lifetimeMs: number;
@@ -135,8 +138,9 @@ export class Summaries {
     const { window, lifetimeMs } = made;
     const place = this.#placeOf(window);
     const token = await this.#begin(place);
+    const { index } = made;
     const hosts = await this.#summarise(made);
-    const { directory, bodies } = encodeWindow(hosts, this.#head, made.index);
+    const { directory, bodies } = encodeWindow(hosts, this.#head, index);
     await values.keepSchemas(new Set(hosts.map(({ summary }) => summary.schema)), lifetimeMs);
     const leftMs = (window + this.windowSeconds) * 1_000 + lifetimeMs - this.options.clock.nowMs();
     await values.write(bodies.map((bytes, i) => ({ place: { ...place, part: i + 1 }, bytes, leftMs })));

@@ -76,3 +76,11 @@ test('what a host did before it was deleted is not told, though the place has it
   expect(told(await spansOf(0, HOUR, { deletedAt: 5 }))).toEqual([[0, HOUR, 1]]);
   expect(told(await spansOf(0, HOUR, { deletedAt: 6 }))).toEqual([[0, HOUR, undefined]]);
 });
+
+test('an expired hour is read from its rollup while the log is not flushed', async () => {
+  const scene = { unwritten: [0, 1, 2, 3, 4, 5], retentionHours: 5 };
+  expect(told(await spansOf(0, 6 * HOUR, scene))).toEqual([
+    [0, 5 * HOUR, 5],
+    [5 * HOUR, 6 * HOUR, undefined],
+  ]);
+});

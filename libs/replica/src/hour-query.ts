@@ -65,9 +65,10 @@ export class HourQuery {
     // What says so ends with the reports; the rollups, made before, live on.
     const keptSince = (nowMs() - target.retentionMs(hostId)) / 1_000 + HOUR_SECONDS;
     const kept = starts.filter((hour) => hour >= keptSince);
-    const unwritten = starts.filter(
-      (hour) => hour <= lostUntil || logged.neededFor(hour, hour + HOUR_SECONDS) > flushed,
-    );
+    // Reports that have begun to expire cannot replace a rollup, even while some of them are unflushed.
+    const isUnflushed = (hour: number): boolean =>
+      hour >= keptSince - HOUR_SECONDS && logged.neededFor(hour, hour + HOUR_SECONDS) > flushed;
+    const unwritten = starts.filter((hour) => hour <= lostUntil || isUnflushed(hour));
     return new Set([...unwritten, ...((await target.summaries?.missingHours(kept)) ?? [])]);
   }
 }

@@ -90,7 +90,10 @@ export interface MadeWindow {
   readonly window: number;
   /** All that may have reported in it, when it is asked: a summary may have to wait for its turn. */
   readonly hostIds: () => readonly string[];
-  /** The target has the log up to here. */
+  /**
+   * The rows belong to the hosts that existed at this log index: the target has applied every deletion up to
+   * it. It is read together with {@link hostIds}, so it may be a getter.
+   */
   readonly index: number;
   /** How long the summary is kept after the window's end, milliseconds. */
   readonly lifetimeMs: number;

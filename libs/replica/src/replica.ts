@@ -266,6 +266,7 @@ export class Replica {
       sharedTarget: this.targets.isShared ? target.id : undefined,
     });
     this.targets.lead(this.#leader);
+    if (this.targets.isShared) this.#summaries.reset();
     // The first reports of a new partition go by its routes already.
     void this.#leader.maintain(this.targets.shareBytes);
   }

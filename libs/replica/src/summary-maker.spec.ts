@@ -8,7 +8,8 @@ import type { MadeWindow, StorageTarget, WindowSummaries } from './ports.ts';
 import { SummaryMaker } from './summary-maker.ts';
 
 const WINDOW = 600;
-const DAY_WINDOWS = 144;
+const HOUR = 3_600;
+const DAY = 86_400;
 const schema = schemaOf(['load1']);
 
 function reportAt(timestamp: number): Report {
@@ -27,12 +28,22 @@ class Scene {
   readonly ledger = new Ledger();
   readonly state = {
     appliedIndex: 0,
+    forgotten: new Map<string, number>(),
     hosts: new Map([['a', { hostId: 'a', sinceIndex: 3 }]]) as unknown as PartitionState['hosts'],
   };
+  /** Timestamps of the stored reports. */
+  readonly stored: number[] = [];
+  rangeReads = 0;
+  retentionMs = 15 * DAY * 1_000;
   isFailing = false;
   readonly target = {
     id: 'redis/packed',
-    retentionMs: () => 5_000_000,
+    retentionMs: () => this.retentionMs,
+    range: async (_hostId: string, start: number, end: number) => {
+      this.rangeReads++;
+      const found = this.stored.filter((timestamp) => timestamp >= start && timestamp < end);
+      return { reports: found.length === 0 ? [] : [reportAt(Math.min(...found))] };
+    },
     summaries: {
       windowSeconds: WINDOW,
       missing: async (windows: readonly number[]) => windows.filter((window) => !this.there.has(window)),
@@ -82,7 +93,7 @@ test('a window has its summary made when it is over, and all is written that was
   expect(await scene.look(1)).toEqual([0]);
   expect(await scene.look()).toEqual([]);
   const [made] = scene.made;
-  expect(made).toMatchObject({ index: 1, lifetimeMs: 5_000_000 });
+  expect(made).toMatchObject({ lifetimeMs: scene.retentionMs });
   expect(made?.hostIds()).toEqual(['a']);
 });
 
@@ -116,16 +127,72 @@ test('an hour is made after its windows, also after those without reports', asyn
   expect(scene.hours).toEqual([scene.start, scene.start - 3_600]);
 });
 
-test('what an earlier leader left undone is found, back to a day without any', async () => {
+test('stored hours are summarised after a restart, however old and far apart, those that expire first', async () => {
   const scene = new Scene();
-  for (let i = 1; i <= DAY_WINDOWS + 6; i++) if (i !== 5) scene.there.add(scene.start - i * WINDOW);
-  const found = await scene.look();
-  expect(found[0]).toBe(-5);
-  expect(found).toHaveLength(-(found.at(-1) as number) - DAY_WINDOWS - 6 + 1);
-  expect(found.at(-1)).toBeGreaterThanOrEqual(-2 * DAY_WINDOWS);
+  const hours = [1, 2, 5 * 24, 14 * 24 + 12, 15 * 24].map((age) => scene.start - age * HOUR);
+  scene.stored.push(...hours.map((hour) => hour + 1_799.5));
+  await scene.look();
+  expect(scene.hours).toEqual([0, 4, 3, 1, 2].map((i) => hours[i]));
+  expect(scene.made).toHaveLength(6 * hours.length);
 });
 
-test('of short windows no more are looked for at a time than a store answers at once', async () => {
+test('an empty history costs one read per host, and no summaries', async () => {
+  const scene = new Scene();
+  expect(await scene.look()).toEqual([]);
+  expect(await scene.look()).toEqual([]);
+  expect(scene.rangeReads).toBe(1);
+});
+
+test('the windows of a downtime get empty summaries', async () => {
+  const scene = new Scene();
+  scene.there.add(scene.start - 12 * WINDOW);
+  expect(await scene.look()).toEqual([-1, -2, -3, -4, -5, -6, -7, -8, -9, -10, -11]);
+});
+
+test('the writes of another replica are found after a reset, or else within an hour', async () => {
+  const scene = new Scene();
+  await scene.look();
+  scene.stored.push(scene.start - 3 * DAY);
+  scene.maker.reset();
+  await scene.look();
+  expect(scene.hours).toEqual([scene.start - 3 * DAY]);
+  scene.stored.push(scene.start - 9 * DAY);
+  await scene.clock.advance(HOUR * 1_000);
+  await scene.look();
+  expect(scene.hours).toContain(scene.start - 9 * DAY);
+});
+
+test('a write during the scan is not missed', async () => {
+  const scene = new Scene();
+  const looked = scene.look();
+  scene.maker.written(scene.target, [reportAt(scene.start - 2 * DAY)]);
+  await looked;
+  expect(scene.hours).toEqual([scene.start - 2 * DAY]);
+});
+
+test('the window summaries of an hour that is expiring live long enough for its rollup', async () => {
+  const scene = new Scene();
+  scene.retentionMs = DAY * 1_000 - 1_800_000;
+  scene.stored.push(scene.start - DAY + 3_000);
+  await scene.look();
+  expect(scene.hours).toEqual([scene.start - DAY]);
+  const expiries = scene.made.map(({ window, lifetimeMs }) => (window + WINDOW) * 1_000 + lifetimeMs);
+  expect(Math.min(...expiries)).toBeGreaterThanOrEqual(scene.clock.nowMs() + 600_000);
+});
+
+test('a summary covers hosts that were created while it waited, up to the first unflushed deletion', async () => {
+  const scene = new Scene();
+  scene.log();
+  scene.stored.push(scene.start - DAY);
+  await scene.look();
+  for (let i = 0; i < 5; i++) scene.log();
+  scene.state.forgotten.set('flushed', 1);
+  expect(scene.made[0]?.index).toBe(6);
+  scene.state.forgotten.set('pending', 5);
+  expect(scene.made[0]?.index).toBe(4);
+});
+
+test('a scan of short windows is bounded in the size and the number of its requests', async () => {
   const scene = new Scene();
   const asked: number[] = [];
   const { summaries } = scene.target as { summaries: { -readonly [Key in keyof WindowSummaries]: unknown } };
@@ -135,7 +202,6 @@ test('of short windows no more are looked for at a time than a store answers at 
     return windows;
   };
   await scene.look();
-  expect(asked).toHaveLength(1);
-  expect(asked[0]).toBeGreaterThanOrEqual(720);
-  expect(asked[0]).toBeLessThanOrEqual(2 * 720);
+  expect(Math.max(...asked)).toBe(720);
+  expect(asked.length).toBeLessThanOrEqual(6);
 });

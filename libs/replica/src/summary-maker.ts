@@ -1,11 +1,12 @@
 /**
- * Has the summaries made that packed history lacks, in the places that this replica writes: of each window
- * that is over once all is written that was logged before its end, then those of the hour, and again when
- * reports came later.
+ * Schedules the window summaries and hourly rollups of the storage targets that this replica writes. A window
+ * is summarised once it has ended and every entry logged before its end is flushed, and again after late
+ * reports. The rollup of an hour follows its windows.
  *
- * 1. What a summary lacks is read from the reports: a missing one costs time, and nothing else.
- * 2. What an earlier leader left undone is found by looking: back to where no summary is for a whole day, or
- *    for an hour when windows are very short.
+ * 1. Every stored hour is summarised before its reports expire. The schedule is only a cache: a scan of the
+ *    whole retention rebuilds it at the start, after a leader change and every hour.
+ * 2. Hours that expire soon go first, oldest first. All others go newest first, since queries favour them.
+ * 3. A window summary outlives its reports for as long as the rollup of its hour needs it.
  *
  * Tested by summary-maker.spec.ts.
  */
@@ -14,129 +15,180 @@ import type { Report } from '@ringwatch/metrics';
 import type { PartitionState } from '@ringwatch/partition';
 import type { StorageTarget, WindowSummaries } from './ports.ts';
 import type { RetainedLog } from './retained-log.ts';
+import { HOUR_SECONDS, hourOf, unsummarisedHours, windowsOf } from './summary-scan.ts';
 
-const HOUR_SECONDS = 3_600;
-const DAY_HOURS = 24;
-/** So many windows are looked for at a time, if a day has them: the store is asked for all at once. */
-const WINDOWS_AT_ONCE = 720;
-/** One look takes about so long at most; the next goes on. */
-const LOOK_MS = 500;
-/** Hours that wait at most: two years. Of more the oldest stay without. */
-const HOURS_MAX = 20_000;
+/** Time budget of one pass; the next pass continues. */
+const PASS_MS = 500;
+const SCAN_EVERY_MS = 3_600_000;
+/** An hour is urgent when its first reports expire within this time. */
+const URGENT_MS = 86_400_000;
+/** The time allowed for a rollup after its last window summary. */
+const ROLLUP_GRACE_MS = 600_000;
+/** A failed attempt is retried with exponential backoff between these delays. */
+const RETRY_MS = 1_000;
+const RETRY_MS_MAX = 600_000;
 
-/** A place that this replica writes. */
+/** A storage target that this replica writes. */
 export interface WrittenPlace {
   readonly target: StorageTarget;
-  /** It has the log up to here. */
+  /** The target has the log up to this index. */
   readonly flushed: number;
 }
 
 export interface SummaryMakerOptions {
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly state: Pick<PartitionState, 'hosts' | 'appliedIndex'>;
+  readonly state: Pick<PartitionState, 'hosts' | 'appliedIndex' | 'forgotten'>;
   readonly retained: Pick<RetainedLog, 'ledger'>;
   /** Unix milliseconds. */
   readonly nowMs: () => number;
 }
 
-/** When to look again, monotonic, and how often that was in vain. */
+/** The number of failed attempts, and the monotonic time of the next one. */
 interface Attempts {
   readonly count: number;
   readonly atMs: number;
 }
 
 const AT_ONCE: Attempts = { count: 0, atMs: Number.NEGATIVE_INFINITY };
-/** What cannot be made now is tried again after this time, then after twice as long, and so on. */
-const RETRY_MS = 1_000;
-const RETRY_MS_MAX = 600_000;
 
-/** What may be lacking in a place. Times are Unix seconds. */
-interface Due {
-  /** Starts of hours, in which a window or the whole may have no summary. */
+/** The pending work of one target. Times are Unix seconds. */
+interface Schedule {
+  /** Starts of the hours that may lack a window summary or their rollup. */
   readonly hours: Map<number, Attempts>;
-  /** Windows that begin before are over, and were noted. */
+  /** Windows that begin before this time have ended and were scheduled. */
   next: number;
+  scan: Attempts;
 }
 
 export class SummaryMaker {
-  /** By the target's name. */
-  readonly #due = new Map<string, Due>();
-  #looking = false;
+  /** By target id. */
+  readonly #schedules = new Map<string, Schedule>();
+  #isRunning = false;
 
   constructor(private readonly options: SummaryMakerOptions) {}
 
-  /** Reports were written there. */
+  /** Schedules the hours of reports that were written to a target after their window had ended. */
   written({ id, summaries }: StorageTarget, reports: readonly Report[]): void {
-    const due = this.#due.get(id);
-    if (summaries === undefined || due === undefined) return;
+    const schedule = this.#schedules.get(id);
+    if (summaries === undefined || schedule === undefined) return;
     for (const { timestamp } of reports)
-      if (timestamp < due.next) due.hours.set(hourOf(timestamp, summaries.windowSeconds), AT_ONCE);
+      if (timestamp < schedule.next) schedule.hours.set(hourOf(timestamp, summaries.windowSeconds), AT_ONCE);
   }
 
-  /** Makes what is due in these places, and forgets about all others. Never rejects. */
+  /** Drops all schedules, because another replica may have written the targets. */
+  reset(): void {
+    this.#schedules.clear();
+  }
+
+  /** Runs one pass over `places`, and drops the schedules of all other targets. Never rejects. */
   async look(places: readonly WrittenPlace[]): Promise<void> {
-    if (this.#looking) return;
-    this.#looking = true;
+    if (this.#isRunning) return;
+    this.#isRunning = true;
     const ids = new Set(places.map(({ target }) => target.id));
-    for (const id of this.#due.keys()) if (!ids.has(id)) this.#due.delete(id);
+    for (const id of this.#schedules.keys()) if (!ids.has(id)) this.#schedules.delete(id);
     for (const place of places) {
-      const { id, summaries } = place.target;
+      const { summaries } = place.target;
       if (summaries === undefined || this.options.state.hosts.size === 0) continue;
-      await this.#lookAt(place, summaries).catch((error: unknown) => {
-        this.options.logger.debug({ target: id, error: String(error) }, 'summaries have to wait');
-      });
+      await this.#attempt(place, () => this.#runPass(place, summaries).then(() => true));
     }
-    this.#looking = false;
+    this.#isRunning = false;
   }
 
-  async #lookAt(place: WrittenPlace, summaries: WindowSummaries): Promise<void> {
+  async #runPass(place: WrittenPlace, summaries: WindowSummaries): Promise<void> {
     const { clock, nowMs } = this.options;
     const { windowSeconds } = summaries;
-    const due = this.#due.get(place.target.id) ?? (await this.#begin(place.target.id, summaries));
-    const next = Math.floor(nowMs() / 1_000 / windowSeconds) * windowSeconds;
-    due.next = Math.max(due.next, next - HOURS_MAX * HOUR_SECONDS);
-    for (; due.next < next; due.next += windowSeconds)
-      due.hours.set(hourOf(due.next, windowSeconds), AT_ONCE);
-    const untilMs = clock.monotonicMs() + LOOK_MS;
-    const hours = [...due.hours].filter(([, { atMs }]) => atMs <= clock.monotonicMs());
-    for (const [hour, { count }] of hours.sort(([a], [b]) => b - a).slice(0, HOURS_MAX)) {
+    const windowAt = (timeMs: number): number => Math.floor(timeMs / 1_000 / windowSeconds) * windowSeconds;
+    const next = windowAt(nowMs());
+    // The schedule exists before its scan begins, so it records the writes that the scan misses.
+    const schedule = this.#schedules.get(place.target.id) ?? { hours: new Map(), next, scan: AT_ONCE };
+    this.#schedules.set(place.target.id, schedule);
+    const isIdle = schedule.hours.size === 0 && schedule.next >= next;
+    if (isIdle && schedule.scan.atMs > clock.monotonicMs()) return;
+    const retentionMs = this.#retentionMsOf(place.target);
+    const oldest = windowAt(Math.max(0, nowMs() - retentionMs));
+    schedule.next = Math.max(schedule.next, oldest);
+    for (; schedule.next < next; schedule.next += windowSeconds)
+      schedule.hours.set(hourOf(schedule.next, windowSeconds), AT_ONCE);
+    if (schedule.scan.atMs <= clock.monotonicMs()) await this.#scan(place, summaries, schedule, oldest);
+    const untilMs = clock.monotonicMs() + PASS_MS;
+    for (const [hour, attempts] of this.#dueHours(schedule, retentionMs)) {
       if (clock.monotonicMs() >= untilMs) return;
-      const end = Math.min(hour + HOUR_SECONDS + windowSeconds, due.next);
+      const end = Math.min(hour + HOUR_SECONDS + windowSeconds, schedule.next);
       if (place.flushed < this.#lastBefore(end * 1_000)) continue;
-      // What is written from now on brings it back.
-      due.hours.delete(hour);
-      const isMade = await this.#make(place, summaries, hour, due.next).catch((error: unknown) => {
-        const { id } = place.target;
-        this.options.logger.debug({ target: id, hour, error: String(error) }, 'a summary has to wait');
-        return false;
-      });
-      if (isMade || due.hours.has(hour)) continue;
-      const afterMs = Math.min(RETRY_MS * 2 ** count, RETRY_MS_MAX);
-      due.hours.set(hour, { count: count + 1, atMs: clock.monotonicMs() + afterMs });
+      // A write from now on schedules the hour again.
+      schedule.hours.delete(hour);
+      const isMade = await this.#attempt(place, () => this.#make(place, summaries, hour, schedule.next));
+      if (!isMade && !schedule.hours.has(hour)) schedule.hours.set(hour, this.#afterFailure(attempts));
     }
   }
 
-  /** Makes what an hour lacks of windows before `next`, and its rollups. True when all is there. */
-  async #make(
-    { target, flushed }: WrittenPlace,
+  /** Invariant 1. */
+  async #scan(
+    place: WrittenPlace,
     summaries: WindowSummaries,
-    hour: number,
-    next: number,
-  ): Promise<boolean> {
+    schedule: Schedule,
+    start: number,
+  ): Promise<void> {
+    const { clock } = this.options;
+    const { target } = place;
+    const isDone = await this.#attempt(place, async () => {
+      const scan = { target, summaries, hostIds: this.#hostIds(), start, end: schedule.next, clock };
+      for (const hour of await unsummarisedHours(scan)) schedule.hours.set(hour, AT_ONCE);
+      return true;
+    });
+    const nextScan = { count: 0, atMs: clock.monotonicMs() + SCAN_EVERY_MS };
+    schedule.scan = isDone ? nextScan : this.#afterFailure(schedule.scan);
+  }
+
+  /** Invariant 2. The newest hours precede even the urgent ones, so that a backlog does not delay them. */
+  #dueHours({ hours, next }: Schedule, retentionMs: number): [number, Attempts][] {
+    const { clock, nowMs } = this.options;
+    const due = [...hours].filter(([, { atMs }]) => atMs <= clock.monotonicMs()).sort(([a], [b]) => b - a);
+    const urgentBefore = Math.min((nowMs() - retentionMs + URGENT_MS) / 1_000, next - HOUR_SECONDS);
+    return [
+      ...due.filter(([hour]) => hour >= next - HOUR_SECONDS),
+      ...due.filter(([hour]) => hour < urgentBefore).reverse(),
+      ...due.filter(([hour]) => hour >= urgentBefore && hour < next - HOUR_SECONDS),
+    ];
+  }
+
+  /** Summarises the windows of an hour that begin before `next`, then the hour. True when none is missing. */
+  async #make(place: WrittenPlace, summaries: WindowSummaries, hour: number, next: number): Promise<boolean> {
     const { windowSeconds } = summaries;
-    const { hosts } = this.options.state;
-    const hostIds = (): string[] => Array.from(hosts.values(), ({ hostId }) => hostId);
-    const lifetimeMs = hostIds().reduce((most, hostId) => Math.max(most, target.retentionMs(hostId)), 0);
+    const { state, nowMs } = this.options;
+    // Invariant 3. The last window is flushed up to one window after its end.
+    const rollupMs = Math.max(nowMs(), (hour + HOUR_SECONDS + 2 * windowSeconds) * 1_000) + ROLLUP_GRACE_MS;
+    const lifetimeMs = Math.max(this.#retentionMsOf(place.target), rollupMs - (hour + windowSeconds) * 1_000);
     const windows = windowsOf(hour, windowSeconds).filter((window) => window < next);
+    const indexNow = (): number => this.#lastBeforePendingDeletion(place.flushed);
     let isMade = true;
-    for (const window of await summaries.missing(windows))
-      isMade = (await summaries.make({ window, hostIds, index: flushed, lifetimeMs })) && isMade;
+    for (const window of await summaries.missing(windows)) {
+      const made = {
+        window,
+        lifetimeMs,
+        hostIds: () => this.#hostIds(),
+        get index() {
+          return indexNow();
+        },
+      };
+      isMade = (await summaries.make(made)) && isMade;
+    }
     if (!isMade || windows.length * windowSeconds !== HOUR_SECONDS) return isMade;
     if ((await summaries.missingHours([hour])).length === 0) return true;
     const isKnown = (hostId: string, at: number): boolean =>
-      (hosts.get(hostId)?.sinceIndex ?? Infinity) <= at;
+      (state.hosts.get(hostId)?.sinceIndex ?? Infinity) <= at;
     return summaries.makeHour({ hour, isKnown, lifetimeMs });
+  }
+
+  /**
+   * See `MadeWindow.index`. `flushed` itself would be too low: a new host may be written while the summary
+   * waits for its slot, and readers would take its row for that of a deleted host.
+   */
+  #lastBeforePendingDeletion(flushed: number): number {
+    const { forgotten, appliedIndex } = this.options.state;
+    for (const index of forgotten.values()) if (index > flushed) return index - 1;
+    return appliedIndex;
   }
 
   /** Index of the last entry that was logged before `timeMs`. */
@@ -145,36 +197,25 @@ export class SummaryMaker {
     return next === undefined ? this.options.state.appliedIndex : next - 1;
   }
 
-  /** Invariant 2. */
-  async #begin(id: string, summaries: WindowSummaries): Promise<Due> {
-    const { windowSeconds } = summaries;
-    const next = Math.floor(this.options.nowMs() / 1_000 / windowSeconds) * windowSeconds;
-    const due: Due = { hours: new Map(), next };
-    // One more than is needed: the newest hour has only begun.
-    const length = Math.min(DAY_HOURS, 1 + Math.ceil((WINDOWS_AT_ONCE * windowSeconds) / HOUR_SECONDS));
-    for (let end = next - windowSeconds; due.hours.size < HOURS_MAX; end -= length * HOUR_SECONDS) {
-      const hours = Array.from({ length }, (_, i) => hourOf(end - i * HOUR_SECONDS, windowSeconds));
-      const windows = hours.flatMap((hour) => windowsOf(hour, windowSeconds));
-      const missing = await summaries.missing(windows.filter((window) => window < next));
-      if (missing.length >= windows.filter((window) => window < next).length) break;
-      for (const window of missing) due.hours.set(hourOf(window, windowSeconds), AT_ONCE);
-      for (const hour of await summaries.missingHours(hours)) due.hours.set(hour, AT_ONCE);
-    }
-    this.#due.set(id, due);
-    return due;
+  #hostIds(): string[] {
+    return Array.from(this.options.state.hosts.values(), ({ hostId }) => hostId);
   }
-}
 
-/** The hour in which the window of `timestamp` begins. */
-function hourOf(timestamp: number, windowSeconds: number): number {
-  const window = Math.floor(timestamp / windowSeconds) * windowSeconds;
-  return Math.floor(window / HOUR_SECONDS) * HOUR_SECONDS;
-}
+  /** The longest retention of any host. */
+  #retentionMsOf(target: StorageTarget): number {
+    return this.#hostIds().reduce((most, hostId) => Math.max(most, target.retentionMs(hostId)), 0);
+  }
 
-/** Windows that begin in an hour. */
-function windowsOf(hour: number, windowSeconds: number): number[] {
-  const windows: number[] = [];
-  const first = Math.ceil(hour / windowSeconds) * windowSeconds;
-  for (let window = first; window < hour + HOUR_SECONDS; window += windowSeconds) windows.push(window);
-  return windows;
+  /** @returns the result of `work`; false when it rejects. */
+  #attempt({ target }: WrittenPlace, work: () => Promise<boolean>): Promise<boolean> {
+    return work().catch((error: unknown) => {
+      this.options.logger.debug({ target: target.id, error: String(error) }, 'summarising failed; retrying');
+      return false;
+    });
+  }
+
+  #afterFailure({ count }: Attempts): Attempts {
+    const delayMs = Math.min(RETRY_MS * 2 ** count, RETRY_MS_MAX);
+    return { count: count + 1, atMs: this.options.clock.monotonicMs() + delayMs };
+  }
 }

@@ -114,9 +114,15 @@ export class Targets {
     return this.#flushers.get(place);
   }
 
-  /** What this replica writes. */
+  /** The targets that this replica writes and whose position in the log is known. */
   get written(): WrittenPlace[] {
-    return Array.from(this.#flushers, ([place, { flushed }]) => ({ target: this.#targetOf(place), flushed }));
+    const begun = [...this.#flushers].filter(([, { mark }]) => mark !== undefined);
+    return begun.map(([place, flusher]) => ({
+      target: this.#targetOf(place),
+      get flushed() {
+        return flusher.flushed;
+      },
+    }));
   }
 
   /** Clusters that do not take their reports, with a flusher that says why. */
