@@ -121,7 +121,7 @@ class SummariesModel {
       try {
         await this.#makeMissing(summaries);
       } catch (error) {
-        if (!(error instanceof Killed) && !/damaged/.test(String(error))) throw error;
+        if (!(error instanceof Killed) && !/corrupt|damaged/.test(String(error))) throw error;
       }
       await this.#pause();
     }

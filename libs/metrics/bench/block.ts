@@ -1,6 +1,7 @@
 /**
- * What a report costs in a block, in microseconds: written, checked, split over 16 partitions by copying. Of
- * 10,000 hosts, 100 reports of 50 metrics a block. The yardstick is copying the same bytes.
+ * Measures the cost per report of encoding a block, validating it and splitting it over 16 partitions, in
+ * microseconds. The data is 10,000 hosts, with 100 reports of 50 metrics per block. The baseline is copying
+ * the same bytes.
  *
  * usage: npm run bench -- block [blocks, default 2000]
  */
@@ -49,7 +50,7 @@ function reportOf(host: number): Report {
   };
 }
 
-/** Received bytes begin anywhere in memory. */
+/** Copies a block to an unaligned address, like bytes received from the network. */
 function receive(i: number): Buffer {
   const bytes = encoded[i % encoded.length] as Buffer;
   const memory = Buffer.allocUnsafe(bytes.length + 5);

@@ -1,6 +1,6 @@
 /**
- * What it costs to pack reports into chunks and to read them back, with made-up hosts of 50 metrics and 60
- * reports in a chunk.
+ * Measures packing reports into chunks and reading them back, using synthetic hosts with 50 metrics and 60
+ * reports per chunk.
  *
  * usage: npm run bench -- chunk [chunks, default 600]
  */
@@ -11,7 +11,7 @@ const ROUNDS = 7;
 const ROWS = 60;
 const LIFETIME_SECONDS = 15 * 86_400;
 const START = 1_800_000_000;
-/** One in the middle: it is neither constant nor noise. */
+/** A typical column: neither constant nor noise. */
 const COLUMN = 25;
 
 const count = Number(process.argv[2] ?? 600);
@@ -44,7 +44,7 @@ for (let round = 0; round < ROUNDS; round++) {
   }
 }
 
-/** Of one chunk, microseconds. */
+/** Returns the median time per chunk, in microseconds. */
 function median(name: string): number {
   const sorted = (times.get(name) ?? []).toSorted((a, b) => a - b);
   return ((sorted[ROUNDS >> 1] ?? Number.NaN) * 1_000) / count;

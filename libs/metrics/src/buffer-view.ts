@@ -1,6 +1,6 @@
 /**
- * Makes a buffer over memory that is there, as `subarray` does, which spends most of its time on asking the
- * engine for that memory: for where one is made for each report.
+ * Constructs a Buffer over existing memory. Use it instead of `subarray` on per-report paths: `subarray`
+ * spends most of its time fetching the underlying ArrayBuffer from the engine.
  */
 export const BufferView = Reflect.get(Buffer, Symbol.species) as new (
   memory: ArrayBufferLike,

@@ -30,7 +30,7 @@ const anyReport: fc.Arbitrary<Report> = fc
 
 const decoder = (): JsonReportDecoder => new JsonReportDecoder(new SchemaTable(), () => DEFAULT_LIMITS);
 
-describe('every codec gives back what it was given', () => {
+describe('reports round-trip through each codec', () => {
   test('json', () => {
     fc.assert(
       fc.property(anyReport, (report) => {
@@ -40,7 +40,7 @@ describe('every codec gives back what it was given', () => {
     );
   });
 
-  test('json, of a report that lacks some values', () => {
+  test('json, with absent values', () => {
     const lacking = (...values: number[]): Report => ({
       ...reportOf({ hostId: 'h', timestamp: 1, metrics: { a: 1, b: 2, c: 3 } }),
       values: packValues(values),
@@ -53,7 +53,7 @@ describe('every codec gives back what it was given', () => {
     expect(sameReport(decoded, lacking(1, 3, Number.NaN))).toBe(false);
   });
 
-  test('json text is what JSON.stringify makes of the plain report, and -0 is kept', () => {
+  test('json output equals JSON.stringify of the plain report, but preserves -0', () => {
     fc.assert(
       fc.property(anyReport, (report) => {
         const text = encodeJsonReport(report).toString();
@@ -89,7 +89,7 @@ describe('every codec gives back what it was given', () => {
   });
 });
 
-test('a plain report becomes one in columns, and comes back plain', () => {
+test('a plain report round-trips through the columnar form', () => {
   const plain = { hostId: 'h', timestamp: 1.5, intervalMs: 1_000, metrics: { load1: 0.5, 'a.b': 2 } };
   expect(toPlain(reportOf(plain))).toEqual({ ...plain, metrics: { load1: 0.5, '{"a.b"}': 2 } });
   expect(() => reportOf({ ...plain, metrics: { 'a{': 1 } })).toThrow(
@@ -125,20 +125,20 @@ describe('json decoder', () => {
     ['series_key_too_long', { ...valid, metrics: { [`a${'"'.repeat(300)}`]: 1 } }],
     ['labels_invalid', { ...valid, labels: { a: 1 } }],
     ['labels_invalid', { ...valid, labels: 'a=b' }],
-  ])('refuses %s', (reason, value) => {
+  ])('rejects %s', (reason, value) => {
     expect(() => decoder().decode(value)).toThrow(
       expect.objectContaining({ code: 'invalid_argument', reason }),
     );
   });
 
-  test('refuses more metrics than the limit', () => {
+  test('rejects more metrics than the limit', () => {
     const metrics = Object.fromEntries(Array.from({ length: 2_001 }, (_, i) => [`m${i}`, i]));
     expect(() => decoder().decode({ ...valid, metrics })).toThrow(
       expect.objectContaining({ reason: 'too_many_metrics' }),
     );
   });
 
-  test('takes a name that has quotes bare, and gives the canonical key', () => {
+  test('accepts an unquoted UTF-8 name and returns the canonical key', () => {
     const metrics = { 'disk.used.percent': 1, '{"a-b.c",code="200"}': 2, 'up{job=""}': 3 };
     expect(decoder().decode({ ...valid, metrics }).schema.keys).toEqual([
       'up',
@@ -147,7 +147,7 @@ describe('json decoder', () => {
     ]);
   });
 
-  test('takes no list of keys for another that joins to the same text', () => {
+  test('does not confuse two key lists that join to the same text', () => {
     const json = decoder();
     json.decode({ ...valid, metrics: { a: 1, b: 2 } });
     expect(() => json.decode({ ...valid, metrics: { 'a\nb': 1 } })).toThrow(
@@ -155,7 +155,7 @@ describe('json decoder', () => {
     );
   });
 
-  test('names in a fault the metric whose value is not a number', () => {
+  test('names the metric in the error for a non-numeric value', () => {
     expect(() => decoder().decode({ ...valid, metrics: { 'disk.used': 'full' } })).toThrow(
       'metric "disk.used" is not a number',
     );
@@ -185,7 +185,7 @@ describe('wire schemas', () => {
     ['series_key_not_canonical', ['up{job=""}'], undefined],
     ['series_key_not_canonical', ['{"up"}'], undefined],
     ['series_key_malformed', ['a{b'], undefined],
-  ])('are refused as %s', (reason, keys, hash) => {
+  ])('are rejected as %s', (reason, keys, hash) => {
     expect(resolve(keys, hash)).toMatchObject({ reason });
   });
 
@@ -196,7 +196,7 @@ describe('wire schemas', () => {
   });
 });
 
-test('a selection takes series by key and by metric name and leaves the rest', () => {
+test('a selection matches series by key and by metric name', () => {
   const schema = schemaOf(['cpu{cpu="0"}', 'cpu{cpu="1"}', 'load1', 'mem', '{"a.b",c="d"}', '{"a.b"}']);
   const values = packValues([1, 2, 3, 4, 5, 6]);
   const report: Report = {
@@ -223,12 +223,12 @@ test('a selection takes series by key and by metric name and leaves the rest', (
   expect(new MetricSelection([]).apply(report)).toBe(report);
 });
 
-test.each(['5', Number.NaN, 0])('a schema table is bounded by a number, not by %s', (size) => {
+test.each(['5', Number.NaN, 0])('a schema table rejects %s as a bound', (size) => {
   expect(() => new SchemaTable(size as number)).toThrow('capacity');
   expect(() => new SchemaTable(2, size as number)).toThrow('keyBytesMax');
 });
 
-test('a schema table forgets its oldest schema when it is full', () => {
+test('a full schema table evicts its oldest schema', () => {
   const table = new SchemaTable(2);
   const [a, b, c] = [['a'], ['b'], ['c']].map((keys) => table.intern(schemaOf(keys)));
   expect([a, b, c].map((schema) => table.get(schema?.hash ?? '') !== undefined)).toEqual([false, true, true]);
@@ -246,7 +246,7 @@ describe('the shape of JSON', () => {
     expect(jsonShapeFault([[[[[[[[[1]]]]]]]]], 8)).toMatchObject({ reason: 'too_deep' });
   });
 
-  test('must not have a key that reaches a prototype, at any depth', () => {
+  test('must not contain a __proto__ key at any depth', () => {
     expect(jsonShapeFault(JSON.parse('[{"a":{"__proto__":1}}]'), 8)).toMatchObject({
       reason: 'reserved_key',
     });

@@ -1,12 +1,12 @@
 /**
- * Reports as bytes: codec `columns` of the raw layout and the embedded store. Drawn in
- * docs/internals/formats/columns.md.
+ * The binary `columns` codec for single reports, used by the raw tier and the embedded store
+ * (docs/internals/formats/columns.md).
  *
  *     u8 version = 1 | u8 flags | u16 label bytes | u32 interval ms | f64 timestamp | 16 B schema hash
  *     | labels | values
  *
- * Little-endian. The host id is in the key that the bytes are stored under; the schema is stored once under
- * its hash.
+ * Numbers are little-endian. The host id is part of the storage key, and the schema is stored once under its
+ * hash.
  */
 import { Fault } from '@ringwatch/kernel';
 import { decodeLabels, encodeLabels } from './labels.ts';
@@ -18,7 +18,7 @@ const FLAG_LATE = 1;
 const FLAG_LABELS = 2;
 const HEADER_BYTES = 16 + SCHEMA_HASH_BYTES;
 
-/** The bytes of `report` behind `start` others, which are the caller's to write. */
+/** Encodes `report`, leaving `start` uninitialized bytes in front for the caller to fill. */
 export function encodeColumns(report: Report, start = 0): Buffer {
   const labels = encodeLabels(report.labels);
   const labelsAt = start + HEADER_BYTES;
@@ -34,23 +34,23 @@ export function encodeColumns(report: Report, start = 0): Buffer {
   return bytes;
 }
 
-/** Hex hash of the schema that `bytes` refer to. @throws {Fault} `data_loss` as {@link decodeColumns}. */
+/** Returns the hex hash of the report's schema. @throws {Fault} as {@link decodeColumns}. */
 export function columnsSchemaHash(bytes: Buffer): string {
-  if (bytes.length < HEADER_BYTES) throw corrupt('shorter than its header');
-  if (bytes[0] !== VERSION) throw new Fault('unimplemented', `columns version ${bytes[0]} is unknown`);
+  if (bytes.length < HEADER_BYTES) throw corrupt('it is shorter than its header');
+  if (bytes[0] !== VERSION) throw new Fault('unimplemented', `unsupported columns codec version ${bytes[0]}`);
   return bytes.toString('hex', 16, HEADER_BYTES);
 }
 
 /**
- * The report that `bytes` of `hostId` stand for; its values share memory with `bytes`.
- * @throws {Fault} `unimplemented` for an unknown version, `data_loss` for bytes that do not fit their own
- *   lengths.
+ * Decodes a stored report of `hostId`. Its values share memory with `bytes`.
+ * @throws {Fault} `unimplemented` for an unknown version, `data_loss` for a wrong length or schema.
  */
 export function decodeColumns(hostId: string, bytes: Buffer, schema: Schema): Report {
-  if (columnsSchemaHash(bytes) !== schema.hash) throw corrupt('of another schema');
+  if (columnsSchemaHash(bytes) !== schema.hash) throw corrupt('it has a different schema');
   const flags = bytes.readUInt8(1);
   const valuesAt = HEADER_BYTES + bytes.readUInt16LE(2);
-  if (bytes.length !== valuesAt + schema.keys.length * 8) throw corrupt('of another length than its schema');
+  if (bytes.length !== valuesAt + schema.keys.length * 8)
+    throw corrupt('its length does not match its schema');
   return {
     hostId,
     timestamp: bytes.readDoubleLE(8),
@@ -63,5 +63,5 @@ export function decodeColumns(hostId: string, bytes: Buffer, schema: Schema): Re
 }
 
 function corrupt(why: string): Fault {
-  return new Fault('data_loss', `stored report is ${why}`);
+  return new Fault('data_loss', `a stored report is corrupt: ${why}`);
 }

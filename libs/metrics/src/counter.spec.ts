@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { counterIncrease, counterLevel } from './counter.ts';
 
-/** The increases of a counter over its readings. */
+/** Returns the increase at each reading after the first. */
 function increasesOf([first = 0, ...readings]: readonly number[]): number[] {
   let level = first;
   return readings.map((reading) => {
@@ -18,29 +18,29 @@ describe('a counter', () => {
   test.each([
     { title: 'rises', readings: [10, 20, 20, 25], increases: [10, 0, 5] },
     {
-      title: 'falls by a tick, and counts on from the higher value',
+      title: 'dips slightly and continues from the higher value',
       readings: [50000, 49999, 50049],
       increases: [0, 49],
     },
     {
-      title: 'stays below for several readings',
+      title: 'stays below its level for several readings',
       readings: [50000, 49998, 49999, 50001],
       increases: [0, 0, 1],
     },
-    { title: 'restarts at zero', readings: [50000, 0, 7], increases: [0, 7] },
-    { title: 'restarts and has counted since', readings: [50000, 300, 400], increases: [300, 100] },
-    { title: 'restarts twice', readings: [9, 3, 1], increases: [3, 1] },
+    { title: 'resets to zero', readings: [50000, 0, 7], increases: [0, 7] },
+    { title: 'resets and has increased since', readings: [50000, 300, 400], increases: [300, 100] },
+    { title: 'resets twice', readings: [9, 3, 1], increases: [3, 1] },
     { title: 'starts at zero', readings: [0, 0, 4], increases: [0, 4] },
     { title: 'falls by a tenth', readings: [1000, 900, 1001], increases: [0, 1] },
     { title: 'falls by an eighth', readings: [1000, 875, 880], increases: [875, 5] },
     { title: 'wraps at 32 bits', readings: [4_294_967_290, 6], increases: [6] },
-    { title: 'is below zero, which no counter is', readings: [-5, -9, 3], increases: [0, 12] },
+    { title: 'is negative, although it should never be', readings: [-5, -9, 3], increases: [0, 12] },
   ])('that $title', ({ readings, increases }) => {
     expect(increasesOf(readings)).toEqual(increases);
   });
 });
 
-test('an increase is never below zero nor above what the reading can hold', () => {
+test('an increase is never negative and never exceeds the reading', () => {
   fc.assert(
     fc.property(fc.array(fc.double({ min: 0, max: 1e15, noNaN: true }), { minLength: 2 }), (readings) => {
       for (const [i, increase] of increasesOf(readings).entries()) {
@@ -51,7 +51,7 @@ test('an increase is never below zero nor above what the reading can hold', () =
   );
 });
 
-test('small falls anywhere leave the sum of increases as the counter rose', () => {
+test('small dips do not change the total increase', () => {
   const steps = fc.array(fc.record({ up: fc.nat(200), jitter: fc.nat(50) }), {
     minLength: 1,
     maxLength: 100,

@@ -1,31 +1,31 @@
 /**
- * What two readings of a counter say, the one rule for live charts, summaries and rollups. Pure.
+ * Counter reset detection, shared by live charts, summaries and rollups.
  *
- * A counter only rises and starts from zero with what it counts. Some fall by very little without a restart:
- * the kernel's iowait and idle time, or sums of parts of which one went. Read as a restart, a fall by a
- * hundredth of a second would look like minutes of work. So counters have a level:
+ * A counter only increases, and resets to zero when its source restarts. Some counters also dip slightly
+ * without a reset, such as the kernel's iowait and idle times, or a sum that loses one of its terms. Treated
+ * as a reset, a dip of 0.01 s would look like minutes of work. Each counter therefore has a level, which is
+ * the baseline for the next increase:
  *
- * 1. A reading below the level by less than an eighth of it is no restart: nothing was counted, and the level
- *    stays, so that the next increase counts from there (the eighth is that of VictoriaMetrics'
- *    `removeCounterResets`).
- * 2. Any greater fall is a restart: what the reading shows was counted since.
- * 3. An increase is never below zero. Without restarts, increases add up to the rise of the level.
+ * 1. A reading less than one eighth below the level is a dip. The increase is zero and the level is
+ *    unchanged. (The threshold is the one in VictoriaMetrics' `removeCounterResets`.)
+ * 2. A larger drop is a reset, and the increase is the reading itself.
+ * 3. An increase is never negative. Without resets, the increases add up to the rise of the level.
  */
 
-/** A smaller fall, as a share of the level, is no restart. */
-const RESTART_SHARE = 1 / 8;
+/** A drop of at least this fraction of the level is a reset. */
+const RESET_FRACTION = 1 / 8;
 
-/** The level after `reading`; {@link counterIncrease} of the next reading counts from it. */
+/** Returns the level after `reading`, which is the baseline for the next {@link counterIncrease}. */
 export function counterLevel(level: number, reading: number): number {
-  return reading < level && !isRestart(level, reading) ? level : reading;
+  return reading < level && !isReset(level, reading) ? level : reading;
 }
 
-/** What was counted between the reading that left the counter at `level` and `reading`. */
+/** Returns the counter's increase from `level` to `reading`. */
 export function counterIncrease(level: number, reading: number): number {
   if (reading >= level) return reading - level;
-  return isRestart(level, reading) ? Math.max(0, reading) : 0;
+  return isReset(level, reading) ? Math.max(0, reading) : 0;
 }
 
-function isRestart(level: number, reading: number): boolean {
-  return level - reading >= level * RESTART_SHARE;
+function isReset(level: number, reading: number): boolean {
+  return level - reading >= level * RESET_FRACTION;
 }

@@ -11,7 +11,7 @@ const anyDecimal = fc
   .tuple(fc.maxSafeInteger(), fc.integer({ min: 0, max: 20 }))
   .map(([digits, decimals]) => digits / 10 ** decimals);
 
-test('a number is written as String writes it', () => {
+test('a number is formatted exactly like String(value)', () => {
   const any = fc.oneof(fc.double(), anyDecimal, fc.integer(), fc.maxSafeInteger());
   fc.assert(
     fc.property(any, (value) => {

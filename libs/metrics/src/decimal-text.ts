@@ -1,30 +1,30 @@
 /**
- * Numbers as text, written into bytes: what `String(value)` gives, several times faster for the numbers that
- * metrics have, integers and those of up to six decimals.
+ * Formats numbers directly into bytes. The output equals `String(value)` (except that -0 keeps its sign), and
+ * it is several times faster for typical metric values: integers and numbers with up to six decimals.
  *
- * Fifteen digits tell any two doubles apart. So when a decimal number of no more digits is read as `value`,
- * no other one so short is, and it is the shortest that there is.
+ * Distinct decimals of up to 15 digits parse to distinct doubles. If such a decimal parses to `value`, it is
+ * therefore the unique shortest representation.
  *
  * Tested by decimal-text.spec.ts.
  */
 
-/** The longest text of a number: `-0.0000012345678901234567`. */
+/** Length of the longest output: `-0.0000012345678901234567`. */
 export const NUMBER_BYTES_MAX = 25;
 
 const POWERS = [1, 10, 100, 1e3, 1e4, 1e5, 1e6] as const;
 const DECIMALS_MAX = 6;
 const EXACT_MAX = 1e15;
-/** Digits that are written at a time: so many fit into an integer of 32 bits. */
+/** Digits are written in groups that fit a 32-bit integer. */
 const GROUP_DIGITS = 9;
 const GROUP = 1e9;
 
 const ZERO = 48;
 const MINUS = 45;
 const POINT = 46;
-/** The texts from `00` to `99`, the first digit in the high byte. */
+/** The digit pairs `00` to `99`, with the first digit in the high byte. */
 const PAIRS = Uint16Array.from({ length: 100 }, (_, n) => ((ZERO + n / 10) << 8) | (ZERO + (n % 10)));
 
-/** Writes `value` from `at` on. @returns where it ends. */
+/** Writes `value` at offset `at` and returns the end offset. */
 export function writeNumber(out: DataView, at: number, value: number): number {
   const size = Math.abs(value);
   if (size < EXACT_MAX) {
@@ -41,13 +41,13 @@ export function writeNumber(out: DataView, at: number, value: number): number {
   return writeAscii(out, at, String(value));
 }
 
-/** @returns where it ends. */
+/** Writes ASCII `text` at offset `at` and returns the end offset. */
 export function writeAscii(out: DataView, at: number, text: string): number {
   for (let i = 0; i < text.length; i++) out.setUint8(at + i, text.charCodeAt(i));
   return at + text.length;
 }
 
-/** Of a number that has some; -1 when its text is longer, or another one. */
+/** Returns the number of decimals of a non-integer, or -1 if the fast path cannot represent it exactly. */
 function countDecimals(size: number): number {
   for (let decimals = 2; decimals <= DECIMALS_MAX; decimals += 2) {
     const power = POWERS[decimals] as number;
@@ -65,7 +65,7 @@ function writeInteger(out: DataView, at: number, integer: number): number {
   return writeDigits(out, middle, integer - high * GROUP, GROUP_DIGITS);
 }
 
-/** An integer below {@link GROUP} in `count` digits. */
+/** Writes an integer below {@link GROUP}, zero-padded to `count` digits. */
 function writeDigits(out: DataView, at: number, integer: number, count: number): number {
   let rest = integer | 0;
   let end = at + count;

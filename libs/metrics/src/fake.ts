@@ -1,7 +1,7 @@
 /**
- * Made-up hosts for tests and benches (`@ringwatch/metrics/fake`), the same ones for the same seed: of 50
- * metrics 20 are gauges that drift around a level, 18 counters of very different rates, 8 never change, and
- * 4 are noise. What a kernel tells has few decimals, and so do they.
+ * Deterministic synthetic hosts for tests and benchmarks (`@ringwatch/metrics/fake`). Each has 50 metrics: 20
+ * gauges that drift around a level, 18 counters with very different rates, 8 constants and 4 noise series.
+ * Like real kernel metrics, the values have few decimals.
  */
 import { createHash } from 'node:crypto';
 import { SeededRandom } from '@ringwatch/kernel/fake';
@@ -13,17 +13,17 @@ const COUNTERS = 18;
 const CONSTANTS = [4, 33_554_432_000, 0, 1, 8_192, 65_535, 100, 0.25];
 const NOISE = 4;
 export const METRICS = GAUGES + COUNTERS + CONSTANTS.length + NOISE;
-/** Spread of a gauge's steps, and of a counter's, by turns. */
+/** Step deviations for gauges and jitter for counters, assigned round-robin. */
 const STEPS = [0.05, 0.1, 0.2, 0.5, 1];
 const JITTER = [0.02, 0.1, 0.3];
 
 export interface HistoryOptions {
   readonly host: number;
-  /** Unix seconds of the first report. */
+  /** Timestamp of the first report, in Unix seconds. */
   readonly start: number;
   readonly rows: number;
   readonly stepSeconds: number;
-  /** Default: the same for all hosts. */
+  /** Default: one schema shared by all hosts. */
   readonly schema?: Schema;
 }
 
@@ -34,7 +34,7 @@ export const madeUpSchema = schemaOf([
   ...Array.from({ length: NOISE }, (_, i) => `noise_${i}`),
 ]);
 
-/** What one host reports, oldest first. */
+/** Generates the reports of one host, oldest first. */
 export function madeUpReports({ host, start, rows, stepSeconds, schema }: HistoryOptions): Report[] {
   const columns = columnsOf(new SeededRandom(host + 1), rows, stepSeconds);
   const order = madeUpSchema.keys.map((key) => columns.get(key.replace(/\{.*/, '')) as Float64Array);
@@ -49,7 +49,7 @@ export function madeUpReports({ host, start, rows, stepSeconds, schema }: Histor
   }));
 }
 
-/** To be compared between machines: the data is the same when this is. */
+/** Hashes the values of `reports`, to confirm that benchmarks on different machines used the same data. */
 export function digestOf(reports: readonly Report[]): string {
   const hash = createHash('sha256');
   for (const { values } of reports) hash.update(values);
@@ -73,7 +73,7 @@ function columnsOf(random: SeededRandom, rows: number, stepSeconds: number): Map
   return columns;
 }
 
-/** Returns to its level by a fiftieth of the distance at each step. */
+/** A mean-reverting random walk: each step closes 1/50 of the distance to the level. */
 function gauge(random: SeededRandom, step: number): () => number {
   const level = 10 + 80 * random.next();
   let value = level;
@@ -93,7 +93,7 @@ function counter(random: SeededRandom, perStep: number, jitter: number): () => n
   };
 }
 
-/** Normally distributed around 0 with a deviation of 1 (Box and Muller, 1958). */
+/** Draws from the standard normal distribution (Box and Muller, 1958). */
 function normal(random: SeededRandom): number {
   return Math.sqrt(-2 * Math.log(1 - random.next())) * Math.cos(2 * Math.PI * random.next());
 }

@@ -2,7 +2,7 @@ export { decodeLabels, encodeLabels, sameLabels, type Labels } from './labels.ts
 export { packValues, sameReport, toPlain, valueAt, type PlainReport, type Report } from './report.ts';
 export { DEFAULT_LIMITS, LIMITS_CEILING, SCHEMA_BYTES_MAX, type Limits } from './limits.ts';
 export {
-  askedSeriesKey,
+  queriedSeriesKey,
   bareSeriesKey,
   canonicalSeriesKey,
   formatSeriesKey,
@@ -25,7 +25,7 @@ export { JsonReportDecoder, jsonShapeFault, reportOf } from './json-codec.ts';
 export { encodeJsonReport } from './write-json.ts';
 export { columnsSchemaHash, decodeColumns, encodeColumns } from './columns-codec.ts';
 export {
-  answeredReports,
+  reportsOfResponse,
   fromWire,
   resolveSchemas,
   toWire,
@@ -65,8 +65,8 @@ export { encodeChunk, encodeChunkTable } from './chunk/write-chunk.ts';
 export { cellsOf, rowsMaxOf, tabulate, type ChunkTable } from './chunk/chunk-table.ts';
 export { justAfter, justBefore } from './neighbour-times.ts';
 export {
-  countedFrom,
-  countedOf,
+  increaseFrom,
+  increaseOf,
   countersOf,
   joinStats,
   joinSummaries,
@@ -76,7 +76,7 @@ export {
   type SummarisedHosts,
   type SummarisedHour,
 } from './summary/summary.ts';
-export { TableHead, type SeriesPlace } from './summary/summary-table.ts';
+export { TableHead, type SeriesLocation } from './summary/summary-table.ts';
 export {
   decodeDay,
   decodeDirectory,
@@ -92,14 +92,28 @@ export {
   type WindowValues,
 } from './summary/summary-values.ts';
 export {
-  joinTotals,
+  mergeTotals,
   SeriesTotals,
   summarisedAs,
-  TOGETHER,
-  togetherOf,
+  COMBINERS,
+  combineSeries,
   type SeriesSpan,
   type SeriesTotalsOptions,
   type StepTotal,
-  type Together,
+  type Combiner,
 } from './aggregations/series-totals.ts';
-export { packAnswer, unpackAnswer, type PackedAnswer } from './chunk/packed-answer.ts';
+export { packResponse, unpackResponse, type PackedResponse } from './chunk/packed-response.ts';
+export {
+  askedSeriesKey,
+  answeredReports,
+  packAnswer,
+  unpackAnswer,
+  type PackedAnswer,
+  TOGETHER,
+  type Together,
+  togetherOf,
+  joinTotals,
+  countedOf,
+  countedFrom,
+  type SeriesPlace,
+} from './deprecated.ts';

@@ -1,6 +1,4 @@
-/**
- * What a report and a request may be at most. All are settings; these are the defaults.
- */
+/** Limits on reports and requests. All are configurable; this file defines the defaults and the ceilings. */
 export interface Limits {
   /** Host id, bytes of UTF-8. */
   readonly hostIdBytesMax: number;
@@ -14,22 +12,22 @@ export interface Limits {
   readonly labelBytesMax: number;
   /** Reports in one request. */
   readonly reportsPerRequestMax: number;
-  /** A request body as it came, bytes. */
+  /** Request body as received, in bytes. */
   readonly requestBytesMax: number;
   /** A request body after decompression, bytes. */
   readonly inflatedBytesMax: number;
   /** Depth of nesting of a JSON body. */
   readonly jsonDepthMax: number;
   /**
-   * A report may be this much older than the broker's time, and never older than its host's reports are
-   * kept, milliseconds.
+   * Maximum age of a report relative to the broker's clock, in milliseconds. The host's retention also limits
+   * the age.
    */
   readonly pastMaxMs: number;
-  /** A report may be this much newer than the broker's time, milliseconds. */
+  /** How far a report's timestamp may be ahead of the broker's clock, in milliseconds. */
   readonly futureMaxMs: number;
-  /** Hosts seen for the first time, per hour. */
+  /** New hosts per hour. */
   readonly newHostsPerHourMax: number;
-  /** Schemas seen for the first time, per host and hour. */
+  /** New schemas per host and hour. */
   readonly newSchemasPerHostHourMax: number;
 }
 
@@ -49,7 +47,7 @@ export const DEFAULT_LIMITS: Limits = {
   newSchemasPerHostHourMax: 100,
 };
 
-/** What a setting may raise each limit to at most: what the formats on disk and on the wire can hold. */
+/** The highest configurable value of each limit, bounded by the storage and wire formats. */
 export const LIMITS_CEILING: Limits = {
   hostIdBytesMax: 1_024,
   metricsPerReportMax: 20_000,
@@ -67,11 +65,10 @@ export const LIMITS_CEILING: Limits = {
 };
 
 /**
- * All labels of a report together, bytes of UTF-8: their JSON has to fit a 16-bit length whatever it escapes.
+ * Total size of a report's labels, in UTF-8 bytes. Their JSON must fit a 16-bit length even if every
+ * character is escaped.
  */
 export const LABELS_BYTES_MAX = 10_000;
 
-/**
- * All series keys of a report together, bytes of UTF-8: with its values they have to fit one 4 MiB message.
- */
+/** Total size of a report's series keys, in UTF-8 bytes. Keys and values must fit one 4 MiB message. */
 export const SCHEMA_BYTES_MAX = 2 * 1024 * 1024;

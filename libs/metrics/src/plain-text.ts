@@ -1,20 +1,20 @@
-/** Text that may stand in a line: for a terminal, a log, a fault. */
+/** Helpers for text that must be safe to print on one line of a terminal, a log or an error message. */
 
 /**
- * What a reader of lines would act on instead of showing it: C0 and C1 controls, DEL, and the separators
- * U+2028 and U+2029, which JavaScript and many log readers take for line ends.
+ * Matches characters that terminals and log readers interpret instead of displaying: C0 and C1 controls, DEL,
+ * and the separators U+2028 and U+2029, which JavaScript and many log readers treat as line breaks.
  */
 function isControl(c: number): boolean {
   return c < 0x20 || (c >= 0x7f && c < 0xa0) || c === 0x2028 || c === 0x2029;
 }
 
-/** True when `text` has a control character or a line end. */
+/** Returns true if `text` contains a control character or a line break. */
 export function hasControls(text: string): boolean {
   for (let i = 0; i < text.length; i++) if (isControl(text.charCodeAt(i))) return true;
   return false;
 }
 
-/** `text` for a sentence: in quotes, 80 characters of it at most, controls and line ends escaped. */
+/** Quotes `text` for an error message: truncated to 80 characters, with control characters escaped. */
 export function preview(text: string): string {
   const shown = JSON.stringify(text.length > 80 ? `${text.slice(0, 80)}…` : text);
   if (!hasControls(shown)) return shown;

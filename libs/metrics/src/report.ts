@@ -2,24 +2,24 @@ import { sameLabels, type Labels } from './labels.ts';
 import type { Schema } from './schema.ts';
 
 /**
- * One host's metrics at one instant, in columns: the schema names them, `values` holds one little-endian
- * float64 per key of the schema, NaN meaning absent. (hostId, timestamp) is its key.
+ * One host's metrics at one instant. `values` holds one little-endian float64 per key of the schema, and NaN
+ * means absent. (hostId, timestamp) is the report's unique key.
  */
 export interface Report {
   readonly hostId: string;
-  /** Unix seconds, a fraction allowed. */
+  /** Unix seconds, optionally fractional. */
   readonly timestamp: number;
-  /** How often the host reports, in milliseconds; 0 when unknown. */
+  /** The host's reporting interval in milliseconds, or 0 if it is unknown. */
   readonly intervalMs: number;
-  /** Absent when the report says nothing about labels; the host then keeps the ones it has. */
+  /** If undefined, the host keeps its current labels. */
   readonly labels: Labels | undefined;
   readonly schema: Schema;
   readonly values: Buffer;
-  /** True when it was older than the retained log when it arrived. */
+  /** True if the report was older than the retained log when it arrived. */
   readonly late: boolean;
 }
 
-/** The same report as users write and read it: `metrics` maps series keys to finite numbers. */
+/** A report in the form that users write and read: `metrics` maps series keys to finite numbers. */
 export interface PlainReport {
   readonly hostId: string;
   readonly timestamp: number;
@@ -29,7 +29,7 @@ export interface PlainReport {
   readonly late?: boolean;
 }
 
-/** One value per key of the schema, in its order; NaN means absent. */
+/** Encodes one value per key of the schema, in the schema's order. NaN means absent. */
 export function packValues(values: readonly number[]): Buffer {
   const packed = Buffer.allocUnsafe(values.length * 8);
   for (let i = 0; i < values.length; i++) packed.writeDoubleLE(values[i] as number, i * 8);
@@ -41,7 +41,7 @@ export function valueAt(report: Report, index: number): number {
   return report.values.readDoubleLE(index * 8);
 }
 
-/** The report in columns as users read it; absent columns are left out. */
+/** Converts a report to its plain form. Absent values are omitted. */
 export function toPlain(report: Report): PlainReport {
   const metrics: Record<string, number> = Object.create(null);
   const keys = report.schema.keys;
@@ -59,9 +59,7 @@ export function toPlain(report: Report): PlainReport {
   };
 }
 
-/**
- * True when both say the same of the same host and instant: the test that tells a duplicate from a conflict.
- */
+/** Returns true if both reports have the same key and content: a duplicate rather than a conflict. */
 export function sameReport(a: Report, b: Report): boolean {
   return (
     a.hostId === b.hostId &&
@@ -72,7 +70,7 @@ export function sameReport(a: Report, b: Report): boolean {
   );
 }
 
-/** An absent column says nothing, and JSON leaves it out. */
+/** Ignores absent columns, because the JSON codec omits them. */
 function sameMetrics(a: Report, b: Report): boolean {
   if (a.schema.hash === b.schema.hash && a.values.equals(b.values)) return true;
   const [present, others] = [presentMetrics(a), presentMetrics(b)];

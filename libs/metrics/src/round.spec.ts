@@ -3,21 +3,21 @@ import { describe, expect, test } from 'vitest';
 import { DIGITS_MAX, roundToDigits } from './round.ts';
 
 const digits = fc.integer({ min: 1, max: DIGITS_MAX });
-/** Any float64, and those that monitoring has: a few digits before the point, many behind it. */
+/** Any float64, plus typical metric values: few integer digits and many decimals. */
 const value = fc.oneof(
   fc.double(),
   fc.double({ min: -1e6, max: 1e6, noDefaultInfinity: true }),
   fc.tuple(fc.integer({ min: 0, max: 1e6 }), fc.integer({ min: 0, max: 9 })).map(([n, p]) => n / 10 ** p),
 );
 
-/** Slow, and what the language says: ties go away from zero. */
+/** A slow reference implementation based on `toPrecision`. Ties round away from zero. */
 function expected(given: number, kept: number): number {
   if (!Number.isFinite(given) || Number.isInteger(given)) return given;
   if (Math.abs(given) >= 10 ** (kept - 1)) return Math.sign(given) * Math.round(Math.abs(given));
   return Number(given.toPrecision(kept));
 }
 
-describe('a value that is rounded to significant digits', () => {
+describe('rounding to significant digits', () => {
   test.each([
     { given: 0.123456789, kept: 6, rounded: 0.123457 },
     { given: 55.123456789, kept: 4, rounded: 55.12 },
@@ -33,18 +33,18 @@ describe('a value that is rounded to significant digits', () => {
     { given: -0, kept: 6, rounded: -0 },
     { given: Infinity, kept: 6, rounded: Infinity },
     { given: NaN, kept: 6, rounded: NaN },
-  ])('$given becomes $rounded with $kept', ({ given, kept, rounded }) => {
+  ])('turns $given into $rounded at $kept digits', ({ given, kept, rounded }) => {
     expect(roundToDigits(given, kept)).toBe(rounded);
   });
 
-  test('is what toPrecision says, but for what stands before the point', () => {
+  test('matches toPrecision, except that it keeps the integer part', () => {
     const isExpected = fc.property(value, digits, (given, kept) => {
       expect(roundToDigits(given, kept)).toBe(expected(given, kept));
     });
     fc.assert(isExpected, { numRuns: 20_000 });
   });
 
-  test('stays as it is when it is rounded again', () => {
+  test('is idempotent', () => {
     const isStable = fc.property(value, digits, (given, kept) => {
       const once = roundToDigits(given, kept);
       expect(roundToDigits(once, kept)).toBe(once);

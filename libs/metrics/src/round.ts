@@ -1,37 +1,37 @@
 /**
- * Rounds a value to significant digits, but never what stands before its decimal point.
+ * Rounds values to significant digits, but never to less than integer precision.
  *
- * 1. Whole numbers stay as they are: no count, size or Unix time is changed by it.
- * 2. Below that it is `Number(value.toPrecision(digits))`, to the last bit, at a tenth of its cost.
- * 3. What was rounded stays as it is when it is rounded again.
+ * 1. Integers are unchanged, so counts, sizes and Unix times stay exact.
+ * 2. Otherwise the result equals `Number(value.toPrecision(digits))` bit for bit, at a tenth of the cost.
+ * 3. Rounding is idempotent.
  */
 
-/** More digits do not all outlive being a float64. */
+/** A float64 preserves at most this many decimal digits. */
 export const DIGITS_MAX = 15;
 
-/** Powers of ten that a float64 has exactly. */
+/** The powers of ten that are exact in float64. */
 const POWERS = Array.from({ length: 23 }, (_, power) => Number(`1e${power}`));
-/** From here on there are whole numbers only. */
+/** Every float64 of at least this magnitude is an integer. */
 const WHOLE_FROM = 2 ** 52;
 
-/** `value` with at most `digits` significant digits, 1 to {@link DIGITS_MAX}. Hot path. */
+/** Rounds `value` to `digits` significant digits (1 to {@link DIGITS_MAX}). Hot path. */
 export function roundToDigits(value: number, digits: number): number {
   const size = Math.abs(value);
-  // The negation holds for NaN too, which means absent.
+  // The negated comparison is also true for NaN, which means absent.
   if (!(size < WHOLE_FROM) || Math.floor(size) === size) return value;
   const power = decimalsOf(size, digits);
   if (power === POWERS.length) return Number(value.toPrecision(digits));
   const scaled = size * (POWERS[power] as number);
   const whole = Math.floor(scaled + 0.5);
-  // `scaled` is rounded itself: so near to the middle it does not tell which side it is on.
+  // `scaled` has its own rounding error, so this close to a tie the direction is uncertain.
   const isUnsure = power > 0 && Math.abs(Math.abs(scaled - whole) - 0.5) <= scaled * Number.EPSILON;
   if (isUnsure) return Number(value.toPrecision(digits));
-  // Both are exact, so the quotient is what the decimal number would be read as.
+  // Both operands are exact, so the quotient equals the parsed value of the decimal.
   const rounded = whole / (POWERS[power] as number);
   return value < 0 ? -rounded : rounded;
 }
 
-/** How many decimals `size` keeps; as many as there are {@link POWERS}: more than those. */
+/** Returns the number of decimals to keep, or the length of {@link POWERS} if it exceeds that table. */
 function decimalsOf(size: number, digits: number): number {
   let power = digits - 1;
   if (size >= 1) {

@@ -1,9 +1,9 @@
 /**
- * A schema is the sorted list of series keys that a report's columns mean, known by a hash.
+ * A schema is the sorted list of series keys for a report's columns. It is identified by a hash.
  *
- * 1. Keys are canonical, sorted by code unit and distinct; the hash is the first 16 bytes of SHA-256 over the
- *    keys joined by "\n". Equal lists have equal hashes everywhere and for ever, for the hash is stored.
- * 2. Checking a schema is expensive and done once; {@link SchemaTable} keeps the outcome, bounded.
+ * 1. Keys are canonical, distinct and sorted by UTF-16 code unit. The hash is the first 16 bytes of the
+ *    SHA-256 of the keys joined by "\n". Hashes are stored, so this definition must never change.
+ * 2. Validating a schema is expensive, so {@link SchemaTable} caches valid schemas.
  */
 import { createHash } from 'node:crypto';
 import { checkIntegers, Fault } from '@ringwatch/kernel';
@@ -28,16 +28,16 @@ export function schemaHash(keys: readonly string[]): string {
     .slice(0, SCHEMA_HASH_BYTES * 2);
 }
 
-/** The schema of `keys`, sorted here. The caller vouches that they are canonical and distinct. */
+/** Sorts `keys` and returns their schema. The keys must be canonical and distinct. */
 export function schemaOf(keys: readonly string[]): Schema {
   const sorted = [...keys].sort();
   return { hash: schemaHash(sorted), keys: sorted };
 }
 
 /**
- * Checks a list of keys as it came from outside.
- * @throws {Fault} `invalid_argument`: `too_many_metrics`, `series_key_too_long`, `series_key_malformed`,
- * `series_key_not_canonical`, `schema_not_sorted`.
+ * Validates an untrusted list of keys.
+ * @throws {Fault} `invalid_argument` with reason `too_many_metrics`, `schema_too_large`,
+ * `series_key_too_long`, `series_key_malformed`, `series_key_not_canonical` or `schema_not_sorted`.
  */
 export function checkSchemaKeys(keys: readonly string[], limits: Limits): void {
   checkKeyCount(keys.length, limits);
@@ -61,9 +61,14 @@ export function checkSchemaKeys(keys: readonly string[], limits: Limits): void {
 /** @throws {Fault} `invalid_argument`, reason `too_many_metrics`. */
 export function checkKeyCount(count: number, limits: Limits): void {
   if (count <= limits.metricsPerReportMax) return;
-  throw new Fault('invalid_argument', `${count} metrics in a report, at most ${limits.metricsPerReportMax}`, {
-    reason: 'too_many_metrics',
-  });
+  throw new Fault(
+    'invalid_argument',
+    `the report has ${count} metrics (limit ${limits.metricsPerReportMax}); ` +
+      'send fewer metrics or raise the limit metricsPerReportMax',
+    {
+      reason: 'too_many_metrics',
+    },
+  );
 }
 
 /** @throws {Fault} `invalid_argument`, reason `schema_too_large`. */
@@ -73,7 +78,7 @@ export function checkKeysTogether(keys: readonly string[]): void {
   if (bytes <= SCHEMA_BYTES_MAX) return;
   throw new Fault(
     'invalid_argument',
-    `the series keys of a report take more than ${SCHEMA_BYTES_MAX} bytes`,
+    `the series keys of the report exceed ${SCHEMA_BYTES_MAX} bytes; send fewer or shorter keys`,
     {
       reason: 'schema_too_large',
     },
@@ -86,19 +91,20 @@ export function checkKeyLength(key: string, limits: Limits): void {
     return;
   throw new Fault(
     'invalid_argument',
-    `series key ${preview(key)}: it is longer than ${limits.seriesKeyBytesMax} bytes`,
+    `series key ${preview(key)} is longer than ${limits.seriesKeyBytesMax} bytes; ` +
+      'shorten it or raise the limit seriesKeyBytesMax',
     {
       reason: 'series_key_too_long',
     },
   );
 }
 
-/** Schemas by hash, bounded by count and by the memory of their keys; the least recently used goes first. */
+/** An LRU cache of schemas by hash, bounded by count and by the memory of their keys. */
 export class SchemaTable {
   readonly #byHash = new Map<string, Schema>();
   #keyBytes = 0;
 
-  /** @throws {Fault} `invalid_argument` for a bound that is no count. */
+  /** @throws {Fault} `invalid_argument` if a bound is not a positive integer. */
   constructor(
     readonly capacity = 100_000,
     readonly keyBytesMax = 32 * 1024 * 1024,
@@ -114,7 +120,7 @@ export class SchemaTable {
     return schema;
   }
 
-  /** The table's own copy of `schema`: the same object for every report that uses it. */
+  /** Returns the cached instance of `schema`, so that all reports of one schema share one object. */
   intern(schema: Schema): Schema {
     const known = this.get(schema.hash);
     if (known !== undefined) return known;
@@ -130,10 +136,10 @@ export class SchemaTable {
   }
 }
 
-/** What a key costs besides its characters. */
+/** Estimated memory overhead of a key, in addition to its characters. */
 const KEY_OVERHEAD_BYTES = 32;
 
-/** Memory that the keys of a schema take, about. */
+/** Estimates the memory of a schema's keys, in bytes. */
 export function keyBytesOf({ keys }: Schema): number {
   return keys.reduce((sum, key) => sum + key.length + KEY_OVERHEAD_BYTES, 0);
 }

@@ -1,8 +1,8 @@
-import { askedSeriesKey, metricName } from './series-key.ts';
+import { queriedSeriesKey, metricName } from './series-key.ts';
 import { schemaOf, type Schema } from './schema.ts';
 import type { Report } from './report.ts';
 
-/** Schemas whose selection is remembered. */
+/** Maximum number of schemas whose selection is cached. */
 const SELECTIONS_MAX = 10_000;
 
 export interface SelectedColumns {
@@ -11,25 +11,25 @@ export interface SelectedColumns {
 }
 
 /**
- * Narrows reports to the metrics asked for: a series key selects itself, a bare name all series of that
- * metric, no names at all everything. The work per schema is done once.
+ * Projects reports to the requested metrics. A series key selects one series, a bare metric name selects all
+ * series of that metric, and an empty list selects everything. The projection is cached per schema.
  */
 export class MetricSelection {
   readonly #names: ReadonlySet<string>;
   readonly #bySchema = new Map<string, SelectedColumns>();
 
-  /** Names this selection among others. */
+  /** Identifies the selection, for use as a cache key. */
   readonly id: string;
 
   constructor(names: readonly string[]) {
     this.id = JSON.stringify(names);
-    this.#names = new Set([...names, ...names.map(askedSeriesKey)]);
+    this.#names = new Set([...names, ...names.map(queriedSeriesKey)]);
   }
 
-  /** What is left of a schema, and where its columns were. */
+  /** Returns the projected schema and the original index of each of its columns. */
   of(schema: Schema): SelectedColumns {
     if (this.#names.size === 0) return { schema, columns: [...schema.keys.keys()] };
-    return this.#bySchema.get(schema.hash) ?? this.#remember(schema);
+    return this.#bySchema.get(schema.hash) ?? this.#project(schema);
   }
 
   apply(report: Report): Report {
@@ -41,7 +41,7 @@ export class MetricSelection {
     return { ...report, schema, values };
   }
 
-  #remember(full: Schema): SelectedColumns {
+  #project(full: Schema): SelectedColumns {
     const columns: number[] = [];
     full.keys.forEach((key, column) => {
       if (this.#names.has(key) || this.#names.has(metricName(key))) columns.push(column);

@@ -10,7 +10,7 @@ import {
   parseSeriesKey,
 } from './series-key.ts';
 
-/** Names as they may be: legacy ones, and any text without controls and line ends. */
+/** Any valid name: a legacy name, or any text without control characters and line breaks. */
 const anyName = fc
   .oneof(
     fc.stringMatching(/^[a-zA-Z_][a-zA-Z0-9_]{0,8}$/),
@@ -37,23 +37,23 @@ describe('series key', () => {
   test.each([
     ['sorted labels and no spaces', 'cpu{mode="user", cpu="0"}', 'cpu{cpu="0",mode="user"}'],
     ['no empty braces', 'load1{}', 'load1'],
-    ['no comma at the end', 'up{a="b",}', 'up{a="b"}'],
+    ['no trailing comma', 'up{a="b",}', 'up{a="b"}'],
     ['no spaces around anything in braces', 'up{ a = "b" , }', 'up{a="b"}'],
-    ['no label without a value', 'up{job=""}', 'up'],
-    ['no label without a value beside others', 'up{job="",a="b"}', 'up{a="b"}'],
-    ['a legacy name bare, however it was written', '{"up",a="b"}', 'up{a="b"}'],
-    ['a legacy name bare, without labels', '{"up"}', 'up'],
-    ['a legacy label name bare', 'up{"a"="b"}', 'up{a="b"}'],
-    ['another name in quotes', '{"disk.used.percent"}', '{"disk.used.percent"}'],
-    ['another name in quotes, first', '{code="200","a-b.c"}', '{"a-b.c",code="200"}'],
-    ['another label name in quotes', 'up{"k8s.io/zone"="a"}', 'up{"k8s.io/zone"="a"}'],
+    ['no empty label', 'up{job=""}', 'up'],
+    ['no empty label among other labels', 'up{job="",a="b"}', 'up{a="b"}'],
+    ['a legacy name unquoted', '{"up",a="b"}', 'up{a="b"}'],
+    ['a legacy name unquoted, without labels', '{"up"}', 'up'],
+    ['a legacy label name unquoted', 'up{"a"="b"}', 'up{a="b"}'],
+    ['a UTF-8 name in quotes', '{"disk.used.percent"}', '{"disk.used.percent"}'],
+    ['a quoted name before the labels', '{code="200","a-b.c"}', '{"a-b.c",code="200"}'],
+    ['a UTF-8 label name in quotes', 'up{"k8s.io/zone"="a"}', 'up{"k8s.io/zone"="a"}'],
     ['a bare dotted name in quotes', 'disk.used.percent', '{"disk.used.percent"}'],
     ['a bare dotted name with labels in quotes', 'a-b.c{code="200"}', '{"a-b.c",code="200"}'],
     ['a bare name in any script', 'größe der 主机 🖥', '{"größe der 主机 🖥"}'],
     ['a bare name that starts with a digit', '1load', '{"1load"}'],
     ['a bare name with quotes, escaped', 'a"b\\c', '{"a\\"b\\\\c"}'],
-    ['the name out of the label that Prometheus has it in', '{__name__="a.b",c="d"}', '{"a.b",c="d"}'],
-    ['a line end in a value, escaped', 'a{b="1\n2\\n3"}', 'a{b="1\\n2\\n3"}'],
+    ['the name taken from the __name__ label', '{__name__="a.b",c="d"}', '{"a.b",c="d"}'],
+    ['a line break in a value, escaped', 'a{b="1\n2\\n3"}', 'a{b="1\\n2\\n3"}'],
   ])('has in its canonical form %s', (_title, text, canonical) => {
     expect(canonicalSeriesKey(text)).toBe(canonical);
     expect(canonicalSeriesKey(canonical)).toBe(canonical);
@@ -69,27 +69,27 @@ describe('series key', () => {
     ['{"a.b","c.d"}', 'there are two metric names'],
     ['a{__name__="b"}', 'there are two metric names'],
     ['a{b}', 'the label "b" has no value'],
-    ['a{b=c}', 'a label value stands in double quotes'],
-    ['a{b="c"d="e"}', 'items in braces are separated by a comma and end with a brace'],
-    ['a{b="c"', 'items in braces are separated by a comma and end with a brace'],
+    ['a{b=c}', 'a label value must be in double quotes'],
+    ['a{b="c"d="e"}', 'items in braces must be separated by commas and end with a closing brace'],
+    ['a{b="c"', 'items in braces must be separated by commas and end with a closing brace'],
     ['a{b="c}', 'a closing quote is missing'],
     ['a{b="c"}x', 'there is text after the closing brace'],
-    ['a{b="\\x"}', 'after a backslash comes a backslash, a double quote or an n'],
-    ['a{', 'a name in braces matches [a-zA-Z_][a-zA-Z0-9_]* or stands in double quotes'],
-    ['a{1b="c"}', 'a name in braces matches [a-zA-Z_][a-zA-Z0-9_]* or stands in double quotes'],
-    ['{a.b}', 'a name in braces matches [a-zA-Z_][a-zA-Z0-9_]* or stands in double quotes'],
-    ['a{b.c="d"}', 'a name in braces matches [a-zA-Z_][a-zA-Z0-9_]* or stands in double quotes'],
-    ['a}', 'a closing brace has no opening one'],
-    ['"a.b"{c="d"}', 'a name in quotes stands inside the braces'],
+    ['a{b="\\x"}', 'a backslash must be followed by a backslash, a double quote or n'],
+    ['a{', 'a name in braces must match [a-zA-Z_][a-zA-Z0-9_]* or be in double quotes'],
+    ['a{1b="c"}', 'a name in braces must match [a-zA-Z_][a-zA-Z0-9_]* or be in double quotes'],
+    ['{a.b}', 'a name in braces must match [a-zA-Z_][a-zA-Z0-9_]* or be in double quotes'],
+    ['a{b.c="d"}', 'a name in braces must match [a-zA-Z_][a-zA-Z0-9_]* or be in double quotes'],
+    ['a}', 'a closing brace has no matching opening brace'],
+    ['"a.b"{c="d"}', 'a quoted name must be inside the braces'],
     ['a.b\ud800', 'it is not well-formed Unicode'],
     ['a{b="\udc00"}', 'it is not well-formed Unicode'],
-    ['a\nb', 'a metric name has a control character or a line end'],
-    ['{"a\\nb"}', 'a metric name has a control character or a line end'],
-    ['a\u0000', 'a metric name has a control character or a line end'],
-    ['a\u0085b', 'a metric name has a control character or a line end'],
-    ['a\u2028b', 'a metric name has a control character or a line end'],
-    ['a{"b\u0007"="c"}', 'a label name has a control character or a line end'],
-  ])('%j is refused: %s', (text, rule) => {
+    ['a\nb', 'a metric name has a control character or a line break'],
+    ['{"a\\nb"}', 'a metric name has a control character or a line break'],
+    ['a\u0000', 'a metric name has a control character or a line break'],
+    ['a\u0085b', 'a metric name has a control character or a line break'],
+    ['a\u2028b', 'a metric name has a control character or a line break'],
+    ['a{"b\u0007"="c"}', 'a label name has a control character or a line break'],
+  ])('%j is rejected: %s', (text, rule) => {
     expect(() => canonicalSeriesKey(text)).toThrow(
       expect.objectContaining({
         code: 'invalid_argument',
@@ -107,17 +107,17 @@ describe('series key', () => {
     ['__proto__{a="b"}', 'series_key_reserved'],
     ['a{__proto__="1"}', 'series_key_reserved'],
     ['a{"__proto__"="1"}', 'series_key_reserved'],
-  ])('%j is refused as %s', (text, reason) => {
+  ])('%j is rejected as %s', (text, reason) => {
     expect(() => canonicalSeriesKey(text)).toThrow(
       expect.objectContaining({ code: 'invalid_argument', reason }),
     );
   });
 
-  test('is shortened in a fault', () => {
+  test('is truncated in an error message', () => {
     expect(() => parseSeriesKey(`a{${'b'.repeat(10_000)}`)).toThrow(/^.{1,300}$/);
   });
 
-  test('survives any names and label values: parse(format(x)) is x, and canonical', () => {
+  test('round-trips any names and label values, in canonical form', () => {
     fc.assert(
       fc.property(anySeries, ({ name, labels }) => {
         const key = formatSeriesKey(name, labels);
@@ -150,7 +150,7 @@ describe('series key', () => {
     );
   });
 
-  test('of any text is canonical after one step, or a fault', () => {
+  test('is either rejected or canonical after one pass, for any text', () => {
     const char = fc.oneof(
       fc.constantFrom('a', '1', '.', '"', '\\', '{', '}', '=', ',', ' ', '\n', '\ud800', '="', '"}', '{"'),
       fc.string({ unit: 'binary', maxLength: 1 }),
@@ -192,7 +192,7 @@ describe('series key', () => {
     expect(performance.now() - startedMs).toBeLessThan(1_000);
   });
 
-  test('tells counters by their name alone', () => {
+  test('identifies counters by the metric name alone', () => {
     expect(isCounter('requests_total{code="200"}')).toBe(true);
     expect(isCounter('load{kind="x_total"}')).toBe(false);
     expect(isCounter('{"http.requests_total",code="200"}')).toBe(true);

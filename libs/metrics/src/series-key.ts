@@ -1,13 +1,13 @@
 /**
- * Series keys are Prometheus-shaped: `load1`, `cpu_seconds_total{cpu="0",mode="user"}`, and for any other
- * UTF-8 name, as Prometheus 3 writes it, `{"disk.used.percent",mount="/"}`. docs/reference/ingest-api.md has
- * the grammar.
+ * Series keys use the Prometheus syntax: `load1` or `cpu_seconds_total{cpu="0",mode="user"}`. Other UTF-8
+ * names are quoted as in Prometheus 3: `{"disk.used.percent",mount="/"}`. The grammar is in
+ * docs/reference/ingest-api.md.
  *
- * 1. The canonical form has its labels sorted by name, no spaces, no labels with an empty value (as in
- *    Prometheus the same as no label), quotes only around names that need them, and only the escapes `\\`,
- *    `\"` and `\n`; two series are the same exactly when their canonical keys are equal.
- * 2. A canonical key has no line feed: lists of keys are joined by one, on disk too.
- * 3. Parsing is one linear scan: no regular expression runs over a whole key that a user sent.
+ * 1. The canonical form has labels sorted by name, no spaces, no labels with an empty value (equivalent to no
+ *    label, as in Prometheus), quotes only around names that need them, and only the escapes `\\`, `\"` and
+ *    `\n`. Two series are the same exactly when their canonical keys are equal.
+ * 2. A canonical key contains no line feed, because line feeds separate keys in lists, including on disk.
+ * 3. Parsing is one linear scan. No regular expression runs over a whole user-supplied key.
  */
 import { Fault } from '@ringwatch/kernel';
 import type { Labels } from './labels.ts';
@@ -19,31 +19,31 @@ export interface SeriesKey {
   readonly labels: readonly (readonly [name: string, value: string])[];
 }
 
-/** The label that Prometheus keeps a metric's name in. */
+/** The label in which Prometheus stores the metric name. */
 const NAME_LABEL = '__name__';
-const NAME_RULE = 'a name in braces matches [a-zA-Z_][a-zA-Z0-9_]* or stands in double quotes';
+const NAME_RULE = 'a name in braces must match [a-zA-Z_][a-zA-Z0-9_]* or be in double quotes';
 
 /** Counters end in `_total`; everything else is a gauge. */
 export function isCounter(key: string): boolean {
   return metricName(key).endsWith('_total');
 }
 
-/** The metric name of a canonical series key, without the quotes that it may stand in. */
+/** Returns the unquoted metric name of a canonical series key. */
 export function metricName(key: string): string {
   const brace = key.indexOf('{');
   if (brace !== 0) return brace < 0 ? key : key.slice(0, brace);
   return key[1] === '"' ? new Scanner(key, 1).quoted() : '';
 }
 
-/** A canonical key as it would be if its metric name needed no quotes: what patterns are matched with. */
+/** Returns a canonical key with its metric name unquoted in front. Patterns are matched against this form. */
 export function bareSeriesKey(key: string): string {
   if (!key.startsWith('{"')) return key;
   const scanner = new Scanner(key, 1);
   const name = scanner.quoted();
-  return scanner.takes(',') ? `${name}{${scanner.rest()}` : name;
+  return scanner.consume(',') ? `${name}{${scanner.rest()}` : name;
 }
 
-/** The canonical key of a metric with labels. The caller vouches that the names are good ones. */
+/** Formats a metric name and labels as a canonical key. The names must be valid. */
 export function formatSeriesKey(name: string, labels: Labels = {}): string {
   const names = Object.keys(labels).filter((label) => labels[label] !== '');
   const items = names
@@ -61,17 +61,17 @@ export function canonicalSeriesKey(text: string): string {
   return formatSeriesKey(name, Object.fromEntries(labels));
 }
 
-/** What `text` asks for: a series, however its key is written; `text` as it is when it is no key. */
-export function askedSeriesKey(text: string): string {
+/** Canonicalizes a series key from a query. Text that is not a valid key is returned unchanged. */
+export function queriedSeriesKey(text: string): string {
   try {
     return canonicalSeriesKey(text);
   } catch {
-    return text; // No series has such a key, but a metric may have such a name.
+    return text; // It is not a valid series key, but it may be a metric name.
   }
 }
 
 /**
- * Name and labels of a key, canonical or not: `a.b` and `a.b{c="d"}` are read as well as `{"a.b",c="d"}`.
+ * Parses a key, canonical or not: `a.b` and `a.b{c="d"}` are accepted as well as `{"a.b",c="d"}`.
  * @throws {Fault} `invalid_argument` with reason `series_key_malformed`, `series_key_duplicate_label` or
  * `series_key_reserved`.
  */
@@ -79,8 +79,8 @@ export function parseSeriesKey(text: string): SeriesKey {
   if (!text.isWellFormed()) throw malformed(text, 'it is not well-formed Unicode');
   const brace = text.indexOf('{');
   const before = brace < 0 ? text : text.slice(0, brace);
-  if (before.includes('}')) throw malformed(text, 'a closing brace has no opening one');
-  if (brace >= 0 && before.includes('"')) throw malformed(text, 'a name in quotes stands inside the braces');
+  if (before.includes('}')) throw malformed(text, 'a closing brace has no matching opening brace');
+  if (brace >= 0 && before.includes('"')) throw malformed(text, 'a quoted name must be inside the braces');
   const names = before === '' ? [] : [before];
   const labels = new Map<string, string>();
   if (brace >= 0) readBraces(new Scanner(text, brace + 1), names, labels);
@@ -93,13 +93,13 @@ export function parseSeriesKey(text: string): SeriesKey {
   return { name, labels: present.sort(([a], [b]) => (a < b ? -1 : 1)) };
 }
 
-/** Reads the items behind an opening brace, up to the end of the text. */
+/** Parses the items after the opening brace, up to the end of the text. */
 function readBraces(scanner: Scanner, names: string[], labels: Map<string, string>): void {
-  while (!scanner.takes('}')) {
+  while (!scanner.consume('}')) {
     const isQuoted = scanner.isAt('"');
     const item = isQuoted ? scanner.quoted() : scanner.labelName();
-    if (scanner.takes('=')) {
-      if (!scanner.isAt('"')) throw malformed(scanner.text, 'a label value stands in double quotes');
+    if (scanner.consume('=')) {
+      if (!scanner.isAt('"')) throw malformed(scanner.text, 'a label value must be in double quotes');
       const value = scanner.quoted();
       if (labels.has(item)) throw duplicate(scanner.text, item);
       if (item === NAME_LABEL) names.push(value);
@@ -108,14 +108,17 @@ function readBraces(scanner: Scanner, names: string[], labels: Map<string, strin
     else if (scanner.isAt(',') || scanner.isAt('}'))
       throw malformed(scanner.text, `the label ${preview(item)} has no value`);
     else throw malformed(scanner.text, NAME_RULE);
-    if (!scanner.isAt('}') && !scanner.takes(',')) {
-      throw malformed(scanner.text, 'items in braces are separated by a comma and end with a brace');
+    if (!scanner.isAt('}') && !scanner.consume(',')) {
+      throw malformed(
+        scanner.text,
+        'items in braces must be separated by commas and end with a closing brace',
+      );
     }
   }
   if (!scanner.isAtEnd()) throw malformed(scanner.text, 'there is text after the closing brace');
 }
 
-/** A position in a key. Spaces before an item do not count. */
+/** A cursor over a key. It skips spaces before an item. */
 class Scanner {
   constructor(
     readonly text: string,
@@ -127,7 +130,7 @@ class Scanner {
     return this.text[this.at] === char;
   }
 
-  takes(char: string): boolean {
+  consume(char: string): boolean {
     if (!this.isAt(char)) return false;
     this.at++;
     return true;
@@ -149,7 +152,7 @@ class Scanner {
     throw malformed(this.text, NAME_RULE);
   }
 
-  /** The text in quotes that starts here. */
+  /** Reads and unescapes the quoted string at the cursor. */
   quoted(): string {
     let value = '';
     let from = ++this.at;
@@ -164,7 +167,7 @@ class Scanner {
       const escaped = this.text[++this.at];
       if (escaped === 'n') value += '\n';
       else if (escaped === '\\' || escaped === '"') value += escaped;
-      else throw malformed(this.text, 'after a backslash comes a backslash, a double quote or an n');
+      else throw malformed(this.text, 'a backslash must be followed by a backslash, a double quote or n');
       from = this.at + 1;
     }
     throw malformed(this.text, 'a closing quote is missing');
@@ -204,8 +207,8 @@ function quote(value: string): string {
 
 function checkName(text: string, kind: 'metric' | 'label', name: string): void {
   if (name === '') throw malformed(text, `a ${kind} name is empty`);
-  if (hasControls(name)) throw malformed(text, `a ${kind} name has a control character or a line end`);
-  // A consumer may keep names in plain objects: this one would reach their prototype.
+  if (hasControls(name)) throw malformed(text, `a ${kind} name has a control character or a line break`);
+  // Consumers may use names as keys of plain objects, where `__proto__` would pollute the prototype.
   if (name !== '__proto__') return;
   throw new Fault('invalid_argument', `series key ${preview(text)}: the name ${name} is reserved`, {
     reason: 'series_key_reserved',
@@ -221,7 +224,7 @@ function malformed(text: string, rule: string): Fault {
 function duplicate(text: string, label: string): Fault {
   return new Fault(
     'invalid_argument',
-    `series key ${preview(text)}: the label ${preview(label)} comes twice`,
+    `series key ${preview(text)}: the label ${preview(label)} occurs twice`,
     {
       reason: 'series_key_duplicate_label',
     },

@@ -1,6 +1,6 @@
 /**
- * Reports between memory and the protocol's messages (libs/contracts), which share this shape: a list of
- * schemas, and reports that point into it.
+ * Converts reports to and from the protobuf messages in libs/contracts. Each message has a list of schemas
+ * and a list of reports that reference the schemas by index.
  */
 import { Fault } from '@ringwatch/kernel';
 import { LIMITS_CEILING, type Limits } from './limits.ts';
@@ -30,7 +30,7 @@ export interface WireReports {
 
 const NO_LABELS: Labels = Object.freeze(Object.create(null) as Labels);
 
-/** Reports as messages; each schema is listed once, with its keys unless `known` has its hash. */
+/** Converts reports to a message. Each schema is listed once, without its keys if its hash is in `known`. */
 export function toWire(reports: readonly Report[], known?: ReadonlySet<string>): WireReports {
   const indices = new Map<string, number>();
   const schemas: WireSchema[] = [];
@@ -48,15 +48,14 @@ export function toWire(reports: readonly Report[], known?: ReadonlySet<string>):
   return { schemas, reports: wire };
 }
 
-/** What a report's fixed fields and framing take in a message, at most. */
+/** Upper bound for the fixed fields and framing of a report in a message. */
 const REPORT_OVERHEAD_BYTES = 64;
-/** One message carries this much at most; the transport's limit is 4 MiB. */
+/** Maximum payload of one message. The transport's limit is 4 MiB. */
 export const PAGE_BYTES_MAX = 3 * 1024 * 1024;
 
 /**
- * Cuts `reports` into pages that each fit one message as {@link toWire} makes it; a single report always
- * does.
- * @param known hashes of the schemas whose keys need not travel.
+ * Splits `reports` into pages that each fit one {@link toWire} message. A single report always fits.
+ * @param known hashes of the schemas whose keys can be omitted.
  */
 export function* wirePages(reports: readonly Report[], known?: ReadonlySet<string>): Generator<Report[]> {
   let page: Report[] = [];
@@ -92,9 +91,9 @@ function wireKeyBytes({ keys }: Schema): number {
 }
 
 /**
- * The schemas of a message, one for each of its entries: checked and interned, or the fault that its reports
- * get: `failed_precondition` / `unknown_schema` (send the keys), `invalid_argument` / `schema_hash_mismatch`
- * or what `checkSchemaKeys` says.
+ * Resolves each schema of a message to a validated, interned schema, or to the fault for its reports:
+ * `failed_precondition` / `unknown_schema` (the sender must include the keys), `invalid_argument` /
+ * `schema_hash_mismatch`, or a fault from `checkSchemaKeys`.
  */
 export function resolveSchemas(
   wire: readonly WireSchema[],
@@ -103,7 +102,7 @@ export function resolveSchemas(
 ): readonly (Schema | Fault)[] {
   return wire.map((schema) => {
     if (schema.hash.length !== SCHEMA_HASH_BYTES) {
-      return new Fault('invalid_argument', `a schema hash has ${SCHEMA_HASH_BYTES} bytes`, {
+      return new Fault('invalid_argument', `a schema hash must have ${SCHEMA_HASH_BYTES} bytes`, {
         reason: 'schema_hash_length',
       });
     }
@@ -119,13 +118,17 @@ export function resolveSchemas(
   });
 }
 
-/** One report of a message, given what {@link resolveSchemas} made of the message's schemas. */
+/** Converts one report of a message. `schemas` is the result of {@link resolveSchemas} for that message. */
 export function fromWire(wire: WireReport, schemas: readonly (Schema | Fault)[]): Report | Fault {
   const schema = schemas[wire.schema];
   if (schema === undefined) {
-    return new Fault('invalid_argument', `the report points at schema ${wire.schema} of ${schemas.length}`, {
-      reason: 'schema_index',
-    });
+    return new Fault(
+      'invalid_argument',
+      `schema index ${wire.schema} exceeds the ${schemas.length} schemas`,
+      {
+        reason: 'schema_index',
+      },
+    );
   }
   if (schema instanceof Fault) return schema;
   const { hostId, timestamp, intervalMs, values, late } = wire;
@@ -133,28 +136,28 @@ export function fromWire(wire: WireReport, schemas: readonly (Schema | Fault)[])
 }
 
 /**
- * The reports of a broker's answer. The broker has checked them against its own settings, which may allow
- * more than the defaults; here is only the most that any settings allow.
- * @throws {Fault} `data_loss` when the answer cannot be read.
+ * Decodes the reports in a broker's response. The broker's limits may exceed the defaults, so only the
+ * ceilings are enforced here.
+ * @throws {Fault} `data_loss` if the response is invalid.
  */
-export function answeredReports({ schemas, reports }: WireReports): Report[] {
+export function reportsOfResponse({ schemas, reports }: WireReports): Report[] {
   const resolved = resolveSchemas(schemas, new SchemaTable(), LIMITS_CEILING);
   return reports.map((wire) => {
     const report = fromWire(wire, resolved);
     if (!(report instanceof Fault)) return report;
-    throw new Fault('data_loss', `a broker's answer cannot be read: ${report.detail}`, { cause: report });
+    throw new Fault('data_loss', `cannot decode the broker's response: ${report.detail}`, { cause: report });
   });
 }
 
 function checkedSchema(hash: string, keys: readonly string[], limits: Limits): Schema {
   if (keys.length === 0 && hash !== schemaHash([])) {
-    throw new Fault('failed_precondition', `schema ${hash} is not known here: send its keys`, {
+    throw new Fault('failed_precondition', `schema ${hash} is unknown; send its keys`, {
       reason: 'unknown_schema',
     });
   }
   checkSchemaKeys(keys, limits);
   if (schemaHash(keys) !== hash) {
-    throw new Fault('invalid_argument', 'the schema hash is not that of its keys', {
+    throw new Fault('invalid_argument', 'the schema hash does not match its keys', {
       reason: 'schema_hash_mismatch',
     });
   }

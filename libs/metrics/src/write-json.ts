@@ -1,6 +1,6 @@
 /**
- * Writes the codec `json` (json-codec.ts) as bytes, without a string in between: every raw report in Redis is
- * one. Hot path: texts that are made one after the other share an allocation.
+ * Encodes reports in the `json` codec (json-codec.ts) directly into bytes, without an intermediate string.
+ * Hot path: Redis stores raw reports in this codec, and consecutive results share one slab allocation.
  *
  * Tested by codecs.spec.ts.
  */
@@ -10,18 +10,18 @@ import type { Report } from './report.ts';
 import type { Schema } from './schema.ts';
 
 const SLAB_BYTES = 256 * 1024;
-/** Of a UTF-16 code unit in UTF-8. */
+/** Maximum UTF-8 bytes per UTF-16 code unit. */
 const UNIT_BYTES_MAX = 3;
-/** Of a text without its host, labels and metrics. */
+/** Maximum size of a report's JSON, excluding the host id, labels and metrics. */
 const FRAME_BYTES_MAX = 128;
-/** Keys are copied as doubles, which keep their bits: no eight bytes of UTF-8 are a NaN. */
+/** Keys are copied as doubles. That preserves their bits, because 8 bytes of UTF-8 never form a NaN. */
 const WORD_BYTES = 8;
 const COMMA = 0x2c;
 
-/** `"key":` of each column, padded to words. */
+/** The text `"key":` of each column, padded to 8-byte words. */
 interface QuotedKeys {
   readonly words: Float64Array;
-  /** Of each, without its padding. */
+  /** The unpadded byte length of each key. */
   readonly bytes: Int32Array;
 }
 
@@ -34,12 +34,13 @@ interface Slab {
 
 const quotedKeys = new WeakMap<Schema, QuotedKeys>();
 let slab = newSlab(0);
-/** How the texts of a host begin: its reports are written one after the other. */
+/** Caches the JSON prefix of the last host, because a host's reports are encoded consecutively. */
 let opening = { hostId: '', bytes: openingOf('') };
 
 /**
- * The canonical JSON text of a report in UTF-8: what `JSON.stringify(toPlain(report))` gives, several times
- * faster, but with -0 as it is. Copy what is kept for long: it holds 256 KiB in memory.
+ * Returns the canonical JSON of a report in UTF-8. It equals `JSON.stringify(toPlain(report))`, except that
+ * -0 is preserved, and is several times faster. The result pins a 256 KiB slab, so copy it to keep it for
+ * long.
  */
 export function encodeJsonReport(report: Report): Buffer {
   const { hostId, timestamp, intervalMs, labels, schema, values, late } = report;
@@ -52,7 +53,7 @@ export function encodeJsonReport(report: Report): Buffer {
   if (slab.used + bytesMax > slab.bytes.length) slab = newSlab(Math.max(SLAB_BYTES, bytesMax));
   const { memory, bytes, view, used: start } = slab;
   bytes.set(head, start);
-  // A time of -0 is 0.
+  // Adding 0 turns a timestamp of -0 into 0.
   let end = writeNumber(view, start + head.length, timestamp + 0);
   if (intervalMs > 0) end = writeNumber(view, writeAscii(view, end, ',"intervalMs":'), intervalMs);
   if (labelled !== '') end += bytes.write(labelled, end);
@@ -65,7 +66,7 @@ function openingOf(hostId: string): Buffer {
   return Buffer.from(`{"hostId":${JSON.stringify(hostId)},"timestamp":`);
 }
 
-/** @returns where they end. */
+/** Writes the metrics and returns the end offset. */
 function writeMetrics(out: DataView, start: number, { words, bytes }: QuotedKeys, values: Buffer): number {
   const numbers = new DataView(values.buffer, values.byteOffset, values.length);
   let end = start;
@@ -73,7 +74,7 @@ function writeMetrics(out: DataView, start: number, { words, bytes }: QuotedKeys
     const valueAt = end + (bytes[column] as number);
     for (let at = end; at < valueAt; at += WORD_BYTES) out.setFloat64(at, words[word++] as number, true);
     const value = numbers.getFloat64(column * 8, true);
-    if (Number.isNaN(value)) continue; // What follows is written over its key.
+    if (Number.isNaN(value)) continue; // The next key overwrites this one.
     end = writeNumber(out, valueAt, value);
     out.setUint8(end++, COMMA);
   }

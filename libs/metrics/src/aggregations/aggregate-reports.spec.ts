@@ -27,24 +27,24 @@ describe('aggregation', () => {
     ['min', [1, 5]],
     ['max', [4, 12]],
     ['last', [3, 5]],
-  ] as const)('%s comes to one value for each step', (name, wanted) => {
+  ] as const)('%s yields one value per step', (name, wanted) => {
     const steps = aggregated(LOADS, { stepSeconds: 60, aggregationOf: () => name });
     expect(steps).toEqual(wanted.map((load1, i) => ({ at: i * 60, load1 })));
   });
 
-  test('an increase counts over the borders of steps, and over restarts', () => {
+  test('increase counts across step boundaries and counter resets', () => {
     const counts = [100, 110, 130, 5, 25].map((n, i) => report(i * 30, { n_total: n }));
     const steps = aggregated(counts, { stepSeconds: 60, aggregationOf: () => 'increase' });
     expect(steps.map((step) => step['n_total'])).toEqual([10, 25, 20]);
   });
 
-  test('without a wish counters have their last value and gauges the average', () => {
+  test('the default aggregation is last for counters and avg for gauges', () => {
     const reports = [1, 2].map((n) => report(n, { load1: n, n_total: n }));
     expect(aggregated(reports, { stepSeconds: 10 })).toEqual([{ at: 0, load1: 1.5, n_total: 2 }]);
   });
 });
 
-test('metrics come and go: a step has those that were reported in it', () => {
+test('a step contains only the metrics that were reported in it', () => {
   const reports = [
     report(0, { a: 1 }),
     report(10, { b: 2 }),
@@ -59,7 +59,7 @@ test('metrics come and go: a step has those that were reported in it', () => {
   ]);
 });
 
-test('a step of any length has an interval that a report can state', () => {
+test('the interval of a step is always a valid report interval', () => {
   for (const stepSeconds of [12.345678, 1e10]) {
     const aggregator = new ReportAggregator({ stepSeconds });
     aggregator.add(report(0, { a: 1 }));
@@ -67,6 +67,6 @@ test('a step of any length has an interval that a report can state', () => {
   }
 });
 
-test('without a report there is no step', () => {
+test('no reports yield no steps', () => {
   expect(aggregated([], { stepSeconds: 10 })).toEqual([]);
 });

@@ -1,9 +1,9 @@
 /**
- * Reports of a host as fewer ones, one for each step of time that has any: so a month fits a chart.
+ * Downsamples a host's reports to one report per non-empty step, for example to fit a month into a chart.
  *
- * 1. Steps begin at multiples of their length since the Unix epoch. A report stands for the step that
- *    begins at its timestamp.
- * 2. Each metric comes to one value by its own aggregation; a step without a value of it has none.
+ * 1. Steps are aligned to multiples of their length since the Unix epoch. The timestamp of an output report
+ *    is the start of its step.
+ * 2. Each metric is reduced by its own aggregation. A metric without a value in a step is absent from it.
  */
 import { isCounter } from '../series-key.ts';
 import { packValues, type Report } from '../report.ts';
@@ -12,22 +12,22 @@ import { STATS, type Summary } from '../summary/summary.ts';
 import { AGGREGATIONS, type Aggregation, type AggregationName } from './aggregation.ts';
 import { summarisedAs } from './series-totals.ts';
 
-/** Reports say their interval in 32 bits. */
+/** A report's interval is a 32-bit field. */
 const INTERVAL_MS_MAX = 2 ** 32 - 1;
 
 export interface AggregateOptions {
   readonly stepSeconds: number;
-  /** How a metric is aggregated. Default: counters by their last value, all else by the average. */
+  /** Chooses the aggregation of a metric. The default is `last` for counters and `avg` for gauges. */
   readonly aggregationOf?: (key: string) => AggregationName | undefined;
 }
 
 export class ReportAggregator {
   readonly #options: AggregateOptions;
-  /** By series key, in the order in which they came. */
+  /** Aggregation state by series key, in order of first appearance. */
   readonly #metrics = new Map<string, Aggregation>();
-  /** The aggregations of a schema's columns. */
+  /** The aggregation of each column, by schema hash. */
   readonly #columns = new Map<string, readonly Aggregation[]>();
-  /** Names all {@link #metrics}; undefined when there are others since. */
+  /** The schema of all {@link #metrics}. Reset to undefined when a metric is added. */
   #schema: Schema | undefined;
   #step = Number.NaN;
   #hostId = '';
@@ -36,9 +36,9 @@ export class ReportAggregator {
     this.#options = options;
   }
 
-  /** Takes the next report. @returns that of the step before, when another one begins. */
+  /** Adds the next report. Returns the previous step's result if this report starts a new step. */
   add(report: Report): Report | undefined {
-    const before = this.#goTo(report);
+    const before = this.#advanceTo(report);
     const columns = this.#columnsOf(report.schema);
     for (const [i, column] of columns.entries()) {
       const value = report.values.readDoubleLE(i * 8);
@@ -47,26 +47,26 @@ export class ReportAggregator {
     return before;
   }
 
-  /** True when {@link join} will do for a metric: summaries tell what it comes to. */
+  /** Returns true if the metric's aggregation can be computed from summaries, using {@link join}. */
   isSummarised(key: string): boolean {
     return summarisedAs(isCounter(key)).includes(this.#nameOf(key));
   }
 
-  /** Takes what the next reports of a host came to in a span that begins at `timestamp`; as {@link add}. */
+  /** Like {@link add}, for the summary of a time span that starts at `timestamp`. */
   join(span: Summary & Pick<Report, 'hostId' | 'timestamp'>): Report | undefined {
-    const before = this.#goTo(span);
+    const before = this.#advanceTo(span);
     for (const [i, column] of this.#columnsOf(span.schema).entries())
       if (span.stats[i * STATS] !== 0) column.join(span.stats, i * STATS);
     return before;
   }
 
-  /** What came so far is of no step: it only says what counters go on from. */
+  /** Discards the current step. The values added so far serve only as the baseline for counters. */
   begin(): void {
     this.end();
     this.#step = Number.NaN;
   }
 
-  /** The report of the last step, if there was any. */
+  /** Finishes the current step and returns its result, if there is one. */
   end(): Report | undefined {
     if (Number.isNaN(this.#step)) return undefined;
     this.#schema ??= schemaOf([...this.#metrics.keys()]);
@@ -82,7 +82,7 @@ export class ReportAggregator {
     };
   }
 
-  #goTo({ hostId, timestamp }: Pick<Report, 'hostId' | 'timestamp'>): Report | undefined {
+  #advanceTo({ hostId, timestamp }: Pick<Report, 'hostId' | 'timestamp'>): Report | undefined {
     const { stepSeconds } = this.#options;
     const step = Math.floor(timestamp / stepSeconds) * stepSeconds;
     const before = step === this.#step ? undefined : this.end();
@@ -94,12 +94,12 @@ export class ReportAggregator {
   #columnsOf({ hash, keys }: Schema): readonly Aggregation[] {
     const known = this.#columns.get(hash);
     if (known !== undefined) return known;
-    const columns = keys.map((key) => this.#metrics.get(key) ?? this.#begin(key));
+    const columns = keys.map((key) => this.#metrics.get(key) ?? this.#addMetric(key));
     this.#columns.set(hash, columns);
     return columns;
   }
 
-  #begin(key: string): Aggregation {
+  #addMetric(key: string): Aggregation {
     const metric = new AGGREGATIONS[this.#nameOf(key)]();
     this.#metrics.set(key, metric);
     this.#schema = undefined;

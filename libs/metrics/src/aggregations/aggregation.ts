@@ -1,6 +1,6 @@
 /**
- * What many values of a metric come to: a value for each step of time. Reports come in the order of time;
- * what a step has is asked for when the next one begins.
+ * Aggregations reduce the values of a metric to one value per step. Values must arrive in time order, and the
+ * caller takes the result of a step when the next step starts.
  */
 import { Average } from './average.ts';
 import { Greatest } from './greatest.ts';
@@ -8,15 +8,15 @@ import { Increase } from './increase.ts';
 import { Last } from './last.ts';
 import { Least } from './least.ts';
 
-/** One metric's values, added up. */
+/** The aggregation state of one metric. */
 export interface Aggregation {
   add(value: number): void;
   /**
-   * Adds what the values of a span came to: `STATS` numbers at `at`, of a gauge or a counter as the
-   * aggregation needs them (see `summarisedAs`).
+   * Adds the summary of a time span: the `STATS` numbers at offset `at`. The series must be of a kind (gauge
+   * or counter) that supports this aggregation; see `summarisedAs`.
    */
   join(stats: Float64Array, at: number): void;
-  /** What the step comes to, NaN for none; the next one begins. */
+  /** Returns the result of the step, or NaN if it had no values, and starts the next step. */
   take(): number;
 }
 

@@ -1,6 +1,6 @@
 import type { Aggregation } from './aggregation.ts';
 
-/** The mean of all values of a step, whatever time lies between them. */
+/** The arithmetic mean of a step's values. It is not weighted by time. */
 export class Average implements Aggregation {
   #sum = 0;
   #count = 0;

@@ -1,10 +1,10 @@
 import { counterIncrease, counterLevel } from '../counter.ts';
-import { countedFrom } from '../summary/summary.ts';
+import { increaseFrom } from '../summary/summary.ts';
 import type { Aggregation } from './aggregation.ts';
 
 /**
- * What a counter has counted since the last value of the step before; restarts are none of it. The first
- * value of all has nothing to count from.
+ * The increase of a counter since the last value of the previous step, corrected for counter resets. The very
+ * first value has no baseline and contributes zero.
  */
 export class Increase implements Aggregation {
   #level = Number.NaN;
@@ -18,7 +18,7 @@ export class Increase implements Aggregation {
 
   join(stats: Float64Array, at: number): void {
     const first = stats[at + 1] as number;
-    const { counted, level } = countedFrom(Number.isNaN(this.#level) ? first : this.#level, stats, at);
+    const { counted, level } = increaseFrom(Number.isNaN(this.#level) ? first : this.#level, stats, at);
     this.#counted = (Number.isNaN(this.#counted) ? 0 : this.#counted) + counted;
     this.#level = level;
   }

@@ -3,11 +3,11 @@ import { packValues, type Report } from '../report.ts';
 import { schemaOf } from '../schema.ts';
 import { summaryOf, type Summary } from '../summary/summary.ts';
 import type { AggregationName } from './aggregation.ts';
-import { joinTotals, SeriesTotals, togetherOf, type StepTotal } from './series-totals.ts';
+import { mergeTotals, SeriesTotals, combineSeries, type StepTotal } from './series-totals.ts';
 
 const WINDOW = 600;
 
-/** What a host reported in a window. */
+/** Summarises a host's readings in one window. */
 function spanOf(
   hostId: string,
   key: string,
@@ -39,24 +39,24 @@ test.each([
   ['min', 'min', [1, 7]],
   ['max', 'max', [120, 20]],
   ['avg', 'avg', [(5 + 110) / 2, 11]],
-] as const)('%s of a gauge, %s of all series', (aggregation, together, wanted) => {
+] as const)('reduces a gauge by %s and combines the series by %s', (aggregation, together, wanted) => {
   const totals = totalsOf(aggregation, 'load1');
-  expect(Array.from(totals.values(), (total) => togetherOf(total, together))).toEqual(wanted);
+  expect(Array.from(totals.values(), (total) => combineSeries(total, together))).toEqual(wanted);
   expect(Array.from(totals, ([step, { series }]) => [step, series])).toEqual([
     [0, 2],
     [2 * WINDOW, 2],
   ]);
 });
 
-test('counters go on from the step before, and a new one from its first value', () => {
+test('a counter continues from the previous step, and a new counter from its first value', () => {
   const totals = totalsOf('increase', 'n_total');
-  expect(Array.from(totals.values(), (total) => togetherOf(total, 'sum'))).toEqual([8 + 20, 11]);
+  expect(Array.from(totals.values(), (total) => combineSeries(total, 'sum'))).toEqual([8 + 20, 11]);
   expect(Array.from(totalsOf('last', 'n_total').values(), ({ sum }) => sum)).toEqual([129, 27]);
 });
 
-test('totals of partitions are put together', () => {
+test('totals of several partitions can be merged', () => {
   const one = { series: 2, sum: 10, least: 1, greatest: 9 };
-  expect(joinTotals(undefined, joinTotals(one, { series: 1, sum: 20, least: 20, greatest: 20 }))).toEqual({
+  expect(mergeTotals(undefined, mergeTotals(one, { series: 1, sum: 20, least: 20, greatest: 20 }))).toEqual({
     series: 3,
     sum: 30,
     least: 1,

@@ -1,15 +1,15 @@
 /**
- * What one metric of many hosts comes to: of each series a value for each step of time, and all of these
- * together.
+ * Aggregates one metric across hosts in two stages: each series is reduced to one value per step, and then
+ * the series of each step are combined.
  */
-import { countedFrom, joinStats, STATS } from '../summary/summary.ts';
+import { increaseFrom, joinStats, STATS } from '../summary/summary.ts';
 import type { AggregationName } from './aggregation.ts';
 
-/** What values of several series come to. */
-export const TOGETHER = ['avg', 'sum', 'min', 'max'] as const;
-export type Together = (typeof TOGETHER)[number];
+/** The functions that combine several series into one value (the `together` parameter of a query). */
+export const COMBINERS = ['avg', 'sum', 'min', 'max'] as const;
+export type Combiner = (typeof COMBINERS)[number];
 
-/** All series of a step. */
+/** The partial aggregate of all series in one step. `least` and `greatest` are the minimum and maximum. */
 export interface StepTotal {
   readonly series: number;
   readonly sum: number;
@@ -17,14 +17,14 @@ export interface StepTotal {
   readonly greatest: number;
 }
 
-const NOTHING: StepTotal = { series: 0, sum: 0, least: Infinity, greatest: -Infinity };
+const EMPTY_TOTAL: StepTotal = { series: 0, sum: 0, least: Infinity, greatest: -Infinity };
 
-/** What summaries tell of a gauge, or a counter. The first is the usual one. */
+/** Returns the aggregations that summaries support for a gauge or a counter. The first is the default. */
 export function summarisedAs(isCounter: boolean): readonly AggregationName[] {
   return isCounter ? ['increase', 'last'] : ['avg', 'min', 'max', 'last'];
 }
 
-export function joinTotals(one: StepTotal = NOTHING, other: StepTotal = NOTHING): StepTotal {
+export function mergeTotals(one: StepTotal = EMPTY_TOTAL, other: StepTotal = EMPTY_TOTAL): StepTotal {
   return {
     series: one.series + other.series,
     sum: one.sum + other.sum,
@@ -33,22 +33,22 @@ export function joinTotals(one: StepTotal = NOTHING, other: StepTotal = NOTHING)
   };
 }
 
-export function togetherOf({ series, sum, least, greatest }: StepTotal, together: Together): number {
+export function combineSeries({ series, sum, least, greatest }: StepTotal, together: Combiner): number {
   return { avg: sum / series, sum, min: least, max: greatest }[together];
 }
 
 interface Series {
-  /** Of the present step. */
+  /** Statistics of the current step. */
   readonly stats: Float64Array;
-  /** Level at the end of the step before; NaN when there was none. */
+  /** The counter's level at the end of the previous step, or NaN if there was none. */
   before: number;
 }
 
-/** What a series of a host did in a span of time. */
+/** The summary of one series of one host over a time span. */
 export interface SeriesSpan {
   readonly hostId: string;
   readonly key: string;
-  /** Has its `STATS` numbers at {@link at}. */
+  /** Holds the series' `STATS` numbers at offset {@link at}. */
   readonly stats: Float64Array;
   readonly at: number;
 }
@@ -61,7 +61,7 @@ export interface SeriesTotalsOptions {
 }
 
 export class SeriesTotals {
-  /** By key and host. */
+  /** Series by key, then by host. */
   readonly #series = new Map<string, Map<string, Series>>();
   readonly #totals = new Map<number, StepTotal>();
   #step = Number.NaN;
@@ -69,13 +69,13 @@ export class SeriesTotals {
   constructor(private readonly options: SeriesTotalsOptions) {}
 
   /**
-   * Adds what a series did in a span that begins at `time` (Unix seconds). Spans come in their order, each
-   * within a step.
+   * Adds a span that starts at `time` (Unix seconds). Spans must arrive in time order and must not cross a
+   * step boundary.
    */
   add(time: number, { hostId, key, stats, at }: SeriesSpan): void {
     const { stepSeconds, isCounter } = this.options;
     const step = Math.floor(time / stepSeconds) * stepSeconds;
-    if (step !== this.#step) this.#end();
+    if (step !== this.#step) this.#finishStep();
     this.#step = step;
     let hosts = this.#series.get(key);
     if (hosts === undefined) this.#series.set(key, (hosts = new Map()));
@@ -87,13 +87,15 @@ export class SeriesTotals {
     joinStats(series.stats, 0, stats, at, isCounter);
   }
 
-  /** By the start of each step, but for those before `start`: they only say what counters go on from. */
+  /**
+   * Returns the totals by step start. Steps before `start` only provide counter baselines and are omitted.
+   */
   totals(start: number): ReadonlyMap<number, StepTotal> {
-    this.#end();
+    this.#finishStep();
     return new Map([...this.#totals].filter(([step]) => step >= start));
   }
 
-  #end(): void {
+  #finishStep(): void {
     let [series, sum, least, greatest] = [0, 0, Infinity, -Infinity];
     for (const one of [...this.#series.values()].flatMap((hosts) => [...hosts.values()])) {
       if (one.stats[0] === 0) continue;
@@ -121,7 +123,7 @@ export class SeriesTotals {
       case 'last':
         return last;
       case 'increase':
-        return countedFrom(Number.isNaN(before) ? first : before, stats, 0).counted;
+        return increaseFrom(Number.isNaN(before) ? first : before, stats, 0).counted;
     }
   }
 }

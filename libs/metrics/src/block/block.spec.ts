@@ -42,7 +42,7 @@ const seconds = fc.oneof(
   fc.constantFrom(Number.NaN, Infinity, -1, 0, NOW_MS, NOW_MS / 1_000 - 86_400, NOW_MS / 1_000 + 300),
 );
 
-/** Reports good and bad: about half of them pass. */
+/** A mix of valid and invalid reports. */
 const anyReport: fc.Arbitrary<Report> = fc
   .record({
     hostId: fc.oneof({ weight: 3, arbitrary: fc.stringMatching(/^[a-z]{1,9}-[0-9]$/) }, text),
@@ -66,14 +66,14 @@ function reportsOf(block: Block): Report[] {
   return reports;
 }
 
-/** Received bytes begin anywhere in memory. */
+/** Copies a block to an unaligned address, like bytes received from the network. */
 function received(bytes: Buffer): Buffer {
   const memory = Buffer.alloc(bytes.length + 11, 0xff);
   bytes.copy(memory, 3);
   return memory.subarray(3, 3 + bytes.length);
 }
 
-test('a block gives back the reports that it was made of', () => {
+test('reports round-trip through a block', () => {
   fc.assert(
     fc.property(fc.array(anyReport, { maxLength: 6 }), (reports) => {
       const back = reportsOf(new Block(received(encodeBlock(reports))));
@@ -89,7 +89,7 @@ test('a block gives back the reports that it was made of', () => {
   );
 });
 
-test('a record is good exactly when its report is valid, and a refusal says why', () => {
+test('a record passes exactly when its report is valid, and a rejection has the same reason', () => {
   const seen = new Set<string>();
   fc.assert(
     fc.property(fc.array(anyReport, { minLength: 1, maxLength: 6 }), (reports) => {
@@ -124,14 +124,14 @@ test('a record is good exactly when its report is valid, and a refusal says why'
   );
 });
 
-describe('bytes from outside', () => {
+describe('untrusted blocks', () => {
   const block = encodeBlock([
     reportOf('web-1', { rack: 'r7', zone: 'ä' }, 2),
     reportOf('db-2', undefined, 1),
     reportOf('web-1', {}, 3),
   ]);
 
-  test('are refused by a fault, or every good record is what encoding its report makes', () => {
+  test('are either rejected, or every accepted record is the canonical encoding of its report', () => {
     let opened = 0;
     const change = fc.record({ at: fc.nat(block.length - 1), to: fc.nat(255) });
     fc.assert(
@@ -155,7 +155,7 @@ describe('bytes from outside', () => {
           }
           const again = new Block(encodeBlock([changed.reportAt(at, table as readonly Schema[])]));
           const record = Buffer.from(changed.bytes.subarray(at, changed.next(at)));
-          record.writeUInt16LE(0, 4); // Its schema has another place there.
+          record.writeUInt16LE(0, 4); // The schema index differs in the new block.
           expect(again.bytes.subarray(again.start)).toEqual(record);
         }
       }),
@@ -164,20 +164,20 @@ describe('bytes from outside', () => {
     expect(opened).toBeGreaterThan(500);
   });
 
-  test('of every shorter length are refused, and one byte more is too', () => {
+  test('are rejected when truncated or extended by one byte', () => {
     for (let length = 0; length < block.length; length++)
       expect(() => new Block(block.subarray(0, length))).toThrow(Fault);
     expect(() => new Block(Buffer.concat([block, Buffer.alloc(1)]))).toThrow(/do not add up/);
   });
 
-  test('of another version are unimplemented, with the version that is known', () => {
+  test('of an unknown version are rejected with the supported version', () => {
     const other = Buffer.from(block);
     other[0] = 2;
     expect(() => new Block(other)).toThrow(/version 2: this build reads version 1/);
     expect(() => new Block(other)).toThrow(expect.objectContaining({ code: 'unimplemented' }));
   });
 
-  test('whose schema says another number of columns than it has keys lose those records only', () => {
+  test('lose only the records of a schema whose column count differs from its key count', () => {
     const keys = schemaOf(['up']);
     const lying = { hash: keys.hash, keys: ['up', 'down'] };
     const bytes = encodeBlock(
@@ -199,16 +199,16 @@ describe('bytes from outside', () => {
   });
 });
 
-test('NaNs of all patterns mean absent, and are written as one', () => {
+test('every NaN bit pattern means absent and is encoded canonically', () => {
   const values = Buffer.alloc(16);
-  values.writeBigUInt64LE(0xfff8000000000000n, 0); // What 0 / 0 is on x86.
-  values.writeBigUInt64LE(0x7ff8000000000001n, 8); // Go's.
+  values.writeBigUInt64LE(0xfff8000000000000n, 0); // The result of 0 / 0 on x86.
+  values.writeBigUInt64LE(0x7ff8000000000001n, 8); // The NaN of Go.
   const schema = schemaOf(['a', 'b']);
   const block = encodeBlock([{ ...reportOf('h', undefined, 0), schema, values }]);
   expect(block.subarray(-16).toString('hex')).toBe('000000000000f87f'.repeat(2));
 });
 
-test('selected records of several blocks are one block, with the schemas that they name', () => {
+test('records selected from several blocks form one block with only the schemas that they use', () => {
   const sent = fc.array(fc.tuple(anyReport, fc.option(fc.nat(2), { nil: undefined })), { maxLength: 8 });
   fc.assert(
     fc.property(fc.array(sent, { maxLength: 4 }), (batches) => {
@@ -225,7 +225,7 @@ test('selected records of several blocks are one block, with the schemas that th
   );
 });
 
-test('a gathered block marks those that came late, and is decoded with the keys that its reader has', () => {
+test('a gathered block flags late records and is decoded with the schema table of the reader', () => {
   const reports = [reportOf('a', { x: 'y' }, 1), reportOf('b', undefined, 2), reportOf('c', undefined, 1)];
   const block = new Block(encodeBlock(reports));
   const records = [...selectRecords({ block, schemas: tableOf(block) }, () => 0).values()];
@@ -237,7 +237,7 @@ test('a gathered block marks those that came late, and is decoded with the keys 
   expect(() => decodeBlock(gathered, new SchemaTable(), DEFAULT_LIMITS)).toThrow(/send its keys/);
 });
 
-test('its bytes are those of docs/internals/formats/block.md for ever', () => {
+test('the encoding matches docs/internals/formats/block.md byte for byte', () => {
   const block = encodeBlock([{ ...reportOf('web-1', { rack: 'r7' }, 1), intervalMs: 10_000 }]);
   const lines = block.toString('hex').match(/.{1,32}/g);
   expect(lines).toEqual([

@@ -1,12 +1,14 @@
 /**
- * A block: reports as bytes, the one form in which they are buffered, sent, logged and replicated. Drawn in
- * docs/internals/formats/block.md. This file reads one in place, without an object per report.
+ * A block is the binary encoding in which reports are buffered, sent, logged and replicated
+ * (docs/internals/formats/block.md). This file reads a block in place, without an object per report.
  *
- * 1. Lengths add up to the last byte, and each record is as long as its own lengths and its schema's count of
- *    columns say; else the whole block is refused. What was opened can be read without further checks.
- * 2. Places count from the block's start and need no alignment in memory: received bytes never have any.
- * 3. A record names its schema by place. The table can be replaced, keys added or left out for a receiver,
- *    without touching a record (`gatherBlock`).
+ * 1. The constructor validates all lengths: they must add up to the block's size, and each record's size must
+ *    match its fields and its schema's column count. Otherwise the whole block is rejected. The accessors
+ *    therefore need no bounds checks.
+ * 2. Offsets are relative to the start of the block. The block need not be aligned in memory, because
+ *    received buffers are not.
+ * 3. A record references its schema by index in the schema table. The table can be replaced, with keys added
+ *    or omitted for a receiver, without changing a record (`gatherBlock`).
  */
 import { Fault } from '@ringwatch/kernel';
 import { BufferView } from '../buffer-view.ts';
@@ -15,17 +17,17 @@ import type { Report } from '../report.ts';
 import { SCHEMA_HASH_BYTES, type Schema } from '../schema.ts';
 import { hostIdText } from './host-id-text.ts';
 
-/** The version that this build writes, and all that it reads. */
+/** The only block version that this build writes and reads. */
 export const BLOCK_VERSION = 1;
 export const BLOCK_HEADER_BYTES = 16;
-/** A schema's hash, the count of its columns, the bytes of its keys. */
+/** A schema header holds the hash, the column count and the byte length of the keys. */
 export const SCHEMA_HEADER_BYTES = SCHEMA_HASH_BYTES + 8;
 export const RECORD_HEADER_BYTES = 24;
-/** The report states labels, perhaps none; without the flag the host keeps those that it has. */
+/** The report has a label set, possibly empty. Without this flag, the host keeps its current labels. */
 export const FLAG_LABELS = 1;
-/** The report came later than the log reached back. Written by brokers only. */
+/** The report was older than the retained log when it arrived. Only brokers set this flag. */
 export const FLAG_LATE = 2;
-/** Bytes of a label's two lengths. */
+/** Size of a label's header: the lengths of its name and value. */
 export const LABEL_HEADER_BYTES = 4;
 
 /** `bytes` rounded up to a multiple of 8. */
@@ -33,9 +35,9 @@ export function padded(bytes: number): number {
   return bytes + (-bytes & 7);
 }
 
-/** An entry of a block's table, read in place: recent blocks stay in memory, each with a table. */
+/** An entry of a block's schema table. It is read in place, because many recent blocks stay in memory. */
 export class BlockSchema {
-  /** @param at where it begins in the block. */
+  /** @param at the entry's offset in the block. */
   constructor(
     private readonly bytes: Buffer,
     private readonly at: number,
@@ -45,12 +47,12 @@ export class BlockSchema {
     return this.bytes.subarray(this.at, this.at + SCHEMA_HASH_BYTES);
   }
 
-  /** Float64 values of each of its records. */
+  /** Number of float64 values in each record of this schema. */
   get columns(): number {
     return this.bytes.readUInt32LE(this.at + SCHEMA_HASH_BYTES);
   }
 
-  /** Empty when the block leaves them out, because its receiver has them. Decoded at each call. */
+  /** The series keys, decoded on each call. Empty if they were omitted because the receiver has them. */
   get keys(): readonly string[] {
     const { keysAt, keysEnd } = this;
     return keysEnd === keysAt ? [] : this.bytes.toString('utf8', keysAt, keysEnd).split('\n');
@@ -67,22 +69,22 @@ export class BlockSchema {
 
 export class Block {
   readonly schemas: readonly BlockSchema[];
-  /** Records. */
+  /** Number of records. */
   readonly count: number;
-  /** Place of the first record; places go on until {@link end} by {@link next}. */
+  /** Offset of the first record. Iterate with {@link next} until {@link end}. */
   readonly start: number;
-  /** Of {@link bytes}: numbers are read several times faster by it. */
+  /** A view of {@link bytes}, which reads numbers several times faster than the Buffer methods. */
   readonly view: DataView;
   readonly #memory: ArrayBufferLike;
 
   /**
    * @throws {Fault} `unimplemented` for an unknown version, `invalid_argument` (reason `block_malformed`) for
-   *   bytes that do not fit their own lengths.
+   * inconsistent lengths.
    */
   constructor(readonly bytes: Buffer) {
     if (bytes.length < BLOCK_HEADER_BYTES) throw malformed('it is shorter than its header');
     if (bytes[0] !== BLOCK_VERSION) {
-      const message = `a block of version ${bytes[0]}: this build reads version ${BLOCK_VERSION}`;
+      const message = `unsupported block version ${bytes[0]}: this build reads version ${BLOCK_VERSION}`;
       throw new Fault('unimplemented', message, { reason: 'block_version' });
     }
     this.start = BLOCK_HEADER_BYTES + bytes.readUInt32LE(8);
@@ -100,17 +102,17 @@ export class Block {
     return this.bytes.length;
   }
 
-  /** The place after the record at `at`. */
+  /** Returns the offset that follows the record at `at`. */
   next(at: number): number {
     return at + this.view.getUint32(at, true);
   }
 
-  /** Place of the schema of the record at `at` in {@link schemas}. */
+  /** Returns the index in {@link schemas} of the record's schema. */
   schemaAt(at: number): number {
     return this.view.getUint16(at + 4, true);
   }
 
-  /** Bytes of the host id, which stands at `at + RECORD_HEADER_BYTES`. */
+  /** Returns the byte length of the host id, which starts at `at + RECORD_HEADER_BYTES`. */
   hostBytesAt(at: number): number {
     return this.view.getUint16(at + 6, true);
   }
@@ -120,7 +122,7 @@ export class Block {
     return hostIdText(this.bytes, from, from + this.hostBytesAt(at));
   }
 
-  /** UTF-8, in the block's memory. */
+  /** Returns the host id as UTF-8. The buffer shares memory with the block. */
   hostIdBytesAt(at: number): Buffer {
     return new BufferView(
       this.#memory,
@@ -134,17 +136,17 @@ export class Block {
     return this.view.getFloat64(at + 16, true);
   }
 
-  /** How often the host reports, milliseconds; 0 when unknown. */
+  /** Returns the host's reporting interval in milliseconds, or 0 if it is unknown. */
   intervalMsAt(at: number): number {
     return this.view.getUint32(at + 12, true);
   }
 
-  /** False when the report says nothing of labels: the host keeps those that it has. */
+  /** Returns false if the report has no label set, in which case the host keeps its current labels. */
   hasLabelsAt(at: number): boolean {
     return (this.view.getUint16(at + 10, true) & FLAG_LABELS) !== 0;
   }
 
-  /** Where the labels of the record at `at` begin, as {@link readLabels} takes them. */
+  /** Returns the offset of the record's labels, which {@link readLabels} decodes. */
   labelsAt(at: number): number {
     return at + RECORD_HEADER_BYTES + this.hostBytesAt(at);
   }
@@ -153,14 +155,14 @@ export class Block {
     return this.view.getUint16(at + 8, true);
   }
 
-  /** Where the values of the record at `at` begin; they end with it. */
+  /** Returns the offset of the record's values, which extend to the end of the record. */
   valuesAt(at: number): number {
     return at + RECORD_HEADER_BYTES + padded(this.hostBytesAt(at) + this.labelBytesAt(at));
   }
 
   /**
-   * The record at `at` as a report, whose values share memory with the block.
-   * @param schemas those of the table, in its order, with their keys.
+   * Decodes the record at `at`. The report's values share memory with the block.
+   * @param schemas the resolved schemas, with keys, in the order of the block's schema table.
    */
   reportAt(at: number, schemas: readonly Schema[]): Report {
     const { bytes } = this;
@@ -178,20 +180,20 @@ export class Block {
     };
   }
 
-  /** Invariant 1, for the records. */
+  /** Validates the record lengths (invariant 1). */
   #checkLengths(): void {
     const { end } = this;
     const widths = this.schemas.map(({ columns }) => columns * 8);
     let at = this.start;
     for (let i = 0; i < this.count; i++) {
-      if (at + RECORD_HEADER_BYTES > end) throw malformed(`record ${i} begins behind its end`);
+      if (at + RECORD_HEADER_BYTES > end) throw malformed(`record ${i} starts past the end of the block`);
       const width = widths[this.schemaAt(at)];
-      if (width === undefined) throw malformed(`record ${i} names a schema that its table lacks`);
+      if (width === undefined) throw malformed(`record ${i} has an out-of-range schema index`);
       if (this.next(at) !== this.valuesAt(at) + width)
-        throw malformed(`record ${i} is not as long as its parts`);
+        throw malformed(`the length of record ${i} does not match its fields`);
       at = this.next(at);
     }
-    if (at !== end) throw malformed(`its ${this.count} records do not end with it`);
+    if (at !== end) throw malformed(`its ${this.count} records do not end at the end of the block`);
   }
 }
 
@@ -199,17 +201,18 @@ function readTable(bytes: Buffer, count: number, end: number): BlockSchema[] {
   const schemas: BlockSchema[] = [];
   let at = BLOCK_HEADER_BYTES;
   for (let i = 0; i < count; i++) {
-    if (at + SCHEMA_HEADER_BYTES > end) throw malformed(`schema ${i} begins behind its table`);
+    if (at + SCHEMA_HEADER_BYTES > end)
+      throw malformed(`schema ${i} starts past the end of the schema table`);
     const schema = new BlockSchema(bytes, at);
     at = padded(schema.keysEnd);
-    if (at > end) throw malformed(`schema ${i} ends behind its table`);
+    if (at > end) throw malformed(`schema ${i} extends past the end of the schema table`);
     schemas.push(schema);
   }
-  if (at !== end) throw malformed('its schemas do not fill their table');
+  if (at !== end) throw malformed('the schema table has trailing bytes');
   return schemas;
 }
 
-/** Labels of a record, as `encodeBlock` wrote them; what does not fit its lengths is cut off. */
+/** Decodes the labels of a record as written by `encodeBlock`. A label that overruns `bytes` is truncated. */
 export function readLabels(bytes: Buffer): Labels {
   const labels: Record<string, string> = Object.create(null);
   for (let at = 0; at + LABEL_HEADER_BYTES <= bytes.length;) {

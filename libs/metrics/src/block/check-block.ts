@@ -1,9 +1,11 @@
 /**
- * Checks what a block from outside says, in place: a byte per record, and no object for a good one.
+ * Validates the records of an untrusted block in place. The result is one byte per record, and a valid record
+ * allocates nothing.
  *
- * 1. A record is good exactly when the report that it stands for passes `validateReport` and the record is
- *    what `encodeBlock` makes of that report. Equal reports have equal bytes: so duplicates are told.
- * 2. What is wrong with a record is put into words only when its sender is answered.
+ * 1. A record is valid exactly when its report passes `validateReport` and the record is the canonical
+ *    encoding of that report, as `encodeBlock` writes it. Duplicate detection relies on equal reports having
+ *    equal bytes.
+ * 2. The error message of an invalid record is built only when the response needs it.
  */
 import { Fault } from '@ringwatch/kernel';
 import { LABELS_BYTES_MAX, type Limits } from '../limits.ts';
@@ -13,13 +15,13 @@ import { INTERVAL_MAX_MS, validateReport } from '../validate.ts';
 import { FLAG_LABELS, LABEL_HEADER_BYTES, RECORD_HEADER_BYTES, type Block } from './block.ts';
 import { ABSENT_HIGH } from './write-block.ts';
 
-/** What became of a record. */
+/** The validation result of a record: valid, invalid, or with an unusable schema. */
 export const RecordCheck = { good: 0, refused: 1, schema: 2 } as const;
 
 /**
- * A {@link RecordCheck} for each record.
- * @param schemas what `resolveSchemas` made of the table.
- * @param nowMs the broker's wall time, Unix milliseconds.
+ * Returns one {@link RecordCheck} per record.
+ * @param schemas the result of `resolveSchemas` for the block's schema table.
+ * @param nowMs the broker's wall time, in Unix milliseconds.
  */
 export function checkRecords(
   block: Block,
@@ -35,12 +37,12 @@ export function checkRecords(
   });
   for (let at = block.start, i = 0; at < block.end; at = block.next(at), i++) {
     if (fits[block.schemaAt(at)] !== true) checks[i] = RecordCheck.schema;
-    else if (!isGood(block, at, limits, bounds)) checks[i] = RecordCheck.refused;
+    else if (!isValidRecord(block, at, limits, bounds)) checks[i] = RecordCheck.refused;
   }
   return checks;
 }
 
-/** What is wrong with a record that {@link checkRecords} did not find good. */
+/** Returns the fault of a record that {@link checkRecords} rejected. */
 export function recordFault(
   block: Block,
   at: number,
@@ -52,7 +54,7 @@ export function recordFault(
   if (schema instanceof Fault) return schema;
   const { columns } = block.schemas[block.schemaAt(at)] as { columns: number };
   if (schema?.keys.length !== columns) {
-    const message = `a schema of ${schema?.keys.length} keys is said to have ${columns} columns`;
+    const message = `the block declares ${columns} columns for a schema with ${schema?.keys.length} keys`;
     return new Fault('invalid_argument', message, { reason: 'schema_columns' });
   }
   const report = block.reportAt(at, schemas as readonly Schema[]);
@@ -69,7 +71,7 @@ interface TimeBounds {
   readonly toMs: number;
 }
 
-function isGood(block: Block, at: number, limits: Limits, bounds: TimeBounds): boolean {
+function isValidRecord(block: Block, at: number, limits: Limits, bounds: TimeBounds): boolean {
   const { view } = block;
   const hostAt = at + RECORD_HEADER_BYTES;
   const labelsAt = hostAt + view.getUint16(at + 6, true);
@@ -92,7 +94,7 @@ function isGood(block: Block, at: number, limits: Limits, bounds: TimeBounds): b
   );
 }
 
-/** Finite, or the one pattern that means absent. */
+/** Returns true if every value is finite or is the canonical NaN that means absent. */
 function areValues(view: DataView, from: number, end: number): boolean {
   for (let at = from; at < end; at += 8) {
     const high = view.getUint32(at + 4, true);
@@ -107,7 +109,7 @@ function isZero(view: DataView, from: number, end: number): boolean {
   return true;
 }
 
-/** Well-formed UTF-8 without control characters and line ends. Beyond ASCII it is decoded. */
+/** Checks for well-formed UTF-8 without control characters or line breaks. Only non-ASCII text is decoded. */
 function isPlain(bytes: Buffer, from: number, end: number): boolean {
   for (let at = from; at < end; at++) {
     const byte = bytes[at] as number;
@@ -127,7 +129,7 @@ function isPlainText(bytes: Buffer): boolean {
   }
 }
 
-/** Labels that fill their place, sorted by name, each name once, within the limits. */
+/** Checks that the labels fill the range exactly, are sorted by name, unique and within the limits. */
 function areLabels(bytes: Buffer, from: number, end: number, limits: Limits): boolean {
   let count = 0;
   let sum = 0;
@@ -148,7 +150,7 @@ function areLabels(bytes: Buffer, from: number, end: number, limits: Limits): bo
   return true;
 }
 
-/** Compares the names at two places, in the order of their bytes. */
+/** Compares the label names at two offsets in byte order. */
 function compareNames(bytes: Buffer, a: number, b: number): number {
   const endOf = (nameAt: number): number => nameAt + bytes.readUInt16LE(nameAt - LABEL_HEADER_BYTES);
   return bytes.compare(bytes, b, endOf(b), a, endOf(a));

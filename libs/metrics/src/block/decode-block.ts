@@ -6,9 +6,9 @@ import { resolveSchemas } from '../wire.ts';
 import { Block } from './block.ts';
 
 /**
- * The reports of a block, whose values share its memory.
- * @param table has the schemas whose keys the block leaves out, and learns the others.
- * @throws {Fault} as {@link Block}, or as {@link resolveSchemas} says of a schema.
+ * Decodes all reports of a block. Their values share memory with `bytes`.
+ * @param table supplies the schemas whose keys the block omits. New schemas are added to it.
+ * @throws {Fault} as {@link Block}, or the fault that {@link resolveSchemas} returns for a schema.
  */
 export function decodeBlock(bytes: Buffer, table: SchemaTable, limits: Limits): Report[] {
   const block = new Block(bytes);

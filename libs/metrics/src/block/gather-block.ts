@@ -3,16 +3,16 @@ import type { Schema } from '../schema.ts';
 import { BLOCK_HEADER_BYTES, FLAG_LATE, type Block } from './block.ts';
 import { writeHeader, writeTable, type KnowsSchema } from './write-block.ts';
 
-/** Some records of a block. */
+/** A subset of the records of a block. */
 export interface Selection {
   readonly block: Block;
-  /** Those of its table, in its order. */
+  /** The resolved schemas, in the order of the block's schema table. */
   readonly schemas: readonly (Schema | Fault)[];
-  /** Places of the records; what their schemas are is known. */
+  /** Offsets of the selected records. Their schemas must have resolved without a fault. */
   readonly records: readonly number[];
 }
 
-/** The records of `block`, by what `keyOf` says of each: undefined leaves it out. */
+/** Groups the records of `block` by `keyOf`. Records for which it returns undefined are skipped. */
 export function selectRecords(
   { block, schemas }: Pick<Selection, 'block' | 'schemas'>,
   keyOf: (at: number, i: number) => number | undefined,
@@ -35,7 +35,7 @@ export function selectRecords(
   return selections;
 }
 
-/** Bytes of the selected records. */
+/** Returns the total size of the selected records, in bytes. */
 export function selectedBytes({ block, records }: Selection): number {
   let bytes = 0;
   for (const at of records) bytes += block.next(at) - at;
@@ -43,27 +43,27 @@ export function selectedBytes({ block, records }: Selection): number {
 }
 
 export interface GatherOptions {
-  /** Leaves out the keys of the schemas that the receiver has. */
+  /** Omits the keys of schemas that the receiver already has. */
   readonly knows?: KnowsSchema;
-  /** Memory for the block, by its bytes. */
+  /** Allocates the buffer for the new block. */
   readonly allocate?: (bytes: number) => Buffer;
-  /** Which of the records came late, ascending: they are marked so. */
+  /** Positions of the records to flag as late, in ascending order. */
   readonly late?: readonly number[];
 }
 
 /**
- * One block of the selected records, in their order: their bytes are copied and nothing is decoded. It has
- * the schemas only that they name.
+ * Copies the selected records, in order and without decoding them, into one new block. Its schema table holds
+ * only the schemas that these records use.
  */
 export function gatherBlock(selections: readonly Selection[], options: GatherOptions = {}): Buffer {
   const { knows = () => false, allocate = Buffer.allocUnsafeSlow, late = [] } = options;
-  const places = new Map<string, number>();
+  const indexes = new Map<string, number>();
   const named: Schema[] = [];
-  const placesOf = selections.map(({ block, schemas, records }) => {
+  const indexesOf = selections.map(({ block, schemas, records }) => {
     const own: (number | undefined)[] = [];
     for (const at of records) {
-      const place = block.schemaAt(at);
-      own[place] ??= placeOf(schemas[place], places, named);
+      const index = block.schemaAt(at);
+      own[index] ??= schemaIndexOf(schemas[index], indexes, named);
     }
     return own;
   });
@@ -74,15 +74,15 @@ export function gatherBlock(selections: readonly Selection[], options: GatherOpt
   writeHeader(gathered, { schemas: named.length, records, tableBytes: table.length });
   let to = BLOCK_HEADER_BYTES + table.copy(gathered, BLOCK_HEADER_BYTES);
   let written = 0;
-  let lateOnes = 0;
+  let lateCount = 0;
   for (const [i, selection] of selections.entries()) {
     const { block } = selection;
     for (const at of selection.records) {
       const end = to + block.bytes.copy(gathered, to, at, block.next(at));
-      gathered.writeUInt16LE(placesOf[i]?.[block.schemaAt(at)] as number, to + 4);
-      if (late[lateOnes] === written++) {
+      gathered.writeUInt16LE(indexesOf[i]?.[block.schemaAt(at)] as number, to + 4);
+      if (late[lateCount] === written++) {
         gathered.writeUInt16LE(gathered.readUInt16LE(to + 10) | FLAG_LATE, to + 10);
-        lateOnes++;
+        lateCount++;
       }
       to = end;
     }
@@ -90,10 +90,14 @@ export function gatherBlock(selections: readonly Selection[], options: GatherOpt
   return gathered;
 }
 
-function placeOf(schema: Schema | Fault | undefined, places: Map<string, number>, named: Schema[]): number {
-  assert(schema !== undefined && !(schema instanceof Fault), 'only records of known schemas are selected');
-  const known = places.get(schema.hash);
+function schemaIndexOf(
+  schema: Schema | Fault | undefined,
+  indexes: Map<string, number>,
+  named: Schema[],
+): number {
+  assert(schema !== undefined && !(schema instanceof Fault), 'a selected record must have a known schema');
+  const known = indexes.get(schema.hash);
   if (known !== undefined) return known;
-  places.set(schema.hash, named.length);
+  indexes.set(schema.hash, named.length);
   return named.push(schema) - 1;
 }

@@ -6,7 +6,7 @@ function textOf(id: Uint8Array): string {
   return hostIdText(Buffer.concat([Buffer.from('<'), id, Buffer.from('>')]), 1, 1 + id.length);
 }
 
-test('any bytes are read as Buffer reads them, the first time and again', () => {
+test('any bytes decode as Buffer decodes them, both uncached and cached', () => {
   const texts = fc.oneof(fc.string({ maxLength: 300, size: 'max' }), fc.string({ unit: 'binary' }));
   fc.assert(
     fc.property(
@@ -22,7 +22,7 @@ test('any bytes are read as Buffer reads them, the first time and again', () => 
   );
 });
 
-test('more ids than are kept, each the beginning of others, are told apart', () => {
+test('ids that overflow the cache and are prefixes of each other are not confused', () => {
   const ids = Array.from({ length: 200_000 }, (_, i) => `web-${i}`);
   expect(ids.filter((id) => textOf(Buffer.from(id)) !== id)).toEqual([]);
 });

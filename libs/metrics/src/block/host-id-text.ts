@@ -1,19 +1,20 @@
 /**
- * Host ids as text. The same ids are read over and over, so the last one of each hash is kept: that saves a
- * string for each report, and a `Map` has no hash to compute for it. Ids that collide are decoded each time.
+ * Decodes host ids through a direct-mapped cache. The same ids recur constantly, so the cache saves one
+ * string allocation per report, and `Map` lookups reuse the string's hash. Ids that collide are decoded each
+ * time.
  *
  * Tested by host-id-text.spec.ts.
  */
 
 const SLOT_BITS = 16;
-/** Longer ones are not kept: all together have 8 MiB at most. */
-const KEPT_BYTES_MAX = 128;
-/** The golden ratio of 2^32. */
+/** Longer ids are not cached, which limits the cache to 8 MiB. */
+const CACHED_BYTES_MAX = 128;
+/** 2^32 divided by the golden ratio (Fibonacci hashing). */
 const HASH_FACTOR = 0x9e3779b1;
 
-const kept = new Array<string>(2 ** SLOT_BITS).fill('');
+const cache = new Array<string>(2 ** SLOT_BITS).fill('');
 
-/** What `bytes.toString('utf8', from, end)` gives. */
+/** Equivalent to `bytes.toString('utf8', from, end)`. */
 export function hostIdText(bytes: Buffer, from: number, end: number): string {
   let hash = 0;
   let bits = 0;
@@ -22,10 +23,10 @@ export function hostIdText(bytes: Buffer, from: number, end: number): string {
     hash = ((hash << 5) - hash + byte) | 0;
     bits |= byte;
   }
-  if (bits >= 0x80 || end - from > KEPT_BYTES_MAX) return bytes.toString('utf8', from, end);
+  if (bits >= 0x80 || end - from > CACHED_BYTES_MAX) return bytes.toString('utf8', from, end);
   const slot = Math.imul(hash, HASH_FACTOR) >>> (32 - SLOT_BITS);
-  const known = kept[slot] as string;
-  return isSame(known, bytes, from, end) ? known : (kept[slot] = bytes.toString('latin1', from, end));
+  const known = cache[slot] as string;
+  return isSame(known, bytes, from, end) ? known : (cache[slot] = bytes.toString('latin1', from, end));
 }
 
 function isSame(ascii: string, bytes: Buffer, from: number, end: number): boolean {

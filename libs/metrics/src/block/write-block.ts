@@ -1,6 +1,6 @@
 /**
- * Blocks from reports, and from other blocks. Equal reports have equal bytes, wherever they are written:
- * labels are sorted, padding is zero, and an absent value has one pattern of bits.
+ * Encodes blocks. The encoding is canonical, so equal reports have equal bytes wherever they are written:
+ * labels are sorted, padding is zero, and absent values use one NaN bit pattern.
  */
 import type { Labels } from '../labels.ts';
 import type { Report } from '../report.ts';
@@ -16,22 +16,22 @@ import {
   SCHEMA_HEADER_BYTES,
 } from './block.ts';
 
-/** Tells whether the receiver of a block has the keys of a schema, by its hash in hex. */
+/** Returns true if the receiver of a block already has the keys of the schema with this hex hash. */
 export type KnowsSchema = (hash: string) => boolean;
 
-/** The high half of an absent value, a quiet NaN; the low half is zero. */
+/** The high 32 bits of the quiet NaN that marks an absent value. The low 32 bits are zero. */
 export const ABSENT_HIGH = 0x7ff80000;
 
 /**
- * A block of `reports`, at most 65,535 schemas.
- * @param knows leaves out the keys of the schemas that the receiver has.
+ * Encodes `reports` as a block. They may use at most 65,535 schemas.
+ * @param knows omits the keys of schemas that the receiver already has.
  */
 export function encodeBlock(reports: readonly Report[], knows?: KnowsSchema): Buffer {
-  const places = new Map<string, number>();
+  const indexes = new Map<string, number>();
   const schemas: Schema[] = [];
   let recordsBytes = 0;
   const labels = reports.map((report) => {
-    if (!places.has(report.schema.hash)) places.set(report.schema.hash, schemas.push(report.schema) - 1);
+    if (!indexes.has(report.schema.hash)) indexes.set(report.schema.hash, schemas.push(report.schema) - 1);
     const written = writeLabels(report.labels);
     const text = padded(Buffer.byteLength(report.hostId) + written.length);
     recordsBytes += RECORD_HEADER_BYTES + text + report.values.length;
@@ -42,12 +42,12 @@ export function encodeBlock(reports: readonly Report[], knows?: KnowsSchema): Bu
   writeHeader(block, { schemas: schemas.length, records: reports.length, tableBytes: table.length });
   let at = BLOCK_HEADER_BYTES + table.copy(block, BLOCK_HEADER_BYTES);
   reports.forEach((report, i) => {
-    at = writeRecord(block, at, report, places.get(report.schema.hash) as number, labels[i] as Buffer);
+    at = writeRecord(block, at, report, indexes.get(report.schema.hash) as number, labels[i] as Buffer);
   });
   return block;
 }
 
-/** Writes the header of a block that is as long as `block`. */
+/** Writes the block header. `block` must have the exact size of the block. */
 export function writeHeader(
   block: Buffer,
   counts: { readonly schemas: number; readonly records: number; readonly tableBytes: number },
@@ -59,7 +59,7 @@ export function writeHeader(
   block.writeUInt32LE(block.length - BLOCK_HEADER_BYTES - counts.tableBytes, 12);
 }
 
-/** The table of a block. */
+/** Encodes the schema table of a block. */
 export function writeTable(schemas: readonly Schema[], knows: KnowsSchema = () => false): Buffer {
   const keys = schemas.map((schema) => (knows(schema.hash) ? '' : schema.keys.join('\n')));
   const bytes = keys.reduce((sum, text) => sum + SCHEMA_HEADER_BYTES + padded(Buffer.byteLength(text)), 0);
@@ -75,7 +75,7 @@ export function writeTable(schemas: readonly Schema[], knows: KnowsSchema = () =
   return table;
 }
 
-/** Labels sorted by name: per label the bytes of name and value (u16 each), the name, the value. */
+/** Encodes labels sorted by name. Each is: u16 name length, u16 value length, name, value. */
 function writeLabels(labels: Labels | undefined): Buffer {
   if (labels === undefined) return EMPTY;
   const parts = Object.keys(labels)
@@ -92,13 +92,13 @@ function writeLabels(labels: Labels | undefined): Buffer {
 
 const EMPTY = Buffer.alloc(0);
 
-/** Writes one record into zeros. @returns the place after it. */
+/** Writes one record into a zero-filled buffer and returns the offset after it. */
 function writeRecord(block: Buffer, at: number, report: Report, schema: number, labels: Buffer): number {
   const hostBytes = block.write(report.hostId, at + RECORD_HEADER_BYTES);
   labels.copy(block, at + RECORD_HEADER_BYTES + hostBytes);
   const valuesAt = at + RECORD_HEADER_BYTES + padded(hostBytes + labels.length);
   const end = valuesAt + report.values.copy(block, valuesAt);
-  unifyAbsent(block, valuesAt, end);
+  canonicalizeNaNs(block, valuesAt, end);
   block.writeUInt32LE(end - at, at);
   block.writeUInt16LE(schema, at + 4);
   block.writeUInt16LE(hostBytes, at + 6);
@@ -110,8 +110,8 @@ function writeRecord(block: Buffer, at: number, report: Report, schema: number, 
   return end;
 }
 
-/** Processors and languages have NaNs of many patterns; all mean absent. */
-function unifyAbsent(block: Buffer, from: number, end: number): void {
+/** Replaces every NaN with the canonical one. NaN bit patterns vary between CPUs and languages. */
+function canonicalizeNaNs(block: Buffer, from: number, end: number): void {
   for (let at = from; at < end; at += 8) {
     if (!Number.isNaN(block.readDoubleLE(at))) continue;
     block.writeUInt32LE(0, at);

@@ -1,24 +1,24 @@
-/** Bits within bytes, the highest first. */
-/** Written or read in one step at most: with what is left of a byte they fit 32 bits. */
+/** Bit-level I/O, most significant bit first. */
+/** Maximum bits per read or write, so that they fit into 32 bits together with a partial byte. */
 export const STEP_BITS = 24;
 
-/** There must be room for all that is written, and 3 bytes more. */
+/** The view must have capacity for the output plus 3 bytes. */
 export class BitWriter {
   constructor(
     private readonly view: DataView,
-    /** The byte that is being written. */
+    /** Offset of the byte that is being written. */
     public at: number,
-    /** Its first bits, at the top of 32; and how many. */
+    /** The bits already written to that byte, left-aligned in 32 bits. `begunBits` is their count. */
     public begun = 0,
     public begunBits = 0,
   ) {}
 
-  /** The place after the last byte that was begun. */
+  /** The offset after the last byte that holds any bits. */
   get end(): number {
     return this.at + (this.begunBits > 0 ? 1 : 0);
   }
 
-  /** `value` in `bits` bits, at most {@link STEP_BITS}. */
+  /** Writes `value` in `bits` bits, at most {@link STEP_BITS}. */
   put(value: number, bits: number): void {
     if (bits === 0) return;
     const word = this.begun | ((value << (32 - bits)) >>> this.begunBits);
@@ -29,7 +29,7 @@ export class BitWriter {
     this.begunBits = written & 7;
   }
 
-  /** As {@link put}, up to 48 bits. */
+  /** Like {@link put}, for up to 48 bits. */
   putLong(value: number, bits: number): void {
     const low = Math.min(bits, STEP_BITS);
     this.put(Math.floor(value / 2 ** low), bits - low);
@@ -37,15 +37,15 @@ export class BitWriter {
   }
 }
 
-/** Throws a `RangeError` where its view ends; the last bits need 3 more bytes behind them. */
+/** Throws a `RangeError` at the end of the view. The last bits must be followed by 3 more bytes. */
 export class BitReader {
   constructor(
     private readonly view: DataView,
-    /** Place of the next bit. */
+    /** Offset of the next bit, in bits. */
     public at: number,
   ) {}
 
-  /** Up to {@link STEP_BITS} bits. */
+  /** Reads up to {@link STEP_BITS} bits. */
   take(bits: number): number {
     if (bits === 0) return 0;
     const word = this.view.getInt32(this.at >>> 3) << (this.at & 7);
@@ -53,7 +53,7 @@ export class BitReader {
     return word >>> (32 - bits);
   }
 
-  /** Up to 48 bits. */
+  /** Reads up to 48 bits. */
   takeLong(bits: number): number {
     const low = Math.min(bits, STEP_BITS);
     const high = this.take(bits - low);

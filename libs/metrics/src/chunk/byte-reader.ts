@@ -1,9 +1,9 @@
 import { unzigzag } from './byte-writer.ts';
 
-/** A number of more bytes is none of ours. */
+/** `ByteWriter` never writes a longer varint. */
 const VARINT_BYTES_MAX = 8;
 
-/** Reads what a `ByteWriter` wrote. Throws a `RangeError` where its view ends. */
+/** Reads the output of a `ByteWriter`. Throws a `RangeError` at the end of the view. */
 export class ByteReader {
   constructor(
     readonly view: DataView,
@@ -22,7 +22,7 @@ export class ByteReader {
       value += (byte & 0x7f) * unit;
       if (byte < 0x80) return value;
     }
-    throw new RangeError('a number of too many bytes');
+    throw new RangeError(`a varint is longer than ${VARINT_BYTES_MAX} bytes`);
   }
 
   signed(): number {

@@ -1,6 +1,6 @@
 /**
- * CRC-32 as zlib and PNG have it (polynomial 0xedb88320), for where there is no `node:zlib`: that one is ten
- * times as fast.
+ * Portable CRC-32 (polynomial 0xedb88320, as in zlib and PNG) for browsers. Prefer `node:zlib` where it is
+ * available, because it is ten times faster.
  */
 const TABLE = Int32Array.from({ length: 256 }, (_, byte) => {
   let crc = byte;

@@ -117,7 +117,7 @@ const anyReports: fc.Arbitrary<Report[]> = fc
   });
 
 describe('a chunk', () => {
-  test('gives back the reports that it was made of, bit for bit', () => {
+  test('round-trips reports bit for bit', () => {
     fc.assert(
       fc.property(anyReports, (reports) => {
         const back = packed(reports);
@@ -132,13 +132,13 @@ describe('a chunk', () => {
     );
   });
 
-  test.each([1, 2, 3, 16_384])('of %d reports has them all', (rows) => {
+  test.each([1, 2, 3, 16_384])('holds %d reports', (rows) => {
     const values = Array.from({ length: rows }, (_, i) => Math.round(Math.sin(i) * 1_000) / 100);
     const reports = reportsOf([values, values.map((_, i) => i * 7), values.map(() => 8)], 0.001);
     expect(packed(reports)).toEqual(reports);
   });
 
-  test('has as many reports as their keys allow', () => {
+  test('limits its row count according to the number of keys', () => {
     expect([0, 1, 50, 2_000, 20_000].map(rowsMaxOf)).toEqual([16_384, 16_384, 2_621, 65, 6]);
     const wide = reportsOf(Array.from({ length: 20_000 }, (_, i) => [i, i + 1]));
     expect(packed(wide)).toEqual(wide);
@@ -147,7 +147,7 @@ describe('a chunk', () => {
     );
   });
 
-  test('tells the reports of a range', () => {
+  test('returns the reports in a time range', () => {
     const reports = reportsOf([[1, 2, 3, 4, 5]]);
     const chunk = openChunk(encodeChunk(reports, LIFETIME));
     const { schema } = reports[0] as Report;
@@ -156,12 +156,12 @@ describe('a chunk', () => {
     expect(range(10, 30)).toEqual(reports.slice(1, 3));
     expect(range(0.5, 10)).toEqual([]);
     expect(range(-1, 1_000)).toEqual(reports);
-    // What has expired may end behind what was asked for.
+    // The expiry time can move `start` past the end of the requested range.
     expect(range(2, 0)).toEqual([]);
-    expect(() => unpackReports('web-1', chunk, schemaOf(['other']))).toThrow(/another schema/);
+    expect(() => unpackReports('web-1', chunk, schemaOf(['other']))).toThrow(/different schema/);
   });
 
-  test('is read one column at a time, equal columns too', () => {
+  test('is read one column at a time, including deduplicated columns', () => {
     const noise = [5.5, 1.25, 9.75, 3, 8.125, 2, 7, 6];
     const chunk = openChunk(encodeChunk(reportsOf([noise, [1, 2, 3, 4, 5, 6, 7, 8], noise]), LIFETIME));
     expect([...chunk.column(2)]).toEqual(noise);
@@ -169,7 +169,7 @@ describe('a chunk', () => {
     expect(chunk).toMatchObject({ rows: 8, columns: 3, lifetimeSeconds: LIFETIME });
   });
 
-  test('gives reports with the metrics that are asked for', () => {
+  test('returns only the selected metrics', () => {
     const reports = reportsOf([
       [1, 2],
       [3, 4],
@@ -181,7 +181,7 @@ describe('a chunk', () => {
     expect(some).toEqual(reports.map((report) => select.apply(report)));
   });
 
-  test('stands before others in one value', () => {
+  test('can be concatenated with other chunks and split again', () => {
     const [a, b] = [reportsOf([[1, 2]]), reportsOf([[3], [4]])].map((reports) =>
       encodeChunk(reports, LIFETIME),
     );
@@ -189,11 +189,11 @@ describe('a chunk', () => {
     expect(splitChunks(value).map((chunk) => openChunk(chunk).rows)).toEqual([2, 1]);
     const [whole, rest] = splitChunks(value.subarray(0, -1));
     expect(openChunk(whole as Uint8Array).rows).toBe(2);
-    expect(() => openChunk(rest as Uint8Array)).toThrow(/cut off|length|checksum/);
+    expect(() => openChunk(rest as Uint8Array)).toThrow(/truncated|length|checksum/);
   });
 });
 
-describe('bytes that were damaged', () => {
+describe('corrupt chunks', () => {
   const reports = reportsOf([
     [8, 9, 7, 3, 5, 6],
     [0.25, 0.5, 0.5, 0.5, 0.5, 0.75],
@@ -201,7 +201,7 @@ describe('bytes that were damaged', () => {
   ]);
   const chunk = encodeChunk([{ ...(reports[0] as Report), labels: { rack: 'r7' } }, ...reports.slice(1)], 60);
 
-  test('are refused, whichever bit was turned', () => {
+  test('are rejected after any single bit flip', () => {
     for (let bit = 0; bit < chunk.length * 8; bit++) {
       const bytes = Buffer.from(chunk);
       bytes[bit >> 3] = (bytes[bit >> 3] as number) ^ (1 << (bit & 7));
@@ -209,14 +209,14 @@ describe('bytes that were damaged', () => {
     }
   });
 
-  test('are refused, wherever they were cut off', () => {
+  test('are rejected after any truncation', () => {
     for (let length = 0; length < chunk.length; length++)
       expect(() => new Chunk(chunk.subarray(0, length), crc32)).toThrow(Fault);
     expect(() => new Chunk(Buffer.concat([chunk, Buffer.alloc(1)]), crc32)).toThrow(Fault);
   });
 
-  test('give a fault or some values when their checksum was made to fit', { timeout: 120_000 }, () => {
-    // Most of the time would go into the stacks of faults.
+  test('with a valid checksum yield values or a fault, in bounded memory', { timeout: 120_000 }, () => {
+    // Capturing stack traces would dominate the run time.
     const { stackTraceLimit } = Error;
     Error.stackTraceLimit = 0;
     onTestFinished(() => void (Error.stackTraceLimit = stackTraceLimit));
@@ -243,7 +243,7 @@ describe('bytes that were damaged', () => {
   });
 });
 
-test('its bytes are those of docs/internals/formats/chunk.md for ever', () => {
+test('the encoding matches docs/internals/formats/chunk.md byte for byte', () => {
   const columns = [
     [0.5, 0.25, 0.75, 0.5],
     [100, 107, 113, 121],
@@ -270,7 +270,7 @@ test('its bytes are those of docs/internals/formats/chunk.md for ever', () => {
   ]);
 });
 
-test('the portable checksum is that of zlib', () => {
+test('the portable checksum equals the CRC-32 of zlib', () => {
   const alike = fc.property(fc.uint8Array(), (bytes) => portableCrc32(bytes) === crc32(bytes));
   expect(fc.check(alike).failed).toBe(false);
 });

@@ -1,13 +1,11 @@
 /**
- * A chunk: consecutive reports of one host with the same schema, packed by columns. Drawn in
- * docs/internals/formats/chunk.md. This file and what it imports need nothing of Node: a browser reads chunks
- * as well.
+ * A chunk holds consecutive reports of one host and one schema, compressed by column
+ * (docs/internals/formats/chunk.md). This file and its imports use no Node APIs, so browsers can read chunks.
  *
- * 1. A chunk gives back what the reports were, bit for bit; of NaNs one.
- * 2. Bytes that were changed or cut off are refused: by their checksum, and their length.
- * 3. Bytes that were made to deceive cost no more memory than {@link ROWS_MAX} values for each column that is
- *    asked for.
- * 4. A column is read without the others.
+ * 1. Compression is lossless, bit for bit, except that all NaNs decode to one NaN.
+ * 2. The checksum and the length field detect modified and truncated chunks.
+ * 3. A maliciously crafted chunk costs at most {@link ROWS_MAX} values of memory per requested column.
+ * 4. Each column can be decoded without the others.
  *
  * Tested by chunk.spec.ts.
  */
@@ -20,7 +18,7 @@ import { readColumn } from './read-column.ts';
 export const CHUNK_VERSION = 1;
 export const CHUNK_HEADER_BYTES = 30;
 export const CHECKSUM_BYTES = 4;
-/** Before those of the schema: timestamps, intervals, marks. */
+/** Number of built-in columns, which precede the schema's columns: timestamps, intervals and marks. */
 export const OWN_COLUMNS = 3;
 const OWN = { timestamps: 0, intervals: 1, marks: 2 } as const;
 const HASH_AT = 14;
@@ -28,19 +26,19 @@ const HASH_BYTES = 16;
 const HEX_DIGITS = '0123456789abcdef';
 
 export class Chunk {
-  /** Reports in it. */
+  /** Number of reports. */
   readonly rows: number;
-  /** Keys of its schema. */
+  /** Number of series keys in the schema. */
   readonly columns: number;
-  /** How long its reports live after their own time, seconds. */
+  /** Retention of each report, in seconds from its timestamp. */
   readonly lifetimeSeconds: number;
   readonly #view: DataView;
-  /** Where each column begins, those of {@link OWN_COLUMNS} first; the last is where the labels do. */
+  /** The offset of each column, built-in columns first, followed by the offset of the labels. */
   readonly #starts: readonly number[];
 
   /**
-   * @param checksum CRC-32; that of `node:zlib` is faster than the default.
-   * @throws {Fault} `unimplemented` for an unknown version, `data_loss` for bytes that were changed.
+   * @param checksum a CRC-32 implementation. The one in `node:zlib` is faster than the default.
+   * @throws {Fault} `unimplemented` for an unknown version, `data_loss` for a corrupt chunk.
    */
   constructor(
     readonly bytes: Uint8Array,
@@ -48,17 +46,18 @@ export class Chunk {
   ) {
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     const end = bytes.length - CHECKSUM_BYTES;
-    if (chunkBytes(bytes, 0) !== bytes.length) throw damaged('it was cut off');
+    if (chunkBytes(bytes, 0) !== bytes.length) throw corrupt('it is truncated or has trailing bytes');
     if (this.#view.getUint32(end, true) !== checksum(bytes.subarray(0, end)))
-      throw damaged('its checksum is another one');
+      throw corrupt('checksum mismatch');
     this.rows = this.#view.getUint16(2, true);
     this.lifetimeSeconds = this.#view.getUint32(8, true);
     this.columns = this.#view.getUint16(12, true);
-    if (this.rows === 0 || this.rows > ROWS_MAX) throw damaged(`it has ${this.rows} rows`);
+    if (this.rows === 0 || this.rows > ROWS_MAX)
+      throw corrupt(`it has ${this.rows} rows, expected 1 to ${ROWS_MAX}`);
     this.#starts = this.#readDirectory(end);
   }
 
-  /** Hex. */
+  /** The schema hash, in hex. */
   get schemaHash(): string {
     return chunkSchemaHash(this.bytes);
   }
@@ -68,29 +67,32 @@ export class Chunk {
     return this.#read(OWN.timestamps, into);
   }
 
-  /** How often the host said to report, milliseconds; 0 when unknown. */
+  /** The reporting interval of each report in milliseconds, or 0 if it is unknown. */
   intervals(into = new Float64Array(this.rows)): Float64Array {
     return this.#read(OWN.intervals, into);
   }
 
-  /** Of each report: 1 if it came late, and twice the place of its labels in {@link labels}, from 1 on. */
+  /**
+   * The mark of each report: bit 0 is the late flag, and the remaining bits are the 1-based index of its
+   * label set in {@link labels} (0 if it has none).
+   */
   marks(into = new Float64Array(this.rows)): Float64Array {
     return this.#read(OWN.marks, into);
   }
 
-  /** Values of the key at `index` of the schema, NaN where a report has none. `into` gets the first rows. */
+  /** Decodes the values of the schema's key at `index` into the start of `into`. Absent values are NaN. */
   column(index: number, into = new Float64Array(this.rows)): Float64Array {
     return this.#read(OWN_COLUMNS + index, into);
   }
 
-  /** Those that its reports state, each once: JSON of `[name, value]` pairs, sorted by name. */
+  /** The distinct label sets of the reports, each as JSON `[name, value]` pairs sorted by name. */
   get labels(): readonly string[] {
     const labels: string[] = [];
     const from = new ByteReader(this.#view, this.#starts.at(-1) as number);
     const end = this.bytes.length - CHECKSUM_BYTES;
     while (from.at < end) {
       const bytes = from.varint();
-      if (from.at + bytes > end) throw damaged('its labels are longer than it is');
+      if (from.at + bytes > end) throw corrupt('its labels extend past its end');
       labels.push(new TextDecoder().decode(this.bytes.subarray(from.at, from.at + bytes)));
       from.at += bytes;
     }
@@ -108,7 +110,7 @@ export class Chunk {
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
     }
-    throw damaged(`column ${column} cannot be read`);
+    throw corrupt(`column ${column} cannot be read`);
   }
 
   #readDirectory(end: number): number[] {
@@ -121,17 +123,17 @@ export class Chunk {
         starts.push(bytes);
       }
     } catch {
-      throw damaged('its directory cannot be read');
+      throw corrupt('its directory cannot be read');
     }
-    if (from.at + bytes > end) throw damaged('its columns are longer than it is');
+    if (from.at + bytes > end) throw corrupt('its columns extend past its end');
     for (let i = 0; i < starts.length; i++) starts[i] = (starts[i] as number) + from.at;
     return starts;
   }
 }
 
 /**
- * Parts a value that holds chunks one after the other. What cannot be told apart, because it was cut off or
- * has another version, is the last part: opening it says why.
+ * Splits a stored value into its concatenated chunks. If a chunk is truncated or has an unknown version, the
+ * rest of the value becomes the last element, and opening that element throws the specific fault.
  */
 export function splitChunks(value: Uint8Array): Uint8Array[] {
   const chunks: Uint8Array[] = [];
@@ -151,9 +153,9 @@ function endOfChunk(value: Uint8Array, at: number): number {
   }
 }
 
-/** Hex hash of the schema that the columns of a chunk mean, which need not be whole. */
+/** Returns the hex hash of a chunk's schema. Only the header is read, so the chunk may be incomplete. */
 export function chunkSchemaHash(bytes: Uint8Array): string {
-  // Made at once: a string that grew by parts is copied when it is first looked up.
+  // Build the string in one step: V8 must flatten a concatenated string on its first use as a map key.
   const digits: number[] = [];
   for (let at = HASH_AT; at < Math.min(HASH_AT + HASH_BYTES, bytes.length); at++) {
     const byte = bytes[at] as number;
@@ -162,16 +164,16 @@ export function chunkSchemaHash(bytes: Uint8Array): string {
   return String.fromCharCode(...digits);
 }
 
-/** Bytes of the chunk that begins at `at`. @throws {Fault} as {@link Chunk}. */
+/** Returns the size of the chunk that starts at `at`. @throws {Fault} as {@link Chunk}. */
 export function chunkBytes(bytes: Uint8Array, at: number): number {
-  if (bytes.length - at < CHUNK_HEADER_BYTES + CHECKSUM_BYTES) throw damaged('it is shorter than its header');
+  if (bytes.length - at < CHUNK_HEADER_BYTES + CHECKSUM_BYTES) throw corrupt('it is shorter than its header');
   if (bytes[at] !== CHUNK_VERSION)
-    throw new Fault('unimplemented', `a chunk of version ${bytes[at]}: version ${CHUNK_VERSION} is read`);
+    throw new Fault('unimplemented', `unsupported chunk version ${bytes[at]} (expected ${CHUNK_VERSION})`);
   const length = new DataView(bytes.buffer, bytes.byteOffset + at, 8).getUint32(4, true);
-  if (length < CHUNK_HEADER_BYTES + CHECKSUM_BYTES) throw damaged('its length is wrong');
+  if (length < CHUNK_HEADER_BYTES + CHECKSUM_BYTES) throw corrupt('its length field is invalid');
   return length;
 }
 
-function damaged(why: string): Fault {
-  return new Fault('data_loss', `a chunk is damaged: ${why}`, { reason: 'chunk_damaged' });
+function corrupt(why: string): Fault {
+  return new Fault('data_loss', `a chunk is corrupt: ${why}`, { reason: 'chunk_damaged' });
 }

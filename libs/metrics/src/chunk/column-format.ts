@@ -1,45 +1,46 @@
 /**
- * A column of a chunk: float64 values, given back bit for bit. Drawn in docs/internals/formats/chunk.md.
+ * The lossless encodings of a chunk's float64 columns (docs/internals/formats/chunk.md).
  *
- * Most metrics are whole numbers or have a few decimals. Such a column keeps `value × 10^exponent`, divided
- * by what the distances of these integers have in common, as differences from a prediction: small numbers,
- * which Rice coding (Rice and Plaunt, 1971) writes in about as many bits as they have.
+ * Most metrics are integers or have few decimals. Such a column is scaled to the integers `value ×
+ * 10^exponent`, and these are divided by the greatest common divisor of their deltas. The column stores the
+ * residuals from a prediction. Residuals are small, and Rice coding (Rice and Plaunt, 1971) writes them in
+ * about as many bits as their magnitude needs.
  */
 
-/** Rows of a chunk at most. */
+/** Maximum number of rows in a chunk. */
 export const ROWS_MAX = 16_384;
 
-/** The low two bits of a column's first byte. */
+/** The column encoding, stored in the low two bits of a column's first byte. */
 export const Form = {
-  /** `first + i × slope`; most columns do not change at all. */
+  /** `first + i × slope`. Most columns are constant, with slope 0. */
   line: 0,
-  /** A number for each row in which the value changes. */
+  /** Run-length encoding: one delta for each row in which the value changes. */
   steps: 1,
-  /** A number for each row. */
+  /** One Rice-coded residual per row. */
   coded: 2,
-  /** An {@link Other}, in place of the exponent. */
+  /** A non-integer encoding. The exponent bits hold an {@link Other}. */
   other: 3,
 } as const;
 
 export const Other = {
   /** No row has a value. */
   absent: 0,
-  /** As an earlier column of the chunk. */
+  /** Identical to an earlier column of the chunk. */
   same: 1,
-  /** Each value's bits, as far as they differ from those of the one before. */
+  /** Each value is XORed with the previous value. */
   xor: 2,
-  /** Eight bytes for each value. */
+  /** Uncompressed: eight bytes per value. */
   raw: 3,
 } as const;
 
-/** Of the first byte: the common factor follows; of a line: its slope. */
+/** Flag in the first byte: a common factor follows, or the slope for {@link Form.line}. */
 export const FLAG_FACTOR = 0x40;
-/** Of the first byte: a bit for each row follows, set where it has a value. */
+/** Flag in the first byte: a presence bitmap follows, with a set bit for each row that has a value. */
 export const FLAG_GAPS = 0x80;
 
-/** 10^0 to 10^15: all that the first byte has room for. */
+/** 10^0 to 10^15, the range of the 4-bit exponent in the first byte. */
 export const POWERS_OF_TEN: readonly number[] = Array.from({ length: 16 }, (_, i) => 10 ** i);
-/** Integers up to this are kept, and distances from the first one up to {@link SPAN_MAX}. */
+/** Maximum magnitude of a scaled integer. Its distance from the first is limited by {@link SPAN_MAX}. */
 export const INTEGER_MAX = 2 ** 52;
-/** Distances of distances of distances are exact. */
+/** Keeps third-order differences exact in float64. */
 export const SPAN_MAX = 2 ** 49;

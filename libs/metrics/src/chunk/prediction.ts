@@ -1,28 +1,28 @@
 /**
- * Integers as differences from what is expected of them. The first is 0 and known; the writer takes the way
- * of expecting that leaves the smallest differences.
+ * Predictive coding: integers are stored as residuals from a predicted value. The first integer is always 0
+ * and is not stored. The writer chooses the predictor with the smallest residuals.
  */
 export const Predictor = {
-  /** The one before. */
+  /** Predicts the previous value. */
   last: 0,
-  /** The same level for all. */
+  /** Predicts one constant for all rows. */
   level: 1,
-  /** The one before, and always the same change. */
+  /** Predicts the previous value plus a constant slope. */
   slope: 2,
-  /** The one before, and the change before. */
+  /** Predicts the previous value plus the previous delta (delta-of-delta). */
   change: 3,
-  /** The one before, and a moving average of the changes, in which the last counts a quarter. */
+  /** Predicts the previous value plus an exponential moving average of the deltas (weight 1/4). */
   average: 4,
 } as const;
 
 export interface Prediction {
   /** A {@link Predictor}. */
   readonly predictor: number;
-  /** The level, or the first change that is expected; 0 for `last`. */
+  /** The constant for `level`, 0 for `last`, and the first predicted delta for the other predictors. */
   readonly start: number;
 }
 
-/** Which prediction leaves the smallest sum of differences. */
+/** Returns the prediction with the smallest sum of absolute residuals. */
 export function choosePrediction(integers: Float64Array, count: number): Prediction {
   let sum = 0;
   for (let i = 1; i < count; i++) sum += integers[i] as number;
@@ -57,8 +57,8 @@ export function choosePrediction(integers: Float64Array, count: number): Predict
   return { predictor: Predictor.change, start: slope };
 }
 
-/** Sets `differences` to those of the integers after the first. */
-export function differ(
+/** Writes the residuals of all integers but the first into `differences`. */
+export function computeResiduals(
   integers: Float64Array,
   count: number,
   { predictor, start }: Prediction,
@@ -80,9 +80,7 @@ export function differ(
   }
 }
 
-/**
- * Undoes {@link differ}: the numbers before `end`, but for the first, are differences and become integers.
- */
+/** Inverts {@link differ} in place: converts the residuals from index 1 to `end` back into integers. */
 export function restore(numbers: Float64Array, end: number, { predictor, start }: Prediction): void {
   let integer = 0;
   switch (predictor) {
@@ -108,5 +106,5 @@ export function restore(numbers: Float64Array, end: number, { predictor, start }
       return;
     }
   }
-  throw new RangeError('an unknown predictor');
+  throw new RangeError(`unknown predictor ${predictor}`);
 }

@@ -1,4 +1,4 @@
-/** Reads a column that write-column.ts wrote. It needs nothing of Node. */
+/** Decodes a column written by write-column.ts. Uses no Node APIs. */
 import type { ByteReader } from './byte-reader.ts';
 import { FLAG_FACTOR, FLAG_GAPS, Form, Other, POWERS_OF_TEN } from './column-format.ts';
 import { Predictor, restore } from './prediction.ts';
@@ -6,9 +6,9 @@ import { readRice, riceTag } from './rice.ts';
 import { readXor } from './xor.ts';
 
 /**
- * Sets the first `rows` of `values`, NaN where there is none.
- * @returns undefined; or the place of the earlier column that this one equals, and `values` is as it was.
- * @throws {RangeError} for what does not end where it should.
+ * Decodes `rows` values into the start of `values`. Absent values are NaN.
+ * @returns undefined, or the index of an identical earlier column, in which case `values` is unchanged.
+ * @throws {RangeError} if the column is truncated or malformed.
  */
 export function readColumn(from: ByteReader, values: Float64Array, rows: number): number | undefined {
   const head = from.u8();
@@ -27,11 +27,11 @@ export function readColumn(from: ByteReader, values: Float64Array, rows: number)
 function countPresent(from: ByteReader, rows: number): number {
   let count = 0;
   for (let at = 0; at < rows; at += 8) for (let bits = from.u8(); bits !== 0; bits &= bits - 1) count++;
-  if (count > rows) throw new RangeError('more values than rows');
+  if (count > rows) throw new RangeError('the presence bitmap has more values than rows');
   return count;
 }
 
-/** Moves the first `count` values to the rows that have one, the last first. */
+/** Moves the first `count` values to the rows set in the presence bitmap, working backwards. */
 function spread(view: DataView, gapsAt: number, values: Float64Array, rows: number, count: number): void {
   let next = count;
   for (let row = rows - 1; row >= 0; row--) {
@@ -52,7 +52,7 @@ function readFloats(from: ByteReader, kind: number, values: Float64Array, count:
       for (let i = 0; i < count; i++, from.at += 8) values[i] = from.view.getFloat64(from.at, true);
       return;
   }
-  throw new RangeError('an unknown form');
+  throw new RangeError('unknown column encoding');
 }
 
 function readIntegers(from: ByteReader, head: number, values: Float64Array, count: number): void {

@@ -1,47 +1,47 @@
 /**
- * Whole numbers of either sign as bits, by Rice codes whose parameter follows the numbers: a quotient as so
- * many ones and a zero, then as many low bits as the parameter says. It comes from a moving average of the
- * numbers before, so nothing tells it but the first one.
+ * Adaptive Rice coding of signed integers. A code is the quotient in unary (ones, then a zero) followed by as
+ * many remainder bits as the parameter specifies. The parameter is derived from a moving average of the
+ * preceding numbers, so only its initial value is stored.
  *
- * 1. A quotient of {@link ESCAPE} ones says that the number follows in its full length.
- * 2. Of great numbers the low bits stand apart, as they are: what is coded fits 32-bit arithmetic.
+ * 1. A quotient of {@link ESCAPE} ones is an escape: the number follows with an explicit length.
+ * 2. The low bits of large numbers are stored verbatim, so that the coded part fits 32-bit arithmetic.
  *
- * Hot path: one load and a few shifts for each number.
+ * Hot path: one load and a few shifts per number.
  */
 import { BitReader, BitWriter, STEP_BITS } from './bits.ts';
 import { unzigzag, zigzag, type ByteWriter } from './byte-writer.ts';
 
 const ESCAPE = 20;
-/** Bits that say how long a number is after an escape. */
+/** Width of the length field after an escape. */
 const LENGTH_BITS = 5;
-/** What is coded is below 2^27. */
+/** The coded part of a number is below 2^27. */
 const CODED_BITS = 27;
-/** The average is kept 16 times as large. */
+/** The moving average is in fixed point, scaled by 16. */
 const AVERAGE_SHIFT = 4;
-/** A number is written in so many bytes at most. */
+/** Maximum encoded size of one number. */
 export const RICE_BYTES_MAX = 16;
-/** The first byte has the first parameter, and three bits that are the caller's. */
+/** The first byte holds the initial parameter and a 3-bit tag for the caller. */
 const PARAMETER_MASK = 0x1f;
 const TAG_SHIFT = 5;
-/** In place of a parameter: how many low bits stand apart follows, then the parameter. */
+/** A reserved parameter value: the number of verbatim low bits follows, then the actual parameter. */
 const HAS_LOW_BITS = 0x1f;
 
-/** The parameter for numbers of an average: the logarithm of 11/16 of it. */
+/** Returns the Rice parameter for a moving average: floor(log2(11/16 × average)). */
 function parameterOf(average: number): number {
   return 31 - Math.clz32(((average - (average >> 2) - (average >> 4)) >> AVERAGE_SHIFT) | 1);
 }
 
 /**
- * Writes whole numbers of up to 2^52, with a `tag` below 8. There must be room for {@link RICE_BYTES_MAX}
- * bytes each, and 3 more.
+ * Encodes integers of magnitude up to 2^52, with a `tag` below 8. The writer must have capacity for {@link
+ * RICE_BYTES_MAX} bytes per number, plus 3.
  */
 export function writeRice(to: ByteWriter, numbers: Float64Array, count: number, tag: number): void {
   let sum = 0;
   for (let i = 0; i < count; i++) sum += Math.abs(numbers[i] as number);
-  // Twice as large once they are positive.
+  // Zigzag encoding doubles the magnitudes.
   const lowBits = 2 * sum < 2 ** CODED_BITS ? 0 : lowBitsOf(numbers, count);
   const mean = (2 * sum) / count / (1 << lowBits);
-  // Its logarithm, rounded.
+  // The initial parameter is log2 of the mean, rounded.
   const first = Math.min(31 - Math.clz32((mean * Math.SQRT2) | 1), CODED_BITS - 1);
   if (lowBits === 0) {
     to.u8((tag << TAG_SHIFT) | first);
@@ -54,14 +54,14 @@ export function writeRice(to: ByteWriter, numbers: Float64Array, count: number, 
   }
 }
 
-/** Invariant 2: how many stand apart. */
+/** Returns the number of low bits to store verbatim (invariant 2). */
 function lowBitsOf(numbers: Float64Array, count: number): number {
   let greatest = 0;
   for (let i = 0; i < count; i++) greatest = Math.max(greatest, Math.abs(numbers[i] as number));
   return 2 * greatest < 2 ** CODED_BITS ? 0 : Math.floor(Math.log2(greatest)) + 2 - CODED_BITS;
 }
 
-/** Nearly all numbers: the bits that are begun stay in registers. */
+/** The fast path for almost all columns. It inlines the bit writer to keep its state in registers. */
 function writeCodes(to: ByteWriter, numbers: Float64Array, count: number, first: number): void {
   const { view } = to;
   let at = to.at | 0;
@@ -71,7 +71,7 @@ function writeCodes(to: ByteWriter, numbers: Float64Array, count: number, first:
   let next = parameterOf(average);
   for (let i = 0; i < count; i++) {
     const number = (numbers[i] as number) | 0;
-    // Without a branch, which would be taken half of the time.
+    // Branch-free zigzag encoding: a branch on the sign would be unpredictable.
     const coded = (number << 1) ^ (number >> 31);
     const parameter = next;
     next = parameterOf(average);
@@ -89,7 +89,7 @@ function writeCodes(to: ByteWriter, numbers: Float64Array, count: number, first:
     } else {
       const out = new BitWriter(view, at, begun, begunBits);
       putCoded(out, coded, parameter);
-      // Without `| 0` the engine keeps them as objects all through the loop.
+      // Without `| 0`, V8 boxes these variables throughout the loop.
       at = out.at | 0;
       begun = out.begun | 0;
       begunBits = out.begunBits | 0;
@@ -98,7 +98,7 @@ function writeCodes(to: ByteWriter, numbers: Float64Array, count: number, first:
   to.at = begunBits > 0 ? at + 1 : at;
 }
 
-/** Numbers of which the low bits stand apart. */
+/** Encodes numbers whose low bits are stored verbatim. */
 function writeLongCodes(
   to: ByteWriter,
   numbers: Float64Array,
@@ -138,15 +138,16 @@ function putCoded(out: BitWriter, coded: number, parameter: number): void {
   }
 }
 
-/** The tag that `writeRice` was given. */
+/** Returns the tag that was passed to `writeRice`. */
 export function riceTag(view: DataView, from: number): number {
   return view.getUint8(from) >>> TAG_SHIFT;
 }
 
 /**
- * Reads what `writeRice` wrote at the byte `from` into the numbers before `end`, but for the first; 3 bytes
- * at least have to follow. @returns the place after it.
- * @throws {RangeError} when `view` ends before.
+ * Decodes the output of `writeRice` at byte offset `from` into `numbers`, from index 1 up to `end`. At least
+ * 3 bytes must follow the encoded data.
+ * @returns the offset after the data.
+ * @throws {RangeError} if `view` ends early.
  */
 export function readRice(view: DataView, from: number, numbers: Float64Array, end: number): number {
   const parameter = view.getUint8(from) & PARAMETER_MASK;
@@ -183,7 +184,7 @@ function takeCoded(from: BitReader, parameter: number): number {
   return ((quotient << parameter) | from.takeLong(parameter)) & (2 ** CODED_BITS - 1);
 }
 
-/** Numbers of which the low bits stand apart. */
+/** Decodes numbers whose low bits are stored verbatim. */
 function readLong(view: DataView, from: number, numbers: Float64Array, end: number): number {
   const lowBits = Math.min(view.getUint8(from + 1), 53 - CODED_BITS);
   const bits = new BitReader(view, (from + 3) * 8);

@@ -1,4 +1,4 @@
-/** Reports out of a chunk. Hot path: it works in memory that all chunks share. */
+/** Decodes the reports of a chunk. Hot path: scratch buffers are shared by all calls. */
 import { crc32 } from 'node:zlib';
 import { Fault } from '@ringwatch/kernel';
 import { BufferView } from '../buffer-view.ts';
@@ -15,7 +15,7 @@ const marks = new Float64Array(ROWS_MAX);
 const values = new Float64Array(ROWS_MAX);
 const ALL = new MetricSelection([]);
 
-/** A chunk, checked with the checksum of `node:zlib`. @throws {Fault} as {@link Chunk}. */
+/** Opens a chunk and verifies its checksum with `node:zlib`. @throws {Fault} as {@link Chunk}. */
 export function openChunk(bytes: Uint8Array): Chunk {
   return new Chunk(bytes, crc32);
 }
@@ -24,13 +24,13 @@ export interface UnpackOptions {
   /** Only reports with start <= timestamp < end, Unix seconds. Default: all. */
   readonly start?: number;
   readonly end?: number;
-  /** Other metrics are not even read. Default: all. */
+  /** The metrics to decode; other columns are skipped. Default: all. */
   readonly select?: MetricSelection | undefined;
 }
 
 /**
- * The reports of `hostId` in `chunk`, oldest first.
- * @throws {Fault} `data_loss` when it is of another schema, or cannot be read.
+ * Returns the reports of `hostId` in `chunk`, oldest first.
+ * @throws {Fault} `data_loss` if the chunk is corrupt or its schema is not `full`.
  */
 export function unpackReports(
   hostId: string,
@@ -39,10 +39,12 @@ export function unpackReports(
   { start = Number.NEGATIVE_INFINITY, end = Number.POSITIVE_INFINITY, select = ALL }: UnpackOptions = {},
 ): Report[] {
   if (chunk.schemaHash !== full.hash || chunk.columns !== full.keys.length)
-    throw new Fault('data_loss', 'a chunk is of another schema', { reason: 'chunk_damaged' });
+    throw new Fault('data_loss', 'the chunk was written with a different schema', {
+      reason: 'chunk_damaged',
+    });
   chunk.timestamps(timestamps);
-  const from = firstFrom(start, chunk.rows);
-  const until = firstFrom(end, chunk.rows);
+  const from = lowerBound(start, chunk.rows);
+  const until = lowerBound(end, chunk.rows);
   if (from >= until) return [];
   chunk.intervals(intervals);
   chunk.marks(marks);
@@ -67,7 +69,7 @@ export function unpackReports(
   return reports;
 }
 
-/** The values of some columns and rows, row by row. */
+/** Decodes the given columns and rows into a row-major matrix. */
 function valuesOf(chunk: Chunk, columns: readonly number[], from: number, until: number): ArrayBuffer {
   const width = columns.length;
   const matrix = new Float64Array((until - from) * width);
@@ -78,8 +80,8 @@ function valuesOf(chunk: Chunk, columns: readonly number[], from: number, until:
   return matrix.buffer;
 }
 
-/** The first of so many rows that is not before `timestamp`. */
-function firstFrom(timestamp: number, rows: number): number {
+/** Returns the first row whose timestamp is not less than `timestamp`. */
+function lowerBound(timestamp: number, rows: number): number {
   let low = 0;
   let high = rows;
   while (low < high) {

@@ -1,4 +1,4 @@
-/** Packs reports into a chunk. Hot path: it works in memory that all chunks share. */
+/** Packs reports into a chunk. Hot path: scratch buffers are shared by all calls. */
 import { crc32 } from 'node:zlib';
 import type { Report } from '../report.ts';
 import { ByteWriter } from './byte-writer.ts';
@@ -7,30 +7,31 @@ import { cellsOf, SAMPLES_MAX, tabulate, type ChunkTable } from './chunk-table.t
 import { Form, Other } from './column-format.ts';
 import { writeColumn } from './write-column.ts';
 
-/** A shorter column is not looked for among the earlier ones. */
+/** Shorter columns are not deduplicated. */
 const SAME_BYTES_MIN = 5;
 
 const directory = new ByteWriter();
 const data = new ByteWriter();
 let ownCells = new Float64Array(SAMPLES_MAX);
-/** Spreads what columns begin and end with over all of {@link known}: the golden ratio of 2^32. */
+/** 2^32 divided by the golden ratio, for Fibonacci hashing of columns into {@link known}. */
 const HASH_FACTOR = 0x9e3779b1;
 const HASH_SHIFT = 32 - 12;
-/** Columns of this chunk, from 1 on, by their hash; 0 where there is none. */
+/** Hash table of the current chunk's columns. A slot holds a column index plus 1, or 0 if it is empty. */
 const known = new Uint32Array(4_096);
-/** Where each column of this chunk begins. */
+/** The offset of each column of the current chunk. */
 const starts: number[] = [];
 
 /**
- * The chunk of `reports`: of one host and one schema, ascending in time, at most `rowsMaxOf`.
- * @param lifetimeSeconds how long they live after their own time.
+ * Encodes `reports` as a chunk. They must share one host and one schema, be sorted by time, and number at
+ * most `rowsMaxOf`.
+ * @param lifetimeSeconds the retention of each report, counted from its timestamp.
  */
 export function encodeChunk(reports: readonly Report[], lifetimeSeconds: number): Buffer {
   if (ownCells.length < cellsOf(reports)) ownCells = new Float64Array(cellsOf(reports));
   return encodeChunkTable(tabulate(reports, ownCells, 0), ownCells, lifetimeSeconds);
 }
 
-/** As {@link encodeChunk}, of what `tabulate` wrote to `cells`. */
+/** Like {@link encodeChunk}, for reports that `tabulate` wrote to `cells`. */
 export function encodeChunkTable(table: ChunkTable, cells: Float64Array, lifetimeSeconds: number): Buffer {
   const { schemaHash, rows, columns, from, labels } = table;
   const width = OWN_COLUMNS + columns;
@@ -58,7 +59,7 @@ export function encodeChunkTable(table: ChunkTable, cells: Float64Array, lifetim
   return chunk;
 }
 
-/** Lists the column that was just written; one that equals an earlier one names that instead. */
+/** Adds the last column to the directory. A duplicate of an earlier column is replaced by a reference. */
 function endColumn(column: number): void {
   const start = starts[column] as number;
   if (data.at - start >= SAME_BYTES_MIN) {
@@ -76,7 +77,7 @@ function endColumn(column: number): void {
   directory.varint(data.at - start);
 }
 
-/** True when the column at `other` has the same bytes as the one from `start` on. */
+/** Returns true if column `other` has the same bytes as the last column, which begins at `start`. */
 function isSame(other: number, start: number): boolean {
   const { bytes, at } = data;
   const begin = starts[other] as number;

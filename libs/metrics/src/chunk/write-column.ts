@@ -1,6 +1,6 @@
 /**
- * Writes a column in the smallest of the forms that column-format.ts names. Hot path: it works in memory that
- * all columns share.
+ * Writes a column in the smallest of the encodings in column-format.ts. Hot path: scratch buffers are shared
+ * by all calls.
  */
 import { varintBytes, zigzag, type ByteWriter } from './byte-writer.ts';
 import {
@@ -13,35 +13,35 @@ import {
   ROWS_MAX,
   SPAN_MAX,
 } from './column-format.ts';
-import { choosePrediction, differ, Predictor } from './prediction.ts';
+import { choosePrediction, computeResiduals, Predictor } from './prediction.ts';
 import { RICE_BYTES_MAX, writeRice } from './rice.ts';
 import { writeXor } from './xor.ts';
 
 const present = new Float64Array(ROWS_MAX);
 const integers = new Float64Array(ROWS_MAX);
 const differences = new Float64Array(ROWS_MAX);
-/** What a column has besides its numbers, at most. */
+/** Maximum size of a column's header, including the presence bitmap. */
 const HEAD_BYTES_MAX = 64 + ROWS_MAX / 8;
 const INT32_MAX = 2 ** 31 - 1;
-/** No step is shorter than this. */
+/** Minimum encoded size of one step. */
 const STEP_BYTES = 2;
 
-/** Writes `count` of `values`, at least one, `stride` apart from `from` on; NaN is an absent one. */
+/** Writes `count` (at least one) of `values`, starting at `from` and `stride` apart. NaN means absent. */
 export function writeColumn(to: ByteWriter, values: Float64Array, count: number, from = 0, stride = 1): void {
   to.reserve(count * RICE_BYTES_MAX + HEAD_BYTES_MAX);
-  let some = 0;
+  let presentCount = 0;
   for (let i = 0, at = from; i < count; i++, at += stride) {
     const value = values[at] as number;
-    if (!Number.isNaN(value)) present[some++] = value;
+    if (!Number.isNaN(value)) present[presentCount++] = value;
   }
-  if (some === 0) {
+  if (presentCount === 0) {
     to.u8(Form.other | (Other.absent << 2));
     return;
   }
   const start = to.at;
   to.at++;
-  if (some < count) writeGaps(to, values.subarray(from), count, stride);
-  to.bytes[start] = writePresent(to, some) | (some < count ? FLAG_GAPS : 0);
+  if (presentCount < count) writeGaps(to, values.subarray(from), count, stride);
+  to.bytes[start] = writePresent(to, presentCount) | (presentCount < count ? FLAG_GAPS : 0);
 }
 
 function writeGaps(to: ByteWriter, values: Float64Array, count: number, stride: number): void {
@@ -53,7 +53,7 @@ function writeGaps(to: ByteWriter, values: Float64Array, count: number, stride: 
   }
 }
 
-/** Writes the first `count` of `present`. @returns the first byte. */
+/** Writes the first `count` values of `present` and returns the column's first byte. */
 function writePresent(to: ByteWriter, count: number): number {
   const exponent = toIntegers(count);
   if (exponent < 0) return writeFloats(to, count);
@@ -66,7 +66,7 @@ function writePresent(to: ByteWriter, count: number): number {
     return begin | Form.line | (slope === 0 ? 0 : FLAG_FACTOR);
   }
   const factor = commonFactor(count);
-  if (!subtract(factor, count)) return writeFloats(to, count);
+  if (!rebase(factor, count)) return writeFloats(to, count);
   const head = begin | (factor === 1 ? 0 : FLAG_FACTOR);
   to.signed(first);
   if (factor !== 1) to.varint(factor);
@@ -79,13 +79,13 @@ function writePresent(to: ByteWriter, count: number): number {
 }
 
 /**
- * Sets `integers` to the values times a power of ten. @returns its exponent, the least that gives each value
- * back bit for bit; -1 when none is found.
+ * Scales the values into `integers` by a power of ten. Returns the smallest exponent at which every value
+ * round-trips bit for bit, or -1 if there is none.
  */
 function toIntegers(count: number): number {
   let exponent = 0;
   let scale = 1;
-  /** Those before have fewer decimals. */
+  /** The values before this index were scaled with a smaller exponent and must be scaled again. */
   let from = 0;
   for (let i = 0; i < count; i++) {
     const value = present[i] as number;
@@ -102,20 +102,20 @@ function toIntegers(count: number): number {
   for (let i = 0; i < from; i++) {
     const value = present[i] as number;
     const integer = nearest(value * scale);
-    // More decimals may be more than it has digits for.
+    // The larger exponent can push an earlier value beyond the precision of float64.
     if (integer / scale !== value || Math.abs(integer) > INTEGER_MAX) return -1;
     integers[i] = integer;
   }
   return exponent;
 }
 
-/** `Math.round` branches, and for scaled decimals at random. */
+/** Avoids `Math.round`, whose internal branch is unpredictable for scaled decimals. */
 function nearest(value: number): number {
   return Math.floor(value + 0.5);
 }
 
-/** Makes the integers distances from the first one, in units of `factor`. False when one is too far. */
-function subtract(factor: number, count: number): boolean {
+/** Rebases the integers on the first and divides them by `factor`. Returns false if one is out of range. */
+function rebase(factor: number, count: number): boolean {
   const first = integers[0] as number;
   for (let i = 0; i < count; i++) {
     const distance = ((integers[i] as number) - first) / factor;
@@ -131,16 +131,16 @@ function isLine(slope: number, count: number): boolean {
   return Math.abs(slope) <= SPAN_MAX;
 }
 
-/** The greatest number that divides all distances. */
+/** Returns the greatest common divisor of all deltas. */
 function commonFactor(count: number): number {
   let factor = 0;
   for (let i = 1; i < count && factor !== 1; i++)
-    factor = commonOf(Math.abs((integers[i] as number) - (integers[i - 1] as number)), factor);
+    factor = gcd(Math.abs((integers[i] as number) - (integers[i - 1] as number)), factor);
   return factor;
 }
 
-/** Euclid's algorithm; the remainder of small integers is much cheaper. */
-function commonOf(one: number, other: number): number {
+/** Euclid's algorithm. It switches to 32-bit integers when possible, where `%` is much cheaper. */
+function gcd(one: number, other: number): number {
   let [a, b] = [one, other];
   while (a > INT32_MAX || b > INT32_MAX) {
     if (b === 0) return a;
@@ -155,7 +155,7 @@ function commonOf(one: number, other: number): number {
   return c;
 }
 
-/** True when {@link writeSteps} takes `bytesMax` at most. */
+/** Returns true if {@link writeSteps} would write at most `bytesMax` bytes. */
 function fitAsSteps(count: number, bytesMax: number): boolean {
   let steps = 0;
   for (let i = 1; i < count; i++) steps += Number(integers[i] !== integers[i - 1]);
@@ -169,7 +169,7 @@ function fitAsSteps(count: number, bytesMax: number): boolean {
   return bytes <= bytesMax;
 }
 
-/** For each change the rows since the last one and by how much, then a zero. */
+/** Writes each change as the number of rows since the previous change and the delta, then a final zero. */
 function writeSteps(to: ByteWriter, count: number): void {
   let last = 0;
   for (let i = 1; i < count; i++) {
@@ -184,7 +184,7 @@ function writeSteps(to: ByteWriter, count: number): void {
 
 function writeCoded(to: ByteWriter, count: number): void {
   const prediction = choosePrediction(integers, count);
-  differ(integers, count, prediction, differences);
+  computeResiduals(integers, count, prediction, differences);
   writeRice(to, differences, count - 1, prediction.predictor);
   if (prediction.predictor !== Predictor.last) to.signed(prediction.start);
 }

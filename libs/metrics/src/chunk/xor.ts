@@ -1,12 +1,12 @@
 /**
- * Float64 values as the bits in which each differs from the one before (Pelkonen et al., VLDB 2015): a zero
- * when there are none; else a one, and the bits between the zeros around them, whose place is told only when
- * it does not fit the last one.
+ * Gorilla XOR compression of float64 values (Pelkonen et al., VLDB 2015). Each value is XORed with the
+ * previous value. A zero bit means that they are equal. Otherwise a one bit is followed by the meaningful
+ * bits, whose position and length are stored only if they do not fit the previous window.
  */
 import { BitReader, BitWriter } from './bits.ts';
 import type { ByteWriter } from './byte-writer.ts';
 
-/** A value is written in so many bytes at most. */
+/** Maximum encoded size of one value. */
 export const XOR_BYTES_MAX = 11;
 const LEADING_BITS = 5;
 const LENGTH_BITS = 6;
@@ -40,7 +40,7 @@ export function writeXor(to: ByteWriter, values: Float64Array, count: number): v
   to.at = out.end;
 }
 
-/** The `length` bits after the first `leading` ones. */
+/** Writes the `length` bits that follow the first `leading` bits of a 64-bit value. */
 function putMiddle(out: BitWriter, high: number, low: number, leading: number, length: number): void {
   const end = leading + length;
   if (end <= 32) {
@@ -56,7 +56,7 @@ function trailingZeros(bits: number): number {
   return 31 - Math.clz32(bits & -bits);
 }
 
-/** @returns the place after them. @throws {RangeError} when `view` ends before. */
+/** @returns the offset after the values. @throws {RangeError} if `view` ends early. */
 export function readXor(view: DataView, from: number, values: Float64Array, count: number): number {
   const halves = new Uint32Array(values.buffer, values.byteOffset, count * 2);
   const bits = new BitReader(view, from * 8);

@@ -46,7 +46,7 @@ const hosts = fc.array(fc.array(fc.tuple(value, value), { minLength: 1, maxLengt
   maxLength: 20,
 });
 
-test('gives back what it was made of, bit for bit', () => {
+test('summaries round-trip through a table bit for bit', () => {
   fc.assert(
     fc.property(hosts, (rows) => {
       const summaries = summariesOf(rows);
@@ -62,7 +62,7 @@ test('gives back what it was made of, bit for bit', () => {
   );
 });
 
-test('a series is read without the others', () => {
+test('one series can be decoded without the others', () => {
   const summaries = [1, 2, 3].map((host) => {
     const reports = madeUpReports({ host, start: NOW, rows: 60, stepSeconds: 10 });
     return summaryOf(reports) as Summary;
@@ -78,13 +78,13 @@ test('a series is read without the others', () => {
   }
 });
 
-test('changed bytes of a series are refused, and nothing is misread', () => {
+test('a corrupt series is rejected, and a random head never crashes the parser', () => {
   const { head, body } = encodeTable(summariesOf([[[1, 2]], [[3, 4]], [[5.5, 6]]]));
   const table = new TableHead(head, 0);
   for (let bit = 0; bit < body.length * 8; bit++) {
     const changed = Buffer.from(body);
     changed.writeUInt8(changed.readUInt8(bit >> 3) ^ (1 << (bit & 7)), bit >> 3);
-    expect(() => table.readAll(changed, schema)).toThrow(/summary is damaged/);
+    expect(() => table.readAll(changed, schema)).toThrow(/summary is corrupt/);
   }
   const random = new SeededRandom(1);
   for (let run = 0; run < 20_000; run++) {

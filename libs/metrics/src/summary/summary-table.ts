@@ -1,10 +1,10 @@
 /**
- * Summaries that share a schema, by columns: of the hosts of a partition in a window, or of the hours of a
- * host. Drawn in docs/internals/formats/summary.md.
+ * A columnar table of summaries that share a schema. Its rows are either the hosts of a partition in one
+ * window, or the hours of one host (docs/internals/formats/summary.md).
  *
- * 1. A table gives back what it was made of, bit for bit.
- * 2. A series is read without the others: the head says where it lies, and what its checksum is.
- * 3. Bytes that were changed, cut off or made to deceive are refused, and cost no more memory than a series.
+ * 1. The encoding is lossless, bit for bit.
+ * 2. Each series can be decoded without the others: the table's head holds its offset and checksum.
+ * 3. Corrupt, truncated or crafted input is rejected and costs at most the memory of one series.
  *
  * Tested by summary-table.spec.ts.
  */
@@ -19,16 +19,16 @@ import type { Schema } from '../schema.ts';
 import { countersOf, STATS, type Summary } from './summary.ts';
 
 const HASH_BYTES = 16;
-/** In place of an exponent: the numbers are written as they are. */
+/** A reserved exponent: the numbers are written unscaled. */
 const PLAIN = 15;
-/** A column's bits are read several bytes at a time. */
+/** Padding after a series, because the bit reader loads several bytes at a time. */
 const PADDING_BYTES = 8;
 
 const head = new ByteWriter();
 const body = new ByteWriter();
 const column = new Float64Array(ROWS_MAX);
 
-/** @param summaries at least one and at most {@link ROWS_MAX}, all of one schema. */
+/** @param summaries 1 to {@link ROWS_MAX} summaries with the same schema. */
 export function encodeTable(summaries: readonly Summary[]): { readonly head: Buffer; readonly body: Buffer } {
   const { schema } = summaries[0] as Summary;
   head.at = 0;
@@ -72,13 +72,13 @@ function writeSeries(summaries: readonly Summary[], at: number, isCounter: boole
   const whole = ({ stats }: Summary, i: number): number => Math.round((stats[at + i] as number) * scale);
   writeOf(body, summaries, (one) => whole(one, 1));
   writeOf(body, summaries, (one) => whole(one, 2) - whole(one, 1));
-  // A sum lies where so many of the least value do.
+  // A gauge's sum is stored relative to count × minimum, which is close to it.
   const base = (one: Summary): number => (isCounter ? 0 : (one.stats[at] as number) * whole(one, 1));
   writeOf(body, summaries, (one) => whole(one, 3) - base(one));
   writeOf(body, summaries, (one) => whole(one, 4) - whole(one, isCounter ? 2 : 1));
 }
 
-/** The least power of ten that makes all numbers whole ones that can be told apart; or {@link PLAIN}. */
+/** Returns the smallest power of ten that scales all numbers to exact integers, or {@link PLAIN}. */
 function exponentOf(summaries: readonly Summary[], at: number, isCounter: boolean): number {
   let exponent = 0;
   for (const { stats } of summaries) {
@@ -92,7 +92,7 @@ function exponentOf(summaries: readonly Summary[], at: number, isCounter: boolea
   for (const { stats } of summaries) {
     if (stats[at] === 0) continue;
     const [count, low] = [isCounter ? 1 : (stats[at] as number), (stats[at + 1] as number) * scale];
-    // More decimals may be more than the first ones have digits for.
+    // The final exponent can push an earlier value beyond the precision of float64.
     for (let i = at + 1; i < at + STATS; i++) if (!isWhole(stats[i] as number, scale)) return PLAIN;
     if (Math.abs(count * low) > INTEGER_MAX / 2) return PLAIN;
   }
@@ -104,51 +104,52 @@ function isWhole(value: number, scale: number): boolean {
   return integer / scale === value && Math.abs(integer) <= INTEGER_MAX / 2;
 }
 
-/** Where a series lies in the body. */
-export interface SeriesPlace {
+/** The location and checksum of a series in a table's body. */
+export interface SeriesLocation {
   readonly at: number;
   readonly bytes: number;
   readonly checksum: number;
 }
 
-/** What is known of a table without its body. */
+/** The head of a table: its metadata, which can be read without the body. */
 export class TableHead {
   readonly schemaHash: string;
   readonly rows: number;
-  /** Of each row, how many reports it stands for. */
+  /** The number of reports that each row summarises. */
   readonly reports: Float64Array;
   readonly #view: DataView;
   readonly #keys: number;
   readonly #placesAt: number;
-  /** Where the head ends in the bytes that it was read from. */
+  /** The offset at which the head ends in the source bytes. */
   readonly end: number;
-  /** Bytes of its body. */
+  /** Size of the body, in bytes. */
   readonly bodyBytes: number;
 
-  /** @throws {RangeError} for what is none. */
+  /** @throws {RangeError} if the bytes are not a valid head. */
   constructor(bytes: Uint8Array, at: number) {
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     const from = new ByteReader(this.#view, at + HASH_BYTES);
     this.schemaHash = Buffer.from(bytes.subarray(at, at + HASH_BYTES)).toString('hex');
     this.rows = from.varint();
     this.#keys = from.varint();
-    if (this.rows === 0 || this.rows > ROWS_MAX) throw new RangeError(`${this.rows} rows`);
+    if (this.rows === 0 || this.rows > ROWS_MAX) throw new RangeError(`invalid row count ${this.rows}`);
     this.reports = new Float64Array(this.rows);
-    if (readColumn(from, this.reports, this.rows) !== undefined) throw new RangeError('an unknown form');
+    if (readColumn(from, this.reports, this.rows) !== undefined)
+      throw new RangeError('unknown column encoding');
     this.#placesAt = from.at;
     let sum = 0;
     for (let key = 0; key < this.#keys; key++) {
       sum += from.varint();
       from.at += 4;
     }
-    if (from.at > bytes.length) throw new RangeError('it was cut off');
+    if (from.at > bytes.length) throw new RangeError('it is truncated');
     this.end = from.at;
     this.bodyBytes = sum;
   }
 
-  /** Where the body has the keys of a schema at these places, ascending. */
-  placesOf(keys: readonly number[]): SeriesPlace[] {
-    const places: SeriesPlace[] = [];
+  /** Locates series in the body. `keys` are indexes into the schema's keys, in ascending order. */
+  placesOf(keys: readonly number[]): SeriesLocation[] {
+    const places: SeriesLocation[] = [];
     const from = new ByteReader(this.#view, this.#placesAt);
     let at = 0;
     for (let key = 0; places.length < keys.length && key < this.#keys; key++) {
@@ -162,20 +163,26 @@ export class TableHead {
   }
 
   /**
-   * {@link STATS} numbers for each row. @param bytes those at `place`.
-   * @throws {Fault} `data_loss` when they are others than the head speaks of.
+   * Decodes one series into {@link STATS} numbers per row.
+   * @param bytes the series' range of the body.
+   * @throws {Fault} `data_loss` if the bytes do not match the length and checksum in the head.
    */
-  readSeries(bytes: Uint8Array, { bytes: length, checksum }: SeriesPlace, isCounter: boolean): Float64Array {
-    if (bytes.length !== length || crc32(bytes) !== checksum) throw damaged('a series is another one');
+  readSeries(
+    bytes: Uint8Array,
+    { bytes: length, checksum }: SeriesLocation,
+    isCounter: boolean,
+  ): Float64Array {
+    if (bytes.length !== length || crc32(bytes) !== checksum)
+      throw corrupt('length or checksum mismatch in a series');
     try {
       return readStats(bytes, this.reports, isCounter);
     } catch (error) {
-      if (error instanceof RangeError) throw damaged(error.message);
+      if (error instanceof RangeError) throw corrupt(error.message);
       throw error;
     }
   }
 
-  /** True when `body` is the one that the head speaks of. */
+  /** Returns true if every series in `body` matches its checksum in the head. */
   isWhole(body: Uint8Array): boolean {
     return this.placesOf(Array.from({ length: this.#keys }, (_, key) => key)).every(
       ({ at, bytes, checksum }) =>
@@ -183,7 +190,7 @@ export class TableHead {
     );
   }
 
-  /** All that the table was made of. @throws {Fault} as {@link readSeries}. */
+  /** Decodes all summaries of the table. @throws {Fault} as {@link readSeries}. */
   readAll(bytes: Uint8Array, schema: Schema): Summary[] {
     const areCounters = countersOf(schema);
     const stats = Array.from(this.reports, () => new Float64Array(areCounters.length * STATS));
@@ -204,9 +211,9 @@ function readStats(bytes: Uint8Array, reports: Float64Array, isCounter: boolean)
   padded.set(bytes);
   const from = new ByteReader(new DataView(padded.buffer), 0);
   const exponent = from.u8();
-  if (exponent > PLAIN) throw new RangeError('an unknown exponent');
+  if (exponent > PLAIN) throw new RangeError(`unknown exponent ${exponent}`);
   for (let i = 0; i < STATS; i++) {
-    if (readColumn(from, column, rows) !== undefined) throw new RangeError('an unknown form');
+    if (readColumn(from, column, rows) !== undefined) throw new RangeError('unknown column encoding');
     for (let row = 0; row < rows; row++) stats[row * STATS + i] = column[row] as number;
   }
   const scale = POWERS_OF_TEN[exponent] as number;
@@ -224,6 +231,6 @@ function readStats(bytes: Uint8Array, reports: Float64Array, isCounter: boolean)
   return stats;
 }
 
-export function damaged(why: string): Fault {
-  return new Fault('data_loss', `a summary is damaged: ${why}`, { reason: 'summary_damaged' });
+export function corrupt(why: string): Fault {
+  return new Fault('data_loss', `a summary is corrupt: ${why}`, { reason: 'summary_damaged' });
 }

@@ -26,8 +26,8 @@ function summary(host: number, keys?: readonly string[]): Summary {
   return summaryOf(narrowed) as Summary;
 }
 
-/** Each single bit of `bytes` changed, and each beginning of it. */
-function* damagedOnes(bytes: Buffer): Generator<Buffer> {
+/** Yields every single-bit flip and every truncation of `bytes`. */
+function* corruptionsOf(bytes: Buffer): Generator<Buffer> {
   for (let bit = 0; bit < bytes.length * 8; bit++) {
     const changed = Buffer.from(bytes);
     changed.writeUInt8(changed.readUInt8(bit >> 3) ^ (1 << (bit & 7)), bit >> 3);
@@ -36,7 +36,7 @@ function* damagedOnes(bytes: Buffer): Generator<Buffer> {
   for (let end = 0; end < bytes.length; end++) yield bytes.subarray(0, end);
 }
 
-test('a window has a table for each schema, of 512 hosts at most', () => {
+test('a window has separate tables per schema, each with at most 512 hosts', () => {
   const alike = summary(1, ['a']);
   const hosts = Array.from({ length: 600 }, (_, i) => ({ hostId: `web-${i}`, summary: alike }));
   const other = { hostId: 'wéb-\u{1f600}', summary: summary(2) };
@@ -54,7 +54,7 @@ test('a window has a table for each schema, of 512 hosts at most', () => {
   for (const { hostId, summary: wanted } of [other, ...hosts]) expect(byName.get(hostId)).toEqual(wanted);
 });
 
-test('a directory is read the same beside whatever other one, and shares the names of equal hosts', () => {
+test('decoding with another directory as a hint gives the same result and shares equal host lists', () => {
   const summaries = [summary(1, ['a']), summary(2, ['a', 'b'])];
   const hosts = fc.subarray(['a', 'aa', 'ab', 'b', 'c', 'cc']);
   const directoryOf = (hostIds: readonly string[]): Buffer => {
@@ -78,7 +78,7 @@ test('a window without reports has an empty directory', () => {
   expect(decodeDirectory(encodeWindow([], HEAD, 5).directory)).toEqual({ index: 5, tables: [] });
 });
 
-test('the hours of a day come back, of whatever schema they are', () => {
+test('the hours of a day round-trip, even with different schemas', () => {
   const hours = new Map([
     [23, summary(3)],
     [7, summary(2, ['a'])],
@@ -89,9 +89,9 @@ test('the hours of a day come back, of whatever schema they are', () => {
   expect(back).toEqual(hours);
 });
 
-test('what was changed or cut off is refused', () => {
+test('corrupt or truncated values are rejected', () => {
   const { directory } = encodeWindow([{ hostId: 'a', summary: summary(1, ['a', 'b']) }], HEAD, 1);
-  for (const bytes of damagedOnes(directory)) expect(() => decodeDirectory(bytes)).toThrow(/damaged/);
+  for (const bytes of corruptionsOf(directory)) expect(() => decodeDirectory(bytes)).toThrow(/corrupt/);
   const day = encodeDay(new Map([[3, summary(1, ['a', 'b'])]]));
-  for (const bytes of damagedOnes(day)) expect(() => decodeDay(bytes)).toThrow(/damaged/);
+  for (const bytes of corruptionsOf(day)) expect(() => decodeDay(bytes)).toThrow(/corrupt/);
 });

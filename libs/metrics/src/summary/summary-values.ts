@@ -1,8 +1,9 @@
 /**
- * The values that hold summaries: what the hosts of a partition did in a window, as a directory and a body
- * for each table; and what a host did in the hours of a day. Drawn in docs/internals/formats/summary.md.
+ * Encodes the stored values that hold summaries (docs/internals/formats/summary.md). A window value covers
+ * the hosts of a partition and consists of a directory and one body per table. A day value holds the hourly
+ * rollups of one host.
  *
- * Bytes that were changed are refused by their checksum, and by those of the series.
+ * Corruption is detected by the value's checksum and by the checksum of each series.
  *
  * Tested by summary-values.spec.ts.
  */
@@ -11,54 +12,54 @@ import { Fault } from '@ringwatch/kernel';
 import { ByteReader } from '../chunk/byte-reader.ts';
 import { ByteWriter } from '../chunk/byte-writer.ts';
 import type { Schema } from '../schema.ts';
-import { damaged, encodeTable, TableHead } from './summary-table.ts';
+import { corrupt, encodeTable, TableHead } from './summary-table.ts';
 import type { Summary } from './summary.ts';
 
 const VERSION = 1;
 const CHECKSUM_BYTES = 4;
 const HEAD_BYTES = 5;
 const HOURS = 24;
-/** Few names are longer. */
+/** Initial buffer size for a host id. Few ids are longer. */
 const NAME_BYTES = 256;
-/** Hosts in a table, and bytes of its body if no number can be packed. */
+/** Limits per table: the number of hosts, and the body size if no number compresses. */
 const TABLE_ROWS_MAX = 512;
 const TABLE_BYTES_MAX = 1024 * 1024;
 const NUMBER_BYTES_MAX = 9;
 
 const to = new ByteWriter();
 
-/** A host's reports of a window, summarised. */
+/** The summary of one host's reports in a window. */
 export interface HostSummary {
   readonly hostId: string;
   readonly summary: Summary;
 }
 
-/** A window as it is stored. */
+/** The stored form of a window. */
 export interface WindowValues {
   readonly directory: Buffer;
-  /** Of each table of the directory, in its order. */
+  /** One body per table, in directory order. */
   readonly bodies: readonly Buffer[];
 }
 
-/** Hosts of one schema. */
+/** A table of hosts that share a schema. */
 export interface HostTable {
   readonly hostIds: readonly string[];
   readonly head: TableHead;
 }
 
 interface ListedTable extends HostTable {
-  /** Its {@link hostIds} as they are stored: to know them again in another directory. */
+  /** The encoded {@link hostIds}, used to recognize the same list in another directory. */
   readonly storedNames: Uint8Array;
 }
 
-/** What a window has. */
+/** The directory of a window: its tables and their hosts. */
 export interface Directory {
   /** See {@link encodeWindow}. */
   readonly index: number;
   readonly tables: readonly ListedTable[];
 }
 
-/** What a directory begins with, and the mark of an hour is: the version, and by which log it was made. */
+/** Encodes the header of a directory, which is also an hour's marker: the version and the source log's id. */
 export function summaryHead(log: number): Buffer {
   const head = Buffer.alloc(HEAD_BYTES);
   head.writeUInt8(VERSION, 0);
@@ -68,7 +69,7 @@ export function summaryHead(log: number): Buffer {
 
 /**
  * @param head see {@link summaryHead}.
- * @param index how far the log was known to be in them.
+ * @param index the log index up to which the summaries are known to include all reports.
  */
 export function encodeWindow(hosts: readonly HostSummary[], head: Uint8Array, index: number): WindowValues {
   const tables = tablesOf(hosts);
@@ -82,10 +83,10 @@ export function encodeWindow(hosts: readonly HostSummary[], head: Uint8Array, in
     writeNames(table.map(({ hostId }) => hostId));
     return body;
   });
-  return { directory: sealed(), bodies };
+  return { directory: withChecksum(), bodies };
 }
 
-/** Of one schema and a limited size each; hosts in the order of their names, which are alike then. */
+/** Groups hosts into size-limited tables of one schema each, sorted by id for prefix compression. */
 function tablesOf(hosts: readonly HostSummary[]): HostSummary[][] {
   const tables: HostSummary[][] = [];
   const open = new Map<string, HostSummary[]>();
@@ -103,7 +104,7 @@ function tablesOf(hosts: readonly HostSummary[]): HostSummary[][] {
   return tables;
 }
 
-/** Each name as what it has in common with the one before, and the rest. */
+/** Writes sorted names with prefix compression: the length shared with the previous name, then the suffix. */
 function writeNames(names: readonly string[]): void {
   let before: Uint8Array = new Uint8Array();
   for (const name of names) {
@@ -124,30 +125,30 @@ function writeBytes(bytes: Uint8Array): void {
   to.at += bytes.length;
 }
 
-/** What was written, with its checksum. */
-function sealed(): Buffer {
+/** Appends a checksum and returns a copy of the written bytes. */
+function withChecksum(): Buffer {
   to.reserve(CHECKSUM_BYTES);
   to.view.setUint32(to.at, crc32(to.bytes.subarray(0, to.at)), true);
   return Buffer.from(to.bytes.subarray(0, to.at + CHECKSUM_BYTES));
 }
 
-/** Reads on behind the version. @throws {Fault} as {@link decodeDirectory}. */
-function unsealed(bytes: Uint8Array): ByteReader {
+/** Verifies checksum and version, and returns a reader after the version. @throws {Fault} if invalid. */
+function verifiedReader(bytes: Uint8Array): ByteReader {
   const end = bytes.length - CHECKSUM_BYTES;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   if (end < 1 || crc32(bytes.subarray(0, end)) !== view.getUint32(end, true))
-    throw damaged('its checksum is another one');
+    throw corrupt('checksum mismatch');
   if (bytes[0] !== VERSION)
-    throw new Fault('unimplemented', `a summary of version ${bytes[0]}: version ${VERSION} is read`);
+    throw new Fault('unimplemented', `unsupported summary version ${bytes[0]} (expected ${VERSION})`);
   return new ByteReader(view, 1);
 }
 
 /**
- * @param like that of another window: where it has the same hosts, their names are not read again.
- * @throws {Fault} `data_loss` for bytes that were changed, `unimplemented` for another version.
+ * @param like the directory of another window. Host lists that are equal are reused instead of decoded.
+ * @throws {Fault} `data_loss` for corrupt bytes, `unimplemented` for an unknown version.
  */
 export function decodeDirectory(bytes: Uint8Array, like?: Directory): Directory {
-  const from = unsealed(bytes);
+  const from = verifiedReader(bytes);
   from.at = HEAD_BYTES;
   return checked(() => {
     const index = from.varint();
@@ -175,7 +176,8 @@ function readNames(from: ByteReader, bytes: Uint8Array, count: number): string[]
   for (let i = 0; i < count; i++) {
     const common = from.varint();
     const rest = from.varint();
-    if (common > length || from.at + rest > bytes.length) throw new RangeError('a name is too long');
+    if (common > length || from.at + rest > bytes.length)
+      throw new RangeError('a host id overruns the directory');
     length = common + rest;
     if (length > name.length) name = Buffer.concat([name, Buffer.allocUnsafe(length)]);
     for (let at = common; at < length; at++) name[at] = bytes[from.at++] as number;
@@ -184,7 +186,7 @@ function readNames(from: ByteReader, bytes: Uint8Array, count: number): string[]
   return names;
 }
 
-/** The hours of a UTC day that a host reported in, by their number. */
+/** A host's hourly rollups for one UTC day, keyed by hour (0 to 23). Hours without reports are omitted. */
 export type Hours = ReadonlyMap<number, Summary>;
 
 export function encodeDay(hours: Hours): Buffer {
@@ -204,10 +206,10 @@ export function encodeDay(hours: Hours): Buffer {
     writeBytes(head);
     writeBytes(body);
   }
-  return sealed();
+  return withChecksum();
 }
 
-/** Hours of one schema. */
+/** A table of hours that share a schema. */
 export interface HourTable {
   readonly hours: readonly number[];
   readonly head: TableHead;
@@ -216,7 +218,7 @@ export interface HourTable {
 
 /** @throws {Fault} as {@link decodeDirectory}. */
 export function decodeDay(bytes: Uint8Array): readonly HourTable[] {
-  const from = unsealed(bytes);
+  const from = verifiedReader(bytes);
   return checked(() => {
     const tables: HourTable[] = [];
     for (let left = from.varint(); left > 0; left--) {
@@ -224,14 +226,14 @@ export function decodeDay(bytes: Uint8Array): readonly HourTable[] {
       const hours = Array.from({ length: HOURS }, (_, hour) => hour).filter((hour) => (set >>> hour) & 1);
       const head = new TableHead(bytes, from.at);
       from.at = head.end + head.bodyBytes;
-      if (hours.length !== head.rows || from.at > bytes.length) throw new RangeError('it was cut off');
+      if (hours.length !== head.rows || from.at > bytes.length) throw new RangeError('it is truncated');
       tables.push({ hours, head, body: bytes.subarray(head.end, from.at) });
     }
     return tables;
   });
 }
 
-/** All of a day. @param schemaOf the schema of a hash. */
+/** Decodes all hours of a day. @param schemaOf looks up a schema by its hash. */
 export function hoursOf(tables: readonly HourTable[], schemaOf: (hash: string) => Schema): Hours {
   const hours = new Map<number, Summary>();
   for (const { hours: some, head, body } of tables) {
@@ -245,7 +247,7 @@ function checked<T>(read: () => T): T {
   try {
     return read();
   } catch (error) {
-    if (error instanceof RangeError) throw damaged(error.message);
+    if (error instanceof RangeError) throw corrupt(error.message);
     throw error;
   }
 }

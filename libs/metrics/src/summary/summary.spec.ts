@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { counterIncrease, counterLevel } from '../counter.ts';
 import { packValues, type Report } from '../report.ts';
 import { schemaOf } from '../schema.ts';
-import { countedFrom, countedOf, joinSummaries, STATS, summaryOf, type Summary } from './summary.ts';
+import { increaseFrom, increaseOf, joinSummaries, STATS, summaryOf, type Summary } from './summary.ts';
 
 function report(timestamp: number, metrics: Readonly<Record<string, number>>): Report {
   const schema = schemaOf(Object.keys(metrics).sort());
@@ -16,19 +16,19 @@ function statsOf(summary: Summary | undefined, key: string): number[] {
   return Array.from((summary as Summary).stats.subarray(at, at + STATS));
 }
 
-test('a gauge comes to its count, least, greatest and sum; decimals add up as decimals do', () => {
+test('a gauge is summarised as count, min, max, sum and last; decimal sums are exact', () => {
   const summary = summaryOf([0.1, 0.2, 0.7, Number.NaN].map((load1, i) => report(i, { load1 })));
   expect(summary?.reports).toBe(4);
   expect(statsOf(summary, 'load1')).toEqual([3, 0.1, 0.7, 1, 0.7]);
 });
 
-test('a counter comes to its count, first and last value, and what restarts took', () => {
+test('a counter is summarised as count, first, level, reset correction and last', () => {
   const summary = summaryOf([100, 110, 5, 25].map((n_total, i) => report(i, { n_total })));
   expect(statsOf(summary, 'n_total')).toEqual([4, 100, 25, 110, 25]);
-  expect(countedOf((summary as Summary).stats, 0)).toBe(35);
+  expect(increaseOf((summary as Summary).stats, 0)).toBe(35);
 });
 
-test('metrics come and go', () => {
+test('a summary covers metrics that appear in only some reports', () => {
   const summary = summaryOf([report(0, { a: 1 }), report(1, { b: 2, c_total: 3 }), report(2, { a: 4 })]);
   expect(summary?.schema.keys).toEqual(['a', 'b', 'c_total']);
   expect(statsOf(summary, 'a')).toEqual([2, 1, 4, 5, 4]);
@@ -37,17 +37,17 @@ test('metrics come and go', () => {
   expect(summaryOf([])).toBeUndefined();
 });
 
-test('a counter that falls a little, then restarts, never counts below zero', () => {
+test('a counter that dips and then resets never has a negative increase', () => {
   const spans = [[1_000], [900, 0, 5]].map(
     (readings) => summaryOf(readings.map((n_total, i) => report(i, { n_total }))) as Summary,
   );
   const joined = spans.reduce(joinSummaries);
-  expect(countedOf(joined.stats, 0)).toBe(5);
-  expect(countedFrom(1_000, (spans[1] as Summary).stats, 0)).toEqual({ counted: 5, level: 5 });
+  expect(increaseOf(joined.stats, 0)).toBe(5);
+  expect(increaseFrom(1_000, (spans[1] as Summary).stats, 0)).toEqual({ counted: 5, level: 5 });
 });
 
-describe('spans that are joined', () => {
-  /** A counter that sometimes restarts, and one in a hundred times falls by very little. */
+describe('merged summaries', () => {
+  /** Generates a counter that sometimes resets and dips slightly in 1% of readings. */
   function readings(random: SeededRandom, count: number): number[] {
     let level = Math.floor(random.next() * 1_000);
     return Array.from({ length: count }, () => {
@@ -57,7 +57,7 @@ describe('spans that are joined', () => {
     });
   }
 
-  test('come to what their reports together do', () => {
+  test('equal the summary of all their reports', () => {
     const random = new SeededRandom(7);
     for (let run = 0; run < 200; run++) {
       const counts = readings(random, 60);
@@ -74,9 +74,9 @@ describe('spans that are joined', () => {
         level = counterLevel(level, reading);
       }
       const at = whole.schema.keys.indexOf('n_total') * STATS;
-      expect(countedOf(whole.stats, at)).toBe(counted);
-      // A restart right after a small fall is off by that fall.
-      expect(Math.abs(countedOf(joined.stats, at) - counted)).toBeLessThanOrEqual(3);
+      expect(increaseOf(whole.stats, at)).toBe(counted);
+      // A reset directly after a dip causes an error of the size of that dip.
+      expect(Math.abs(increaseOf(joined.stats, at) - counted)).toBeLessThanOrEqual(3);
     }
   });
 });

@@ -1,13 +1,13 @@
 /**
- * What many values of a series come to, in five numbers: enough for its average, least, greatest and last
- * value, and for what it counted, over that span of time and over several such spans.
+ * A summary reduces a series over a time span to five numbers. They are sufficient to compute avg, min, max,
+ * last and increase, for that span or for several consecutive spans.
  *
- *     of a gauge      count, least, greatest, sum, last
- *     of a counter    count, first, level after the last (counter.ts), lost at restarts, last
+ *     gauge      count, min, max, sum, last
+ *     counter    count, first, level after the last value (counter.ts), reset correction, last
  *
- * 1. What a counter counted is `level - first + lost`.
- * 2. Spans join in the order of time, and come to what their values together do: but for floating-point
- *    error, and counters that fall by so much without a restart that several falls look like one.
+ * 1. The increase of a counter is `level - first + reset correction`.
+ * 2. Merging spans in time order gives the summary of all their values. The exceptions are floating-point
+ *    error, and counters whose consecutive dips add up to the size of a reset.
  *
  * Tested by summary.spec.ts.
  */
@@ -16,34 +16,34 @@ import type { Report } from '../report.ts';
 import { schemaOf, type Schema } from '../schema.ts';
 import { isCounter } from '../series-key.ts';
 
-/** Numbers of a series. */
+/** Number of statistics per series. */
 export const STATS = 5;
 
-/** What the reports of one host in a span of time come to. */
+/** The summary of one host's reports over a time span. */
 export interface Summary {
   readonly schema: Schema;
   readonly reports: number;
-  /** {@link STATS} numbers for each key of the schema; of one without a value 0 and NaNs. */
+  /** {@link STATS} numbers per key of the schema. A key without values has count 0, followed by NaNs. */
   readonly stats: Float64Array;
 }
 
-/** What some series of hosts with one schema came to in a window. */
+/** The window summaries of selected series, for hosts that share a schema. */
 export interface SummarisedHosts {
   readonly hostIds: readonly string[];
-  /** Up to here the log was looked at. */
+  /** The log index up to which reports are included. */
   readonly index: number;
   readonly keys: readonly string[];
-  /** For each key {@link STATS} numbers of each host. */
+  /** One array per key, with {@link STATS} numbers per host. */
   readonly stats: readonly Float64Array[];
 }
 
-/** What some series of a host came to in an hour. */
+/** The hourly rollup of selected series of one host. */
 export interface SummarisedHour extends Summary {
-  /** Unix seconds. */
+  /** Start of the hour, in Unix seconds. */
   readonly start: number;
 }
 
-/** Which keys of a schema are counters. */
+/** Caches which keys of a schema are counters. */
 const counters = new WeakMap<Schema, readonly boolean[]>();
 
 export function countersOf(schema: Schema): readonly boolean[] {
@@ -54,21 +54,21 @@ export function countersOf(schema: Schema): readonly boolean[] {
   return found;
 }
 
-/** Reports of a host, in the order of time, none of them twice; undefined when there are none. */
+/** Summarises one host's reports, which must be distinct and sorted by time. Undefined if there are none. */
 export function summaryOf(reports: readonly Report[]): Summary | undefined {
   let whole: Summary | undefined;
   for (let from = 0; from < reports.length;) {
     const { schema } = reports[from] as Report;
     let end = from + 1;
     while (reports[end]?.schema.hash === schema.hash) end++;
-    const part = summaryOfAlike(reports, from, end);
+    const part = summaryOfSameSchema(reports, from, end);
     whole = whole === undefined ? part : joinSummaries(whole, part);
     from = end;
   }
   return whole;
 }
 
-function summaryOfAlike(reports: readonly Report[], from: number, end: number): Summary {
+function summaryOfSameSchema(reports: readonly Report[], from: number, end: number): Summary {
   const { schema } = reports[from] as Report;
   const areCounters = countersOf(schema);
   const stats = new Float64Array(schema.keys.length * STATS);
@@ -76,10 +76,10 @@ function summaryOfAlike(reports: readonly Report[], from: number, end: number): 
   for (let row = from; row < end; row++) {
     const { values } = reports[row] as Report;
     for (let key = 0; key < areCounters.length; key++) {
-      const value = values.readDoubleLE(key * 8) + 0; // There is no -0.
+      const value = values.readDoubleLE(key * 8) + 0; // Adding 0 turns -0 into 0.
       if (Number.isNaN(value)) continue;
-      if (areCounters[key] === true) count(stats, key * STATS, value);
-      else measure(stats, key * STATS, value);
+      if (areCounters[key] === true) addCounterValue(stats, key * STATS, value);
+      else addGaugeValue(stats, key * STATS, value);
     }
   }
   for (let key = 0; key < areCounters.length; key++)
@@ -87,7 +87,7 @@ function summaryOfAlike(reports: readonly Report[], from: number, end: number): 
   return { schema, reports: end - from, stats };
 }
 
-function measure(stats: Float64Array, at: number, value: number): void {
+function addGaugeValue(stats: Float64Array, at: number, value: number): void {
   if (stats[at] === 0) stats.fill(value, at + 1, at + STATS);
   else {
     if (value < (stats[at + 1] as number)) stats[at + 1] = value;
@@ -98,7 +98,7 @@ function measure(stats: Float64Array, at: number, value: number): void {
   stats[at] = (stats[at] as number) + 1;
 }
 
-function count(stats: Float64Array, at: number, value: number): void {
+function addCounterValue(stats: Float64Array, at: number, value: number): void {
   const level = stats[at + 2] as number;
   if (stats[at] === 0) {
     stats[at + 1] = value;
@@ -107,20 +107,20 @@ function count(stats: Float64Array, at: number, value: number): void {
   } else {
     const next = counterLevel(level, value);
     stats[at + 2] = next;
-    if (next < level) stats[at + 3] = (stats[at + 3] as number) + lostBy(level, next);
+    if (next < level) stats[at + 3] = (stats[at + 3] as number) + resetCorrection(level, next);
   }
   stats[at + 4] = value;
   stats[at] = (stats[at] as number) + 1;
 }
 
-/** What a restart takes from `last - first` although it was counted. */
-function lostBy(level: number, next: number): number {
+/** Returns the correction that a reset adds to `last - first` to give the true increase. */
+function resetCorrection(level: number, next: number): number {
   return level - next + counterIncrease(level, next);
 }
 
 /**
- * A sum has the error of its additions. Of all numbers within it the one with the fewest decimals is as good,
- * and takes less.
+ * Rounds a sum to the fewest decimals within its floating-point error bound. The result is as accurate and
+ * compresses better.
  */
 function roundSum(stats: Float64Array, at: number): void {
   const sum = stats[at + 3] as number;
@@ -134,7 +134,7 @@ function roundSum(stats: Float64Array, at: number): void {
   }
 }
 
-/** `one`, and `next` after it, as one span. */
+/** Merges `one` with `next`, the summary of the following span. */
 export function joinSummaries(one: Summary, next: Summary): Summary {
   const reports = one.reports + next.reports;
   if (one.schema.hash === next.schema.hash) {
@@ -145,22 +145,22 @@ export function joinSummaries(one: Summary, next: Summary): Summary {
     return { schema: one.schema, reports, stats };
   }
   const schema = schemaOf([...new Set([...one.schema.keys, ...next.schema.keys])].sort());
-  return joinSummaries({ ...spread(one, schema), reports: one.reports }, spread(next, schema));
+  return joinSummaries({ ...widen(one, schema), reports: one.reports }, widen(next, schema));
 }
 
-/** The same with more keys. */
-function spread({ schema, stats, reports }: Summary, wider: Schema): Summary {
-  const places = new Map(schema.keys.map((key, at) => [key, at * STATS]));
+/** Widens a summary to a schema with more keys. */
+function widen({ schema, stats, reports }: Summary, wider: Schema): Summary {
+  const offsets = new Map(schema.keys.map((key, at) => [key, at * STATS]));
   const wide = new Float64Array(wider.keys.length * STATS);
   for (const [at, key] of wider.keys.entries()) {
-    const from = places.get(key);
+    const from = offsets.get(key);
     if (from === undefined) wide.fill(Number.NaN, at * STATS + 1, (at + 1) * STATS);
     else wide.set(stats.subarray(from, from + STATS), at * STATS);
   }
   return { schema: wider, stats: wide, reports };
 }
 
-/** Adds the numbers of a later span, at `nextAt` of `next`, to those at `at`. */
+/** Merges the statistics of a later span (`next` at `nextAt`) into `stats` at `at`. */
 export function joinStats(
   stats: Float64Array,
   at: number,
@@ -179,11 +179,12 @@ export function joinStats(
     const level = stats[at + 2] as number;
     const start = counterLevel(level, next[nextAt + 1] as number);
     const lost = next[nextAt + 3] as number;
-    // Where it fell a little, it only counts on from its level, and loses that much at a restart.
+    // After a dip, the counter continues from its previous level, and a reset loses at least that level.
     const isBehind = lost === 0 && (next[nextAt + 2] as number) < start;
     stats[at + 2] = isBehind ? start : (next[nextAt + 2] as number);
     const lostThen = lost === 0 ? 0 : Math.max(lost, start);
-    stats[at + 3] = (stats[at + 3] as number) + lostThen + (start < level ? lostBy(level, start) : 0);
+    stats[at + 3] =
+      (stats[at + 3] as number) + lostThen + (start < level ? resetCorrection(level, start) : 0);
     return;
   }
   stats[at + 1] = Math.min(stats[at + 1] as number, next[nextAt + 1] as number);
@@ -192,18 +193,18 @@ export function joinStats(
   roundSum(stats, at);
 }
 
-/** What a counter counted since its first value; NaN without any. */
-export function countedOf(stats: Float64Array, at: number): number {
+/** Returns a counter's increase since its first value, or NaN if it has no values. */
+export function increaseOf(stats: Float64Array, at: number): number {
   return (stats[at + 2] as number) - (stats[at + 1] as number) + (stats[at + 3] as number);
 }
 
-/** What a counter at `level` counted in a span that follows, and its level then. */
-export function countedFrom(
+/** Returns the increase of a counter over a span, starting from `level`, and its level after the span. */
+export function increaseFrom(
   level: number,
   stats: Float64Array,
   at: number,
 ): { readonly counted: number; readonly level: number } {
   const both = Float64Array.of(1, level, level, 0, level);
   joinStats(both, 0, stats, at, true);
-  return { counted: countedOf(both, 0), level: both[2] as number };
+  return { counted: increaseOf(both, 0), level: both[2] as number };
 }

@@ -1,20 +1,20 @@
-/** Reports of one host in a message: as chunks, beside the schemas that these need. */
+/** Encodes one host's reports for a response, as chunks together with their schemas. */
 import { Fault } from '@ringwatch/kernel';
 import { LIMITS_CEILING } from '../limits.ts';
 import type { Report } from '../report.ts';
 import { SchemaTable, type Schema } from '../schema.ts';
-import { answeredReports, resolveSchemas, toWire, type WireReports, type WireSchema } from '../wire.ts';
+import { reportsOfResponse, resolveSchemas, toWire, type WireReports, type WireSchema } from '../wire.ts';
 import { openChunk, unpackReports } from './unpack-chunk.ts';
 import { rowsMaxOf } from './chunk-table.ts';
 import { encodeChunk } from './write-chunk.ts';
 
-export interface PackedAnswer {
+export interface PackedResponse {
   readonly schemas: readonly WireSchema[];
   readonly chunks: readonly Buffer[];
 }
 
-/** @param reports of one host, ascending in time. */
-export function packAnswer(reports: readonly Report[]): PackedAnswer {
+/** @param reports the reports of one host, sorted by time. */
+export function packResponse(reports: readonly Report[]): PackedResponse {
   const chunks: Buffer[] = [];
   /** The first report of each chunk. */
   const firsts: Report[] = [];
@@ -31,19 +31,19 @@ export function packAnswer(reports: readonly Report[]): PackedAnswer {
 }
 
 /**
- * The reports of an answer that was to be packed; an earlier release sends them as they are.
- * @throws {Fault} `data_loss` when it cannot be read.
+ * Decodes the response to a request for packed reports. Earlier releases respond with plain reports.
+ * @throws {Fault} `data_loss` if the response is corrupt.
  */
-export function unpackAnswer(hostId: string, answer: PackedAnswer & WireReports): Report[] {
-  const { schemas, chunks } = answer;
-  if (chunks.length === 0) return answeredReports(answer);
+export function unpackResponse(hostId: string, response: PackedResponse & WireReports): Report[] {
+  const { schemas, chunks } = response;
+  if (chunks.length === 0) return reportsOfResponse(response);
   const resolved = resolveSchemas(schemas, new SchemaTable(), LIMITS_CEILING);
   const byHash = new Map<string, Schema>();
   for (const schema of resolved) if (!(schema instanceof Fault)) byHash.set(schema.hash, schema);
   return chunks.flatMap((bytes) => {
     const chunk = openChunk(bytes);
     const schema = byHash.get(chunk.schemaHash);
-    if (schema === undefined) throw new Fault('data_loss', 'an answer lacks the schema of its reports');
+    if (schema === undefined) throw new Fault('data_loss', 'the response is missing the schema of a chunk');
     return unpackReports(hostId, chunk, schema);
   });
 }
