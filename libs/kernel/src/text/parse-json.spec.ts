@@ -1,0 +1,138 @@
+import fc from 'fast-check';
+import { afterEach, describe, expect, test, vi } from 'vitest';
+import { Fault } from '../fault.ts';
+import { DEFAULT_JSON_LIMITS, findExceededLimit } from './json-limits.ts';
+import { findSyntaxError } from './json-syntax.ts';
+import { parseJson, parseJsonLines } from './parse-json.ts';
+
+const source = 'the body';
+
+afterEach(() => void vi.restoreAllMocks());
+
+test.each([
+  ['{\n  "a": 1,\n}', 'line 2, column 9: remove the trailing comma before "}"'],
+  ['[1,\r\n2,]', 'line 2, column 2: remove the trailing comma before "]"'],
+  ['{"a":1 "b":2}', 'line 1, column 8: expected "," or "}"'],
+  ["{'a':1}", 'straight double quotes'],
+  ['{“a”:1}', 'straight double quotes'],
+  ['// note\n{}', 'JSON has no comments'],
+  ['{"a":NaN}', 'column 6: expected a value (JSON has no NaN or Infinity)'],
+  ['{"a":"C:\\dir"}', 'column 9: invalid escape'],
+  ['{"a":', 'but the text ends'],
+  ['{}\n{}', 'line 2, column 1: a second value'],
+  [' ', 'it is empty'],
+  ['[{"a":{"__proto__":1}}]', 'reserved key __proto__'],
+  ['{"\\u005f_proto__":1}', 'reserved key __proto__'],
+])('%j is refused: %s', (text, message) => {
+  expect(() => parseJson(text, { source })).toThrow(message);
+});
+
+test('an error does not quote the input', () => {
+  expect(() => parseJson('{"key": s3cret}', { source })).toThrow(/column 9: expected a value$/);
+});
+
+test.each([
+  ['too_many_items', `[${'{},'.repeat(2_700_000)}{}]`],
+  ['too_many_items', `[${'0,'.repeat(200_000)}0]`],
+  ['too_deep', '['.repeat(8_000_000)],
+  ['too_deep', '{"a":'.repeat(1_000_000)],
+])('an oversized text is refused as %s without parsing', (reason, text) => {
+  const parse = vi.spyOn(JSON, 'parse');
+  expect(() => parseJson(text, { source })).toThrow(expect.objectContaining({ reason }));
+  expect(() => parseJsonLines(text, { source })).toThrow(expect.objectContaining({ reason }));
+  expect(parse).not.toHaveBeenCalled();
+});
+
+test('NDJSON may have blank lines, any line ending and the BOM of a concatenated file', () => {
+  expect(parseJsonLines('1\r\n\r\n {"a":"\u2028"} \r\uFEFF[]\n', { source })).toEqual([
+    1,
+    { a: '\u2028' },
+    [],
+  ]);
+  expect(() => parseJsonLines('1\n\n {"a":}\n', { source })).toThrow('line 3, column 7');
+  expect(() => parseJsonLines('\n', { source })).toThrow('is empty');
+});
+
+test('the record limit applies to a top-level array and to NDJSON lines', () => {
+  const records = { max: 2, fault: () => new Fault('invalid_argument', 'too many records') };
+  const options = { source, limits: { ...DEFAULT_JSON_LIMITS, records } };
+  expect(parseJson('[[1,2,3],2]', options)).toHaveLength(2);
+  expect(parseJson('{"a":1,"b":2,"c":3}', options)).toHaveProperty('c');
+  expect(() => parseJson('[1,2,3]', options)).toThrow('too many records');
+  expect(() => parseJsonLines('1\n2\n3', options)).toThrow('too many records');
+});
+
+describe('fuzzing against JSON.parse', () => {
+  const RUNS = { seed: 20_260_131, numRuns: 4_000 };
+  const tricky = fc.string({ unit: fc.constantFrom(...'"\\[]{},: a\n'.split('')), maxLength: 5 });
+  const validText = fc
+    .tuple(
+      fc.oneof(
+        fc.jsonValue({ maxDepth: 3 }),
+        fc.array(fc.dictionary(tricky, fc.oneof(tricky, fc.array(tricky)))),
+      ),
+      fc.constantFrom('', '\t'),
+    )
+    .map(([value, indent]) => JSON.stringify(value, undefined, indent).replaceAll(/\[\]$/gm, '[ ]'));
+  const insertion = fc.constantFrom('', '\\u12', 'null', ...'"\\[]{},:0-+.eE \n\t\f\0\u00A0'.split(''));
+  const mutatedText = fc.tuple(validText, fc.nat(), fc.nat(2), insertion).map(([text, at, cut, inserted]) => {
+    const offset = at % (text.length + 1);
+    return text.slice(0, offset) + inserted + text.slice(offset + cut);
+  });
+
+  function isJson(text: string): boolean {
+    try {
+      JSON.parse(text);
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
+  /** The smallest limits that admit `value`. */
+  function measure(value: unknown): Record<'depthMax' | 'itemsMax' | 'containersMax' | 'lengthMax', number> {
+    if (typeof value !== 'object' || value === null)
+      return { depthMax: 0, itemsMax: 0, containersMax: 0, lengthMax: 0 };
+    const children = Object.values(value).map(measure);
+    return {
+      depthMax: 1 + Math.max(0, ...children.map((child) => child.depthMax)),
+      itemsMax: children.reduce((sum, child) => sum + 1 + child.itemsMax, 0),
+      containersMax: children.reduce((sum, child) => sum + child.containersMax, 1),
+      lengthMax: Math.max(children.length, ...children.map((child) => child.lengthMax)),
+    };
+  }
+
+  const syntaxFails = (scan: typeof findSyntaxError): boolean =>
+    fc.check(
+      fc.property(mutatedText, (text) => (scan(text) === undefined) === isJson(text)),
+      RUNS,
+    ).failed;
+
+  const limitsFail = (scan: typeof findExceededLimit): boolean =>
+    fc.check(
+      fc.property(validText, (text) => {
+        const exact = measure(JSON.parse(text));
+        const isTight = ([limit, max]: [string, number]): boolean =>
+          max === 0 || scan(text, { ...exact, [limit]: max - 1 })?.limit === limit;
+        return scan(text, exact) === undefined && Object.entries(exact).every(isTight);
+      }),
+      RUNS,
+    ).failed;
+
+  test(`the syntax scanner accepts exactly the valid texts (seed ${RUNS.seed})`, { timeout: 60_000 }, () => {
+    expect(syntaxFails(findSyntaxError)).toBe(false);
+  });
+
+  test(`the limit scanner counts exactly (seed ${RUNS.seed})`, { timeout: 60_000 }, () => {
+    expect(limitsFail(findExceededLimit)).toBe(false);
+  });
+
+  test('the fuzzers find planted bugs', { timeout: 60_000 }, () => {
+    const allowsTrailingComma = (text: string) => findSyntaxError(text.replace(/,\s*\]/, ']'));
+    const allowsFormFeed = (text: string) => findSyntaxError(text.replaceAll('\f', ' '));
+    expect([allowsTrailingComma, allowsFormFeed].map(syntaxFails)).toEqual([true, true]);
+    // The first bug ignores escapes. The second misreads a string that ends in a backslash.
+    expect(limitsFail((text, limits) => findExceededLimit(text.replaceAll('\\', '/'), limits))).toBe(true);
+    expect(limitsFail((text, limits) => findExceededLimit(text.replaceAll('\\"', '\\/'), limits))).toBe(true);
+  });
+});
