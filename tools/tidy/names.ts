@@ -16,7 +16,7 @@ const KIND_NAMES = new Set([
 ]);
 const KEBAB = /^[a-z0-9]+(-[a-z0-9]+)*(\.[a-z0-9]+(-[a-z0-9]+)*)*$/;
 /** Folders whose name or content a tool decides. */
-const FOREIGN = /^(\.github|\.ci|\.nx)(\/|$)|\/(gen|testdata|proto)(\/|$)/;
+const FOREIGN = /^(\.github|\.ci|\.nx)(\/|$)|\/(gen|testdata|proto|releases)(\/|$)/;
 
 export function* names(workspace: Workspace): Generator<Finding> {
   const children = new Map<string, Set<string>>();

@@ -1,0 +1,27 @@
+import { join } from 'node:path';
+import { beforeAll, describe, expect, test } from 'vitest';
+import type { Break } from './break.ts';
+import { checkExports } from './check-exports.ts';
+import { checkProtobuf, PROTO_FOLDER } from './protobuf.ts';
+import { CHECKOUT, readReleases } from './release.ts';
+
+const COMPILE_TIMEOUT_MS = 300_000;
+const releases = readReleases();
+let breaks: Break[][];
+
+beforeAll(() => {
+  breaks = checkExports(
+    CHECKOUT,
+    releases.map(({ exports }) => exports),
+  );
+}, COMPILE_TIMEOUT_MS);
+
+describe.each(releases)('release $name', (release) => {
+  test('every export keeps a compatible signature', () => {
+    expect(breaks[releases.indexOf(release)]).toEqual([]);
+  });
+
+  test('the protobuf definitions have no breaking change', () => {
+    expect(checkProtobuf(release.protoFolder, join(CHECKOUT, PROTO_FOLDER))).toEqual([]);
+  });
+});

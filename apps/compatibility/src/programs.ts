@@ -1,0 +1,55 @@
+/** Locates and starts the bundled apps of a checkout. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+
+export const APPS = ['broker', 'config-sync', 'visualization-gateway', 'agent'] as const;
+export type App = (typeof APPS)[number];
+
+const LIFETIME_MAX_MS = 180_000;
+/** Keeps the broker from preallocating large log segments. */
+const LOG_BYTES_MAX = 64 * 1024 * 1024;
+
+export interface RunningApp {
+  /** Base URL of the HTTP listener. */
+  readonly http: string;
+  /** `host:port` of the gRPC listener, if the app has one. */
+  readonly grpc: string | undefined;
+  stop(): Promise<void>;
+}
+
+export function bundleOf(checkout: string, app: App | 'cli'): string {
+  return join(checkout, 'apps', app, 'bundle/main.js');
+}
+
+/** Starts an app on free ports, with its data below `folder`, and waits until it listens. */
+export async function startApp(checkout: string, app: App, folder: string, broker = ''): Promise<RunningApp> {
+  const flags = {
+    broker: ['--grpc-port', '0', '--log-bytes-max', String(LOG_BYTES_MAX)],
+    'config-sync': ['--grpc-port', '0'],
+    'visualization-gateway': ['--brokers', broker],
+    agent: ['--brokers', broker],
+  }[app];
+  const child = spawn(process.execPath, [bundleOf(checkout, app), '--http-port', '0', ...flags], {
+    cwd: folder,
+    // Releases without these listeners ignore the variables, but would refuse the flags.
+    env: app === 'broker' ? { RINGWATCH_CLUSTER_PORT: '0', RINGWATCH_RAFT_PORT: '0' } : {},
+    stdio: ['ignore', 'pipe', 'inherit'],
+    timeout: LIFETIME_MAX_MS,
+    killSignal: 'SIGKILL',
+  });
+  const exited = once(child, 'exit');
+  const stop = async (): Promise<void> => {
+    child.kill('SIGKILL');
+    await exited;
+  };
+  const log: string[] = [];
+  for await (const line of createInterface(child.stdout)) {
+    log.push(line);
+    if (!line.includes('"msg":"listening"')) continue;
+    const { http, grpc } = JSON.parse(line) as { http: string; grpc?: string };
+    return { http, grpc, stop };
+  }
+  throw new Error(`${app} exited before it listened:\n${log.join('\n')}`);
+}

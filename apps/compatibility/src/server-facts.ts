@@ -1,0 +1,66 @@
+/** Starts each app of a checkout once, and reads its HTTP API and its metrics. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { openApiFacts, responseFacts, type OpenApiDocument } from './http-facts.ts';
+import { declaredMetricFacts, scrapeFacts } from './metric-facts.ts';
+import { APPS, startApp, type App, type RunningApp } from './programs.ts';
+
+const READY_TIMEOUT_MS = 60_000;
+const POLL_INTERVAL_MS = 100;
+/** Routes that the OpenAPI documents need not describe. */
+const PLAIN_ROUTES = ['/healthz', '/readyz', '/metrics', '/api/v1/openapi.json', '/api/v1/status'];
+
+export async function readServerFacts(checkout: string): Promise<{ http: string[]; metrics: string[] }> {
+  const folder = mkdtempSync(join(tmpdir(), 'ringwatch-surface-'));
+  const running = new Map<App, RunningApp>();
+  const http: string[] = [];
+  const metrics = declaredMetricFacts(checkout);
+  try {
+    for (const app of APPS) {
+      const server = await startApp(checkout, app, folder, running.get('broker')?.grpc);
+      running.set(app, server);
+      await waitUntilReady(app, server.http);
+      if (app === 'broker') http.push(...(await ingestFacts(server.http)));
+      for (const path of PLAIN_ROUTES) {
+        const response = await fetch(server.http + path);
+        const text = await response.text();
+        if (response.status === 404) continue;
+        http.push(`${app} GET ${path}`);
+        if (path === '/metrics') metrics.push(...scrapeFacts(app, text));
+        if (path.endsWith('.json')) http.push(...openApiFacts(app, JSON.parse(text) as OpenApiDocument));
+      }
+    }
+    return { http, metrics };
+  } finally {
+    await Promise.all(Array.from(running.values(), (server) => server.stop()));
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+async function waitUntilReady(app: App, url: string): Promise<void> {
+  const deadlineMs = Date.now() + READY_TIMEOUT_MS;
+  for (;;) {
+    const response = await fetch(`${url}/readyz`);
+    const text = await response.text();
+    if (response.ok) return;
+    if (Date.now() > deadlineMs) throw new Error(`${app} is not ready after ${READY_TIMEOUT_MS} ms: ${text}`);
+    await delay(POLL_INTERVAL_MS);
+  }
+}
+
+/** The fields of actual responses, because the broker of release 529322a has no OpenAPI document. */
+async function ingestFacts(url: string): Promise<string[]> {
+  const report = { hostId: 'web-1', timestamp: Math.floor(Date.now() / 1_000), metrics: { load1: 1 } };
+  const ingest = await fetch(`${url}/api/v1/reports`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify([report, { ...report, hostId: '' }]),
+  });
+  const status = await fetch(`${url}/api/v1/status`);
+  return [
+    ...responseFacts(`broker POST /api/v1/reports ${ingest.status}`, await ingest.json()),
+    ...responseFacts(`broker GET /api/v1/status ${status.status}`, await status.json()),
+  ];
+}
