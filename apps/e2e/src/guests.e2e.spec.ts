@@ -205,8 +205,8 @@ test('Prometheus scrapes brokers with the snippet of docs/security/tokens-and-ro
       },
     );
   const scraped = { status: 200, body: expect.stringContaining('# TYPE ringwatch_') as unknown };
-  expect(await scrape('metrics')).toEqual([scraped, scraped]);
-  expect(await scrape('read')).toMatchObject([{ status: 403 }, { status: 403 }]);
+  expect(await scrape('metrics')).toEqual([scraped, scraped, scraped]);
+  expect(await scrape('read')).toMatchObject([{ status: 403 }, { status: 403 }, { status: 403 }]);
 });
 
 test('an agent reports with a token, for its own hosts alone, until that is revoked', async () => {

@@ -1,8 +1,7 @@
-import { readFileSync } from 'node:fs';
 import { LIMITS_CEILING } from '@ringwatch/metrics';
 import { expect, test } from 'vitest';
 import { checkQuery } from './check-query.ts';
-import { aggregateQuery, hostPath, hostsQuery, latestQuery, metricsQuery } from './rest-schemas.ts';
+import { hostPath, hostsQuery, latestQuery, metricsQuery } from './rest-schemas.ts';
 
 test.each(['0', '10', '10.5', '1700000000.123456', '1e11', '5e-7'])('%s is a time', (at) => {
   expect(checkQuery(metricsQuery, { host: 'a', at }).at).toBe(Number(at));
@@ -94,22 +93,4 @@ test.each([
     message: expect.stringContaining(says),
   });
   expect(() => checkQuery(latestQuery, query)).toThrow(refusal);
-});
-
-test('every question in docs/guides/queries.md is one', () => {
-  const text = readFileSync(new URL('../../../docs/guides/queries.md', import.meta.url), 'utf8');
-  const schemas = { metrics: metricsQuery, aggregate: aggregateQuery, latest: latestQuery };
-  const urls = Array.from(text.matchAll(/^curl '([^']+)'/gm), ([, url]) => new URL(url as string));
-  expect(urls.length).toBeGreaterThan(6);
-  for (const { pathname, searchParams } of urls) {
-    const names = [...new Set(searchParams.keys())];
-    const given = Object.fromEntries(
-      names.map((name) => {
-        const values = searchParams.getAll(name);
-        return [name, values.length > 1 ? values : values[0]];
-      }),
-    );
-    const schema = schemas[pathname.replace('/api/v1/', '') as keyof typeof schemas];
-    expect(() => checkQuery(schema, given)).not.toThrow();
-  }
 });

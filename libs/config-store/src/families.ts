@@ -65,7 +65,9 @@ export const brokerSettings = z
       .min(100)
       .max(HOUR_MS)
       .optional()
-      .describe('Interval in which hosts report unless they say otherwise, milliseconds'),
+      .describe(
+        'Report interval announced to live clients, milliseconds; affects neither agents nor host status',
+      ),
     limits: limits.partial().optional().describe('Limits of ingest that differ from the defaults'),
   })
   .meta({ examples: [{ rawRetentionMs: 900_000, intervalMs: 1_000, limits: { metricsPerReportMax: 500 } }] });
