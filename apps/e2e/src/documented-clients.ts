@@ -72,7 +72,9 @@ export function askAsGrafana(path: string, running: Files, files: Files): Promis
 
 /** The block of YAML whose first line ends in `# for PROGRAM`. */
 function snippetOf(program: string): unknown {
-  const block = new RegExp(`\`\`\`yaml\\n(.* # for ${program}\\n[^\`]*)`).exec(readFileSync(DOCUMENT, 'utf8'));
+  const block = new RegExp(`\`\`\`yaml\\n(.* # for ${program}\\n[^\`]*)`).exec(
+    readFileSync(DOCUMENT, 'utf8'),
+  );
   if (block?.[1] === undefined)
     throw new Error(`docs/security/tokens-and-roles.md has no snippet of ${program}`);
   return parse(block[1]);
