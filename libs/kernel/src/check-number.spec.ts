@@ -9,27 +9,27 @@ const refused = (pattern: string) =>
   });
 
 test.each([NaN, Infinity, -Infinity, 1.5, 2 ** 53, '2', '', null, undefined, true, {}, [], 1n])(
-  'an integer is not %s',
+  'checkInteger rejects %s',
   (value) => {
     expect(() => checkInteger('countMax', value as number)).toThrow(refused('countMax is not an integer: '));
   },
 );
 
-test.each([NaN, Infinity, '2', null, undefined, true, new Date(0), 1n])('a number is not %s', (value) => {
+test.each([NaN, Infinity, '2', null, undefined, true, new Date(0), 1n])('checkNumber rejects %s', (value) => {
   expect(() => checkNumber('weight', value as number)).toThrow(refused('weight is not a finite number: '));
 });
 
-test('a range holds its ends and nothing beyond', () => {
+test('a range is inclusive at both ends', () => {
   for (const value of [1, 5]) expect(checkInteger('count', value, { min: 1, max: 5 })).toBe(value);
   for (const value of [0, 6, -1]) {
     expect(() => checkInteger('count', value, { min: 1, max: 5 })).toThrow(
-      refused(`count is ${value}, not in 1..5`),
+      refused(`count is ${value}, outside the range 1..5`),
     );
   }
   expect(checkNumber('share', 0.5, { max: 1 })).toBe(0.5);
 });
 
-test('options that are absent keep their defaults; each that is given is checked', () => {
+test('undefined options are skipped, and all other options are checked', () => {
   const ranges = { waitMs: { min: 1 }, countMax: {} };
   expect(checkIntegers({}, ranges)).toEqual({});
   expect(checkIntegers({ waitMs: undefined, countMax: 3 }, ranges)).toEqual({

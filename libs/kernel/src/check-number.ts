@@ -1,6 +1,6 @@
 /**
- * Numbers that callers hand in: options and arguments. TypeScript does not see what comes from JSON, from the
- * environment or from plain JavaScript, and NaN passes every type, so each is checked where it enters.
+ * Run-time validation of numeric options and arguments. Types do not cover values from JSON, the environment
+ * or plain JavaScript, and NaN is a valid `number`, so each value is checked at the API boundary.
  */
 import { Fault } from './fault.ts';
 
@@ -12,25 +12,25 @@ export interface NumberRange {
 }
 
 /**
- * `value`, when it is an integer in the range.
- * @param name what the caller knows it by: `waitMs`.
+ * Returns `value` if it is an integer within the range.
+ * @param name the option's name for the error message, such as `waitMs`.
  * @throws {Fault} `invalid_argument`, reason `number_out_of_range`.
  */
 export function checkInteger(name: string, value: number, range: NumberRange = {}): number {
   if (Number.isSafeInteger(value)) return checkNumber(name, value, range);
-  throw refused(`${name} is not an integer: ${shown(value)}`);
+  throw outOfRange(`${name} is not an integer: ${describe(value)}`);
 }
 
-/** As {@link checkInteger}, with fractions. */
+/** Like {@link checkInteger}, but allows fractions. */
 export function checkNumber(name: string, value: number, range: NumberRange = {}): number {
   const { min = 0, max = Number.MAX_SAFE_INTEGER } = range;
-  if (!Number.isFinite(value)) throw refused(`${name} is not a finite number: ${shown(value)}`);
-  if (value < min || value > max) throw refused(`${name} is ${value}, not in ${min}..${max}`);
+  if (!Number.isFinite(value)) throw outOfRange(`${name} is not a finite number: ${describe(value)}`);
+  if (value < min || value > max) throw outOfRange(`${name} is ${value}, outside the range ${min}..${max}`);
   return value;
 }
 
 /**
- * The options of a call, when each that is given is an integer in its range; `undefined` means the default.
+ * Checks each defined option with {@link checkInteger} and returns `options`. Undefined means the default.
  */
 export function checkIntegers<T extends object>(
   options: T,
@@ -43,11 +43,11 @@ export function checkIntegers<T extends object>(
   return options;
 }
 
-function refused(detail: string): Fault {
+function outOfRange(detail: string): Fault {
   return new Fault('invalid_argument', detail, { reason: 'number_out_of_range' });
 }
 
-/** A wrong type is named; its content may be long, or secret. */
-function shown(value: unknown): string {
+/** Describes a non-number by its type only, because its content may be long or secret. */
+function describe(value: unknown): string {
   return typeof value === 'number' ? String(value) : value === null ? 'null' : `a ${typeof value}`;
 }

@@ -1,6 +1,6 @@
 /**
- * Time as a port. Wall time is for display and for what users send; every timer, lease and deadline uses
- * monotonic time, which a change of the system clock cannot move.
+ * An injectable clock. Wall time is for display and for user-supplied timestamps. Timers, leases and
+ * deadlines use monotonic time, which is unaffected by changes of the system clock.
  */
 export interface Clock {
   /** Wall time, milliseconds since the Unix epoch. May jump. */
@@ -8,13 +8,13 @@ export interface Clock {
   /** Monotonic time in milliseconds from an arbitrary origin. Never goes back. */
   monotonicMs(): number;
   /**
-   * Calls `fire` once after `delayMs`; the returned function cancels it. Delays above {@link TIMER_MAX_MS}
-   * are refused.
+   * Calls `fire` once after `delayMs`, which must not exceed {@link TIMER_MAX_MS}. Returns a function that
+   * cancels the timer.
    */
   after(delayMs: number, fire: () => void): () => void;
 }
 
-/** Node fires a longer timer after 1 ms instead of never, so both implementations refuse it. */
+/** Node fires a timer with a longer delay after 1 ms, so both clock implementations reject such a delay. */
 export const TIMER_MAX_MS = 2 ** 31 - 1;
 
 /** Resolves after `delayMs`, or as soon as `signal` aborts; never rejects. */

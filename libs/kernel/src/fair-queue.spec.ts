@@ -10,7 +10,7 @@ interface Given {
   readonly cost: number;
 }
 
-/** Brings all of `given` at once, ends what is under way one by one, and tells the order of beginning. */
+/** Submits all jobs at once, completes them one by one, and returns the order in which they started. */
 async function orderOf(given: readonly Given[]): Promise<readonly Given[]> {
   const queue = new FairQueue(OPTIONS);
   const begun: Given[] = [];
@@ -22,7 +22,7 @@ async function orderOf(given: readonly Given[]): Promise<readonly Given[]> {
     }),
   );
   for (let ended = 0; ended < given.length; ended++) {
-    // What has ended lets others begin.
+    // Wait until the completed jobs have let the next job start.
     while (ends.length <= ended) await Promise.resolve();
     ends[ended]?.();
     for (let turn = 0; turn < 5; turn++) await Promise.resolve();
@@ -37,7 +37,7 @@ const jobs = fc.array(
   { maxLength: 120 },
 );
 
-test('all work is done, that of a client in its order', async () => {
+test('every job runs, and the jobs of each client start in order', async () => {
   await fc.assert(
     fc.asyncProperty(jobs, async (given) => {
       const begun = await orderOf(given);
@@ -50,7 +50,7 @@ test('all work is done, that of a client in its order', async () => {
   );
 });
 
-test('while two wait, both have had the same but for about a turn', async () => {
+test('waiting clients receive equal service, to within about one quantum', async () => {
   await fc.assert(
     fc.asyncProperty(jobs, async (given) => {
       const begun = await orderOf(given);
@@ -60,7 +60,7 @@ test('while two wait, both have had the same but for about a turn', async () => 
       let room = OPTIONS.capacity;
       for (const { client, cost } of begun) {
         left.set(client, (left.get(client) ?? 0) - 1);
-        // What began at once, while there was room, is in no turn.
+        // Jobs that started immediately, while there was capacity, are not scheduled.
         if (room > 0) room -= cost;
         else had.set(client, (had.get(client) ?? 0) + cost);
         const waiting = [...had].flatMap(([name, sum]) => ((left.get(name) ?? 0) > 0 ? [sum] : []));
@@ -73,13 +73,13 @@ test('while two wait, both have had the same but for about a turn', async () => 
   );
 });
 
-test('one that brings twenty times as much does not keep another one waiting', async () => {
+test('a client that floods the queue does not starve another client', async () => {
   const flood = Array.from({ length: 400 }, () => ({ client: 'flood', cost: 10 }));
   const begun = await orderOf([...flood, { client: 'other', cost: 10 }]);
   expect(begun.findIndex(({ client }) => client === 'other')).toBeLessThan(10);
 });
 
-test('what waits for a client is bounded, and what fails makes room', async () => {
+test('the queue of each client is bounded, and a failed job frees capacity', async () => {
   const queue = new FairQueue({ capacity: 1, turn: 1, waitingMax: 3 });
   let fail = (): void => undefined;
   const first = queue.run(

@@ -1,10 +1,10 @@
 /**
- * Lets work begin in turns, so that a client who brings much waits for itself, and no other one for it.
+ * A fair scheduler: a client that submits a lot of work delays only itself.
  *
- * 1. While there is room, work begins at once. When there is none, each client who waits has its turn, and in
- *    its turns about as much work as the others: deficit round robin (Shreedhar and Varghese, SIGCOMM 1995).
- * 2. Work of one client begins in its order.
- * 3. What waits is bounded for each client: more is refused at once.
+ * 1. While there is capacity, work starts immediately. Otherwise the waiting clients are served by deficit
+ *    round robin (Shreedhar and Varghese, SIGCOMM 1995), so each receives about the same share.
+ * 2. The jobs of one client start in FIFO order.
+ * 3. Each client's queue is bounded, and excess work is rejected immediately.
  *
  * Tested by fair-queue.spec.ts.
  */
@@ -12,11 +12,11 @@ import { checkIntegers } from './check-number.ts';
 import { Fault } from './fault.ts';
 
 export interface FairQueueOptions {
-  /** What may be under way at a time, in the unit of costs. One piece of work may go beyond it. */
+  /** Maximum total cost in flight. A single job may exceed it. */
   readonly capacity: number;
-  /** Cost that a client's turn is good for; at most a part of the capacity. */
+  /** The quantum: the cost that a client may start per round. It should be a fraction of `capacity`. */
   readonly turn: number;
-  /** Cost that may wait for one client. */
+  /** Maximum queued cost per client. */
   readonly waitingMax: number;
 }
 
@@ -25,80 +25,80 @@ interface Job {
   readonly begin: () => void;
 }
 
-interface Line {
+interface ClientQueue {
   readonly jobs: Job[];
   waiting: number;
-  /** What is left of its turns. */
+  /** The deficit counter: the cost that the client may still start. */
   credit: number;
 }
 
-/** Reason of the refusal of what is too much for one client. */
+/** The fault reason when a client's queue is full. */
 export const CLIENT_QUEUE_FULL = 'client_queue_full';
 const RETRY_AFTER_MS = 1_000;
 
 export class FairQueue {
   readonly #options: FairQueueOptions;
-  /** Of those who wait; the first one's turn is next. */
-  readonly #lines = new Map<string, Line>();
-  #underWay = 0;
+  /** The queues of the waiting clients, in round-robin order. */
+  readonly #queues = new Map<string, ClientQueue>();
+  #inFlight = 0;
 
-  /** @throws {Fault} `invalid_argument` for a number that is none. */
+  /** @throws {Fault} `invalid_argument` if an option is not an integer within its range. */
   constructor(options: FairQueueOptions) {
     checkIntegers(options, { capacity: { min: 1 }, turn: { min: 1 }, waitingMax: {} });
     this.#options = options;
   }
 
-  /** Clients who wait. */
+  /** Number of clients with queued work. */
   get waiting(): number {
-    return this.#lines.size;
+    return this.#queues.size;
   }
 
-  /** @throws {Fault} `resource_exhausted` / `client_queue_full`, and what `work` throws. */
+  /** @throws {Fault} `resource_exhausted` / `client_queue_full`. Errors from `work` are passed on. */
   async run<T>(client: string, cost: number, work: () => Promise<T>): Promise<T> {
-    if (this.#lines.size > 0 || this.#underWay >= this.#options.capacity) await this.#wait(client, cost);
-    else this.#underWay += cost;
+    if (this.#queues.size > 0 || this.#inFlight >= this.#options.capacity) await this.#wait(client, cost);
+    else this.#inFlight += cost;
     try {
       return await work();
     } finally {
-      this.#underWay -= cost;
-      this.#next();
+      this.#inFlight -= cost;
+      this.#dispatch();
     }
   }
 
   #wait(client: string, cost: number): Promise<void> {
-    const line = this.#lines.get(client) ?? { jobs: [], waiting: 0, credit: this.#options.turn };
-    if (line.waiting + cost > this.#options.waitingMax && line.jobs.length > 0) {
-      const detail = 'too much of this client waits already';
+    const queue = this.#queues.get(client) ?? { jobs: [], waiting: 0, credit: this.#options.turn };
+    if (queue.waiting + cost > this.#options.waitingMax && queue.jobs.length > 0) {
+      const detail = `the client's queue is full (limit ${this.#options.waitingMax}); retry later`;
       const options = { reason: CLIENT_QUEUE_FULL, retryAfterMs: RETRY_AFTER_MS };
       return Promise.reject(new Fault('resource_exhausted', detail, options));
     }
-    this.#lines.set(client, line);
-    line.waiting += cost;
+    this.#queues.set(client, queue);
+    queue.waiting += cost;
     return new Promise((begin) => {
-      line.jobs.push({ cost, begin });
-      this.#next();
+      queue.jobs.push({ cost, begin });
+      this.#dispatch();
     });
   }
 
-  #next(): void {
+  #dispatch(): void {
     const { capacity, turn } = this.#options;
-    while (this.#underWay < capacity) {
-      const [first] = this.#lines;
+    while (this.#inFlight < capacity) {
+      const [first] = this.#queues;
       if (first === undefined) return;
-      const [client, line] = first;
-      const { cost, begin } = line.jobs[0] as Job;
-      if (cost > line.credit) {
-        // Its turn is over; the next one is good for more.
-        line.credit += turn;
-        this.#lines.delete(client);
-        this.#lines.set(client, line);
+      const [client, queue] = first;
+      const { cost, begin } = queue.jobs[0] as Job;
+      if (cost > queue.credit) {
+        // The client's turn is over. Add a quantum and move it to the back.
+        queue.credit += turn;
+        this.#queues.delete(client);
+        this.#queues.set(client, queue);
         continue;
       }
-      line.jobs.shift();
-      line.credit -= cost;
-      line.waiting -= cost;
-      this.#underWay += cost;
-      if (line.jobs.length === 0) this.#lines.delete(client);
+      queue.jobs.shift();
+      queue.credit -= cost;
+      queue.waiting -= cost;
+      this.#inFlight += cost;
+      if (queue.jobs.length === 0) this.#queues.delete(client);
       begin();
     }
   }

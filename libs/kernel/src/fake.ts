@@ -1,6 +1,6 @@
 /**
- * Fakes of the kernel's ports for tests: time that moves only when told to, randomness that a seed replays, a
- * logger that remembers. Any package's tests may use them by `@ringwatch/kernel/fake`.
+ * Test doubles for the kernel's ports (`@ringwatch/kernel/fake`): a manually advanced clock, a seeded random
+ * generator and an in-memory logger.
  */
 import { assert } from './assert.ts';
 import { TIMER_MAX_MS, type Clock } from './clock.ts';
@@ -13,7 +13,7 @@ interface Timer {
   readonly fire: () => void;
 }
 
-/** A clock that stands still until {@link FakeClock.advance} moves it and fires what became due, in order. */
+/** A clock that moves only when {@link FakeClock.advance} is called, and then fires due timers in order. */
 export class FakeClock implements Clock {
   #monotonicMs = 0;
   #wallMs: number;
@@ -40,13 +40,13 @@ export class FakeClock implements Clock {
     return () => this.#timers.delete(timer);
   }
 
-  /** Timers that wait. */
+  /** Number of pending timers. */
   get pending(): number {
     return this.#timers.size;
   }
 
   /**
-   * Moves both times by `ms`, firing every timer that becomes due, and lets promises settle between timers.
+   * Advances wall and monotonic time by `ms`. Fires each due timer and lets promises settle between timers.
    */
   async advance(ms: number): Promise<void> {
     const untilMs = this.#monotonicMs + ms;
@@ -60,7 +60,7 @@ export class FakeClock implements Clock {
     this.#moveTo(untilMs);
   }
 
-  /** Moves wall time alone, as an operator or NTP would. */
+  /** Moves only the wall time, as an operator or NTP would. */
   jumpWall(ms: number): void {
     this.#wallMs += ms;
   }
@@ -81,7 +81,7 @@ export class FakeClock implements Clock {
   }
 }
 
-/** Lets everything that is already resolved run on. */
+/** Yields to the event loop several times, so that pending promise callbacks run. */
 export async function settle(): Promise<void> {
   for (let turn = 0; turn < 10; turn++) await new Promise<void>((resolve) => setImmediate(resolve));
 }
@@ -105,14 +105,14 @@ export class SeededRandom implements Random {
   }
 }
 
-/** One remembered log line. */
+/** A recorded log line. */
 export interface LogLine {
   readonly level: keyof Logger;
   readonly fields: object;
   readonly message: string;
 }
 
-/** A logger that keeps its lines for the test to look at. */
+/** A logger that records its lines for tests to inspect. */
 export class MemoryLogger implements Logger {
   readonly lines: LogLine[] = [];
   debug = (fields: object, message: string): void =>

@@ -1,12 +1,12 @@
 /**
- * The one error that crosses a package's border. Codes follow gRPC's status names, so that a single table at
- * the edge maps a fault to an RPC status and to an HTTP status (libs/service).
+ * `Fault` is the only error type that crosses package boundaries. Its codes are gRPC's status names, so one
+ * table (in libs/service) maps a fault to a gRPC status and an HTTP status.
  *
- * A fault is the world's failure and is handled; a failed {@link assert} is our bug and crashes. Only what is
- * `retryable` should be tried again unchanged; the delay is a hint in milliseconds.
+ * A fault is an expected failure that callers handle. A failed {@link assert} is a bug and crashes the
+ * process. Only a `retryable` fault should be retried unchanged, and `retryAfterMs` is a hint for the delay.
  */
 
-/** Every code a fault may carry, in gRPC's order. */
+/** All fault codes, in gRPC's order. */
 export const FAULT_CODES = [
   'cancelled',
   'unknown',
@@ -31,15 +31,15 @@ export type FaultCode = (typeof FAULT_CODES)[number];
 export interface FaultOptions {
   readonly cause?: unknown;
   /**
-   * A stable machine-readable reason in snake_case, finer than the code: `series_key_too_long`. Default: the
-   * code.
+   * A stable, machine-readable reason in snake_case that refines the code, such as `series_key_too_long`.
+   * Defaults to the code.
    */
   readonly reason?: string;
-  /** How long the caller should wait before it tries again, in milliseconds. */
+  /** How long the caller should wait before retrying, in milliseconds. */
   readonly retryAfterMs?: number;
 }
 
-/** A coded failure of the world: bad input, a missing peer, a full queue. */
+/** An expected failure with a status code, such as invalid input, an unreachable peer or a full queue. */
 export class Fault extends Error {
   override readonly name = 'Fault';
   readonly code: FaultCode;
@@ -58,7 +58,7 @@ export class Fault extends Error {
     return isRetryable(this.code);
   }
 
-  /** The message without the code in front, for answers that carry the code in a field of its own. */
+  /** The message without the code prefix, for responses that have a separate code field. */
   get detail(): string {
     return this.message.slice(this.code.length + 3);
   }
@@ -69,7 +69,7 @@ export function isRetryable(code: FaultCode): boolean {
   return code === 'unavailable' || code === 'resource_exhausted' || code === 'aborted';
 }
 
-/** `error` as a fault: itself, or `internal` (or `fallback`) with the original as its cause. */
+/** Returns `error` if it is a fault. Otherwise wraps it as the cause of a fault with the `fallback` code. */
 export function toFault(error: unknown, fallback: FaultCode = 'internal'): Fault {
   if (error instanceof Fault) return error;
   const message = error instanceof Error ? error.message : String(error);

@@ -18,12 +18,12 @@ const module = new URL('file-lock.ts', import.meta.url).href;
 const MODULE_ARGS = ['--conditions=@ringwatch/source', '--input-type=module', '-e'];
 const locked = expect.objectContaining({ code: 'failed_precondition', reason: 'store_locked' });
 
-/** A process that is gone by the time this returns. */
+/** Returns the pid of a process that has already exited. */
 function deadPid(): number {
   return Number(execFileSync(process.execPath, ['-p', 'process.pid'], { encoding: 'utf8' }));
 }
 
-test('a held lock is refused, also within the same process, until it is given back', () => {
+test('a held lock cannot be acquired, even by the same process, until it is released', () => {
   const unlock = acquireFileLock(path);
   expect(() => acquireFileLock(path)).toThrow(locked);
   unlock();
@@ -31,7 +31,7 @@ test('a held lock is refused, also within the same process, until it is given ba
   expect(existsSync(path)).toBe(false);
 });
 
-test('another process is refused while this one lives, and wins when the owner died', () => {
+test('another process can acquire the lock only after its owner released it or exited', () => {
   const attempt = `
     const { acquireFileLock } = await import('${module}');
     try { acquireFileLock(process.argv[1]); console.log('won'); } catch (fault) { console.log(fault.reason); }
@@ -41,7 +41,7 @@ test('another process is refused while this one lives, and wins when the owner d
   const unlock = acquireFileLock(path);
   expect(other()).toBe('store_locked');
   unlock();
-  expect(other()).toBe('won'); // It ended without giving the lock back.
+  expect(other()).toBe('won'); // That process exits without releasing the lock.
   acquireFileLock(path)();
 });
 
@@ -56,7 +56,7 @@ test.each([
   unlock();
 });
 
-test('a stale lock that another process takes over right now is refused', () => {
+test('a stale lock cannot be acquired while another process is taking it over', () => {
   const taker = acquireFileLock(`${path}.takeover`);
   writeFileSync(path, `${deadPid()} 1`);
   expect(() => acquireFileLock(path)).toThrow(locked);
@@ -65,19 +65,19 @@ test('a stale lock that another process takes over right now is refused', () => 
 });
 
 test.each([
-  { title: 'a process that died in it', content: () => `${deadPid()} 1` },
+  { title: 'a process that crashed', content: () => `${deadPid()} 1` },
   { title: 'a full disk', content: () => '' },
-])('a takeover file left by $title does not refuse the next start', ({ content }) => {
+])('a takeover file left by $title does not block the next start', ({ content }) => {
   writeFileSync(path, `${deadPid()} 1`);
   writeFileSync(`${path}.takeover`, content());
   acquireFileLock(path)();
   expect(readdirSync(folder)).toEqual([]);
 });
 
-test('takeovers may be left behind one after the other', () => {
+test('the lock recovers from several consecutive crashes during takeover', () => {
   writeFileSync(path, '');
   for (let left = 0; left < 5; left++) {
-    // Each process dies after it made its takeover file and before it removed any.
+    // Each process dies after creating its takeover file and before removing any.
     const before = readdirSync(folder);
     const dying = `
       import fs from 'node:fs';
@@ -95,7 +95,7 @@ test('takeovers may be left behind one after the other', () => {
   expect(readdirSync(folder)).toEqual([]);
 });
 
-test('of processes that find a stale lock at once, one has it', async () => {
+test('exactly one of several processes that race for a stale lock acquires it', async () => {
   const attempt = `
     const { acquireFileLock } = await import('${module}');
     process.stdout.write('ready');
@@ -124,7 +124,7 @@ test('of processes that find a stale lock at once, one has it', async () => {
   }
 });
 
-test('giving back does not remove a lock that another process took', () => {
+test('releasing does not remove a lock that another process now holds', () => {
   const unlock = acquireFileLock(path);
   writeFileSync(path, '1 1');
   unlock();

@@ -1,23 +1,23 @@
 /**
- * One process per data folder: a lock file that names its owner.
+ * A lock file that gives one process exclusive use of a data folder.
  *
- * 1. The owner is a pid with its start time, so that a pid that was given to another process is not mistaken
- *    for it.
- * 2. A lock file appears with its content, in one step: a full disk or a crash leaves none without an owner.
- * 3. A lock whose owner is gone is taken over. Only the holder of the takeover file may do that, and only
- *    after looking again: two processes that find the same stale lock cannot both win. A takeover file whose
- *    maker is gone is never removed to be made anew; the next one is named after it.
+ * 1. The file names its owner by pid and process start time, so a reused pid is not mistaken for the owner.
+ * 2. The file is created atomically with its content, so a full disk or a crash never leaves a lock without
+ *    an owner.
+ * 3. A stale lock, whose owner has exited, is taken over. Only the holder of the takeover file may do so, and
+ *    it checks the lock again first, so two processes cannot both win. A stale takeover file is never removed
+ *    and recreated: the next takeover file gets a name derived from it.
  */
 import { linkSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { assert } from './assert.ts';
 import { Fault, toFault } from './fault.ts';
 
-/** Processes that may have died in a takeover of one lock, each after the other. */
+/** Maximum number of consecutive processes that may crash while taking over one lock. */
 const TAKEOVERS_MAX = 100;
 
 /**
- * Takes the lock file at `path`; the returned function gives it back.
- * @throws {Fault} `failed_precondition`, reason `store_locked`, while another process, or this one, holds it.
+ * Acquires the lock file at `path` and returns a function that releases it.
+ * @throws {Fault} `failed_precondition`, reason `store_locked`, if any process (including this one) holds it.
  */
 export function acquireFileLock(path: string): () => void {
   const own = identityOf(process.pid);
@@ -28,39 +28,39 @@ export function acquireFileLock(path: string): () => void {
 }
 
 function takeOver(path: string, own: string): void {
-  refuseHeld(path);
+  throwIfHeld(path);
   const takeovers = claimTakeover(`${path}.takeover`, own);
   try {
     replaceStale(path, own);
-    // The first one last: while it is there, all others wait for what comes after it.
+    // Remove the first takeover file last: while it exists, other processes must claim a successor of it.
     while (takeovers.length > 1) rmSync(takeovers.pop() as string, { force: true });
   } finally {
     rmSync(takeovers.pop() as string, { force: true });
   }
 }
 
-/** Puts `own` in the place of a lock whose owner is gone, or that was given back meanwhile. */
+/** Writes `own` to a lock that is stale or was released in the meantime. */
 function replaceStale(path: string, own: string): void {
-  refuseHeld(path);
+  throwIfHeld(path);
   if (createNew(path, own)) return;
-  refuseHeld(path);
+  throwIfHeld(path);
   const next = `${path}.next`;
   writeFileSync(next, own, { mode: 0o600 });
   renameSync(next, path);
 }
 
-/** Makes the takeover file, named after those that were left behind; returns them all. */
+/** Creates a takeover file, named after any stale ones. Returns the stale files followed by the new file. */
 function claimTakeover(first: string, own: string): string[] {
   const takeovers = [first];
   for (let name = first; !createNew(name, own); takeovers.push(name)) {
-    refuseHeld(name);
-    assert(takeovers.length < TAKEOVERS_MAX, `fewer than ${TAKEOVERS_MAX} processes died at ${first}`);
+    throwIfHeld(name);
+    assert(takeovers.length < TAKEOVERS_MAX, `${TAKEOVERS_MAX} stale takeover files at ${first}`);
     name = `${first}-${(read(name) ?? '').replaceAll(/[^0-9]/g, '-')}-${takeovers.length}`;
   }
   return takeovers;
 }
 
-/** True when the file did not exist and now holds `text`. */
+/** Atomically creates the file with `text`. Returns false if it already exists. */
 function createNew(path: string, text: string): boolean {
   const whole = `${path}.${process.pid}`;
   try {
@@ -89,21 +89,21 @@ function isAlive(identity: string): boolean {
   try {
     process.kill(pid, 0);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ESRCH') return false; // EPERM: another user's.
+    if ((error as NodeJS.ErrnoException).code === 'ESRCH') return false; // EPERM means it is alive.
   }
   return identityOf(pid) === identity;
 }
 
-/** `pid start-time`; the start time is Linux's (field 22 of /proc/pid/stat), elsewhere empty. */
+/** Returns `pid start-time`. The start time is field 22 of /proc/pid/stat on Linux, and empty elsewhere. */
 function identityOf(pid: number): string {
   const stat = read(`/proc/${pid}/stat`) ?? '';
-  // The second field is the program's name in parentheses and may hold anything, so count from behind it.
+  // Field 2 is the program name in parentheses and may contain anything, so count the fields after it.
   const started = stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19] ?? '';
   return `${pid} ${started}`;
 }
 
-/** @throws {Fault} `failed_precondition` when a living process holds the file. */
-function refuseHeld(path: string): void {
+/** @throws {Fault} `failed_precondition` if a running process holds the file. */
+function throwIfHeld(path: string): void {
   const owner = read(path);
   if (owner === undefined || !isAlive(owner)) return;
   const detail = `${path} is in use by process ${owner.split(' ')[0]}`;

@@ -18,7 +18,7 @@ test.each([
   expect(compileGlob(pattern)(text)).toBe(matches);
 });
 
-test('equals the regular expression that means the same, for any pattern and text', () => {
+test('matches like the equivalent regular expression, for any pattern and text', () => {
   const letters = fc.string({ unit: fc.constantFrom('a', 'b', '*'), maxLength: 12 });
   const texts = fc.string({ unit: fc.constantFrom('a', 'b'), maxLength: 20 });
   fc.assert(
@@ -29,7 +29,7 @@ test('equals the regular expression that means the same, for any pattern and tex
   );
 });
 
-test('a pattern that makes backtracking matchers explode needs one pass over the text', () => {
+test('a pattern that causes catastrophic backtracking elsewhere runs in linear time', () => {
   const matches = compileGlob(`${'*a'.repeat(200)}*b*`);
   const pairs = compileGlob(`*${'ab'.repeat(100)}c*`);
   expect(matches('a'.repeat(100_000))).toBe(false);

@@ -1,10 +1,10 @@
 /**
- * Globs with `*` only, matched in O(pattern + text) whatever the pattern: each part between stars is searched
- * once by Knuth, Morris and Pratt's algorithm (SIAM J. Comput. 6, 1977), leftmost first, which is enough
- * because a star takes any text.
+ * Globs whose only wildcard is `*`, matched in O(pattern + text) time. Each literal between stars is searched
+ * once with the Knuth-Morris-Pratt algorithm (SIAM J. Comput. 6, 1977). The leftmost match is always
+ * sufficient, because a star matches any text.
  */
 
-/** A test for `pattern`: `web-*` holds for `web-1`. Everything but `*` stands for itself. */
+/** Compiles `pattern` into a predicate: `web-*` matches `web-1`. Every character except `*` is literal. */
 export function compileGlob(pattern: string): (text: string) => boolean {
   const parts = pattern.split('*');
   if (parts.length === 1) return (text) => text === pattern;
@@ -27,7 +27,7 @@ export function compileGlob(pattern: string): (text: string) => boolean {
   };
 }
 
-/** Finds `part` in `text[from, end)`: the index after its first occurrence, or -1. */
+/** Compiles a search for `part` in `text[from, end)`. It returns the index after the first match, or -1. */
 function compileSearch(part: string): (text: string, from: number, end: number) => number {
   if (part.length === 1) return (text, from, end) => afterChar(text, part, from, end);
   const borders = bordersOf(part);
@@ -42,7 +42,7 @@ function compileSearch(part: string): (text: string, from: number, end: number) 
   };
 }
 
-/** The same for a single character, which needs no table. */
+/** The same search for a single character, which needs no table. */
 function afterChar(text: string, char: string, from: number, end: number): number {
   const at = text.indexOf(char, from);
   return at < 0 || at >= end ? -1 : at + 1;

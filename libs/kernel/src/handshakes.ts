@@ -1,6 +1,6 @@
 /**
- * Connections of a TLS server that have not shaken hands. A client needs some milliseconds for it, so there
- * is room for few: one too many takes the place of the oldest, and none that is silent keeps others out.
+ * Limits a TLS server's pending handshakes. A handshake takes only milliseconds, so the limit is low. At the
+ * limit, a new connection evicts the oldest, so idle connections cannot lock out other clients.
  *
  * Tested by libs/tls/src/mutual-tls.spec.ts.
  */
@@ -9,46 +9,49 @@ import type { Server } from 'node:tls';
 
 const OPEN_MAX = 64;
 
-/** Told of each that has ended before its time: from where it came, and how much it had said. */
+/** Called for each connection that closes during its handshake, with its address and the bytes received. */
 type OnFailed = (address: string, bytesRead: number) => void;
 
 export class Handshakes {
-  /** By the place that they come from. */
+  /** Pending connections by remote address and port, oldest first. */
   readonly #open = new Map<string, Socket>();
-  #isOver = false;
+  #isClosed = false;
 
-  /** Watches `server` from now on. */
+  /** Starts tracking the connections of `server`. */
   static of(server: Server, onFailed: OnFailed = () => undefined): Handshakes {
     return new Handshakes(server, onFailed);
   }
 
   private constructor(server: Server, onFailed: OnFailed) {
-    server.on('connection', (socket: Socket) => this.#enter(socket, onFailed));
-    server.prependListener('secureConnection', (socket: Socket) => void this.#open.delete(placeOf(socket)));
+    server.on('connection', (socket: Socket) => this.#track(socket, onFailed));
+    server.prependListener(
+      'secureConnection',
+      (socket: Socket) => void this.#open.delete(remoteEndpointOf(socket)),
+    );
   }
 
-  /** Ends them all, and all that come from now on. */
+  /** Closes all pending connections, and every new connection from now on. */
   end(): void {
-    this.#isOver = true;
+    this.#isClosed = true;
     for (const socket of this.#open.values()) socket.destroy();
   }
 
-  #enter(socket: Socket, onFailed: OnFailed): void {
-    const place = placeOf(socket);
+  #track(socket: Socket, onFailed: OnFailed): void {
+    const endpoint = remoteEndpointOf(socket);
     const { remoteAddress = '' } = socket;
-    this.#open.set(place, socket);
+    this.#open.set(endpoint, socket);
     socket.once('close', () => {
-      if (this.#open.get(place) !== socket) return;
-      this.#open.delete(place);
-      // What went wrong is told right after.
+      if (this.#open.get(endpoint) !== socket) return;
+      this.#open.delete(endpoint);
+      // Defer the callback, because the server reports the TLS error just after the close event.
       setImmediate(() => onFailed(remoteAddress, socket.bytesRead));
     });
     const [oldest] = this.#open.values();
-    if (this.#isOver) socket.destroy();
+    if (this.#isClosed) socket.destroy();
     else if (this.#open.size > OPEN_MAX) oldest?.destroy();
   }
 }
 
-function placeOf({ remoteAddress, remotePort }: Socket): string {
+function remoteEndpointOf({ remoteAddress, remotePort }: Socket): string {
   return `${remoteAddress} ${remotePort}`;
 }

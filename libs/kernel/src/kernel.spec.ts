@@ -20,7 +20,7 @@ describe('fault', () => {
     expect(fault.detail).toBe('no host web-1');
   });
 
-  test('only a busy or missing peer and a lost race are retryable', () => {
+  test('only resource_exhausted, aborted and unavailable are retryable', () => {
     expect(FAULT_CODES.filter(isRetryable)).toEqual(['resource_exhausted', 'aborted', 'unavailable']);
   });
 
@@ -41,7 +41,7 @@ describe('clock', () => {
   test.each([
     { title: 'system', clock: systemClock },
     { title: 'fake', clock: new FakeClock() },
-  ])('$title refuses a delay that Node would fire at once', ({ clock }) => {
+  ])('the $title clock rejects a delay that Node would fire immediately', ({ clock }) => {
     expect(() => clock.after(TIMER_MAX_MS + 1, () => undefined)).toThrow(AssertionError);
   });
 
@@ -56,7 +56,7 @@ describe('clock', () => {
     expect(clock.pending).toBe(1);
   });
 
-  test('a jump of the wall clock moves no timer', async () => {
+  test('a jump of the wall clock does not affect timers', async () => {
     const clock = new FakeClock();
     let fired = false;
     clock.after(10, () => (fired = true));
@@ -65,7 +65,7 @@ describe('clock', () => {
     expect(fired).toBe(false);
   });
 
-  test('sleep ends at once when its signal aborts and leaves no timer', async () => {
+  test('sleep resolves when its signal aborts and leaves no timer', async () => {
     const clock = new FakeClock();
     const abort = new AbortController();
     const slept = sleep(clock, 1_000, abort.signal);
@@ -75,7 +75,7 @@ describe('clock', () => {
   });
 });
 
-test('a seed replays the same sequence, and another seed another one', () => {
+test('the same seed gives the same sequence, and different seeds differ', () => {
   const draw = (seed: number): number[] => {
     const random = new SeededRandom(seed);
     return Array.from({ length: 5 }, () => random.next());

@@ -1,4 +1,4 @@
-/** Structured logs as a port: fields first, then a constant message, as pino does. */
+/** An injectable structured logger. As in pino, the fields come first, followed by a constant message. */
 export interface Logger {
   debug(fields: object, message: string): void;
   info(fields: object, message: string): void;
@@ -6,7 +6,7 @@ export interface Logger {
   error(fields: object, message: string): void;
 }
 
-/** Swallows everything; the default of libraries. */
+/** Discards all log lines. Libraries use it by default. */
 export const silentLogger: Logger = {
   debug: () => undefined,
   info: () => undefined,

@@ -1,4 +1,4 @@
-/** Randomness as a port: real in processes, seeded in tests and simulations. */
+/** An injectable random generator: the system's in production, seeded in tests and simulations. */
 export interface Random {
   /** Uniform in [0, 1). */
   next(): number;

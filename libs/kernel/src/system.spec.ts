@@ -6,19 +6,22 @@ import { makeFolder } from './system.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'ringwatch-make-folder-'));
 
-test('a folder is made with those above it, and may be there already', () => {
+test('makeFolder creates missing parents and is idempotent', () => {
   const path = join(root, 'a', 'b', 'c');
   makeFolder(path);
   makeFolder(path);
   expect(readdirSync(path)).toEqual([]);
 });
 
-test('a file in the way is told', () => {
+test('makeFolder throws if a file is in the way', () => {
   writeFileSync(join(root, 'file'), '');
   expect(() => makeFolder(join(root, 'file'))).toThrow('EEXIST');
   expect(() => makeFolder(join(root, 'file', 'below'))).toThrow('ENOTDIR');
 });
 
-test.each(['/proc/nope', '/proc/nope/below', ''])('where no folder can be made it ends: %j', (path) => {
-  expect(() => makeFolder(path)).toThrow(/^E/);
-});
+test.each(['/proc/nope', '/proc/nope/below', ''])(
+  'makeFolder throws instead of looping where no folder can be created: %j',
+  (path) => {
+    expect(() => makeFolder(path)).toThrow(/^E/);
+  },
+);

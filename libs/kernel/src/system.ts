@@ -1,6 +1,7 @@
 /**
- * The real implementations of the kernel's ports, and what a data folder needs. Adapters and apps import
- * them by `@ringwatch/kernel/system`; core packages must not (lint), they take the ports as arguments.
+ * The production implementations of the kernel's ports, and file helpers for data folders
+ * (`@ringwatch/kernel/system`). Only adapters and apps may import this module, which the linter enforces.
+ * Core packages receive the ports as arguments.
  */
 import { mkdirSync, statSync } from 'node:fs';
 import { open, rename } from 'node:fs/promises';
@@ -13,7 +14,7 @@ export { acquireFileLock } from './file-lock.ts';
 export { Handshakes } from './handshakes.ts';
 export { FollowedFiles, type FollowedFilesOptions } from './followed-files.ts';
 
-/** The machine's clock: `Date.now`, `performance.now` and timers. */
+/** The system clock: `Date.now`, `performance.now` and `setTimeout`. */
 export const systemClock: Clock = {
   nowMs: () => Date.now(),
   monotonicMs: () => performance.now(),
@@ -24,12 +25,13 @@ export const systemClock: Clock = {
   },
 };
 
-/** The engine's generator; for jitter, not for secrets. */
+/** `Math.random`. Suitable for jitter, not for secrets. */
 export const systemRandom: Random = { next: () => Math.random() };
 
 /**
- * Makes a folder and those above it, unless they are there. Node's own recursive way turns in circles for
- * ever where the kernel makes no folders, as in /proc. @throws what `mkdirSync` throws.
+ * Creates a folder and any missing parents. Node's recursive `mkdir` loops forever on file systems that do
+ * not allow new folders, such as /proc.
+ * @throws the error of `mkdirSync`.
  */
 export function makeFolder(path: string): void {
   try {
@@ -48,9 +50,9 @@ function isFolder(path: string): boolean {
 }
 
 /**
- * Replaces the text of a small file in one step, readable by its owner only. Durable when it resolves; a
- * crash leaves the old file or the new one, never a part. @throws what the file system throws; the old file
- * then stands.
+ * Atomically replaces the content of a small file, with mode 0600. The new content is durable when the
+ * promise resolves. A crash leaves either the old or the new file, never a partial one.
+ * @throws the file system's error; the old file is then unchanged.
  */
 export async function replaceFile(path: string, text: string): Promise<void> {
   const next = `${path}.next`;

@@ -1,25 +1,26 @@
 import { sleep, type Clock } from './clock.ts';
 
-/** The event loop is had for so long at a time. */
+/** How long a task may hold the event loop before it pauses. */
 const SLICE_MS = 5;
 
 /**
- * Long work in the event loop, in slices: it pauses between its steps, and half of the time is left for
- * everything else. Work that awaits only what is at hand never leaves the loop by itself.
+ * Cooperative time slicing for long tasks on the event loop. The task pauses between steps and leaves half of
+ * the time to other work. Awaiting resolved promises is not enough, because that never yields to the event
+ * loop.
  */
 export class TimeSlices {
   readonly #clock: Clock;
   readonly #isUrgent: () => boolean;
   #begunMs: number;
 
-  /** @param isUrgent true while a caller waits for the work: its pauses are as short as can be. */
+  /** @param isUrgent returns true while a caller is waiting for the task, which minimizes the pauses. */
   constructor(clock: Clock, isUrgent = (): boolean => false) {
     this.#clock = clock;
     this.#isUrgent = isUrgent;
     this.#begunMs = clock.monotonicMs();
   }
 
-  /** Between two steps. Resolves at once until a slice is over. */
+  /** Call this between steps. It resolves immediately until the current slice is used up. */
   async pause(): Promise<void> {
     const tookMs = this.#clock.monotonicMs() - this.#begunMs;
     if (tookMs < SLICE_MS) return;

@@ -1,24 +1,24 @@
 import { Fault } from './fault.ts';
 
-/** Lets some pieces of work run at a time, the others in their order. */
-export class Slots {
+/** A counting semaphore: limits the number of concurrent tasks and starts waiting tasks in FIFO order. */
+export class Semaphore {
   #free: number;
   readonly #waiting = new Set<() => void>();
 
-  /** @param count how many. */
+  /** @param count the maximum number of concurrent tasks. */
   constructor(count: number) {
     this.#free = count;
   }
 
-  /** Pieces that wait for their turn. */
+  /** Number of waiting tasks. */
   get waiting(): number {
     return this.#waiting.size;
   }
 
-  /** @param signal ends the wait. @throws {Fault} `cancelled` then, and what `work` throws. */
+  /** Runs `work` once a permit is free. @throws {Fault} `cancelled` if `signal` aborts while waiting. */
   async run<T>(work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
     if (this.#free > 0) this.#free--;
-    else await this.#turn(signal);
+    else await this.#acquire(signal);
     try {
       return await work();
     } finally {
@@ -28,23 +28,23 @@ export class Slots {
     }
   }
 
-  #turn(signal: AbortSignal | undefined): Promise<void> {
+  #acquire(signal: AbortSignal | undefined): Promise<void> {
     return new Promise((resolve, reject) => {
       const leave = (): void => {
         this.#waiting.delete(begin);
-        signal?.removeEventListener('abort', give);
+        signal?.removeEventListener('abort', abort);
       };
       const begin = (): void => {
         leave();
         resolve();
       };
-      const give = (): void => {
+      const abort = (): void => {
         leave();
-        reject(new Fault('cancelled', 'it was cancelled before its turn'));
+        reject(new Fault('cancelled', 'the operation was cancelled while it was queued'));
       };
-      if (signal?.aborted) return give();
+      if (signal?.aborted) return abort();
       this.#waiting.add(begin);
-      signal?.addEventListener('abort', give, { once: true });
+      signal?.addEventListener('abort', abort, { once: true });
     });
   }
 }

@@ -1,13 +1,13 @@
 import { settle } from './fake.ts';
 import { expect, test } from 'vitest';
-import { Slots } from './slots.ts';
+import { Semaphore } from './semaphore.ts';
 
-test('two writes run at once, the others in their order as these end, also when one fails', async () => {
-  const slots = new Slots(2);
+test('two tasks run concurrently, and the rest start in order as tasks complete or fail', async () => {
+  const semaphore = new Semaphore(2);
   const begun: number[] = [];
   const ends: ((fails: boolean) => void)[] = [];
   const writes = [0, 1, 2, 3].map((id) =>
-    slots.run(() => {
+    semaphore.run(() => {
       begun.push(id);
       return new Promise<number>((resolve, reject) => {
         ends[id] = (fails) => (fails ? reject(new Error('no answer')) : resolve(id));
@@ -27,15 +27,15 @@ test('two writes run at once, the others in their order as these end, also when 
   expect(ended.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'fulfilled', 'fulfilled']);
 });
 
-test('what is given up while it waits takes no turn', async () => {
-  const slots = new Slots(1);
+test('a task that is cancelled while waiting does not consume a permit', async () => {
+  const semaphore = new Semaphore(1);
   const end = new AbortController();
   let finish = (): void => undefined;
-  const first = slots.run(() => new Promise<void>((resolve) => (finish = resolve)));
-  const second = slots.run(async () => 2, end.signal);
-  const third = slots.run(async () => 3);
+  const first = semaphore.run(() => new Promise<void>((resolve) => (finish = resolve)));
+  const second = semaphore.run(async () => 2, end.signal);
+  const third = semaphore.run(async () => 3);
   end.abort();
   await expect(second).rejects.toMatchObject({ code: 'cancelled' });
   finish();
-  expect([await first, await third, slots.waiting]).toEqual([undefined, 3, 0]);
+  expect([await first, await third, semaphore.waiting]).toEqual([undefined, 3, 0]);
 });
