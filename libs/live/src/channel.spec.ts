@@ -17,23 +17,23 @@ const webOnly = { hosts: { globs: ['web-*'] } };
 const sentBy = (channel: LiveChannel, ...reports: LiveReport[]): string[] =>
   (channel.update(reports, 0)?.reports ?? []).map(({ host, timestamp }) => `${host}@${timestamp}`);
 
-test('globs are matched only in steps, a host or a key at a step', () => {
+test('globs are matched incrementally, one host or one key per step', () => {
   const channel = channelOf({ ...webOnly, metrics: { globs: ['load*'] } });
   const latest = [report('web-1', 1, ['load1', 'load5']), report('web-2', 1, ['load1', 'load5'])];
   expect(channel.prepare(latest)).toBe(false);
   expect(channel.snapshot(latest).reports).toEqual([]);
-  expect(Array.from(channel.match())).toHaveLength(2 + 2); // Both hosts, and the keys of one schema.
+  expect(Array.from(channel.match())).toHaveLength(2 + 2); // Two hosts and two keys.
   expect(channel.prepare(latest)).toBe(true);
   expect(channel.snapshot(latest).reports).toHaveLength(2);
 });
 
-test('without globs nothing has to wait', () => {
+test('a filter without globs matches immediately', () => {
   const channel = channelOf({ hosts: { ids: ['a'] }, metrics: { names: ['load1'] } });
   expect(channel.prepare([report('a', 1), report('b', 1)])).toBe(true);
   expect(sentBy(channel, report('a', 2), report('b', 2))).toEqual(['a@2']);
 });
 
-test('a new host is told once it is matched, with its newest report only', () => {
+test('a new host is sent once it is matched, with only its newest report', () => {
   const channel = channelOf(webOnly);
   expect(sentBy(channel, report('web-1', 1), report('db-1', 1))).toEqual([]);
   expect(sentBy(channel, report('web-1', 2))).toEqual([]);
@@ -42,7 +42,7 @@ test('a new host is told once it is matched, with its newest report only', () =>
   expect(sentBy(channel, report('web-1', 3))).toEqual(['web-1@2', 'web-1@3']);
 });
 
-test('a report that comes while its host is being matched is neither lost nor told unmatched', () => {
+test('a report that arrives while its host is being matched is held until it is matched', () => {
   const channel = channelOf({ ...webOnly, metrics: { globs: ['load*'] } });
   channel.prepare([report('web-1', 1)]);
   const steps = channel.match();
@@ -53,14 +53,14 @@ test('a report that comes while its host is being matched is neither lost nor to
   expect(sentBy(channel)).toEqual(['web-1@2']);
 });
 
-test('what a snapshot has is not told again', () => {
+test('reports in a snapshot are not sent again as updates', () => {
   const channel = channelOf(webOnly);
   channel.prepare([report('web-1', 1)]);
   Array.from(channel.match());
   expect(sentBy(channel)).toEqual([]);
 });
 
-test(`beyond ${CHANNEL_SCHEMAS_MAX} schemas a generation begins, in which they are numbered anew`, () => {
+test(`more than ${CHANNEL_SCHEMAS_MAX} schemas start a new generation with new schema ids`, () => {
   const channel = channelOf({ hosts: { ids: ['a'] } });
   const numberOf = (each: LiveReport): number | undefined => channel.update([each], 0)?.reports[0]?.schema;
   const first = numberOf(report('a', 0, ['first']));

@@ -1,16 +1,17 @@
 /**
- * All viewers with the same filters: reports are filtered, projected and encoded once for all of them,
- * whatever they call their subscriptions.
+ * A channel serves all subscriptions with the same filters. Reports are filtered, projected and encoded once
+ * per channel, regardless of the subscription ids.
  *
- * 1. A schema's number means the same for every viewer of the channel, so one text serves them all.
- * 2. The work per host (is its id wanted) and per schema (which columns, which number) is done once. Beyond
- *    CHANNEL_SCHEMAS_MAX or CHANNEL_HOSTS_MAX the channel starts a new generation: numbers begin again and
- *    every viewer gets a snapshot, which voids the old ones.
- * 3. Globs make that work long, and thousands of hosts may come at once: with them it is not done on the way
- *    but in the short steps of {@link LiveChannel.match}. Until then only a host's newest report waits.
- * 4. A host that is forgotten is forgotten here as well, before anything that it reports later.
+ * 1. Schema ids are shared by all viewers of the channel, so one encoded frame serves them all.
+ * 2. Filter results are cached per host and per schema. When a cache exceeds CHANNEL_SCHEMAS_MAX or
+ *    CHANNEL_HOSTS_MAX, the channel starts a new generation: schema ids restart, and every viewer receives a
+ *    snapshot that invalidates the old ids.
+ * 3. Glob matching is slow, and thousands of hosts may appear at once. Filters with globs are therefore
+ *    evaluated incrementally by {@link LiveChannel.match}. Until a host is matched, only its newest report is
+ *    queued.
+ * 4. The deletion of a host is delivered before any later report of that host.
  *
- * Hot path: its tables are mutated in place.
+ * Hot path: the tables are mutated in place.
  */
 import type { HostLimit, WireHost, WireReport, WireSchema } from './frame.ts';
 import { encodeUpdateBody } from './frame.ts';
@@ -25,26 +26,26 @@ interface Projection {
   readonly columns: readonly number[];
 }
 
-/** Reports of one tick for all viewers of a channel. */
+/** The reports of one tick, shared by all viewers of a channel. */
 export interface ChannelUpdate {
-  /** The `update` frame for viewers that keep up, as {@link encodeUpdateBody} gives it. */
+  /** The body of the `update` frame for viewers that are up to date; see {@link encodeUpdateBody}. */
   readonly body: string;
-  /** Numbers of all schemas that its reports use. */
+  /** The ids of all schemas that the reports use. */
   readonly uses: ReadonlySet<number>;
   /** Schemas that the channel uses for the first time. */
   readonly schemas: readonly WireSchema[];
-  /** Hosts that were forgotten before these reports. */
+  /** Hosts that were deleted before these reports. */
   readonly forgotten: readonly string[];
   readonly hosts: readonly WireHost[];
   readonly reports: readonly WireReport[];
 }
 
-/** What a viewer begins with. `limited`: hosts are missing, for only so many are kept. */
+/** The initial state for a new viewer. `limited` is set if the server's host limit omits some hosts. */
 export interface ChannelSnapshot extends Pick<ChannelUpdate, 'hosts' | 'reports'> {
   readonly limited?: HostLimit;
 }
 
-/** What is known of a host's id, and what viewers were told of the host. */
+/** Whether the host's id matches the filter (`named`), and the host metadata last sent to viewers. */
 interface KnownHost {
   readonly named: boolean;
   labels: Labels | undefined;
@@ -52,7 +53,7 @@ interface KnownHost {
   clockWentBackFrom: number | undefined;
 }
 
-/** A report that waits to be matched. `due`: viewers still have to get it, a snapshot will not have it. */
+/** A report queued for matching. `due` means that viewers must still receive it as an update. */
 interface Unmatched {
   readonly report: LiveReport;
   readonly due: boolean;
@@ -69,22 +70,24 @@ export class LiveChannel {
 
   constructor(readonly filter: LiveFilter) {}
 
-  /** Grows when all viewers must get a snapshot again (invariant 2). */
+  /** Increases whenever all viewers need a new snapshot (invariant 2). */
   get generation(): number {
     return this.#generation;
   }
 
-  /** False while something waits for {@link match}. */
+  /** False while reports are queued for {@link match}. */
   get settled(): boolean {
     return this.#unmatched.size === 0;
   }
 
-  /** The schema with this number; numbers come from this channel's own reports. */
+  /** Returns the schema with this id, which must come from one of this channel's reports. */
   schema(id: number): WireSchema {
     return this.#schemas[id] as WireSchema;
   }
 
-  /** Puts what a snapshot of `latest` needs on the list of {@link match}. True when nothing has to wait. */
+  /**
+   * Queues the unmatched reports of `latest` for {@link match}. Returns true if a snapshot is possible now.
+   */
   prepare(latest: Iterable<LiveReport>): boolean {
     for (const report of latest) {
       if (this.#unmatched.has(report.hostId) || this.#isMatched(report)) continue;
@@ -93,19 +96,19 @@ export class LiveChannel {
     return this.settled;
   }
 
-  /** Matches what waits. Yields after every host and every key, so that the caller may pause there. */
+  /** Matches the queued reports. Yields after every host and every key, so that the caller can pause. */
   *match(): Generator<void> {
     for (const [hostId, { report }] of this.#unmatched) {
-      yield* this.#examine(report);
+      yield* this.#evaluateFilter(report);
       const newest = this.#unmatched.get(hostId);
       this.#unmatched.delete(hostId);
       if (newest === undefined) continue;
-      if (!this.#isMatched(newest.report)) this.#unmatched.set(hostId, newest); // It came during a pause.
+      if (!this.#isMatched(newest.report)) this.#unmatched.set(hostId, newest); // It arrived mid-match.
       else if (newest.due) this.#matched.push(newest.report);
     }
   }
 
-  /** The wanted reports of `latest`, for a viewer that begins. Changes nothing for the others. */
+  /** Returns the matching reports of `latest` for a new viewer. Other viewers are unaffected. */
   snapshot(latest: Iterable<LiveReport>): ChannelSnapshot {
     const hosts: WireHost[] = [];
     const reports: WireReport[] = [];
@@ -118,16 +121,17 @@ export class LiveChannel {
   }
 
   /**
-   * What is new for this channel's viewers: the hosts `forgotten`, then `reports`. Undefined when nothing of
-   * it is wanted.
+   * Builds the next update: first the deleted hosts (`forgotten`), then `reports`. Returns undefined if none
+   * of them matches the filters.
    */
   update(
     reports: readonly LiveReport[],
     serverTimeMs: number,
     forgotten: ReadonlySet<string> = NO_HOSTS,
   ): ChannelUpdate | undefined {
-    if (this.#schemas.length > CHANNEL_SCHEMAS_MAX || this.#hosts.size > CHANNEL_HOSTS_MAX) this.#startOver();
-    const gone = Array.from(forgotten).filter((hostId) => this.#forget(hostId));
+    if (this.#schemas.length > CHANNEL_SCHEMAS_MAX || this.#hosts.size > CHANNEL_HOSTS_MAX)
+      this.#startGeneration();
+    const gone = Array.from(forgotten).filter((hostId) => this.#deleteHost(hostId));
     const waited = this.#matched.splice(0).filter(({ hostId }) => !forgotten.has(hostId));
     const { hosts, wanted } = this.#select([...waited, ...reports]);
     if (wanted.length === 0 && gone.length === 0) return undefined;
@@ -144,7 +148,7 @@ export class LiveChannel {
     return { body, uses, schemas, forgotten: gone, hosts, reports: wanted };
   }
 
-  /** Those of `reports` that are wanted, and what must be said of their hosts; the rest waits. */
+  /** Returns the matching reports and any changed host metadata. Unmatched reports are queued. */
   #select(reports: readonly LiveReport[]): { hosts: WireHost[]; wanted: WireReport[] } {
     const hosts: WireHost[] = [];
     const wanted: WireReport[] = [];
@@ -155,31 +159,31 @@ export class LiveChannel {
       }
       const host = this.#wantedHost(report);
       if (host === undefined) continue;
-      if (isNews(host, report)) hosts.push(wireHost(report));
+      if (updateMetadata(host, report)) hosts.push(wireHost(report));
       wanted.push(this.#project(report));
     }
     return { hosts, wanted };
   }
 
-  /** Of a host whose newest report waits, an older one does not take its place. */
+  /** Queues a report for matching. An out-of-order report does not replace a queued report. */
   #postpone(report: LiveReport): void {
     if (report.older === true && this.#unmatched.has(report.hostId)) return;
     this.#unmatched.set(report.hostId, { report, due: true });
   }
 
-  /** True when viewers may have been told of the host. */
-  #forget(hostId: string): boolean {
-    const told = this.#hosts.get(hostId)?.named === true;
+  /** Drops a deleted host. Returns true if viewers may have received it. */
+  #deleteHost(hostId: string): boolean {
+    const wasSent = this.#hosts.get(hostId)?.named === true;
     this.#hosts.delete(hostId);
     this.#unmatched.delete(hostId);
-    return told;
+    return wasSent;
   }
 
-  /** Whether it is known if and how `report` is wanted. What takes no time is found out at once. */
+  /** Returns true if the filter result for `report` is known. Filters without globs are evaluated inline. */
   #isMatched(report: LiveReport): boolean {
     if (this.#isKnown(report)) return true;
     if (this.filter.costly) return false;
-    Array.from(this.#examine(report));
+    Array.from(this.#evaluateFilter(report));
     return true;
   }
 
@@ -188,7 +192,7 @@ export class LiveChannel {
     return this.#wantedHost(report) === undefined || this.#projections.has(report.schema.hash);
   }
 
-  *#examine(report: LiveReport): Generator<void> {
+  *#evaluateFilter(report: LiveReport): Generator<void> {
     const { hostId, schema } = report;
     if (!this.#hosts.has(hostId)) {
       const named = this.filter.matchesId(hostId);
@@ -201,7 +205,7 @@ export class LiveChannel {
       if (this.filter.matchesSeries(key)) columns.push(column);
       yield;
     }
-    this.#number(schema, columns);
+    this.#registerSchema(schema, columns);
   }
 
   #wantedHost({ hostId, labels }: LiveReport): KnownHost | undefined {
@@ -209,7 +213,7 @@ export class LiveChannel {
     return host?.named === true && this.filter.matchesLabels(labels) ? host : undefined;
   }
 
-  /** Only for a report that is matched and wanted. */
+  /** The report must already be matched and selected by the filter. */
   #project(report: LiveReport): WireReport {
     const { schema, columns } = this.#projections.get(report.schema.hash) as Projection;
     const values = columns.map((column) => finiteOrNull(report.values[column]));
@@ -217,13 +221,13 @@ export class LiveChannel {
     return { host, timestamp, schema: schema.id, values, ...(older === true && { older }) };
   }
 
-  #number({ hash, keys }: LiveReport['schema'], columns: readonly number[]): void {
+  #registerSchema({ hash, keys }: LiveReport['schema'], columns: readonly number[]): void {
     const schema = { id: this.#schemas.length, keys: columns.map((column) => keys[column] as string) };
     this.#schemas.push(schema);
     this.#projections.set(hash, { schema, columns });
   }
 
-  #startOver(): void {
+  #startGeneration(): void {
     this.#schemas = [];
     this.#announced = 0;
     this.#projections = new Map();
@@ -232,8 +236,8 @@ export class LiveChannel {
   }
 }
 
-/** Whether viewers were told something else of the host; they are told what `report` says now. */
-function isNews(host: KnownHost, { labels, intervalMs, clockWentBackFrom }: LiveReport): boolean {
+/** Records the host metadata of `report`. Returns true if it differs from the metadata last sent. */
+function updateMetadata(host: KnownHost, { labels, intervalMs, clockWentBackFrom }: LiveReport): boolean {
   const same = host.labels === labels && host.intervalMs === intervalMs;
   if (same && host.clockWentBackFrom === clockWentBackFrom) return false;
   Object.assign(host, { labels, intervalMs, clockWentBackFrom });

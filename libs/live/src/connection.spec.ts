@@ -8,20 +8,24 @@ function phaseAfter(events: readonly ConnectionEvent[], from: Phase = 'connectin
 describe('connection', () => {
   test.each<[string, readonly ConnectionEvent[], Phase]>([
     ['a first report makes it live', ['opening', 'welcomed', 'data'], 'live'],
-    ['no host at all is empty', ['opening', 'welcomed', 'nothing'], 'empty'],
+    ['a snapshot without hosts makes it empty', ['opening', 'welcomed', 'nothing'], 'empty'],
     ['an empty fleet does not become stale', ['opening', 'welcomed', 'nothing', 'silence'], 'empty'],
-    ['silence makes it stale, data live again', ['opening', 'welcomed', 'data', 'silence', 'data'], 'live'],
-    ['a lost socket is reconnecting', ['opening', 'welcomed', 'data', 'lost'], 'reconnecting'],
-    ['old data stays old until new data comes', ['data', 'lost', 'opening', 'welcomed'], 'reconnecting'],
-    ['new data ends it', ['data', 'lost', 'opening', 'welcomed', 'data'], 'live'],
-    ['a refusal is an error', ['opening', 'refused'], 'error'],
-    ['which the closing socket does not undo', ['opening', 'refused', 'lost'], 'error'],
-    ['but a retry does', ['opening', 'refused', 'lost', 'opening'], 'connecting'],
+    [
+      'silence makes it stale, and data makes it live again',
+      ['opening', 'welcomed', 'data', 'silence', 'data'],
+      'live',
+    ],
+    ['a lost socket makes it reconnecting', ['opening', 'welcomed', 'data', 'lost'], 'reconnecting'],
+    ['it stays reconnecting until new data arrives', ['data', 'lost', 'opening', 'welcomed'], 'reconnecting'],
+    ['new data ends reconnecting', ['data', 'lost', 'opening', 'welcomed', 'data'], 'live'],
+    ['a rejection makes it an error', ['opening', 'refused'], 'error'],
+    ['closing the socket does not clear an error', ['opening', 'refused', 'lost'], 'error'],
+    ['a retry clears an error', ['opening', 'refused', 'lost', 'opening'], 'connecting'],
   ])('%s', (_claim, events, phase) => {
     expect(phaseAfter(events)).toBe(phase);
   });
 
-  test('frozen data is never live: silence and loss leave it from every phase', () => {
+  test('no phase is live after silence or a lost socket', () => {
     const phases: Phase[] = ['connecting', 'live', 'stale', 'reconnecting', 'empty', 'error'];
     const after = phases.flatMap((phase) => [nextPhase(phase, 'silence'), nextPhase(phase, 'lost')]);
     expect(after).not.toContain('live');
@@ -29,7 +33,7 @@ describe('connection', () => {
 });
 
 describe('viewing', () => {
-  test('a pause counts the updates it misses, and following forgets them', () => {
+  test('a paused view counts missed updates, and following resets it', () => {
     let viewing: Viewing = { mode: 'following' };
     const events = ['update', 'pause', 'update', 'update', 'pause'] as const;
     for (const event of events) viewing = nextViewing(viewing, event);

@@ -1,26 +1,27 @@
 /**
- * What a viewer's page shows of its connection, as a total table: every phase × every event. A missing cell
- * does not compile. Times, sockets and timers are the driver's; this says only what follows from what.
+ * The state machine for the connection status that a viewer's page shows. The transition table covers every
+ * phase and event, and a missing cell is a compile error. The caller owns timers and sockets.
  */
 
 /**
- * - `connecting`: nothing was ever received.
- * - `live`: reports arrive.
- * - `stale`: the socket is open, but no report came for three intervals, or the gateway lost its brokers.
- * - `reconnecting`: the socket is lost; the next try is scheduled.
- * - `empty`: the socket is open and no host has reported yet.
- * - `error`: refused for good; only the user's retry goes on.
+ * - `connecting`: no data has been received yet.
+ * - `live`: reports are arriving.
+ * - `stale`: the socket is open, but no report arrived for three intervals, or the gateway lost its brokers.
+ * - `reconnecting`: the socket was lost, and the next attempt is scheduled.
+ * - `empty`: the socket is open, but no host has reported yet.
+ * - `error`: the gateway rejected the page permanently. Only a manual retry reconnects.
  */
 export type Phase = 'connecting' | 'live' | 'stale' | 'reconnecting' | 'empty' | 'error';
 
 /**
- * - `opening`: a try starts.
- * - `welcomed`: the gateway answered.
- * - `data`: a report arrived, or a snapshot with reports that are fresh.
- * - `nothing`: a complete snapshot had no host at all.
- * - `silence`: three intervals without a report, or the gateway says that its brokers are unavailable.
- * - `lost`: the socket closed, or never opened.
- * - `refused`: the gateway speaks another version or does not want this page.
+ * - `opening`: a connection attempt starts.
+ * - `welcomed`: the gateway sent `welcome`.
+ * - `data`: a report arrived, or a snapshot with recent reports.
+ * - `nothing`: a complete snapshot contained no hosts.
+ * - `silence`: no report arrived for three intervals, or the gateway reports that its brokers are
+ *   unavailable.
+ * - `lost`: the socket closed or failed to open.
+ * - `refused`: the gateway uses another protocol version or rejects this page.
  */
 export type ConnectionEvent = 'opening' | 'welcomed' | 'data' | 'nothing' | 'silence' | 'lost' | 'refused';
 
@@ -54,7 +55,7 @@ const TRANSITIONS: Readonly<Record<Phase, Readonly<Record<ConnectionEvent, Phase
   },
   reconnecting: {
     opening: 'reconnecting',
-    welcomed: 'reconnecting', // The last data is old until new data says otherwise.
+    welcomed: 'reconnecting', // The displayed data stays outdated until new data arrives.
     data: 'live',
     nothing: 'empty',
     silence: 'stale',
@@ -66,12 +67,12 @@ const TRANSITIONS: Readonly<Record<Phase, Readonly<Record<ConnectionEvent, Phase
     welcomed: 'empty',
     data: 'live',
     nothing: 'empty',
-    silence: 'empty', // No host is late where none has ever reported.
+    silence: 'empty', // Data cannot be stale if no host has ever reported.
     lost: 'reconnecting',
     refused: 'error',
   },
   error: {
-    opening: 'connecting', // Only the user's retry opens again.
+    opening: 'connecting', // Only a manual retry reconnects.
     welcomed: 'error',
     data: 'error',
     nothing: 'error',
@@ -86,7 +87,7 @@ export function nextPhase(phase: Phase, event: ConnectionEvent): Phase {
   return TRANSITIONS[phase][event];
 }
 
-/** Whether the page follows the newest data. `behind` counts the updates since it does not. */
+/** Whether the page follows the newest data. `behind` counts the updates since it was paused. */
 export type Viewing = { readonly mode: 'following' } | { readonly mode: 'paused'; readonly behind: number };
 
 export type ViewingEvent = 'pause' | 'follow' | 'update';
@@ -106,14 +107,14 @@ const VIEWING: Readonly<Record<Viewing['mode'], Readonly<Record<ViewingEvent, St
   },
 };
 
-/** How the page views after `event`. A lost connection does not end a pause. */
+/** Returns the viewing mode after `event`. A lost connection does not end a pause. */
 export function nextViewing(viewing: Viewing, event: ViewingEvent): Viewing {
   return VIEWING[viewing.mode][event](viewing);
 }
 
 /** A live page is stale after this many intervals without a report. */
 export const STALE_AFTER_INTERVALS = 3;
-/** First pause between two tries, before jitter … */
+/** Initial reconnect backoff, before jitter. */
 export const RECONNECT_BASE_MS = 500;
-/** … and the longest. */
+/** Maximum reconnect backoff. */
 export const RECONNECT_MAX_MS = 15_000;

@@ -20,7 +20,7 @@ function report(hostId: string, timestamp: number): LiveReport {
 
 const at = (bufferedBytes: number) => ({ bufferedBytes, monotonicMs: 0, wallMs: 1_000 });
 
-/** A viewer and what it has made of its frames: the newest report of each host, and all that it was sent. */
+/** A model viewer that tracks the newest report of each host and records every report it receives. */
 class Reader {
   readonly session = new LiveSession();
   readonly newest = new Map<string, number>();
@@ -50,21 +50,21 @@ function begun(latest: readonly LiveReport[]): { channel: LiveChannel; reader: R
   return { channel, reader };
 }
 
-test('a subscription that begins again gets the schemas again, for their numbers may be others', () => {
+test('a restarted subscription receives its schemas again, because their ids may have changed', () => {
   const { channel, reader } = begun([report('a', 5)]);
   const effects = reader.session.begin('s', channel, channel.snapshot([report('a', 6)]), at(0));
   const frames = effects.map((effect) => parseServerFrame(effect.kind === 'send' ? effect.text : ''));
   expect(frames).toMatchObject([{ type: 'snapshot', first: true, schemas: [{ keys: schema.keys }] }]);
 });
 
-test('an older report is sent in its place of the order, marked', () => {
+test('an out-of-order report is sent in arrival order and marked as older', () => {
   const { channel, reader } = begun([report('a', 5)]);
   const update = channel.update([report('a', 6), { ...report('a', 4), older: true }], 0);
   reader.read(reader.session.offer('s', channel, update ?? expect.unreachable(), at(0)), update?.body);
   expect(reader.sent).toEqual(['a@5', 'a@6', 'a@4 older']);
 });
 
-test('an older report does not displace what waits for a slow viewer', () => {
+test('an out-of-order report does not replace the pending report of a slow viewer', () => {
   const { channel, reader } = begun([report('a', 5)]);
   for (const each of [report('a', 6), { ...report('a', 4), older: true as const }]) {
     const update = channel.update([each], 0);
@@ -74,7 +74,7 @@ test('an older report does not displace what waits for a slow viewer', () => {
   expect(reader.sent).toEqual(['a@5', 'a@6']);
 });
 
-test('more hosts than a frame holds may be forgotten at once, and one of them may be back', () => {
+test('deletions may span several frames, and a deleted host may return', () => {
   const hosts = Array.from({ length: 2_500 }, (_, i) => report(`h${i}`, 1));
   const { channel, reader } = begun(hosts);
   channel.update(hosts, 0);
@@ -85,7 +85,7 @@ test('more hosts than a frame holds may be forgotten at once, and one of them ma
   expect([...reader.newest]).toEqual([['h2400', 2]]);
 });
 
-test('whatever arrives and is forgotten, a viewer however slow ends with the hosts there are', () => {
+test('a viewer of any speed converges to the current hosts after any reports and deletions', () => {
   const host = fc.constantFrom('a', 'b', 'c');
   const step = fc.oneof(
     fc.record({ kind: fc.constant('report' as const), host, timestamp: fc.integer({ min: 1, max: 9 }) }),
@@ -138,7 +138,7 @@ test('whatever arrives and is forgotten, a viewer however slow ends with the hos
   );
 });
 
-test('the last frame of a snapshot that lacks hosts says how many are kept, of how many', () => {
+test('the last frame of a limited snapshot states the retained and total host counts', () => {
   const channel = new LiveChannel(compileFilter({}));
   const session = new LiveSession();
   const hosts = Array.from({ length: 1_500 }, (_, i) => report(`h${i}`, 1));

@@ -1,17 +1,17 @@
 /**
- * What one viewer still has to get of one subscription; nothing before {@link Delivery.begin}.
+ * The send state of one subscription of one viewer. Nothing is sent before {@link Delivery.begin}.
  *
- * 1. A delivery is *direct* while nothing waits: the channel's shared frames go out as they are. Otherwise
- *    reports are *conflated* into `pending`, newest per host, and leave in frames made for this viewer as its
- *    socket drains. An older report replaces none there.
- * 2. A snapshot is nothing but a full `pending`, so a large one flows at the viewer's own pace.
- * 3. No report is sent before its schema and its host; `#known` says which schemas this viewer has. A viewer
- *    that lacks one that a shared frame uses (it came later, or was slow when it was announced) gets a frame
- *    of its own.
- * 4. A host that is forgotten leaves `pending` at once. A viewer that may have it is told before anything
- *    that the host reports later.
+ * 1. A delivery is *direct* while nothing is pending: the channel's shared frames are forwarded unchanged.
+ *    Otherwise reports are *conflated* into `#pending`, which keeps the newest per host, and are sent in
+ *    per-viewer frames as the socket drains. An out-of-order report never replaces a pending report.
+ * 2. A snapshot is loaded into `#pending`, so a large snapshot is subject to the same backpressure.
+ * 3. A report is never sent before its schema and host. `#known` holds the schemas that the viewer has. A
+ *    viewer that lacks a schema of a shared frame (it joined later, or was slow when the schema was
+ *    announced) receives its own frame.
+ * 4. A deleted host is removed from `#pending` immediately. The deletion is sent before any later report of
+ *    that host.
  *
- * Memory is bounded by the hosts of the channel. Hot path: state is mutated in place.
+ * Memory is bounded by the channel's host count. Hot path: state is mutated in place.
  */
 import type { ChannelSnapshot, ChannelUpdate, LiveChannel } from './channel.ts';
 import { encodeFrame, type HostLimit, type WireHost, type WireReport, type WireSchema } from './frame.ts';
@@ -26,13 +26,13 @@ export class Delivery {
   #stage: 'waiting' | 'first' | 'snapshot' | 'following' = 'waiting';
   #skipped = 0;
 
-  /** @param id what the viewer calls the subscription. */
+  /** @param id the subscription id that the viewer chose. */
   constructor(
     readonly id: string,
     readonly channel: LiveChannel,
   ) {}
 
-  /** True when the viewer has everything up to now, so that it may be given a shared frame. */
+  /** True if the viewer is up to date and can receive shared frames. */
   get direct(): boolean {
     return this.#stage === 'following' && this.#drained;
   }
@@ -50,16 +50,16 @@ export class Delivery {
     this.#skipped = 0;
     this.#limited = limited;
     this.#stage = 'first';
-    this.#remember(hosts, reports);
+    this.#enqueue(hosts, reports);
   }
 
   /**
-   * A frame for a viewer that has everything so far: undefined when the shared one of `update` will do, else
-   * the text of its own, which names the schemas it lacks.
+   * For an up-to-date viewer, returns undefined if the shared frame of `update` can be forwarded. Otherwise
+   * returns a per-viewer frame that includes the schemas that the viewer lacks.
    */
   follow(update: ChannelUpdate, serverTimeMs: number): string | undefined {
     for (const schema of update.schemas) this.#known.add(schema.id);
-    const schemas = this.#unknown(update.uses);
+    const schemas = this.#unsentSchemas(update.uses);
     if (schemas.length === 0) return undefined;
     const { forgotten, hosts, reports } = update;
     const all = [...update.schemas, ...schemas];
@@ -67,20 +67,20 @@ export class Delivery {
     return encodeFrame({ type: 'update', ...shared, schemas: all, hosts, reports });
   }
 
-  /** Keeps `update` for later, newest per host. */
+  /** Merges `update` into the pending reports, keeping the newest per host. */
   conflate(update: ChannelUpdate): void {
-    if (this.#stage === 'waiting') return; // The snapshot will have it.
-    for (const host of update.forgotten) this.#forget(host);
+    if (this.#stage === 'waiting') return; // The snapshot will include this update.
+    for (const host of update.forgotten) this.#deleteHost(host);
     const following = this.#stage === 'following';
     for (const { host } of update.reports) if (following && this.#pending.has(host)) this.#skipped++;
-    this.#remember(update.hosts, update.reports);
+    this.#enqueue(update.hosts, update.reports);
   }
 
-  /** The next frame for this viewer as text; undefined when nothing waits. */
+  /** Returns the viewer's next frame, or undefined if nothing is pending. */
   next(serverTimeMs: number): string | undefined {
     if (this.#stage === 'waiting' || this.direct) return undefined;
-    const { forgotten, hosts, reports } = this.#take();
-    const schemas = this.#unknown(reports.map((report) => report.schema));
+    const { forgotten, hosts, reports } = this.#dequeue();
+    const schemas = this.#unsentSchemas(reports.map((report) => report.schema));
     const shared = {
       id: this.id,
       serverTimeMs,
@@ -102,7 +102,7 @@ export class Delivery {
     return encodeFrame({ type: 'snapshot', ...shared, first, complete, ...(limited && { limited }) });
   }
 
-  #remember(hosts: readonly WireHost[], reports: readonly WireReport[]): void {
+  #enqueue(hosts: readonly WireHost[], reports: readonly WireReport[]): void {
     for (const host of hosts) this.#pendingHosts.set(host.host, host);
     for (const report of reports) {
       if (report.older === true && this.#pending.has(report.host)) continue;
@@ -110,20 +110,20 @@ export class Delivery {
     }
   }
 
-  #forget(hostId: string): void {
+  #deleteHost(hostId: string): void {
     this.#pending.delete(hostId);
     this.#pendingHosts.delete(hostId);
-    // The first frame of a snapshot voids all that the viewer knows anyway.
+    // The first frame of a snapshot resets the viewer's state anyway.
     if (this.#stage !== 'first') this.#forgotten.add(hostId);
   }
 
-  /** As many waiting reports as a frame holds, with what the viewer must know of their hosts. */
-  #take(): { forgotten: string[]; hosts: WireHost[]; reports: WireReport[] } {
+  /** Dequeues one frame's worth of deletions and pending reports, with their host metadata. */
+  #dequeue(): { forgotten: string[]; hosts: WireHost[]; reports: WireReport[] } {
     const hosts: WireHost[] = [];
     const reports: WireReport[] = [];
     const forgotten = [...this.#forgotten].slice(0, REPORTS_PER_FRAME_MAX);
     for (const hostId of forgotten) this.#forgotten.delete(hostId);
-    if (this.#forgotten.size > 0) return { forgotten, hosts, reports }; // A report may be of one of the rest.
+    if (this.#forgotten.size > 0) return { forgotten, hosts, reports }; // Send all deletions first.
     let values = 0;
     for (const [id, report] of this.#pending) {
       if (reports.length >= REPORTS_PER_FRAME_MAX || values >= VALUES_PER_FRAME_MAX) break;
@@ -138,8 +138,8 @@ export class Delivery {
     return { forgotten, hosts, reports };
   }
 
-  /** Those of the schemas `uses` that this viewer lacks; it has them from now on. */
-  #unknown(uses: Iterable<number>): WireSchema[] {
+  /** Returns the schemas in `uses` that the viewer lacks, and marks them as sent. */
+  #unsentSchemas(uses: Iterable<number>): WireSchema[] {
     const schemas: WireSchema[] = [];
     for (const id of uses) {
       if (this.#known.has(id)) continue;

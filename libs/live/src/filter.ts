@@ -1,16 +1,16 @@
-import { askedSeriesKey, bareSeriesKey, metricName } from '@ringwatch/metrics';
+import { queriedSeriesKey, bareSeriesKey, metricName } from '@ringwatch/metrics';
 import { compileGlob } from '@ringwatch/kernel';
 import type { HostFilter, MetricFilter, SubscribeFrame } from './frame.ts';
 
 type Filtered = Pick<SubscribeFrame, 'hosts' | 'metrics'>;
 
-/** A subscription's filters, ready to be asked a million times. */
+/** The compiled filters of a subscription. */
 export interface LiveFilter {
-  /** Equal for subscriptions that get the same reports: the same filters in any order, whatever their ids. */
+  /** A canonical key, equal for subscriptions with the same filters in any order. */
   readonly key: string;
-  /** The only hosts that can match; undefined when others may. */
+  /** The only host ids that can match, or undefined if the filter is not limited to a list of ids. */
   readonly ids: ReadonlySet<string> | undefined;
-  /** True when there are globs, so that each answer may take a while. */
+  /** True if the filter has globs, which make matching slow. */
   readonly costly: boolean;
   matchesId(hostId: string): boolean;
   matchesLabels(labels: Readonly<Record<string, string>>): boolean;
@@ -45,7 +45,7 @@ function compileIds({ ids = [], globs = [] }: HostFilter): LiveFilter['matchesId
 
 function compileMetrics({ names = [], globs = [], series = [] }: MetricFilter): LiveFilter['matchesSeries'] {
   const wantedNames = new Set(names);
-  const wantedSeries = new Set(series.map(askedSeriesKey));
+  const wantedSeries = new Set(series.map(queriedSeriesKey));
   const tests = globs.map(compileGlob);
   if (wantedNames.size === 0 && wantedSeries.size === 0 && tests.length === 0) return () => true;
   return (key) => {

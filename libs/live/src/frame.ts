@@ -1,18 +1,16 @@
 /**
- * The frames of `/live`: JSON text, one object each, `v` and `type` first.
+ * The frames of the `/live` protocol. Each is one JSON object that starts with `v` and `type`.
  *
- * 1. A report's values have no names of their own: they follow the keys of its schema. A schema is sent once
- *    for each subscription, before or with the first report that uses it, and then named by its number.
- * 2. The first `snapshot` frame of a subscription voids everything the client knew of it, schema numbers
- *    included.
- * 3. A report is sent at most once for (subscription, host, timestamp). What is sent is its host's newest
- *    report, whatever its timestamp (clocks go back), unless it says `older`: then it belongs before those
- *    already sent. `skipped` counts reports that a slow viewer never got.
- * 4. `forgotten` hosts are gone, with all their reports; it takes effect before the `hosts` and `reports` of
- *    the same frame, which may bring a host back.
- * 5. A snapshot ends with the frame that says `complete`, or `limited` when the server keeps fewer hosts than
- *    there are.
- * 6. Timestamps are Unix seconds as reported; fields that end in `Ms` are milliseconds of the server's clock.
+ * 1. A report's values are in the order of its schema's keys. Each schema is sent once per subscription,
+ *    before or with the first report that uses it, and is then referenced by id.
+ * 2. The first `snapshot` frame of a subscription resets all client state for it, including schema ids.
+ * 3. A report is sent at most once per (subscription, host, timestamp). It is the host's newest report
+ *    regardless of its timestamp (clocks can go back), unless it is marked `older`. `skipped` counts the
+ *    reports that were dropped for a slow viewer.
+ * 4. `forgotten` lists hosts that were deleted with all their reports. It applies before the `hosts` and
+ *    `reports` of the same frame, which may recreate a host.
+ * 5. The last frame of a snapshot has `complete`, or `limited` if the server's host limit omits some hosts.
+ * 6. Timestamps are Unix seconds as reported. Fields that end in `Ms` are milliseconds on the server's clock.
  *
  * Tested by session.spec.ts, delivery.spec.ts and channel.spec.ts.
  */
@@ -20,19 +18,19 @@ import type { FaultCode } from '@ringwatch/kernel';
 import { jsonText } from './json-text.ts';
 import { LIVE_VERSION } from './limits.ts';
 
-/** Which hosts: one of `ids` or `globs` (all hosts when both are absent), and all of `labels`. */
+/** Selects hosts that match any of `ids` or `globs` (all hosts if both are absent) and all of `labels`. */
 export interface HostFilter {
   readonly ids?: readonly string[];
-  /** `*` stands for any text, the empty text too. */
+  /** `*` matches any text, including the empty string. */
   readonly globs?: readonly string[];
   readonly labels?: Readonly<Record<string, string>>;
 }
 
-/** Which series: any of these; all when the filter is absent or empty. */
+/** Selects series that match any of the lists, or all series if the filter is absent or empty. */
 export interface MetricFilter {
-  /** Metric names: all series of them. */
+  /** Metric names. Each selects all series of that metric. */
   readonly names?: readonly string[];
-  /** Over the whole series key: `cpu_*`, `*{device="sda"*`. */
+  /** Globs over the whole series key: `cpu_*`, `*{device="sda"*`. */
   readonly globs?: readonly string[];
   /** Whole series keys. */
   readonly series?: readonly string[];
@@ -46,7 +44,7 @@ export interface SubscribeFrame {
   readonly metrics?: MetricFilter;
 }
 
-/** What a client may say. */
+/** The frames that a client may send. */
 export type ClientFrame =
   | SubscribeFrame
   | { readonly type: 'unsubscribe'; readonly id: string }
@@ -57,15 +55,15 @@ export interface WireSchema {
   readonly keys: readonly string[];
 }
 
-/** What is known of a host besides its values; sent when it is new or has changed. */
+/** Host metadata, sent when the host is new or its metadata has changed. */
 export interface WireHost {
   readonly host: string;
-  /** 0 when unknown. */
+  /** The reporting interval, or 0 if it is unknown. */
   readonly intervalMs: number;
   readonly labels: Readonly<Record<string, string>>;
   /**
-   * The host's clock went back: earlier reports were dated up to this time, Unix seconds. Absent once reports
-   * are dated after it.
+   * The highest timestamp (Unix seconds) seen before the host's clock went back. Absent once reports pass it
+   * again.
    */
   readonly clockWentBackFrom?: number;
 }
@@ -76,40 +74,40 @@ export interface WireReport {
   readonly schema: number;
   /** One value per key of the schema; null when absent. */
   readonly values: readonly (number | null)[];
-  /** True when the host has reported something newer. */
+  /** True if the report arrived out of order: the host already has a newer report. */
   readonly older?: true;
 }
 
-/** How the gateway stands to its brokers. */
+/** The state of the gateway's connection to the brokers. */
 export type SourceState = 'connecting' | 'live' | 'stale' | 'unavailable';
 
-/** The gateway's own connection, as its viewers see it. */
+/** The status of the gateway's connection to the brokers, as shown to viewers. */
 export interface SourceStatus {
   readonly state: SourceState;
   /** True when hosts may be missing. */
   readonly partial: boolean;
-  /** In words: `broker 127.0.0.1:7102 does not answer`. */
+  /** Human-readable causes of missing data, such as an unreachable broker. */
   readonly missing: readonly string[];
-  /** When the state began. */
+  /** When the current state began. */
   readonly sinceMs: number;
-  /** Present when the gateway keeps fewer hosts than there are. */
+  /** Present if the gateway's host limit omits some hosts. */
   readonly limited?: HostLimit;
 }
 
-/** Hosts that are kept, and all that reported. */
+/** The number of hosts that the server tracks, and the total number that have reported. */
 export interface HostLimit {
   readonly hosts: number;
   readonly total: number;
 }
 
-/** What a server may say. */
+/** The frames that a server may send. */
 export type ServerFrame =
   | {
       readonly type: 'welcome';
       readonly serverTimeMs: number;
       /** How often hosts are expected to report. */
       readonly intervalMs: number;
-      /** What runs on what, for people: `{ store: "redis", config: "embedded" }`. */
+      /** The backends in use, for display: `{ store: "redis", config: "embedded" }`. */
       readonly backends: Readonly<Record<string, string>>;
       readonly status: SourceStatus;
     }
@@ -118,9 +116,9 @@ export type ServerFrame =
       readonly id: string;
       readonly serverTimeMs: number;
       readonly first: boolean;
-      /** True in the last frame, unless that is `limited`. */
+      /** True in the last frame, unless that frame has `limited`. */
       readonly complete: boolean;
-      /** In the last frame when hosts are missing because the server keeps only so many. */
+      /** Set in the last frame if the server's host limit omits some hosts. */
       readonly limited?: HostLimit;
       readonly forgotten?: readonly string[];
       readonly schemas: readonly WireSchema[];
@@ -135,7 +133,7 @@ export type ServerFrame =
       readonly schemas?: readonly WireSchema[];
       readonly hosts?: readonly WireHost[];
       readonly reports: readonly WireReport[];
-      /** Reports that were left out for this viewer because it read too slowly. */
+      /** Number of reports dropped because this viewer read too slowly. */
       readonly skipped?: number;
     }
   | { readonly type: 'settings'; readonly intervalMs: number }
@@ -146,26 +144,26 @@ export type ServerFrame =
       readonly code: FaultCode;
       readonly reason: string;
       readonly detail: string;
-      /** The subscription that was refused, if it was one. */
+      /** The id of the rejected subscription, if the error concerns one. */
       readonly id?: string;
       readonly retryAfterMs?: number;
     }
   | { readonly type: 'closing'; readonly reason: string; readonly retryAfterMs?: number };
 
-/** What the viewers of one subscription get together: an update without its id. */
+/** An update without its subscription id, shared by all viewers of a channel. */
 export type UpdateBody = Omit<Extract<ServerFrame, { type: 'update' }>, 'type' | 'id'>;
 
-/** The end of an update's text, the same for all viewers whatever they call the subscription. */
+/** Encodes the tail of an update frame, which is the same for all viewers of a channel. */
 export function encodeUpdateBody(body: UpdateBody): string {
   return jsonText(body).slice(1);
 }
 
-/** What {@link encodeUpdateBody}'s text must follow for a viewer that calls the subscription `id`. */
+/** Encodes the start of an update frame for subscription `id`. Append {@link encodeUpdateBody} to it. */
 export function updateHead(id: string): string {
   return `{"v":${LIVE_VERSION},"type":"update","id":${JSON.stringify(id)},`;
 }
 
-/** A frame as text. NaN and infinities become null, -0 stays. */
+/** Encodes a frame. NaN and infinities become null, and -0 is preserved. */
 export function encodeFrame(frame: ServerFrame | ClientFrame): string {
   return jsonText({ v: LIVE_VERSION, ...frame });
 }

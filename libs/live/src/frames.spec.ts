@@ -25,7 +25,7 @@ const many = (count: number): string[] => Array.from({ length: count }, (_, i) =
 const labelled = (count: number): object => Object.fromEntries(many(count).map((name) => [name, '']));
 
 describe('client frames', () => {
-  test('a subscription comes through as it was sent', () => {
+  test('a subscribe frame is parsed unchanged', () => {
     const hosts = { ids: ['a'], globs: ['web-*'], labels: { rack: 'r7' } };
     const frame = { hosts, metrics: { names: ['load1'] } };
     expect(parseClientFrame(subscribe(frame))).toEqual({ type: 'subscribe', id: 's', ...frame });
@@ -33,7 +33,7 @@ describe('client frames', () => {
 
   test.each([
     ['not JSON', '{', 'frame_malformed'],
-    ['no object', '[1]', 'frame_malformed'],
+    ['no object', '[1]', 'a non-object'],
     ['no version', '{"type":"ping"}', 'frame_version'],
     ['another version', '{"v":2,"type":"ping"}', 'frame_version'],
     ['an unknown type', '{"v":1,"type":"shutdown"}', 'frame_unknown_type'],
@@ -42,20 +42,24 @@ describe('client frames', () => {
     ['a field named __proto__', '{"v":1,"type":"ping","__proto__":{}}', 'frame_unknown_field'],
     ['no id', '{"v":1,"type":"unsubscribe"}', 'frame_malformed'],
     ['an empty id', subscribe({ id: '' }), 'frame_malformed'],
-    ['an endless id', subscribe({ id: 'x'.repeat(65) }), 'frame_malformed'],
-    ['a pattern that is no text', subscribe({ hosts: { ids: [1] } }), 'frame_malformed'],
-    ['a list that is none', subscribe({ metrics: { names: 'load1' } }), 'frame_malformed'],
-    ['a label that is no text', subscribe({ hosts: { labels: { a: 1 } } }), 'frame_malformed'],
-    ['101 patterns over both', subscribe({ hosts: { ids: many(50), globs: many(51) } }), 'too_many_patterns'],
+    ['an endless id', subscribe({ id: 'x'.repeat(65) }), 'an overlong id'],
+    ['a pattern that is not a string', subscribe({ hosts: { ids: [1] } }), 'frame_malformed'],
+    ['a string in place of a list', subscribe({ metrics: { names: 'load1' } }), 'frame_malformed'],
+    ['a label that is not a string', subscribe({ hosts: { labels: { a: 1 } } }), 'frame_malformed'],
+    [
+      '101 ids and globs in total',
+      subscribe({ hosts: { ids: many(50), globs: many(51) } }),
+      'too_many_patterns',
+    ],
     ['33 labels', subscribe({ hosts: { labels: labelled(33) } }), 'too_many_patterns'],
-    ['an endless pattern', subscribe({ metrics: { globs: ['*'.repeat(4_097)] } }), 'pattern_too_long'],
-    ['a nonce that is no integer', '{"v":1,"type":"ping","nonce":0.5}', 'frame_malformed'],
+    ['an overlong pattern', subscribe({ metrics: { globs: ['*'.repeat(4_097)] } }), 'pattern_too_long'],
+    ['a nonce that is no integer', 'a non-integer nonce', 'frame_malformed'],
     ['more than 64 KiB', `{"v":1,"type":"ping"}${' '.repeat(64 * 1024)}`, 'frame_too_large'],
-  ])('refuses %s', (_what, text, reason) => {
+  ])('rejects %s', (_what, text, reason) => {
     expect(reasonOf(() => parseClientFrame(text))).toBe(reason);
   });
 
-  test('any text is a frame or a coded fault, never another error', () => {
+  test('any text parses to a frame or throws a coded fault', () => {
     const filters = fc.jsonValue().map((hosts) => subscribe({ hosts }));
     const texts = fc.oneof(fc.string(), fc.json(), filters);
     fc.assert(
@@ -67,7 +71,7 @@ describe('client frames', () => {
 });
 
 describe('server frames', () => {
-  test('come back as they were encoded, absent values as null', () => {
+  test('round-trip, with absent values as null', () => {
     const report = { host: 'a', timestamp: 1.5, schema: 0, values: [1, Number.NaN as number | null] };
     const text = encodeFrame({ type: 'update', id: 's', serverTimeMs: 7, reports: [report] });
     expect(text).toBe(
@@ -83,7 +87,7 @@ describe('server frames', () => {
     ['another version', '{"v":2,"type":"pong"}', 'frame_version'],
     ['a name of Object.prototype as its type', '{"v":1,"type":"toString"}', 'frame_unknown_type'],
     ['an update without reports', '{"v":1,"type":"update","id":"s"}', 'frame_malformed'],
-  ])('refuses %s', (_what, text, reason) => {
+  ])('rejects %s', (_what, text, reason) => {
     expect(reasonOf(() => parseServerFrame(text))).toBe(reason);
   });
 });
@@ -94,14 +98,14 @@ describe('filter', () => {
     return filter.matchesId(host) && filter.matchesLabels(labels);
   };
 
-  test('without ids and globs every host matches, with either one of them must', () => {
+  test('a host must match an id or a glob, unless the filter has neither', () => {
     expect(matches({}, 'a')).toBe(true);
     expect(matches({ ids: ['a'], globs: ['web-*'] }, 'a')).toBe(true);
     expect(matches({ ids: ['a'], globs: ['web-*'] }, 'web-1')).toBe(true);
     expect(matches({ ids: ['a'], globs: ['web-*'] }, 'b')).toBe(false);
   });
 
-  test('all labels must be equal, and inherited names are no labels', () => {
+  test('all labels must be equal, and inherited properties are not labels', () => {
     const labels = { rack: 'r7', os: 'linux' };
     expect(matches({ labels }, 'a', { ...labels, more: 'y' })).toBe(true);
     expect(matches({ labels: { rack: 'r7' } }, 'a', { rack: 'r8' })).toBe(false);
@@ -120,7 +124,7 @@ describe('filter', () => {
     ]);
   });
 
-  test('equal filters in another order share a key whatever the ids, other filters do not', () => {
+  test('equal filters share a key regardless of order and subscription id', () => {
     const key = (id: string, ids: string[]): string => {
       const frame: SubscribeFrame = { type: 'subscribe', id, hosts: { ids } };
       return compileFilter(frame).key;
@@ -131,7 +135,7 @@ describe('filter', () => {
   });
 });
 
-test('a schema book refuses a report with an unknown schema, and one that does not fit', () => {
+test('a schema book rejects an unknown schema id and a wrong number of values', () => {
   const book = new SchemaBook();
   const decode = (schema: number, values: number[]) => () =>
     book.decode({ host: 'a', timestamp: 1, schema, values });

@@ -3,7 +3,7 @@ import * as fc from 'fast-check';
 import { encodeFrame, encodeUpdateBody } from './frame.ts';
 import { jsonText } from './json-text.ts';
 
-test('every plain value comes back as it was, -0 too', () => {
+test('every JSON value round-trips, including -0', () => {
   fc.assert(
     fc.property(fc.jsonValue({ stringUnit: 'binary' }), (value) => {
       expect(JSON.parse(jsonText(value))).toStrictEqual(value);
@@ -12,7 +12,7 @@ test('every plain value comes back as it was, -0 too', () => {
   );
 });
 
-test('but for -0 it is the text of JSON.stringify, NaN and infinities included', () => {
+test('the output equals JSON.stringify except for -0', () => {
   const value = { a: [NaN, Infinity, undefined, 1], b: undefined, c: '-0' };
   expect(jsonText(value)).toBe(JSON.stringify(value));
   expect(jsonText([-0, NaN])).toBe('[-0,null]');

@@ -1,11 +1,13 @@
-/** JSON text with -0 as it is: JSON has it and `JSON.parse` reads it, only `JSON.stringify` makes 0 of it. */
+/**
+ * JSON encoding that preserves -0. JSON allows it and `JSON.parse` reads it, but `JSON.stringify` writes 0.
+ */
 
-/** ES2025; what it makes is written into the text as it stands. */
+/** `JSON.rawJSON` (ES2025) embeds text verbatim in the output. */
 const { rawJSON } = JSON as unknown as { readonly rawJSON: (text: string) => unknown };
 
-/** What `JSON.stringify(value)` gives, but with -0. `value` is plain data: no `toJSON`, no cycles. */
+/** Like `JSON.stringify(value)`, but preserves -0. `value` must be plain data without `toJSON` or cycles. */
 export function jsonText(value: unknown): string {
-  // A replacer is called for every value and makes the text ten times as expensive; -0 is rare.
+  // A replacer makes encoding ten times slower, and -0 is rare, so use one only when needed.
   return holdsNegativeZero(value) ? JSON.stringify(value, keepNegativeZero) : JSON.stringify(value);
 }
 

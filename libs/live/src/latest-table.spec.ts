@@ -8,7 +8,7 @@ function report(hostId: string, timestamp: number, more: Partial<IncomingReport>
   return { hostId, timestamp, intervalMs: 1_000, labels: {}, schema, values: [timestamp], ...more };
 }
 
-test('a repeat is refused, also of an older report; an older one is handed on as such', () => {
+test('duplicates are rejected, and an out-of-order report is passed on as older', () => {
   const table = new LatestTable();
   expect(table.offer(report('a', 5))).not.toHaveProperty('older');
   expect(table.offer(report('a', 5))).toBeUndefined();
@@ -17,14 +17,14 @@ test('a repeat is refused, also of an older report; an older one is handed on as
   expect(table.get('a')?.timestamp).toBe(5);
 });
 
-test('a late report is not shown beside newer ones: the history may have another of its time', () => {
+test('a late report is dropped if newer ones exist, because the store may hold a conflicting one', () => {
   const table = new LatestTable();
   for (let timestamp = 1; timestamp <= 100; timestamp++) table.offer(report('a', timestamp));
   expect(table.offer(report('a', 1, { late: true, values: [-1] }))).toBeUndefined();
   expect(table.offer(report('a', 101, { late: true }))).toMatchObject({ timestamp: 101 });
 });
 
-test('labels stay when a report says nothing about them, as the same object when equal', () => {
+test('labels persist when a report omits them, and equal labels keep their identity', () => {
   const table = new LatestTable();
   const first = table.offer(report('a', 1, { labels: { rack: 'r7' } }));
   const second = table.offer(report('a', 2, { labels: undefined }));
@@ -35,7 +35,7 @@ test('labels stay when a report says nothing about them, as the same object when
   expect(fourth?.labels).toEqual({ rack: 'r8' });
 });
 
-test('an older report changes nothing that is known of its host', () => {
+test('an out-of-order report does not change the metadata of its host', () => {
   const table = new LatestTable();
   const newest = table.offer(report('a', 5, { labels: { rack: 'r8' } }));
   const older = table.offer(report('a', 4, { labels: { rack: 'r7' }, intervalMs: 9 }));
@@ -44,7 +44,7 @@ test('an older report changes nothing that is known of its host', () => {
 });
 
 describe('a clock that was ahead', () => {
-  test('what arrives now is the newest, and says until when it had been', () => {
+  test('yields to the next report, which records the highest earlier timestamp', () => {
     const table = new LatestTable();
     for (const ahead of [240, 241, 242]) table.offer(report('a', 1_000 + ahead), 1_000 + ahead - 240);
     expect(table.offer(report('a', 1_003), 1_003)).toMatchObject({ clockWentBackFrom: 1_242 });
@@ -53,7 +53,7 @@ describe('a clock that was ahead', () => {
     expect(table.offer(report('a', 1_243), 1_243)).not.toHaveProperty('clockWentBackFrom');
   });
 
-  test('what was buffered does not take its place, nor that of a report of now', () => {
+  test('does not yield to a late report, and a current report does not yield to an older one', () => {
     const table = new LatestTable();
     table.offer(report('a', 1_240), 1_000);
     expect(table.offer(report('a', 400, { late: true }), 1_000)).toBeUndefined();
@@ -62,27 +62,27 @@ describe('a clock that was ahead', () => {
     expect(table.get('a')?.timestamp).toBe(1_001);
   });
 
-  test('by less than a second is a sound one: an older report does not take its place', () => {
+  test('by less than a second is tolerated, so an older report does not replace the newest', () => {
     const table = new LatestTable();
     table.offer(report('a', 1_000.9), 1_000);
     expect(table.offer(report('a', 999), 1_000)).toMatchObject({ older: true });
   });
 
-  test('a late report is the newest of a host that reported nothing later', () => {
+  test('a late report is the newest if the host has no later report', () => {
     const table = new LatestTable();
     table.offer(report('a', 400, { late: true }), 1_000);
     table.offer(report('a', 401, { late: true }), 1_000);
     expect(table.get('a')?.timestamp).toBe(401);
   });
 
-  test('the newest is never dated ahead by more than the slack once the clock is right', () => {
+  test('the newest report is within the tolerance of the present once the clock is corrected', () => {
     const offset = fc.integer({ min: -50, max: 300 });
     fc.assert(
       fc.property(fc.array(offset, { maxLength: 30 }), (offsets) => {
         const table = new LatestTable();
         let now = 10_000;
         for (const each of offsets) table.offer(report('a', now + each), now++);
-        table.offer(report('a', now + 0.5), now); // No report of before has this timestamp.
+        table.offer(report('a', now + 0.5), now); // No earlier report has this timestamp.
         expect(table.get('a')?.timestamp).toBeLessThanOrEqual(now + 1);
         expect(table.get('a')?.timestamp).toBeGreaterThanOrEqual(now);
       }),
@@ -91,7 +91,7 @@ describe('a clock that was ahead', () => {
 });
 
 describe('capacity', () => {
-  test('beyond it the host that was silent for longest goes, and is counted until it reports again', () => {
+  test('the least recently heard host is evicted, and is counted until it reports again', () => {
     const table = new LatestTable(2);
     for (const [host, t] of [
       ['a', 1],
@@ -111,7 +111,7 @@ describe('capacity', () => {
     ]);
   });
 
-  test('hosts that are forgotten do not count, kept or not', () => {
+  test('deleted hosts are not counted, whether they were tracked or evicted', () => {
     const table = new LatestTable(1);
     table.offer(report('a', 1));
     table.offer(report('b', 1));
@@ -120,14 +120,14 @@ describe('capacity', () => {
   });
 });
 
-test('a forgotten host that reports again is new: the same report is no repeat', () => {
+test('a report from a deleted host is not treated as a duplicate', () => {
   const table = new LatestTable();
   table.offer(report('a', 5, { labels: { rack: 'r7' } }));
   table.remove('a');
   expect(table.offer(report('a', 5, { labels: undefined }))).toMatchObject({ timestamp: 5, labels: {} });
 });
 
-test('what is restored is the newest whatever was known, and what follows it is no repeat', () => {
+test('a restored report becomes the newest and resets duplicate detection', () => {
   const table = new LatestTable();
   for (const t of [8, 9, 10]) table.offer(report('a', t));
   table.restore(report('a', 8));
@@ -135,6 +135,6 @@ test('what is restored is the newest whatever was known, and what follows it is 
   expect(table.offer(report('a', 9))).toMatchObject({ timestamp: 9 });
 });
 
-test.each(['5', Number.NaN, 0])('is bounded by a number, not by %s', (capacity) => {
+test.each(['5', Number.NaN, 0])('rejects %s as a capacity', (capacity) => {
   expect(() => new LatestTable(capacity as number)).toThrow('capacity');
 });

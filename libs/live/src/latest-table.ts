@@ -1,17 +1,15 @@
 /**
- * The newest report of each host: where snapshots come from and where repeats end.
+ * The newest report of each host. It is the source of snapshots and filters out duplicates.
  *
- * 1. Newest is what arrived last, for a host's clock may have been ahead: a report takes the place of
- *    the newest one if its timestamp is above that one's, or if that one is dated more than
- *    AHEAD_SLACK_SECONDS after the present: it came from a clock that was ahead, and yields to any report
- *    that is not late.
- * 2. A report that takes no place is not lost: it is handed on as `older`. A repeat of (host, timestamp) is
- *    refused, as far as the last SEEN_MAX reports of the host tell; so is a late one that takes no place, for
- *    the history may have had another of its time before.
- * 3. Bounded: beyond `capacity` the host that has been silent for longest makes room. Those that had to are
- *    counted, so that it can be said how many are not shown.
- * 4. A host keeps its labels while reports say nothing about them, and the same object while they stay equal,
- *    so that "changed" is a comparison of references.
+ * 1. A report replaces the newest report if its timestamp is higher. A newest report that is more than
+ *    AHEAD_SLACK_SECONDS in the future came from a fast clock, and any report that is not late replaces it.
+ * 2. A report that does not replace the newest is passed on as `older`. Duplicates of (host, timestamp) are
+ *    rejected within the host's last SEEN_MAX reports. A late report that does not replace the newest is also
+ *    rejected, because the store may hold a conflicting report.
+ * 3. Beyond `capacity`, the least recently heard host is evicted. Evicted hosts are counted, so that viewers
+ *    can be told how many are not shown.
+ * 4. A host keeps its labels while reports omit them. Equal labels keep the same object, so a change can be
+ *    detected by comparing references.
  * 5. {@link LatestTable.names} counts the metrics and labels of exactly the reports in the table.
  */
 import { checkInteger } from '@ringwatch/kernel';
@@ -20,7 +18,7 @@ import { NameIndex } from './name-index.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 
-/** A report as the live protocol needs it, whatever the rest of the system calls it. */
+/** The fields of a report that the live protocol needs. */
 export interface LiveReport {
   readonly hostId: string;
   /** Unix seconds. */
@@ -30,19 +28,19 @@ export interface LiveReport {
   readonly schema: LiveSchema;
   /** One per key of the schema; NaN when absent. */
   readonly values: ArrayLike<number>;
-  /** True when the host has reported something newer. */
+  /** True if the report arrived out of order: the host already has a newer report. */
   readonly older?: true;
   /**
-   * The host's clock went back: earlier reports were dated up to this time, Unix seconds. Absent once reports
-   * are dated after it.
+   * The highest timestamp (Unix seconds) seen before the host's clock went back. Absent once reports pass it
+   * again.
    */
   readonly clockWentBackFrom?: number;
 }
 
-/** A report as it arrives. It may say nothing about its host's labels. */
+/** An incoming report. If `labels` is undefined, the host keeps its current labels. */
 export type IncomingReport = Omit<LiveReport, 'labels' | 'older' | 'clockWentBackFrom'> & {
   readonly labels: Labels | undefined;
-  /** True when it arrived long after its time, so that it says nothing of its host's clock. */
+  /** True if the report arrived long after its timestamp, so it is no evidence about the host's clock. */
   readonly late?: boolean;
 };
 
@@ -52,30 +50,30 @@ export interface LiveSchema {
   readonly keys: readonly string[];
 }
 
-/** Hosts that a table remembers by default. */
+/** Default capacity of a table, in hosts. */
 export const LATEST_HOSTS_MAX = 100_000;
-/** Hosts that had to make room and are still counted; of more it is only known that there are as many. */
+/** Maximum number of evicted hosts that are counted. Beyond it, the reported total is a lower bound. */
 const DISPLACED_MAX = 1_000_000;
-/** Reports of a host of which a repeat is recognized. */
+/** Number of recent reports per host that are checked for duplicates. */
 const SEEN_MAX = 64;
-/** How far a sound clock may be ahead of ours, seconds. */
+/** Tolerated clock skew of a host, in seconds. */
 const AHEAD_SLACK_SECONDS = 1;
 
 interface Entry {
   readonly report: LiveReport;
-  /** Timestamps of the last SEEN_MAX reports, in a ring. */
+  /** A ring buffer with the timestamps of the last SEEN_MAX reports. */
   readonly seen: number[];
-  /** Reports so far; its remainder is the place in the ring. */
+  /** Number of reports so far. Modulo SEEN_MAX, it is the next slot of the ring buffer. */
   readonly count: number;
 }
 
 export class LatestTable {
   readonly #byHost = new Map<string, Entry>();
   readonly #displaced = new Set<string>();
-  /** Which metrics and labels there are. */
+  /** The metric and label names in use. */
   readonly names = new NameIndex();
 
-  /** @throws {Fault} `invalid_argument` for a capacity that is no count. */
+  /** @throws {Fault} `invalid_argument` if the capacity is not a positive integer. */
   constructor(readonly capacity = LATEST_HOSTS_MAX) {
     checkInteger('capacity', capacity, { min: 1 });
   }
@@ -84,20 +82,20 @@ export class LatestTable {
     return this.#byHost.size;
   }
 
-  /** How many hosts are kept of how many that reported; undefined when that is all of them. */
+  /** The tracked and total host counts, or undefined if no host is evicted. */
   get limit(): HostLimit | undefined {
     const displaced = this.#displaced.size;
     return displaced === 0 ? undefined : { hosts: this.size, total: this.size + displaced };
   }
 
-  /** True when the host has reported, but had to make room. */
+  /** Returns true if the host has reported but was evicted. */
   isDisplaced(hostId: string): boolean {
     return this.#displaced.has(hostId);
   }
 
   /**
-   * Takes a report that arrives at `nowSeconds` (invariant 1; by default no clock is taken to be ahead).
-   * @returns the report with what is known of its host, or undefined when it is refused.
+   * Offers a report that arrives at `nowSeconds` (invariant 1). By default, no clock counts as ahead.
+   * @returns the report with its host's metadata, or undefined if it is rejected.
    */
   offer(incoming: IncomingReport, nowSeconds = Infinity): LiveReport | undefined {
     const entry = this.#byHost.get(incoming.hostId);
@@ -113,13 +111,13 @@ export class LatestTable {
     return { ...before, hostId, timestamp, schema, values, older: true };
   }
 
-  /** Takes the newest report of a host from a source that is known to be right, whatever was known here. */
+  /** Overwrites a host's newest report with one from an authoritative source. */
   restore(incoming: IncomingReport): void {
     const before = this.#byHost.get(incoming.hostId)?.report;
     if (before?.timestamp !== incoming.timestamp) this.#keep(incoming, before, { seen: [], count: 0 });
   }
 
-  /** Forgets a host. True when it was known. */
+  /** Deletes a host. Returns true if it was known. */
   remove(hostId: string): boolean {
     const entry = this.#byHost.get(hostId);
     if (entry === undefined) return this.#displaced.delete(hostId);
@@ -132,7 +130,7 @@ export class LatestTable {
     return this.#byHost.get(hostId)?.report;
   }
 
-  /** Every host's newest report, the longest silent host first. */
+  /** Yields the newest report of each host, least recently heard first. */
   *values(): Generator<LiveReport> {
     for (const { report } of this.#byHost.values()) yield report;
   }
@@ -156,18 +154,18 @@ export class LatestTable {
     this.#put(report, entry, timestamp);
     this.names.replace(before, report);
     this.#displaced.delete(hostId);
-    if (this.#byHost.size > this.capacity) this.#displaceOldest();
+    if (this.#byHost.size > this.capacity) this.#evictOldest();
     return report;
   }
 
-  /** Inserts at the end: the map's order is the order of silence. */
+  /** Reinserts the host at the end of the map, which keeps the map in LRU order. */
   #put(report: LiveReport, { seen, count }: Pick<Entry, 'seen' | 'count'>, timestamp: number): void {
     seen[count % SEEN_MAX] = timestamp;
     this.#byHost.delete(report.hostId);
     this.#byHost.set(report.hostId, { report, seen, count: count + 1 });
   }
 
-  #displaceOldest(): void {
+  #evictOldest(): void {
     const oldest = this.#byHost.values().next();
     if (oldest.done === true) return;
     const { report } = oldest.value;
@@ -179,10 +177,10 @@ export class LatestTable {
 
 const NO_LABELS: Labels = Object.freeze({});
 
-function stickyLabels(before: Labels | undefined, said: Labels | undefined): Labels {
-  if (said === undefined) return before ?? NO_LABELS;
-  if (before === undefined) return said;
-  const names = Object.keys(said);
-  if (names.length !== Object.keys(before).length) return said;
-  return names.every((name) => before[name] === said[name]) ? before : said;
+function stickyLabels(before: Labels | undefined, reported: Labels | undefined): Labels {
+  if (reported === undefined) return before ?? NO_LABELS;
+  if (before === undefined) return reported;
+  const names = Object.keys(reported);
+  if (names.length !== Object.keys(before).length) return reported;
+  return names.every((name) => before[name] === reported[name]) ? before : reported;
 }

@@ -1,31 +1,31 @@
 /**
- * What one viewer may ask for and how much may wait for it. Both ends know these numbers: a client that keeps
- * to them is never refused for them.
+ * Per-viewer limits on requests and buffered data. They are constants shared by client and server, so a
+ * client can always stay within them.
  */
 
-/** Version of the frames. A frame of another version is refused. */
+/** The protocol version. Frames of other versions are rejected. */
 export const LIVE_VERSION = 1;
 
-/** A client's frame, in UTF-16 units here and in bytes at the socket (`maxPayload`). */
+/** Maximum size of a client frame: UTF-16 code units here, and bytes at the socket (`maxPayload`). */
 export const FRAME_SIZE_MAX = 64 * 1024;
-/** Subscriptions that one socket holds at a time. */
+/** Maximum concurrent subscriptions per socket. */
 export const SUBSCRIPTIONS_MAX = 32;
-/** Ids and globs of a host filter together; names, globs and series of a metric filter together. */
+/** Maximum patterns per filter: ids plus globs for hosts; names, globs and series for metrics. */
 export const PATTERNS_MAX = 100;
-/** One id, glob, metric name or series key, in UTF-16 units: the longest key that settings can allow. */
+/** Maximum length of a pattern, in UTF-16 code units. It equals the longest configurable series key. */
 export const PATTERN_LENGTH_MAX = 4_096;
-/** Labels that a host filter may name. */
+/** Maximum labels in a host filter. */
 export const FILTER_LABELS_MAX = 32;
-/** A subscription's id, in UTF-16 units. */
+/** Maximum length of a subscription id, in UTF-16 code units. */
 export const SUBSCRIPTION_ID_LENGTH_MAX = 64;
 
-/** Frames a client may send at once before it is told to slow down … */
+/** Rate limit for client frames: the burst size. */
 export const CLIENT_FRAMES_BURST = 40;
-/** … and how many it may send a second over a longer time. */
+/** Rate limit for client frames: the sustained rate. */
 export const CLIENT_FRAMES_PER_SECOND = 20;
-/** Subscriptions a client may ask for at once: each has every host looked at … */
+/** Rate limit for `subscribe` frames, each of which scans all hosts: the burst size. */
 export const SUBSCRIBES_BURST = 8;
-/** … and how many a second over a longer time. */
+/** Rate limit for `subscribe` frames: the sustained rate. */
 export const SUBSCRIBES_PER_SECOND = 1;
 
 /** From this much unsent data on, a viewer gets only the newest report of each host. */
@@ -34,14 +34,14 @@ export const CONFLATE_FROM_BYTES = 256 * 1024;
 export const CLOSE_FROM_BYTES = 1024 * 1024;
 /** A viewer that stays above {@link CONFLATE_FROM_BYTES} for this long is closed as well. */
 export const DRAIN_TIMEOUT_MS = 30_000;
-/** Values in one frame that is made for a single viewer; larger snapshots come in several frames. */
+/** Maximum values in a per-viewer frame. Larger snapshots are split into several frames. */
 export const VALUES_PER_FRAME_MAX = 8_192;
-/** Reports in one such frame, and forgotten hosts. */
+/** Maximum reports, and maximum deleted hosts, in a per-viewer frame. */
 export const REPORTS_PER_FRAME_MAX = 1_000;
 
-/** Schemas that a channel numbers before it starts over with a snapshot. */
+/** Maximum schemas of a channel before it starts a new generation with a snapshot. */
 export const CHANNEL_SCHEMAS_MAX = 4_096;
-/** Hosts that a channel has looked at before it does the same. */
+/** Maximum cached hosts of a channel before it starts a new generation. */
 export const CHANNEL_HOSTS_MAX = 200_000;
 
 /** WebSocket close code 1013 (IANA registry): try again later. */

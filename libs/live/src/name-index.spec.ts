@@ -23,13 +23,13 @@ test('a metric that only one of 1,000 hosts has is listed, with its number of ho
   expect(table.names.labels(all).items).toEqual([{ name: 'rack', values: 7, hosts: 1_000 }]);
 });
 
-test('a name in quotes is listed without them', () => {
+test('a quoted name is listed without its quotes', () => {
   const table = new LatestTable();
   table.offer(report('a', 1, ['{"disk.used.percent",mount="/"}']));
   expect(table.names.metrics(all).items).toEqual([{ name: 'disk.used.percent', hosts: 1 }]);
 });
 
-test('pages follow each other in order of names, with a prefix too', () => {
+test('pages are sorted by name and can be filtered by prefix', () => {
   const table = new LatestTable();
   table.offer(report('a', 1, ['b2', 'a', 'b10', 'b1', 'c']));
   const page = (query: object) => {
@@ -44,7 +44,7 @@ test('pages follow each other in order of names, with a prefix too', () => {
   expect(page({ prefix: 'd' })).toEqual([[], undefined]);
 });
 
-test('whatever hosts report, the names are those of the reports in the table', () => {
+test('the index always matches the reports in the table', () => {
   const keys = fc.uniqueArray(fc.constantFrom('a', 'a{x="1"}', 'a{x="2"}', 'b', '{"c.d"}'), { maxLength: 4 });
   const name = fc.constantFrom('rack', 'os', '__proto__', 'constructor');
   const labels = fc.option(fc.dictionary(name, fc.constantFrom('1', '2')), { nil: undefined });

@@ -1,11 +1,11 @@
 /**
- * The names in use: which metrics and labels the newest reports of all hosts have, and on how many hosts.
+ * An index of the metric and label names in the newest report of each host, with a host count per name.
  *
- * 1. Counts are exact at every moment, and follow from the newest report of each host alone.
- * 2. Memory is bounded as the table's is: a name per key that a report of the table has, at most.
+ * 1. Counts are always exact and depend only on each host's newest report.
+ * 2. Memory is bounded by the table: at most one name per key of its reports.
  *
- * A report with its host's schema and labels of before costs nothing; another schema costs a step per name of
- * both. Asking costs a step per name on the page, and a sort after the names have changed.
+ * A report with an unchanged schema and unchanged labels costs nothing. A schema change is linear in the
+ * names of both schemas. A query is linear in the page size, plus a sort if the names have changed.
  *
  * Hot path: counts are mutated in place.
  */
@@ -18,26 +18,26 @@ export interface MetricInUse {
   readonly hosts: number;
 }
 
-/** A label, how many values it has, and how many hosts have one. */
+/** A label, its number of distinct values, and the number of hosts that have it. */
 export interface LabelInUse {
   readonly name: string;
   readonly values: number;
   readonly hosts: number;
 }
 
-/** Names in order of their UTF-16 code units, after `after`. */
+/** Requests a page of names, sorted by UTF-16 code unit. */
 export interface NamePageQuery {
-  /** Only names that begin so; default: all. */
+  /** Only names with this prefix. Default: all. */
   readonly prefix?: string;
   /** Exclusive; default: from the start. */
   readonly after?: string;
-  /** Names on a page, at least 1. */
+  /** Page size, at least 1. */
   readonly limit: number;
 }
 
 export interface NamePage<T> {
   readonly items: readonly T[];
-  /** Pass as `after` to go on; absent at the end. */
+  /** Pass this as `after` to get the next page. Absent on the last page. */
   readonly nextAfter?: string;
 }
 
@@ -64,7 +64,7 @@ export class NameIndex {
   readonly #metrics = new SortedNames<CountedMetric>((name) => ({ name, hosts: 0 }));
   readonly #labels = new SortedNames<CountedLabel>((name) => ({ name, hosts: 0, hostsByValue: new Map() }));
 
-  /** A host's newest report was `before` and is `after`; undefined when it had, or has, none. */
+  /** Updates the counts when a host's newest report changes. Undefined stands for no report. */
   replace(before: Counted | undefined, after: Counted | undefined): void {
     if (before?.schema.hash !== after?.schema.hash) {
       if (after !== undefined) this.#enterSchema(after.schema);
@@ -128,14 +128,14 @@ export class NameIndex {
   }
 }
 
-/** Things by name, sorted when a page is asked for. */
+/** A map by name that is sorted lazily when a page is requested. */
 class SortedNames<T> {
   readonly #byName = new Map<string, T>();
   #sorted: string[] | undefined;
 
   constructor(private readonly make: (name: string) => T) {}
 
-  /** What has this name; made when nothing has. */
+  /** Returns the item with this name, and creates it if it is missing. */
   get(name: string): T {
     let found = this.#byName.get(name);
     if (found !== undefined) return found;
@@ -170,7 +170,7 @@ class SortedNames<T> {
   }
 }
 
-/** Index of the first of `sorted` for which `holds`, which then holds for all that follow. */
+/** Binary search for the first index at which `holds` is true. It must be true for all later names. */
 function firstFrom(sorted: readonly string[], holds: (name: string) => boolean): number {
   let low = 0;
   let high = sorted.length;

@@ -1,6 +1,6 @@
 /**
- * A server's frame in the browser. It checks what the page would trip over (version, kind, the shape of
- * lists) and no more: the page trusts its own gateway to send what {@link ServerFrame} says.
+ * Parses a server frame in the browser. It checks only the version, the type and the required lists, and
+ * trusts the gateway to follow {@link ServerFrame} otherwise.
  */
 import { Fault } from '@ringwatch/kernel';
 import type { ServerFrame } from './frame.ts';
@@ -21,28 +21,33 @@ const LISTS: Readonly<Record<Kind, readonly string[]>> = {
 };
 
 /**
- * @throws {Fault} `data_loss` with reason `frame_malformed`, `frame_version`, or `frame_unknown_type`: a
- * newer server's, which a client ignores.
+ * @throws {Fault} `data_loss` with reason `frame_malformed`, `frame_version` or `frame_unknown_type`. Clients
+ * should ignore unknown types, which newer servers may send.
  */
 export function parseServerFrame(text: string): ServerFrame {
   let frame: Record<string, unknown>;
   try {
     frame = JSON.parse(text) as Record<string, unknown>;
   } catch {
-    throw refuse('frame_malformed', 'a frame that is not JSON');
+    throw invalidFrame('frame_malformed', 'the frame is not valid JSON');
   }
-  if (typeof frame !== 'object' || frame === null) throw refuse('frame_malformed', 'no object');
-  if (frame['v'] !== LIVE_VERSION) throw refuse('frame_version', `a frame of version ${String(frame['v'])}`);
+  if (typeof frame !== 'object' || frame === null)
+    throw invalidFrame('the frame is not a JSON object', 'no object');
+  if (frame['v'] !== LIVE_VERSION)
+    throw invalidFrame(
+      'frame_version',
+      `unsupported frame version ${String(frame['v'])} (expected ${LIVE_VERSION})`,
+    );
   const kind = frame['type'];
   if (typeof kind !== 'string' || !Object.hasOwn(LISTS, kind)) {
-    throw refuse('frame_unknown_type', `a frame of type ${String(kind)}`);
+    throw invalidFrame('frame_unknown_type', `unknown frame type ${String(kind)}`);
   }
   for (const field of LISTS[kind as Kind]) {
-    if (!Array.isArray(frame[field])) throw refuse('frame_malformed', `${kind}.${field} is not a list`);
+    if (!Array.isArray(frame[field])) throw invalidFrame('frame_malformed', `${kind}.${field} is not a list`);
   }
   return frame as unknown as ServerFrame;
 }
 
-function refuse(reason: string, detail: string): Fault {
+function invalidFrame(reason: string, detail: string): Fault {
   return new Fault('data_loss', detail, { reason });
 }

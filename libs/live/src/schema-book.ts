@@ -1,7 +1,7 @@
 import { Fault } from '@ringwatch/kernel';
 import type { WireReport, WireSchema } from './frame.ts';
 
-/** A report as a client reads it: `values[i]` belongs to `keys[i]`, one list for all reports of a schema. */
+/** A decoded report: `values[i]` belongs to `keys[i]`. All reports of a schema share one `keys` array. */
 export interface DecodedReport {
   readonly host: string;
   readonly timestamp: number;
@@ -9,11 +9,11 @@ export interface DecodedReport {
   readonly values: readonly (number | null)[];
 }
 
-/** A client's memory of one subscription's schemas: what turns numbers back into series keys. */
+/** The client's table of one subscription's schemas, which maps schema ids to series keys. */
 export class SchemaBook {
   readonly #keys = new Map<number, readonly string[]>();
 
-  /** Forgets everything, as the first frame of a snapshot demands. */
+  /** Drops all schemas. Call it on the first frame of a snapshot. */
   clear(): void {
     this.#keys.clear();
   }
@@ -26,7 +26,7 @@ export class SchemaBook {
   decode(report: WireReport): DecodedReport {
     const keys = this.#keys.get(report.schema);
     if (keys === undefined || keys.length !== report.values.length) {
-      throw new Fault('data_loss', `a report of ${report.host} does not fit schema ${report.schema}`, {
+      throw new Fault('data_loss', `a report of ${report.host} does not match schema ${report.schema}`, {
         reason: 'unknown_schema',
       });
     }

@@ -45,7 +45,7 @@ function framesOf(effects: readonly SessionEffect[], body = ''): ServerFrame[] {
   });
 }
 
-/** What a client has made of its frames: the metrics it holds for each host, by the rules of frame.ts. */
+/** A model client that tracks the metrics of each host according to the rules in frame.ts. */
 class Reader {
   readonly #book = new SchemaBook();
   readonly latest = new Map<string, Record<string, number | null>>();
@@ -68,7 +68,7 @@ class Reader {
   }
 }
 
-/** A session that has begun with `latest` and the reader of its frames. */
+/** Returns a session that has started with a snapshot of `latest`, and its model client. */
 function begun(
   channel: LiveChannel,
   latest: readonly LiveReport[] = [],
@@ -81,7 +81,7 @@ function begun(
 describe('subscribing', () => {
   const subscribe = (id: string): string => JSON.stringify({ v: 1, type: 'subscribe', id });
 
-  test('asks for the channel, and an unsubscription drops it', () => {
+  test('opens the channel, and unsubscribing drops it', () => {
     const session = new LiveSession();
     const opened = session.receive(subscribe('s'), at());
     expect(opened).toEqual([{ kind: 'open', frame: { type: 'subscribe', id: 's' } }]);
@@ -92,7 +92,7 @@ describe('subscribing', () => {
     expect([...session.channels()]).toEqual([]);
   });
 
-  test('one that waits for its snapshot counts, gets nothing, and may be dropped', () => {
+  test('a subscription that waits for its snapshot receives nothing and can be dropped', () => {
     const channel = channelOf();
     const session = new LiveSession();
     session.wait('s', channel);
@@ -103,7 +103,7 @@ describe('subscribing', () => {
     expect(dropped).toEqual([{ kind: 'drop', id: 's', channel }]);
   });
 
-  test(`more than ${SUBSCRIBES_BURST} at once are refused, then one a second is taken`, () => {
+  test(`is rate limited to a burst of ${SUBSCRIBES_BURST}, then one per second`, () => {
     const session = new LiveSession();
     const again = (id: string, atMs: number) => session.receive(subscribe(id), at(0, atMs));
     for (let i = 0; i < SUBSCRIBES_BURST; i++) expect(again(`s${i}`, 0)).toMatchObject([{ kind: 'open' }]);
@@ -124,7 +124,7 @@ describe('subscribing', () => {
     expect(session.receive(subscribe('s'), at()).map((effect) => effect.kind)).toEqual(['drop', 'open']);
   });
 
-  test(`more than ${SUBSCRIPTIONS_MAX} subscriptions are refused, and the others stay`, () => {
+  test(`more than ${SUBSCRIPTIONS_MAX} subscriptions are rejected, and existing ones remain`, () => {
     const session = new LiveSession();
     for (let i = 0; i < SUBSCRIPTIONS_MAX; i++) {
       const channel = new LiveChannel(compileFilter({}));
@@ -147,7 +147,7 @@ describe('subscribing', () => {
     expect(frames).toMatchObject([{ type: 'pong', nonce: 5, serverTimeMs: 1_000 }]);
   });
 
-  test('a client that floods is refused, then closed with 1008, unless it pauses', () => {
+  test('a flooding client is rate limited, then closed with 1008 unless it pauses', () => {
     const ping = '{"v":1,"type":"ping"}';
     const session = new LiveSession();
     const codes = Array.from({ length: 41 }, () => framesOf(session.receive(ping, at()))[0]?.type);
@@ -160,7 +160,7 @@ describe('subscribing', () => {
 });
 
 describe('delivery', () => {
-  test('a snapshot says first and complete, and carries hosts and schemas', () => {
+  test('a single-frame snapshot is first and complete, and carries hosts and schemas', () => {
     const channel = channelOf();
     const session = new LiveSession();
     const frames = framesOf(
@@ -171,7 +171,7 @@ describe('delivery', () => {
     expect(new Reader().read(frames).latest.size).toBe(2);
   });
 
-  test('an empty snapshot is sent too, so that the page knows there is nothing', () => {
+  test('an empty snapshot is sent, so that the page knows that there are no hosts', () => {
     const channel = channelOf();
     const frames = framesOf(new LiveSession().begin('s', channel, channel.snapshot([]), at()));
     expect(frames).toMatchObject([{ type: 'snapshot', complete: true, reports: [] }]);
@@ -192,7 +192,7 @@ describe('delivery', () => {
     expect(new Reader().read([...first, ...rest]).latest.size).toBe(100);
   });
 
-  test('viewers that keep up share one text', () => {
+  test('up-to-date viewers share one encoded frame', () => {
     const channel = channelOf();
     const one = begun(channel, [report('a', 1)]);
     const two = begun(channel, [report('a', 1)]);
@@ -203,7 +203,7 @@ describe('delivery', () => {
     expect(two.session.offer('s', channel, update, at())).toEqual([{ kind: 'forward' }]);
   });
 
-  test('a channel sends wanted hosts and series only, and nothing when none is wanted', () => {
+  test('a channel sends only matching hosts and series, and no update if none match', () => {
     const channel = channelOf({ hosts: { globs: ['web-*'] }, metrics: { names: ['load1'] } });
     channel.update([report('web-1', 1, { load1: 1, load5: 2 }), report('db-1', 1)], 0);
     Array.from(channel.match());
@@ -212,7 +212,7 @@ describe('delivery', () => {
     expect(channel.update([report('db-1', 2)], 0)).toBeUndefined();
   });
 
-  test('a viewer gets nothing of a channel it does not listen to, even one with the same id', () => {
+  test('a viewer receives nothing from another channel, even under the same subscription id', () => {
     const mine = channelOf({ hosts: { ids: ['a'] } });
     const other = channelOf({ hosts: { ids: ['b'] } });
     const { session } = begun(mine, [report('a', 1)]);
@@ -220,12 +220,12 @@ describe('delivery', () => {
     expect(update && session.offer('s', other, update, at())).toEqual([]);
   });
 
-  test('a viewer that came after a schema was announced is told it when it is used again', () => {
+  test('a viewer that joined after a schema was announced receives it on its next use', () => {
     const channel = channelOf();
     channel.update([report('a', 1, { rare: 1 })], 0);
     const { session, reader } = begun(channel, [report('a', 2)]);
     const update = channel.update([report('a', 3, { rare: 3 })], 0);
-    if (update === undefined) throw new Error('the report is wanted');
+    if (update === undefined) throw new Error('the report should match');
     reader.read(framesOf(session.offer('s', channel, update, at()), update.body));
     expect(reader.latest.get('a')).toEqual({ rare: 3 });
   });
@@ -251,7 +251,7 @@ describe('a slow viewer', () => {
     expect(reader.skipped).toBe(16);
   });
 
-  test('reads on correctly after a schema was announced and replaced while it was slow', () => {
+  test('still decodes a schema that was announced and replaced while it was slow', () => {
     const channel = channelOf();
     const viewer = begun(channel, [report('a', 1)]);
     pour(channel, viewer, [report('a', 2, { passing: 2 })], slow);
@@ -278,8 +278,8 @@ describe('a slow viewer', () => {
   });
 });
 
-test('a frame that the viewer may not send is answered with why, and does nothing', () => {
-  const refusal = new Fault('permission_denied', 'it needs more');
+test('a frame that the viewer is not allowed to send gets an error and has no effect', () => {
+  const refusal = new Fault('permission_denied', 'the role is insufficient');
   const session = new LiveSession((type) => (type === 'subscribe' ? refusal : undefined));
   const effects = session.receive('{"v":1,"type":"subscribe","id":"s"}', at());
   expect(effects).toHaveLength(1);

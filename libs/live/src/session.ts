@@ -1,19 +1,18 @@
 /**
- * One viewer's socket as a state machine: text and buffer levels in, effects out. It owns no socket and no
- * clock.
+ * The server's state machine for one viewer's socket. It takes messages and buffer levels and returns
+ * effects. It owns no socket and no clock.
  *
- * 1. At most SUBSCRIPTIONS_MAX subscriptions; a client that subscribes faster than SUBSCRIBES_PER_SECOND is
- *    refused, one that sends faster than CLIENT_FRAMES_PER_SECOND as well and, if it does not stop, closed
- *    with 1008.
- * 2. From CONFLATE_FROM_BYTES of unsent data on nothing is sent but what this viewer needs to be up to date:
- *    the newest report of each host, and which hosts are gone, once its socket has drained. The number of
- *    reports skipped is said.
- * 3. At CLOSE_FROM_BYTES, or after DRAIN_TIMEOUT_MS above CONFLATE_FROM_BYTES, the viewer is closed with
+ * 1. A session has at most SUBSCRIPTIONS_MAX subscriptions. Frames above SUBSCRIBES_PER_SECOND or
+ *    CLIENT_FRAMES_PER_SECOND are rejected, and a client that keeps exceeding the frame rate is closed with
+ *    1008.
+ * 2. Backpressure: from CONFLATE_FROM_BYTES of unsent data, updates are conflated. Once the socket drains,
+ *    the viewer receives the newest report of each host, the deleted hosts and the number of skipped reports.
+ * 3. At CLOSE_FROM_BYTES, or after DRAIN_TIMEOUT_MS above CONFLATE_FROM_BYTES, the socket is closed with
  *    1013.
- * 4. A refused frame changes nothing: the subscriptions stay as they were.
+ * 4. A rejected frame leaves the subscriptions unchanged.
  */
 import { Fault, toFault } from '@ringwatch/kernel';
-import { Allowance } from './allowance.ts';
+import { TokenBucket } from './token-bucket.ts';
 import type { ChannelSnapshot, ChannelUpdate, LiveChannel } from './channel.ts';
 import { Delivery } from './delivery.ts';
 import { encodeFrame, type ClientFrame, type SubscribeFrame } from './frame.ts';
@@ -31,39 +30,39 @@ import {
 } from './limits.ts';
 import { parseClientFrame } from './parse-client-frame.ts';
 
-/** What the owner of the socket has to do. */
+/** An action for the owner of the socket to perform. */
 export type SessionEffect =
   | { readonly kind: 'send'; readonly text: string }
-  /** Send the shared text of the update at hand, after the head for the subscription's id. */
+  /** Send `updateHead(id)` followed by the shared body of the current update. */
   | { readonly kind: 'forward' }
-  /** Find or make the channel of `frame`, {@link LiveSession.begin} with its snapshot, or wait for it. */
+  /** Find or create the channel for `frame`, then call {@link LiveSession.begin} or `wait`. */
   | { readonly kind: 'open'; readonly frame: SubscribeFrame }
-  /** The subscription is gone; its channel may be too. */
+  /** The subscription has ended. Release its channel if no other subscription uses it. */
   | { readonly kind: 'drop'; readonly id: string; readonly channel: LiveChannel }
   | { readonly kind: 'close'; readonly code: number; readonly reason: string };
 
-/** Where the session stands: unsent bytes of its socket, and both times. */
+/** The inputs of every call: the socket's unsent bytes, and the current monotonic and wall time. */
 export interface SessionMoment {
   readonly bufferedBytes: number;
   readonly monotonicMs: number;
   readonly wallMs: number;
 }
 
-/** Why the viewer may not send a frame of this type now; undefined when it may. */
+/** Authorizes a frame type. Returns the fault if the viewer may not send it, and undefined otherwise. */
 export type FrameGuard = (type: ClientFrame['type']) => Fault | undefined;
 
-/** Refusals for sending too fast after which a viewer is closed. */
+/** A viewer is closed after this many consecutive rate-limited frames. */
 const RATE_STRIKES_MAX = 100;
 
 export class LiveSession {
   readonly #deliveries = new Map<string, Delivery>();
   #closed = false;
   #slowSinceMs: number | undefined;
-  readonly #frames = new Allowance(CLIENT_FRAMES_BURST, CLIENT_FRAMES_PER_SECOND);
-  readonly #subscribes = new Allowance(SUBSCRIBES_BURST, SUBSCRIBES_PER_SECOND);
+  readonly #frames = new TokenBucket(CLIENT_FRAMES_BURST, CLIENT_FRAMES_PER_SECOND);
+  readonly #subscribes = new TokenBucket(SUBSCRIBES_BURST, SUBSCRIBES_PER_SECOND);
   #strikes = 0;
 
-  /** @param refusalOf default: the viewer may send any frame. */
+  /** @param refusalOf authorizes frames. By default, the viewer may send any frame. */
   constructor(private readonly refusalOf: FrameGuard = () => undefined) {}
 
   /** The channels that serve this session's subscriptions, by the subscription's id. */
@@ -71,10 +70,10 @@ export class LiveSession {
     for (const { id, channel } of this.#deliveries.values()) yield [id, channel];
   }
 
-  /** A message of the client. */
+  /** Handles a message from the client. */
   receive(text: string, at: SessionMoment): readonly SessionEffect[] {
     if (this.#closed) return [];
-    if (!this.#frames.take(at.monotonicMs)) return this.#tooFast();
+    if (!this.#frames.take(at.monotonicMs)) return this.#rejectRateLimited();
     this.#strikes = 0;
     let frame: ClientFrame;
     try {
@@ -96,12 +95,14 @@ export class LiveSession {
 
   #subscribe(frame: SubscribeFrame, nowMs: number): readonly SessionEffect[] {
     const known = this.#deliveries.has(frame.id);
-    if (!known && this.#deliveries.size >= SUBSCRIPTIONS_MAX) return [errorEffect(tooMany(), frame.id)];
-    if (!this.#subscribes.take(nowMs)) return [errorEffect(tooOften(this.#subscribes.waitMs), frame.id)];
+    if (!known && this.#deliveries.size >= SUBSCRIPTIONS_MAX)
+      return [errorEffect(subscriptionLimitFault(), frame.id)];
+    if (!this.#subscribes.take(nowMs))
+      return [errorEffect(subscribeRateFault(this.#subscribes.waitMs), frame.id)];
     return [...this.#drop(frame.id), { kind: 'open', frame }];
   }
 
-  /** Takes up the subscription `id` to `channel`, whose snapshot cannot be given yet. */
+  /** Registers subscription `id` on `channel` while its snapshot is not ready yet. */
   wait(id: string, channel: LiveChannel): void {
     this.#deliveries.set(id, new Delivery(id, channel));
   }
@@ -119,7 +120,7 @@ export class LiveSession {
     return this.drain(at);
   }
 
-  /** What is new in `channel`, which the subscription `id` listens to. */
+  /** Offers an update of `channel` to subscription `id`. */
   offer(
     id: string,
     channel: LiveChannel,
@@ -136,7 +137,7 @@ export class LiveSession {
     return this.drain(at);
   }
 
-  /** Sends what waits as far as the socket takes it, and closes a viewer that does not read (invariant 3). */
+  /** Sends pending frames while the socket has capacity, and closes a stalled viewer (invariant 3). */
   drain(at: SessionMoment): readonly SessionEffect[] {
     if (this.#closed) return [];
     const stalled = this.#stalled(at);
@@ -171,31 +172,35 @@ export class LiveSession {
     return [{ kind: 'drop', id, channel: delivery.channel }];
   }
 
-  #tooFast(): readonly SessionEffect[] {
+  #rejectRateLimited(): readonly SessionEffect[] {
     if (++this.#strikes > RATE_STRIKES_MAX) return this.#close(CLOSE_POLICY, 'too many frames');
-    const detail = `at most ${CLIENT_FRAMES_PER_SECOND} frames a second`;
+    const detail = `rate limit exceeded: at most ${CLIENT_FRAMES_PER_SECOND} frames per second; retry in 1 s`;
     const options = { reason: 'too_many_frames', retryAfterMs: 1_000 };
     return [errorEffect(new Fault('resource_exhausted', detail, options))];
   }
 
   #close(code: number, reason: string): readonly SessionEffect[] {
     this.#closed = true;
-    const farewell = encodeFrame({ type: 'closing', reason, retryAfterMs: 1_000 });
+    const closing = encodeFrame({ type: 'closing', reason, retryAfterMs: 1_000 });
     return [
-      { kind: 'send', text: farewell },
+      { kind: 'send', text: closing },
       { kind: 'close', code, reason },
     ];
   }
 }
 
-function tooMany(): Fault {
-  return new Fault('resource_exhausted', `at most ${SUBSCRIPTIONS_MAX} subscriptions`, {
-    reason: 'too_many_subscriptions',
-  });
+function subscriptionLimitFault(): Fault {
+  return new Fault(
+    'resource_exhausted',
+    `limit of ${SUBSCRIPTIONS_MAX} subscriptions reached; unsubscribe first`,
+    {
+      reason: 'too_many_subscriptions',
+    },
+  );
 }
 
-function tooOften(retryAfterMs: number): Fault {
-  const detail = `at most ${SUBSCRIBES_PER_SECOND} subscription a second`;
+function subscribeRateFault(retryAfterMs: number): Fault {
+  const detail = `rate limit exceeded: at most ${SUBSCRIBES_PER_SECOND} subscribe per second; retry later`;
   return new Fault('resource_exhausted', detail, { reason: 'too_many_subscribes', retryAfterMs });
 }
 

@@ -1,27 +1,27 @@
-/** A token bucket: `burst` at once, `perSecond` over a longer time. Time is an argument. */
-export class Allowance {
-  #left: number;
+/** A token bucket with capacity `burst` that refills at `perSecond`. The caller supplies the time. */
+export class TokenBucket {
+  #tokens: number;
   #atMs = 0;
 
   constructor(
     readonly burst: number,
     readonly perSecond: number,
   ) {
-    this.#left = burst;
+    this.#tokens = burst;
   }
 
-  /** Takes one if there is one. */
+  /** Consumes one token. Returns false if none is available. */
   take(nowMs: number): boolean {
     const earned = ((nowMs - this.#atMs) / 1_000) * this.perSecond;
-    this.#left = Math.min(this.burst, this.#left + earned);
+    this.#tokens = Math.min(this.burst, this.#tokens + earned);
     this.#atMs = nowMs;
-    if (this.#left < 1) return false;
-    this.#left--;
+    if (this.#tokens < 1) return false;
+    this.#tokens--;
     return true;
   }
 
-  /** How long after a refusal there is one again, milliseconds. */
+  /** Milliseconds from the last {@link take} until the next token is available. */
   get waitMs(): number {
-    return Math.ceil(((1 - Math.min(1, this.#left)) / this.perSecond) * 1_000);
+    return Math.ceil(((1 - Math.min(1, this.#tokens)) / this.perSecond) * 1_000);
   }
 }
