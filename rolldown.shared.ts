@@ -12,6 +12,7 @@
  * 4. Names are kept, because Nest prints class names. Stack traces in logs name the sources without
  *    `--enable-source-maps`, see libs/service/src/source-stack.ts.
  */
+import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { basename, dirname, extname, join } from 'node:path';
 import { defineConfig, type Plugin, type RolldownOptions } from 'rolldown';
@@ -77,6 +78,9 @@ export function nestBundle({ folder, assets = {}, workers = {} }: NestBundleOpti
       ...Object.fromEntries(Object.entries(workers).map(([name, path]) => [name, join(folder, path)])),
     },
     platform: 'node',
+    transform: {
+      define: { RINGWATCH_BUILD: JSON.stringify({ version: manifest.version, commit: commit() }) },
+    },
     external: (id) => [...external, NATIVE_PACKAGE].some((name) => id === name || id.startsWith(`${name}/`)),
     resolve: { conditionNames: ['@ringwatch/source', 'node'] },
     plugins: [inlineCreateRequire(), ascii(), completeFolder(folder, manifest, assets, native)],
@@ -87,10 +91,21 @@ export function nestBundle({ folder, assets = {}, workers = {} }: NestBundleOpti
       sourcemap: true,
       keepNames: true,
       comments: { legal: true, annotation: false, jsdoc: false }, // A process keeps its source text.
+      banner: ({ name, isEntry }) => (isEntry && name === 'main' ? '#!/usr/bin/env node' : ''),
       entryFileNames: '[name].js',
       chunkFileNames: 'chunks/[name]-[hash].js',
     },
   });
+}
+
+/** `git archive`, which makes the source archives of code hosts, replaces this text (`.gitattributes`). */
+const ARCHIVED_COMMIT = '$Format:%h$';
+
+function commit(): string {
+  if (!ARCHIVED_COMMIT.startsWith('$')) return ARCHIVED_COMMIT;
+  if (!existsSync(join(import.meta.dirname, '.git'))) return 'unknown';
+  const args = ['describe', '--always', '--dirty', '--exclude=*'];
+  return execFileSync('git', args, { cwd: import.meta.dirname, encoding: 'utf8' }).trim();
 }
 
 /**
@@ -134,7 +149,24 @@ function completeFolder(
     name: 'complete-folder',
     writeBundle: () => {
       const bundle = join(folder, 'bundle');
-      const manifest = { name, version, description, license, private: true, type: 'module' };
+      // With this manifest the folder can also be packed and installed. npm then installs lmdb for the
+      // target's platform, because it leaves the copy in `node_modules` out of the tarball.
+      const manifest = {
+        name,
+        version,
+        description,
+        license,
+        private: true,
+        type: 'module',
+        bin: { [name.replace('@ringwatch/', 'ringwatch-')]: 'main.js' },
+        engines: { node: '>=20.19.0' },
+        ...(native && {
+          dependencies: {
+            [NATIVE_PACKAGE]: readManifest(import.meta.dirname).dependencies?.[NATIVE_PACKAGE],
+          },
+        }),
+      };
+      cpSync(join(import.meta.dirname, 'LICENSE'), join(bundle, 'LICENSE'));
       writeFileSync(join(bundle, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
       for (const [target, source] of Object.entries(assets)) {
         cpSync(join(folder, source), join(bundle, target), { recursive: true });

@@ -11,7 +11,7 @@ beforeEach(() => {
   clone = mkdtempSync(join(tmpdir(), 'ringwatch-run-'));
   mkdirSync(join(clone, 'tools'));
   mkdirSync(join(clone, 'bin'));
-  for (const name of ['run.mjs', 'lock.mjs'])
+  for (const name of ['run.mjs', 'lock.mjs', 'launch/install.mjs'])
     cpSync(join(import.meta.dirname, name), join(clone, 'tools', name));
   writeFileSync(join(clone, 'package-lock.json'), '{}');
   // An installer that takes half a second and says when.

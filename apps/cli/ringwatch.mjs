@@ -1,10 +1,17 @@
 #!/usr/bin/env node
-// `npx ringwatch` in a checkout: the command as its sources are, built first when they changed.
-import { dirname } from 'node:path';
-import { fileURLToPath } from 'node:url';
+// The `ringwatch` command. In a checkout it first installs and builds whatever is out of date. The installed
+// package has no `tools` folder, and runs its bundles as they are.
+import { existsSync } from 'node:fs';
 
-const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
-// By its address: a tool of the checkout is no part of the product, which a change of it leaves as it is.
-const { APPS, updateBundles } = await import(new URL('../../tools/launch/bundles.mjs', import.meta.url));
-await updateBundles(root, APPS, () => console.error('ringwatch: building …'));
-await import('./bundle/main.js');
+// A URL, not an import specifier: the product must not depend on the workspace's tools.
+const checkout = new URL('../../tools/launch/checkout.mjs', import.meta.url);
+if (existsSync(checkout)) await (await import(checkout.href)).prepareCheckout();
+
+if (existsSync(new URL('bundle/main.js', import.meta.url))) await import('./bundle/main.js');
+else {
+  console.error(
+    'ringwatch: this package was packed before it was built. ' +
+      'In the clone, run "npm run package", then install the tarball from dist/packages.',
+  );
+  process.exit(69);
+}

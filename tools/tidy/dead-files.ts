@@ -16,6 +16,8 @@ const ENTRIES = [
   /\/testdata\/[^/]+\.ts$/,
   // Programs of threads, which a bundle's configuration names.
   /-worker\.ts$/,
+  // Preloaded into the launcher's children.
+  /\/launcher-watch\.ts$/,
   // A program of a README, run and compiled as it stands.
   /\/testdata\/readme-example\.ts$/,
   // A program to begin with, which a spec runs.

@@ -88,6 +88,8 @@ function readsEnvironment(path: string): boolean {
 function environment(workspace: Workspace, path: string): Finding[] {
   const tree = workspace.tree(path);
   const findings: Finding[] = [];
+  // The launcher passes its environment on to the apps.
+  if (path === 'apps/cli/src/launcher/launcher.ts') return findings;
   walk(tree, (node) => {
     if (!ts.isPropertyAccessExpression(node) || node.getText(tree) !== 'process.env') return;
     const message = 'only libs/service reads the environment';

@@ -1,6 +1,7 @@
 import type { MetricsStore } from '@ringwatch/metrics-store';
 import { MAIN_CLUSTER, packedPlaceOf } from '@ringwatch/partition';
 import type { Check, Metrics, Readiness } from '@ringwatch/service';
+import { BUILD } from '@ringwatch/service/internal';
 import type { Partitions } from './partitions.ts';
 import type { StatusAnswer } from './rest-schemas.ts';
 import type { SettingsHolder } from './settings.ts';
@@ -36,6 +37,7 @@ export class BrokerStatus {
       },
     );
     return {
+      build: BUILD,
       store: this.store.kind,
       storeState: this.#failing.size === 0 ? 'ok' : 'failing',
       hosts: this.#sum(({ state }) => state.hosts.size),

@@ -124,6 +124,9 @@ export type SettingsAnswer = z.output<typeof settings>;
 export const statusAnswer = z
   .object({
     store: z.enum(['redis', 'embedded', 'memory']),
+    build: z
+      .object({ version: z.string(), commit: z.string() })
+      .meta({ description: 'Version of the broker, and the commit that it was built from' }),
     storeState: z.enum(['ok', 'failing']),
     hosts: count,
     log: z.object({

@@ -8,8 +8,10 @@ import type { BrokerQueriesOptions } from '@ringwatch/broker-client';
 import type { ClusterPlan } from '@ringwatch/cluster';
 import type { Cluster } from '@ringwatch/contracts';
 import { systemClock } from '@ringwatch/kernel/system';
+import type { Build } from '@ringwatch/service/internal';
 import { Certificates, clientOptions, ROLES } from '@ringwatch/tls';
 import { channelCredentials } from '@ringwatch/tls/grpc';
+import { EXIT } from './exit-codes.ts';
 
 export interface GlobalFlags {
   readonly broker: string;
@@ -58,6 +60,7 @@ interface Readiness {
 }
 
 interface Status {
+  readonly build?: Build;
   readonly settings: { readonly rawRetentionMs: number; readonly historyRetentionMs: number };
 }
 
@@ -70,8 +73,7 @@ export interface Snapshot {
   readonly lostUntil?: number;
 }
 
-/** How the command ends: the codes of `sysexits.h`. */
-export const EXIT = { failed: 1, usage: 64, unavailable: 69 } as const;
+export { EXIT };
 
 /** Why the command has not done what was asked, in words for whom types it. */
 export class Failure extends Error {
@@ -93,6 +95,8 @@ export interface RulesDocument {
 
 const RULES = 'config/access/rules';
 const TIMEOUT_MS = 15_000;
+/** A stopped broker must not delay the list of members for long. */
+const BUILD_MS = 3_000;
 /** Leaders are waited for. */
 const RECOVERY_MS = 60_000;
 /** It takes as long as the disk. */
@@ -162,6 +166,12 @@ export class BrokerApi {
   /** What says how long reports live. */
   async settings(): Promise<Status['settings']> {
     return ((await this.#ask('GET', 'status')) as Status).settings;
+  }
+
+  /** The broker's version and commit; undefined if it is unreachable or too old to report them. */
+  async build(): Promise<Build | undefined> {
+    const status = await this.#ask('GET', 'status', BUILD_MS).catch(() => undefined);
+    return (status as Status | undefined)?.build;
   }
 
   async planRecovery(): Promise<Recovery> {

@@ -1,6 +1,7 @@
 /** A cluster in words: pure. */
 import type { ClusterPlan } from '@ringwatch/cluster';
 import type { Cluster, ClusterMember, ClusterPartition } from '@ringwatch/contracts';
+import type { Build } from '@ringwatch/service/internal';
 import { Failure, type Recovery } from './broker-api.ts';
 
 const SHORT_CHARS = 8;
@@ -39,7 +40,12 @@ export function membersOf(cluster: Cluster, given: string): readonly ClusterMemb
   return given !== '' && zone.length > 0 ? zone : [memberOf(cluster, given)];
 }
 
-export function memberRows({ members, partitions, leader }: Cluster, nowMs: number): readonly string[][] {
+/** @param builds by member id; adds the columns `version` and `commit`. */
+export function memberRows(
+  { members, partitions, leader }: Cluster,
+  nowMs: number,
+  builds?: ReadonlyMap<string, Build | undefined>,
+): readonly string[][] {
   const rows = members.map(({ id, state, sinceMs, zone, weight, inMaintenance, addresses }) => [
     shortId(id),
     addresses['http'] ?? '-',
@@ -49,11 +55,13 @@ export function memberRows({ members, partitions, leader }: Cluster, nowMs: numb
     String(weight),
     String(partitions.filter(({ replicas }) => replicas.includes(id)).length),
     String(partitions.filter((partition) => partition.leader === id).length),
+    ...(builds === undefined ? [] : [builds.get(id)?.version ?? '-', builds.get(id)?.commit ?? '-']),
     [...(id === leader ? ['looks after the cluster'] : []), ...(inMaintenance ? ['maintenance'] : [])].join(
       ', ',
     ),
   ]);
-  return [['broker', 'address', 'state', 'since', 'zone', 'weight', 'votes', 'leads', ''], ...rows];
+  const head = ['broker', 'address', 'state', 'since', 'zone', 'weight', 'votes', 'leads'];
+  return [[...head, ...(builds === undefined ? [] : ['version', 'commit']), ''], ...rows];
 }
 
 export function partitionRows({ partitions }: Cluster): readonly string[][] {

@@ -7,6 +7,7 @@ import type { z } from 'zod';
 import { toFault, type Clock } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { Access, type AccessOptions } from './access.ts';
+import { BUILD } from './build.ts';
 import type { ConfigSchema } from './config/config-field.ts';
 import { EXIT_CONFIG, loadConfig, redactConfig, type LoadConfigOptions } from './config/load-config.ts';
 import { prepareDataFolder } from './data-folder.ts';
@@ -46,7 +47,7 @@ export function startProcess<S extends ConfigSchema>(
   const network = config as NetworkConfig;
   const { logLevel, access: rules } = network;
   const logger = createLogger(logLevel === undefined ? { name } : { name, level: logLevel });
-  logger.info({ config: redactConfig(schema, config) }, 'configuration');
+  logger.info({ build: BUILD, config: redactConfig(schema, config) }, 'configuration');
   checkListener(network, logger);
   const readiness = new Readiness();
   const lifecycle = new Lifecycle({
@@ -58,6 +59,9 @@ export function startProcess<S extends ConfigSchema>(
   });
   lifecycle.install();
   const metrics = new Metrics(name, options.metrics);
+  metrics.gauges('ringwatch_build_info', 'Always 1; the labels name the build', ['version', 'commit'], () => [
+    [BUILD, 1],
+  ]);
   const parts = { logger, metrics, readiness, lifecycle };
   const access =
     rules === undefined ? undefined : openAccess(rules, { ...parts, clock: clock ?? systemClock });

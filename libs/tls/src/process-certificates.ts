@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { getCACertificates, setDefaultCACertificates, type Server, type TlsOptions } from 'node:tls';
+import tls, { type Server, type TlsOptions } from 'node:tls';
 import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { CertificateSet } from './certificate-set.ts';
 import { Certificates } from './certificates.ts';
@@ -28,8 +28,8 @@ export interface HttpsOptions {
   readonly memberAt: (socket: Socket) => TlsMember | undefined;
 }
 
-/** Of the system and of Node; older ones cannot add to them. */
-const PUBLIC = getCACertificates?.('default') ?? [];
+/** The default CAs. A named import of this function would fail to link before Node 22.15. */
+const PUBLIC = tls.getCACertificates?.('default') ?? [];
 const ALARM_MS = 14 * 86_400_000;
 
 /**
@@ -53,6 +53,10 @@ export function processCertificates(
     throw new Fault('invalid_argument', detail, { reason: 'certificate_of_another_role' });
   }
   lifecycle.on('close', 'certificates', () => certificates.close());
+  if (tls.setDefaultCACertificates === undefined) {
+    const remedy = `If their certificates are from this CA, set NODE_EXTRA_CA_CERTS=${folder}/ca.pem`;
+    logger.info({}, `Node ${process.version} cannot trust the cluster's CA for Redis and Consul. ${remedy}`);
+  }
   trust(certificates.current);
   certificates.onRenewed(trust);
   metrics.gauge(
@@ -79,7 +83,7 @@ export function processCertificates(
 
 /** Clients of this process, as those of Consul and Redis, trust our authority besides all others. */
 function trust({ context }: CertificateSet): void {
-  setDefaultCACertificates?.([...PUBLIC, context.ca]);
+  tls.setDefaultCACertificates?.([...PUBLIC, context.ca]);
 }
 
 /**

@@ -6,6 +6,7 @@
  * 2. Secrets and the user part of URLs never reach a log: {@link redactConfig}.
  */
 import { z } from 'zod';
+import { describeBuild } from '../build.ts';
 import { describeConfig, type ConfigField, type ConfigSchema } from './config-field.ts';
 import { readSources } from './config-source.ts';
 
@@ -34,7 +35,11 @@ export function parseConfig<S extends ConfigSchema>(
   options: LoadConfigOptions<S>,
 ): ConfigOutcome<z.output<S>> {
   const fields = describeConfig(options.schema);
-  const raw = readSources(fields, options.argv ?? process.argv.slice(2), options.env ?? process.env);
+  const argv = options.argv ?? process.argv.slice(2);
+  // A program's own `--version` flag takes precedence.
+  if (argv.includes('--version') && !fields.some(({ flag }) => flag === '--version'))
+    return { kind: 'exit', code: 0, text: describeBuild(options.name) };
+  const raw = readSources(fields, argv, options.env ?? process.env);
   if (raw.help) return { kind: 'exit', code: 0, text: helpText(options.name, fields) };
   const parsed = options.schema.safeParse(raw.values);
   const faults = [
@@ -115,7 +120,7 @@ function helpText(name: string, fields: readonly ConfigField[]): string {
   return [
     `usage: ${name} [--flag value ...]`,
     '',
-    'Every flag may also be given by the environment; a flag wins.',
+    'Every flag may also be given by the environment; a flag wins. --version prints the version.',
     '',
     ...rows,
   ].join('\n');

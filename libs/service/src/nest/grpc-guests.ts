@@ -5,7 +5,7 @@
  * 1. No message of a call that is refused is handed on.
  * 2. A stream ends when its client may not go on, as an open socket does.
  *
- * Tested by apps/e2e/src/guests.e2e.spec.ts.
+ * Tested by apps/e2e/src/access/guests.e2e.spec.ts.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { ServerInterceptingCall, type Metadata, type ServerInterceptor } from '@grpc/grpc-js';

@@ -2,7 +2,7 @@
  * What each route of a listener needs, in one table per process, so that it can be reviewed as one: a route
  * that is not in there does not start.
  *
- * Tested by bootstrap.spec.ts, and for all processes by apps/e2e/src/access.e2e.spec.ts.
+ * Tested by bootstrap.spec.ts, and for all processes by apps/e2e/src/access/access.e2e.spec.ts.
  */
 import type { Need, Right } from '@ringwatch/access';
 import { assert } from '@ringwatch/kernel';

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readdirSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { brokersIn, folderRefusal } from './data-folder.mjs';
+import { brokersIn, folderRefusal } from './data-folder.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'ringwatch-folder-'));
 
@@ -34,7 +34,7 @@ test.each(['/proc/nope', '/proc/nope/below', '/proc/self/fd/nope', '/proc', '/sy
   'where the kernel makes no files a sentence comes at once: %s',
   (folder) => {
     expect(folderRefusal(folder)).toMatch(
-      /^(it cannot be made there|permission denied|not permitted there|it is on a)/,
+      /^(it cannot be made there|permission denied|operation not permitted|it is on a)/,
     );
   },
 );

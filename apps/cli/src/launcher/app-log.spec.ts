@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import { AppLog } from './app-log.mjs';
+import { AppLog } from './app-log.ts';
 
 test('lines that cannot be written are lost, which is said once, and later ones are written', () => {
   const said = vi.spyOn(console, 'error').mockReturnValue();

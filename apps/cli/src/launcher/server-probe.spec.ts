@@ -2,7 +2,8 @@ import { readFileSync } from 'node:fs';
 import { createServer as createHttpServer, type RequestListener } from 'node:http';
 import { createServer, type AddressInfo, type Server } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { REDIS_VERSION_MIN, serverRefusal, urlRefusal } from './servers.mjs';
+import { REDIS_VERSION_MIN, serverRefusal } from './server-probe.ts';
+import { urlRefusal } from './server-urls.ts';
 
 async function listening(server: Server): Promise<string> {
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -143,7 +144,6 @@ test('a Consul with a leader is taken, one that finds its leader soon as well', 
 });
 
 test('the version is the one that the apps need', () => {
-  // Read, not imported: tools stand outside the layers.
-  const source = new URL('../../libs/redis-client/src/server-info.ts', import.meta.url);
+  const source = new URL('../../../../libs/redis-client/src/server-info.ts', import.meta.url);
   expect(readFileSync(source, 'utf8')).toContain(`REDIS_VERSION_MIN = '${REDIS_VERSION_MIN.join('.')}.`);
 });

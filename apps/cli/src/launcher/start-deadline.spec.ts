@@ -1,20 +1,20 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { launch } from './app-process.mjs';
-import { Patience } from './patience.mjs';
+import { startApp } from './app-process.ts';
+import { StartDeadline } from './start-deadline.ts';
 
 afterEach(() => void vi.useRealTimers());
 
-test('an app that goes on reading is waited for, one that is silent is not', async () => {
+test('the deadline expires only after it was not renewed for the whole timeout', async () => {
   vi.useFakeTimers();
-  const patience = new Patience(20_000);
+  const deadline = new StartDeadline(20_000);
   let isOver = false;
-  void patience.over.then(() => (isOver = true));
+  void deadline.expired.then(() => (isOver = true));
   for (let i = 0; i < 60; i++) {
     await vi.advanceTimersByTimeAsync(2_000);
-    patience.renew();
+    deadline.renew();
   }
   await vi.advanceTimersByTimeAsync(19_999);
   expect(isOver).toBe(false);
@@ -22,19 +22,23 @@ test('an app that goes on reading is waited for, one that is silent is not', asy
   expect(isOver).toBe(true);
 });
 
-test('a broker that reads its log says so to who started it', async () => {
+test('each progress line of a broker that replays its log is reported', async () => {
   const root = mkdtempSync(join(tmpdir(), 'ringwatch-launch-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
-  mkdirSync(join(root, 'apps/broker/bundle'), { recursive: true });
+  const main = join(root, 'main.js');
   const lines = ['reading the log', 'reading the log', 'listening'].map((msg) =>
     JSON.stringify({ level: 'info', msg }),
   );
-  writeFileSync(
-    join(root, 'apps/broker/bundle/main.js'),
-    lines.map((line) => `console.log('${line}');`).join('\n'),
-  );
+  writeFileSync(main, lines.map((line) => `console.log('${line}');`).join('\n'));
   const onReading = vi.fn<() => void>();
-  const { listening, ended } = launch('broker', { root, data: root, args: [], env: process.env, onReading });
+  const { listening, ended } = startApp({
+    name: 'broker',
+    data: root,
+    command: [process.execPath, main],
+    env: process.env,
+    onReading,
+    onLocked: () => undefined,
+  });
   expect(await listening).toBe(true);
   expect(onReading).toHaveBeenCalledTimes(2);
   await ended;

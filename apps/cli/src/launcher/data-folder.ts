@@ -1,0 +1,52 @@
+/** The folder of all data and logs. It is created and tested before any app starts. */
+import { existsSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { brokerNames } from './ports.ts';
+
+const CAUSES: Readonly<Record<string, string>> = {
+  EACCES: 'permission denied',
+  EPERM: 'operation not permitted',
+  EROFS: 'it is on a read-only file system',
+  ENOSPC: 'the disk is full',
+  ENOENT: 'it cannot be made there',
+  ENOTDIR: 'a part of the path is a file',
+  EEXIST: 'it is a file',
+};
+
+/** Creates `folder` and writes a file in it. @returns the cause of a failure, or undefined. */
+export function folderRefusal(folder: string): string | undefined {
+  try {
+    makeFolder(folder);
+    const probe = join(folder, `.probe-${process.pid}`);
+    writeFileSync(probe, '');
+    rmSync(probe);
+    return undefined;
+  } catch (error) {
+    const { code = '', message } = error as NodeJS.ErrnoException;
+    return CAUSES[code] ?? message;
+  }
+}
+
+/** Counts the brokers that have data in `folder`. A majority of them must run. */
+export function brokersIn(folder: string, max: number): number {
+  return brokerNames(max).filter((name) => existsSync(join(folder, name))).length;
+}
+
+/** Node's recursive mkdir loops for ever where the kernel refuses new folders, as in /proc. */
+function makeFolder(folder: string): void {
+  try {
+    mkdirSync(folder);
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === 'EEXIST') {
+      if (!statSync(folder).isDirectory()) throw error;
+    } else if (code === 'ENOENT' && !isFolder(dirname(folder))) {
+      makeFolder(dirname(folder));
+      mkdirSync(folder);
+    } else throw error;
+  }
+}
+
+function isFolder(path: string): boolean {
+  return statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
+}

@@ -1,0 +1,101 @@
+/**
+ * `ringwatch start` and `npm start`: run the whole system on this machine, on loopback. This file is an entry
+ * of the bundle, so that the long-lived launcher does not load the rest of the CLI.
+ *
+ * A Redis or Consul that is given is probed first. If it is unusable, the launcher exits with 69 and starts
+ * nothing; it never falls back to the embedded store.
+ */
+import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { describeBuild } from '@ringwatch/service/internal';
+import { EXIT } from '../exit-codes.ts';
+import { mainOf } from './app-bundles.ts';
+import { folderRefusal } from './data-folder.ts';
+import { choosePorts } from './ports.ts';
+import { serverRefusal } from './server-probe.ts';
+import { withoutSecrets } from './server-urls.ts';
+import { parseStartOptions, type StartOptions } from './start-options.ts';
+import { Supervisor } from './supervisor.ts';
+import { describeSystem, planSystem } from './system-plan.ts';
+
+export interface Invocation {
+  /** How the user started the launcher, for the usage text. */
+  readonly command: string;
+  readonly args: readonly string[];
+  /** The Node program that runs the apps. */
+  readonly node: string;
+  /** The URL of the folder of the CLI's bundle, with a trailing slash. */
+  readonly bundle: URL;
+}
+
+const PARENT_CHECK_MS = 500;
+
+export async function launch(invocation: Invocation): Promise<void> {
+  // The system keeps running when the reader of its output leaves (`| head`, a closed terminal).
+  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
+  const { node, bundle } = invocation;
+  const options = readOptions(invocation);
+  const refusal = folderRefusal(options.data);
+  if (refusal !== undefined)
+    fail(EXIT.unavailable, `the data folder ${options.data} cannot be used: ${refusal}`);
+  await requireServers(options);
+  const ports = await choosePorts(options.portBase, options.brokers).catch((error: Error) =>
+    fail(EXIT.unavailable, error.message),
+  );
+  const preload = ['--import', new URL('launcher-watch.js', bundle).href];
+  const supervisor = new Supervisor(
+    planSystem(options, ports, process.env),
+    options.data,
+    ({ app, args }) => [node, ...preload, mainOf(fileURLToPath(bundle), app), ...args],
+  );
+  const stop = (): void => void supervisor.stop(0);
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, stop);
+  onNpmExit(stop);
+  if (await supervisor.started())
+    console.log(describeSystem(options, ports, (name) => supervisor.pidOf(name)));
+}
+
+function fail(code: number, message: string): never {
+  console.error(`ringwatch: ${message}`);
+  process.exit(code);
+}
+
+function readOptions({ command, args, bundle }: Invocation): StartOptions {
+  const usage = readFileSync(new URL('start-usage.txt', bundle), 'utf8')
+    .replace('COMMAND', command)
+    .trimEnd();
+  try {
+    const options = parseStartOptions(args, process.env, process.cwd());
+    if (typeof options === 'object') return options;
+    console.log(options === 'help' ? usage : describeBuild('ringwatch'));
+  } catch (error) {
+    fail(EXIT.usage, `${(error as Error).message}\n${usage}`);
+  }
+  return process.exit(0);
+}
+
+async function requireServers({ redis, consul }: StartOptions): Promise<void> {
+  const token = process.env['RINGWATCH_CONSUL_TOKEN'] || undefined;
+  for (const [kind, url] of [
+    ['Redis', redis],
+    ['Consul', consul],
+  ] as const) {
+    if (url === undefined) continue;
+    const refusal = await serverRefusal(kind, url, { token });
+    if (refusal === undefined) continue;
+    const problem = `${kind} at ${withoutSecrets(url)} ${refusal}`.replace(/\.$/, '');
+    fail(
+      EXIT.unavailable,
+      `${problem}. Fix that, or omit --${kind.toLowerCase()} to use the embedded store.`,
+    );
+  }
+}
+
+/** A killed npm or npx forwards no signal. Any other parent may leave the launcher running on purpose. */
+function onNpmExit(stop: () => void): void {
+  if (process.env['npm_lifecycle_event'] === undefined) return;
+  const parent = process.ppid;
+  setInterval(() => {
+    if (process.ppid !== parent) stop();
+  }, PARENT_CHECK_MS).unref();
+}

@@ -1,0 +1,56 @@
+/** Chooses a free loopback port for each listener of the system. */
+import { createServer } from 'node:net';
+
+/** Ports by listener: `broker`, `brokerGrpc`, `broker-2Raft`, `sync`, `gateway` and so on. */
+export type Ports = Readonly<Record<string, number>>;
+
+const PORT_MAX = 65_535;
+/** The distance between two brokers' ports, and between a taken port and the next candidate. */
+const PORT_STEP = 10;
+
+const SINGLE_BROKER_PORTS: Ports = { broker: 7101, brokerGrpc: 7102 };
+/** By suffix of the broker's name. A cluster member also listens for membership and Raft traffic. */
+const CLUSTER_PORTS: Ports = { '': 7101, Grpc: 7102, Cluster: 7103, Raft: 7104 };
+const OTHER_PORTS: Ports = { sync: 7201, syncGrpc: 7202, gateway: 7301, agent: 7401 };
+
+/** The names of the brokers, which also name their folders, logs and ports. */
+export function brokerNames(count: number): string[] {
+  return Array.from({ length: count }, (_, i) => (i === 0 ? 'broker' : `broker-${i + 1}`));
+}
+
+function standardPorts(brokers: number): Ports {
+  if (brokers === 1) return { ...SINGLE_BROKER_PORTS, ...OTHER_PORTS };
+  const brokerPorts = brokerNames(brokers).flatMap((name, i) =>
+    Object.entries(CLUSTER_PORTS).map(([suffix, port]) => [name + suffix, port + i * PORT_STEP] as const),
+  );
+  return { ...Object.fromEntries(brokerPorts), ...OTHER_PORTS };
+}
+
+function isFree(port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const server = createServer();
+    server.on('error', () => resolve(false));
+    server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)));
+  });
+}
+
+/**
+ * Consecutive ports from `portBase` if it is given; otherwise the standard ports, or the next free ports.
+ * @throws when a port from `portBase` on is taken.
+ */
+export async function choosePorts(portBase: number | undefined, brokers: number): Promise<Ports> {
+  const ports: Record<string, number> = {};
+  const taken = new Set<number>();
+  for (const [i, [listener, standard]] of Object.entries(standardPorts(brokers)).entries()) {
+    let port = portBase === undefined ? standard : portBase + i;
+    while (taken.has(port) || !(await isFree(port))) {
+      if (portBase !== undefined)
+        throw new Error(`port ${port} is taken. Choose another --port-base, or omit it to use free ports.`);
+      port += PORT_STEP;
+      if (port > PORT_MAX) throw new Error(`no port is free for ${listener}`);
+    }
+    taken.add(port);
+    ports[listener] = port;
+  }
+  return ports;
+}

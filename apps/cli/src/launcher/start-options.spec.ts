@@ -1,0 +1,44 @@
+import { mkdirSync, mkdtempSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { parseStartOptions } from './start-options.ts';
+
+const cwd = mkdtempSync(join(tmpdir(), 'ringwatch-options-'));
+
+test('the default is three brokers, with data in the current folder', () => {
+  expect(parseStartOptions([], {}, cwd)).toEqual({ brokers: 3, demo: 0, data: join(cwd, '.ringwatch') });
+});
+
+test.each([
+  [['--redis', 'localhost:6379'], '--redis: expected redis://'],
+  [['--redis', 'http://localhost:6379'], '--redis: expected redis://'],
+  [['--consul', 'redis://localhost:8500'], '--consul: expected http://'],
+  [['--data', ''], '--data takes a folder'],
+  [['--brokers', '2'], '--brokers takes 1, 3 or 5, got "2"'],
+  [['--demo', '1001'], '--demo takes 0 to 1000, got "1001"'],
+  [['--port-base', '80'], '--port-base takes 1024 to 65000, got "80"'],
+  [['--nonsense'], '--nonsense'],
+])('%j is refused', (args, message) => {
+  expect(() => parseStartOptions(args, {}, cwd)).toThrow(message);
+});
+
+test('a flag wins over its variable, and an invalid variable is named', () => {
+  const env = { RINGWATCH_REDIS_URL: 'nonsense', RINGWATCH_CONSUL_URL: '' };
+  expect(parseStartOptions(['--redis', 'redis://a'], env, cwd)).toMatchObject({ redis: 'redis://a' });
+  expect(() => parseStartOptions([], env, cwd)).toThrow('RINGWATCH_REDIS_URL: expected redis://');
+});
+
+test('the default data folder is never inside node_modules', () => {
+  const inside = join(cwd, 'node_modules', 'ringwatch');
+  expect(() => parseStartOptions([], {}, inside)).toThrow('inside node_modules');
+  expect(parseStartOptions(['--data', cwd], {}, inside)).toMatchObject({ data: cwd });
+});
+
+test('every broker that has data is started', () => {
+  const data = join(cwd, 'five');
+  for (const name of ['broker', 'broker-2', 'broker-3', 'broker-4'])
+    mkdirSync(join(data, name), { recursive: true });
+  expect(parseStartOptions(['--data', data], {}, cwd)).toMatchObject({ brokers: 5 });
+  expect(() => parseStartOptions(['--data', data, '--brokers', '3'], {}, cwd)).toThrow('--brokers 5');
+});

@@ -1,0 +1,92 @@
+/** The flags and variables of the launcher. */
+import { join, resolve, sep } from 'node:path';
+import { parseArgs } from 'node:util';
+import { brokersIn } from './data-folder.ts';
+import { urlRefusal, type ServerKind } from './server-urls.ts';
+
+export interface StartOptions {
+  readonly brokers: number;
+  readonly demo: number;
+  readonly portBase: number | undefined;
+  readonly redis: string | undefined;
+  readonly consul: string | undefined;
+  /** An absolute path. */
+  readonly data: string;
+}
+
+const BROKER_COUNTS = [1, 3, 5];
+const BROKERS_DEFAULT = 3;
+const BROKERS_MAX = 5;
+
+/**
+ * @param cwd the folder that holds the default data folder, and against which `--data` is resolved.
+ * @throws an error that names the invalid flag or variable.
+ */
+export function parseStartOptions(
+  args: readonly string[],
+  env: NodeJS.ProcessEnv,
+  cwd: string,
+): StartOptions | 'help' | 'version' {
+  const { values } = parseArgs({
+    args: [...args],
+    options: {
+      'port-base': { type: 'string' },
+      brokers: { type: 'string' },
+      demo: { type: 'string' },
+      redis: { type: 'string' },
+      consul: { type: 'string' },
+      data: { type: 'string' },
+      help: { type: 'boolean', short: 'h' },
+      version: { type: 'boolean' },
+    },
+  });
+  if (values.help) return 'help';
+  if (values.version) return 'version';
+  const data = dataFolder(values.data, cwd);
+  return {
+    brokers: brokerCount(values.brokers, data),
+    demo: integerIn('--demo', values.demo, 0, 1_000) ?? 0,
+    portBase: integerIn('--port-base', values['port-base'], 1_024, 65_000),
+    redis: serverUrl('Redis', values.redis, env),
+    consul: serverUrl('Consul', values.consul, env),
+    data,
+  };
+}
+
+function integerIn(flag: string, text: string | undefined, min: number, max: number): number | undefined {
+  if (text === undefined) return undefined;
+  const value = Number(text);
+  if (Number.isInteger(value) && value >= min && value <= max) return value;
+  throw new Error(`${flag} takes ${min} to ${max}, got ${JSON.stringify(text)}`);
+}
+
+function dataFolder(given: string | undefined, cwd: string): string {
+  // `--data "$UNSET"` would otherwise name the current folder.
+  if (given === '') throw new Error('--data takes a folder, got an empty text');
+  if (given !== undefined) return resolve(cwd, given);
+  if (cwd.split(sep).includes('node_modules'))
+    throw new Error(`${cwd} is inside node_modules, which npm may delete. Start elsewhere, or give --data.`);
+  return join(cwd, '.ringwatch');
+}
+
+/** Every broker that has data must be started, or the cluster could lack a quorum. */
+function brokerCount(given: string | undefined, data: string): number {
+  const withData = brokersIn(data, BROKERS_MAX);
+  const least = BROKER_COUNTS.find((count) => count >= withData) ?? BROKERS_MAX;
+  if (given === undefined) return Math.max(least, BROKERS_DEFAULT);
+  const wanted = Number(given);
+  if (!BROKER_COUNTS.includes(wanted))
+    throw new Error(`--brokers takes 1, 3 or 5, got ${JSON.stringify(given)}`);
+  if (wanted >= withData) return wanted;
+  const remedy = `Start them with --brokers ${least}, or give --data another folder.`;
+  throw new Error(`${data} has the data of ${withData} brokers. ${remedy}`);
+}
+
+/** The flag wins over the variable. An empty variable counts as unset. */
+function serverUrl(kind: ServerKind, given: string | undefined, env: NodeJS.ProcessEnv): string | undefined {
+  const [flag, variable] = [`--${kind.toLowerCase()}`, `RINGWATCH_${kind.toUpperCase()}_URL`];
+  const url = given ?? (env[variable] || undefined);
+  const refusal = url === undefined ? undefined : urlRefusal(kind, url);
+  if (refusal !== undefined) throw new Error(`${given === undefined ? variable : flag}: ${refusal}`);
+  return url;
+}

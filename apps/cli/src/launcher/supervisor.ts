@@ -1,0 +1,101 @@
+/**
+ * Starts the apps of a system and stops them together.
+ *
+ * 1. Apps stop in reverse start order, each by its process id.
+ * 2. When an app exits by itself, the whole system stops, unless it is a broker and a quorum remains.
+ * 3. When the launcher is killed, the apps stop by themselves (`launcher-watch.ts`).
+ */
+import { join } from 'node:path';
+import { EXIT } from '../exit-codes.ts';
+import { startApp, type AppProcess } from './app-process.ts';
+import { StartDeadline } from './start-deadline.ts';
+import type { PlannedApp } from './system-plan.ts';
+
+const START_MS = 60_000;
+const STOP_MS = 15_000;
+
+export class Supervisor {
+  readonly #data: string;
+  readonly #apps: readonly AppProcess[];
+  readonly #brokers: readonly AppProcess[];
+  readonly #deadline = new StartDeadline(START_MS);
+  #stopping: Promise<never> | undefined;
+  #hasReportedReading = false;
+
+  /** @param commandOf gives the program and the arguments that run an app. */
+  constructor(
+    plan: readonly PlannedApp[],
+    data: string,
+    commandOf: (app: PlannedApp) => [string, ...string[]],
+  ) {
+    this.#data = data;
+    const onLocked = (detail: string): void => this.#onLocked(detail);
+    const onReading = (): void => this.#onReading();
+    this.#apps = plan.map((app) => startApp({ ...app, data, command: commandOf(app), onLocked, onReading }));
+    this.#brokers = this.#apps.filter((_, i) => plan[i]?.app === 'broker');
+    for (const app of this.#apps) void app.ended.then((how) => this.#onExit(app, how));
+  }
+
+  pidOf(name: string): number | undefined {
+    return this.#apps.find((app) => app.name === name)?.child.pid;
+  }
+
+  /** Resolves with true when every app listens, and with false if an app exits first. */
+  async started(): Promise<boolean> {
+    const listening = Promise.all(this.#apps.map((app) => app.listening));
+    const outcome = await Promise.race([listening, this.#deadline.expired]);
+    if (outcome === 'late') {
+      for (const { log } of this.#apps) log.flush();
+      console.error(
+        `ringwatch: the apps did not start within ${START_MS / 1_000} s; see ${this.#data}/*.log`,
+      );
+      return this.stop(EXIT.failed);
+    }
+    if (!outcome.every(Boolean)) return false;
+    for (const { log } of this.#apps) log.begin();
+    return true;
+  }
+
+  /** Stops every app, then exits this process with `code`. */
+  stop(code: number): Promise<never> {
+    this.#stopping ??= this.#stopApps().then(() => process.exit(code));
+    return this.#stopping;
+  }
+
+  async #stopApps(): Promise<void> {
+    for (const { name, child, ended } of this.#apps.toReversed()) {
+      child.kill('SIGTERM');
+      const killer = setTimeout(() => {
+        console.error(`ringwatch: ${name} did not stop within ${STOP_MS / 1_000} s; killing it`);
+        child.kill('SIGKILL');
+      }, STOP_MS);
+      await ended;
+      clearTimeout(killer);
+    }
+    for (const { log } of this.#apps) log.flush();
+  }
+
+  #onExit(app: AppProcess, how: number | string | null): void {
+    if (this.#stopping !== undefined) return;
+    app.log.flush();
+    console.error(`ringwatch: ${app.name} ended by itself (${how}); see ${join(this.#data, app.name)}.log`);
+    const alive = this.#brokers.filter(({ child }) => child.exitCode === null && child.signalCode === null);
+    if (this.#brokers.includes(app) && alive.length > this.#brokers.length / 2) return;
+    void this.stop(EXIT.failed);
+  }
+
+  #onReading(): void {
+    if (!this.#hasReportedReading) console.log('ringwatch: the broker reads its log …');
+    this.#hasReportedReading = true;
+    this.#deadline.renew();
+  }
+
+  /** Each app finds its own folder locked; only the first is reported. */
+  #onLocked(detail: string): void {
+    if (this.#stopping !== undefined) return;
+    const holder = /process \d+$/.exec(detail)?.[0] ?? 'another process';
+    const remedy = 'Stop that process, or choose another folder with --data DIR.';
+    console.error(`ringwatch: ${this.#data} is in use by ${holder}. ${remedy}`);
+    void this.stop(EXIT.unavailable);
+  }
+}

@@ -1,0 +1,97 @@
+/** The processes of a system on one machine, with their flags and variables, and the text that lists them. */
+import { join } from 'node:path';
+import type { App } from './app-bundles.ts';
+import { brokerNames, type Ports } from './ports.ts';
+import { redisGroupOf, withoutSecrets } from './server-urls.ts';
+import type { StartOptions } from './start-options.ts';
+
+export interface PlannedApp {
+  readonly app: App;
+  /** Names the process, its data folder and its log. */
+  readonly name: string;
+  readonly args: readonly string[];
+  readonly env: NodeJS.ProcessEnv;
+}
+
+/** Set per app. An inherited value must not choose an app's store. */
+const URL_VARIABLES = ['RINGWATCH_REDIS_URL', 'RINGWATCH_CONFIG_REDIS_URL', 'RINGWATCH_CONSUL_URL'];
+
+/**
+ * The apps in start order. URLs are passed in the environment, because they may contain passwords and every
+ * user can read a process's arguments.
+ */
+export function planSystem(options: StartOptions, ports: Ports, env: NodeJS.ProcessEnv): PlannedApp[] {
+  const { brokers: count, demo, redis, consul, data } = options;
+  const port = (listener: string): string => String(ports[listener]);
+  const local = (listener: string): string => `127.0.0.1:${port(listener)}`;
+  const inherited = Object.entries(env).filter(([name]) => !URL_VARIABLES.includes(name));
+  const plan = (app: App, name: string, args: string[], urls: NodeJS.ProcessEnv = {}): PlannedApp => ({
+    app,
+    name,
+    args: [...args, '--data-dir', join(data, name)],
+    env: { ...Object.fromEntries(inherited), ...urls },
+  });
+  const names = brokerNames(count);
+  const brokers = names.flatMap((name) => ['--brokers', local(`${name}Grpc`)]);
+  const brokerFlags = (name: string): string[] => {
+    const listeners = ['--http-port', port(name), '--grpc-port', port(`${name}Grpc`)];
+    if (count === 1) return listeners;
+    const cluster = ['--cluster-port', port(`${name}Cluster`), '--raft-port', port(`${name}Raft`)];
+    const peers = names.filter((peer) => peer !== name);
+    return [...listeners, ...cluster, ...peers.flatMap((peer) => ['--peers', local(`${peer}Cluster`)])];
+  };
+  const consulUrl = consul ?? `http://${local('sync')}`;
+  // A Redis Cluster holds only reports, not the copy of the configuration.
+  const copy = redisGroupOf(redis ?? '')?.kind === 'cluster' ? undefined : redis;
+  const backends = [
+    `store=${redis === undefined ? 'embedded' : 'redis'}`,
+    `config=${consul === undefined ? 'embedded' : 'consul'}`,
+  ].flatMap((backend) => ['--backends', backend]);
+  return [
+    plan('config-sync', 'config-sync', ['--http-port', port('sync'), '--grpc-port', port('syncGrpc')], {
+      RINGWATCH_CONSUL_URL: consul,
+      RINGWATCH_REDIS_URL: copy,
+    }),
+    ...names.map((name) =>
+      plan('broker', name, brokerFlags(name), {
+        RINGWATCH_CONSUL_URL: consulUrl,
+        RINGWATCH_REDIS_URL: redis,
+      }),
+    ),
+    plan(
+      'visualization-gateway',
+      'visualization-gateway',
+      ['--http-port', port('gateway'), ...brokers, ...backends],
+      { RINGWATCH_CONSUL_URL: consulUrl, RINGWATCH_CONFIG_REDIS_URL: copy },
+    ),
+    plan('agent', 'agent', ['--http-port', port('agent'), ...brokers, '--demo', String(demo)]),
+  ];
+}
+
+/** The text that the launcher prints when the system is up. */
+export function describeSystem(
+  { brokers, redis, consul, data, demo }: StartOptions,
+  ports: Ports,
+  pidOf: (name: string) => number | undefined,
+): string {
+  const url = (listener: string): string => `http://127.0.0.1:${ports[listener]}`;
+  const brokerLines = brokerNames(brokers).map((name) => {
+    const pid = brokers > 1 ? `   process ${pidOf(name)}` : '';
+    return `    ${name.padEnd(15)}${url(name)}   gRPC 127.0.0.1:${ports[`${name}Grpc`]}${pid}`;
+  });
+  const store = (server: string | undefined): string =>
+    server === undefined ? `embedded store in ${data}` : withoutSecrets(server);
+  return `
+  ringwatch is running. Ctrl-C stops it.
+
+    reports        ${store(redis)}
+    configuration  ${store(consul)}${redis === undefined ? '' : ', fast copy in Redis'}
+
+${brokerLines.join('\n')}
+    config-sync    ${url('sync')}   gRPC 127.0.0.1:${ports['syncGrpc']}
+    gateway        ${url('gateway')}   REST under /api/v1, live under /live
+    agent          ${url('agent')}   this machine${demo > 0 ? ` and ${demo} synthetic hosts` : ''}
+
+  Open ${url('gateway')}/
+`;
+}

@@ -1,0 +1,31 @@
+/** The commands that run ringwatch itself: the whole system, or one of its processes. */
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { mainOf, type App } from './launcher/app-bundles.ts';
+
+interface ProcessCommand {
+  readonly description: string;
+  /** @param bundle the URL of the folder of the CLI's bundle. */
+  readonly run: (args: readonly string[], bundle: URL) => Promise<void>;
+}
+
+export const PROCESS_COMMANDS: ReadonlyMap<string, ProcessCommand> = new Map([
+  ['start', { description: 'run the whole system on this machine', run: runSystem }],
+  ['broker', { description: 'run a broker', run: runnerOf('broker') }],
+  ['gateway', { description: 'run a visualization gateway', run: runnerOf('visualization-gateway') }],
+  ['config-sync', { description: 'run config-sync', run: runnerOf('config-sync') }],
+  ['agent', { description: "run an agent that reports this machine's metrics", run: runnerOf('agent') }],
+]);
+
+async function runSystem(args: readonly string[], bundle: URL): Promise<void> {
+  const { launch } = await import('./launcher/launcher.ts');
+  await launch({ command: 'ringwatch start', args, node: process.execPath, bundle });
+}
+
+/** The app runs in this process, so that signals, exit codes and the process id are the app's own. */
+function runnerOf(app: App): ProcessCommand['run'] {
+  return async (args, bundle) => {
+    const main = mainOf(fileURLToPath(bundle), app);
+    process.argv.splice(1, Infinity, main, ...args);
+    await import(pathToFileURL(main).href);
+  };
+}

@@ -1,0 +1,91 @@
+/** The commands that show the state of a cluster and change nothing. */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Cluster } from '@ringwatch/contracts';
+import type { Command } from 'commander';
+import type { BrokerApi } from './broker-api.ts';
+import { memberRows, membersOf, partitionRows, table, troubles } from './cluster-view.ts';
+import type { CommandContext } from './command-context.ts';
+import { EXIT } from './exit-codes.ts';
+
+const WATCH_EVERY_MS = 1_000;
+/** Moves a terminal's cursor home and clears the screen. */
+const CLEAR = '\u001B[H\u001B[J';
+
+export function addStatusCommands(program: Command, { api, print }: CommandContext): void {
+  program
+    .command('status')
+    .description('the brokers and what is wrong')
+    .option('--watch', 'again each second')
+    .action(async ({ watch = false }: { readonly watch?: boolean }) => {
+      for (;;) {
+        const cluster = await api().cluster();
+        const wrong = [...troubles(cluster, []), ...(await failedChecks(api(), cluster))].map(
+          (line) => `${line}\n`,
+        );
+        const text = `${table(memberRows(cluster, Date.now()))}\n${wrong.join('') || 'all is well\n'}`;
+        print(cluster, watch ? `${CLEAR}${text}` : text);
+        if (!watch) return;
+        await delay(WATCH_EVERY_MS);
+      }
+    });
+
+  program
+    .command('members')
+    .description('list the brokers with their state, share and version')
+    .action(async () => {
+      const cluster = await api().cluster();
+      const members = await Promise.all(
+        cluster.members.map(async (member) => ({
+          ...member,
+          build: await api().at(member.addresses['http']).build(),
+        })),
+      );
+      const builds = new Map(members.map(({ id, build }) => [id, build]));
+      print({ ...cluster, members }, table(memberRows(cluster, Date.now(), builds)));
+    });
+
+  program
+    .command('partitions')
+    .description('which brokers decide for which partition, and what moves')
+    .action(async () => {
+      const cluster = await api().cluster();
+      print(cluster, table(partitionRows(cluster)));
+    });
+
+  program
+    .command('health')
+    .description(`says what is wrong; ends with ${EXIT.failed} when anything is`)
+    .option('--without <broker|zone>', 'as if it had stopped: may it?')
+    .action(async ({ without }: { readonly without?: string }) => {
+      const cluster = await api().cluster();
+      const found = [...troubles(cluster, without === undefined ? [] : membersOf(cluster, without))];
+      // What one says of itself; whether it may stop does not depend on it.
+      if (without === undefined) found.push(...(await failedChecks(api(), cluster)));
+      process.stdout.write(found.length === 0 ? 'all is well\n' : `${found.join('\n')}\n`);
+      if (found.length > 0) process.exitCode = EXIT.failed;
+    });
+
+  program
+    .command('debug')
+    .description('prints, as JSON, what every broker says of itself; URLs are without their passwords')
+    .action(async () => {
+      const cluster = await api().cluster();
+      const reports = cluster.members.map(async ({ id, addresses }) => {
+        return [id, await api().at(addresses['http']).report()] as const;
+      });
+      const brokers = Object.fromEntries(await Promise.all(reports));
+      process.stdout.write(`${JSON.stringify({ cluster, brokers }, undefined, 2)}\n`);
+    });
+}
+
+/** The failed readiness checks of each broker. An unreachable broker is reported by `troubles`. */
+async function failedChecks(api: BrokerApi, { members }: Cluster): Promise<readonly string[]> {
+  const checks = members.map(async ({ addresses }) => {
+    const details = await api
+      .at(addresses['http'])
+      .complaints()
+      .catch(() => []);
+    return details.map((detail) => `${addresses['http']}: ${detail}`);
+  });
+  return (await Promise.all(checks)).flat();
+}

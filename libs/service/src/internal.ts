@@ -1,0 +1,2 @@
+/** For ringwatch's own packages. This entry point carries no compatibility promise. */
+export { BUILD, describeBuild, type Build } from './build.ts';

@@ -1,1 +1,0 @@
-export declare function folderRefusal(folder: string): string | undefined;

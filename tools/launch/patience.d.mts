@@ -1,5 +1,0 @@
-export declare class Patience {
-  readonly over: Promise<'late'>;
-  constructor(ms: number);
-  renew(): void;
-}
