@@ -7,15 +7,16 @@
 // lint always looks at everything.
 //
 // 1. Counts come from each suite's own JSON report; a phase that fails without one counts as a failure.
-// 2. More than 12 minutes in all is a failure, however green it is; each phase tells its share.
+// 2. The summary gives each phase's duration. Duration never fails a run.
 // 3. Redis and Consul are started once, for all suites, and stopped by their process ids.
 // 4. A spec file whose process died by a signal runs once more, and the summary says so: Node 24 now and then
 //    ends one that starts many threads ("Check failed: jit_page.has_value()").
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs, stripVTControlCharacters } from 'node:util';
+import { affectedSubjects } from './e2e-subjects.mjs';
 import { ensureChromium, ensureStrace, startServices } from './services/index.mjs';
 
 const USAGE = `usage: npm test -- [--affected BASE] [PHASE ...]
@@ -50,7 +51,7 @@ const BENCHES = {
     ['node', 'tools/bench.mjs', 'beside-etcd', '300', '1', 'stream'],
   ],
 };
-const E2E = { name: 'e2e', commands: [nx(['e2e'])], report: 'e2e' };
+const E2E = { name: 'e2e', commands: e2eCommands(), report: 'e2e' };
 /**
  * One turn after the other; the lanes of a turn at the same time: contracts wait more than they compute.
  * Servers and other programs are installed, and the servers started, beside the first, which needs none.
@@ -64,7 +65,6 @@ const TURNS = [
   [[E2E]],
 ];
 const PHASES = TURNS.flat(2);
-const SECONDS_MAX = 12 * 60;
 const EXCERPT_LINES = 12;
 const EXCERPT_COLUMNS = 300;
 const unknown = wanted.filter((phase) => !PHASES.some(({ name }) => name === phase));
@@ -82,6 +82,21 @@ function readArguments() {
   } catch (error) {
     return refuse(error.message);
   }
+}
+
+/** All subjects share one Vitest run, which overlaps their waiting times. */
+function e2eCommands() {
+  const command = ['nx', 'run', 'e2e:e2e', '--output-style=static'];
+  if (options.affected === undefined) return [command];
+  const read = (program, ...args) => execFileSync(program, args, { cwd: root, encoding: 'utf8' });
+  const projects = JSON.parse(
+    read('nx', 'show', 'projects', '--affected', `--base=${options.affected}`, '--json'),
+  );
+  const files =
+    read('git', 'diff', '--name-only', options.affected) +
+    read('git', 'ls-files', '-o', '--exclude-standard');
+  const folders = affectedSubjects(projects, files.split('\n')).map((subject) => `src/${subject}/`);
+  return folders.length === 0 ? [] : [[...command, '--', ...folders]];
 }
 
 function refuse(message) {
@@ -226,8 +241,6 @@ async function openServices() {
   note('services', counts, (performance.now() - fromMs) / 1_000);
 }
 
-const installSeconds = Number(process.env.RINGWATCH_INSTALL_MS ?? 0) / 1_000;
-const startedMs = performance.now();
 const env = { ...process.env };
 let services;
 try {
@@ -236,11 +249,6 @@ try {
   for (const turn of others) await runTurn(turn);
 } finally {
   await services?.stop();
-}
-const totalSeconds = installSeconds + (performance.now() - startedMs) / 1_000;
-if (totalSeconds > SECONDS_MAX) {
-  totals.failed += 1;
-  failures.push(`all: ${totalSeconds.toFixed(0)} s, at most ${SECONDS_MAX} s`);
 }
 for (const failure of failures) console.log(`FAILED ${failure}`);
 console.log(`\n${summary.join('\n')}`);

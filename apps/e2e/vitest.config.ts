@@ -3,7 +3,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { vitestConfig } from '../../vitest.shared.ts';
 
 /** What takes more than a minute, longest first: begun last, it would run on alone. */
-const LONG = ['chaos/short.', 'members.', 'failing-disk.', 'durability.', 'page.', 'start.'];
+const LONG = ['chaos/short.', 'members.', 'failing-disk.', 'durability.', 'page.', 'start.', 'tarball.'];
 
 /** A broker prepares two segments of its log when it starts: 128 MiB, unless the log is to be small. */
 const LOG_BYTES_MAX = 64 * 1024 * 1024;
@@ -31,7 +31,7 @@ export default vitestConfig({
       extends: true,
       test: {
         name: 'system',
-        exclude: ['src/serve.e2e.spec.ts', 'src/raft/raft.e2e.spec.ts', 'src/timed/*'],
+        exclude: ['src/timed/*', 'src/raft/raft.e2e.spec.ts', 'src/install/serve.e2e.spec.ts'],
         maxWorkers: 3,
         globalSetup: [fileURLToPath(new URL('../../tools/bundles-first.ts', import.meta.url))],
         sequence: { groupOrder: 0 },
@@ -41,7 +41,12 @@ export default vitestConfig({
       extends: true,
       test: {
         name: 'alone',
-        exclude: ['src/!(serve.e2e).spec.ts', 'src/!(raft|timed)/*', 'src/raft/raft-thread.*'],
+        exclude: [
+          'src/*',
+          'src/!(raft|timed|install)/**',
+          'src/raft/raft-thread.*',
+          'src/install/!(serve.*)',
+        ],
         fileParallelism: false,
         sequence: { groupOrder: 1 },
       },

@@ -10,7 +10,7 @@ import { Batch, IngestServiceService, type BatchAck, type UploadReply } from '@r
 import { schemaHash, schemaOf } from '@ringwatch/metrics';
 import { ChildApp, stopAll } from '@ringwatch/testing';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { appMain, ROOT } from './system.ts';
+import { appMain, ROOT } from '../system.ts';
 
 const now = Math.floor(Date.now() / 1_000);
 const good = { hostId: 'h', timestamp: now, metrics: { load1: 1 } };

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ChildApp, stopAll } from '@ringwatch/testing';
 import { afterAll, expect, test } from 'vitest';
-import { appMain, ROOT } from './system.ts';
+import { appMain, ROOT } from '../system.ts';
 
 afterAll(stopAll);
 

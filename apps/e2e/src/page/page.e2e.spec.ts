@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { BrowserContext, Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { openBrowser } from './browser.ts';
-import { launch, stopLaunchers, type Launched } from './launcher.ts';
+import { openBrowser } from '../browser.ts';
+import { launch, stopLaunchers, type Launched } from '../launcher.ts';
 import { openSilentProxy, type SilentProxy } from './silent-proxy.ts';
 
 const DEMO_HOSTS = 30;

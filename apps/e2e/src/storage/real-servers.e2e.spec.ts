@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ChildApp, stopAll } from '@ringwatch/testing';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { startConsul, startRedis, type Missing, type Server } from '../../../tools/services/index.mjs';
-import { appMain } from './system.ts';
+import { startConsul, startRedis, type Missing, type Server } from '../../../../tools/services/index.mjs';
+import { appMain } from '../system.ts';
 
 /** Stated: 1 s; asserted as a timeout at three times that. */
 const CHANGE_SEEN_MS = 3_000;

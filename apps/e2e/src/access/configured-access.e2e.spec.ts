@@ -16,7 +16,7 @@ import type { CertificateTexts, Role } from '@ringwatch/tls';
 import { writeCertificates, type Authority } from '@ringwatch/tls/authority';
 import { guestCredentials } from '@ringwatch/tls/grpc';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { appMain } from './system.ts';
+import { appMain } from '../system.ts';
 
 const SOON = { timeout: 3_000 };
 const folder = mkdtempSync(join(tmpdir(), 'ringwatch-configured-'));

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { expect, onTestFinished, test } from 'vitest';
-import { freePort } from '../../../tools/services/index.mjs';
-import { ROOT } from './system.ts';
+import { freePort } from '../../../../tools/services/index.mjs';
+import { ROOT } from '../system.ts';
 
 test('nx run broker:serve shows the log of the broker as it comes', async () => {
   const [httpPort, grpcPort] = [await freePort(), await freePort()];

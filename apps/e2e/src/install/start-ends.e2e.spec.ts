@@ -5,8 +5,8 @@ import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test, vi } from 'vitest';
-import { freePortBase } from './launcher.ts';
-import { ROOT } from './system.ts';
+import { freePortBase } from '../launcher.ts';
+import { ROOT } from '../system.ts';
 
 const ORDER = ['agent', 'visualization-gateway', 'broker', 'config-sync'];
 const START_MS = 60_000;

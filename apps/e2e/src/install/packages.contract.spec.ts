@@ -14,7 +14,7 @@ import { promisify } from 'node:util';
 import { checkPackage, createPackageFromTarballData } from '@arethetypeswrong/core';
 import { publint } from 'publint';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { ROOT } from './system.ts';
+import { ROOT } from '../system.ts';
 
 const run = promisify(execFile);
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { ChildApp, stopAll } from '@ringwatch/testing';
 import { afterEach, describe, expect, test } from 'vitest';
-import { appMain } from './system.ts';
+import { appMain } from '../system.ts';
 
 const GRPC = ['--grpc-port', '0'];
 const APPS = [

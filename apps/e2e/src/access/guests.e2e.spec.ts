@@ -12,11 +12,11 @@ import { ROLES, type CertificateTexts, type Role } from '@ringwatch/tls';
 import { writeCertificates, type Authority } from '@ringwatch/tls/authority';
 import { guestCredentials } from '@ringwatch/tls/grpc';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { routesOf, type Route } from './declared-routes.ts';
-import { getSecurely, scrapeAsPrometheus } from './documented-clients.ts';
-import { listenersOf } from './listeners.ts';
-import { strangersOf } from './strangers.ts';
-import { appMain } from './system.ts';
+import { routesOf, type Route } from '../declared-routes.ts';
+import { getSecurely, scrapeAsPrometheus } from '../documented-clients.ts';
+import { listenersOf } from '../listeners.ts';
+import { strangersOf } from '../strangers.ts';
+import { appMain } from '../system.ts';
 
 const APPS = ['broker', 'config-sync'] as const;
 const ALL: readonly Role[] = ['broker', 'gateway', 'config-sync', 'agent', 'operator'];

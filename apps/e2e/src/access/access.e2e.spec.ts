@@ -18,11 +18,11 @@ import { ChildApp, stopAll } from '@ringwatch/testing';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
-import { openBrowser } from './browser.ts';
-import { routesOf, type Route } from './declared-routes.ts';
+import { openBrowser } from '../browser.ts';
+import { routesOf, type Route } from '../declared-routes.ts';
 import { answerTo } from './frame-answer.ts';
 import { attackFromOtherOrigin } from './other-origin.ts';
-import { appMain } from './system.ts';
+import { appMain } from '../system.ts';
 
 /** Routes that need nothing. Written by hand: who adds one has to say so here. */
 const OPEN = ['GET /livez', 'GET /readyz', 'HEAD /livez', 'HEAD /readyz'];

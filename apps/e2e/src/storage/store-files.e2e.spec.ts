@@ -4,14 +4,13 @@ import { appendFile, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execPath } from 'node:process';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { BrokerQueries, IngestStream, reportOf, toPlain, type PlainReport } from '@ringwatch/broker-client';
 import { answeredReports } from '@ringwatch/metrics';
 import { ChildApp, stopAll } from '@ringwatch/testing';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { freePort } from '../../../tools/services/index.mjs';
-import { appMain } from './system.ts';
+import { freePort } from '../../../../tools/services/index.mjs';
+import { appMain } from '../system.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ringwatch-files-'));
 const NOW = Math.floor(Date.now() / 1_000);
@@ -33,7 +32,7 @@ interface Said {
 }
 
 async function store({ http }: ChildApp, ...words: readonly string[]): Promise<Said> {
-  const main = fileURLToPath(new URL('../../cli/src/main.ts', import.meta.url));
+  const main = appMain('cli');
   const args = [main, '--json', '--broker', http, 'store', ...words];
   const failed = (error: Said): Said => error;
   return promisify(execFile)(execPath, args).then((said) => ({ ...said, code: 0 }), failed);

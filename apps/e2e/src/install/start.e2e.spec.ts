@@ -4,8 +4,8 @@ import { createRequire } from 'node:module';
 import { hostname } from 'node:os';
 import type { BrowserContext, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { openBrowser } from './browser.ts';
-import { launch, startCommand, stopLaunchers, type Launched } from './launcher.ts';
+import { openBrowser } from '../browser.ts';
+import { launch, startCommand, stopLaunchers, type Launched } from '../launcher.ts';
 
 const MOVES_FOR_MS = 30_000;
 /** Stated: 10 s on a warm checkout; asserted as a timeout at three times that. */

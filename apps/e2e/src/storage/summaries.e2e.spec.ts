@@ -7,8 +7,8 @@ import { BrokerQueries, IngestStream, reportOf, toPlain, type PlainReport } from
 import { answeredReports } from '@ringwatch/metrics';
 import { ChildApp, stopAll } from '@ringwatch/testing';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { freePort } from '../../../tools/services/index.mjs';
-import { appMain } from './system.ts';
+import { freePort } from '../../../../tools/services/index.mjs';
+import { appMain } from '../system.ts';
 
 const HOUR = 3_600;
 const START = Math.floor(Date.now() / 1_000 / HOUR - 3) * HOUR;

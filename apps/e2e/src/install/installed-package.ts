@@ -1,0 +1,98 @@
+/** The `ringwatch` package as a user has it: installed by npm into an empty folder outside the checkout. */
+import { execFile, spawn, type SpawnOptions } from 'node:child_process';
+import { once } from 'node:events';
+import { realpathSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { freePortBase } from '../launcher.ts';
+import { ROOT } from '../system.ts';
+
+const execute = promisify(execFile);
+const READ_BACK_MS = 60_000;
+
+export interface RunningSystem {
+  readonly broker: string;
+  readonly gateway: string;
+  /** Sends Ctrl-C, as a terminal does, and waits for the exit. */
+  stop(): Promise<void>;
+}
+
+/** The environment of a user's shell: the machine's own Node, and no variable of npm, Nx or the tests. */
+export function userEnvironment(): NodeJS.ProcessEnv {
+  const isOurs = /^(NX_|RINGWATCH_|NODE_COMPILE_CACHE|NODE$|VITEST|FORCE_COLOR|INIT_CWD|npm_)/;
+  const variables = Object.entries(process.env).filter(([name]) => !isOurs.test(name));
+  const path = (process.env['PATH'] ?? '')
+    .split(delimiter)
+    .filter((folder) => !folder.includes('node_modules'));
+  return { ...Object.fromEntries(variables), PATH: path.join(delimiter) };
+}
+
+export class UserFolder {
+  readonly path: string;
+  readonly #options: Pick<SpawnOptions, 'cwd' | 'env' | 'uid' | 'gid'>;
+
+  constructor(path: string, user: Pick<SpawnOptions, 'env' | 'uid' | 'gid'> = {}) {
+    if (realpathSync(path).startsWith(join(ROOT, '/'))) throw new Error(`${path} is inside the checkout`);
+    this.path = path;
+    this.#options = { cwd: path, env: userEnvironment(), ...user };
+  }
+
+  /** Runs a program in the folder. @returns its standard output. @throws when it fails. */
+  async run(program: string, ...args: string[]): Promise<string> {
+    return (await execute(program, args, this.#options)).stdout;
+  }
+
+  /** Runs `npx ringwatch start` and resolves when it prints the page's URL. */
+  async start(...flags: string[]): Promise<RunningSystem> {
+    const args = ['--no', 'ringwatch', 'start', '--port-base', String(await freePortBase()), ...flags];
+    const child = spawn('npx', args, { ...this.#options, detached: true });
+    const closed = once(child, 'close');
+    let output = '';
+    const gateway = await new Promise<string>((resolve, reject) => {
+      const collect = (chunk: Buffer): void => {
+        output += chunk.toString();
+        const url = /Open (http\S+)\/\n/.exec(output)?.[1];
+        if (url !== undefined) resolve(url);
+      };
+      child.stdout.on('data', collect);
+      child.stderr.on('data', collect);
+      closed.then(([code]) => reject(new Error(`ringwatch start exited with ${code}:\n${output}`)), reject);
+    });
+    const stop = async (): Promise<void> => {
+      if (child.exitCode === null && child.signalCode === null)
+        process.kill(-(child.pid as number), 'SIGINT');
+      await closed;
+    };
+    return { broker: /broker\s+(http\S+)/.exec(output)?.[1] ?? '', gateway, stop };
+  }
+}
+
+/** Sends a report until it is acknowledged; a new cluster first has to elect its leaders. */
+export async function sendReport({ broker }: RunningSystem, report: object): Promise<void> {
+  const request = { method: 'POST', headers: { 'content-type': 'application/json' } };
+  await retry(async () => {
+    const response = await fetch(`${broker}/api/v1/reports`, { ...request, body: JSON.stringify(report) });
+    if (!response.ok) throw new Error(await response.text());
+  });
+}
+
+/** The metrics of a host's newest report, from the gateway. */
+export function readLatest({ gateway }: RunningSystem, hostId: string): Promise<Record<string, number>> {
+  return retry(async () => {
+    const text = await (await fetch(`${gateway}/api/v1/latest?host=${hostId}`)).text();
+    const { reports } = JSON.parse(text) as { reports?: { metrics: Record<string, number> }[] };
+    if (reports?.[0] === undefined) throw new Error(text);
+    return reports[0].metrics;
+  });
+}
+
+async function retry<T>(attempt: () => Promise<T>): Promise<T> {
+  for (const untilMs = Date.now() + READ_BACK_MS; ; await delay(200)) {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (Date.now() > untilMs) throw error;
+    }
+  }
+}

@@ -1,0 +1,93 @@
+import { existsSync, mkdtempSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { hostname, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { ROOT } from '../system.ts';
+import { readLatest, sendReport, UserFolder, type RunningSystem } from './installed-package.ts';
+
+const INSTALL_MS = 300_000;
+const VERSION = /^\S+ \d+\.\d+\.\d+ \(commit ([0-9a-f]{7,}(?:-dirty)?)\)\n$/;
+const newFolder = (): UserFolder => new UserFolder(mkdtempSync(join(tmpdir(), 'ringwatch-user-')));
+
+/** Packs `source` and installs the tarball into an empty folder. */
+async function install(source: string): Promise<{ user: UserFolder; tarballBytes: number }> {
+  const [packs, user] = [newFolder(), newFolder()];
+  await packs.run('npm', 'pack', '--ignore-scripts', source);
+  const tarball = join(packs.path, readdirSync(packs.path)[0] as string);
+  writeFileSync(join(user.path, 'package.json'), '{}'); // Otherwise npm looks for a project in the parents.
+  await user.run('npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', tarball);
+  return { user, tarballBytes: statSync(tarball).size };
+}
+
+describe("the ringwatch package, on the machine's own Node", () => {
+  let user: UserFolder;
+  let system: RunningSystem;
+  const ringwatch = (...args: string[]) => user.run('node_modules/.bin/ringwatch', ...args);
+  const timestamp = Math.floor(Date.now() / 1_000);
+
+  beforeAll(async () => {
+    ({ user } = await install(ROOT));
+    system = await user.start();
+  }, INSTALL_MS);
+  afterAll(() => system?.stop());
+
+  test('accepts a report and reads it back', async () => {
+    await sendReport(system, { hostId: 'web-1', timestamp, metrics: { queue_depth: 17 } });
+    expect(await readLatest(system, 'web-1')).toEqual({ queue_depth: 17 });
+  });
+
+  test("serves the page and this machine's metrics", async () => {
+    expect(await (await fetch(system.gateway)).text()).toContain('<script type="module"');
+    expect(await readLatest(system, hostname())).toHaveProperty('memory_total_bytes');
+  });
+
+  test('installs no build tool and no second Node', () => {
+    const installed = readdirSync(join(user.path, 'node_modules'));
+    expect(installed.filter((name) => /^(nx|typescript|rolldown|node-linux)/.test(name))).toEqual([]);
+  });
+
+  test('every command has --version, and /metrics and members show the same commit', async () => {
+    const [, commit] = VERSION.exec(await ringwatch('--version')) ?? [];
+    expect(commit).toBeDefined();
+    for (const command of ['start', 'broker', 'gateway', 'config-sync', 'agent'])
+      expect(VERSION.exec(await ringwatch(command, '--version'))?.[1]).toBe(commit);
+    for (const url of [system.broker, system.gateway]) {
+      const metrics = await (await fetch(`${url}/metrics`)).text();
+      expect(metrics).toMatch(
+        new RegExp(`^ringwatch_build_info\\{version="[\\d.]+",commit="${commit}".* 1$`, 'm'),
+      );
+    }
+    const rows = async () => (await ringwatch('--broker', system.broker, 'members')).split('\n');
+    await expect
+      .poll(async () => (await rows()).filter((row) => row.includes(commit as string)), { timeout: 30_000 })
+      .toHaveLength(3);
+  });
+
+  test('keeps its data in ./.ringwatch, and finds it there after a restart', async () => {
+    await system.stop();
+    expect(readdirSync(join(user.path, '.ringwatch'))).toEqual(
+      expect.arrayContaining(['broker', 'broker-3']),
+    );
+    expect(existsSync(join(user.path, 'node_modules/ringwatch/.ringwatch'))).toBe(false);
+    system = await user.start();
+    expect(await readLatest(system, 'web-1')).toEqual({ queue_depth: 17 });
+  }, 120_000);
+
+  test('ringwatch broker passes its flags to the broker, also those that the CLI has itself', async () => {
+    const refused = ringwatch('broker', '--certificates', 'x', '--http-port', 'abc');
+    await expect(refused).rejects.toMatchObject({ code: 78, stderr: expect.stringContaining('--http-port') });
+  });
+});
+
+test(
+  'the agent is a small package of its own, without dependencies',
+  async () => {
+    const { user, tarballBytes } = await install(join(ROOT, 'apps/agent/bundle'));
+    expect(tarballBytes).toBeLessThan(2_000_000);
+    expect(readdirSync(join(user.path, 'node_modules')).filter((name) => !name.startsWith('.'))).toEqual([
+      '@ringwatch',
+    ]);
+    expect(await user.run('npx', '--no', '--', 'ringwatch-agent', '--version')).toMatch(VERSION);
+  },
+  INSTALL_MS,
+);
