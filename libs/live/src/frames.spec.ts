@@ -33,7 +33,7 @@ describe('client frames', () => {
 
   test.each([
     ['not JSON', '{', 'frame_malformed'],
-    ['no object', '[1]', 'a non-object'],
+    ['a non-object', '[1]', 'frame_malformed'],
     ['no version', '{"type":"ping"}', 'frame_version'],
     ['another version', '{"v":2,"type":"ping"}', 'frame_version'],
     ['an unknown type', '{"v":1,"type":"shutdown"}', 'frame_unknown_type'],
@@ -42,7 +42,7 @@ describe('client frames', () => {
     ['a field named __proto__', '{"v":1,"type":"ping","__proto__":{}}', 'frame_unknown_field'],
     ['no id', '{"v":1,"type":"unsubscribe"}', 'frame_malformed'],
     ['an empty id', subscribe({ id: '' }), 'frame_malformed'],
-    ['an endless id', subscribe({ id: 'x'.repeat(65) }), 'an overlong id'],
+    ['an overlong id', subscribe({ id: 'x'.repeat(65) }), 'frame_malformed'],
     ['a pattern that is not a string', subscribe({ hosts: { ids: [1] } }), 'frame_malformed'],
     ['a string in place of a list', subscribe({ metrics: { names: 'load1' } }), 'frame_malformed'],
     ['a label that is not a string', subscribe({ hosts: { labels: { a: 1 } } }), 'frame_malformed'],

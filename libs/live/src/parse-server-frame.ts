@@ -32,7 +32,7 @@ export function parseServerFrame(text: string): ServerFrame {
     throw invalidFrame('frame_malformed', 'the frame is not valid JSON');
   }
   if (typeof frame !== 'object' || frame === null)
-    throw invalidFrame('the frame is not a JSON object', 'no object');
+    throw invalidFrame('frame_malformed', 'the frame is not a JSON object');
   if (frame['v'] !== LIVE_VERSION)
     throw invalidFrame(
       'frame_version',
