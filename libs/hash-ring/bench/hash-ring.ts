@@ -1,7 +1,8 @@
 /**
- * Lookups a second, the time to build a ring, and that to plan a partition map. Seeded keys, a sink that the
- * engine cannot remove, the median of interleaved rounds. Yardsticks in the same run: plain binary search
- * over the same tokens, and the rings of the packages hashring and ketama.
+ * Measures lookups per second, the time to build a ring and the time to plan a partition map. Keys are
+ * seeded, results feed a sink so that V8 cannot eliminate the work, and each figure is the median of
+ * interleaved rounds. The baselines run in the same process: plain binary search over the same tokens, and
+ * the npm packages hashring and ketama.
  *
  * usage: npm run bench -- hash-ring [keys, default 1000000]
  */
@@ -9,7 +10,7 @@ import { createRequire } from 'node:module';
 import { HashRing as Ketama } from 'ketama';
 import { emptyMap, HashRing, nextMap, spreadTokens, xxh32, type RingMember } from '../src/index.ts';
 
-/** As much of the package's ring as is used here; it has no types of its own. */
+/** The part of the hashring package that this benchmark uses. The package ships no types. */
 type HashRingPackage = new (nodes: readonly string[]) => { get(key: string): string };
 const OtherRing = createRequire(import.meta.url)('hashring') as HashRingPackage;
 
@@ -17,21 +18,21 @@ const SEED = 20_261_120;
 const ROUNDS = 3;
 const BUILDS = 15;
 const KEY_CHARS = 20;
-/** The other packages are given fewer keys: they take long. */
-const OTHERS_PART = 0.05;
+/** Fraction of the keys used for the npm packages, which are much slower. */
+const BASELINE_KEY_FRACTION = 0.05;
 const PARTITIONS = 64;
 
 const keys = Array.from({ length: Number(process.argv[2] ?? 1_000_000) }, (_, i) => keyOf(i));
 let sink = 0;
 
-/** Median lookups a second of each way of looking up, in millions; the ways take turns. */
+/** Returns the median rate of each lookup method, in millions per second. The methods are interleaved. */
 function lookups<Key>(
   keys: readonly Key[],
-  ways: Readonly<Record<string, (key: Key) => number>>,
+  methods: Readonly<Record<string, (key: Key) => number>>,
 ): Map<string, number> {
   const times = new Map<string, number[]>();
   for (let round = 0; round < ROUNDS; round++) {
-    for (const [name, lookUp] of Object.entries(ways)) {
+    for (const [name, lookUp] of Object.entries(methods)) {
       const startMs = performance.now();
       for (const key of keys) sink ^= lookUp(key);
       times.set(name, [...(times.get(name) ?? []), performance.now() - startMs]);
@@ -41,7 +42,7 @@ function lookups<Key>(
   return new Map(Array.from(times, ([name, tookMs]) => [name, rate(tookMs)]));
 }
 
-/** Median time of `build`; a single one may meet a garbage collection. */
+/** Returns the median duration of `build`, because a single run may include a garbage collection. */
 function medianMs(build: () => number): number {
   const tookMs = Array.from({ length: BUILDS }, () => {
     const startMs = performance.now();
@@ -57,14 +58,14 @@ function median(values: readonly number[]): number {
 
 function print(name: string, value: number, unit: string, against?: { name: string; value: number }): void {
   const round = (number: number): number => Math.round(number * 100) / 100;
-  const yardstick = against && { against: against.name, ratio: round(value / against.value) };
-  console.log(JSON.stringify({ bench: 'hash-ring', name, value: round(value), unit, ...yardstick }));
+  const baseline = against && { against: against.name, ratio: round(value / against.value) };
+  console.log(JSON.stringify({ bench: 'hash-ring', name, value: round(value), unit, ...baseline }));
 }
 
-/** Twenty characters that look like host ids; the ring's own hash scatters them. */
+/** Returns a pseudo-random 20-character key that resembles a host id. */
 function keyOf(index: number): string {
   const id = `host-${xxh32(`${SEED}:${index}`).toString(36)}`.padEnd(KEY_CHARS, 'x');
-  return Buffer.from(id).toString('latin1'); // Flat, as decoders make them, not a rope of concatenations.
+  return Buffer.from(id).toString('latin1'); // A flat string, as a decoder produces, not a V8 rope.
 }
 
 function membersOf(count: number): RingMember[] {
@@ -88,7 +89,7 @@ function search(tokens: Uint32Array, position: number): number {
 }
 
 const hashes = keys.map((key) => xxh32(key));
-const few = keys.slice(0, Math.ceil(keys.length * OTHERS_PART));
+const few = keys.slice(0, Math.ceil(keys.length * BASELINE_KEY_FRACTION));
 print('xxh32 of 20 ASCII bytes', lookups(keys, { xxh32 }).get('xxh32') ?? Number.NaN, 'M/s');
 for (const nodes of [3, 20, 100]) {
   const members = membersOf(nodes);
@@ -116,11 +117,11 @@ for (const nodes of [3, 20, 100]) {
   });
   const own = { name: 'ownerOf', value: rates.get('ownerOf') ?? Number.NaN };
   for (const [name, rate] of others) print(`${name}, ${nodes} nodes`, rate, 'M/s', own);
-  const present = nextMap(emptyMap(PARTITIONS), members).map;
+  const current = nextMap(emptyMap(PARTITIONS), members).map;
   const grown = [...members, { id: 'new', zone: 'zone-0' }];
   print(
     `plan a join, ${nodes} nodes`,
-    medianMs(() => nextMap(present, grown).map.epoch),
+    medianMs(() => nextMap(current, grown).map.epoch),
     'ms',
   );
   print(
@@ -129,4 +130,4 @@ for (const nodes of [3, 20, 100]) {
     'ms',
   );
 }
-if (sink === Number.MAX_SAFE_INTEGER) console.error('cannot be');
+if (sink === Number.MAX_SAFE_INTEGER) console.error('unreachable');

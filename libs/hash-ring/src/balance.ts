@@ -1,25 +1,27 @@
 /**
- * Spreads slots over members as evenly as the rules allow, with few moves: a flow with convex costs, improved
- * along shortest paths (Ahuja, Magnanti, Orlin, Network Flows, ch. 14).
+ * Assigns members to sets as evenly as the constraints allow, with few moves. This is a convex-cost flow
+ * problem, solved by augmenting along shortest paths (Ahuja, Magnanti, Orlin, Network Flows, ch. 14). A slot
+ * is one member's position in one set.
  *
- * 1. A member with `n` slots and weight `w` costs n²/w. No chain of moves makes the sum less, so counts
- *    differ by at most 1 at equal weights wherever the rules allow it.
- * 2. What is there stays unless a rule or the balance moves it.
+ * 1. A member with `n` slots and weight `w` costs n²/w. In the result no chain of moves lowers the total
+ *    cost, so slot counts differ by at most 1 at equal weights wherever the constraints allow it.
+ * 2. An existing assignment is kept unless a constraint or the balance requires a move.
  *
- * Private to {@link planMap}, which spreads replicas and then leaders. Hot path: it mutates its own state.
+ * Only `nextMap` uses this module, first for replicas and then for leaders. It is a hot path and mutates its
+ * own state.
  */
 
 export interface BalanceRules {
-  /** By member: greater than 0. */
+  /** Weight of each member; greater than 0. */
   readonly weights: readonly number[];
-  /** By member: which zone it is in. */
+  /** Zone index of each member. */
   readonly zones: readonly number[];
-  /** By zone: the fewest and most members of it in one slot set. */
+  /** Minimum and maximum number of members that one set may have from each zone. */
   readonly zoneMin: readonly number[];
   readonly zoneMax: readonly number[];
-  /** Members in each set. */
+  /** Target number of members per set. */
   readonly want: number;
-  /** Members that a set may have, the preferred first. */
+  /** Returns the members eligible for a set, in order of preference. */
   readonly candidates: (set: number) => readonly number[];
 }
 
@@ -29,45 +31,45 @@ interface Step {
   readonly set: number;
 }
 
-/** The sets of members nearest to `present` that keep the rules, and among those an even spread. */
-export function balance(present: readonly (readonly number[])[], rules: BalanceRules): number[][] {
-  const balancer = new Balancer(present, rules);
-  balancer.keepRules();
+/** Returns balanced sets that satisfy `rules` and differ as little as possible from `current`. */
+export function balance(current: readonly (readonly number[])[], rules: BalanceRules): number[][] {
+  const balancer = new Balancer(current, rules);
+  balancer.removeViolations();
   balancer.fill();
-  balancer.level();
+  balancer.rebalance();
   return balancer.sets;
 }
 
 class Balancer {
   readonly sets: number[][];
   readonly #rules: BalanceRules;
-  /** By member: the sets that it is in. */
-  readonly #in: Set<number>[];
+  /** The sets that each member belongs to. */
+  readonly #setsByMember: Set<number>[];
 
-  constructor(present: readonly (readonly number[])[], rules: BalanceRules) {
+  constructor(current: readonly (readonly number[])[], rules: BalanceRules) {
     this.#rules = rules;
-    this.sets = present.map((members) => [...members]);
-    this.#in = rules.weights.map(() => new Set<number>());
+    this.sets = current.map((members) => [...members]);
+    this.#setsByMember = rules.weights.map(() => new Set<number>());
     for (const [set, members] of this.sets.entries())
       for (const member of members) this.#setsOf(member).add(set);
   }
 
-  /** Takes away what no set may have. */
-  keepRules(): void {
+  /** Removes the assignments that violate a constraint. */
+  removeViolations(): void {
     const { want, zoneMin, zoneMax } = this.#rules;
     for (const [set, members] of this.sets.entries()) {
       const allowed = new Set(this.#rules.candidates(set));
-      for (const member of members.filter((one) => !allowed.has(one))) this.#remove(set, member);
+      for (const member of members.filter((candidate) => !allowed.has(candidate))) this.#remove(set, member);
       for (const [zone, max] of zoneMax.entries())
-        while (this.#inZone(set, zone) > max) this.#removeAny(set, (other) => other === zone);
-      const lacking = (): number =>
+        while (this.#inZone(set, zone) > max) this.#removeMostLoaded(set, (other) => other === zone);
+      const missing = (): number =>
         zoneMin.reduce((sum, min, zone) => sum + Math.max(0, min - this.#inZone(set, zone)), 0);
-      while (members.length + lacking() > want)
-        this.#removeAny(set, (zone) => this.#inZone(set, zone) > (zoneMin[zone] as number));
+      while (members.length + missing() > want)
+        this.#removeMostLoaded(set, (zone) => this.#inZone(set, zone) > (zoneMin[zone] as number));
     }
   }
 
-  /** Gives each set what it lacks, from the members that have least. */
+  /** Fills each set to its target size with the least loaded members. */
   fill(): void {
     const { want, zones, zoneMin, zoneMax, candidates } = this.#rules;
     for (const [set, members] of this.sets.entries()) {
@@ -77,19 +79,19 @@ class Balancer {
             !members.includes(member) &&
             this.#inZone(set, zones[member] as number) < (zoneMax[zones[member] as number] as number),
         );
-        const isDue = (member: number): boolean =>
+        const isRequired = (member: number): boolean =>
           this.#inZone(set, zones[member] as number) < (zoneMin[zones[member] as number] as number);
-        const due = open.filter(isDue);
-        const least = this.#least(due.length > 0 ? due : open);
+        const required = open.filter(isRequired);
+        const least = this.#leastLoaded(required.length > 0 ? required : open);
         if (least === undefined) break;
         this.#add(set, least);
       }
     }
   }
 
-  /** Moves slots from the members that have most, until no chain of moves makes the spread more even. */
-  level(): void {
-    for (let path = this.#improvement(); path !== undefined; path = this.#improvement()) {
+  /** Moves slots away from the most loaded members until no chain of moves improves the balance. */
+  rebalance(): void {
+    for (let path = this.#findImprovingPath(); path !== undefined; path = this.#findImprovingPath()) {
       for (const { from, to, set } of path) {
         this.#remove(set, from);
         this.#add(set, to);
@@ -97,39 +99,42 @@ class Balancer {
     }
   }
 
-  #improvement(): readonly Step[] | undefined {
+  #findImprovingPath(): readonly Step[] | undefined {
     const members = this.#rules.weights.map((_, member) => member);
-    const least = Math.min(...members.map((member) => this.#costOfMore(member)));
-    const givers = members
-      .filter((member) => this.#gainOfLess(member) > least)
-      .sort((a, b) => this.#gainOfLess(b) - this.#gainOfLess(a));
-    for (const giver of givers) {
-      const path = this.#pathFrom(giver);
+    const least = Math.min(...members.map((member) => this.#costOfAdding(member)));
+    const donors = members
+      .filter((member) => this.#gainOfRemoving(member) > least)
+      .sort((a, b) => this.#gainOfRemoving(b) - this.#gainOfRemoving(a));
+    for (const donor of donors) {
+      const path = this.#pathFrom(donor);
       if (path !== undefined) return path;
     }
     return undefined;
   }
 
-  /** The shortest chain of moves from `giver` to a member that is better off with one more, or none. */
-  #pathFrom(giver: number): readonly Step[] | undefined {
-    const gain = this.#gainOfLess(giver);
-    const paths = new Map<number, readonly Step[]>([[giver, []]]);
-    for (let layer = [giver]; layer.length > 0;) {
+  /** Returns the shortest chain of moves from `donor` that lowers the total cost, if there is one. */
+  #pathFrom(donor: number): readonly Step[] | undefined {
+    const gain = this.#gainOfRemoving(donor);
+    const paths = new Map<number, readonly Step[]>([[donor, []]]);
+    for (let layer = [donor]; layer.length > 0;) {
       const next: number[] = [];
-      for (const from of layer) this.#reach(from, paths, next);
-      const best = this.#least(next.filter((member) => this.#costOfMore(member) < gain));
+      for (const from of layer) this.#expand(from, paths, next);
+      const best = this.#leastLoaded(next.filter((member) => this.#costOfAdding(member) < gain));
       if (best !== undefined) return paths.get(best);
       layer = next;
     }
     return undefined;
   }
 
-  /** Adds the members that can take over a set from `from`, by the set that prefers each of them most. */
-  #reach(from: number, paths: Map<number, readonly Step[]>, next: number[]): void {
+  /**
+   * One breadth-first step: adds to `next` every member that can replace `from` in a set. Each member is
+   * reached through the set that ranks it highest.
+   */
+  #expand(from: number, paths: Map<number, readonly Step[]>, next: number[]): void {
     const before = paths.get(from) as readonly Step[];
     const ranks = new Map<number, number>();
     for (const set of this.#setsOf(from)) {
-      // A chain that used a set twice could break its rules.
+      // A chain that changed one set twice could violate the set's constraints.
       if (before.some((step) => step.set === set)) continue;
       for (const [rank, to] of this.#rules.candidates(set).entries()) {
         const known = ranks.get(to);
@@ -157,37 +162,37 @@ class Balancer {
     return (this.sets[set] as number[]).filter((member) => this.#rules.zones[member] === zone).length;
   }
 
-  /** Takes away the member that has most, of the zones that match. */
-  #removeAny(set: number, matches: (zone: number) => boolean): void {
+  /** Removes the most loaded member among the set's members in matching zones. */
+  #removeMostLoaded(set: number, matches: (zone: number) => boolean): void {
     const members = (this.sets[set] as number[]).filter((member) =>
       matches(this.#rules.zones[member] as number),
     );
     this.#remove(
       set,
-      members.reduce((a, b) => (this.#gainOfLess(b) > this.#gainOfLess(a) ? b : a)),
+      members.reduce((a, b) => (this.#gainOfRemoving(b) > this.#gainOfRemoving(a) ? b : a)),
     );
   }
 
-  /** Of several with equal cost the first. */
-  #least(members: readonly number[]): number | undefined {
+  /** Returns the member that is cheapest to give another slot. The first candidate wins a tie. */
+  #leastLoaded(members: readonly number[]): number | undefined {
     let least: number | undefined;
     for (const member of members)
-      if (least === undefined || this.#costOfMore(member) < this.#costOfMore(least)) least = member;
+      if (least === undefined || this.#costOfAdding(member) < this.#costOfAdding(least)) least = member;
     return least;
   }
 
-  /** What one slot more costs. */
-  #costOfMore(member: number): number {
+  /** Marginal cost of giving the member one more slot. */
+  #costOfAdding(member: number): number {
     return (2 * this.#setsOf(member).size + 1) / (this.#rules.weights[member] as number);
   }
 
-  /** What one slot less saves. */
-  #gainOfLess(member: number): number {
+  /** Marginal saving of removing one slot from the member. */
+  #gainOfRemoving(member: number): number {
     return (2 * this.#setsOf(member).size - 1) / (this.#rules.weights[member] as number);
   }
 
   #setsOf(member: number): Set<number> {
-    return this.#in[member] as Set<number>;
+    return this.#setsByMember[member] as Set<number>;
   }
 
   #add(set: number, member: number): void {

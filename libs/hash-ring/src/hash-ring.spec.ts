@@ -24,7 +24,7 @@ const memberArb = fc.record({
 const membersArb = fc.uniqueArray(memberArb, { selector: (member) => member.id, minLength: 1, maxLength: 8 });
 const TOKENS = { tokensPerWeight: 8 };
 
-/** The definition, by brute force: every token of every member, sorted by distance clockwise from the key. */
+/** Brute-force reference: orders the members by the clockwise distance from the key to their tokens. */
 function walkByDefinition(members: readonly RingMember[], key: string): RingMember[] {
   const position = xxh32(key);
   const tokens = members.flatMap((member) =>
@@ -37,7 +37,7 @@ function walkByDefinition(members: readonly RingMember[], key: string): RingMemb
   return [...new Set(tokens.map((token) => token.member))];
 }
 
-/** The definition of zone awareness: always the first in the walk whose zone was used least. */
+/** Reference for zone awareness: always picks the first member of the walk from a least used zone. */
 function replicasByDefinition(members: readonly RingMember[], key: string, count: number): string[] {
   const left = walkByDefinition(members, key);
   const chosen: RingMember[] = [];
@@ -54,7 +54,7 @@ function replicasByDefinition(members: readonly RingMember[], key: string, count
   return idsOf(chosen);
 }
 
-test('replica sets equal the definition for any members, weights, zones and keys', () => {
+test('replica sets match the brute-force reference for any members, weights, zones and keys', () => {
   const count = fc.integer({ min: 1, max: 9 });
   const property = fc.property(membersArb, fc.string(), count, (members, key, n) => {
     fc.pre(members.some((member) => member.weight > 0));
@@ -71,9 +71,9 @@ describe('determinism', () => {
   });
 
   test('the order in which members are given does not matter', () => {
-    const turned = HashRing.of(golden.members.toReversed());
+    const reversed = HashRing.of(golden.members.toReversed());
     for (const [key, replicas] of Object.entries(golden.replicas)) {
-      expect(idsOf(turned.replicasOf(key, 3))).toEqual(replicas);
+      expect(idsOf(reversed.replicasOf(key, 3))).toEqual(replicas);
     }
   });
 
@@ -97,7 +97,7 @@ describe('movement', () => {
     return sample.map((key) => ring.ownerOf(key).id);
   };
 
-  test('a join moves keys only to the newcomer, a greater weight only to the member that got it', () => {
+  test('a join moves keys only to the new member, and a weight increase only to the heavier member', () => {
     const before = ownersOf(named(20));
     const joined = ownersOf(named(21));
     const heavier = ownersOf([...named(19), { id: 'broker-19', weight: 2 }]);
@@ -107,7 +107,7 @@ describe('movement', () => {
     expect(moved.length / sample.length).toBeLessThan((1 / 21) * 1.3);
   });
 
-  test('a random history of joins, leaves and weights never moves a key between unchanged members', () => {
+  test('random joins, leaves and weight changes never move a key between unchanged members', () => {
     const random = new SeededRandom(20_261_120);
     let members: readonly RingMember[] = named(5);
     let owners = ownersOf(members);
@@ -135,12 +135,12 @@ describe('balance', () => {
     return counts;
   };
 
-  test.each([3, 20, 100])('the fullest of %i members has at most 1.3 of the mean', (count) => {
+  test.each([3, 20, 100])('the most loaded of %i members has less than 1.3 times the mean load', (count) => {
     const max = Math.max(...loads(named(count)).values());
     expect(max / (100_000 / count)).toBeLessThan(1.3);
   });
 
-  test('load follows weight, and weight 0 gets nothing', () => {
+  test('load is proportional to weight, and a member of weight 0 owns no keys', () => {
     const counts = loads([...named(4), { id: 'big', weight: 4 }, { id: 'drained', weight: 0 }]);
     expect(counts.has('drained')).toBe(false);
     expect(Math.abs((counts.get('big') ?? 0) / 100_000 - 0.5)).toBeLessThan(0.05);
@@ -150,7 +150,7 @@ describe('balance', () => {
 describe('replicas', () => {
   const zoned = named(9).map((member, i) => ({ ...member, zone: `zone-${i % 3}` }));
 
-  test('three replicas lie in three zones, and a larger set extends a smaller one', () => {
+  test('three replicas span three zones, and a larger set extends a smaller one', () => {
     const ring = HashRing.of(zoned);
     for (const key of keys(500)) {
       const nine = ring.replicasOf(key, 9);
@@ -160,12 +160,12 @@ describe('replicas', () => {
     }
   });
 
-  test('fewer members than wanted are all of them, once', () => {
+  test('a replica count above the member count returns each member once', () => {
     expect(HashRing.of(named(2)).replicasOf('web-1', 3)).toHaveLength(2);
   });
 });
 
-describe('refusals', () => {
+describe('invalid rings', () => {
   test.each([
     { title: 'no members', members: [] },
     { title: 'only drained members', members: [{ id: 'a', weight: 0 }] },
@@ -179,15 +179,15 @@ describe('refusals', () => {
     { title: 'a repeated id', members: [{ id: 'a' }, { id: 'a' }] },
     { title: 'an empty id', members: [{ id: '' }] },
     { title: 'a negative weight', members: [{ id: 'a', weight: -1 }] },
-    { title: 'a weight that is no number', members: [{ id: 'a', weight: Number.NaN }] },
-    { title: 'too great a weight', members: [{ id: 'a', weight: WEIGHT_MAX + 1 }] },
+    { title: 'a weight that is not a number', members: [{ id: 'a', weight: Number.NaN }] },
+    { title: 'a weight above the limit', members: [{ id: 'a', weight: WEIGHT_MAX + 1 }] },
     { title: 'too many members', members: named(MEMBERS_MAX + 1) },
-  ])('$title is refused', ({ members }) => {
+  ])('$title is rejected', ({ members }) => {
     expect(() => HashRing.of(members)).toThrow(expect.objectContaining({ code: 'invalid_argument' }));
   });
 });
 
-test('the example of the README', () => {
+test('a ring with zones and weights returns an owner and a full replica set', () => {
   const ring = HashRing.of([
     { id: 'broker-1', zone: 'a' },
     { id: 'broker-2', zone: 'b' },
@@ -197,42 +197,44 @@ test('the example of the README', () => {
   expect(ring.replicasOf('web-1', 2)).toHaveLength(2);
 });
 
-describe('arguments of another type or range are coded faults', () => {
+describe('arguments of the wrong type or out of range throw a coded fault', () => {
   const ring = HashRing.of([{ id: 'a' }, { id: 'b' }]);
-  const refused = expect.objectContaining({ code: 'invalid_argument' });
+  const invalidArgument = expect.objectContaining({ code: 'invalid_argument' });
 
   test.each(['2', NaN, Infinity, -1, 65, null, {}, [2], true, 1n])('weight %s', (weight) => {
-    expect(() => HashRing.of([{ id: 'a', weight: weight as number }])).toThrow(refused);
+    expect(() => HashRing.of([{ id: 'a', weight: weight as number }])).toThrow(invalidArgument);
   });
 
   test.each([undefined, null, '', 7, {}])('id %j', (id) => {
-    expect(() => HashRing.of([{ id: id as string }])).toThrow(refused);
+    expect(() => HashRing.of([{ id: id as string }])).toThrow(invalidArgument);
   });
 
   test.each([[undefined], [null], ['a'], 'ab', {}, undefined, null])('members %j', (members) => {
-    expect(() => HashRing.of(members as never)).toThrow(refused);
+    expect(() => HashRing.of(members as never)).toThrow(invalidArgument);
   });
 
   test.each([0, -1, 1.5, NaN, 5_000, '8', null])('tokensPerWeight %j', (tokensPerWeight) => {
-    expect(() => HashRing.of([{ id: 'a' }], { tokensPerWeight: tokensPerWeight as number })).toThrow(refused);
+    expect(() => HashRing.of([{ id: 'a' }], { tokensPerWeight: tokensPerWeight as number })).toThrow(
+      invalidArgument,
+    );
   });
 
-  test('a zone that is no string', () => {
-    expect(() => HashRing.of([{ id: 'a', zone: 1 as unknown as string }])).toThrow(refused);
+  test('a zone that is not a string', () => {
+    expect(() => HashRing.of([{ id: 'a', zone: 1 as unknown as string }])).toThrow(invalidArgument);
   });
 
   test.each([undefined, null, 1, {}])('the key %j', (key) => {
-    expect(() => ring.ownerOf(key as string)).toThrow(refused);
-    expect(() => ring.replicasOf(key as string, 1)).toThrow(refused);
+    expect(() => ring.ownerOf(key as string)).toThrow(invalidArgument);
+    expect(() => ring.replicasOf(key as string, 1)).toThrow(invalidArgument);
   });
 
   test.each([-1, 1.5, NaN, Infinity, '2', undefined, null])('the count %j', (count) => {
-    expect(() => ring.replicasOf('k', count as number)).toThrow(refused);
-    expect(() => ring.replicasAt(0, count as number)).toThrow(refused);
+    expect(() => ring.replicasOf('k', count as number)).toThrow(invalidArgument);
+    expect(() => ring.replicasAt(0, count as number)).toThrow(invalidArgument);
   });
 
   test.each([-1, 0.5, 2 ** 32, NaN, '7', undefined])('the position %j', (position) => {
-    expect(() => ring.ownerAt(position as number)).toThrow(refused);
-    expect(() => ring.replicasAt(position as number, 2)).toThrow(refused);
+    expect(() => ring.ownerAt(position as number)).toThrow(invalidArgument);
+    expect(() => ring.replicasAt(position as number, 2)).toThrow(invalidArgument);
   });
 });

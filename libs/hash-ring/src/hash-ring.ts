@@ -1,59 +1,61 @@
 /**
- * Consistent hashing (Karger et al., STOC 1997) with weights and zones: members own arcs of a ring of 2³²
- * positions that end at their tokens.
+ * Consistent hashing (Karger et al., STOC 1997) with weights and zones. The ring has 2³² positions, and each
+ * member owns the arcs that end at its tokens.
  *
- * 1. Immutable and deterministic: the same members in any order give the same ring, in every process and
- *    version.
- * 2. Minimal movement: token `i` of a member depends on its id and `i` alone, so a join, a leave or another
- *    weight moves only keys that the changed member gains or loses.
- * 3. A replica set for `n + 1` extends the one for `n`; zones repeat only when every zone has been used as
- *    often.
+ * 1. A ring is immutable and deterministic: the same members in any order give the same ring, in every
+ *    process and version.
+ * 2. Movement is minimal: token `i` of a member depends only on its id and `i`, so a join, a leave or a
+ *    weight change moves only the keys that the changed member gains or loses.
+ * 3. The replica set of size `n + 1` extends the set of size `n`. A zone repeats only after every zone has
+ *    been used equally often.
  *
- * {@link HashRing.ownerOf} is the hot path: the top bits of a position index the first token to look at, and
- * it makes no objects.
+ * {@link HashRing.ownerOf} is the hot path. It allocates nothing, and uses the top bits of a position to
+ * index the first candidate token.
  *
- * Random tokens balance within about 1.15 at 256 tokens a member; `spreadTokens` finds some that balance
- * within 0.01. Partitions are not placed by ownership but by `nextMap`, and the ring breaks its ties.
+ * With 256 hashed tokens per member the load is balanced within about 15 %; with `spreadTokens` within 1 %.
+ * Partitions are assigned by `nextMap`, which uses the ring only to break ties.
  */
 import { checkInteger, checkNumber, Fault } from '@ringwatch/kernel';
 import { RING_SIZE } from './partition.ts';
 import { xxh32, xxh32Bytes } from './xxh32.ts';
 
-/** Most members of a ring. */
+/** Maximum number of members in a ring. */
 export const MEMBERS_MAX = 1_000;
-/** Greatest weight of a member, in multiples of the ordinary one. */
+/** Maximum weight of a member. The default weight is 1. */
 export const WEIGHT_MAX = 64;
 
 const TOKENS_PER_WEIGHT = 256;
-/** More would only cost memory: balance is within a few percent by then. */
+/** The load is balanced within a few percent at this count, so more tokens would only cost memory. */
 const TOKENS_PER_WEIGHT_MAX = 4_096;
-/** Two slots of the index per token: most lookups then look at one token. */
+/** With two index slots per token, most lookups examine a single token. */
 const SLOTS_PER_TOKEN = 2;
 
 export interface RingMember {
-  /** Unique, not empty. */
+  /** Must be unique and non-empty. */
   readonly id: string;
-  /** Share relative to the others; 0 owns nothing (a member that drains). Default 1. */
+  /** Relative share of the ring; default 1. A member of weight 0 owns nothing, which drains it. */
   readonly weight?: number;
-  /** Replicas prefer distinct zones. Members without one share the zone ''. */
+  /** Replicas are spread over distinct zones where possible. Members without a zone share the zone ''. */
   readonly zone?: string;
   /**
-   * `active` (default); `joining`: gets what is written, has not yet what was; `leaving`: the other way
-   * round; `down`: owns nothing, and comes back with the same tokens.
+   * - `active` (default): serves reads and writes.
+   * - `joining`: receives writes, but does not have the older data yet, so it serves no reads.
+   * - `leaving`: serves reads, but receives no writes.
+   * - `down`: owns nothing, and gets the same tokens when it returns.
    */
   readonly state?: MemberState;
-  /** Where its arcs end; default: drawn from its id. See `spreadTokens`. */
+  /** End positions of the member's arcs. By default they are hashed from the id. See `spreadTokens`. */
   readonly tokens?: readonly number[];
 }
 
 export type MemberState = 'active' | 'joining' | 'leaving' | 'down';
 
 export interface RingOptions {
-  /** Tokens of a member of weight 1, 1 to 4,096; default 256. */
+  /** Number of tokens for a member of weight 1, from 1 to 4,096; default 256. */
   readonly tokensPerWeight?: number;
-  /** Which members own arcs: those to write to (default), or those to read from. */
+  /** Whether the ring routes writes (default) or reads. See {@link RingMember.state}. */
   readonly purpose?: 'write' | 'read';
-  /** Says which ring it is among those of a cluster; default 0. */
+  /** Version number that distinguishes successive rings of a cluster; default 0. */
   readonly epoch?: number;
 }
 
@@ -61,7 +63,7 @@ export interface RingJson extends Required<RingOptions> {
   readonly members: readonly RingMember[];
 }
 
-/** An arc of the ring: the positions from `start` to `end`, both included. */
+/** An arc of the ring: the positions from `start` to `end`, inclusive. */
 export interface RingRange {
   readonly start: number;
   readonly end: number;
@@ -71,11 +73,14 @@ export interface RingRange {
 const STATES: readonly string[] = ['active', 'joining', 'leaving', 'down'] satisfies MemberState[];
 const POSITIONS = { max: RING_SIZE - 1 };
 
-/** A token is `position * OWNERS + member`, exact in a double, so that a native sort orders by both. */
+/**
+ * A token is encoded as `position * OWNERS + memberIndex`. The value is exact in a double, so a native
+ * numeric sort orders by position and then by member.
+ */
 const OWNERS = 2 ** 16;
 
 export class HashRing {
-  /** By id, in code unit order. */
+  /** Sorted by id, in UTF-16 code unit order. */
   readonly members: readonly RingMember[];
   readonly #options: Required<RingOptions>;
   readonly #positions: Uint32Array;
@@ -96,9 +101,9 @@ export class HashRing {
   }
 
   /**
-   * The ring of `members`, in any order. O(tokens log tokens).
-   * @throws {Fault} `invalid_argument` for a repeated or empty id, a weight outside 0 to
-   * {@link WEIGHT_MAX}, anything of another type, or more than {@link MEMBERS_MAX} members.
+   * Builds the ring of `members`, which may be in any order. O(tokens log tokens).
+   * @throws {Fault} `invalid_argument` for a duplicate or empty id, a weight outside 0 to {@link WEIGHT_MAX},
+   * a value of the wrong type, or more than {@link MEMBERS_MAX} members.
    */
   static of(members: readonly RingMember[], options: RingOptions = {}): HashRing {
     const { tokensPerWeight = TOKENS_PER_WEIGHT, purpose = 'write', epoch = 0 } = options;
@@ -107,11 +112,11 @@ export class HashRing {
     checkMembers(members);
     const sorted = members.toSorted((a, b) => (a.id < b.id ? -1 : a.id > b.id ? 1 : 0));
     checkUnique(sorted);
-    // Equal positions go to the lower id, and back to the other when that member leaves.
+    // If two tokens collide, the member with the lower id owns the position until it leaves.
     const owns = ({ state = 'active' }: RingMember): boolean =>
       state === 'active' || state === (purpose === 'write' ? 'joining' : 'leaving');
-    const tokens = sorted.flatMap((member, place) =>
-      owns(member) ? tokensOf(member, tokensPerWeight).map((token) => token * OWNERS + place) : [],
+    const tokens = sorted.flatMap((member, memberIndex) =>
+      owns(member) ? tokensOf(member, tokensPerWeight).map((token) => token * OWNERS + memberIndex) : [],
     );
     return new HashRing(sorted, Float64Array.from(tokens).sort(), { tokensPerWeight, purpose, epoch });
   }
@@ -126,22 +131,22 @@ export class HashRing {
   }
 
   /**
-   * The member that owns `key`. @throws {Fault} `failed_precondition` when no member owns anything,
-   * `invalid_argument` for arguments of another type or out of range.
+   * Returns the member that owns `key`.
+   * @throws {Fault} `failed_precondition` if the ring has no tokens; `invalid_argument` for an argument of
+   * the wrong type or out of range.
    */
   ownerOf(key: string): RingMember {
     return this.#ownerAt(xxh32(key));
   }
 
-  /** As {@link ownerOf}, for a key in UTF-8. */
+  /** Like {@link ownerOf}, for a UTF-8 encoded key. */
   ownerOfBytes(key: Uint8Array): RingMember {
     return this.#ownerAt(xxh32Bytes(key));
   }
 
   /**
-   * The member that owns a position, such as the xxh32 of a key: that of the first token at or clockwise of
-   * it. @throws as {@link
-   * ownerOf}.
+   * Returns the owner of the first token at or clockwise of `position`, such as the xxh32 of a key.
+   * @throws the same faults as {@link ownerOf}.
    */
   ownerAt(position: number): RingMember {
     checkPosition(position);
@@ -149,14 +154,14 @@ export class HashRing {
   }
 
   /**
-   * The first `count` replicas of `key`, the owner first; fewer where there are fewer members. @throws as
-   * {@link ownerOf}.
+   * Returns the first `count` replicas of `key`, owner first, or every member if the ring has fewer.
+   * @throws the same faults as {@link ownerOf}.
    */
   replicasOf(key: string, count: number): readonly RingMember[] {
     return this.replicasAt(xxh32(key), count);
   }
 
-  /** As {@link replicasOf}, for a position such as a partition's token. */
+  /** Like {@link replicasOf}, for a position such as a partition's token. */
   replicasAt(position: number, count: number): readonly RingMember[] {
     checkInteger('count', count);
     checkPosition(position);
@@ -164,18 +169,18 @@ export class HashRing {
     return spreadOverZones(this.#walk(this.#tokenAt(position)), count);
   }
 
-  /** The arcs in their order, one for each token and the one after the last, which belongs to the first. */
+  /** Yields the arcs in order: one per token, then the arc that wraps around to the first token. */
   *ranges(): Generator<RingRange> {
     let start = 0;
     for (const [at, end] of [...this.#positions, RING_SIZE - 1].entries()) {
-      // Of equal tokens the first one has the arc.
+      // If tokens collide, the first token owns the arc.
       if (end < start || this.size === 0) continue;
       yield { start, end, owner: this.members[this.#owners[at % this.size] as number] as RingMember };
       start = end + 1;
     }
   }
 
-  /** What {@link HashRing.of} makes the same ring of, in any version: `HashRing.of(json.members, json)`. */
+  /** Serializes the ring. `HashRing.of(json.members, json)` rebuilds the same ring in any version. */
   toJSON(): RingJson {
     return { members: this.members, ...this.#options };
   }
@@ -184,13 +189,13 @@ export class HashRing {
     return this.members[this.#owners[this.#tokenAt(position)] as number] as RingMember;
   }
 
-  /** Distinct members in the order a clockwise walk from token `start` meets them. */
+  /** Yields each member once, in clockwise order from the token at index `start`. */
   *#walk(start: number): Generator<RingMember> {
-    const met = new Set<number>();
+    const visited = new Set<number>();
     for (let step = 0; step < this.size; step++) {
       const owner = this.#owners[(start + step) % this.size] as number;
-      if (met.has(owner)) continue;
-      met.add(owner);
+      if (visited.has(owner)) continue;
+      visited.add(owner);
       yield this.members[owner] as RingMember;
     }
   }
@@ -199,7 +204,10 @@ export class HashRing {
   #tokenAt(position: number): number {
     const positions = this.#positions;
     const length = positions.length;
-    if (length === 0) throw new Fault('failed_precondition', 'the ring is empty', { reason: 'empty_ring' });
+    if (length === 0)
+      throw new Fault('failed_precondition', 'cannot look up an owner: the ring is empty', {
+        reason: 'empty_ring',
+      });
     let at = this.#slots[position >>> this.#shift] as number;
     while (at < length && (positions[at] as number) < position) at++;
     return at === length ? 0 : at;
@@ -225,23 +233,23 @@ function indexSlots(positions: Uint32Array, slotBits: number): Uint32Array {
 }
 
 /**
- * The first `count` of `walk` so that no zone is used again before every other zone that still has members:
- * rounds over the walk, each taking one member a zone.
+ * Picks `count` members from `walk`, reusing a zone only after every other zone with members left has been
+ * used. Each pass over the remaining members picks one member per zone.
  */
 function spreadOverZones(walk: Iterable<RingMember>, count: number): readonly RingMember[] {
   const chosen: RingMember[] = [];
   let waiting: Iterable<RingMember> = walk;
   while (chosen.length < count) {
     const zones = new Set<string>();
-    const left: RingMember[] = [];
+    const deferred: RingMember[] = [];
     for (const member of waiting) {
       const zone = member.zone ?? '';
-      if (zones.has(zone)) left.push(member);
+      if (zones.has(zone)) deferred.push(member);
       else if (chosen.push(member) === count) return chosen;
       else zones.add(zone);
     }
-    if (left.length === 0) return chosen;
-    waiting = left;
+    if (deferred.length === 0) return chosen;
+    waiting = deferred;
   }
   return chosen;
 }
@@ -251,14 +259,19 @@ function checkPosition(position: number): void {
 }
 
 function checkMembers(members: readonly RingMember[]): void {
-  if (!Array.isArray(members)) throw badMember('members are no array', 'bad_members');
+  if (!Array.isArray(members)) throw badMember('ring members must be an array', 'bad_members');
   if (members.length > MEMBERS_MAX)
-    throw badMember(`${members.length} members, at most ${MEMBERS_MAX}`, 'too_many_members');
+    throw badMember(`ring has ${members.length} members (limit ${MEMBERS_MAX})`, 'too_many_members');
   for (const member of members as readonly (Partial<RingMember> | null | undefined)[]) {
     const { id, weight = 1, zone = '', state = 'active', tokens = [] } = member ?? {};
-    if (typeof id !== 'string' || id === '') throw badMember('a member has no id', 'bad_member_id');
-    if (typeof zone !== 'string') throw badMember(`the zone of ${id} is no string`, 'bad_zone');
-    if (!STATES.includes(state)) throw badMember(`${id} has no state "${state}"`, 'bad_state');
+    if (typeof id !== 'string' || id === '')
+      throw badMember('ring member id must be a non-empty string', 'bad_member_id');
+    if (typeof zone !== 'string') throw badMember(`zone of ring member "${id}" must be a string`, 'bad_zone');
+    if (!STATES.includes(state))
+      throw badMember(
+        `ring member "${id}" has invalid state "${state}": expected ${STATES.join(', ')}`,
+        'bad_state',
+      );
     checkNumber(`weight of ${id}`, weight, { max: WEIGHT_MAX });
     for (const token of tokens) checkInteger(`token of ${id}`, token, POSITIONS);
   }
@@ -266,7 +279,7 @@ function checkMembers(members: readonly RingMember[]): void {
 
 function checkUnique(sorted: readonly RingMember[]): void {
   for (const [index, { id }] of sorted.entries()) {
-    if (sorted[index - 1]?.id === id) throw badMember(`repeated member id "${id}"`, 'bad_member_id');
+    if (sorted[index - 1]?.id === id) throw badMember(`duplicate ring member id "${id}"`, 'bad_member_id');
   }
 }
 

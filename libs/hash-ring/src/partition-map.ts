@@ -1,81 +1,88 @@
 /**
- * Which members of a cluster hold which partition.
+ * Assigns partitions to the members of a cluster.
  *
- * 1. The next map is a function of the present one and the members; the ring only breaks ties.
- * 2. Every set has the wanted number of members while there are so many, in distinct zones while there are
- *    enough. Within that, counts of replicas and of leaders differ by at most 1 at equal weights.
- * 3. As little moves as can: a join or a leave moves about the share of the member that changed.
- * 4. A member that is down keeps its place while no other can take it; one that leaves or joins holds none.
+ * 1. The next map is a function of the current map and the members. The ring only breaks ties.
+ * 2. Every replica set is full if there are enough members, and spans distinct zones if there are enough
+ *    zones. Within those constraints, replica and leader counts differ by at most 1 at equal weights.
+ * 3. Movement is minimal: a join or a leave moves about one member's share.
+ * 4. A down member keeps its replicas until another member can replace it. Joining and leaving members hold
+ *    no replicas.
  *
- * Tested by partition-map.spec.ts, over random histories of clusters.
+ * partition-map.spec.ts tests these properties over random membership histories.
  */
 import { checkInteger, Fault } from '@ringwatch/kernel';
 import { balance } from './balance.ts';
 import { HashRing, type RingMember } from './hash-ring.ts';
 import { partitionToken } from './partition.ts';
 
-/** Most replicas of a partition. */
+/** Maximum number of replicas per partition. */
 export const REPLICAS_MAX = 7;
 
 export interface PartitionMap {
-  /** Greater by one with every change. */
+  /** Incremented on every change. */
   readonly epoch: number;
-  /** By partition: ids of the members that hold it, the one that should lead first. */
+  /** For each partition, the ids of its replicas, with the preferred leader first. */
   readonly replicas: readonly (readonly string[])[];
 }
 
 export interface MapOptions {
-  /** Replicas of each partition, 1 to {@link REPLICAS_MAX}, where there are so many members; default 3. */
+  /** Replicas per partition, 1 to {@link REPLICAS_MAX}; default 3. Capped by the number of members. */
   readonly replicas?: number;
 }
 
 /**
- * Why a map is less than was asked for: `few_members`, sets are smaller than wanted; `few_zones`, sets have
- * several members in a zone; `uneven`, zones or weights forbid an even spread.
+ * The reason why a map falls short of the request:
+ * - `few_members`: replica sets are smaller than requested.
+ * - `few_zones`: replica sets have several members in one zone.
+ * - `uneven`: zones or weights prevent an even distribution.
  */
 export type MapLimit = 'few_members' | 'few_zones' | 'uneven';
 
-/** What changes for one partition. Members are added before others are removed. */
+/** The change to one partition's replica set. Additions are applied before removals. */
 export interface PartitionChange {
   readonly partition: number;
   readonly add: readonly string[];
   readonly remove: readonly string[];
-  /** Who should lead from now on, if that changes. */
+  /** The new preferred leader, if it changes. */
   readonly lead?: string;
 }
 
-/** The map of a new cluster: nothing has a place yet. */
+/** Returns the map of a new cluster, in which no partition is assigned. */
 export function emptyMap(partitionCount: number): PartitionMap {
   partitionToken(0, partitionCount);
   return { epoch: 0, replicas: Array.from({ length: partitionCount }, () => []) };
 }
 
 /**
- * The map that follows `present` when the cluster has `members`; `present` itself when nothing has to change.
- * @throws {Fault} `failed_precondition` when no member can hold anything; else as {@link HashRing.of}.
+ * Computes the successor of `current` for `members`. Returns `current` itself if no change is needed.
+ * @throws {Fault} `failed_precondition` if no active member has a positive weight, and the faults of
+ * {@link HashRing.of}.
  */
 export function nextMap(
-  present: PartitionMap,
+  current: PartitionMap,
   members: readonly RingMember[],
   options: MapOptions = {},
 ): { readonly map: PartitionMap; readonly limits: readonly MapLimit[] } {
   const { replicas: wanted = 3 } = options;
   checkInteger('replicas', wanted, { min: 1, max: REPLICAS_MAX });
-  HashRing.of(members, { tokensPerWeight: 1 }); // Checks them, those that hold nothing included.
-  const spread = new Spread(present, members, wanted);
-  const replicas = spread.replicas();
+  HashRing.of(members, { tokensPerWeight: 1 }); // Validates all members, including inactive members.
+  const planner = new Planner(current, members, wanted);
+  const replicas = planner.replicas();
   const isSame = replicas.every((ids, partition) =>
-    isEqual(ids, present.replicas[partition] as readonly string[]),
+    isEqual(ids, current.replicas[partition] as readonly string[]),
   );
-  return { map: isSame ? present : { epoch: present.epoch + 1, replicas }, limits: spread.limits(replicas) };
+  return { map: isSame ? current : { epoch: current.epoch + 1, replicas }, limits: planner.limits(replicas) };
 }
 
-/** What has to be done to come from `present` to `next`, by partition. */
-export function changesBetween(present: PartitionMap, next: PartitionMap): readonly PartitionChange[] {
-  if (present.replicas.length !== next.replicas.length)
-    throw new Fault('invalid_argument', 'the maps have different numbers of partitions');
+/** Returns the per-partition changes that turn `current` into `next`. */
+export function changesBetween(current: PartitionMap, next: PartitionMap): readonly PartitionChange[] {
+  if (current.replicas.length !== next.replicas.length)
+    throw new Fault(
+      'invalid_argument',
+      `cannot compare a map of ${current.replicas.length} partitions with a map of ${next.replicas.length}`,
+    );
   return next.replicas.flatMap((ids, partition) => {
-    const before = present.replicas[partition] as readonly string[];
+    const before = current.replicas[partition] as readonly string[];
     if (isEqual(ids, before)) return [];
     const lead = ids[0] as string;
     return {
@@ -87,45 +94,49 @@ export function changesBetween(present: PartitionMap, next: PartitionMap): reado
   });
 }
 
-class Spread {
-  readonly #present: PartitionMap;
+class Planner {
+  readonly #current: PartitionMap;
   readonly #wanted: number;
-  /** Those that may hold replicas, in the ring's order. */
+  /** The members eligible to hold replicas, sorted by id. */
   readonly #members: readonly RingMember[];
-  readonly #places: ReadonlyMap<string, number>;
+  readonly #indexById: ReadonlyMap<string, number>;
   readonly #down: ReadonlySet<string>;
   readonly #weights: readonly number[];
   readonly #zoneSizes: readonly number[];
   readonly #zones: readonly number[];
-  /** By partition: members in the ring's order for it. */
+  /** For each partition, the member indexes in ring order from the partition's token. */
   readonly #orders: readonly (readonly number[])[];
 
-  constructor(present: PartitionMap, members: readonly RingMember[], wanted: number) {
-    this.#present = present;
+  constructor(current: PartitionMap, members: readonly RingMember[], wanted: number) {
+    this.#current = current;
     this.#wanted = wanted;
     const active = members.filter(({ state = 'active', weight = 1 }) => state === 'active' && weight > 0);
     if (active.length === 0)
-      throw new Fault('failed_precondition', 'no active member has a weight', { reason: 'empty_ring' });
+      throw new Fault(
+        'failed_precondition',
+        'cannot assign partitions: no active member has a positive weight',
+        { reason: 'empty_ring' },
+      );
     const ring = HashRing.of(active);
     this.#members = ring.members;
-    this.#places = new Map(ring.members.map(({ id }, place) => [id, place]));
+    this.#indexById = new Map(ring.members.map(({ id }, index) => [id, index]));
     this.#down = new Set(members.filter(({ state }) => state === 'down').map(({ id }) => id));
     this.#weights = ring.members.map(({ weight = 1 }) => weight);
     const names = [...new Set(ring.members.map(({ zone = '' }) => zone))];
     this.#zones = ring.members.map(({ zone = '' }) => names.indexOf(zone));
     this.#zoneSizes = names.map((_, zone) => this.#zones.filter((other) => other === zone).length);
-    const count = present.replicas.length;
-    this.#orders = present.replicas.map((_, partition) =>
+    const count = current.replicas.length;
+    this.#orders = current.replicas.map((_, partition) =>
       ring
         .replicasAt(partitionToken(partition, count), ring.members.length)
-        .map(({ id }) => this.#places.get(id) as number),
+        .map(({ id }) => this.#indexById.get(id) as number),
     );
   }
 
-  /** Ids by partition, the leader first. */
+  /** Returns the replica ids of each partition, leader first. */
   replicas(): readonly (readonly string[])[] {
     const want = Math.min(this.#wanted, this.#members.length);
-    const sets = balance(this.#known(), {
+    const sets = balance(this.#currentSets(), {
       want,
       weights: this.#weights,
       zones: this.#zones,
@@ -166,29 +177,29 @@ class Spread {
     return limits;
   }
 
-  /** The present sets without those that may hold nothing. */
-  #known(): number[][] {
-    return this.#present.replicas.map((ids) =>
+  /** Returns the current replica sets as member indexes, without the ineligible members. */
+  #currentSets(): number[][] {
+    return this.#current.replicas.map((ids) =>
       ids.flatMap((id) => {
-        const place = this.#places.get(id);
-        return place === undefined ? [] : [place];
+        const index = this.#indexById.get(id);
+        return index === undefined ? [] : [index];
       }),
     );
   }
 
   #leaderOf(partition: number, set: readonly number[]): number[] {
-    const leader = this.#places.get(this.#present.replicas[partition]?.[0] ?? '');
+    const leader = this.#indexById.get(this.#current.replicas[partition]?.[0] ?? '');
     return leader !== undefined && set.includes(leader) ? [leader] : [];
   }
 
-  /** Members that are down, and that no other replaces: their copy may come back. */
+  /** Returns the down members that have no replacement. They stay in the set because they may return. */
   #unreplaced(partition: number, count: number): readonly string[] {
-    const down = (this.#present.replicas[partition] as readonly string[]).filter((id) => this.#down.has(id));
+    const down = (this.#current.replicas[partition] as readonly string[]).filter((id) => this.#down.has(id));
     return down.slice(0, Math.max(0, this.#wanted - count));
   }
 }
 
-/** How many members of each zone a set of `want` has, so that no zone is used again before the others. */
+/** Computes per-zone bounds for a set of `want` members, so that the zones are used evenly. */
 function zoneLimits(sizes: readonly number[], want: number): { zoneMin: number[]; zoneMax: number[] } {
   const upTo = (level: number): number[] => sizes.map((size) => Math.min(size, level));
   let level = 1;

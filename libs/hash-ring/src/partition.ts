@@ -1,20 +1,20 @@
 /**
- * Which partition a host belongs to, and where that partition sits on the ring. The partition
- * count is fixed when a cluster is founded, so both answers hold for its life.
+ * Maps a host to its partition, and a partition to its position on the ring. The partition count is fixed at
+ * bootstrap, so both mappings are stable for the life of a cluster.
  */
 import { checkInteger } from '@ringwatch/kernel';
 import { xxh32 } from './xxh32.ts';
 
-/** Positions on the ring: 0 to 2³² - 1. */
+/** Number of positions on the ring, which run from 0 to 2³² - 1. */
 export const RING_SIZE = 2 ** 32;
-/** Most partitions of a cluster. */
+/** Maximum number of partitions in a cluster. */
 export const PARTITIONS_MAX = 65_536;
 const PARTITION_COUNTS = { min: 1, max: PARTITIONS_MAX };
 
 /**
- * The partition of a host: xxh32 of its id in UTF-8, modulo the count.
- * @throws {Fault} `invalid_argument` for an id that is no string, a count outside 1 to {@link
- * PARTITIONS_MAX}.
+ * Returns the partition of a host: xxh32 of its UTF-8 id, modulo `partitionCount`.
+ * @throws {Fault} `invalid_argument` if the id is not a string or the count is outside 1 to
+ * {@link PARTITIONS_MAX}.
  */
 export function partitionOf(hostId: string, partitionCount: number): number {
   checkPartitionCount(partitionCount);
@@ -22,8 +22,8 @@ export function partitionOf(hostId: string, partitionCount: number): number {
 }
 
 /**
- * The position of partition `partition` of `partitionCount`: spread evenly, the first at 0. @throws as
- * {@link partitionOf}.
+ * Returns the ring position of a partition. Partitions are evenly spaced, starting at position 0.
+ * @throws the same faults as {@link partitionOf}.
  */
 export function partitionToken(partition: number, partitionCount: number): number {
   checkPartitionCount(partitionCount);

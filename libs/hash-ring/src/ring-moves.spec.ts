@@ -24,7 +24,7 @@ test('ranges cover the ring once and name the owner of each position', () => {
   fc.assert(property);
 });
 
-test('moves are what differs between the owners of two rings, and nothing else', () => {
+test('moves cover exactly the positions whose owner differs between two rings', () => {
   const positions = fc.array(fc.integer({ min: 0, max: RING_SIZE - 1 }), { minLength: 20 });
   const property = fc.property(membersArb, membersArb, positions, (before, after, samples) => {
     const [from, to] = [HashRing.of(before, TOKENS), HashRing.of(after, TOKENS)];
@@ -38,7 +38,7 @@ test('moves are what differs between the owners of two rings, and nothing else',
   fc.assert(property);
 });
 
-test('what a new member of a new ring takes comes from no one', () => {
+test('moves from an empty ring have no previous owner', () => {
   const members: RingMember[] = [{ id: 'a' }];
   const moves = movesBetween(HashRing.of([]), HashRing.of(members));
   expect(moves).toEqual([{ start: 0, end: RING_SIZE - 1, from: undefined, to: members[0] }]);

@@ -1,7 +1,7 @@
-/** What changes hands between two rings: the plan of a migration. */
+/** Computes a migration plan: the hash ranges whose owner differs between two rings. */
 import type { HashRing, RingMember, RingRange } from './hash-ring.ts';
 
-/** Keys whose xxh32 is from `start` to `end`, both included, go from one member to another. */
+/** Keys whose xxh32 is between `start` and `end`, inclusive, move from one member to another. */
 export interface RingMove {
   readonly start: number;
   readonly end: number;
@@ -10,7 +10,7 @@ export interface RingMove {
   readonly to: RingMember | undefined;
 }
 
-/** The moves that lead from one ring to the next, in the ring's order. */
+/** Returns the moves that turn one ring into the other, in position order. */
 export function movesBetween(from: HashRing, to: HashRing): readonly RingMove[] {
   const moves: RingMove[] = [];
   const [before, after] = [[...from.ranges()], [...to.ranges()]];
@@ -30,11 +30,11 @@ function endOf(range: RingRange | undefined): number {
   return range?.end ?? Number.POSITIVE_INFINITY;
 }
 
-/** Joins it to the last move, where they are one. */
+/** Appends a move, merging it into the previous move if they are adjacent and have the same members. */
 function append(moves: RingMove[], move: RingMove): void {
   const last = moves.at(-1);
-  const isOne =
+  const canMerge =
     last?.end === move.start - 1 && last.from?.id === move.from?.id && last.to?.id === move.to?.id;
-  if (isOne) moves.splice(-1, 1, { ...move, start: last.start });
+  if (canMerge) moves.splice(-1, 1, { ...move, start: last.start });
   else moves.push(move);
 }

@@ -4,7 +4,7 @@ import { RING_SIZE } from './partition.ts';
 import { movesBetween } from './ring-moves.ts';
 import { spreadTokens } from './spread-tokens.ts';
 
-/** What each member owns, in multiples of its share. */
+/** Returns each member's part of the ring as a multiple of its fair share. */
 function loadsOf(members: readonly RingMember[]): number[] {
   const total = members.reduce((sum, { weight = 1 }) => sum + weight, 0);
   const owned = new Map<string, number>();
@@ -29,14 +29,14 @@ test('up to a hundred members own their share within 1 %', () => {
   }
 });
 
-test('weights are kept within 1 %', () => {
+test('ownership is proportional to weight within 1 %', () => {
   let members: RingMember[] = [];
   for (const [i, weight] of [1, 2, 0.5, 4, 1, 1, 3, 0.25].entries())
     members = joined(members, `${i}`, weight);
   expect(loadsOf(members).filter((load) => Math.abs(load - 1) > 0.01)).toEqual([]);
 });
 
-test('who joins after a leave evens out what the others inherited', () => {
+test('a join after a leave reduces the imbalance that the leave caused', () => {
   let members: RingMember[] = [];
   for (let i = 0; i < 10; i++) members = joined(members, `broker-${i}`);
   const left = members.slice(1);

@@ -1,11 +1,9 @@
 /**
- * Tokens that balance a ring: a member that joins takes from each other one what that has above its share, as
- * the spread-minimising generator of Grafana's dskit does.
+ * Generates tokens that balance a ring. A joining member takes over the excess that each existing member owns
+ * above its fair share, like the spread-minimising generator of Grafana's dskit.
  *
- * 1. After any number of joins each member owns its share within 1 %, and nothing moved but to the new ones.
- * 2. They depend on the order in which members joined, so they are stored with the members.
- *
- * Tested by spread-tokens.spec.ts.
+ * 1. After any number of joins each member owns its share within 1 %, and keys move only to new members.
+ * 2. The tokens depend on the join order, so the caller must store them with the members.
  */
 import { checkInteger } from '@ringwatch/kernel';
 import { HashRing, type RingMember, type RingRange } from './hash-ring.ts';
@@ -15,9 +13,10 @@ const TOKENS = 256;
 const TOKENS_MAX = 4_096;
 
 /**
- * Tokens for a member of weight `weight` that joins `members`, all of which have such tokens.
- * @param count how many, about: 1 to 4,096.
- * @throws {Fault} as {@link HashRing.of}.
+ * Returns tokens for a new member of weight `weight`. All existing `members` must have tokens from this
+ * function.
+ * @param count approximate number of tokens, 1 to 4,096.
+ * @throws {Fault} the same faults as {@link HashRing.of}.
  */
 export function spreadTokens(members: readonly RingMember[], weight = 1, count = TOKENS): readonly number[] {
   checkInteger('count', count, { min: 1, max: TOKENS_MAX });
@@ -36,20 +35,20 @@ export function spreadTokens(members: readonly RingMember[], weight = 1, count =
     surplus.set(id, Math.max(0, owned - (RING_SIZE * share) / total));
   }
   const left = [...surplus.values()].reduce((sum, size) => sum + size, 0);
-  // Where some have less than their share, the others have more than the new one needs.
+  // If some members are below their share, the total surplus exceeds the new member's share: scale it down.
   const part = Math.min(1, (RING_SIZE * weight) / total / left);
   return [...surplus].flatMap(([id, size]) => {
     if (size === 0) return [];
     const tokens = Math.max(1, Math.round((count * size) / left));
-    return cut(ranges.get(id) as readonly RingRange[], size * part, tokens);
+    return splitRanges(ranges.get(id) as readonly RingRange[], size * part, tokens);
   });
 }
 
 /**
- * Tokens that take `size` positions from the largest of `ranges`, the same from each: `count` of them, or as
- * many more as it takes to leave about half of each.
+ * Returns tokens that split `size` positions off the largest `ranges`, in equal parts. Uses `count` ranges,
+ * or more if that is needed to leave about half of each range to its owner.
  */
-function cut(ranges: readonly RingRange[], size: number, count: number): number[] {
+function splitRanges(ranges: readonly RingRange[], size: number, count: number): number[] {
   const sorted = ranges.toSorted((a, b) => sizeOf(b) - sizeOf(a) || a.start - b.start);
   let sum = 0;
   const largest = sorted.filter((range, i) => {
@@ -59,7 +58,7 @@ function cut(ranges: readonly RingRange[], size: number, count: number): number[
   });
   const tokens: number[] = [];
   let left = Math.round(size);
-  // The smallest first: what they lack is taken from those that have more.
+  // Split the smallest range first, so that the larger ranges can make up any shortfall.
   for (const [i, range] of largest.toReversed().entries()) {
     const taken = Math.min(sizeOf(range) - 1, Math.round(left / (largest.length - i)));
     if (taken <= 0) continue;

@@ -15,13 +15,13 @@ test.each(golden)('the stored hash of %j is %i', (text, hash) => {
   expect(xxh32(text)).toBe(hash);
 });
 
-test('any string hashes as xxhash-wasm hashes its UTF-8', () => {
+test('the hash of any string matches xxhash-wasm over its UTF-8', () => {
   const text = fc.string({ unit: 'grapheme', maxLength: 80 });
   const property = fc.property(text, (value) => xxh32(value) === h32(value, 0));
   expect(fc.check(property, { numRuns: 2_000 })).toMatchObject({ failed: false });
 });
 
-test('any bytes hash as in xxhash-wasm, whatever their offset in the buffer', () => {
+test('the hash of any bytes matches xxhash-wasm at any buffer offset', () => {
   const bytes = fc.uint8Array({ maxLength: 100 });
   const skipped = fc.integer({ min: 0, max: 7 });
   const property = fc.property(bytes, skipped, (value, skip) => {
@@ -36,12 +36,12 @@ test('a host keeps its partition, and every partition gets hosts', () => {
     const partition = partitionOf(`host-${i}`, 64);
     counts[partition] = (counts[partition] as number) + 1;
   }
-  // Binomial with mean 1,000 and deviation 31: 5 deviations either way.
+  // The count is binomial with mean 1,000 and standard deviation 31. Allow 5 deviations.
   for (const count of counts) expect(Math.abs(count - 1_000)).toBeLessThan(160);
   expect(partitionOf('web-1', 64)).toBe(xxh32('web-1') % 64);
 });
 
-test('partitions sit evenly on the ring, also where 2³² does not divide', () => {
+test('partition tokens are evenly spaced, even if the count does not divide 2³²', () => {
   for (const count of [1, 3, 16, 64, PARTITIONS_MAX]) {
     const tokens = Array.from({ length: count }, (_, partition) => partitionToken(partition, count));
     expect(tokens[0]).toBe(0);
@@ -53,7 +53,7 @@ test('partitions sit evenly on the ring, also where 2³² does not divide', () =
 });
 
 test.each([0, -1, 1.5, NaN, Infinity, PARTITIONS_MAX + 1, '64', undefined, null])(
-  'a partition count of %j is refused',
+  'a partition count of %j is rejected',
   (count) => {
     for (const call of [
       () => partitionOf('web-1', count as number),
@@ -65,13 +65,13 @@ test.each([0, -1, 1.5, NaN, Infinity, PARTITIONS_MAX + 1, '64', undefined, null]
   },
 );
 
-test.each([-1, 64, 0.5, NaN, '1', undefined])('a partition %j of 64 is refused', (partition) => {
+test.each([-1, 64, 0.5, NaN, '1', undefined])('a partition %j of 64 is rejected', (partition) => {
   expect(() => partitionToken(partition as number, 64)).toThrow(
     expect.objectContaining({ code: 'invalid_argument' }),
   );
 });
 
-test.each([undefined, null, 7, ['a'], Buffer.from('a')])('a key that is %j is refused', (key) => {
+test.each([undefined, null, 7, ['a'], Buffer.from('a')])('a key that is %j is rejected', (key) => {
   const badKey = expect.objectContaining({ code: 'invalid_argument', reason: 'bad_key' });
   expect(() => xxh32(key as never)).toThrow(badKey);
   expect(() => partitionOf(key as never, 64)).toThrow(badKey);

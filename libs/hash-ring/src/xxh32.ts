@@ -1,9 +1,9 @@
 /**
- * xxHash32 with seed 0 (Y. Collet, xxhash_spec.md) over the UTF-8 form of a string, in plain JavaScript: no
- * BigInt, no foreign call, and for ASCII, which host ids are, no allocation.
+ * xxHash32 with seed 0 (Y. Collet, xxhash_spec.md) over the UTF-8 encoding of a string, in plain JavaScript.
+ * It uses no BigInt or native call, and allocates nothing for ASCII input such as host ids.
  *
- * The hash decides where data lives, so its values are part of the stored format: they are pinned by golden
- * vectors in `testdata/` and checked against xxhash-wasm. Hot path: it mutates locals.
+ * The hash determines data placement, so its values are part of the stored format. Golden vectors in
+ * `testdata/` pin them, and tests compare them with xxhash-wasm. This is a hot path and mutates locals.
  */
 import { Fault } from '@ringwatch/kernel';
 
@@ -19,14 +19,14 @@ const ASCII_MAX = 0x7f;
 const encoder = new TextEncoder();
 
 /**
- * Character codes of the present call joined by OR: above ASCII its result is void and the bytes are hashed
- * instead.
+ * Bitwise OR of the character codes read by the current call. A value above ASCII_MAX invalidates the fast
+ * path's result, and the UTF-8 bytes are hashed instead.
  */
 let seen = 0;
 
 /**
- * xxh32 of `text` in UTF-8, an unsigned 32-bit integer. A lone surrogate counts as U+FFFD.
- * @throws {Fault} `invalid_argument`, reason `bad_key`, for what is no string.
+ * Returns xxh32 of `text` in UTF-8 as an unsigned 32-bit integer. A lone surrogate counts as U+FFFD.
+ * @throws {Fault} `invalid_argument`, reason `bad_key`, if `text` is not a string.
  */
 export function xxh32(text: string): number {
   if (typeof text !== 'string') throw badKey('a string', text);
@@ -57,7 +57,10 @@ export function xxh32(text: string): number {
   return seen > ASCII_MAX ? xxh32Bytes(encoder.encode(text)) : avalanche(hash);
 }
 
-/** xxh32 of bytes, seed 0. @throws as {@link xxh32}, for what are no bytes. */
+/**
+ * Returns xxh32 of `bytes` with seed 0.
+ * @throws {Fault} `invalid_argument`, reason `bad_key`, if `bytes` is not a Uint8Array.
+ */
 export function xxh32Bytes(bytes: Uint8Array): number {
   if (!(bytes instanceof Uint8Array)) throw badKey('a Uint8Array', bytes);
   const length = bytes.length;
@@ -82,7 +85,7 @@ export function xxh32Bytes(bytes: Uint8Array): number {
   return avalanche(hash);
 }
 
-/** Four bytes as a little-endian word; a DataView would be one more object for each key. */
+/** Reads four bytes as a little-endian word. A DataView would cost an allocation per key. */
 function wordOfBytes(bytes: Uint8Array, at: number): number {
   const high = ((bytes[at + 3] as number) << 24) | ((bytes[at + 2] as number) << 16);
   return high | ((bytes[at + 1] as number) << 8) | (bytes[at] as number);
@@ -90,10 +93,10 @@ function wordOfBytes(bytes: Uint8Array, at: number): number {
 
 function badKey(expected: string, given: unknown): Fault {
   const kind = given === null ? 'null' : typeof given;
-  return new Fault('invalid_argument', `a key is ${expected}, not ${kind}`, { reason: 'bad_key' });
+  return new Fault('invalid_argument', `hash key must be ${expected}, got ${kind}`, { reason: 'bad_key' });
 }
 
-/** Four ASCII characters as a little-endian word. */
+/** Reads four ASCII characters as a little-endian word. */
 function wordOf(text: string, at: number): number {
   const code1 = text.charCodeAt(at);
   const code2 = text.charCodeAt(at + 1);
