@@ -1,8 +1,8 @@
 /**
- * Messages and commits a second between three nodes in one process, with storage in memory and no I/O: what
- * the algorithm itself costs. A message is counted when its receiver has taken it, a commit when the leader
- * has applied it. Medians of interleaved rounds; handing as many message objects through the same queue,
- * with no node behind it, is the yardstick.
+ * Measures the cost of the algorithm alone: messages and commits per second among three nodes in one process,
+ * with in-memory storage and no I/O. A message counts when its receiver has processed it, and a commit when
+ * the leader has applied it. Figures are medians of interleaved rounds. The baseline passes the same number
+ * of message objects through the same queue without any node.
  *
  * usage: npm run bench -- raft-core [commits per round, default 200000]
  */
@@ -13,8 +13,8 @@ const SEED = 20_261_121;
 const ROUNDS = 5;
 const IDS = [1, 2, 3];
 const DATA = new Uint8Array(256);
-/** Entries kept in memory; no node ever lags behind that far. */
-const KEPT = 10_000;
+/** Number of entries retained in memory. No node lags this far behind. */
+const RETAINED_ENTRIES = 10_000;
 const commits = Number(process.argv[2] ?? 200_000);
 
 class Member {
@@ -26,21 +26,20 @@ class Member {
     this.node = new RawNode({ id, electionTicks: 10, heartbeatTicks: 1, storage: this.#storage, random });
   }
 
-  /** Does what the node asks for; its messages go into `network`. */
+  /** Processes the node's Ready and appends its messages to `network`. */
   work(network: Message[]): void {
     const { entries, hardState, messages, committedEntries } = this.node.ready();
     this.#storage.append(entries);
     if (hardState !== undefined) this.#storage.setHardState(hardState);
     for (const message of messages) network.push(message);
     const applied = committedEntries.at(-1)?.index ?? 0;
-    if (applied - this.#storage.firstIndex() >= 2 * KEPT) this.#storage.compact(applied - KEPT);
+    if (applied - this.#storage.firstIndex() >= 2 * RETAINED_ENTRIES)
+      this.#storage.compact(applied - RETAINED_ENTRIES);
     this.node.advance();
   }
 }
 
-/**
- * Lets every node work and delivers what they send, until all is quiet. @returns how many messages that were.
- */
+/** Processes Readys and delivers messages until the group is idle. Returns the number of messages. */
 function settle(members: readonly Member[]): number {
   let delivered = 0;
   for (;;) {
@@ -52,7 +51,7 @@ function settle(members: readonly Member[]): number {
   }
 }
 
-/** Messages of one round: proposals in groups of `group`, each group committed before the next one. */
+/** Runs one round and returns its message count. Each batch of `group` proposals commits before the next. */
 function replicate(members: readonly Member[], group: number): number {
   const [leader] = members as [Member];
   let messages = 0;
@@ -63,8 +62,8 @@ function replicate(members: readonly Member[], group: number): number {
   return messages;
 }
 
-/** The queue alone: messages are made, queued and taken out, eight to a commit, as one at a time needs. */
-function hand(): number {
+/** Baseline: creates, queues and dequeues eight messages per commit, as unbatched replication does. */
+function queueOnly(): number {
   let terms = 0;
   for (let i = 0; i < commits; i++) {
     const network: Message[] = [];
@@ -81,8 +80,8 @@ function median(values: readonly number[]): number {
 
 function print(name: string, value: number, unit: string, against?: { name: string; value: number }): void {
   const round = (number: number): number => Math.round(number * 100) / 100;
-  const yardstick = against && { against: against.name, ratio: round(value / against.value) };
-  console.log(JSON.stringify({ bench: 'raft-core', name, value: round(value), unit, ...yardstick }));
+  const baseline = against && { against: against.name, ratio: round(value / against.value) };
+  console.log(JSON.stringify({ bench: 'raft-core', name, value: round(value), unit, ...baseline }));
 }
 
 let sink = 0;
@@ -90,15 +89,15 @@ const members = IDS.map((id) => new Member(id));
 members[0]?.node.campaign();
 settle(members);
 
-const ways: Readonly<Record<string, () => number>> = {
-  'queue alone': hand,
+const methods: Readonly<Record<string, () => number>> = {
+  'queue alone': queueOnly,
   'one at a time': () => replicate(members, 1),
   'groups of 64': () => replicate(members, 64),
 };
 const messages = new Map<string, number[]>();
 const committed = new Map<string, number[]>();
 for (let round = 0; round < ROUNDS; round++) {
-  for (const [name, run] of Object.entries(ways)) {
+  for (const [name, run] of Object.entries(methods)) {
     const startMs = performance.now();
     const count = run();
     const tookMs = performance.now() - startMs;
@@ -107,8 +106,8 @@ for (let round = 0; round < ROUNDS; round++) {
   }
 }
 const against = { name: 'queue alone', value: median(messages.get('queue alone') ?? []) };
-for (const name of Object.keys(ways)) {
+for (const name of Object.keys(methods)) {
   print(`${name}, messages`, median(messages.get(name) ?? []), 'M/s', against);
   if (name !== against.name) print(`${name}, commits`, median(committed.get(name) ?? []), 'k/s');
 }
-if (sink === Number.MAX_SAFE_INTEGER) console.error('cannot be');
+if (sink === Number.MAX_SAFE_INTEGER) console.error('unreachable');

@@ -1,7 +1,7 @@
 /**
- * A Raft group in one process for specs: no clock, no threads, nothing random but the election timeouts,
- * which a seed replays. Messages wait in `network` until they are delivered. The invariants of safety.ts are
- * checked after every step of a member, whatever the spec is about.
+ * An in-process Raft group for tests. It has no clock or threads, and its only randomness is the seeded
+ * election timeout. Messages stay in `network` until the test delivers them. The invariants of safety.ts are
+ * checked after every step of a member, in every test.
  */
 import { assert } from '@ringwatch/kernel';
 import {
@@ -16,23 +16,23 @@ import { Member, type MemberOptions } from './member.ts';
 import { Safety } from './safety.ts';
 
 export interface ClusterOptions extends MemberOptions {
-  /** Members of the first start: that many voters, ids from 1 on, or a whole configuration. Default 3. */
+  /** Initial membership: a number of voters, with ids from 1, or a full configuration. Default 3. */
   readonly start?: number | ConfState;
-  /** What each node's log begins with: terms of entries from index 2 on. Default: nothing. */
+  /** Initial log of each node, as the terms of its entries from index 2. Default: empty logs. */
   readonly logs?: readonly (readonly number[])[];
-  /** Nodes that are there and belong to nothing yet; their ids follow the members'. Default 0. */
+  /** Number of extra nodes outside the initial membership. Their ids follow the members' ids. Default 0. */
   readonly outsiders?: number;
   readonly seed?: number;
 }
 
-/** More rounds than any cluster here needs to become quiet. */
+/** Upper bound on the rounds that a test cluster needs to become idle. */
 const ROUNDS_MAX = 10_000;
 
 export class Cluster {
   readonly members: readonly Member[];
-  /** Messages on their way, oldest first. */
+  /** Messages in flight, oldest first. */
   readonly network: Message[] = [];
-  /** What was delivered, as people read it; a spec may empty it. */
+  /** Descriptions of the delivered messages. A test may clear the list. */
   readonly trace: string[] = [];
   readonly safety = new Safety(() => this.members);
   readonly #cut = new Set<string>();
@@ -58,13 +58,13 @@ export class Cluster {
     return this.member(id).node;
   }
 
-  /** The node that leads in the highest term; undefined when none does. */
+  /** The leader with the highest term, or undefined if there is no leader. */
   get leader(): NodeId | undefined {
     const leaders = this.members.filter(({ up, node }) => up && node.isLeader);
     return leaders.toSorted((a, b) => b.node.term - a.node.term)[0]?.id;
   }
 
-  /** Has `id` campaign and lets it win. */
+  /** Starts an election on node `id` and runs until the group is idle. */
   elect(id: NodeId): this {
     this.node(id).campaign();
     return this.settle();
@@ -82,7 +82,7 @@ export class Cluster {
     return this.step(id, (node) => node.readIndex(Buffer.from(context)));
   }
 
-  /** Lets time pass at `ids`, or everywhere; nothing is delivered meanwhile. */
+  /** Ticks the nodes `ids`, or all nodes, without delivering any message. */
   tick(ticks = 1, ...ids: readonly NodeId[]): this {
     for (const { id, up } of this.members) {
       if (!up || (ids.length > 0 && !ids.includes(id))) continue;
@@ -91,73 +91,73 @@ export class Cluster {
     return this;
   }
 
-  /** Lets time pass everywhere, and everything be delivered after each tick. */
+  /** Ticks all nodes, and delivers all messages after each tick. */
   pass(ticks: number): this {
     for (let i = 0; i < ticks; i++) this.tick().settle();
     return this;
   }
 
-  /** Does all that waits at one node, at its disk and at its state machine. */
+  /** Processes all pending Readys, writes and apply batches of one node. */
   work(id: NodeId): this {
     while (this.handle(id) || this.append(id) || this.apply(id));
     return this;
   }
 
-  /** Handles a node's `Ready`; false when there is none. */
+  /** Processes a node's `Ready`. Returns false if there is none. */
   handle(id: NodeId): boolean {
-    return this.#worked(
+    return this.#runIfPending(
       id,
       ({ node }) => node.hasReady(),
       (member) => this.send(...member.work()),
     );
   }
 
-  /** Does the oldest write of a node with asynchronous writes; false when there is none. */
+  /** Performs a node's oldest asynchronous write. Returns false if there is none. */
   append(id: NodeId): boolean {
-    return this.#worked(
+    return this.#runIfPending(
       id,
       (member) => member.appendWork.length > 0,
       (member) => this.send(...member.append()),
     );
   }
 
-  /** Applies the oldest batch of a node with asynchronous writes; false when there is none. */
+  /** Applies a node's oldest asynchronous apply batch. Returns false if there is none. */
   apply(id: NodeId): boolean {
-    return this.#worked(
+    return this.#runIfPending(
       id,
       (member) => member.applyWork.length > 0,
       (member) => member.apply(),
     );
   }
 
-  /** Lets every node take its Ready and delivers everything, until all is quiet. */
+  /** Processes Readys and delivers messages until the group is idle. */
   settle(): this {
     for (let round = 0; round < ROUNDS_MAX; round++) {
       for (const { id } of this.members) this.work(id);
       if (this.network.length === 0) return this;
       this.deliverAll();
     }
-    throw new Error(`not quiet after ${ROUNDS_MAX} rounds`);
+    throw new Error(`the cluster is not idle after ${ROUNDS_MAX} rounds`);
   }
 
-  /** Works and delivers one message at a time until `condition` holds; fails if all is quiet before. */
+  /** Delivers one message at a time until `condition` holds. Fails if the group becomes idle first. */
   settleUntil(condition: () => boolean): this {
     for (let round = 0; round < ROUNDS_MAX && !condition(); round++) {
       for (const { id } of this.members) this.work(id);
       if (condition()) return this;
-      assert(this.network.length > 0, 'all is quiet, and what was waited for has not happened');
+      assert(this.network.length > 0, 'the cluster became idle before the condition held');
       this.deliver();
     }
     return this;
   }
 
-  /** Delivers all that is on its way; no node takes a Ready. */
+  /** Delivers all messages in flight, without processing any Ready. */
   deliverAll(): this {
     for (let left = this.network.length; left > 0; left--) this.deliver();
     return this;
   }
 
-  /** Delivers the message that has waited longest, or the one at `at`; lost if the link is cut. */
+  /** Delivers the message at index `at`, by default the oldest. Drops it if its link is cut. */
   deliver(at = 0): void {
     const [message] = this.network.splice(at, 1);
     if (message === undefined) return;
@@ -184,7 +184,7 @@ export class Cluster {
     return this;
   }
 
-  /** Mends all links. */
+  /** Restores all links. */
   heal(): this {
     this.#cut.clear();
     return this;
@@ -200,12 +200,12 @@ export class Cluster {
     return this;
   }
 
-  /** Puts messages on their way. */
+  /** Adds messages to the network. */
   send(...messages: readonly Message[]): void {
     this.network.push(...messages);
   }
 
-  /** Calls a node, and checks that it has kept its promises. */
+  /** Calls a node and then checks the safety invariants. */
   step<T>(id: NodeId, call: (node: RawNode) => T): T {
     const member = this.member(id);
     const result = call(member.node);
@@ -213,9 +213,9 @@ export class Cluster {
     return result;
   }
 
-  #worked(id: NodeId, waits: (member: Member) => boolean, work: (member: Member) => void): boolean {
+  #runIfPending(id: NodeId, isPending: (member: Member) => boolean, work: (member: Member) => void): boolean {
     const member = this.member(id);
-    if (!member.up || !waits(member)) return false;
+    if (!member.up || !isPending(member)) return false;
     work(member);
     this.safety.check(member);
     return true;

@@ -1,7 +1,4 @@
-/**
- * A node of a test cluster: the core, storage in memory, and a state machine that is the list of its
- * commands.
- */
+/** A test cluster node: the core, in-memory storage, and a state machine that records its commands. */
 import { Fault } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import {
@@ -19,26 +16,26 @@ import {
   type Snapshot,
 } from '../src/index.ts';
 
-/** Options that a test may choose; the rest is the cluster's. */
+/** The options that a test may set. The cluster supplies the others. */
 export type MemberOptions = Partial<Omit<RaftOptions, 'id' | 'storage' | 'random' | 'applied'>>;
 
-/** How a member starts. */
+/** Initial state of a member. */
 export interface MemberSetup {
   readonly id: NodeId;
-  /** Members of the first start; undefined for a node that is to join later. */
+  /** Initial membership, or undefined for a node that joins later. */
   readonly confState: ConfState | undefined;
-  /** Terms of entries that are in the log already, from index 2 on; none is known to be committed. */
+  /** Terms of the entries already in the log, from index 2. None of them is known to be committed. */
   readonly log: readonly number[];
   readonly options: MemberOptions;
   readonly seed: number;
 }
 
-/** What the invariants want to know of. */
+/** Receives the events that the invariant checks need. */
 export interface Observer {
   /** `entries` are about to be written to the member's storage, after `snapshot` if there is one. */
   writing(member: Member, entries: readonly Entry[], snapshot: Snapshot | undefined): void;
   applied(member: Member, entry: Entry): void;
-  /** The member's in-memory state begins anew from its storage. */
+  /** The member has rebuilt its in-memory state from storage. */
   started(member: Member): void;
 }
 
@@ -47,12 +44,10 @@ const text = new TextDecoder();
 export class Member {
   readonly id: NodeId;
   readonly storage: MemoryStorage;
-  /**
-   * Writes and batches that wait for {@link Member.append} and {@link Member.apply}, with async writes only.
-   */
+  /** Work queued for {@link Member.append} and {@link Member.apply}; only used with asynchronous writes. */
   readonly appendWork: Message[] = [];
   readonly applyWork: Message[] = [];
-  /** The state: data of the normal entries applied, in order. */
+  /** State machine contents: the data of the applied normal entries, in order. */
   state: string[] = [];
   /** Contexts and indexes of reads that were granted, oldest first. */
   readonly reads: string[] = [];
@@ -81,7 +76,7 @@ export class Member {
     return this.#node;
   }
 
-  /** What the log in storage holds: `1/2 a`, term, index and data; membership changes as `change`. */
+  /** The stored log, each entry as `term/index data`. A membership change has the data `change`. */
   get log(): string[] {
     const { storage } = this;
     const entries = storage.entries(storage.firstIndex(), storage.lastIndex() + 1, Infinity) ?? [];
@@ -90,7 +85,7 @@ export class Member {
     });
   }
 
-  /** Ends without a word: what is not in storage is gone. */
+  /** Simulates a crash: all state that is not in storage is lost. */
   crash(): void {
     this.up = false;
     this.appendWork.length = 0;
@@ -103,7 +98,7 @@ export class Member {
     this.#node = this.#start();
   }
 
-  /** Does what a `Ready` asks for, or queues it with async writes. @returns messages for other nodes. */
+  /** Processes a `Ready`, or queues its work if writes are asynchronous. Returns the outgoing messages. */
   work(): Message[] {
     const ready = this.#node.ready();
     for (const { context, index } of ready.readStates) this.reads.push(`${text.decode(context)}@${index}`);
@@ -120,7 +115,7 @@ export class Member {
     return [...ready.messages];
   }
 
-  /** Does the next write and then crashes, so that nothing that waits for it is sent or applied. */
+  /** Performs the next write and crashes before any dependent message is sent or entry is applied. */
   writeAndCrash(): void {
     if (this.#options.asyncStorageWrites === true) {
       this.append();
@@ -131,7 +126,7 @@ export class Member {
     this.crash();
   }
 
-  /** Does the oldest write. @returns messages for other nodes that had waited for it. */
+  /** Performs the oldest queued write. Returns the outgoing messages that depended on it. */
   append(): Message[] {
     const message = this.appendWork.shift();
     if (message === undefined) return [];
@@ -148,7 +143,7 @@ export class Member {
     this.#respond(message.responses);
   }
 
-  /** Takes a snapshot of the state and forgets the log up to `keep` entries before it. */
+  /** Snapshots the state and compacts the log, retaining `keep` entries up to the snapshot index. */
   compact(keep = 0): void {
     const { applied: index, confState } = this.#node.status();
     const term = this.storage.term(index);

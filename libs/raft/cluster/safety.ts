@@ -1,14 +1,15 @@
 /**
- * What Raft promises (figure 3 of the paper), checked over all members of a cluster after every step. A
- * member is looked at as its own node says it is; what was written and applied is remembered, so that a
- * promise broken long ago is found as well.
+ * Checks Raft's safety properties (figure 3 of the paper) across a cluster after every step. The checker
+ * reads each node's own status, and records every write and applied entry so that it also detects conflicts
+ * with much earlier events.
  *
- * 1. Election safety: at most one leader per term.
- * 2. Log matching: a term and an index name one entry with one predecessor, wherever it is written.
+ * 1. Election safety: there is at most one leader per term.
+ * 2. Log matching: a term and an index identify the same entry, with the same predecessor, in every log.
  * 3. Leader completeness: a new leader's log has every entry that was committed before its term.
- * 4. State machine safety: no two members apply different entries at an index.
- * 5. Durability: what a leader commits is in the storage of a majority, of both in a joint configuration.
- * 6. Term, vote within a term, and commit index never go back; applied <= committed <= last.
+ * 4. State machine safety: no two members apply different entries at the same index.
+ * 5. Durability: an entry that a leader commits is stored on a quorum (both quorums if joint).
+ * 6. The term and commit index never decrease, the vote never changes within a term, and applied <= committed
+ *    <= last index.
  */
 import { assert } from '@ringwatch/kernel';
 import {
@@ -23,11 +24,11 @@ import {
 import type { Member, Observer } from './member.ts';
 
 export class Safety implements Observer {
-  /** What has happened so far, over all members. */
+  /** Event counts across all members. */
   readonly events = { elections: 0, truncations: 0, snapshots: 0, changes: 0, commits: 0 };
   readonly #members: () => Iterable<Member>;
   readonly #leaders = new Map<number, NodeId>();
-  /** Entry and term before it, by term and index. */
+  /** Description of each written entry and its predecessor's term, keyed by term and index. */
   readonly #written = new Map<string, string>();
   readonly #appliedAt = new Map<number, string>();
   /** Term of the entry committed at an index, and the term in which it was committed. */
@@ -44,13 +45,13 @@ export class Safety implements Observer {
     return this.#committed.length - 1;
   }
 
-  /** Checks `member` after a step of it. */
+  /** Checks the invariants after `member` has taken a step. */
   check(member: Member): void {
     if (!member.up) return;
     const { id, node } = member;
     const { hardState, applied, confState } = node.status();
     assert(applied <= hardState.commit, `${id} has applied ${applied}, committed ${hardState.commit}`);
-    assert(hardState.commit <= node.lastIndex, `${id} has committed more than it has`);
+    assert(hardState.commit <= node.lastIndex, `${id} has a commit index beyond its last log index`);
     const before = this.#seen.get(id);
     if (before !== undefined) checkOrder(id, before, hardState);
     if (node.isLeader) this.#checkLeader(member, hardState.term);
@@ -60,7 +61,7 @@ export class Safety implements Observer {
   }
 
   started(member: Member): void {
-    // What was only in memory may be forgotten; what is in storage may not.
+    // A restart may lose in-memory state, but not stored state.
     this.#seen.set(member.id, member.storage.initialState().hardState);
     this.#confStates.delete(member.id);
   }
@@ -75,7 +76,7 @@ export class Safety implements Observer {
       const at = `${entry.term}/${entry.index}`;
       const found = `${describeEntry(entry)} after term ${before}`;
       const known = this.#written.get(at);
-      assert(known === undefined || known === found, `${at} is ${known} and ${found}`);
+      assert(known === undefined || known === found, `log mismatch at ${at}: ${known} versus ${found}`);
       this.#written.set(at, found);
       before = entry.term;
     }
@@ -85,7 +86,10 @@ export class Safety implements Observer {
     if (entry.type !== 'EntryNormal') this.events.changes++;
     const found = describeEntry(entry);
     const known = this.#appliedAt.get(entry.index);
-    assert(known === undefined || known === found, `${id} applies ${found}, another one applied ${known}`);
+    assert(
+      known === undefined || known === found,
+      `${id} applies ${found}, but another node applied ${known}`,
+    );
     this.#appliedAt.set(entry.index, found);
   }
 
@@ -98,9 +102,9 @@ export class Safety implements Observer {
     for (const [index, committed] of this.#committed.entries()) {
       if (committed === undefined || committed.during >= term) continue;
       const own = node.entryTerm(index);
-      // What is compacted was committed, and compared when it was.
+      // A compacted entry was committed, and was already compared at that time.
       const complete = own === undefined ? index < node.lastIndex : own === committed.term;
-      assert(complete, `leader ${id} of term ${term} lacks what is committed at ${index}`);
+      assert(complete, `leader ${id} of term ${term} lacks the committed entry at ${index}`);
     }
   }
 
@@ -112,7 +116,7 @@ export class Safety implements Observer {
       const known = this.#committed[index]?.term;
       assert(
         known === undefined || known === own,
-        `${id} commits term ${own} at ${index}, another one ${known}`,
+        `${id} commits term ${own} at ${index}, but another node committed term ${known}`,
       );
       if (known === undefined) this.events.commits++;
       this.#committed[index] ??= { term: own, during: term };
@@ -137,8 +141,8 @@ export class Safety implements Observer {
 }
 
 function checkOrder(id: NodeId, before: HardState, now: HardState): void {
-  assert(now.term >= before.term, `the term of ${id} went back`);
-  assert(now.commit >= before.commit, `the commit index of ${id} went back`);
+  assert(now.term >= before.term, `the term of ${id} decreased`);
+  assert(now.commit >= before.commit, `the commit index of ${id} decreased`);
   const sameVote = now.term > before.term || before.vote === 0 || now.vote === before.vote;
   assert(sameVote, `${id} voted for ${before.vote} and ${now.vote} in term ${now.term}`);
 }

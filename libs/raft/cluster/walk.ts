@@ -1,6 +1,6 @@
 /**
- * A random walk over a cluster: every step is one thing that may happen to a group, from a tick to a crash in
- * the middle of a write. A seed replays the walk.
+ * A seeded random walk over a cluster. Each step is one event that can happen to a group, from a tick to a
+ * crash during a write. The same seed replays the same walk.
  */
 import { assert, randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
@@ -8,7 +8,7 @@ import { NO_DATA, type ConfChangeType, type ConfChangeV2, type ConfState } from 
 import type { Message, NodeId } from '../src/index.ts';
 import { Cluster, type ClusterOptions } from './cluster.ts';
 
-/** What may happen to a node, and how often against the rest. */
+/** The possible events, with their relative weights. */
 const ACTIONS: readonly (readonly [weight: number, act: (walk: Walk, id: NodeId) => void])[] = [
   [300, (walk, id) => walk.work(id)],
   [250, (walk) => walk.deliver(walk.anyMessage())],
@@ -30,11 +30,9 @@ const ACTIONS: readonly (readonly [weight: number, act: (walk: Walk, id: NodeId)
   [1, ({ cluster }, id) => cluster.member(id).crash()],
   [1, ({ cluster }, id) => cluster.member(id).writeAndCrash()],
 ];
-/**
- * Each walk has weights of its own, so that some do much of what others hardly do: slow disks, many crashes.
- */
+/** Each walk scales the weights at random, so that some walks have slow disks or frequent crashes. */
 const FACTORS = [0.25, 0.5, 1, 1, 1, 2, 4];
-/** How likely a step brings a node back that is down. */
+/** Probability that a step restarts the crashed node that it picked. */
 const RESTART_CHANCE = 0.02;
 
 const CHANGES: readonly ConfChangeType[] = [
@@ -43,27 +41,27 @@ const CHANGES: readonly ConfChangeType[] = [
   'ConfChangeRemoveNode',
   'ConfChangeAddLearnerNode',
 ];
-/** Messages on their way; what comes when there are more is lost, as in a real network. */
+/** Maximum number of messages in flight. Excess messages are dropped, as in a real network. */
 const NETWORK_MAX = 100;
-/** Messages that may come again. */
+/** Number of delivered messages retained for duplicate delivery. */
 const PAST_MAX = 400;
-/** Split votes may repeat, but not for so long. */
-const REST_TICKS_MAX = 400;
+/** Ticks allowed for recovery. Split votes may repeat, but not for this long. */
+const RECOVERY_TICKS_MAX = 400;
 /**
- * A group that shrinks to two voters, and from two to one, may come to a stand for ever: the one that is left
- * needs the vote of the one that was removed, whose log may be longer. With `commitByVote` it learns that it
- * does not. Half of the walks stay above that.
+ * A group that shrinks from two voters to one can stall permanently: the remaining voter still needs the vote
+ * of the removed voter, whose log may be longer. With `commitByVote` it learns that the removal is committed.
+ * Half of the walks keep at least this many voters.
  */
 const VOTERS_MIN = 3;
 
 export class Walk {
   readonly cluster: Cluster;
-  /** The group may have come to where no node can be elected any more. */
-  readonly mayStand: boolean;
+  /** Whether the group can reach a state in which no node can be elected. */
+  readonly mayStall: boolean;
   readonly #shrinks: boolean;
   readonly #random: SeededRandom;
   readonly #bag: readonly (typeof ACTIONS)[number][];
-  /** What was committed when a read was asked for, by its context. */
+  /** The highest committed index at the time of each read request, keyed by the read's context. */
   readonly #reads = new Map<string, number>();
   readonly #past: Message[] = [];
   #delivered = 0;
@@ -72,10 +70,10 @@ export class Walk {
   constructor(seed: number, options: ClusterOptions = {}) {
     this.#random = new SeededRandom(seed);
     this.#shrinks = this.#random.next() < 0.5;
-    // A forwarded change could arrive after the group has become smaller, so only leaders propose.
+    // A forwarded change could arrive after the group has shrunk, so only leaders may propose.
     const own = { seed, disableProposalForwarding: !this.#shrinks };
     const drawn = { ...optionsOf(this.#random), ...own, ...options };
-    this.mayStand = this.#shrinks && drawn.commitByVote !== true;
+    this.mayStall = this.#shrinks && drawn.commitByVote !== true;
     this.cluster = new Cluster(drawn);
     this.#bag = ACTIONS.flatMap((action) => {
       const weight = Math.ceil(action[0] * this.#pick(FACTORS));
@@ -83,7 +81,7 @@ export class Walk {
     });
   }
 
-  /** One thing happens. */
+  /** Performs one random event. */
   step(): void {
     const { cluster } = this;
     const member = cluster.member(this.anyNode());
@@ -93,15 +91,15 @@ export class Walk {
   }
 
   /**
-   * Ends all faults and lets time pass until every voter has applied what is proposed now. Who was removed is
-   * kept away, for without pre-vote and check-quorum it would disturb the others for ever (Raft §6).
-   * @returns the ticks that it took; Infinity when nothing came of it.
+   * Clears all faults and ticks until every voter has applied a new proposal. Removed nodes are isolated,
+   * because without pre-vote and check-quorum they would disrupt the group indefinitely (Raft §6).
+   * @returns the number of ticks needed, or Infinity if the group did not recover.
    */
-  rest(): number {
+  recover(): number {
     const { cluster } = this;
     const { members } = cluster.heal();
     cluster.restart(...members.filter(({ up }) => !up).map(({ id }) => id)).settle();
-    for (let tick = 0; tick < REST_TICKS_MAX; tick++) {
+    for (let tick = 0; tick < RECOVERY_TICKS_MAX; tick++) {
       const { leader } = cluster.pass(1);
       if (leader === undefined) continue;
       const { voters, votersOutgoing } = cluster.node(leader).status().confState;
@@ -115,7 +113,7 @@ export class Walk {
     return Infinity;
   }
 
-  /** Does one of the things that wait at some node, beginning to look at `id`. */
+  /** Performs one piece of pending work on the first node that has any, searching from `id`. */
   work(id: NodeId): void {
     const { cluster } = this;
     const count = cluster.members.length;
@@ -145,7 +143,7 @@ export class Walk {
     this.cluster.deliver(at);
   }
 
-  /** A message comes a second time, perhaps terms later. */
+  /** Duplicates a delivered message, possibly from an earlier term. */
   deliverAgain(): void {
     if (this.#past.length > 0) this.cluster.send(this.#pick(this.#past));
   }
@@ -160,7 +158,7 @@ export class Walk {
     this.cluster.read(id, context);
   }
 
-  /** Up to two changes at once; none ends a joint configuration, or is refused where there is none. */
+  /** Proposes up to two changes. An empty change leaves a joint configuration, or else is rejected. */
   change(id: NodeId): void {
     const { voters }: ConfState = this.cluster.node(id).status().confState;
     const types = this.#shrinks || voters.length > VOTERS_MIN + 1 ? CHANGES : CHANGES.slice(0, 1);
@@ -176,12 +174,12 @@ export class Walk {
     return this.#pick(this.cluster.members).id;
   }
 
-  /** Place of a message in the network. */
+  /** Returns the index of a random message in flight. */
   anyMessage(): number {
     return randomBelow(this.#random, this.cluster.network.length);
   }
 
-  /** A read sees everything that was committed when it was asked for. */
+  /** Checks that each granted read covers every entry that was committed when it was requested. */
   #checkReads(id: NodeId): void {
     for (const granted of this.cluster.member(id).reads.splice(0)) {
       const [context, index] = granted.split('@') as [string, string];
@@ -195,7 +193,7 @@ export class Walk {
   }
 }
 
-/** Sizes, limits and switches that bring different code to work. */
+/** Draws group sizes, limits and flags that exercise different code paths. */
 function optionsOf(random: SeededRandom): ClusterOptions {
   const flag = (): boolean => random.next() < 0.5;
   return {

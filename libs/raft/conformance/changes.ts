@@ -7,7 +7,7 @@ const TYPES: Readonly<Record<string, ConfChangeType>> = {
   u: 'ConfChangeUpdateNode',
 };
 
-/** Changes written as `v1 l2 r3 u4`. */
+/** Parses changes written as `v1 l2 r3 u4`. */
 export function parseChanges(text: string): ConfChangeSingle[] {
   const tokens = text.split(/\s+/).filter((token) => token !== '');
   return tokens.map((token) => {

@@ -1,4 +1,7 @@
-/** Membership scenarios: `simple`, `enter-joint`, `leave-joint`, each a step later in the log. */
+/**
+ * Runs membership scenarios (`simple`, `enter-joint`, `leave-joint`). Each directive advances the log index
+ * by one.
+ */
 import {
   changeSimply,
   describeMembership,

@@ -1,19 +1,19 @@
 import { env } from 'node:process';
 import { expect, test } from 'vitest';
-import { runScenario, scenarioFiles, spoiledFile } from './conformance.ts';
+import { runScenario, scenarioFiles, mutatedFile } from './conformance.ts';
 
 const folder = env['RAFT_CONFORMANCE_DIR'] ?? '';
 const files = folder === '' ? [] : scenarioFiles(folder);
 
-test.each(files)('$name prints what it should', (file) => {
+test.each(files)('$name prints the expected output', (file) => {
   expect(runScenario(file).failure).toBeUndefined();
 });
 
 test.each(files)('$name fails with one expected byte changed', (file) => {
-  expect(runScenario(spoiledFile(file)).failure).toBeDefined();
+  expect(runScenario(mutatedFile(file)).failure).toBeDefined();
 });
 
-// Skipped where the variable is not set, so that silence is not taken for success.
-test.skipIf(folder === '')('RAFT_CONFORMANCE_DIR holds scenarios', () => {
+// Reported as skipped if the variable is unset, so that an empty run is not mistaken for a pass.
+test.skipIf(folder === '')('RAFT_CONFORMANCE_DIR contains scenarios', () => {
   expect(files.length).toBeGreaterThan(0);
 });

@@ -1,25 +1,25 @@
-/** Runs folders of scenario files in the shape of etcd's own: `interaction`, `quorum` and `confchange`. */
+/** Runs scenario files in etcd's format from the folders `interaction`, `quorum` and `confchange`. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { confchangeRunner } from './confchange-runner.ts';
 import { interactionRunner } from './interaction-runner.ts';
 import { quorumRunner } from './quorum-runner.ts';
-import { asExpected, comparable, parseScenario, spoiled, type Directive } from './scenario.ts';
+import { asExpected, comparable, parseScenario, mutated, type Directive } from './scenario.ts';
 
 /** A scenario file and how to run it. */
 export interface ScenarioFile {
-  /** `interaction/campaign.txt` */
+  /** Relative path, such as `interaction/campaign.txt`. */
   readonly name: string;
   readonly directives: readonly Directive[];
   readonly runner: () => (directive: Directive) => string;
 }
 
-/** How a file went; after the first failure the rest depends on it and counts as failed. */
+/** Result of one file. Directives after the first failure depend on it, so they count as failed. */
 export interface ScenarioResult {
   readonly name: string;
   readonly passed: number;
   readonly total: number;
-  /** Line, what was expected and what came, of the first failure. */
+  /** Line number, expected output and actual output of the first failure. */
   readonly failure: string | undefined;
 }
 
@@ -29,7 +29,7 @@ const RUNNERS = {
   confchange: confchangeRunner,
 } as const;
 
-/** All scenario files in `folder`, in order. @throws when a sub-folder is missing or has none. */
+/** Lists the scenario files in `folder`, sorted. Throws if a subfolder is missing or has no scenarios. */
 export function scenarioFiles(folder: string): ScenarioFile[] {
   return Object.entries(RUNNERS).flatMap(([kind, runner]) => {
     const names = readdirSync(join(folder, kind)).filter((name) => name.endsWith('.txt'));
@@ -50,10 +50,10 @@ export function runScenario({ name, directives, runner }: ScenarioFile): Scenari
   return { name, passed: directives.length, total: directives.length, failure: undefined };
 }
 
-/** The file with one expected byte changed, in a directive of its middle. */
-export function spoiledFile(file: ScenarioFile): ScenarioFile {
+/** Returns the file with one byte changed in the expected output of its middle directive. */
+export function mutatedFile(file: ScenarioFile): ScenarioFile {
   const middle = file.directives.length >> 1;
-  const directives = file.directives.map((directive, i) => (i === middle ? spoiled(directive) : directive));
+  const directives = file.directives.map((directive, i) => (i === middle ? mutated(directive) : directive));
   return { ...file, directives };
 }
 

@@ -11,10 +11,10 @@ import {
   type Snapshot,
 } from '@ringwatch/raft';
 
-/** All nodes run at this pace. */
+/** Election timeout of every node. */
 export const ELECTION_TICKS = 3;
 
-/** What a scenario may say of a node. */
+/** The node options that a scenario may set. */
 export type NodeConfig = Partial<Omit<RaftOptions, 'id' | 'storage' | 'random'>>;
 
 export class InteractionNode {
@@ -44,27 +44,27 @@ export class InteractionNode {
     });
   }
 
-  /** Writes what a `Ready`, or a message to the append thread, asks for. */
+  /** Performs the writes of a `Ready` or of a message to the append thread. */
   write(hardState: HardState | undefined, entries: readonly Entry[], snapshot: Snapshot | undefined): void {
     if (hardState !== undefined) this.storage.setHardState(hardState);
     if (snapshot !== undefined) this.storage.applySnapshot(snapshot);
     this.storage.append(entries);
   }
 
-  /** Applies entries: the state is all data so far, one after the other. */
+  /** Applies entries. The state is the concatenation of all applied data. */
   apply(entries: readonly Entry[]): void {
     for (const entry of entries) {
       const before = this.storage.snapshot();
       const change = decodeConfChange(entry);
       const confState = change === undefined ? before.confState : this.node.applyConfChange(change);
-      const news = change === undefined ? entry.data : asV2(change).context;
+      const payload = change === undefined ? entry.data : asV2(change).context;
       const { term, index } = entry;
-      this.storage.history.push({ term, index, confState, data: Buffer.concat([before.data, news]) });
+      this.storage.history.push({ term, index, confState, data: Buffer.concat([before.data, payload]) });
     }
   }
 }
 
-/** Answers with the newest state whenever a snapshot is asked for. */
+/** Storage whose snapshot is always the latest applied state. */
 class HistoryStorage extends MemoryStorage {
   readonly history: Snapshot[];
 

@@ -1,4 +1,4 @@
-/** Interaction scenarios: a few nodes, a network that delivers when told to, and what they print. */
+/** Runs interaction scenarios: a few nodes on a network that delivers on command. Output matches etcd's. */
 import {
   confStateOf,
   describeEntry,
@@ -42,7 +42,7 @@ class Interaction {
     return this.#output.join('') + (error ?? '');
   }
 
-  /** @returns the error to print, which no log level suppresses. */
+  /** Runs a directive. Returns its error text, which is printed at every log level. */
   #handle({ command, args, input }: Directive): string | undefined {
     const [first, second] = args.filter(({ values }) => values.length === 0).map(({ key }) => key);
     switch (command) {
@@ -123,12 +123,12 @@ class Interaction {
     const nodes = named.length === 0 ? this.#nodes : named;
     const output = this.#output;
     while (this.#round(nodes));
-    // What a quiet part prints stays unprinted when the level is back.
+    // Discard output produced at log level `none` before the previous level is restored.
     if (this.#quiet) this.#output = output.slice(0, 0);
     this.#quiet = quietBefore;
   }
 
-  /** Everything that waits at `nodes`, once. True when there was something. */
+  /** Runs one round of all pending work on `nodes`. Returns true if there was any. */
   #round(nodes: readonly InteractionNode[]): boolean {
     let busy = false;
     const stage = (node: InteractionNode, title: string, work: () => void): void => {
@@ -169,7 +169,7 @@ class Interaction {
     if (handled === 0) this.#print('no messages\n');
   }
 
-  /** Takes the messages to `to` from the network; what a node sends to itself cannot be lost. */
+  /** Delivers or drops the messages addressed to `to`. A node's local messages cannot be dropped. */
   #deliver(to: NodeId, type: MessageType | undefined, drop: boolean): number {
     const mine = (message: Message): boolean =>
       message.to === to &&

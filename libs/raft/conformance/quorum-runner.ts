@@ -1,7 +1,7 @@
 /**
- * Quorum scenarios: `committed` and `vote` over one or two majorities. Besides the result it is checked that
- * what must not matter does not: swapping the halves, joining with nothing or with itself, what lies below
- * the result. A difference is printed, so that the scenario fails.
+ * Runs the quorum scenarios `committed` and `vote` over simple and joint quorums. It also checks that the
+ * result is unchanged by swapping the halves, by joining with an empty half or with itself, and by lowering
+ * an index below the result. Any difference is printed, which fails the scenario.
  */
 import { committedIndex, majorityIndex, majorityVote, voteResult, type NodeId } from '@ringwatch/raft';
 import type { Argument, Directive } from './scenario.ts';
@@ -62,7 +62,7 @@ function committed(
   return parts.join('') + shown(index);
 }
 
-/** Lowering an index that lies below the result must not change it. */
+/** Checks that lowering an index that is already below the result does not change the result. */
 function lowered(voters: readonly NodeId[], acked: Acked, id: NodeId, index: number): string {
   const own = acked.ackedIndex(id) ?? 0;
   if (own === 0 || own >= index) return '';
@@ -72,7 +72,7 @@ function lowered(voters: readonly NodeId[], acked: Acked, id: NodeId, index: num
   return results.map((result) => differs(index, result, `lowering ${id}`)).join('');
 }
 
-/** The result by definition: the highest index that more than half of the voters have. */
+/** Reference implementation: the highest index that more than half of the voters have acknowledged. */
 function byCounting(voters: readonly NodeId[], acked: Acked): number {
   if (voters.length === 0) return Infinity;
   const indexes = voters.map((id) => acked.ackedIndex(id) ?? 0);
@@ -94,7 +94,7 @@ function vote(
   return `${swapped === result ? '' : `${swapped} <-- via symmetry\n`}${result}\n`;
 }
 
-/** A bar per voter, the longer the more voters are behind it. */
+/** Draws one bar per voter. Its length is the number of voters with a lower index. */
 function chart(ids: readonly NodeId[], acked: Acked): string {
   if (ids.length === 0) return '<empty majority quorum>';
   const rows = ids.map((id) => ({ id, index: acked.ackedIndex(id) }));

@@ -1,5 +1,5 @@
 /**
- * Scenario files in the form of etcd's data-driven tests: directives with the output that they should have.
+ * Parses scenario files in etcd's data-driven test format: directives and their expected output.
  *
  *     # a comment
  *     command argument key=value key=(value,value)
@@ -8,7 +8,7 @@
  *     lines of expected output, up to a blank line
  */
 
-/** One directive and what it should print. */
+/** One directive and its expected output. */
 export interface Directive {
   readonly command: string;
   readonly args: readonly Argument[];
@@ -18,7 +18,7 @@ export interface Directive {
   readonly line: number;
 }
 
-/** `key`, `key=value` or `key=(value,value)`; without values it is a bare word. */
+/** `key`, `key=value` or `key=(value,value)`. A bare word has no values. */
 export interface Argument {
   readonly key: string;
   readonly values: readonly string[];
@@ -26,7 +26,7 @@ export interface Argument {
 
 const SEPARATOR = '----';
 const ARGUMENT = /([^\s=]+)=\(([^)]*)\)|([^\s=]+)=(\S*)|(\S+)/g;
-/** Lines of a node's own log. They tell people what happens; they are not behaviour. */
+/** Matches a node's log lines, which are informational and excluded from the comparison. */
 const LOG_LINE = /^\s*(DEBUG|INFO|WARN|ERROR) /;
 
 export function parseScenario(text: string): Directive[] {
@@ -53,22 +53,22 @@ export function parseScenario(text: string): Directive[] {
 }
 
 /**
- * Whether `actual` is what the directive should print. Log lines do not count; a directive that prints
- * nothing is expected as `ok`, one that prints log lines only has nothing left of either.
+ * Compares `actual` with the directive's expected output. Log lines are ignored, and `ok` is equivalent to
+ * empty output.
  */
 export function asExpected({ expected }: Directive, actual: string): boolean {
   return comparable(expected) === comparable(actual);
 }
 
-/** Output as it is compared. */
+/** Normalizes output for comparison. */
 export function comparable(output: string): string {
   const lines = output.replace(/\n$/, '').split('\n');
   const kept = lines.filter((line) => !LOG_LINE.test(line)).join('\n');
   return kept === 'ok' ? '' : kept;
 }
 
-/** The directive with one byte of what is compared changed, to see that the comparison looks at it. */
-export function spoiled(directive: Directive): Directive {
+/** Changes one byte of the expected output, to verify that the comparison detects it. */
+export function mutated(directive: Directive): Directive {
   const lines = directive.expected.split('\n');
   const at = lines.findIndex((line) => line !== '' && !LOG_LINE.test(line));
   if (at < 0) return { ...directive, expected: `${directive.expected}\n~` };

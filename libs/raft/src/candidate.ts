@@ -1,4 +1,6 @@
-/** A candidate, or a pre-candidate: counts votes until it wins, loses or hears of a leader. */
+/**
+ * Message handling of a candidate or pre-candidate, which counts votes until it wins, loses or sees a leader.
+ */
 import { requestVotes } from './election.ts';
 import { handleAppend, handleHeartbeat, handleSnapshot } from './follower.ts';
 import { NONE, type Message } from './message.ts';
@@ -23,8 +25,9 @@ export function stepCandidate(raft: Raft, message: Message): StepOutcome {
       if (raft.role === 'StateCandidate') countVote(raft, message);
       return 'accepted';
     case 'MsgPreVoteResp':
-      // A candidate may still get answers to the pre-vote that it has won already. And a grant names the term
-      // that was asked for, which lies ahead: one of the own term was for an earlier question.
+      // A candidate may still receive responses to the pre-vote that it has already won. A grant carries the
+      // requested term, which is in the future, so a grant for the current term belongs to an earlier
+      // pre-vote.
       if (raft.role === 'StatePreCandidate' && (message.reject || message.term > raft.term))
         countVote(raft, message);
       return 'accepted';
@@ -44,13 +47,13 @@ function countVote(raft: Raft, { from, reject }: Message): void {
       return;
     case 'VoteWon':
       if (!raft.promotable) {
-        // It has learned meanwhile that it belongs to the group no longer, or has no vote in it.
+        // During the election this node learned that it was removed or is no longer a voter.
         raft.becomeFollower(raft.term, NONE);
       } else if (raft.role === 'StatePreCandidate') {
         requestVotes(raft, 'election');
       } else if (tracker.hasVoted(raft.id)) {
-        // Not before: a node that lost its own vote in a crash could be elected by the others in the same
-        // term once more, and give an index of that term a second time to something else.
+        // The node's own vote must be durable first. If a crash lost that vote, the node could be elected
+        // again in the same term and write different entries at the same term and index.
         raft.becomeLeader();
         broadcastAppend(raft);
       }

@@ -29,7 +29,7 @@ const changeArb: fc.Arbitrary<ConfChange | ConfChangeV2> = fc.oneof(
   }),
 );
 
-test('a change comes back from an entry as it was', () => {
+test('a change survives an encode and decode round trip', () => {
   fc.assert(
     fc.property(changeArb, (change) => {
       expect(decodeConfChange(encodeConfChange(change))).toEqual(change);
@@ -37,7 +37,7 @@ test('a change comes back from an entry as it was', () => {
   );
 });
 
-test('bytes that are no change are a loss of data, and nothing else', () => {
+test('decoding arbitrary bytes fails only with data_loss', () => {
   const entryArb = fc.record({
     type: fc.constantFrom('EntryConfChange' as const, 'EntryConfChangeV2' as const),
     data: fc.uint8Array({ maxLength: 30 }),
@@ -54,7 +54,7 @@ test('bytes that are no change are a loss of data, and nothing else', () => {
   );
 });
 
-test('a change that is cut off anywhere in its nodes is refused', () => {
+test('a change that is truncated anywhere in its node list is rejected', () => {
   const change = { type: 'ConfChangeAddNode', nodeId: 300 } as const;
   const v1 = encodeConfChange({ kind: 'v1', ...change, context: NO_DATA });
   const v2 = encodeConfChange({
@@ -70,7 +70,7 @@ test('a change that is cut off anywhere in its nodes is refused', () => {
   }
 });
 
-test('the bytes are these: they lie in logs', () => {
+test('the encoding is stable, because it is stored in logs', () => {
   const hex = (change: ConfChange | ConfChangeV2): string =>
     Buffer.from(encodeConfChange(change).data).toString('hex');
   const context = Uint8Array.of(0xaa);
@@ -82,7 +82,7 @@ test('the bytes are these: they lie in logs', () => {
   expect(hex(LEAVE_JOINT)).toBe('');
 });
 
-test.each([-1, 1.5, Number.NaN, 2 ** 53])('%d cannot be a node of a change', (nodeId) => {
+test.each([-1, 1.5, Number.NaN, 2 ** 53])('%d is rejected as a node id', (nodeId) => {
   const change = { kind: 'v1', type: 'ConfChangeAddNode', nodeId, context: NO_DATA } as const;
   expect(() => encodeConfChange(change)).toThrow(/\[invalid_argument\]/);
 });
@@ -94,7 +94,7 @@ test.each([
   { kind: 'v2', transition: 'auto' },
   { kind: 'v2', transition: 'auto', changes: [undefined] },
   { kind: 'v2', transition: 'auto', changes: ['add 2'] },
-])('%j is refused: it is no change', (change) => {
+])('%j is rejected as a malformed change', (change) => {
   const sent = { ...change, context: NO_DATA } as unknown as ConfChange;
   expect(() => encodeConfChange(sent)).toThrow(/\[invalid_argument\]/);
 });
@@ -104,7 +104,7 @@ test('more than 255 nodes do not fit into one change', () => {
   expect(() => encodeConfChange({ ...LEAVE_JOINT, changes })).toThrow(/\[invalid_argument\]/);
 });
 
-test('a normal entry holds no change, and one of the first kind is one of the second', () => {
+test('a normal entry decodes to no change, and a v1 change converts to v2', () => {
   expect(decodeConfChange({ type: 'EntryNormal', data: Uint8Array.of(1) })).toBeUndefined();
   const single = { type: 'ConfChangeRemoveNode', nodeId: 3 } as const;
   expect(asV2({ kind: 'v1', ...single, context: NO_DATA })).toEqual({ ...LEAVE_JOINT, changes: [single] });

@@ -1,11 +1,11 @@
 /**
- * Changes of a group's membership, as proposals carry them: one node at a time (`ConfChange`, Raft thesis
- * §4.1) or several through a joint configuration (`ConfChangeV2`, §4.3).
+ * Encoding of membership changes in log entries. `ConfChange` changes one node (Raft thesis §4.1), and
+ * `ConfChangeV2` can change several through a joint configuration (§4.3).
  *
  *     v1   u8 type | u53 node | context
  *     v2   u8 transition | u8 changes | per change: u8 type, u53 node | context
  *
- * A u53 is 8 bytes, little-endian. A v2 without any byte leaves the joint configuration.
+ * A u53 is 8 bytes, little-endian. An empty v2 payload means "leave the joint configuration".
  */
 import { Fault } from '@ringwatch/kernel';
 import { NO_DATA, type Entry, type NodeId } from './message.ts';
@@ -21,16 +21,18 @@ export interface ConfChangeSingle {
   readonly nodeId: NodeId;
 }
 
-/** One change of one node. */
+/** A membership change of a single node. */
 export interface ConfChange extends ConfChangeSingle {
   readonly kind: 'v1';
-  /** The application's, handed back when the change is applied. */
+  /** Opaque application data, returned when the change is applied. */
   readonly context: Uint8Array;
 }
 
 /**
- * How a change goes through: `auto` takes a joint configuration only for more than one change and leaves it
- * by itself; `implicit` always takes one and leaves it by itself; `explicit` waits for an empty change.
+ * How a change uses joint consensus:
+ * - `auto`: enters a joint configuration only for more than one change, and leaves it automatically.
+ * - `implicit`: always enters a joint configuration, and leaves it automatically.
+ * - `explicit`: always enters a joint configuration, and stays in it until an empty change is applied.
  */
 export type Transition = 'auto' | 'implicit' | 'explicit';
 
@@ -42,7 +44,7 @@ export interface ConfChangeV2 {
   readonly context: Uint8Array;
 }
 
-/** Ends a joint configuration. */
+/** The change that leaves a joint configuration. */
 export const LEAVE_JOINT: ConfChangeV2 = { kind: 'v2', transition: 'auto', changes: [], context: NO_DATA };
 
 const TYPES: readonly ConfChangeType[] = [
@@ -55,27 +57,27 @@ const TRANSITIONS: readonly Transition[] = ['auto', 'implicit', 'explicit'];
 const CHANGE_BYTES = 9;
 const CHANGES_MAX = 255;
 
-/** The changes that a proposal of either kind asks for. */
+/** Converts a change of either kind to v2. */
 export function asV2(change: ConfChange | ConfChangeV2): ConfChangeV2 {
   if (change.kind === 'v2') return change;
   const { type, nodeId, context } = change;
   return { kind: 'v2', transition: 'auto', changes: [{ type, nodeId }], context };
 }
 
-/** True when the change ends a joint configuration; its context does not matter. */
+/** Returns true if the change leaves a joint configuration. Its context is ignored. */
 export function leavesJoint(change: ConfChangeV2): boolean {
   return change.transition === 'auto' && change.changes.length === 0;
 }
 
-/** Whether the change enters a joint configuration, and if so whether that one ends by itself. */
+/** Returns undefined unless the change enters a joint configuration. `autoLeave` is false if explicit. */
 export function entersJoint(change: ConfChangeV2): { readonly autoLeave: boolean } | undefined {
   if (change.transition === 'auto' && change.changes.length <= 1) return undefined;
   return { autoLeave: change.transition !== 'explicit' };
 }
 
 /**
- * The change as an entry's type and data.
- * @throws {Fault} `invalid_argument`: over 255 nodes, no id, or no change at all.
+ * Encodes the change as an entry's type and data.
+ * @throws {Fault} `invalid_argument` for more than 255 changes, an invalid node id or a malformed change.
  */
 export function encodeConfChange(change: ConfChange | ConfChangeV2): Pick<Entry, 'type' | 'data'> {
   if (change.kind === 'v1') {
@@ -86,13 +88,16 @@ export function encodeConfChange(change: ConfChange | ConfChangeV2): Pick<Entry,
   }
   const isKnown = (change as { readonly kind?: unknown }).kind === 'v2';
   if (!isKnown || !TRANSITIONS.includes(change.transition) || !Array.isArray(change.changes)) {
-    const message = 'a change is of kind v1, or of kind v2 with a transition and a list of changes';
+    const message = 'invalid membership change: expected kind "v1", or "v2" with a transition and changes';
     throw new Fault('invalid_argument', message);
   }
   const { changes, context, transition } = change;
   if (leavesJoint(change) && context.length === 0) return { type: 'EntryConfChangeV2', data: NO_DATA };
   if (changes.length > CHANGES_MAX) {
-    throw new Fault('invalid_argument', `${changes.length} changes at once; at most ${CHANGES_MAX}`);
+    throw new Fault(
+      'invalid_argument',
+      `membership change lists ${changes.length} changes (limit ${CHANGES_MAX}); split it`,
+    );
   }
   const data = new Uint8Array(2 + changes.length * CHANGE_BYTES + context.length);
   data[0] = TRANSITIONS.indexOf(transition);
@@ -103,8 +108,8 @@ export function encodeConfChange(change: ConfChange | ConfChangeV2): Pick<Entry,
 }
 
 /**
- * The change that an entry carries; undefined for a normal entry.
- * @throws {Fault} `data_loss` when the bytes are not a change.
+ * Decodes the change in an entry. Returns undefined for a normal entry.
+ * @throws {Fault} `data_loss` if the data is not a valid change.
  */
 export function decodeConfChange(entry: Pick<Entry, 'type' | 'data'>): ConfChange | ConfChangeV2 | undefined {
   const { data } = entry;
@@ -124,14 +129,20 @@ export function decodeConfChange(entry: Pick<Entry, 'type' | 'data'>): ConfChang
   }
 }
 
-/** @param single undefined when a caller without types has a hole in its list. */
+/** @param single is undefined if an untyped caller passes a sparse list. */
 function putChange(data: Uint8Array, at: number, single: ConfChangeSingle | undefined): void {
   const { type, nodeId } = single ?? { type: undefined, nodeId: 0 };
   if (!Number.isSafeInteger(nodeId) || nodeId < 0) {
-    throw new Fault('invalid_argument', `${nodeId} cannot be a node's id`);
+    throw new Fault(
+      'invalid_argument',
+      `invalid node id ${nodeId} in a membership change: expected a non-negative safe integer`,
+    );
   }
   if (type === undefined || !TYPES.includes(type)) {
-    throw new Fault('invalid_argument', `${type} is no change of the members`);
+    throw new Fault(
+      'invalid_argument',
+      `unknown membership change type ${type}: expected ${TYPES.join(', ')}`,
+    );
   }
   const view = new DataView(data.buffer, data.byteOffset);
   view.setUint8(at, TYPES.indexOf(type));
@@ -148,5 +159,5 @@ function changeAt(data: Uint8Array, at: number): ConfChangeSingle {
 }
 
 function malformed(): Fault {
-  return new Fault('data_loss', 'an entry does not hold the membership change that it says it does');
+  return new Fault('data_loss', 'cannot decode a membership change: the log entry is corrupt');
 }

@@ -28,7 +28,7 @@ const EMPTY: Ready = {
   mustSync: false,
 };
 
-test('an entry shows its place and its data, a membership change its changes', () => {
+test('an entry shows its term, index and data, and a membership change shows its changes', () => {
   const change = { type: 'ConfChangeAddLearnerNode', nodeId: 4 } as const;
   const encoded = encodeConfChange({ kind: 'v1', ...change, context: NO_DATA });
   expect(describeEntry(entry(3, 'a b'))).toBe('1/3 EntryNormal "a b"');
@@ -36,7 +36,7 @@ test('an entry shows its place and its data, a membership change its changes', (
   expect(describeEntry({ term: 2, index: 4, ...encoded })).toBe('2/4 EntryConfChange l4');
 });
 
-test('a message shows what it carries, further entries and responses on lines of their own', () => {
+test('a message shows multiple entries and its responses on separate lines', () => {
   const append = newMessage('MsgApp', 1, 31, 2);
   Object.assign(append, { index: 3, logTerm: 1, commit: 3, entries: [entry(4, 'x'), entry(5, 'y')] });
   const write = newMessage('MsgStorageAppend', 31, APPEND_THREAD);
@@ -54,13 +54,13 @@ test('a message shows what it carries, further entries and responses on lines of
   );
 });
 
-test('a refusal shows its hint', () => {
-  const refusal = newMessage('MsgAppResp', 2, 1, 3);
-  Object.assign(refusal, { index: 9, logTerm: 2, reject: true, rejectHint: 7 });
-  expect(describeMessage(refusal)).toBe('2->1 MsgAppResp Term:3 Log:2/9 Rejected (Hint: 7)');
+test('a rejection shows its hint', () => {
+  const rejection = newMessage('MsgAppResp', 2, 1, 3);
+  Object.assign(rejection, { index: 9, logTerm: 2, reject: true, rejectHint: 7 });
+  expect(describeMessage(rejection)).toBe('2->1 MsgAppResp Term:3 Log:2/9 Rejected (Hint: 7)');
 });
 
-test('states, memberships and progress show what matters of them', () => {
+test('hard state, membership and progress show their relevant fields', () => {
   expect(describeHardState({ term: 3, vote: 0, commit: 4 })).toBe('Term:3 Commit:4');
   expect(describeMembership({ ...confStateOf([1, 2], [4]), votersOutgoing: [1, 3], autoLeave: true })).toBe(
     'voters=(1 2)&&(1 3) learners=(4) autoleave',
@@ -73,7 +73,7 @@ test('states, memberships and progress show what matters of them', () => {
   );
 });
 
-test('a Ready shows its parts in order, an empty one that it is empty', () => {
+test('a Ready shows its parts in order, and an empty Ready is marked as empty', () => {
   expect(describeReady(EMPTY)).toBe('<empty Ready>');
   const ready: Ready = {
     ...EMPTY,
@@ -107,6 +107,6 @@ test.each([
   [[0xff, 0x61], '"\\xffa"'],
   [[0xe2, 0x82], '"\\xe2\\x82"'],
   [[0xc3], '"\\xc3"'],
-])('bytes %j that are no text are quoted as %s', (bytes, quotedText) => {
+])('invalid UTF-8 bytes %j are quoted as %s', (bytes, quotedText) => {
   expect(quoted(Uint8Array.from(bytes))).toBe(quotedText);
 });

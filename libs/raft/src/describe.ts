@@ -1,6 +1,6 @@
 /**
- * Messages and states as people read them, in the notation of etcd's Raft: `1->2 MsgApp Term:1 Log:1/10
- * Commit:10 Entries:[1/11 EntryNormal "x"]`, ids in hexadecimal. For logs, traces and scenario files.
+ * Formats messages and states for logs, traces and scenario files, in the notation of etcd's Raft: `1->2
+ * MsgApp Term:1 Log:1/10 Commit:10 Entries:[1/11 EntryNormal "x"]`. Message endpoints are in hexadecimal.
  */
 import { asV2, decodeConfChange, type ConfChangeSingle, type ConfChangeType } from './conf-change.ts';
 import {
@@ -25,12 +25,12 @@ const CHANGE_LETTERS: Readonly<Record<ConfChangeType, string>> = {
   ConfChangeUpdateNode: 'u',
 };
 
-/** `v1 l2 r3 u4`: voter, learner, remove, update. */
+/** Formats changes as `v1 l2 r3 u4`: add voter, add learner, remove, update. */
 export function describeChanges(changes: readonly ConfChangeSingle[]): string {
   return changes.map(({ type, nodeId }) => `${CHANGE_LETTERS[type]}${nodeId}`).join(' ');
 }
 
-/** `1/3 EntryNormal "data"`: term, index, type, and the data quoted as in Go. */
+/** Formats an entry as `1/3 EntryNormal "data"`: term, index, type, and the data quoted as in Go. */
 export function describeEntry(entry: Entry): string {
   const change = decodeConfChange(entry);
   const data = change === undefined ? quoted(entry.data) : describeChanges(asV2(change).changes);
@@ -52,7 +52,7 @@ export function describeConfState(state: ConfState): string {
   );
 }
 
-/** `voters=(1 2 3)&&(1) learners=(4) autoleave`. */
+/** Formats a configuration as `voters=(1 2 3)&&(1) learners=(4) autoleave`. */
 export function describeMembership(state: ConfState): string {
   const group = (ids: readonly NodeId[]): string => `(${ids.join(' ')})`;
   const outgoing = state.votersOutgoing.length > 0 ? `&&${group(state.votersOutgoing)}` : '';
@@ -65,7 +65,7 @@ export function describeSnapshot({ index, term, confState }: Snapshot): string {
   return `Index:${index} Term:${term} ConfState:${describeConfState(confState)}`;
 }
 
-/** `StateReplicate match=11 next=12 inflight=3[full]`. */
+/** Formats progress as `StateReplicate match=11 next=12 inflight=3[full]`. */
 export function describeProgress(progress: Readonly<Progress>): string {
   const words = [`${progress.state} match=${progress.match} next=${progress.next}`];
   if (progress.isLearner) words.push('learner');
@@ -77,7 +77,7 @@ export function describeProgress(progress: Readonly<Progress>): string {
   return words.join(' ');
 }
 
-/** One line, or several indented ones where the message carries entries, a snapshot or responses. */
+/** Formats a message on one line, with indented lines for multiple entries, a snapshot or responses. */
 export function describeMessage(message: Message, indent = ''): string {
   const { from, to, type, term, logTerm, index, entries, snapshot, responses } = message;
   let text = `${indent}${target(from)}->${target(to)} ${type} Term:${term} Log:${logTerm}/${index}`;
@@ -97,7 +97,7 @@ export function describeMessage(message: Message, indent = ''): string {
   return text;
 }
 
-/** Several lines, each ended; `<empty Ready>` when there is nothing to do. */
+/** Formats a Ready as newline-terminated lines, or as `<empty Ready>` if it contains no work. */
 export function describeReady(ready: Ready): string {
   const lines: string[] = [];
   if (ready.softState !== undefined) lines.push(describeSoftState(ready.softState));
@@ -145,7 +145,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
 };
 const PRINTABLE = /[\p{L}\p{M}\p{N}\p{P}\p{S} ]/u;
 
-/** As Go's `%q`: UTF-8 that can be printed stays, all else is escaped. */
+/** Quotes bytes like Go's `%q`: printable UTF-8 is kept, and everything else is escaped. */
 export function quoted(data: Uint8Array): string {
   let text = '"';
   for (let at = 0; at < data.length;) {
@@ -159,7 +159,7 @@ export function quoted(data: Uint8Array): string {
 
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** The character that starts at `at` and its length; undefined when the byte there starts none. */
+/** Returns the character at `at` and its byte length. The character is undefined for invalid UTF-8. */
 function characterAt(data: Uint8Array, at: number): readonly [string | undefined, number] {
   const first = data[at] as number;
   const bytes = first < 0x80 ? 1 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;

@@ -1,20 +1,22 @@
-/** Elections (Raft §5.2, §5.4.1), with the pre-vote that asks first (thesis §9.6). */
+/** Leader election (Raft §5.2, §5.4.1) and pre-vote (thesis §9.6). */
 import { assert } from '@ringwatch/kernel';
 import { newMessage, NONE, type Message } from './message.ts';
 import type { Raft } from './raft.ts';
 
-/** Why a node campaigns: it asks first, it means it, or the leader told it to. */
+/** The kind of campaign: a pre-vote, a regular election, or an election for a leadership transfer. */
 export type Campaign = 'pre-election' | 'election' | 'transfer';
 
 const SCAN_BYTES = 1024 * 1024;
 
-/** Starts an election, unless this node leads, may not lead, or has a membership change left to apply. */
+/**
+ * Starts an election, unless this node is leader, is not promotable or has an unapplied membership change.
+ */
 export function campaign(raft: Raft, kind: Campaign): void {
   if (raft.isLeader() || !raft.promotable || hasUnappliedConfChange(raft)) return;
   requestVotes(raft, kind);
 }
 
-/** Asks every voter, the own disk included: the own vote counts once it is durable. */
+/** Requests a vote from every voter. The node's own vote counts only once it is durable. */
 export function requestVotes(raft: Raft, kind: Campaign): void {
   if (kind === 'pre-election') raft.becomePreCandidate();
   else raft.becomeCandidate();
@@ -35,14 +37,14 @@ export function requestVotes(raft: Raft, kind: Campaign): void {
   }
 }
 
-/** True while a leader was heard of so lately that no other node may be elected. */
+/** Returns true if this node has heard from a leader so recently that it must not help elect another. */
 export function inLease({ options, lead, electionElapsed }: Raft): boolean {
   return options.checkQuorum && lead !== NONE && electionElapsed < options.electionTicks;
 }
 
 /**
- * Answers a request for a vote. Learners vote too: one may be a voter already and not know it yet, and
- * without it the group might have no majority.
+ * Responds to a vote request. Learners vote too: a learner may already have been promoted without knowing it,
+ * and the group may need its vote for a quorum.
  */
 export function castVote(raft: Raft, request: Message): void {
   const pre = request.type === 'MsgPreVote';
@@ -51,15 +53,15 @@ export function castVote(raft: Raft, request: Message): void {
     (raft.vote === NONE && raft.lead === NONE) ||
     (pre && request.term > raft.term);
   const granted = free && raft.log.isUpToDate(request.index, request.logTerm);
-  // A grant names the term that was asked for: a node that asks for a future one ignores answers of the past.
+  // A grant carries the requested term, because a pre-candidate would ignore a response with an older term.
   const term = granted ? request.term : raft.term;
-  const answer = newMessage(pre ? 'MsgPreVoteResp' : 'MsgVoteResp', raft.id, request.from, term);
-  answer.reject = !granted;
+  const response = newMessage(pre ? 'MsgPreVoteResp' : 'MsgVoteResp', raft.id, request.from, term);
+  response.reject = !granted;
   if (!granted && raft.options.commitByVote) {
-    answer.commit = raft.log.committed;
-    answer.logTerm = raft.log.term(raft.log.committed) ?? 0;
+    response.commit = raft.log.committed;
+    response.logTerm = raft.log.term(raft.log.committed) ?? 0;
   }
-  raft.send(answer);
+  raft.send(response);
   if (granted && !pre) {
     raft.electionElapsed = 0;
     raft.vote = request.from;
@@ -67,19 +69,19 @@ export function castVote(raft: Raft, request: Message): void {
 }
 
 /**
- * A refused vote may tell what is committed; that holds in every term. It can be a membership change that
- * this node has and did not know to count, so that it asked the wrong voters.
+ * Adopts the commit index from a vote rejection, which is valid in any term. This may commit a membership
+ * change that the node had stored but not applied, which made it request votes from the wrong voters.
  */
 export function learnCommitted({ role, log }: Raft, { commit, logTerm }: Message): void {
   if (role !== 'StateLeader' && log.matches(commit, logTerm)) log.commitTo(commit);
 }
 
-/** A node that has yet to apply a membership change does not know who its voters are. */
+/** A node with a committed but unapplied membership change does not know the current voters. */
 function hasUnappliedConfChange({ log }: Raft): boolean {
   let from = log.applied + 1;
   while (from <= log.committed) {
     const page = log.slice(from, log.committed + 1, SCAN_BYTES);
-    assert(page !== undefined && page.length > 0, 'what is not applied yet is not compacted');
+    assert(page !== undefined && page.length > 0, 'unapplied entries must not be compacted');
     if (page.some(({ type }) => type !== 'EntryNormal')) return true;
     from += page.length;
   }

@@ -1,23 +1,23 @@
 import type { Entry } from './message.ts';
 
-/** What an entry costs besides its data where it is stored or sent: term, index, type and length. */
+/** Bytes accounted per entry in addition to its data: term, index, type and length. */
 export const ENTRY_OVERHEAD_BYTES = 24;
 
-/** Bytes that `entries` take in a log or a message. */
+/** Returns the size of `entries` in a log or a message, including overhead. */
 export function encodedBytes(entries: readonly Entry[]): number {
   let bytes = 0;
   for (const { data } of entries) bytes += data.length + ENTRY_OVERHEAD_BYTES;
   return bytes;
 }
 
-/** Bytes of data alone: the empty entry of a new term counts nothing. */
+/** Returns the size of the entries' data alone. A new leader's empty entry counts as 0. */
 export function payloadBytes(entries: readonly Entry[]): number {
   let bytes = 0;
   for (const { data } of entries) bytes += data.length;
   return bytes;
 }
 
-/** The longest head of `entries` within `bytesMax`, but at least the first one, so that all make progress. */
+/** Returns the longest prefix of `entries` within `bytesMax`, but at least one entry, to ensure progress. */
 export function withinBytes(entries: readonly Entry[], bytesMax: number): readonly Entry[] {
   if (bytesMax === Infinity) return entries;
   let bytes = 0;

@@ -1,4 +1,4 @@
-/** A follower: takes over the leader's log, passes on what only the leader can answer. */
+/** Message handling of a follower, which replicates the leader's log and forwards requests to the leader. */
 import { campaign } from './election.ts';
 import { newMessage, NONE, type Message } from './message.ts';
 import type { Raft, StepOutcome } from './raft.ts';
@@ -18,21 +18,21 @@ export function stepFollower(raft: Raft, message: Message): StepOutcome {
       handleSnapshot(raft, message);
       return 'accepted';
     case 'MsgProp':
-      return raft.options.disableProposalForwarding ? 'dropped' : passOn(raft, message);
+      return raft.options.disableProposalForwarding ? 'dropped' : forwardToLeader(raft, message);
     case 'MsgTransferLeader':
     case 'MsgReadIndex':
-      return passOn(raft, message);
+      return forwardToLeader(raft, message);
     case 'MsgReadIndexResp': {
       const [request] = message.entries;
       if (request !== undefined) raft.readStates.push({ index: message.index, context: request.data });
       return 'accepted';
     }
     case 'MsgForgetLeader':
-      // A lease may rest on this node's word that it hears of its leader.
+      // The leader's lease relies on this node not voting, so it must not forget the leader.
       if (raft.options.readOnly !== 'lease-based') raft.lead = NONE;
       return 'accepted';
     case 'MsgTimeoutNow':
-      // The leader has asked for it, so no pre-vote is needed.
+      // The leader requested this election, so no pre-vote is needed.
       campaign(raft, 'transfer');
       return 'accepted';
     default:
@@ -40,46 +40,49 @@ export function stepFollower(raft: Raft, message: Message): StepOutcome {
   }
 }
 
-/** Takes over entries, or says where the logs may agree (Raft §5.3). */
+/** Appends the leader's entries, or rejects them with a hint of where the logs may match (Raft §5.3). */
 export function handleAppend(raft: Raft, message: Message): void {
   const { log } = raft;
-  const answer = newMessage('MsgAppResp', raft.id, message.from);
+  const response = newMessage('MsgAppResp', raft.id, message.from);
   if (message.index < log.committed) {
-    answer.index = log.committed;
+    response.index = log.committed;
   } else {
     const agreed = log.appendAfter(message.index, message.logTerm, message.entries, message.commit);
-    answer.index = agreed ?? message.index;
+    response.index = agreed ?? message.index;
     if (agreed === undefined) {
-      // All of the leader's terms up to there are at most this one, so ours above it can be skipped at once.
-      const guess = log.agreementGuess(Math.min(message.index, log.lastIndex), message.logTerm);
-      answer.reject = true;
-      answer.rejectHint = guess.index;
-      answer.logTerm = guess.term;
+      // The leader's terms up to this index are at most `logTerm`, so skip local entries with higher terms.
+      const guess = log.findMatchHint(Math.min(message.index, log.lastIndex), message.logTerm);
+      response.reject = true;
+      response.rejectHint = guess.index;
+      response.logTerm = guess.term;
     }
   }
-  raft.send(answer);
+  raft.send(response);
 }
 
 export function handleHeartbeat(raft: Raft, message: Message): void {
   raft.log.commitTo(message.commit);
-  const answer = newMessage('MsgHeartbeatResp', raft.id, message.from);
-  answer.readRound = message.readRound;
-  raft.send(answer);
+  const response = newMessage('MsgHeartbeatResp', raft.id, message.from);
+  response.readRound = message.readRound;
+  raft.send(response);
 }
 
-/** Takes over a snapshot in place of the log, or says how far the own log is when that is further. */
+/** Replaces the log with the snapshot, or responds with the commit index if the snapshot is not installed. */
 export function handleSnapshot(raft: Raft, message: Message): void {
   const restored = restore(raft, message);
-  const answer = newMessage('MsgAppResp', raft.id, message.from);
-  answer.index = restored ? raft.log.lastIndex : raft.log.committed;
-  raft.send(answer);
+  const response = newMessage('MsgAppResp', raft.id, message.from);
+  response.index = restored ? raft.log.lastIndex : raft.log.committed;
+  raft.send(response);
 }
 
-/** A node that joined after the snapshot was taken is not in it; the entries that follow will name it. */
+/**
+ * Installs the snapshot if needed. A snapshot that does not list this node is accepted: the node joined
+ * later, and a subsequent entry adds it.
+ */
 function restore(raft: Raft, { snapshot }: Message): boolean {
   const { log } = raft;
   if (snapshot === undefined || snapshot.index <= log.committed) return false;
-  // A membership change among what is being applied would come on top of the snapshot's membership.
+  // A membership change that is still being applied would land on top of the snapshot's membership.
   if (log.applying > log.applied) return false;
   if (log.matches(snapshot.index, snapshot.term)) {
     log.commitTo(snapshot.index);
@@ -95,7 +98,7 @@ function follow(raft: Raft, { from }: Message): void {
   raft.lead = from;
 }
 
-function passOn(raft: Raft, message: Message): StepOutcome {
+function forwardToLeader(raft: Raft, message: Message): StepOutcome {
   if (raft.lead === NONE) return 'dropped';
   raft.send({ ...message, from: message.from === NONE ? raft.id : message.from, to: raft.lead });
   return 'accepted';

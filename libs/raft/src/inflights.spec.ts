@@ -11,7 +11,7 @@ const commandsArb = fc.array(
   { maxLength: 200 },
 );
 
-test('does what a plain list would do, whatever is added and freed', () => {
+test('matches a plain list for any sequence of adds, frees and resets', () => {
   const limitArb = fc.integer({ min: 1, max: 40 });
   fc.assert(
     fc.property(limitArb, commandsArb, (messagesMax, commands) => {
@@ -41,13 +41,13 @@ test('does what a plain list would do, whatever is added and freed', () => {
   );
 });
 
-test('takes no message past its window: that would be a bug of the leader', () => {
+test('adding a message to a full window fails an assertion', () => {
   const inflights = new Inflights({ messagesMax: 1, bytesMax: Infinity });
   inflights.add(1, 0);
-  expect(() => inflights.add(2, 0)).toThrow(/past the window/);
+  expect(() => inflights.add(2, 0)).toThrow(/full in-flight window/);
 });
 
-test('a message larger than the whole window may travel alone', () => {
+test('a message larger than the whole window may be sent alone', () => {
   const inflights = new Inflights({ messagesMax: 8, bytesMax: 10 });
   inflights.add(1, 1_000);
   expect(inflights.full).toBe(true);

@@ -1,16 +1,16 @@
 /**
- * The append messages on their way to one follower: a window in messages and in bytes. A ring of two columns
- * that grows up to the window, so that an idle follower costs nothing.
+ * Flow control for the append messages in flight to one follower, limited by count and by bytes. The ring
+ * buffer (two parallel arrays) grows on demand up to the limit, so an idle follower uses no memory.
  */
 import { assert } from '@ringwatch/kernel';
 
-/** How much may be on its way to one follower. */
+/** Limits on the append messages in flight to one follower. */
 export interface InflightLimits {
   readonly messagesMax: number;
   readonly bytesMax: number;
 }
 
-const CAPACITY_FIRST = 8;
+const INITIAL_CAPACITY = 8;
 
 export class Inflights {
   readonly #limits: InflightLimits;
@@ -33,9 +33,9 @@ export class Inflights {
     return this.#count === this.#limits.messagesMax || this.#bytes >= this.#limits.bytesMax;
   }
 
-  /** Notes a message whose last entry has `index`. */
+  /** Records a sent message whose last entry is at `index`. */
   add(index: number, bytes: number): void {
-    assert(!this.full, 'a message was sent past the window');
+    assert(!this.full, 'cannot add a message to a full in-flight window');
     if (this.#count === this.#indexes.length) this.#grow();
     const at = (this.#start + this.#count) % this.#indexes.length;
     this.#indexes[at] = index;
@@ -44,7 +44,7 @@ export class Inflights {
     this.#bytes += bytes;
   }
 
-  /** Frees all messages up to `index`: the follower has their entries. */
+  /** Frees the messages whose entries the follower has acknowledged, up to `index`. */
   freeTo(index: number): void {
     while (this.#count > 0 && (this.#indexes[this.#start] as number) <= index) {
       this.#bytes -= this.#sizes[this.#start] as number;
@@ -60,7 +60,7 @@ export class Inflights {
   }
 
   #grow(): void {
-    const capacity = Math.min(Math.max(CAPACITY_FIRST, this.#indexes.length * 2), this.#limits.messagesMax);
+    const capacity = Math.min(Math.max(INITIAL_CAPACITY, this.#indexes.length * 2), this.#limits.messagesMax);
     const [indexes, sizes] = [this.#indexes, this.#sizes];
     this.#indexes = new Array<number>(capacity).fill(0);
     this.#sizes = new Array<number>(capacity).fill(0);

@@ -1,10 +1,10 @@
-/** Linearizable reads over whole groups (Raft §8, thesis §6.4). */
+/** Group-level tests of linearizable reads (Raft §8, thesis §6.4). */
 import { describe, expect, test } from 'vitest';
 import { Cluster, type ClusterOptions } from '../cluster/cluster.ts';
 import { newMessage, type Message, type NodeId } from './message.ts';
 
-const led = (options: ClusterOptions = {}): Cluster => new Cluster(options).elect(1);
-/** Contexts and indexes that node `id` was granted since the last call. */
+const electedCluster = (options: ClusterOptions = {}): Cluster => new Cluster(options).elect(1);
+/** Returns the contexts and indexes of the reads granted to node `id` since the last call. */
 const granted = (cluster: Cluster, id: NodeId = 1): string[] => cluster.member(id).reads.splice(0);
 const heartbeats = (cluster: Cluster): Message[] =>
   cluster.network.filter(({ type }) => type === 'MsgHeartbeat');
@@ -15,8 +15,8 @@ function remove(cluster: Cluster, nodeId: NodeId): void {
 }
 
 describe('a read', () => {
-  test('waits until a majority has confirmed, after it came, that the leader leads', () => {
-    const cluster = led({ start: 5 });
+  test('waits until a quorum confirms the leadership after the read arrived', () => {
+    const cluster = electedCluster({ start: 5 });
     cluster.read(1, 'x');
     cluster.work(1).deliverAll();
     cluster.work(2).deliverAll().work(1);
@@ -25,8 +25,8 @@ describe('a read', () => {
     expect(granted(cluster)).toEqual(['x@2']);
   });
 
-  test('sees everything that was committed before it came, also when more is committed meanwhile', () => {
-    const cluster = led();
+  test('gets the commit index at its arrival, even if more entries commit while it waits', () => {
+    const cluster = electedCluster();
     cluster.propose(1, 'a');
     cluster.settle().read(1, 'x');
     cluster.propose(1, 'b');
@@ -34,8 +34,8 @@ describe('a read', () => {
     expect(granted(cluster)).toEqual(['x@3']);
   });
 
-  test('is not granted by a leader that was deposed and does not know it', () => {
-    const cluster = led().isolate(1).elect(2);
+  test('is not granted by a deposed leader that is unaware of the new term', () => {
+    const cluster = electedCluster().isolate(1).elect(2);
     cluster.propose(2, 'a');
     cluster.settle().read(1, 'x');
     cluster.pass(5);
@@ -44,16 +44,16 @@ describe('a read', () => {
     expect(cluster.heal().pass(30).member(1).reads).toEqual([]);
   });
 
-  test('is not granted to a deposed leader that leads again: it may have missed commits between', () => {
-    const cluster = led().isolate(1).elect(2);
+  test('is not granted after its leader is deposed and re-elected, as commits may have been missed', () => {
+    const cluster = electedCluster().isolate(1).elect(2);
     cluster.read(1, 'x');
     cluster.propose(2, 'a');
     cluster.settle().heal().pass(5).elect(1).read(1, 'y');
     expect(granted(cluster.settle())).toEqual(['y@5']);
   });
 
-  test('waits for the first commit of the term, for before it no node knows what is committed', () => {
-    const cluster = led();
+  test('waits for the first commit of the term, because the commit index may be stale until then', () => {
+    const cluster = electedCluster();
     cluster.propose(1, 'a');
     cluster.work(1).deliverAll();
     cluster.work(2).deliverAll();
@@ -66,17 +66,17 @@ describe('a read', () => {
     expect(granted(cluster.settle(), 2)).toEqual(['x@4']);
   });
 
-  test('at a follower is answered by the leader, at the follower', () => {
-    const cluster = led();
+  test('on a follower is confirmed by the leader and granted on the follower', () => {
+    const cluster = electedCluster();
     cluster.propose(1, 'a');
     cluster.settle().read(3, 'x');
     expect(granted(cluster.settle(), 3)).toEqual(['x@3']);
     expect(granted(cluster, 1)).toEqual([]);
   });
 
-  test('is dropped where no leader is known, and where too many wait', () => {
+  test('is dropped if no leader is known or too many reads are pending', () => {
     expect(new Cluster().read(2, 'x')).toBe('dropped');
-    const cluster = led({ readsPendingMax: 2 }).isolate(1);
+    const cluster = electedCluster({ readsPendingMax: 2 }).isolate(1);
     expect(['x', 'y', 'z'].map((context) => cluster.read(1, context))).toEqual([
       'accepted',
       'accepted',
@@ -84,8 +84,8 @@ describe('a read', () => {
     ]);
   });
 
-  test('of a single voter is granted at once, but not before the first commit of its term', () => {
-    const cluster = led({ start: 1 }).restart(1);
+  test('on a single voter needs no round, but waits for the first commit of the term', () => {
+    const cluster = electedCluster({ start: 1 }).restart(1);
     cluster.node(1).campaign();
     cluster.handle(1);
     expect(cluster.node(1).isLeader).toBe(true);
@@ -93,8 +93,8 @@ describe('a read', () => {
     expect(granted(cluster.settle())).toEqual(['x@3']);
   });
 
-  test('of a leader that was removed needs the voter that is left: that one may have been elected', () => {
-    const cluster = led({ start: 2 });
+  test('on a removed leader needs confirmation from the remaining voter, which may have been elected', () => {
+    const cluster = electedCluster({ start: 2 });
     remove(cluster, 1);
     cluster.isolate(1).elect(2);
     cluster.propose(2, 'a');
@@ -104,8 +104,8 @@ describe('a read', () => {
 });
 
 describe('a round of heartbeats', () => {
-  test('serves all reads that come before it leaves, and no later one', () => {
-    const cluster = led();
+  test('confirms all reads that arrive before it is sent, and no later read', () => {
+    const cluster = electedCluster();
     cluster.read(1, 'x');
     cluster.read(1, 'y');
     cluster.work(1);
@@ -120,8 +120,8 @@ describe('a round of heartbeats', () => {
     expect(granted(cluster.pass(1))).toEqual(['z@2']);
   });
 
-  test('is sent again with every heartbeat while a read waits for it', () => {
-    const cluster = led();
+  test('is resent with every heartbeat while a read waits for it', () => {
+    const cluster = electedCluster();
     cluster.read(1, 'x');
     cluster.work(1).network.length = 0;
     cluster.tick(1, 1).work(1);
@@ -129,28 +129,28 @@ describe('a round of heartbeats', () => {
     expect(granted(cluster.settle())).toEqual(['x@2']);
   });
 
-  test('confirms nothing younger when its answers come late or twice', () => {
-    const cluster = led();
+  test('confirms no newer read if its responses are delayed or duplicated', () => {
+    const cluster = electedCluster();
     cluster.read(1, 'x');
     cluster.work(1).deliverAll().work(2).work(3);
-    const answers = cluster.network.slice();
+    const responses = cluster.network.slice();
     expect(granted(cluster.settle())).toEqual(['x@2']);
     cluster.read(1, 'y');
     cluster.work(1).network.length = 0;
-    cluster.send(...answers, ...answers);
+    cluster.send(...responses, ...responses);
     cluster.deliverAll().work(1);
     expect(granted(cluster)).toEqual([]);
   });
 
-  test('of an earlier leadership confirms nothing in a later one', () => {
-    const cluster = led();
+  test('from an earlier term confirms nothing in a later term', () => {
+    const cluster = electedCluster();
     cluster.read(1, 'x');
     cluster.work(1).deliverAll().work(2).work(3);
-    const answers = cluster.network.splice(0);
+    const responses = cluster.network.splice(0);
     cluster.node(1).step(newMessage('MsgHeartbeatResp', 2, 1, 2));
     cluster.elect(1).read(1, 'y');
     cluster.work(1).network.length = 0;
-    cluster.send(...answers);
+    cluster.send(...responses);
     cluster.deliverAll().work(1);
     expect([cluster.node(1).isLeader, granted(cluster)]).toEqual([true, []]);
   });
@@ -158,9 +158,9 @@ describe('a round of heartbeats', () => {
 
 describe('a lease', () => {
   const leased = (options: ClusterOptions = {}): Cluster =>
-    led({ checkQuorum: true, readOnly: 'lease-based', ...options }).pass(1);
+    electedCluster({ checkQuorum: true, readOnly: 'lease-based', ...options }).pass(1);
 
-  test('grants reads without a round, counted from when the last confirmed one was sent', () => {
+  test('grants reads without a round, and starts when the last confirmed round was sent', () => {
     const cluster = leased().isolate(1);
     cluster.read(1, 'x');
     expect(granted(cluster.work(1))).toEqual(['x@2']);
@@ -170,7 +170,7 @@ describe('a lease', () => {
     expect(granted(cluster.work(1))).toEqual([]);
   });
 
-  test('has ended when the followers may elect, even if their clocks ticked just after the heartbeat', () => {
+  test('expires before the followers can elect, even if they ticked just after the heartbeat', () => {
     const cluster = leased().isolate(1);
     for (const id of [2, 3]) cluster.node(id).setElectionTimeout(20);
     cluster.tick(9, 1).tick(10, 2, 3).elect(2);
@@ -179,7 +179,7 @@ describe('a lease', () => {
     expect(granted(cluster.work(1))).toEqual([]);
   });
 
-  test('is void once leadership was offered, also after the transfer has failed', () => {
+  test('is void once MsgTimeoutNow was sent, even after the transfer has failed', () => {
     const cluster = leased();
     cluster.step(1, (node) => node.transferLeadership(2));
     cluster.work(1);
@@ -191,7 +191,7 @@ describe('a lease', () => {
     expect(offer).toMatchObject([{ type: 'MsgTimeoutNow', to: 2 }]);
   });
 
-  test('is not broken by a follower that is asked to campaign, or to forget its leader', () => {
+  test('is not violated by calling campaign() or forgetLeader() on a follower', () => {
     const cluster = leased().isolate(1);
     cluster.step(2, (node) => node.forgetLeader());
     cluster.step(2, (node) => node.campaign());

@@ -1,10 +1,11 @@
-/** Linearizable reads: how the leader answers those that came to it or were passed on by followers. */
+/** The leader's side of linearizable reads, both local and forwarded by followers. */
 import { newMessage, NONE, type Message, type NodeId } from './message.ts';
 import type { Raft, StepOutcome } from './raft.ts';
 
 /**
- * Takes in a read. Before the first commit of its term a leader may not know what is committed, so reads
- * wait for it, those of a single node too: its commit index is written lazily.
+ * Accepts a read request. A leader's commit index may be stale until it commits an entry in its own term, so
+ * reads wait for that commit. This also applies to a single node, because the commit index is persisted
+ * lazily.
  */
 export function handleRead(raft: Raft, message: Message): StepOutcome {
   if (raft.earlyReads.length + raft.reads.pending >= raft.options.readsPendingMax) return 'dropped';
@@ -19,13 +20,13 @@ export function releaseEarlyReads(raft: Raft): void {
   for (const message of raft.earlyReads.splice(0)) startRead(raft, message);
 }
 
-/** Handles a follower's confirmation that this node led when it sent round `message.readRound`. */
+/** Handles a follower's confirmation that this node was leader when it sent round `message.readRound`. */
 export function handleRoundConfirmed(raft: Raft, { from, readRound }: Message): void {
   const confirmed = raft.reads.ack(from, readRound, raft.id, raft.tracker.confState);
-  for (const read of confirmed) answer(raft, read.from, read);
+  for (const read of confirmed) respond(raft, read.from, read);
 }
 
-/** Heartbeats to all, with the newest round that a read waits for. */
+/** Sends heartbeats to all peers, carrying the newest round that a read waits for. */
 export function broadcastHeartbeat(raft: Raft): void {
   const leases = raft.options.readOnly === 'lease-based' && !raft.tracker.isSoleVoter(raft.id);
   const round = leases ? raft.reads.begin(raft.ticks) : raft.reads.open;
@@ -35,7 +36,7 @@ export function broadcastHeartbeat(raft: Raft): void {
 function startRead(raft: Raft, { from, entries }: Message): void {
   const index = raft.log.committed;
   if (raft.tracker.isSoleVoter(raft.id) || holdsLease(raft)) {
-    answer(raft, from, { entries, index });
+    respond(raft, from, { entries, index });
     return;
   }
   if (!raft.reads.joinable) sendHeartbeats(raft, raft.reads.begin(raft.ticks));
@@ -43,8 +44,8 @@ function startRead(raft: Raft, { from, entries }: Message): void {
 }
 
 /**
- * True while no other node can have been elected, if clocks keep pace. A follower that has just heard of its
- * leader may have its next tick at once, so it waits for one tick less than it counts.
+ * Returns true if no other node can have been elected, assuming that clocks run at the same rate. The lease
+ * is one tick shorter than the election timeout, because a follower may tick immediately after a heartbeat.
  */
 function holdsLease({ options, reads, ticks, transferOffered }: Raft): boolean {
   if (options.readOnly !== 'lease-based' || transferOffered) return false;
@@ -57,7 +58,7 @@ function sendHeartbeats(raft: Raft, round: number): void {
     const progress = raft.tracker.get(id);
     if (progress === undefined) continue;
     const heartbeat = newMessage('MsgHeartbeat', raft.id, id);
-    // Never past what the follower is known to have: beyond that its log may differ.
+    // Cap the commit index at `match`: beyond it, the follower's log may differ from the leader's.
     heartbeat.commit = Math.min(progress.match, raft.log.committed);
     heartbeat.readRound = round;
     raft.send(heartbeat);
@@ -65,7 +66,7 @@ function sendHeartbeats(raft: Raft, round: number): void {
   }
 }
 
-function answer(raft: Raft, from: NodeId, { entries, index }: Pick<Message, 'entries' | 'index'>): void {
+function respond(raft: Raft, from: NodeId, { entries, index }: Pick<Message, 'entries' | 'index'>): void {
   if (from === NONE || from === raft.id) {
     const [request] = entries;
     if (request !== undefined) raft.readStates.push({ index, context: request.data });

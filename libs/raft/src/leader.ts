@@ -1,4 +1,4 @@
-/** A leader: takes proposals, replicates them, keeps its followers from campaigning. */
+/** Message handling of a leader, which accepts proposals, replicates them and sends heartbeats. */
 import { broadcastHeartbeat, handleRead, handleRoundConfirmed } from './leader-reads.ts';
 import { NONE, type Message } from './message.ts';
 import type { Progress } from './progress.ts';
@@ -27,7 +27,7 @@ export function stepLeader(raft: Raft, message: Message): StepOutcome {
   }
 }
 
-/** Messages that say something of a member. */
+/** Handles the messages that concern one member's progress. */
 function stepMember(raft: Raft, progress: Progress, message: Message): void {
   switch (message.type) {
     case 'MsgAppResp':
@@ -40,7 +40,7 @@ function stepMember(raft: Raft, progress: Progress, message: Message): void {
       handleSnapshotStatus(progress, message);
       return;
     case 'MsgUnreachable':
-      // What was sent is probably lost, so ask before sending more.
+      // Messages in flight were probably lost, so probe before sending more.
       if (progress.state === 'StateReplicate') progress.becomeProbe();
       return;
     case 'MsgTransferLeader':
@@ -54,7 +54,7 @@ function stepMember(raft: Raft, progress: Progress, message: Message): void {
 function handleHeartbeatResponse(raft: Raft, progress: Progress, message: Message): void {
   progress.recentActive = true;
   progress.paused = false;
-  // Also into a full window: if all in it was lost, this is what finds out.
+  // Send even if the window is full: an empty append detects that all in-flight messages were lost.
   if (progress.match < raft.log.lastIndex || progress.state === 'StateProbe') sendAppend(raft, message.from);
   if (message.readRound > 0) handleRoundConfirmed(raft, message);
 }
@@ -63,11 +63,11 @@ function handleSnapshotStatus(progress: Progress, { reject }: Message): void {
   if (progress.state !== 'StateSnapshot') return;
   if (reject) progress.pendingSnapshot = 0;
   progress.becomeProbe();
-  // Wait for its answer to the snapshot, or for the next heartbeat if it failed.
+  // Wait for the response to the snapshot or, if the transfer failed, for the next heartbeat response.
   progress.paused = true;
 }
 
-/** Steps down without a majority, and begins to listen anew. */
+/** Steps down unless a quorum was recently active, and resets the activity flags for the next check. */
 function checkQuorum(raft: Raft): void {
   if (!raft.tracker.quorumActive()) raft.becomeFollower(raft.term, NONE);
   for (const id of raft.tracker.ids) {

@@ -11,7 +11,7 @@ const ENTRY_BYTES = DATA_BYTES + ENTRY_OVERHEAD_BYTES;
 const entry = (term: number, index: number): Entry => {
   return { term, index, type: 'EntryNormal', data: new Uint8Array(DATA_BYTES) };
 };
-/** Entries of the given terms, the first at index 2: every log here begins after the start of a group. */
+/** Builds entries with the given terms, starting at index 2, after the bootstrap snapshot at index 1. */
 const entries = (...terms: readonly number[]): Entry[] => terms.map((term, i) => entry(term, 2 + i));
 
 /** A log of `stable` entries in storage and `unstable` ones after them, all of term 1. */
@@ -27,7 +27,7 @@ const terms = (log: RaftLog): (number | undefined)[] =>
   Array.from({ length: log.lastIndex - log.firstIndex + 1 }, (_, i) => log.term(log.firstIndex + i));
 
 describe('slice', () => {
-  test('cuts to its bytes across storage and what is unstable, but gives at least one entry', () => {
+  test('respects the byte limit across stable and unstable entries, but returns at least one entry', () => {
     fc.assert(
       fc.property(
         fc.nat(6),
@@ -48,7 +48,7 @@ describe('slice', () => {
     );
   });
 
-  test('gives nothing where the log was compacted', () => {
+  test('returns undefined for a compacted range', () => {
     const { log, storage } = logOf(4, 2);
     storage.compact(3);
     expect(log.slice(3, 6, Infinity)).toBeUndefined();
@@ -59,13 +59,13 @@ describe('slice', () => {
 
 describe('appendAfter', () => {
   test.each([
-    { title: 'what is new', prev: [3, 2], sent: [2, 2], agreed: 5, after: [1, 2, 2, 2] },
-    { title: 'what is there already', prev: [1, 1], sent: [1], agreed: 2, after: [1, 2] },
-    { title: 'nothing at all', prev: [2, 1], sent: [], agreed: 2, after: [1, 2] },
-    { title: 'something else', prev: [2, 1], sent: [3], agreed: 3, after: [1, 3] },
-    { title: 'the same and more', prev: [1, 1], sent: [1, 2, 3], agreed: 4, after: [1, 2, 3] },
-    { title: 'what does not follow on the log', prev: [3, 1], sent: [1], agreed: undefined, after: [1, 2] },
-    { title: 'what lies beyond the log', prev: [4, 2], sent: [2], agreed: undefined, after: [1, 2] },
+    { title: 'new entries', prev: [3, 2], sent: [2, 2], agreed: 5, after: [1, 2, 2, 2] },
+    { title: 'existing entries', prev: [1, 1], sent: [1], agreed: 2, after: [1, 2] },
+    { title: 'no entries', prev: [2, 1], sent: [], agreed: 2, after: [1, 2] },
+    { title: 'a conflicting entry', prev: [2, 1], sent: [3], agreed: 3, after: [1, 3] },
+    { title: 'existing and new entries', prev: [1, 1], sent: [1, 2, 3], agreed: 4, after: [1, 2, 3] },
+    { title: 'entries after a term mismatch', prev: [3, 1], sent: [1], agreed: undefined, after: [1, 2] },
+    { title: 'entries beyond the log', prev: [4, 2], sent: [2], agreed: undefined, after: [1, 2] },
   ])('of $title leaves the terms $after', ({ prev, sent, agreed, after }) => {
     const { log } = logOf(0, 0);
     log.append(entries(1, 2));
@@ -75,7 +75,7 @@ describe('appendAfter', () => {
     expect(terms(log)).toEqual(after);
   });
 
-  test('never cuts off what agrees: an old message leaves what came after it', () => {
+  test('never truncates matching entries, so a stale message keeps the later entries', () => {
     fc.assert(
       fc.property(fc.nat(5), fc.nat(5), fc.nat(12), fc.nat(12), (stable, unstable, from, count) => {
         const { log } = logOf(stable, unstable);
@@ -88,13 +88,13 @@ describe('appendAfter', () => {
     );
   });
 
-  test('commits no further than the message has shown to agree', () => {
+  test('commits only up to the last index that the message proves to match', () => {
     const { log } = logOf(2, 3);
     log.appendAfter(2, 1, [entry(1, 3)], 6);
     expect(log.committed).toBe(3);
   });
 
-  test('replaces nothing that is committed: that would be our bug', () => {
+  test('replacing a committed entry fails an assertion', () => {
     const { log } = logOf(2, 0);
     log.commitTo(3);
     expect(() => log.appendAfter(2, 1, [entry(2, 3)], 0)).toThrow(/committed/);
@@ -108,15 +108,15 @@ test.each([
   { ours: [3, 3], index: 3, term: 2, guess: { index: 1, term: 1 } },
   { ours: [3, 3], index: 3, term: 0, guess: { index: 0, term: 0 } },
 ])(
-  'a log of terms $ours may agree with term $term at $index as far as $guess',
+  'the match hint of a log with terms $ours for term $term at $index is $guess',
   ({ ours, index, term, guess }) => {
     const { log } = logOf(0, 0);
     log.append(entries(...ours));
-    expect(log.agreementGuess(index, term)).toEqual(guess);
+    expect(log.findMatchHint(index, term)).toEqual(guess);
   },
 );
 
-test('the guess is never before the true agreement of two logs', () => {
+test('the match hint is never below the true match index of two logs', () => {
   const logArb = fc
     .array(fc.integer({ min: 1, max: 4 }), { maxLength: 10 })
     .map((drawn) => entries(...drawn.toSorted((a, b) => a - b)));
@@ -130,13 +130,13 @@ test('the guess is never before the true agreement of two logs', () => {
       while (log.term(agreement + 1) !== undefined && log.term(agreement + 1) === termOf(agreement + 1))
         agreement++;
       const index = Math.min(last?.index ?? 1, log.lastIndex);
-      expect(log.agreementGuess(index, termOf(index) ?? 0).index).toBeGreaterThanOrEqual(agreement);
+      expect(log.findMatchHint(index, termOf(index) ?? 0).index).toBeGreaterThanOrEqual(agreement);
     }),
   );
 });
 
-describe('what is committed', () => {
-  test('never goes back, and lies within the log', () => {
+describe('the commit index', () => {
+  test('never decreases and never exceeds the last index', () => {
     const { log } = logOf(2, 2);
     log.commitTo(4);
     log.commitTo(3);
@@ -144,7 +144,7 @@ describe('what is committed', () => {
     expect(() => log.commitTo(6)).toThrow(/\[data_loss\]/);
   });
 
-  test('by counting is of the own term only', () => {
+  test('advances by counting replicas only for an entry of the current term', () => {
     const { log } = logOf(0, 0);
     log.append(entries(1, 2));
     expect(log.maybeCommit(2, 2)).toBe(false);
@@ -152,7 +152,7 @@ describe('what is committed', () => {
     expect(log.committed).toBe(3);
   });
 
-  test('is handed out once, in order, within the bytes that may be on their way', () => {
+  test('releases each entry for applying once, in order, within the byte limit', () => {
     const storage = MemoryStorage.of(confStateOf([1]));
     const log = new RaftLog(storage, 2 * ENTRY_BYTES);
     log.append(entries(1, 1, 1, 1, 1));
@@ -169,7 +169,7 @@ describe('what is committed', () => {
     expect(handed).toEqual([[2, 3], [4, 5], [6]]);
   });
 
-  test('is not handed out before it is stable, if that is asked for', () => {
+  test('does not release unstable entries unless they are allowed', () => {
     const { log, storage } = logOf(2, 2);
     log.commitTo(5);
     expect(log.nextCommitted(true).map(({ index }) => index)).toEqual([2, 3, 4, 5]);
@@ -186,7 +186,7 @@ test.each([
   { index: 4, term: 2, upToDate: true },
   { index: 1, term: 3, upToDate: true },
 ])(
-  'a log that ends at $term/$index may lead one that ends at 2/4: $upToDate',
+  'a log that ends at $term/$index is as up to date as a log that ends at 2/4: $upToDate',
   ({ index, term, upToDate }) => {
     const { log } = logOf(0, 0);
     log.append(entries(1, 1, 2));
@@ -194,7 +194,7 @@ test.each([
   },
 );
 
-test('reads the same as a plain list, whatever is replaced, and in whatever rhythm writes end', () => {
+test('matches a plain list for any mix of appends, overwrites, completed writes and compactions', () => {
   const stepArb = fc.tuple(fc.constantFrom('append', 'replace', 'write', 'done', 'compact'), fc.nat(6));
   fc.assert(
     fc.property(fc.array(stepArb, { maxLength: 60 }), (steps) => {
@@ -206,9 +206,9 @@ test('reads the same as a plain list, whatever is replaced, and in whatever rhyt
         const at = step === 'replace' ? Math.max(log.firstIndex, plain.length + 1 - size) : plain.length + 1;
         if (step === 'replace') term++;
         if (step === 'append' || step === 'replace') {
-          const news = Array.from({ length: size % 3 }, (_, i) => entry(term, at + i));
-          log.append(news);
-          if (news.length > 0) plain.splice(at - 1, Infinity, ...news.map((one) => one.term));
+          const added = Array.from({ length: size % 3 }, (_, i) => entry(term, at + i));
+          log.append(added);
+          if (added.length > 0) plain.splice(at - 1, Infinity, ...added.map((each) => each.term));
         }
         if (step === 'write' && log.unstable.hasNextEntries) {
           writes.push({ entries: log.unstable.nextEntries(), last: entry(log.lastTerm, log.lastIndex) });
@@ -217,7 +217,7 @@ test('reads the same as a plain list, whatever is replaced, and in whatever rhyt
         if (step === 'done') {
           const write = writes.shift();
           if (write !== undefined) storage.append(write.entries);
-          // As in step.ts: news of an older term may be of something that was replaced since.
+          // As in step.ts, ignore a completion from an older term: its entries may have been overwritten.
           if (write?.last.term === term) log.unstable.stableTo(write.last.index, term);
         }
         if (step === 'compact') storage.compact(Math.min(log.unstable.offset - 1, log.firstIndex - 1 + size));

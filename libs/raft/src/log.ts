@@ -1,8 +1,8 @@
 /**
- * The log as the algorithm sees it: storage, and on top of it what is unstable.
+ * The Raft log: the entries in storage, overlaid with the unstable entries that are not yet durable.
  *
- * 1. applied <= applying <= committed <= lastIndex, and none of them ever goes back.
- * 2. What is committed is never replaced: an append that would is our bug and crashes.
+ * 1. applied <= applying <= committed <= lastIndex, and the first three never decrease.
+ * 2. A committed entry is never overwritten. An append that would overwrite one fails an assertion.
  */
 import { assert, Fault } from '@ringwatch/kernel';
 import { encodedBytes, withinBytes } from './entry-size.ts';
@@ -13,7 +13,7 @@ import { Unstable } from './unstable.ts';
 export class RaftLog {
   readonly unstable: Unstable;
   committed: number;
-  /** Last index handed out to be applied. */
+  /** Last index passed to the application for applying. */
   applying: number;
   applied: number;
   #applyingBytes = 0;
@@ -21,7 +21,7 @@ export class RaftLog {
   readonly #storage: Storage;
   readonly #applyingBytesMax: number;
 
-  /** @param applyingBytesMax bytes of entries that may be handed out and not yet applied. */
+  /** @param applyingBytesMax limit on the bytes of entries passed to the application and not yet applied. */
   constructor(storage: Storage, applyingBytesMax: number) {
     this.#storage = storage;
     this.#applyingBytesMax = applyingBytesMax;
@@ -37,18 +37,18 @@ export class RaftLog {
     return snapshot === undefined ? this.#storage.firstIndex() : snapshot.index + 1;
   }
 
-  /** What is unstable begins where storage ends, also while it is nothing. */
+  /** The unstable log's end is the end of the whole log, even if it holds no entries. */
   get lastIndex(): number {
     return this.unstable.end - 1;
   }
 
   get lastTerm(): number {
     const term = this.term(this.lastIndex);
-    assert(term !== undefined, 'the last entry has a term');
+    assert(term !== undefined, 'the last entry must have a term');
     return term;
   }
 
-  /** Term of the entry at `index`; undefined when it was compacted or is not there yet. */
+  /** Returns the term of the entry at `index`, or undefined if it is compacted or does not exist yet. */
   term(index: number): number | undefined {
     const { unstable } = this;
     if (index >= unstable.offset || unstable.snapshot !== undefined) return unstable.term(index);
@@ -59,19 +59,19 @@ export class RaftLog {
     return this.term(index) === term;
   }
 
-  /** Whether a log that ends so may lead ours (Raft §5.4.1). */
+  /** Returns true if a log with this last index and term is at least as up to date as ours (Raft §5.4.1). */
   isUpToDate(lastIndex: number, lastTerm: number): boolean {
     const ours = this.lastTerm;
     return lastTerm > ours || (lastTerm === ours && lastIndex >= this.lastIndex);
   }
 
-  /** Entries from `from` on, cut to `bytesMax`; undefined when they were compacted. */
+  /** Returns the entries from index `from`, limited to `bytesMax`, or undefined if they are compacted. */
   entriesFrom(from: number, bytesMax: number): readonly Entry[] | undefined {
     const end = this.lastIndex + 1;
     return from >= end ? NO_ENTRIES : this.slice(from, end, bytesMax);
   }
 
-  /** Entries of [from, to), cut to `bytesMax` after at least one; undefined when they were compacted. */
+  /** Returns the entries in [from, to), limited to `bytesMax` but at least one, or undefined if compacted. */
   slice(from: number, to: number, bytesMax: number): readonly Entry[] | undefined {
     const { offset } = this.unstable;
     if (from >= offset) return withinBytes(this.unstable.slice(from, to), bytesMax);
@@ -79,13 +79,13 @@ export class RaftLog {
     const cut = Math.min(to, offset);
     const stable = this.#storage.entries(from, cut, bytesMax);
     if (stable === undefined || to <= offset || stable.length < cut - from) return stable;
-    const room = bytesMax - encodedBytes(stable);
-    if (room <= 0) return stable;
-    const rest = withinBytes(this.unstable.slice(offset, to), room);
-    return rest.length === 1 && encodedBytes(rest) > room ? stable : [...stable, ...rest];
+    const bytesLeft = bytesMax - encodedBytes(stable);
+    if (bytesLeft <= 0) return stable;
+    const rest = withinBytes(this.unstable.slice(offset, to), bytesLeft);
+    return rest.length === 1 && encodedBytes(rest) > bytesLeft ? stable : [...stable, ...rest];
   }
 
-  /** Appends to our own log. */
+  /** Appends entries, overwriting any uncommitted entries from their first index onward. */
   append(entries: readonly Entry[]): void {
     const first = entries[0];
     if (first === undefined) return;
@@ -94,10 +94,11 @@ export class RaftLog {
   }
 
   /**
-   * Appends what a leader sent after the entry (`prevIndex`, `prevTerm`), as far as it is new, and moves the
-   * commit index (Raft, figure 2: AppendEntries 2–5). Entries that are there already are left alone: an old
-   * message must not cut off what came after it.
-   * @returns the last index that now agrees with the leader's log, or undefined when the logs part before it.
+   * Appends the new entries that a leader sent after (`prevIndex`, `prevTerm`) and advances the commit index
+   * (Raft figure 2, AppendEntries steps 2–5). Entries that are already present are skipped, so that a stale
+   * message cannot truncate later entries.
+   * @returns the last index known to match the leader's log, or undefined if the previous entry does not
+   * match.
    */
   appendAfter(
     prevIndex: number,
@@ -107,17 +108,17 @@ export class RaftLog {
   ): number | undefined {
     if (!this.matches(prevIndex, prevTerm)) return undefined;
     const agreed = prevIndex + entries.length;
-    const known = this.#knownOf(entries);
+    const known = this.#matchingPrefixLength(entries);
     if (known < entries.length) this.append(known === 0 ? entries : entries.slice(known));
     this.commitTo(Math.min(commit, agreed));
     return agreed;
   }
 
   /**
-   * Highest index up to `index` at which a log with an entry of `term` there may agree with ours; its term,
-   * or 0 when that is not known any more.
+   * Returns the highest index <= `index` whose term is <= `term`: the last position at which this log can
+   * match a log with `term` at `index`. The returned term is 0 if that entry is compacted.
    */
-  agreementGuess(index: number, term: number): { readonly index: number; readonly term: number } {
+  findMatchHint(index: number, term: number): { readonly index: number; readonly term: number } {
     for (let guess = index; guess > 0; guess--) {
       const ours = this.term(guess);
       if (ours === undefined) return { index: guess, term: 0 };
@@ -127,41 +128,44 @@ export class RaftLog {
   }
 
   /**
-   * Never goes back.
-   * @throws {Fault} `data_loss` when the entry is not there: this node has lost what it had acknowledged.
+   * Advances the commit index, which never decreases.
+   * @throws {Fault} `data_loss` if the entry is missing, which means that this node lost acknowledged
+   * entries.
    */
   commitTo(index: number): void {
     if (index <= this.committed) return;
     if (index > this.lastIndex) {
-      const message = `entry ${index} is committed, but the log ends at ${this.lastIndex}: its tail was lost`;
+      const message =
+        `cannot commit index ${index}: the log ends at ${this.lastIndex}, so its tail was lost; ` +
+        'replace this member with a new one';
       throw new Fault('data_loss', message, { reason: 'raft_log_lost' });
     }
     this.committed = index;
   }
 
-  /** Commits up to `index` if that entry is of `term`: older ones commit only with it (Raft §5.4.2). */
+  /** Commits up to `index` if that entry has `term`. Older entries commit only indirectly (Raft §5.4.2). */
   maybeCommit(index: number, term: number): boolean {
     if (index <= this.committed || !this.matches(index, term)) return false;
     this.commitTo(index);
     return true;
   }
 
-  /** True when committed entries can be handed out. */
+  /** Returns true if committed entries are ready to be applied. */
   hasNextCommitted(allowUnstable: boolean): boolean {
     if (this.#applyingPaused || this.unstable.snapshot !== undefined) return false;
     return this.applying < this.#appliableIndex(allowUnstable);
   }
 
-  /** Committed entries to apply next, within what may be on its way. */
+  /** Returns the next committed entries to apply, within the remaining `applyingBytesMax` budget. */
   nextCommitted(allowUnstable: boolean): readonly Entry[] {
     if (!this.hasNextCommitted(allowUnstable)) return NO_ENTRIES;
-    const room = this.#applyingBytesMax - this.#applyingBytes;
-    const entries = this.slice(this.applying + 1, this.#appliableIndex(allowUnstable) + 1, room);
-    assert(entries !== undefined, 'what is not applied yet is not compacted');
+    const bytesLeft = this.#applyingBytesMax - this.#applyingBytes;
+    const entries = this.slice(this.applying + 1, this.#appliableIndex(allowUnstable) + 1, bytesLeft);
+    assert(entries !== undefined, 'unapplied entries must not be compacted');
     return entries;
   }
 
-  /** The entries up to `index` are being applied. */
+  /** Records that the entries up to `index` were passed to the application. */
   acceptApplying(index: number, bytes: number, allowUnstable: boolean): void {
     this.applying = index;
     this.#applyingBytes += bytes;
@@ -181,14 +185,14 @@ export class RaftLog {
     return this.unstable.snapshot ?? this.#storage.snapshot();
   }
 
-  /** Begins anew after another node's snapshot. */
+  /** Replaces the log with a snapshot from the leader. */
   restore(snapshot: Snapshot): void {
     this.committed = snapshot.index;
     this.unstable.restore(snapshot);
   }
 
-  /** How many of `entries`, from the first one on, are in the log already. */
-  #knownOf(entries: readonly Entry[]): number {
+  /** Returns the length of the prefix of `entries` that is already in the log. */
+  #matchingPrefixLength(entries: readonly Entry[]): number {
     let known = 0;
     while (
       known < entries.length &&

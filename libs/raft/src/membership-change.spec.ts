@@ -1,4 +1,4 @@
-/** Membership changes over whole groups (Raft §6, thesis §4); their algebra is in membership.spec.ts. */
+/** Group-level tests of membership changes (Raft §6, thesis §4). membership.spec.ts tests the pure rules. */
 import { describe, expect, test } from 'vitest';
 import { Cluster, type ClusterOptions } from '../cluster/cluster.ts';
 import {
@@ -17,7 +17,7 @@ const KINDS = {
   remove: 'ConfChangeRemoveNode',
 } as const;
 
-/** `change('add 4', 'remove 1')`, through a joint configuration unless it is a single one. */
+/** Builds a change such as `change('add 4', 'remove 1')`. Multiple changes use a joint configuration. */
 function change(...words: readonly string[]): ConfChangeV2 {
   return through('auto', ...words);
 }
@@ -38,13 +38,14 @@ const JOINT = {
   autoLeave: false,
 };
 
-const led = (options: ClusterOptions = {}): Cluster => new Cluster({ outsiders: 2, ...options }).elect(1);
+const electedCluster = (options: ClusterOptions = {}): Cluster =>
+  new Cluster({ outsiders: 2, ...options }).elect(1);
 const voters = (cluster: Cluster, id: NodeId = 1): readonly NodeId[] =>
   cluster.node(id).status().confState.voters;
 
-describe('a newcomer', () => {
-  test('gets the log before it counts, as a learner', () => {
-    const cluster = led();
+describe('a new member', () => {
+  test('receives the log as a learner, without counting toward the quorum', () => {
+    const cluster = electedCluster();
     cluster.change(1, change('learn 4'));
     cluster.settle().pass(2);
     expect(cluster.member(4).log).toEqual(cluster.member(1).log);
@@ -55,8 +56,8 @@ describe('a newcomer', () => {
     expect(cluster.member(1).state).toEqual([]);
   });
 
-  test('comes in by a snapshot older than its own joining, and learns of that from the log', () => {
-    const cluster = led();
+  test('installs a snapshot that predates its addition, and learns of the addition from the log', () => {
+    const cluster = electedCluster();
     cluster.change(1, change('add 4'));
     cluster.settle().pass(2);
     expect(cluster.member(1).storage.snapshot().index).toBe(1);
@@ -64,8 +65,8 @@ describe('a newcomer', () => {
     expect(cluster.crash(1).pass(60).leader).toBeDefined();
   });
 
-  test('that may lead does so only after the whole log has come to it', () => {
-    const cluster = led();
+  test('can become leader once it has received the whole log', () => {
+    const cluster = electedCluster();
     cluster.propose(1, 'a');
     cluster.change(1, change('add 4'));
     cluster.settle().pass(2);
@@ -79,7 +80,7 @@ describe('a joint configuration', () => {
     { down: [4, 5], commits: false },
     { down: [1, 2], commits: false },
     { down: [2, 5], commits: true },
-  ])('decides with both majorities: with $down down it commits and elects: $commits', ({ down, commits }) => {
+  ])('needs both quorums: with $down down, commits and elections succeed: $commits', ({ down, commits }) => {
     const cluster = new Cluster({ start: JOINT }).elect(3).crash(...down);
     cluster.propose(3, 'a');
     cluster.settle();
@@ -92,16 +93,16 @@ describe('a joint configuration', () => {
     { down: [4, 5], holds: false },
     { down: [1, 2], holds: false },
     { down: [2, 5], holds: true },
-  ])('has a leader that both majorities confirm: with $down down it reads and leads on: $holds', (one) => {
-    const cluster = new Cluster({ start: JOINT, checkQuorum: true }).elect(3).crash(...one.down);
+  ])('needs both quorums: with $down down, reads and check-quorum succeed: $holds', (scenario) => {
+    const cluster = new Cluster({ start: JOINT, checkQuorum: true }).elect(3).crash(...scenario.down);
     cluster.read(3, 'a');
     cluster.settle();
-    expect(cluster.member(3).reads).toHaveLength(one.holds ? 1 : 0);
-    expect(cluster.pass(20).node(3).isLeader).toBe(one.holds);
+    expect(cluster.member(3).reads).toHaveLength(scenario.holds ? 1 : 0);
+    expect(cluster.pass(20).node(3).isLeader).toBe(scenario.holds);
   });
 
-  test('ends by itself, and one that was proposed as explicit by an empty change', () => {
-    const cluster = led();
+  test('is left automatically, or by an empty change if it was explicit', () => {
+    const cluster = electedCluster();
     cluster.change(1, change('add 4', 'remove 3'));
     cluster.settle();
     expect(cluster.node(1).status().confState).toEqual(confStateOf([1, 2, 4]));
@@ -114,13 +115,13 @@ describe('a joint configuration', () => {
     expect(cluster.node(1).status().confState).toEqual(confStateOf([1, 2, 4, 5]));
   });
 
-  test('ends also when its leader is gone before it could end it', () => {
+  test('is left even if the leader that entered it is gone', () => {
     const cluster = new Cluster({ start: { ...JOINT, autoLeave: true } }).elect(2);
     expect(cluster.node(2).status().confState).toEqual(confStateOf([1, 2, 3]));
   });
 
-  test('ends when a transfer of leadership that had kept it from ending has failed', () => {
-    const cluster = led().cut(1, 2);
+  test('is left after the failure of a leadership transfer that had blocked leaving it', () => {
+    const cluster = electedCluster().cut(1, 2);
     cluster.change(1, change('add 4', 'remove 3'));
     cluster.step(1, (node) => node.transferLeadership(2));
     expect(cluster.settle().node(1).status().confState.autoLeave).toBe(true);
@@ -130,8 +131,8 @@ describe('a joint configuration', () => {
 });
 
 describe('one change at a time', () => {
-  test('a second one comes to nothing until the first one is applied', () => {
-    const cluster = led();
+  test('a second change becomes an empty entry while the first is unapplied', () => {
+    const cluster = electedCluster();
     expect(cluster.node(1).refusesChange(change('add 4'))).toBe(false);
     cluster.change(1, change('add 4'));
     expect(cluster.node(1).refusesChange(change('add 5'))).toBe(true);
@@ -141,7 +142,7 @@ describe('one change at a time', () => {
     expect(cluster.member(1).log.slice(-2)).toEqual(['1/3 change', '1/4']);
   });
 
-  test('a new leader makes none before what it has found is applied', () => {
+  test('a new leader rejects changes until it has applied its inherited entries', () => {
     const cluster = new Cluster({ outsiders: 1, logs: [[1], [1], [1]] });
     cluster.node(1).campaign();
     cluster.settleUntil(() => cluster.node(1).isLeader);
@@ -149,8 +150,8 @@ describe('one change at a time', () => {
     expect(cluster.settle().node(1).refusesChange(change('add 4'))).toBe(false);
   });
 
-  test('one that was dropped for what waits already is not waited for', () => {
-    const cluster = led({ uncommittedBytesMax: 1 }).isolate(1);
+  test('a change dropped by the uncommitted size limit does not block later changes', () => {
+    const cluster = electedCluster({ uncommittedBytesMax: 1 }).isolate(1);
     cluster.propose(1, 'a');
     expect(cluster.change(1, change('add 4'))).toBe('dropped');
     cluster.heal().pass(3);
@@ -158,7 +159,7 @@ describe('one change at a time', () => {
   });
 });
 
-test('a smaller majority commits at once what the larger one did not have', () => {
+test('shrinking the quorum immediately commits the entries that the smaller quorum has', () => {
   const cluster = new Cluster({ start: 4 }).elect(1);
   cluster.change(1, change('remove 4'));
   cluster.work(1).deliverAll().cut(1, 3).cut(1, 4).propose(1, 'a');
@@ -166,8 +167,8 @@ test('a smaller majority commits at once what the larger one did not have', () =
   expect(cluster.settle().member(1).state).toEqual(['a']);
 });
 
-test('who has a committed change to apply does not campaign, for it would ask the wrong voters', () => {
-  const cluster = led({ asyncStorageWrites: true });
+test('a node with an unapplied committed change does not campaign, because its voter set is stale', () => {
+  const cluster = electedCluster({ asyncStorageWrites: true });
   cluster.change(1, change('add 4'));
   cluster.settleUntil(() => cluster.node(2).committed === 3);
   while (cluster.handle(2) || cluster.append(2));
@@ -178,21 +179,21 @@ test('who has a committed change to apply does not campaign, for it would ask th
   expect(cluster.node(2).softState.role).toBe('StateCandidate');
 });
 
-describe('a change that could not be applied', () => {
+describe('an invalid change', () => {
   test.each([
     { why: 'removes all voters', refused: change('remove 1', 'remove 2', 'remove 3') },
-    { why: 'ends a joint configuration that is not there', refused: LEAVE_JOINT },
+    { why: 'leaves a configuration that is not joint', refused: LEAVE_JOINT },
     { why: 'enters a joint configuration that changes nothing', refused: through('explicit') },
-  ])('is not written: one that $why', ({ refused }) => {
-    const cluster = led();
+  ])('is not written if it $why', ({ refused }) => {
+    const cluster = electedCluster();
     expect(cluster.node(1).changeRefusal(refused)).toMatchObject({ code: 'failed_precondition' });
     expect(cluster.node(1).refusesChange(refused)).toBe(true);
     cluster.change(1, refused);
     expect(cluster.settle().member(1).log.at(-1)).toBe('1/3');
   });
 
-  test('is not written when no member could read it', () => {
-    const cluster = led();
+  test('is not written if it cannot be decoded', () => {
+    const cluster = electedCluster();
     const proposal = newMessage('MsgProp', 2, 1);
     const data = encodeConfChange(change('add 4')).data.slice(0, 5);
     proposal.entries = [{ term: 0, index: 0, type: 'EntryConfChangeV2', data }];
@@ -202,8 +203,8 @@ describe('a change that could not be applied', () => {
 });
 
 describe('a removed leader', () => {
-  test('leads until the change is committed, and then steps down if it is told to', () => {
-    const cluster = led({ stepDownOnRemoval: true, checkQuorum: true, preVote: true });
+  test('leads until the change commits, and then steps down with stepDownOnRemoval', () => {
+    const cluster = electedCluster({ stepDownOnRemoval: true, checkQuorum: true, preVote: true });
     cluster.change(1, change('remove 1'));
     cluster.settle();
     expect(cluster.node(1).softState.role).toBe('StateFollower');
@@ -211,24 +212,27 @@ describe('a removed leader', () => {
     expect(voters(cluster, 2)).toEqual([2, 3]);
   });
 
-  test('has the furthest voter campaign before it steps down, if it is told to hand over', () => {
-    const cluster = led({ stepDownOnRemoval: 'hand-over', checkQuorum: true, preVote: true }).cut(1, 2);
+  test('sends MsgTimeoutNow to the most up-to-date voter before it steps down, with hand-over', () => {
+    const cluster = electedCluster({ stepDownOnRemoval: 'hand-over', checkQuorum: true, preVote: true }).cut(
+      1,
+      2,
+    );
     cluster.change(1, change('remove 1'));
     cluster.settle();
     expect(cluster.node(1).softState.role).toBe('StateFollower');
     expect(cluster.trace.filter((line) => line.includes(' MsgTimeoutNow '))).toMatchObject([/^1->3 /]);
   });
 
-  test('takes no proposals if it goes on, and leads until another node does', () => {
-    const cluster = led();
+  test('without stepDownOnRemoval drops proposals, and leads until another node is elected', () => {
+    const cluster = electedCluster();
     cluster.change(1, change('remove 1'));
     expect(cluster.settle().propose(1, 'a')).toBe('dropped');
     expect(cluster.node(1).isLeader).toBe(true);
     expect(cluster.elect(2).leader).toBe(2);
   });
 
-  test('hands its followers what is left to commit', () => {
-    const cluster = led();
+  test('still replicates and commits its pending entries', () => {
+    const cluster = electedCluster();
     cluster.change(1, change('remove 1'));
     cluster.propose(1, 'a');
     cluster.settle().pass(1);
@@ -236,16 +240,16 @@ describe('a removed leader', () => {
   });
 });
 
-test('a server that was removed does not disturb who is left, with pre-vote and check-quorum', () => {
-  const cluster = led({ preVote: true, checkQuorum: true });
+test('a removed node does not disrupt the group, with pre-vote and check-quorum', () => {
+  const cluster = electedCluster({ preVote: true, checkQuorum: true });
   cluster.cut(1, 3);
   cluster.change(1, change('remove 3'));
   cluster.settle().heal().pass(200);
   expect([cluster.leader, cluster.node(1).term]).toEqual([1, 1]);
 });
 
-test('a voter that is told to become a learner does so when the joint configuration ends', () => {
-  const cluster = led();
+test('a demoted voter becomes a learner when the joint configuration is left', () => {
+  const cluster = electedCluster();
   cluster.change(1, through('explicit', 'learn 3', 'add 4'));
   cluster.settle();
   expect(cluster.node(1).status().confState.learnersNext).toEqual([3]);

@@ -1,7 +1,7 @@
 /**
- * Membership changes at work (Raft §6, thesis §4): what happens when one is applied, and how a joint
- * configuration is left. A change counts from when it is *applied*, not, as in the paper, from when it is
- * written; proposal.ts keeps a second one from being written before that.
+ * Applies membership changes to a node and leaves joint configurations (Raft §6, thesis §4). A change takes
+ * effect when it is *applied*, not when it is appended as in the paper. proposal.ts prevents a second change
+ * from being appended before then.
  */
 import { encodeConfChange, LEAVE_JOINT, type ConfChange, type ConfChangeV2 } from './conf-change.ts';
 import { encodedBytes } from './entry-size.ts';
@@ -13,7 +13,10 @@ import { releaseEarlyReads } from './leader-reads.ts';
 import { broadcastAppend, maybeCommit, maybeSendAppend } from './replication.ts';
 import { successorOf } from './transfer.ts';
 
-/** Switches to the configuration after `change`. @throws {Fault} `failed_precondition` if there is none. */
+/**
+ * Switches to the configuration that results from `change`.
+ * @throws {Fault} `failed_precondition` if the change is invalid for the current configuration.
+ */
 export function applyConfChange(raft: Raft, change: ConfChange | ConfChangeV2): ConfState {
   const { tracker } = raft;
   tracker.change(changeMembership(tracker.confState, change), raft.log.lastIndex);
@@ -27,7 +30,7 @@ export function applyConfChange(raft: Raft, change: ConfChange | ConfChangeV2): 
     if (raft.options.stepDownOnRemoval !== false) raft.becomeFollower(raft.term, NONE);
     return tracker.confState;
   }
-  // A smaller majority may have what the larger one had not; new members should not wait for a heartbeat.
+  // A smaller quorum may commit more entries. New members are probed without waiting for a heartbeat.
   if (maybeCommit(raft)) {
     releaseEarlyReads(raft);
     broadcastAppend(raft);
@@ -38,7 +41,7 @@ export function applyConfChange(raft: Raft, change: ConfChange | ConfChangeV2): 
   return tracker.confState;
 }
 
-/** The application has applied `entries`. */
+/** Records that the application has applied `entries`. */
 export function applied(raft: Raft, entries: readonly Entry[]): void {
   const last = entries.at(-1);
   if (last === undefined) return;
@@ -46,7 +49,7 @@ export function applied(raft: Raft, entries: readonly Entry[]): void {
   raft.freeUncommitted(entries);
 }
 
-/** The own disk has the snapshot, and the application its state. */
+/** Records that the snapshot is durable and that the application has restored it. */
 export function appliedSnapshot(raft: Raft, { index }: Snapshot): void {
   raft.log.unstable.stableSnapshotTo(index);
   appliedTo(raft, index, 0);
@@ -58,11 +61,10 @@ function appliedTo(raft: Raft, index: number, bytes: number): void {
   leaveJointIfDue(raft);
 }
 
-/** Proposes to leave a joint configuration that ends by itself, as soon as it is applied. */
+/** Proposes to leave an auto-leave joint configuration once the change that entered it is applied. */
 export function leaveJointIfDue(raft: Raft): void {
   const { autoLeave } = raft.tracker.confState;
   if (!autoLeave || raft.log.applied < raft.pendingConfIndex || !raft.isLeader()) return;
-  // Dropped while leadership is being handed over; when that has failed, or with the next entry, it is due
-  // still.
+  // A leadership transfer drops this proposal. It is retried after a failed transfer or the next apply.
   propose(raft, [encodeConfChange(LEAVE_JOINT)]);
 }

@@ -26,7 +26,7 @@ const changesArb = fc.array(
 );
 const stepArb = fc.record({ kind: fc.constantFrom('simple', 'joint', 'leave'), changes: changesArb });
 
-/** The change, or undefined when it is refused. */
+/** Returns the result of the change, or undefined if it is rejected. */
 function attempt(change: () => MembershipChange): MembershipChange | undefined {
   try {
     return change();
@@ -36,7 +36,7 @@ function attempt(change: () => MembershipChange): MembershipChange | undefined {
   }
 }
 
-function take(
+function applyStep(
   confState: ConfState,
   { kind, changes }: { kind: string; changes: readonly ConfChangeSingle[] },
 ): MembershipChange | undefined {
@@ -46,12 +46,12 @@ function take(
   );
 }
 
-test('whatever is changed in whatever order, every configuration keeps its invariants', () => {
+test('every configuration keeps its invariants under any sequence of changes', () => {
   fc.assert(
     fc.property(fc.array(stepArb, { maxLength: 30 }), (steps) => {
       let confState = confStateOf([1, 2, 3]);
       for (const step of steps) {
-        const next = take(confState, step);
+        const next = applyStep(confState, step);
         if (next === undefined) continue;
         const { voters, votersOutgoing, learners, learnersNext, autoLeave } = next.confState;
         expect(voters.length).toBeGreaterThan(0);
@@ -61,7 +61,7 @@ test('whatever is changed in whatever order, every configuration keeps its invar
         for (const ids of [voters, votersOutgoing, learners, learnersNext]) {
           expect(ids).toEqual([...new Set(ids)].toSorted((a, b) => a - b));
         }
-        // New members start with nothing known of them; others only if they were removed in between.
+        // New members are fresh. An existing member is fresh only if the same change removed and re-added it.
         const removed = step.changes.filter(({ type }) => type === 'ConfChangeRemoveNode');
         const fresh = [...next.fresh].filter((id) => !removed.some(({ nodeId }) => nodeId === id));
         const joined = memberIds(next.confState).filter((id) => !memberIds(confState).includes(id));
@@ -73,7 +73,7 @@ test('whatever is changed in whatever order, every configuration keeps its invar
   );
 });
 
-test('two configurations that follow each other have no majorities that do not meet', () => {
+test('every quorum of a configuration intersects every quorum of its successor', () => {
   const majorities = ({ voters, votersOutgoing }: ConfState): NodeId[][] =>
     subsets(memberIds(confStateOf([...voters, ...votersOutgoing]))).filter((set) =>
       [voters, votersOutgoing].every((half) => {
@@ -84,7 +84,7 @@ test('two configurations that follow each other have no majorities that do not m
     fc.property(fc.array(stepArb, { maxLength: 12 }), (steps) => {
       let confState = confStateOf([1, 2, 3]);
       for (const step of steps) {
-        const next = take(confState, step)?.confState;
+        const next = applyStep(confState, step)?.confState;
         if (next === undefined) continue;
         const [before, after] = [majorities(confState), majorities(next)];
         expect(before.every((one) => after.every((other) => one.some((id) => other.includes(id))))).toBe(
@@ -97,7 +97,7 @@ test('two configurations that follow each other have no majorities that do not m
   );
 });
 
-test('a joint configuration that is left has the same members as a simple change would have given', () => {
+test('entering and leaving a joint configuration gives the same members as the simple change', () => {
   fc.assert(
     fc.property(changesArb, (changes) => {
       const simple = attempt(() => changeSimply(confStateOf([1, 2, 3], [4]), changes));
@@ -117,17 +117,20 @@ test.each([
     title: 'no voter is left',
     change: () => changeSimply(confStateOf([1]), [single('ConfChangeRemoveNode 1')]),
   },
-  { title: 'a joint one is changed', change: () => changeSimply(joint, [single('ConfChangeAddNode 9')]) },
-  { title: 'a joint one is joined again', change: () => enterJoint(joint, [], true) },
-  { title: 'one without voters is joined', change: () => enterJoint(EMPTY_CONF_STATE, [], true) },
-  { title: 'one that is not joint is left', change: () => leaveJoint(confStateOf([1])) },
-])('refused: $title', ({ change }) => {
+  {
+    title: 'a simple change while joint',
+    change: () => changeSimply(joint, [single('ConfChangeAddNode 9')]),
+  },
+  { title: 'entering joint while joint', change: () => enterJoint(joint, [], true) },
+  { title: 'entering joint without voters', change: () => enterJoint(EMPTY_CONF_STATE, [], true) },
+  { title: 'leaving joint while not joint', change: () => leaveJoint(confStateOf([1])) },
+])('rejected: $title', ({ change }) => {
   expect(change).toThrow(/\[failed_precondition\]/);
 });
 
 const joint: ConfState = enterJoint(confStateOf([1, 2]), [single('ConfChangeAddNode 3')], false).confState;
 
-test('a change says itself which of the three ways it takes', () => {
+test('changeMembership picks simple, enter-joint or leave-joint from the change', () => {
   const base = { kind: 'v2', context: NO_DATA } as const;
   const [add, remove] = [single('ConfChangeAddNode 3'), single('ConfChangeRemoveNode 1')];
   const after = (change: Parameters<typeof changeMembership>[1], before = confStateOf([1, 2])): ConfState =>

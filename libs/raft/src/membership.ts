@@ -1,10 +1,11 @@
 /**
- * How a membership change turns one configuration into the next (Raft thesis §4). Pure: what is refused
- * leaves nothing behind.
+ * Computes the configuration that results from a membership change (Raft thesis §4). The functions are pure,
+ * so a rejected change has no effect. Their error messages match etcd's, which the conformance scenarios
+ * require.
  *
- * 1. A configuration has a voter, or it is the empty one of a node that has not heard of its group.
+ * 1. A configuration has at least one voter, except the empty configuration of a node that has not joined.
  * 2. Voters and learners are disjoint, in both halves of a joint configuration.
- * 3. A voter of the outgoing half that is to become a learner waits in `learnersNext`.
+ * 3. An outgoing voter that is being demoted stays in `learnersNext` until the joint configuration is left.
  */
 import { assert, Fault } from '@ringwatch/kernel';
 import {
@@ -17,7 +18,7 @@ import {
 } from './conf-change.ts';
 import { EMPTY_CONF_STATE, NONE, type ConfState, type NodeId } from './message.ts';
 
-/** The next configuration, and the nodes that start in it with nothing known of them. */
+/** The next configuration. `fresh` lists the nodes whose replication progress starts from scratch. */
 export interface MembershipChange {
   readonly confState: ConfState;
   readonly fresh: ReadonlySet<NodeId>;
@@ -33,7 +34,10 @@ interface Draft {
   readonly fresh: Set<NodeId>;
 }
 
-/** Whichever of the three ways `change` asks for. @throws {Fault} `failed_precondition`. */
+/**
+ * Applies `change` as a simple change, or enters or leaves a joint configuration, as the change specifies.
+ * @throws {Fault} `failed_precondition` if the change is invalid.
+ */
 export function changeMembership(confState: ConfState, change: ConfChange | ConfChangeV2): MembershipChange {
   const v2 = asV2(change);
   if (leavesJoint(v2)) return leaveJoint(confState);
@@ -45,23 +49,26 @@ export function changeMembership(confState: ConfState, change: ConfChange | Conf
 
 /** Changes at most one voter, and any learners. @throws {Fault} `failed_precondition`. */
 export function changeSimply(confState: ConfState, changes: readonly ConfChangeSingle[]): MembershipChange {
-  if (isJoint(confState)) throw refused("can't apply simple config change in joint config");
+  if (isJoint(confState)) throw invalidChange("can't apply simple config change in joint config");
   const draft = draftOf(confState);
   applyAll(draft, changes);
   const left = confState.voters.filter((id) => !draft.voters.has(id)).length;
   const joined = draft.voters.size - (confState.voters.length - left);
-  if (left + joined > 1) throw refused('more than one voter changed without entering joint config');
+  if (left + joined > 1) throw invalidChange('more than one voter changed without entering joint config');
   return finished(draft);
 }
 
-/** From here on old and new voters decide together. @throws {Fault} `failed_precondition`. */
+/**
+ * Enters a joint configuration, which needs quorums of both the old and the new voters.
+ * @throws {Fault} `failed_precondition` if the change is invalid.
+ */
 export function enterJoint(
   confState: ConfState,
   changes: readonly ConfChangeSingle[],
   autoLeave: boolean,
 ): MembershipChange {
-  if (isJoint(confState)) throw refused('config is already joint');
-  if (confState.voters.length === 0) throw refused("can't make a zero-voter config joint");
+  if (isJoint(confState)) throw invalidChange('config is already joint');
+  if (confState.voters.length === 0) throw invalidChange("can't make a zero-voter config joint");
   const draft = draftOf(confState);
   for (const id of confState.voters) draft.votersOutgoing.add(id);
   applyAll(draft, changes);
@@ -69,9 +76,12 @@ export function enterJoint(
   return finished(draft);
 }
 
-/** From here on the new voters decide alone. @throws {Fault} `failed_precondition`. */
+/**
+ * Leaves a joint configuration, so that only the new voters form the quorum.
+ * @throws {Fault} `failed_precondition` if the configuration is not joint.
+ */
 export function leaveJoint(confState: ConfState): MembershipChange {
-  if (!isJoint(confState)) throw refused("can't leave a non-joint config");
+  if (!isJoint(confState)) throw invalidChange("can't leave a non-joint config");
   const draft = draftOf(confState);
   for (const id of draft.learnersNext) draft.learners.add(id);
   draft.learnersNext.clear();
@@ -84,20 +94,20 @@ export function isJoint(confState: ConfState): boolean {
   return confState.votersOutgoing.length > 0;
 }
 
-/** Everyone that a leader sends the log to, ascending. */
+/** Returns the ids of all voters and learners, in ascending order. */
 export function memberIds(confState: ConfState): NodeId[] {
   const { voters, votersOutgoing, learners, learnersNext } = confState;
   return ascending(new Set([...voters, ...votersOutgoing, ...learners, ...learnersNext]));
 }
 
-/** `confState` with its ids in order and once each, as every other function here expects them. */
+/** Returns `confState` with sorted, deduplicated ids, as the other functions in this file expect. */
 export function normalized(confState: ConfState): ConfState {
   return finished(draftOf(confState)).confState;
 }
 
 function applyAll(draft: Draft, changes: readonly ConfChangeSingle[]): void {
   for (const { type, nodeId } of changes) {
-    // An application may take a change back by setting its node to none.
+    // An application may cancel a change by setting its node id to NONE.
     if (nodeId === NONE) continue;
     switch (type) {
       case 'ConfChangeAddNode':
@@ -113,7 +123,7 @@ function applyAll(draft: Draft, changes: readonly ConfChangeSingle[]): void {
         break;
     }
   }
-  if (draft.voters.size === 0) throw refused('removed all voters');
+  if (draft.voters.size === 0) throw invalidChange('removed all voters');
 }
 
 function makeVoter(draft: Draft, id: NodeId): void {
@@ -172,23 +182,23 @@ function finished(draft: Draft): MembershipChange {
 
 function checkInvariants({ voters, votersOutgoing, learners, learnersNext, autoLeave }: Draft): void {
   for (const id of learners) {
-    assert(!voters.has(id) && !votersOutgoing.has(id), `${id} is learner and voter`);
+    assert(!voters.has(id) && !votersOutgoing.has(id), `node ${id} is both a learner and a voter`);
   }
   for (const id of learnersNext) {
-    assert(votersOutgoing.has(id), `${id} waits to become a learner without a reason`);
+    assert(votersOutgoing.has(id), `node ${id} is in learnersNext but is not an outgoing voter`);
   }
-  assert(votersOutgoing.size > 0 || !autoLeave, 'a configuration that is not joint cannot be left');
+  assert(votersOutgoing.size > 0 || !autoLeave, 'autoLeave requires a joint configuration');
 }
 
 function ascending(ids: ReadonlySet<NodeId>): NodeId[] {
   return [...ids].sort((a, b) => a - b);
 }
 
-function refused(message: string): Fault {
+function invalidChange(message: string): Fault {
   return new Fault('failed_precondition', message);
 }
 
-/** A configuration of `voters` and nothing else, for a group's first start. */
+/** Builds a non-joint configuration, for example to bootstrap a group. */
 export function confStateOf(voters: readonly NodeId[], learners: readonly NodeId[] = []): ConfState {
   return normalized({ ...EMPTY_CONF_STATE, voters, learners });
 }

@@ -9,7 +9,7 @@ const snapshotAt = (index: number): Snapshot => {
   return { index, term: 2, confState: confStateOf([1, 2]), data: NO_DATA };
 };
 
-/** The start of a group at index 1, and entries 2 to 5. */
+/** Returns storage with the bootstrap snapshot at index 1 and entries 2 to 5. */
 function filled(): MemoryStorage {
   const storage = MemoryStorage.of(confStateOf([1]));
   storage.append([2, 3, 4, 5].map((index) => entry(1, index)));
@@ -21,13 +21,13 @@ const kept = (storage: MemoryStorage): string[] =>
     return term === undefined ? [] : [`${term}/${index}`];
   });
 
-test('a group begins with its members in a snapshot, so that its log never stands for them alone', () => {
+test('a bootstrapped storage has its membership in a snapshot and an empty log', () => {
   const storage = MemoryStorage.of(confStateOf([1, 2]));
   expect(storage.snapshot()).toMatchObject({ index: 1, term: 1, confState: confStateOf([1, 2]) });
   expect([storage.firstIndex(), storage.lastIndex()]).toEqual([2, 1]);
 });
 
-test('one that was never written to is empty', () => {
+test('a new storage is empty', () => {
   const storage = new MemoryStorage();
   expect([storage.firstIndex(), storage.lastIndex(), storage.term(0)]).toEqual([1, 0, 0]);
   expect(storage.initialState()).toMatchObject({ hardState: { term: 0, vote: 0, commit: 0 } });
@@ -36,20 +36,20 @@ test('one that was never written to is empty', () => {
 test.each([
   { title: 'after the end', written: [entry(2, 6)], after: ['1/1', '1/2', '1/3', '1/4', '1/5', '2/6'] },
   { title: 'in the middle', written: [entry(2, 3)], after: ['1/1', '1/2', '2/3'] },
-  { title: 'partly before what is kept', written: [entry(1, 1), entry(2, 2)], after: ['1/1', '2/2'] },
-  { title: 'before what is kept', written: [entry(1, 1)], after: ['1/1', '1/2', '1/3', '1/4', '1/5'] },
-  { title: 'of nothing', written: [], after: ['1/1', '1/2', '1/3', '1/4', '1/5'] },
+  { title: 'partly before the first index', written: [entry(1, 1), entry(2, 2)], after: ['1/1', '2/2'] },
+  { title: 'before the first index', written: [entry(1, 1)], after: ['1/1', '1/2', '1/3', '1/4', '1/5'] },
+  { title: 'of no entries', written: [], after: ['1/1', '1/2', '1/3', '1/4', '1/5'] },
 ])('an append $title', ({ written, after }) => {
   const storage = filled();
   storage.append(written);
   expect(kept(storage)).toEqual(after);
 });
 
-test('an append leaves no gap: that would be our bug', () => {
+test('an append that would leave a gap fails an assertion', () => {
   expect(() => filled().append([entry(1, 7)])).toThrow(/gap/);
 });
 
-test('entries come within their bytes, at least one, and not from where the log was compacted', () => {
+test('entries() respects the byte limit, returns at least one entry, and omits compacted ranges', () => {
   const storage = filled();
   const size = encodedBytes([entry(1, 2)]);
   expect(storage.entries(2, 6, 2 * size)?.map(({ index }) => index)).toEqual([2, 3]);
@@ -59,14 +59,14 @@ test('entries come within their bytes, at least one, and not from where the log 
   expect(kept(storage)).toEqual(['1/3', '1/4', '1/5']);
 });
 
-test('compacting what is compacted, or not there yet, changes nothing', () => {
+test('compacting an already compacted or unwritten index changes nothing', () => {
   const storage = filled();
   storage.compact(4);
   for (const index of [1, 4, 9]) storage.compact(index);
   expect([storage.firstIndex(), storage.lastIndex()]).toEqual([5, 5]);
 });
 
-test('a snapshot of another node takes the place of the log, an own one does not', () => {
+test('applySnapshot replaces the log, and saveSnapshot keeps it', () => {
   const storage = filled();
   storage.saveSnapshot(snapshotAt(3));
   expect([storage.snapshot().index, storage.firstIndex(), storage.lastIndex()]).toEqual([3, 2, 5]);
@@ -75,7 +75,7 @@ test('a snapshot of another node takes the place of the log, an own one does not
   expect(storage.initialState().confState).toEqual(confStateOf([1, 2]));
 });
 
-test('an older snapshot never replaces a newer one', () => {
+test('an older snapshot never replaces a newer snapshot', () => {
   const storage = filled();
   storage.applySnapshot(snapshotAt(9));
   expect(storage.applySnapshot(snapshotAt(8))).toBe(false);

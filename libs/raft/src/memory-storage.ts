@@ -1,4 +1,4 @@
-/** The log in memory: the storage of tests, examples and simulations. Loses everything with the process. */
+/** In-memory {@link Storage} for tests, examples and simulations. Nothing survives the process. */
 import { assert } from '@ringwatch/kernel';
 import { withinBytes } from './entry-size.ts';
 import {
@@ -15,14 +15,14 @@ import type { Storage } from './storage.ts';
 export class MemoryStorage implements Storage {
   #hardState: HardState = EMPTY_HARD_STATE;
   #snapshot: Snapshot = { index: 0, term: 0, confState: EMPTY_CONF_STATE, data: NO_DATA };
-  /** Index and term of the entry before the first one that is kept. */
+  /** Index and term of the entry before the first retained entry. */
   #before = { index: 0, term: 0 };
   #entries: Entry[] = [];
 
   /**
-   * Storage of a group's first start, the same on every first member; a node that joins later starts with an
-   * empty one. The log begins after a snapshot with index and term 1, so that newcomers get the members by
-   * snapshot, not a log that does not name them.
+   * Creates the storage that bootstraps a group. It must be identical on all initial members; a node that
+   * joins later starts with empty storage. The log begins after a snapshot at index 1 and term 1, so that new
+   * members learn the initial membership from a snapshot, because no log entry contains it.
    */
   static of(confState: ConfState, data = NO_DATA): MemoryStorage {
     const storage = new MemoryStorage();
@@ -49,7 +49,7 @@ export class MemoryStorage implements Storage {
 
   entries(from: number, to: number, bytesMax: number): readonly Entry[] | undefined {
     if (from <= this.#before.index) return undefined;
-    assert(to <= this.lastIndex() + 1, 'entries that were never written are asked for');
+    assert(to <= this.lastIndex() + 1, 'the requested range extends beyond the last index');
     return withinBytes(
       this.#entries.slice(from - this.#before.index - 1, to - this.#before.index - 1),
       bytesMax,
@@ -64,18 +64,20 @@ export class MemoryStorage implements Storage {
     this.#hardState = hardState;
   }
 
-  /** Writes `entries`; what stood at their first index and after it is gone. */
+  /** Writes `entries`, replacing all existing entries from their first index onward. */
   append(entries: readonly Entry[]): void {
     const skipped = entries.length > 0 ? this.firstIndex() - (entries[0] as Entry).index : 0;
     const from = Math.max(skipped, 0);
     if (from >= entries.length) return;
     const at = from - skipped;
-    assert(at <= this.#entries.length, 'the log would get a gap');
+    assert(at <= this.#entries.length, 'the append would leave a gap in the log');
     if (at < this.#entries.length) this.#entries.length = at;
     for (let i = from; i < entries.length; i++) this.#entries.push(entries[i] as Entry);
   }
 
-  /** Takes over another node's snapshot in place of the whole log. False when the own one is newer. */
+  /**
+   * Replaces the whole log with the leader's snapshot. Returns false unless it is newer than the stored one.
+   */
   applySnapshot(snapshot: Snapshot): boolean {
     if (snapshot.index <= this.#snapshot.index) return false;
     this.#snapshot = snapshot;
@@ -84,12 +86,12 @@ export class MemoryStorage implements Storage {
     return true;
   }
 
-  /** Notes an own snapshot; the log stays. */
+  /** Records a locally created snapshot, and keeps the log. */
   saveSnapshot(snapshot: Snapshot): void {
     if (snapshot.index > this.#snapshot.index) this.#snapshot = snapshot;
   }
 
-  /** Forgets the entries up to `index`. */
+  /** Discards the entries up to and including `index`. */
   compact(index: number): void {
     const term = this.term(index);
     if (index <= this.#before.index || term === undefined) return;

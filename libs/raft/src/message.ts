@@ -1,24 +1,24 @@
 /**
- * What Raft nodes tell each other, and what they write down. Names are those of etcd's Raft, so that a trace
- * of one reads like a trace of the other.
+ * Raft's messages and persistent state. The names follow etcd's Raft, so that traces of the two are
+ * comparable.
  *
- * Every message has every field: one shape for all kinds keeps the hot path monomorphic. A field that a kind
- * does not use is zero, empty or false.
+ * Every message has every field, because a single object shape keeps the hot path monomorphic. Fields that a
+ * message type does not use are zero, empty or false.
  */
 
 /** Identity of a node in its group: a positive safe integer. */
 export type NodeId = number;
 
-/** No node: no leader, no vote. */
+/** The null node id, meaning no leader or no vote. */
 export const NONE: NodeId = 0;
-/** Where a node sends what must become durable, if it writes asynchronously. */
+/** Recipient of write requests when `asyncStorageWrites` is on. */
 export const APPEND_THREAD: NodeId = -1;
-/** Where a node sends what must be applied, if it writes asynchronously. */
+/** Recipient of committed entries when `asyncStorageWrites` is on. */
 export const APPLY_THREAD: NodeId = -2;
 
 export type EntryType = 'EntryNormal' | 'EntryConfChange' | 'EntryConfChangeV2';
 
-/** One position of the replicated log. */
+/** An entry of the replicated log. */
 export interface Entry {
   readonly term: number;
   readonly index: number;
@@ -26,16 +26,16 @@ export interface Entry {
   readonly data: Uint8Array;
 }
 
-/** Who belongs to a group; two majorities decide while `votersOutgoing` is not empty. Ids ascend. */
+/** A group's membership, with ids in ascending order. It is joint while `votersOutgoing` is not empty. */
 export interface ConfState {
   readonly voters: readonly NodeId[];
-  /** Voters of the configuration that a joint one replaces. */
+  /** In a joint configuration, the voters of the previous configuration. */
   readonly votersOutgoing: readonly NodeId[];
   /** Nodes that receive the log and do not vote. */
   readonly learners: readonly NodeId[];
-  /** Voters of the outgoing configuration that become learners when the joint one is left. */
+  /** Outgoing voters that become learners when the joint configuration is left. */
   readonly learnersNext: readonly NodeId[];
-  /** The leader leaves the joint configuration by itself, as soon as it may. */
+  /** Whether the leader leaves the joint configuration automatically, as soon as possible. */
   readonly autoLeave: boolean;
 }
 
@@ -47,7 +47,7 @@ export const EMPTY_CONF_STATE: ConfState = {
   autoLeave: false,
 };
 
-/** The state machine after the entry at `index`; what `data` holds is the application's. */
+/** The state machine's state after the entry at `index`. `data` is opaque application data. */
 export interface Snapshot {
   readonly index: number;
   readonly term: number;
@@ -55,7 +55,7 @@ export interface Snapshot {
   readonly data: Uint8Array;
 }
 
-/** What must survive a crash besides the log (Raft, figure 2: persistent state). */
+/** The state that must survive a crash, in addition to the log (Raft figure 2, persistent state). */
 export interface HardState {
   readonly term: number;
   readonly vote: NodeId;
@@ -66,16 +66,16 @@ export const EMPTY_HARD_STATE: HardState = { term: 0, vote: NONE, commit: 0 };
 
 export type Role = 'StateFollower' | 'StateCandidate' | 'StateLeader' | 'StatePreCandidate';
 
-/** What is known of the group without any disk. */
+/** Volatile state, which is not persisted. */
 export interface SoftState {
   readonly lead: NodeId;
   readonly role: Role;
 }
 
-/** A read that may be served once everything up to `index` is applied. */
+/** A read that may be served once all entries up to `index` are applied. */
 export interface ReadState {
   readonly index: number;
-  /** As handed in with the request. */
+  /** The context passed to `readIndex`. */
   readonly context: Uint8Array;
 }
 
@@ -109,24 +109,27 @@ export interface Message {
   type: MessageType;
   from: NodeId;
   to: NodeId;
-  /** Term of the sender; 0 in messages that belong to no term. */
+  /** The sender's term, or 0 for messages that are independent of terms. */
   term: number;
-  /** Term of the entry at `index`; in a refused vote, of the one at `commit`. */
+  /** Term of the entry at `index`. In a vote rejection, the term of the entry at `commit`. */
   logTerm: number;
-  /** Kind by kind: entry before the first one sent, last entry acknowledged or rejected, read index. */
+  /**
+   * Depending on the type: the index before the first entry, the acknowledged or rejected index, or the read
+   * index.
+   */
   index: number;
   entries: readonly Entry[];
   commit: number;
   vote: NodeId;
   snapshot: Snapshot | undefined;
   reject: boolean;
-  /** In a rejection: where the sender's log may agree with the leader's. */
+  /** In an append rejection, the highest index at which the sender's log may match the leader's. */
   rejectHint: number;
-  /** In a vote request: leadership is being handed over, so a lease does not count. */
+  /** In a vote request, marks a leadership transfer, which overrides the leader's lease. */
   transfer: boolean;
-  /** In heartbeats: the round of reads that the answer confirms; 0 without one. */
+  /** In a heartbeat and its response, the read round being confirmed, or 0. */
   readRound: number;
-  /** In messages to the own disk: what to deliver once they are done. */
+  /** In a message to a storage thread, the messages to deliver once the work is complete. */
   responses: readonly Message[];
 }
 
@@ -134,7 +137,7 @@ export const NO_ENTRIES: readonly Entry[] = [];
 const NO_RESPONSES: readonly Message[] = [];
 export const NO_DATA: Uint8Array = new Uint8Array(0);
 
-/** A message with every field that is not given empty. */
+/** Creates a message whose remaining fields are empty. */
 export function newMessage(type: MessageType, from: NodeId, to: NodeId, term = 0): Message {
   return {
     type,
@@ -155,7 +158,7 @@ export function newMessage(type: MessageType, from: NodeId, to: NodeId, term = 0
   };
 }
 
-/** True for the messages that a node only ever sends to itself; one from the network is refused. */
+/** Returns true for message types that are local to a node. They are rejected if they come from a peer. */
 export function isLocalMessage(type: MessageType): boolean {
   switch (type) {
     case 'MsgHup':
@@ -173,7 +176,7 @@ export function isLocalMessage(type: MessageType): boolean {
   }
 }
 
-/** True for answers, which count only from a node that belongs to the group. */
+/** Returns true for response types, which are accepted only from members of the group. */
 export function isResponse(type: MessageType): boolean {
   switch (type) {
     case 'MsgAppResp':
@@ -190,7 +193,7 @@ export function isResponse(type: MessageType): boolean {
   }
 }
 
-/** True for the pseudo nodes that stand for the own disk and the own state machine. */
+/** Returns true for the pseudo node ids of the local append and apply threads. */
 export function isStorageThread(id: NodeId): boolean {
   return id === APPEND_THREAD || id === APPLY_THREAD;
 }

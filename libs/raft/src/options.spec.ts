@@ -11,7 +11,7 @@ const base: RaftOptions = {
   random: new SeededRandom(1),
 };
 
-test('what is not given has the default that the README names', () => {
+test('omitted options have the defaults that the README lists', () => {
   const { storage: _storage, random: _random, ...rest } = withDefaults(base);
   expect(rest).toEqual({
     id: 1,
@@ -35,13 +35,13 @@ test('what is not given has the default that the README names', () => {
   });
 });
 
-test('an option that is given as undefined counts as not given', () => {
+test('an undefined option counts as omitted', () => {
   expect(withDefaults({ ...base, inflightMessagesMax: undefined, messageBytesMax: undefined })).toEqual(
     withDefaults(base),
   );
 });
 
-test('limits that depend on the size of a message follow it', () => {
+test('the defaults of dependent limits follow messageBytesMax', () => {
   expect(withDefaults({ ...base, messageBytesMax: 1e8 })).toMatchObject({
     applyingBytesMax: 1e8,
     inflightBytesMax: 1e8,
@@ -69,6 +69,6 @@ test.each<Partial<RaftOptions>>([
   { applyingBytesMax: 1.5 },
   { inflightMessagesMax: -1 },
   { readOnly: 'lease-based' },
-])('%o cannot work', (option) => {
+])('%o is rejected', (option) => {
   expect(() => withDefaults({ ...base, ...option })).toThrow(/\[invalid_argument\]/);
 });

@@ -2,13 +2,14 @@ import { checkInteger, Fault, type Random } from '@ringwatch/kernel';
 import { NONE, type NodeId } from './message.ts';
 import type { Storage } from './storage.ts';
 
-/** How reads that must be linearizable make sure that the leader still leads. */
+/** How a linearizable read confirms that the leader is still the leader. */
 export type ReadOnlyOption =
-  /** A round of heartbeats per batch of reads (Raft thesis §6.4). */
+  /** Uses one round of heartbeats per batch of reads (Raft thesis §6.4). */
   | 'safe'
   /**
-   * The last round, while it is younger than the election timeout. Correct only while clocks keep pace and no
-   * node is back from a restart within an election timeout, for it has forgotten whom it promised to follow.
+   * Relies on the last confirmed round while it is younger than the election timeout. This is correct only if
+   * clocks run at the same rate and no node restarts within an election timeout, because a restarted node
+   * forgets the leader whose lease it must honour.
    */
   | 'lease-based';
 
@@ -16,53 +17,59 @@ export interface RaftOptions {
   readonly id: NodeId;
   /** Ticks without a leader until a node campaigns: uniform in [electionTicks, 2 · electionTicks). */
   readonly electionTicks: number;
-  /** Ticks from heartbeat to heartbeat; less than `electionTicks`, best a tenth of it. */
+  /** Ticks between heartbeats. Must be less than `electionTicks`; a tenth of it is recommended. */
   readonly heartbeatTicks: number;
   readonly storage: Storage;
-  /** Draws election timeouts. */
+  /** Source of randomness for election timeouts. */
   readonly random: Random;
   /**
-   * Last index that the application has applied, after a restart; the membership that storage gives is the
-   * one at this index. Default: the index before the first one in storage.
+   * After a restart, the last index that the application has applied. Storage must return the membership as
+   * of this index. Default: the index before the first stored entry.
    */
   readonly applied?: number;
   /**
-   * Writes and applications are messages to the storage threads, answered in any rhythm, instead of parts of
-   * `Ready` that `advance` confirms. Default false.
+   * Delivers writes and committed entries as messages to the storage threads, which respond at their own
+   * pace, instead of as parts of a `Ready` that `advance` confirms. Default false.
    */
   readonly asyncStorageWrites?: boolean;
-  /** Bytes of entries in one append message, but at least one entry. Default 256 KiB. */
+  /** Maximum bytes of entries per append message. A larger entry is sent alone. Default 256 KiB. */
   readonly messageBytesMax?: number;
-  /** Bytes of committed entries handed out and not yet applied. Default: `messageBytesMax`. */
+  /** Maximum bytes of entries passed to the application and not yet applied. Default: `messageBytesMax`. */
   readonly applyingBytesMax?: number;
-  /** Bytes of data that may wait to be committed; more is dropped. Default 64 MiB. */
+  /** Maximum bytes of uncommitted entry data. Further proposals are dropped. Default 64 MiB. */
   readonly uncommittedBytesMax?: number;
-  /** Append messages on their way to one follower. Default 256. */
+  /** Maximum number of append messages in flight to one follower. Default 256. */
   readonly inflightMessagesMax?: number;
-  /** Bytes on their way to one follower. Default 16 MiB; not below `messageBytesMax`. */
+  /** Maximum bytes in flight to one follower; at least `messageBytesMax`. Default 16 MiB. */
   readonly inflightBytesMax?: number;
-  /** Reads that wait for the leader's first commit or for a round; more are dropped. Default 4096. */
+  /** Maximum number of pending reads. Further reads are dropped. Default 4096. */
   readonly readsPendingMax?: number;
-  /** The leader steps down when it hears from no majority; votes are refused while a leader is heard of. */
+  /**
+   * A leader steps down if it loses contact with a quorum, and a node with an active leader ignores vote
+   * requests. Default false.
+   */
   readonly checkQuorum?: boolean;
-  /** Ask before campaigning, so that a node that was cut off does not push the term (Raft thesis §9.6). */
+  /**
+   * Runs a pre-vote before each election, so that a partitioned node does not raise the term (Raft thesis
+   * §9.6). Default false.
+   */
   readonly preVote?: boolean;
   /**
-   * Who refuses a vote tells what it knows to be committed. Without it nodes that missed the commit of a
-   * membership change may need the vote of one that has left, and refuses for ever. Default false, as in
+   * Vote rejections carry the sender's commit index. Without this, nodes that missed the commit of a
+   * membership change may need the vote of a removed node, which rejects them forever. Default false, as in
    * etcd.
    */
   readonly commitByVote?: boolean;
-  /** Default `safe`. `lease-based` needs `checkQuorum`. */
+  /** Default `safe`. `lease-based` requires `checkQuorum`. */
   readonly readOnly?: ReadOnlyOption;
   /** Followers drop proposals instead of sending them to the leader. Default false. */
   readonly disableProposalForwarding?: boolean;
-  /** Membership changes are proposed unseen; only for applications that check them themselves. */
+  /** Skips the validation of proposed membership changes. Only for applications that validate them. */
   readonly disableConfChangeValidation?: boolean;
   /**
-   * The leader steps down when it was removed or made a learner; with `hand-over` it has the voter campaign
-   * first that is furthest, so that the group need not wait for an election timeout. Default false, as in
-   * etcd.
+   * The leader steps down when it is removed or demoted to learner. With `hand-over` it first sends
+   * MsgTimeoutNow to the most up-to-date voter, so that the group does not wait for an election timeout.
+   * Default false, as in etcd.
    */
   readonly stepDownOnRemoval?: boolean | 'hand-over';
 }
@@ -81,10 +88,10 @@ const LIMITS = [
   'readsPendingMax',
 ] as const;
 
-/** The options with their defaults. @throws {Fault} `invalid_argument` for ones that cannot work. */
+/** Fills in the defaults. @throws {Fault} `invalid_argument` for invalid options. */
 export function withDefaults(options: RaftOptions): Required<RaftOptions> {
   const messageBytesMax = options.messageBytesMax ?? MESSAGE_BYTES_MAX;
-  const whole: Required<RaftOptions> = {
+  const resolved: Required<RaftOptions> = {
     id: options.id,
     electionTicks: options.electionTicks,
     heartbeatTicks: options.heartbeatTicks,
@@ -106,20 +113,23 @@ export function withDefaults(options: RaftOptions): Required<RaftOptions> {
     disableConfChangeValidation: options.disableConfChangeValidation ?? false,
     stepDownOnRemoval: options.stepDownOnRemoval ?? false,
   };
-  const wrong = faultOf(whole);
-  if (wrong !== undefined) throw new Fault('invalid_argument', wrong);
-  return whole;
+  const problem = findProblem(resolved);
+  if (problem !== undefined) throw new Fault('invalid_argument', problem);
+  return resolved;
 }
 
-function faultOf(options: Required<RaftOptions>): string | undefined {
-  const { id, heartbeatTicks, electionTicks } = options;
-  if (!Number.isSafeInteger(id) || id <= NONE) return `${id} cannot be a node's id`;
-  if (!(Number.isSafeInteger(heartbeatTicks) && heartbeatTicks > 0)) return 'heartbeatTicks must be positive';
+function findProblem(options: Required<RaftOptions>): string | undefined {
+  const { id, heartbeatTicks, electionTicks, inflightBytesMax, messageBytesMax } = options;
+  if (!Number.isSafeInteger(id) || id <= NONE) return `id must be a positive safe integer, got ${id}`;
+  if (!(Number.isSafeInteger(heartbeatTicks) && heartbeatTicks > 0))
+    return `heartbeatTicks must be a positive integer, got ${heartbeatTicks}`;
   if (!(Number.isSafeInteger(electionTicks) && electionTicks > heartbeatTicks)) {
-    return 'electionTicks must be more than heartbeatTicks';
+    return `electionTicks must be an integer above heartbeatTicks (${heartbeatTicks}), got ${electionTicks}`;
   }
   for (const name of LIMITS) if (options[name] !== Infinity) checkInteger(name, options[name], { min: 1 });
-  if (options.inflightBytesMax < options.messageBytesMax) return 'inflightBytesMax must hold one message';
-  if (options.readOnly === 'lease-based' && !options.checkQuorum) return 'leases need checkQuorum';
+  if (inflightBytesMax < messageBytesMax)
+    return `inflightBytesMax must be at least messageBytesMax (${messageBytesMax}), got ${inflightBytesMax}`;
+  if (options.readOnly === 'lease-based' && !options.checkQuorum)
+    return 'readOnly "lease-based" requires checkQuorum: true';
   return undefined;
 }

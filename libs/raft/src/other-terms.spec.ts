@@ -1,6 +1,6 @@
 /**
- * Messages of a term that is not the node's, and answers to what it did not ask: every kind of message to
- * every role, with the fields that would do most harm if it were taken.
+ * Tests messages from other terms and unsolicited responses. Every message type is sent to every role, with
+ * the field values that would do the most harm if the message were accepted.
  */
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { describe, expect, test } from 'vitest';
@@ -13,11 +13,11 @@ import { step } from './step.ts';
 const TERM = 5;
 const LAST = 3;
 const ROLES: readonly Role[] = ['StateFollower', 'StatePreCandidate', 'StateCandidate', 'StateLeader'];
-const CAREFUL = { preVote: true, checkQuorum: true } as const;
+const GUARDED = { preVote: true, checkQuorum: true } as const;
 const PLAIN = { preVote: false, checkQuorum: false } as const;
-type Options = typeof CAREFUL | typeof PLAIN;
+type Options = typeof GUARDED | typeof PLAIN;
 
-/** What peers send each other within a term. */
+/** The peer message types that carry a term. */
 const TYPES: readonly MessageType[] = [
   'MsgApp',
   'MsgAppResp',
@@ -32,14 +32,14 @@ const TYPES: readonly MessageType[] = [
   'MsgPreVoteResp',
 ];
 
-/** Node 1 of three in `role` and in {@link TERM}, which it has been in for a while. */
+/** Returns node 1 of three, which has had `role` in {@link TERM} for a few ticks. */
 function nodeIn(role: Role, options: Options): Raft {
-  const asked = role === 'StateCandidate' || role === 'StateLeader';
+  const hasCampaigned = role === 'StateCandidate' || role === 'StateLeader';
   const storage = MemoryStorage.of(confStateOf([1, 2, 3]));
   storage.append([2, LAST].map((index) => ({ term: 2, index, type: 'EntryNormal', data: Buffer.from('x') })));
-  storage.setHardState({ term: asked ? TERM - 1 : TERM, vote: NONE, commit: 1 });
+  storage.setHardState({ term: hasCampaigned ? TERM - 1 : TERM, vote: NONE, commit: 1 });
   const random = new SeededRandom(1);
-  // It asks first, or not, as the role needs it; then it is as careful as `options` say.
+  // Pre-vote is set as needed to reach the role. `options` is applied afterwards.
   const preVote = role === 'StatePreCandidate';
   const raft = new Raft({
     id: 1,
@@ -52,7 +52,7 @@ function nodeIn(role: Role, options: Options): Raft {
   });
   if (role === 'StateFollower') raft.becomeFollower(TERM, 3);
   else step(raft, newMessage('MsgHup', 1, 1));
-  hearItself(raft);
+  deliverOwnMessages(raft);
   if (role === 'StateLeader') step(raft, newMessage('MsgVoteResp', 2, 1, TERM));
   for (const id of [2, 3]) Object.assign(raft.tracker.get(id) ?? {}, { recentActive: false });
   Object.assign(raft.options, options);
@@ -62,18 +62,18 @@ function nodeIn(role: Role, options: Options): Raft {
   return raft;
 }
 
-/** The own disk's answers: the own vote counts once it is durable. */
-function hearItself(raft: Raft): void {
+/** Delivers the node's messages to itself, as after a write: its own vote counts only once it is durable. */
+function deliverOwnMessages(raft: Raft): void {
   for (const message of raft.messagesAfterAppend.splice(0)) if (message.to === 1) step(raft, message);
 }
 
-/** What the node says, and forgets that it did. */
+/** Removes and describes the node's outgoing messages. */
 function sent(raft: Raft): string[] {
   const all = [...raft.messages.splice(0), ...raft.messagesAfterAppend.splice(0)];
   return all.map(({ type, to, term, reject }) => `${type} to ${to} of ${term}${reject ? ' rejected' : ''}`);
 }
 
-/** All that a message could change. */
+/** Captures all state that a message could change. */
 function stateOf(raft: Raft): unknown {
   const { term, vote, role, lead, leadTransferee, electionElapsed, electionTimeout, log, tracker } = raft;
   return {
@@ -85,13 +85,13 @@ function stateOf(raft: Raft): unknown {
   };
 }
 
-/** A message of `type` from node 2 that would be good news in its own term. */
+/** Builds a message from node 2 that would change the node's state if its term were current. */
 function messageOf(type: MessageType, term: number, reject: boolean): Message {
   const message = newMessage(type, 2, 1, term);
   Object.assign(message, { index: LAST, logTerm: 2, reject, readRound: 1_000 });
-  // A refused vote may tell what is committed, which holds in every term.
-  const tells = type === 'MsgVoteResp' || type === 'MsgPreVoteResp';
-  if (!tells) message.commit = LAST;
+  // The commit index in a vote rejection is valid in any term, so it is left unset here.
+  const carriesCommit = type === 'MsgVoteResp' || type === 'MsgPreVoteResp';
+  if (!carriesCommit) message.commit = LAST;
   const entry = { term, index: LAST + 1, type: 'EntryNormal', data: Buffer.from('y') } as const;
   if (type === 'MsgApp' || type === 'MsgReadIndexResp') message.entries = [entry];
   const confState = confStateOf([2, 3]);
@@ -99,14 +99,14 @@ function messageOf(type: MessageType, term: number, reject: boolean): Message {
   return message;
 }
 
-/** What an old message is answered with: only what its sender would be stuck without. */
-function answerToOld(type: MessageType, { checkQuorum }: Options): string[] {
+/** The expected responses to a stale message: only those that its sender needs in order to make progress. */
+function responsesToStale(type: MessageType, { checkQuorum }: Options): string[] {
   if (type === 'MsgPreVote') return [`MsgPreVoteResp to 2 of ${TERM} rejected`];
-  const isOfLeader = type === 'MsgApp' || type === 'MsgHeartbeat';
-  return isOfLeader && checkQuorum ? [`MsgAppResp to 2 of ${TERM}`] : [];
+  const isFromLeader = type === 'MsgApp' || type === 'MsgHeartbeat';
+  return isFromLeader && checkQuorum ? [`MsgAppResp to 2 of ${TERM}`] : [];
 }
 
-const cases = [CAREFUL, PLAIN].flatMap((options) =>
+const cases = [GUARDED, PLAIN].flatMap((options) =>
   ROLES.flatMap((role) =>
     TYPES.flatMap((type) => [false, true].map((reject) => ({ options, role, type, reject }))),
   ),
@@ -121,7 +121,7 @@ describe('a message of an earlier term', () => {
         const before = stateOf(raft);
         step(raft, messageOf(type, term, reject));
         expect(stateOf(raft)).toEqual(before);
-        expect(sent(raft)).toEqual(answerToOld(type, options));
+        expect(sent(raft)).toEqual(responsesToStale(type, options));
       }
     },
   );
@@ -129,45 +129,45 @@ describe('a message of an earlier term', () => {
 
 describe('a message of a later term', () => {
   test.each(cases)(
-    'makes a follower, unless it only asks: $type (reject $reject) to $role with $options',
+    'makes the node a follower, except in a pre-vote or lease: $type (reject $reject) to $role with $options',
     ({ options, role, type, reject }) => {
       const raft = nodeIn(role, options);
       const before = stateOf(raft);
       step(raft, messageOf(type, TERM + 2, reject));
-      const hearsOfLeader = options.checkQuorum && (role === 'StateFollower' || role === 'StateLeader');
-      const isAnswer = type === 'MsgPreVoteResp' && !reject;
-      if (type === 'MsgPreVote' || isAnswer || (type === 'MsgVote' && hearsOfLeader)) {
-        if (!isAnswer || role !== 'StatePreCandidate') expect(stateOf(raft)).toEqual(before);
-        // The log of a leader has an entry more than the one that asks.
+      const isInLease = options.checkQuorum && (role === 'StateFollower' || role === 'StateLeader');
+      const isGrant = type === 'MsgPreVoteResp' && !reject;
+      if (type === 'MsgPreVote' || isGrant || (type === 'MsgVote' && isInLease)) {
+        if (!isGrant || role !== 'StatePreCandidate') expect(stateOf(raft)).toEqual(before);
+        // A leader's log is one entry longer than the requester's, so the leader rejects.
         const granted = role === 'StateLeader' ? `${TERM} rejected` : `${TERM + 2}`;
-        const answer = type === 'MsgPreVote' && !hearsOfLeader ? [`MsgPreVoteResp to 2 of ${granted}`] : [];
-        if (!isAnswer) expect(sent(raft)).toEqual(answer);
+        const response = type === 'MsgPreVote' && !isInLease ? [`MsgPreVoteResp to 2 of ${granted}`] : [];
+        if (!isGrant) expect(sent(raft)).toEqual(response);
         return;
       }
       if (type === 'MsgTimeoutNow') {
-        // Only the leader of that term may say so, and it does.
+        // Only the leader of that term sends MsgTimeoutNow, so the node starts an election.
         expect([raft.term, raft.role]).toEqual([TERM + 3, 'StateCandidate']);
         return;
       }
-      const isOfLeader = type === 'MsgApp' || type === 'MsgHeartbeat' || type === 'MsgSnap';
-      expect([raft.term, raft.role, raft.lead]).toEqual([TERM + 2, 'StateFollower', isOfLeader ? 2 : NONE]);
+      const isFromLeader = type === 'MsgApp' || type === 'MsgHeartbeat' || type === 'MsgSnap';
+      expect([raft.term, raft.role, raft.lead]).toEqual([TERM + 2, 'StateFollower', isFromLeader ? 2 : NONE]);
     },
   );
 });
 
-describe('an answer to what was not asked', () => {
-  /** Granted, in the term of the node, or in the one that a pre-vote names. */
-  const answers = [
+describe('an unsolicited response', () => {
+  /** Positive responses that carry the node's term or, for a pre-vote, the next term. */
+  const responses = [
     { type: 'MsgVoteResp', term: TERM, by: ['StateFollower', 'StatePreCandidate', 'StateLeader'] },
     { type: 'MsgPreVoteResp', term: TERM, by: ROLES },
     { type: 'MsgPreVoteResp', term: TERM + 1, by: ['StateFollower', 'StateCandidate', 'StateLeader'] },
     { type: 'MsgAppResp', term: TERM, by: ['StateFollower', 'StatePreCandidate', 'StateCandidate'] },
     { type: 'MsgHeartbeatResp', term: TERM, by: ['StateFollower', 'StatePreCandidate', 'StateCandidate'] },
   ] as const;
-  test.each(answers.flatMap(({ type, term, by }) => by.map((role) => ({ type, term, role }))))(
+  test.each(responses.flatMap(({ type, term, by }) => by.map((role) => ({ type, term, role }))))(
     'changes nothing: $type of term $term to $role',
     ({ type, term, role }) => {
-      for (const options of [CAREFUL, PLAIN]) {
+      for (const options of [GUARDED, PLAIN]) {
         const raft = nodeIn(role, options);
         const before = stateOf(raft);
         step(raft, messageOf(type, term, false));
@@ -179,9 +179,12 @@ describe('an answer to what was not asked', () => {
   test.each([
     { type: 'MsgVoteResp', role: 'StateCandidate', term: TERM, becomes: 'StateLeader' },
     { type: 'MsgPreVoteResp', role: 'StatePreCandidate', term: TERM + 1, becomes: 'StateCandidate' },
-  ] as const)('is told from $type, which makes $role $becomes', ({ type, role, term, becomes }) => {
-    const raft = nodeIn(role, CAREFUL);
-    step(raft, newMessage(type, 2, 1, term));
-    expect(raft.role).toBe(becomes);
-  });
+  ] as const)(
+    'differs from a solicited $type, which turns $role into $becomes',
+    ({ type, role, term, becomes }) => {
+      const raft = nodeIn(role, GUARDED);
+      step(raft, newMessage(type, 2, 1, term));
+      expect(raft.role).toBe(becomes);
+    },
+  );
 });

@@ -1,12 +1,12 @@
 /**
- * What "In Search of an Understandable Consensus Algorithm" (Ongaro and Ousterhout, extended version) says,
- * section by section. What is only in Ongaro's thesis is in thesis.spec.ts.
+ * Tests the claims of "In Search of an Understandable Consensus Algorithm" (Ongaro and Ousterhout, extended
+ * version), section by section. thesis.spec.ts covers the additions in Ongaro's thesis.
  */
 import { describe, expect, test } from 'vitest';
 import { Cluster } from '../cluster/cluster.ts';
 import { newMessage, type Message, type MessageType, type Role } from './message.ts';
 
-/** A cluster of three in which node 1 has come to `role` in term 1, and everything is quiet. */
+/** Returns an idle three-node cluster in which node 1 has `role`. */
 function clusterWith(role: Role): Cluster {
   const cluster = new Cluster({ preVote: role === 'StatePreCandidate' });
   if (role === 'StateLeader') cluster.elect(1);
@@ -16,11 +16,11 @@ function clusterWith(role: Role): Cluster {
 }
 
 const ROLES: readonly Role[] = ['StateFollower', 'StatePreCandidate', 'StateCandidate', 'StateLeader'];
-const heard = (cluster: Cluster, type: MessageType): string[] =>
+const delivered = (cluster: Cluster, type: MessageType): string[] =>
   cluster.trace.splice(0).filter((line) => line.includes(` ${type} `));
 
 describe('§5.1 terms', () => {
-  test.each(ROLES)('%s that hears of a higher term takes it over and follows', (role) => {
+  test.each(ROLES)('%s that sees a higher term adopts it and becomes a follower', (role) => {
     const cluster = clusterWith(role);
     cluster.node(1).step(newMessage('MsgApp', 2, 1, 7));
     expect(cluster.node(1).status()).toMatchObject({
@@ -29,7 +29,7 @@ describe('§5.1 terms', () => {
     });
   });
 
-  test.each(ROLES)('%s takes nothing from a message of an old term', (role) => {
+  test.each(ROLES)('%s ignores a message from an earlier term', (role) => {
     const cluster = clusterWith(role);
     cluster.node(1).step(newMessage('MsgHeartbeat', 3, 1, 9));
     const [log, state] = [cluster.work(1).member(1).log, cluster.node(1).status()];
@@ -44,14 +44,14 @@ describe('§5.1 terms', () => {
 });
 
 describe('§5.2 leader election', () => {
-  test('a node begins as a follower, and stays one while it hears of a leader', () => {
+  test('a node starts as a follower and remains a follower while it receives heartbeats', () => {
     const cluster = new Cluster();
     expect(cluster.node(2).softState.role).toBe('StateFollower');
     cluster.elect(1).pass(200);
     expect(cluster.node(2).status().softState).toEqual({ lead: 1, role: 'StateFollower' });
   });
 
-  test('a follower that hears nothing for an election timeout votes for itself and asks all others', () => {
+  test('after an election timeout a follower votes for itself and requests votes from all peers', () => {
     const cluster = new Cluster({ start: 5 });
     cluster.node(1).setElectionTimeout(10);
     cluster.tick(9, 1).work(1);
@@ -69,13 +69,13 @@ describe('§5.2 leader election', () => {
     { size: 3, others: 1, role: 'StateLeader' },
     { size: 5, others: 1, role: 'StateCandidate' },
     { size: 5, others: 2, role: 'StateLeader' },
-  ])('with $others votes of others in a group of $size it is $role', ({ size, others, role }) => {
+  ])('with $others peer votes in a group of $size, a candidate ends as $role', ({ size, others, role }) => {
     const cluster = new Cluster({ start: size });
     for (let id = others + 2; id <= size; id++) cluster.crash(id);
     expect(cluster.elect(1).node(1).softState.role).toBe(role);
   });
 
-  test('a candidate that most have refused is a follower without a leader again', () => {
+  test('a candidate rejected by a majority becomes a follower without a leader', () => {
     const cluster = new Cluster({ logs: [[], [1], [1]] });
     cluster.elect(1);
     expect(cluster.node(1).softState).toEqual({ role: 'StateFollower', lead: 0 });
@@ -83,19 +83,19 @@ describe('§5.2 leader election', () => {
 
   test('a node votes once per term, first come first served, also after a restart', () => {
     const cluster = new Cluster();
-    const ask = (from: number): Message[] => {
+    const requestVote = (from: number): Message[] => {
       cluster.node(3).step(requestFor(from));
       cluster.work(3);
       return cluster.network.splice(0);
     };
-    expect(ask(1)).toMatchObject([{ to: 1, reject: false }]);
-    expect(ask(2)).toMatchObject([{ to: 2, reject: true }]);
+    expect(requestVote(1)).toMatchObject([{ to: 1, reject: false }]);
+    expect(requestVote(2)).toMatchObject([{ to: 2, reject: true }]);
     cluster.restart(3);
-    expect(ask(2)).toMatchObject([{ to: 2, reject: true }]);
-    expect(ask(1)).toMatchObject([{ to: 1, reject: false }]);
+    expect(requestVote(2)).toMatchObject([{ to: 2, reject: true }]);
+    expect(requestVote(1)).toMatchObject([{ to: 1, reject: false }]);
   });
 
-  test('a node that follows the leader of a term votes for no other in it, though it has not voted', () => {
+  test('a node that knows the leader of a term rejects other candidates, even if it has not voted', () => {
     const cluster = new Cluster();
     cluster.node(3).step(newMessage('MsgHeartbeat', 1, 3, 1));
     cluster.node(3).step(requestFor(2));
@@ -103,7 +103,7 @@ describe('§5.2 leader election', () => {
     expect(cluster.network.at(-1)).toMatchObject({ type: 'MsgVoteResp', to: 2, term: 1, reject: true });
   });
 
-  test('a candidate that hears of the leader of its term follows it', () => {
+  test('a candidate that receives a message from the leader of its term becomes a follower', () => {
     const cluster = clusterWith('StateCandidate');
     cluster.elect(2).elect(3);
     expect(cluster.node(1).softState).toEqual({ role: 'StateFollower', lead: 3 });
@@ -116,7 +116,7 @@ describe('§5.2 leader election', () => {
     expect(cluster.node(1).term).toBeGreaterThan(1);
   });
 
-  test('election timeouts are drawn anew from [10, 20), so that split votes are rare', () => {
+  test('each election timeout is drawn at random from [10, 20), so that split votes are rare', () => {
     const cluster = new Cluster().crash(2, 3);
     const timeouts = Array.from({ length: 200 }, () => {
       const { term } = cluster.node(1);
@@ -129,13 +129,13 @@ describe('§5.2 leader election', () => {
     ]);
   });
 
-  test('a leader sends heartbeats to all at its interval', () => {
+  test('a leader sends heartbeats to all peers at the heartbeat interval', () => {
     const cluster = new Cluster({ heartbeatTicks: 3 }).elect(1);
     cluster.trace.length = 0;
     cluster.pass(2);
-    expect(heard(cluster, 'MsgHeartbeat')).toEqual([]);
+    expect(delivered(cluster, 'MsgHeartbeat')).toEqual([]);
     cluster.pass(1);
-    expect(heard(cluster, 'MsgHeartbeat')).toHaveLength(2);
+    expect(delivered(cluster, 'MsgHeartbeat')).toHaveLength(2);
   });
 });
 
@@ -155,20 +155,20 @@ describe('§5.3 log replication', () => {
     expect(cluster.member(1).state).toEqual(['a']);
   });
 
-  test('followers apply what is committed, in the order of the log, once the leader tells them', () => {
+  test('followers apply committed entries in log order', () => {
     const cluster = new Cluster().elect(1);
     for (const data of ['a', 'b', 'c']) cluster.propose(1, data);
     cluster.settle();
     expect(cluster.members.map(({ state }) => state.join())).toEqual(['a,b,c', 'a,b,c', 'a,b,c']);
   });
 
-  test('what is committed commits everything before it, of other leaders too', () => {
+  test('committing an entry commits all preceding entries, including those of earlier leaders', () => {
     const cluster = new Cluster({ logs: [[1, 2], [1], []] }).elect(1);
     expect(cluster.node(1).committed).toBe(4);
     expect(cluster.member(3).state).toEqual(['of term 1', 'of term 2']);
   });
 
-  test('a follower refuses what does not follow on its log, and says where they may agree', () => {
+  test('a follower rejects an append that does not match its log, and returns a hint', () => {
     const cluster = new Cluster({ logs: [[], [1, 1]] });
     const append = newMessage('MsgApp', 1, 2, 3);
     append.index = 6;
@@ -179,7 +179,7 @@ describe('§5.3 log replication', () => {
     expect(cluster.member(2).log).toHaveLength(2);
   });
 
-  // Figure 7, without the entry at index 1, which is the start of the group here.
+  // Figure 7, without the entry at index 1, which is the bootstrap snapshot here.
   const leaderLog = [1, 1, 4, 4, 5, 5, 6, 6, 6];
   test.each([
     ['a', [1, 1, 4, 4, 5, 5, 6, 6]],
@@ -188,14 +188,14 @@ describe('§5.3 log replication', () => {
     ['d', [1, 1, 4, 4, 5, 5, 6, 6, 6, 7, 7]],
     ['e', [1, 1, 4, 4, 4, 4]],
     ['f', [1, 1, 2, 2, 2, 3, 3, 3, 3, 3]],
-  ])('a leader brings follower (%s) of figure 7 to its own log', (_, log) => {
+  ])('a leader repairs the log of follower (%s) of figure 7', (_, log) => {
     const cluster = new Cluster({ logs: [leaderLog, log, leaderLog] });
     cluster.node(1).step(newMessage('MsgHeartbeat', 2, 1, 7));
     expect(cluster.elect(1).node(1).status().hardState).toEqual({ term: 8, vote: 1, commit: 11 });
     expect(cluster.member(2).log).toEqual(cluster.member(1).log);
   });
 
-  test('a leader sends again what a follower did not get, until it has it', () => {
+  test('a leader resends missed entries until the follower has them', () => {
     const cluster = new Cluster().elect(1).crash(3);
     cluster.propose(1, 'a');
     cluster.pass(30);
@@ -203,7 +203,7 @@ describe('§5.3 log replication', () => {
     expect(cluster.member(3).state).toEqual(['a']);
   });
 
-  test('a leader never changes what is in its own log', () => {
+  test('a leader never overwrites entries in its own log', () => {
     const cluster = new Cluster({ logs: [[1, 2, 2], [1], [1]] });
     const before = cluster.member(1).log;
     cluster.elect(1);
@@ -225,7 +225,7 @@ describe('§5.4.1 election restriction', () => {
     expect(cluster.elect(1).node(1).isLeader).toBe(vote);
   });
 
-  test('who lacks a committed entry is not elected by any majority', () => {
+  test('a node that lacks a committed entry cannot be elected', () => {
     const cluster = new Cluster({ start: 5 }).elect(1).isolate(5);
     cluster.propose(1, 'a');
     cluster.settle().crash(1).heal().elect(5);
@@ -235,7 +235,9 @@ describe('§5.4.1 election restriction', () => {
 });
 
 describe('§5.4.2 committing entries of previous terms', () => {
-  /** Figure 8 with three servers: node 1 leads in term 4 and has an entry of term 2, node 3 one of term 3. */
+  /**
+   * Figure 8 with three nodes: node 1 campaigns in term 4 with an entry of term 2; node 3 has one of term 3.
+   */
   function figure8(): Cluster {
     const cluster = new Cluster({ logs: [[1, 2], [1], [1, 3]], messageBytesMax: 1 });
     cluster.node(1).step(newMessage('MsgHeartbeat', 3, 1, 3));
@@ -255,7 +257,7 @@ describe('§5.4.2 committing entries of previous terms', () => {
     expect(cluster.member(2).state).toEqual(['of term 1', 'of term 3']);
   });
 
-  test('it is committed with the first entry of the own term, and then no node without it can lead', () => {
+  test('an old entry commits with an entry of the current term, and then no node without it can lead', () => {
     const cluster = figure8().settle();
     expect(cluster.node(1).committed).toBe(4);
     cluster.crash(1).restart(3).elect(3).elect(3);
@@ -264,7 +266,7 @@ describe('§5.4.2 committing entries of previous terms', () => {
 });
 
 describe('§5.5 crashes of followers and candidates', () => {
-  test('requests may come twice: nothing changes by the second one', () => {
+  test('duplicate requests are idempotent', () => {
     const cluster = new Cluster().elect(1);
     cluster.propose(1, 'a');
     cluster.propose(1, 'b');
@@ -279,7 +281,7 @@ describe('§5.5 crashes of followers and candidates', () => {
 });
 
 describe('§5.6 timing and availability', () => {
-  test('while messages take less than an election timeout, the term stays', () => {
+  test('the term is stable while message latency is below the election timeout', () => {
     const cluster = new Cluster({ start: 5 }).elect(1);
     for (let i = 0; i < 200; i++) {
       cluster.tick(8).settle();
@@ -288,7 +290,7 @@ describe('§5.6 timing and availability', () => {
     expect(cluster.settle().members.map(({ node }) => node.term)).toEqual([1, 1, 1, 1, 1]);
   });
 
-  test('while a majority is up, a new leader is there soon after one is lost', () => {
+  test('a new leader is elected soon after a leader fails, as long as a majority is up', () => {
     const cluster = new Cluster({ start: 5 }).elect(1).crash(1, 2).pass(60);
     expect(cluster.leader).toBeGreaterThan(2);
   });

@@ -12,7 +12,7 @@ function replicating(match: number, next: number): Progress {
   return progress;
 }
 
-test('a probe goes out one at a time', () => {
+test('probing sends one message at a time', () => {
   const progress = new Progress(5, false, LIMITS);
   progress.sentEntries(2, 0);
   expect([progress.isPaused, progress.next]).toEqual([true, 5]);
@@ -20,7 +20,7 @@ test('a probe goes out one at a time', () => {
   expect([progress.isPaused, progress.next]).toEqual([false, 7]);
 });
 
-test('a stream goes on without answers until its window is full', () => {
+test('replication continues without responses until the window is full', () => {
   const progress = replicating(4, 5);
   for (const next of [7, 9, 11]) {
     expect(progress.isPaused).toBe(false);
@@ -33,7 +33,7 @@ test('a stream goes on without answers until its window is full', () => {
   expect(progress.isPaused).toBe(false);
 });
 
-test('nothing is sent while a snapshot is on its way; after it the log goes on from there', () => {
+test('nothing is sent while a snapshot is in flight, and replication resumes after its index', () => {
   const progress = new Progress(5, false, LIMITS);
   progress.becomeSnapshot(20);
   expect([progress.isPaused, progress.next]).toEqual([true, 21]);
@@ -41,7 +41,7 @@ test('nothing is sent while a snapshot is on its way; after it the log goes on f
   expect([progress.isPaused, progress.next, progress.pendingSnapshot]).toEqual([false, 21, 0]);
 });
 
-test('a snapshot that failed is forgotten: the log goes on from what is known', () => {
+test('after a failed snapshot, probing resumes from the match index', () => {
   const progress = new Progress(5, false, LIMITS);
   progress.acknowledged(3);
   progress.becomeSnapshot(20);
@@ -52,40 +52,46 @@ test('a snapshot that failed is forgotten: the log goes on from what is known', 
 
 test.each([
   {
-    title: 'of what is acknowledged already',
+    title: 'of an acknowledged index',
     match: 5,
     next: 9,
     rejected: 5,
     hint: 2,
-    taken: false,
+    accepted: false,
     after: 9,
   },
-  { title: 'of what is on its way', match: 5, next: 9, rejected: 8, hint: 2, taken: true, after: 6 },
-])('while streaming, a refusal $title is taken: $taken', ({ match, next, rejected, hint, taken, after }) => {
-  const progress = replicating(match, next);
-  expect(progress.rejected(rejected, hint)).toBe(taken);
-  expect(progress.next).toBe(after);
-});
+  { title: 'of an in-flight index', match: 5, next: 9, rejected: 8, hint: 2, accepted: true, after: 6 },
+])(
+  'while replicating, a rejection $title is accepted: $accepted',
+  ({ match, next, rejected, hint, accepted, after }) => {
+    const progress = replicating(match, next);
+    expect(progress.rejected(rejected, hint)).toBe(accepted);
+    expect(progress.next).toBe(after);
+  },
+);
 
 test.each([
-  { title: 'of another message', next: 9, rejected: 7, hint: 3, taken: false, after: 9 },
-  { title: 'of the last one, with a hint', next: 9, rejected: 8, hint: 3, taken: true, after: 4 },
+  { title: 'of another message', next: 9, rejected: 7, hint: 3, accepted: false, after: 9 },
+  { title: 'of the last probe, with a hint', next: 9, rejected: 8, hint: 3, accepted: true, after: 4 },
   {
-    title: 'of the last one, without a hint below it',
+    title: 'of the last probe, without a hint below it',
     next: 9,
     rejected: 8,
     hint: 20,
-    taken: true,
+    accepted: true,
     after: 8,
   },
-  { title: 'of the very first one', next: 1, rejected: 0, hint: 0, taken: true, after: 1 },
-])('while probing, a refusal $title is taken: $taken', ({ next, rejected, hint, taken, after }) => {
-  const progress = new Progress(next, false, LIMITS);
-  expect(progress.rejected(rejected, hint)).toBe(taken);
-  expect(progress.next).toBe(after);
-});
+  { title: 'of index 0', next: 1, rejected: 0, hint: 0, accepted: true, after: 1 },
+])(
+  'while probing, a rejection $title is accepted: $accepted',
+  ({ next, rejected, hint, accepted, after }) => {
+    const progress = new Progress(next, false, LIMITS);
+    expect(progress.rejected(rejected, hint)).toBe(accepted);
+    expect(progress.next).toBe(after);
+  },
+);
 
-test('match never goes back and stays below next, whatever comes in whatever order', () => {
+test('match never decreases and stays below next, for any sequence of events', () => {
   const eventArb = fc.tuple(
     fc.constantFrom('ack', 'reject', 'send', 'probe', 'replicate', 'snapshot'),
     fc.nat({ max: 20 }),
@@ -96,7 +102,7 @@ test('match never goes back and stays below next, whatever comes in whatever ord
       const progress = new Progress(1, false, LIMITS);
       for (const [event, a, b] of events) {
         const { match } = progress;
-        // An acknowledgement of what was never sent does not happen.
+        // A follower cannot acknowledge entries that were never sent.
         if (event === 'ack') progress.acknowledged(Math.min(a, progress.next - 1));
         if (event === 'reject') progress.rejected(a, b);
         if (event === 'send' && !progress.isPaused) progress.sentEntries(a % 4, b);
@@ -110,7 +116,7 @@ test('match never goes back and stays below next, whatever comes in whatever ord
   );
 });
 
-test('a commit index is told when that can move the follower, and not twice', () => {
+test('a commit index is sent only if it can advance the follower, and only once', () => {
   const progress = replicating(5, 8);
   expect(progress.canBumpCommit(6)).toBe(true);
   progress.sentCommit(6);
@@ -123,7 +129,7 @@ test('a commit index is told when that can move the follower, and not twice', ()
   expect(progress.canBumpCommit(7)).toBe(true);
 });
 
-test('a commit index that may have been lost with its message is told again', () => {
+test('a commit index is resent if its message may have been lost', () => {
   const progress = replicating(5, 8);
   progress.sentCommit(7);
   progress.becomeProbe();

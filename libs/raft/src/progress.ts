@@ -1,26 +1,27 @@
 /**
- * A follower as its leader sees it.
+ * The leader's view of one follower's replication progress.
  *
- * 1. `match < next`: what lies between is on its way.
- * 2. `sentCommit` never claims more than the follower can know: at most what was sent, lowered with `next`.
- * 3. `probe` sends one message and waits for an answer or the next heartbeat; `replicate` streams within the
- *    window; `snapshot` sends nothing until the follower has it.
+ * 1. `match < next`. The entries between them are in flight.
+ * 2. `sentCommit` never exceeds the commit index that was sent, and is lowered together with `next`.
+ * 3. `StateProbe` sends one message and waits for a response or the next heartbeat. `StateReplicate`
+ *    pipelines messages within the in-flight window. `StateSnapshot` sends nothing until the snapshot
+ *    transfer ends.
  */
 import { Inflights, type InflightLimits } from './inflights.ts';
 
 export type ProgressState = 'StateProbe' | 'StateReplicate' | 'StateSnapshot';
 
 export class Progress {
-  /** Last index at which the follower's log is known to agree. */
+  /** Highest index at which the follower's log is known to match the leader's. */
   match = 0;
   /** Next index to send. */
   next: number;
   state: ProgressState = 'StateProbe';
-  /** Index of the snapshot that the follower was sent, in `StateSnapshot`. */
+  /** In `StateSnapshot`, the index of the snapshot that was sent. */
   pendingSnapshot = 0;
-  /** Heard of since the last check of the quorum. */
+  /** Whether the follower has responded since the last quorum check. */
   recentActive = false;
-  /** No append until an answer or a heartbeat's answer comes. */
+  /** Suspends appends until the next append response or heartbeat response. */
   paused = false;
   isLearner: boolean;
   readonly inflights: Inflights;
@@ -33,7 +34,7 @@ export class Progress {
   }
 
   becomeProbe(): void {
-    // A snapshot that was reported as received is where to go on, if nothing better is known.
+    // After a successful snapshot transfer, resume from the snapshot unless `match` is higher.
     const next = Math.max(this.match, this.state === 'StateSnapshot' ? this.pendingSnapshot : 0) + 1;
     this.#enter('StateProbe');
     this.next = next;
@@ -52,21 +53,21 @@ export class Progress {
     this.#sentCommit = index;
   }
 
-  /** Notes an append message of `entries` entries with `bytes` of data from `next` on. */
+  /** Records a sent append message that starts at `next` and has `entries` entries with `bytes` of data. */
   sentEntries(entries: number, bytes: number): void {
     if (this.state === 'StateReplicate') {
       if (entries > 0) {
         this.next += entries;
         this.inflights.add(this.next - 1, bytes);
       }
-      // A message that fills the window, or an empty one into a full window, is a probe: wait for an answer.
+      // Once the window is full, the last message, even an empty one, acts as a probe: wait for a response.
       this.paused = this.inflights.full;
     } else if (entries > 0) {
       this.paused = true;
     }
   }
 
-  /** True when telling `commit` now could move the follower's commit index. */
+  /** Returns true if sending `commit` now could advance the follower's commit index. */
   canBumpCommit(commit: number): boolean {
     return commit > this.#sentCommit && this.#sentCommit < this.next - 1;
   }
@@ -75,7 +76,7 @@ export class Progress {
     this.#sentCommit = commit;
   }
 
-  /** The follower has everything up to `index`. False when it was known already. */
+  /** Records that the follower has all entries up to `index`. Returns false if that was already known. */
   acknowledged(index: number): boolean {
     if (index <= this.match) return false;
     this.match = index;
@@ -85,15 +86,15 @@ export class Progress {
   }
 
   /**
-   * The follower refused the message after `rejected` and may agree at `hint`. False when the refusal is
-   * stale: late or duplicated answers must not move `next` back (or `match`, ever).
+   * Handles the rejection of an append whose previous index was `rejected`. The logs may match at `hint`.
+   * Returns false for a stale rejection: a delayed or duplicate response must not move `next` back.
    */
   rejected(rejected: number, hint: number): boolean {
     if (this.state === 'StateReplicate') {
       if (rejected <= this.match) return false;
       this.next = this.match + 1;
     } else {
-      // Probes go one at a time, so a refusal of anything but the last one is late.
+      // Probes are sent one at a time, so a rejection of any message but the last probe is stale.
       if (this.next - 1 !== rejected) return false;
       this.next = Math.max(Math.min(rejected, hint + 1), this.match + 1);
       this.paused = false;

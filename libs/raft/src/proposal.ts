@@ -1,4 +1,4 @@
-/** What a leader takes into its log. */
+/** Validates proposals and appends them to the leader's log. */
 import { Fault } from '@ringwatch/kernel';
 import { asV2, decodeConfChange, type ConfChange, type ConfChangeV2 } from './conf-change.ts';
 import { changeMembership, isJoint } from './membership.ts';
@@ -6,20 +6,20 @@ import { NO_DATA, NONE, type Entry } from './message.ts';
 import type { Raft, StepOutcome } from './raft.ts';
 import { broadcastAppend } from './replication.ts';
 
-/** An entry that has no place in the log yet. */
+/** An entry that has no term or index yet. */
 export type Proposal = Pick<Entry, 'type' | 'data'>;
 
 const REFUSED: Proposal = { type: 'EntryNormal', data: NO_DATA };
 
 /**
- * Appends `proposals` and sends them out. Dropped while leadership is being handed over, after this node was
- * removed, and when too much waits to be committed.
+ * Appends `proposals` and replicates them. They are dropped during a leadership transfer, after this node was
+ * removed from the group, or if they would exceed `uncommittedBytesMax`.
  */
 export function propose(raft: Raft, proposals: readonly Proposal[]): StepOutcome {
   if (raft.tracker.get(raft.id) === undefined || raft.leadTransferee !== NONE) return 'dropped';
   const { pendingConfIndex } = raft;
   const plain = proposals.every(({ type }) => type === 'EntryNormal');
-  if (!raft.appendOwn(plain ? proposals : checked(raft, proposals))) {
+  if (!raft.appendOwn(plain ? proposals : validateProposals(raft, proposals))) {
     raft.pendingConfIndex = pendingConfIndex;
     return 'dropped';
   }
@@ -28,10 +28,10 @@ export function propose(raft: Raft, proposals: readonly Proposal[]): StepOutcome
 }
 
 /**
- * Why a change may not be made: another one is `pending`, or the fault that it would meet when applied. One
- * at a time may be unapplied, or two of them could have majorities that do not meet; a joint configuration
- * must be left before it is changed; and what could not be applied must not be written, or every node would
- * stumble over it.
+ * Returns the reason why a change is not allowed now, or undefined if it is allowed.
+ * - `pending`: another change is unapplied, or a joint configuration has not been left. Two concurrent
+ *   changes could produce quorums that do not intersect.
+ * - A fault: applying the change would fail. It must not be appended, or it would fail on every node.
  */
 export function changeRefusal(raft: Raft, change: ConfChange | ConfChangeV2): 'pending' | Fault | undefined {
   if (raft.options.disableConfChangeValidation) return undefined;
@@ -39,7 +39,11 @@ export function changeRefusal(raft: Raft, change: ConfChange | ConfChangeV2): 'p
   const { confState } = raft.tracker;
   const leaves = asV2(change).changes.length === 0;
   if (isJoint(confState) && !leaves) return 'pending';
-  if (!isJoint(confState) && leaves) return new Fault('failed_precondition', 'there is nothing to change');
+  if (!isJoint(confState) && leaves)
+    return new Fault(
+      'failed_precondition',
+      'the membership change is empty, and there is no joint configuration to leave',
+    );
   try {
     changeMembership(confState, change);
     return undefined;
@@ -49,8 +53,8 @@ export function changeRefusal(raft: Raft, change: ConfChange | ConfChangeV2): 'p
   }
 }
 
-/** The entries to append: what was proposed, with an empty one in place of a change that is refused. */
-function checked(raft: Raft, proposals: readonly Proposal[]): Proposal[] {
+/** Returns the proposals, with each rejected membership change replaced by an empty entry. */
+function validateProposals(raft: Raft, proposals: readonly Proposal[]): Proposal[] {
   const from = raft.log.lastIndex + 1;
   return proposals.map((proposal, i) => {
     if (proposal.type === 'EntryNormal') return proposal;

@@ -15,14 +15,14 @@ const votesArb = fc
       new Map([...votes.entries()].filter((pair): pair is [number, boolean] => pair[1] !== undefined)),
   );
 
-/** The definition: the highest index that more than half of the voters have. */
+/** Reference implementation: the highest index that more than half of the voters have acknowledged. */
 function byCounting(voters: readonly NodeId[], indexOf: (id: NodeId) => number): number {
   if (voters.length === 0) return Infinity;
   const has = (index: number): number => voters.filter((id) => indexOf(id) >= index).length;
   return Math.max(...voters.map(indexOf).filter((index) => has(index) * 2 > voters.length));
 }
 
-/** The definition: try all ways in which the missing votes may still come. */
+/** Reference implementation: tries both outcomes of the missing votes. */
 function byTrying({ voters, votersOutgoing }: Electorate, votes: ReadonlyMap<NodeId, boolean>): string {
   const wins = (missing: boolean): boolean =>
     [voters, votersOutgoing].every((half) => {
@@ -32,7 +32,7 @@ function byTrying({ voters, votersOutgoing }: Electorate, votes: ReadonlyMap<Nod
   return wins(false) ? 'VoteWon' : wins(true) ? 'VotePending' : 'VoteLost';
 }
 
-test('the index of a majority is the one that counting gives', () => {
+test('majorityIndex matches the reference implementation', () => {
   fc.assert(
     fc.property(idsArb, ackedArb, (voters, acked) => {
       expect(majorityIndex(voters, acked)).toBe(byCounting(voters, (id) => acked.ackedIndex(id) ?? 0));
@@ -40,7 +40,7 @@ test('the index of a majority is the one that counting gives', () => {
   );
 });
 
-test('two majorities commit what both have; the order of the halves, and of the ids, does not matter', () => {
+test('a joint quorum commits the lower of its two indexes, regardless of the order of halves and ids', () => {
   fc.assert(
     fc.property(electorateArb, ackedArb, ({ voters, votersOutgoing }, acked) => {
       const index = committedIndex({ voters, votersOutgoing }, acked);
@@ -51,7 +51,7 @@ test('two majorities commit what both have; the order of the halves, and of the 
   );
 });
 
-test('an index only rises when a member has more', () => {
+test('the quorum index never decreases when a member acknowledges more', () => {
   fc.assert(
     fc.property(idsArb, ackedArb, fc.nat({ max: 30 }), (voters, acked, lucky) => {
       const more = { ackedIndex: (id: NodeId) => (acked.ackedIndex(id) ?? 0) + (id === lucky ? 3 : 0) };
@@ -60,7 +60,7 @@ test('an index only rises when a member has more', () => {
   );
 });
 
-test('a vote is won, lost or open as trying all missing votes tells', () => {
+test('voteResult matches the reference implementation', () => {
   fc.assert(
     fc.property(electorateArb, votesArb, (electorate, votes) => {
       const { voters, votersOutgoing } = electorate;

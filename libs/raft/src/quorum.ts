@@ -1,45 +1,45 @@
 /**
- * What a majority says (Raft §5.2, §5.4) and what two majorities say together in a joint configuration (§6).
- * An empty half of a joint configuration agrees with everything.
+ * Commit index and vote result of a majority quorum (Raft §5.2, §5.4) or a joint quorum (§6). An empty half
+ * of a joint configuration imposes no constraint.
  */
 import type { NodeId } from './message.ts';
 
-/** Outcome of a vote so far; `pending` while the missing votes can still decide it. */
+/** Outcome of a vote. `VotePending` means that the missing votes can still decide it. */
 export type VoteResult = 'VotePending' | 'VoteLost' | 'VoteWon';
 
-/** The voters that decide: one majority, or two while a change is under way. */
+/** The voters of a configuration. `votersOutgoing` is empty unless the configuration is joint. */
 export interface Electorate {
   readonly voters: readonly NodeId[];
   readonly votersOutgoing: readonly NodeId[];
 }
 
-/** Last index that a voter is known to have; undefined when nothing is known of it. */
+/** Returns the last index that a voter has acknowledged, or undefined if it is unknown. */
 export interface AckedIndexer {
   ackedIndex(id: NodeId): number | undefined;
 }
 
 const INSERTION_SORTED_MAX = 16;
-/** Where small groups are sorted; what lies behind the group is of earlier calls. */
+/** Reusable sort buffer for small groups. Elements beyond the group size are left over from earlier calls. */
 const scratch = new Float64Array(INSERTION_SORTED_MAX);
 
-/** Highest index that a majority of `voters` has; Infinity without voters. */
+/** Returns the highest index acknowledged by a majority of `voters`, or Infinity if there are no voters. */
 export function majorityIndex(voters: readonly NodeId[], acked: AckedIndexer): number {
   const count = voters.length;
   if (count === 0) return Infinity;
   const indexes = count > INSERTION_SORTED_MAX ? new Float64Array(count) : scratch;
   for (let i = 0; i < count; i++) indexes[i] = acked.ackedIndex(voters[i] as NodeId) ?? 0;
-  ascend(indexes, count);
+  sortAscending(indexes, count);
   return indexes[count - ((count >> 1) + 1)] as number;
 }
 
-/** Highest index that both majorities have. */
+/** Returns the highest index acknowledged by a majority of both halves. */
 export function committedIndex({ voters, votersOutgoing }: Electorate, acked: AckedIndexer): number {
   const incoming = majorityIndex(voters, acked);
   if (votersOutgoing.length === 0) return incoming;
   return Math.min(incoming, majorityIndex(votersOutgoing, acked));
 }
 
-/** Result of one majority's vote; a voter that is missing in `votes` has not voted. */
+/** Returns the result of a simple majority vote. A voter that is absent from `votes` has not voted. */
 export function majorityVote(voters: readonly NodeId[], votes: ReadonlyMap<NodeId, boolean>): VoteResult {
   if (voters.length === 0) return 'VoteWon';
   let granted = 0;
@@ -54,7 +54,7 @@ export function majorityVote(voters: readonly NodeId[], votes: ReadonlyMap<NodeI
   return granted + missing >= needed ? 'VotePending' : 'VoteLost';
 }
 
-/** Result of a vote that needs both majorities: lost as soon as one is lost. */
+/** Returns the result of a joint vote, which is lost as soon as either half is lost. */
 export function voteResult(
   { voters, votersOutgoing }: Electorate,
   votes: ReadonlyMap<NodeId, boolean>,
@@ -65,8 +65,8 @@ export function voteResult(
   return incoming === 'VoteLost' || outgoing === 'VoteLost' ? 'VoteLost' : 'VotePending';
 }
 
-/** Sorts the first `count` in place; groups are small, and for those insertion beats a call of `sort`. */
-function ascend(values: Float64Array, count: number): void {
+/** Sorts the first `count` values in place. For small groups insertion sort is faster than `sort`. */
+function sortAscending(values: Float64Array, count: number): void {
   if (count > INSERTION_SORTED_MAX) {
     values.sort();
     return;

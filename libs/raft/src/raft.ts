@@ -1,14 +1,12 @@
 /**
- * One node of a group: the state of figure 2 of the Raft paper, and how it moves between the roles. What a
- * role does with a message is in the files of its name (follower.ts, candidate.ts, leader.ts, …); step.ts
- * decides which of them sees it. Pure: input is messages and ticks, output is messages and what to write.
- * State is mutated in place, for this is the hot path of every commit.
+ * The state of one Raft node (figure 2 of the paper) and its role transitions. step.ts dispatches each
+ * message to the handler of the current role in follower.ts, candidate.ts or leader.ts. The node does no I/O:
+ * its inputs are messages and ticks, and its outputs are messages and writes. State is mutated in place,
+ * because this is the hot path of every commit.
  *
- * 1. Votes, and acknowledgements of entries, the node's own included, go to `messagesAfterAppend`: they leave
- *    only after all that is unstable now is stable, term and vote too. All other messages may leave at once,
- *    for they promise nothing that a restart could break.
- *
- * Tested by paper.spec.ts and random.spec.ts.
+ * Votes and append acknowledgements, including the node's own, are queued in `messagesAfterAppend`. They are
+ * sent only after the current unstable entries, term and vote are durable. All other messages may be sent
+ * immediately, because they promise nothing that a restart could undo.
  */
 import { assert, randomBelow } from '@ringwatch/kernel';
 import { payloadBytes } from './entry-size.ts';
@@ -29,7 +27,7 @@ import { withDefaults, type RaftOptions } from './options.ts';
 import { ReadRounds } from './read-rounds.ts';
 import { Tracker } from './tracker.ts';
 
-/** What became of a message; a dropped one may be sent again later, or elsewhere. */
+/** Whether a message was accepted. A dropped message may be retried later or on another node. */
 export type StepOutcome = 'accepted' | 'dropped';
 
 export class Raft {
@@ -41,23 +39,23 @@ export class Raft {
   vote: NodeId = NONE;
   role: Role = 'StateFollower';
   lead: NodeId = NONE;
-  /** Whom leadership is being handed to. */
+  /** Target of the leadership transfer in progress, or NONE. */
   leadTransferee: NodeId = NONE;
-  /** The new leader may be told at any time now, so the lease of this one is void until its term ends. */
+  /** Set once MsgTimeoutNow is sent. The target may win at any time, so the lease is void for this term. */
   transferOffered = false;
-  /** No membership change may be proposed before this index is applied: one may be on its way. */
+  /** Upper bound on the index of a pending membership change. New changes wait until it is applied. */
   pendingConfIndex = 0;
-  /** Ticks since the leader was heard of; at the leader, since it last checked its quorum. */
+  /** Ticks since the last message from the leader. On the leader, ticks since the last quorum check. */
   electionElapsed = 0;
   heartbeatElapsed = 0;
   electionTimeout = 0;
-  /** Ticks since the start. */
+  /** Ticks since the node started. */
   ticks = 0;
   messages: Message[] = [];
   messagesAfterAppend: Message[] = [];
   readStates: ReadState[] = [];
   readonly reads = new ReadRounds();
-  /** Reads that came before the leader had committed in its term. */
+  /** Reads that arrived before the leader committed an entry in its term. */
   earlyReads: Message[] = [];
   #uncommittedBytes = 0;
 
@@ -78,18 +76,20 @@ export class Raft {
     return { term: this.term, vote: this.vote, commit: this.log.committed };
   }
 
-  /** True when this node may lead: it is a voter, and not in the middle of taking over a snapshot. */
+  /** True if this node may become leader: it is a voter and is not installing a snapshot. */
   get promotable(): boolean {
     const progress = this.tracker.get(this.id);
     return progress !== undefined && !progress.isLearner && this.log.unstable.snapshot === undefined;
   }
 
-  /** True once an entry of the own term is committed; before, the commit index may be behind (Raft §8). */
+  /**
+   * True once an entry of the current term is committed. Until then the commit index may be stale (Raft §8).
+   */
   get hasCommittedInTerm(): boolean {
     return this.log.term(this.log.committed) === this.term;
   }
 
-  /** Takes over the membership of a snapshot, with nothing known of any member. */
+  /** Adopts the membership of a snapshot, and resets the progress of every member. */
   adopt(confState: ConfState): void {
     const whole = normalized(confState);
     const fresh = new Set([...whole.voters, ...whole.votersOutgoing, ...whole.learners]);
@@ -111,9 +111,9 @@ export class Raft {
         this.messagesAfterAppend.push(message);
         return;
       default:
-        // Proposals and reads that are passed on belong to no term.
+        // Forwarded proposals and reads carry no term.
         if (message.type !== 'MsgProp' && message.type !== 'MsgReadIndex') message.term = this.term;
-        assert(message.to !== this.id, 'a node does not send to itself');
+        assert(message.to !== this.id, 'a node must not send this message type to itself');
         this.messages.push(message);
     }
   }
@@ -125,37 +125,37 @@ export class Raft {
   }
 
   becomeCandidate(): void {
-    assert(this.role !== 'StateLeader', 'a leader does not campaign');
+    assert(this.role !== 'StateLeader', 'a leader cannot campaign');
     this.#reset(this.term + 1);
     this.vote = this.id;
     this.role = 'StateCandidate';
   }
 
-  /** Term and vote stay as they are: a pre-vote only asks (Raft thesis §9.6). */
+  /** Keeps the term and vote unchanged, because a pre-vote is non-binding (Raft thesis §9.6). */
   becomePreCandidate(): void {
-    assert(this.role !== 'StateLeader', 'a leader does not campaign');
+    assert(this.role !== 'StateLeader', 'a leader cannot campaign');
     this.tracker.resetVotes();
     this.lead = NONE;
     this.role = 'StatePreCandidate';
   }
 
   becomeLeader(): void {
-    assert(this.role === 'StateCandidate', 'only a candidate becomes leader');
+    assert(this.role === 'StateCandidate', 'only a candidate can become leader');
     this.#reset(this.term);
     this.lead = this.id;
     this.role = 'StateLeader';
     const own = this.tracker.get(this.id);
-    assert(own !== undefined, 'a leader belongs to its group');
+    assert(own !== undefined, 'a new leader must be a member of its group');
     own.becomeReplicate();
     own.recentActive = true;
-    // There may be a membership change in what is not committed yet; looking for it could take long.
+    // The uncommitted entries may include a membership change. Assume so, because a scan could be slow.
     this.pendingConfIndex = this.log.lastIndex;
     this.appendOwn([{ type: 'EntryNormal', data: EMPTY }]);
   }
 
   /**
-   * Appends to the log as leader. False when too much waits to be committed; data of no bytes always fits,
-   * for a new term and the end of a joint configuration must go through.
+   * Appends entries as leader. Returns false if they would exceed `uncommittedBytesMax`. Empty entries are
+   * always accepted, because starting a term and leaving a joint configuration must not be blocked.
    */
   appendOwn(proposed: readonly Pick<Entry, 'type' | 'data'>[]): boolean {
     const from = this.log.lastIndex + 1;
@@ -169,30 +169,34 @@ export class Raft {
     if (waiting > 0 && bytes > 0 && waiting + bytes > this.options.uncommittedBytesMax) return false;
     this.#uncommittedBytes += bytes;
     this.log.append(entries);
-    // The own acknowledgement counts like any other: once the entries are durable.
+    // Like a follower's acknowledgement, the leader's own counts only once the entries are durable.
     const ack = newMessage('MsgAppResp', this.id, this.id);
     ack.index = from + entries.length - 1;
     this.send(ack);
     return true;
   }
 
-  /** Tells a node to campaign at once; from now on it may be elected while this one still leads. */
+  /**
+   * Makes a node campaign immediately. From now on it may be elected while this node still acts as leader.
+   */
   sendTimeoutNow(to: NodeId): void {
     this.transferOffered = true;
     this.send(newMessage('MsgTimeoutNow', this.id, to));
   }
 
-  /** Entries were applied, so they do not count as waiting any more. */
+  /** Releases applied entries from the `uncommittedBytesMax` budget. */
   freeUncommitted(entries: readonly Entry[]): void {
     this.#uncommittedBytes = Math.max(0, this.#uncommittedBytes - payloadBytes(entries));
   }
 
-  /** A call, for the role may change in the middle of a function and the compiler would think it cannot. */
+  /**
+   * A method rather than a getter, so that TypeScript does not narrow it across calls that change the role.
+   */
   isLeader(): boolean {
     return this.role === 'StateLeader';
   }
 
-  /** What was applied was committed, even if the commit index on disk had not come that far. */
+  /** An applied entry was committed, even if the persisted commit index is lower. */
   #adoptApplied(index: number): void {
     this.log.commitTo(index);
     this.log.appliedTo(index, 0);

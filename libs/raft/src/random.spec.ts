@@ -9,17 +9,17 @@ describe('on a random walk', () => {
   let walks = 0;
 
   // The invariants are checked after every step; see cluster/safety.ts.
-  test.each(SEEDS)('no promise is broken, and the group comes to rest: seed %i', (seed) => {
+  test.each(SEEDS)('all invariants hold and the group recovers: seed %i', (seed) => {
     const walk = new Walk(seed);
     for (let step = 0; step < STEPS; step++) walk.step();
-    expect(walk.rest() < Infinity || walk.mayStand).toBe(true);
+    expect(walk.recover() < Infinity || walk.mayStall).toBe(true);
     walks++;
     for (const [event, count] of Object.entries(walk.cluster.safety.events)) {
       events.set(event, (events.get(event) ?? 0) + count);
     }
   });
 
-  // Walks past all dangers would prove nothing.
+  // The walks prove nothing unless every kind of risky event occurred often enough.
   afterAll(() => {
     const rare = [...events].filter(([, count]) => count < 20);
     if (walks === SEEDS.length) expect(rare).toEqual([]);

@@ -13,7 +13,7 @@ function nodeOf(size: number, options: Partial<RaftOptions> = {}): { node: RawNo
   return { node, storage };
 }
 
-/** Does what the next `Ready` asks for; @returns its messages. */
+/** Processes the next `Ready` and returns its messages. */
 function work({ node, storage }: ReturnType<typeof nodeOf>): readonly Message[] {
   const ready = node.ready();
   storage.append(ready.entries);
@@ -22,7 +22,7 @@ function work({ node, storage }: ReturnType<typeof nodeOf>): readonly Message[] 
   return ready.messages;
 }
 
-/** Node 1 of three, which leads in term 1. */
+/** Returns node 1 of three as the leader of term 1. */
 function leader(options: Partial<RaftOptions> = {}): ReturnType<typeof nodeOf> {
   const setup = nodeOf(3, options);
   setup.node.campaign();
@@ -33,7 +33,7 @@ function leader(options: Partial<RaftOptions> = {}): ReturnType<typeof nodeOf> {
 }
 
 describe('Ready', () => {
-  test('says only what has changed, and there is none when nothing has', () => {
+  test('reports only changes, and is absent if nothing changed', () => {
     const setup = nodeOf(3);
     expect(setup.node.hasReady()).toBe(false);
     setup.node.campaign();
@@ -46,14 +46,14 @@ describe('Ready', () => {
     expect(setup.node.hasReady()).toBe(false);
   });
 
-  test('is not taken twice before the first one is done: that would be our bug', () => {
+  test('requested twice without advance() fails an assertion', () => {
     const { node } = nodeOf(1);
     node.campaign();
     node.ready();
-    expect(() => node.ready()).toThrow(/before the last one was done/);
+    expect(() => node.ready()).toThrow(/call advance\(\) before the next ready\(\)/);
   });
 
-  test('asks for no sync when only the commit index moves', () => {
+  test('requires no sync if only the commit index changes', () => {
     const setup = leader();
     const acknowledged = newMessage('MsgAppResp', 2, 1, 1);
     acknowledged.index = 2;
@@ -61,7 +61,7 @@ describe('Ready', () => {
     expect(setup.node.ready()).toMatchObject({ hardState: { commit: 2 }, mustSync: false });
   });
 
-  test('stays as it was handed out, whatever comes afterwards', () => {
+  test('is not modified by later calls', () => {
     const { node } = leader();
     node.propose(Uint8Array.of(1));
     const ready = node.ready();
@@ -72,7 +72,7 @@ describe('Ready', () => {
     expect(ready).toEqual(before);
   });
 
-  test('with asynchronous writes neither responses nor entries change once they are handed out', () => {
+  test('with asynchronous writes, its responses and entries are not modified by later calls', () => {
     const setup = nodeOf(3, { asyncStorageWrites: true });
     const append = newMessage('MsgApp', 2, 1, 1);
     Object.assign(append, { index: 1, logTerm: 1, commit: 1 });
@@ -85,7 +85,7 @@ describe('Ready', () => {
 });
 
 describe('proposals', () => {
-  test('go in together, in order, and all or none', () => {
+  test('are appended atomically and in order', () => {
     const setup = leader({ uncommittedBytesMax: 4 });
     expect(setup.node.propose(Buffer.from('ab'), Buffer.from('cd'))).toBe('accepted');
     expect(setup.node.ready().entries.map(({ data }) => data.toString())).toEqual(['ab', 'cd']);
@@ -94,12 +94,12 @@ describe('proposals', () => {
     expect(setup.node.lastIndex).toBe(4);
   });
 
-  test('of any size go in when nothing waits', () => {
+  test('of any size are accepted if no entries are uncommitted', () => {
     const setup = leader({ uncommittedBytesMax: 4 });
     expect(setup.node.propose(new Uint8Array(1_000))).toBe('accepted');
   });
 
-  test('fit again when what waited is applied', () => {
+  test('are accepted again once the pending entries are applied', () => {
     const setup = leader({ uncommittedBytesMax: 4 });
     setup.node.propose(new Uint8Array(4));
     work(setup);
@@ -111,7 +111,7 @@ describe('proposals', () => {
     expect(setup.node.propose(new Uint8Array(4))).toBe('accepted');
   });
 
-  test('at a follower are passed on to the leader, unless that is switched off', () => {
+  test('on a follower are forwarded to the leader, unless forwarding is disabled', () => {
     const follower = nodeOf(3);
     expect(follower.node.propose(Buffer.from('a'))).toBe('dropped');
     follower.node.step(newMessage('MsgHeartbeat', 2, 1, 1));
@@ -125,20 +125,20 @@ describe('proposals', () => {
 
 describe('messages from the network', () => {
   test.each(['MsgHup', 'MsgBeat', 'MsgSnapStatus', 'MsgStorageAppendResp', 'MsgStorageApplyResp'] as const)(
-    '%s is refused: a node sends that to itself',
+    '%s is rejected as a local message',
     (type) => {
       expect(nodeOf(3).node.step(newMessage(type, 2, 1))).toBe('local-message');
     },
   );
 
-  test('answers of who does not belong to the group are refused, requests are not', () => {
+  test('responses from non-members are rejected, but requests are not', () => {
     const { node } = leader();
     expect(node.step(newMessage('MsgAppResp', 9, 1, 1))).toBe('peer-not-found');
     expect(node.step(newMessage('MsgVote', 9, 1, 1))).toBe('accepted');
   });
 });
 
-test('status shows the progress of every member at a leader, and nothing of it elsewhere', () => {
+test('status includes the progress of every member, but only on the leader', () => {
   const { node } = leader();
   expect([...node.status().progress.keys()]).toEqual([1, 2, 3]);
   node.step(newMessage('MsgHeartbeat', 2, 1, 2));
@@ -146,11 +146,13 @@ test('status shows the progress of every member at a leader, and nothing of it e
   expect(node.status().progress.size).toBe(0);
 });
 
-test('a term of an entry is known from the start of the log to its end', () => {
+test('entryTerm is defined from the snapshot index to the last index', () => {
   const { node } = leader();
   expect([0, 1, 2, 3].map((index) => node.entryTerm(index))).toEqual([undefined, 1, 1, undefined]);
 });
 
-test('with asynchronous writes there is nothing to advance: that would be our bug', () => {
-  expect(() => nodeOf(1, { asyncStorageWrites: true }).node.advance()).toThrow(/take the place of advance/);
+test('advance() with asynchronous writes fails an assertion', () => {
+  expect(() => nodeOf(1, { asyncStorageWrites: true }).node.advance()).toThrow(
+    /must not be called with asyncStorageWrites/,
+  );
 });

@@ -1,18 +1,18 @@
 /**
- * The core as applications drive it: feed it messages, ticks and proposals, take out a {@link Ready}, do what
- * it says, confirm it. Not for several callers at once; no call blocks.
+ * The application's interface to the Raft core. Feed it messages, ticks and proposals, get a {@link Ready},
+ * process it and confirm it. Calls never block and must not overlap.
  *
- * With `asyncStorageWrites` off, per `Ready` and in this order:
+ * Without `asyncStorageWrites`, process each `Ready` in this order:
  *
- * 1. write `snapshot` in place of the whole log, then `entries`, then `hardState`, so that all of it is there
- *    after a crash or none; sync if there is a snapshot or `mustSync`;
- * 2. send `messages`;
- * 3. apply `snapshot` and `committedEntries`, membership changes with `applyConfChange`;
- * 4. call `advance`.
+ * 1. Write `snapshot` (replacing the whole log), then `entries`, then `hardState`, atomically. Sync if there
+ *    is a snapshot or `mustSync` is set.
+ * 2. Send `messages`.
+ * 3. Apply `snapshot` and `committedEntries`. Call `applyConfChange` for each membership change.
+ * 4. Call `advance`.
  *
- * With it on, the same work comes as messages to `APPEND_THREAD` and `APPLY_THREAD`, each processed in
- * order; when a write is durable, or a batch applied, its `responses` are to be delivered. A leader's appends
- * then travel while its own disk still writes.
+ * With `asyncStorageWrites`, the same work arrives as messages to `APPEND_THREAD` and `APPLY_THREAD`. Process
+ * each thread's messages in order, and deliver a message's `responses` once its write is durable or its batch
+ * is applied. A leader then replicates entries in parallel with its own disk write.
  */
 import { assert, type Fault } from '@ringwatch/kernel';
 import { encodeConfChange, type ConfChange, type ConfChangeV2 } from './conf-change.ts';
@@ -44,27 +44,27 @@ import { step } from './step.ts';
 import { tick } from './tick.ts';
 import { successorOf } from './transfer.ts';
 
-/** What is to be done; everything in it is immutable. */
+/** A batch of work for the application. All of its contents are immutable. */
 export interface Ready {
   /** Leader and role, if they have changed. */
   readonly softState: SoftState | undefined;
   /** Term, vote and commit index, if they have changed. */
   readonly hardState: HardState | undefined;
   readonly readStates: readonly ReadState[];
-  /** To be written, in place of whatever stands at their indices and after them. */
+  /** Entries to write. They replace all stored entries from their first index onward. */
   readonly entries: readonly Entry[];
-  /** To be written in place of the whole log, before `entries`, which follow it. */
+  /** Snapshot that replaces the whole log. Write it before `entries`, which follow it. */
   readonly snapshot: Snapshot | undefined;
   readonly committedEntries: readonly Entry[];
   readonly messages: readonly Message[];
-  /** Whether `entries` and `hardState` must be durable before `messages` may leave. */
+  /** Whether `entries` and `hardState` must be durable before `messages` are sent. */
   readonly mustSync: boolean;
 }
 
-/** Why a message from the network was not taken. */
+/** The reason why a message from the network was rejected. */
 export type Refusal = 'local-message' | 'peer-not-found';
 
-/** What an operator may want to know of a node. */
+/** A node's state, for monitoring. */
 export interface Status {
   readonly id: NodeId;
   readonly softState: SoftState;
@@ -72,7 +72,7 @@ export interface Status {
   readonly applied: number;
   readonly confState: ConfState;
   readonly leadTransferee: NodeId;
-  /** How far each member is; only a leader knows, elsewhere it is empty. */
+  /** Replication progress of each member. Empty unless this node is the leader. */
   readonly progress: ReadonlyMap<NodeId, Readonly<Progress>>;
 }
 
@@ -87,7 +87,9 @@ export class RawNode {
   #hardState: HardState;
   #stepsOnAdvance: Message[] = [];
 
-  /** @throws {Fault} `invalid_argument` for options that cannot work, `data_loss` for a log cut short. */
+  /**
+   * @throws {Fault} `invalid_argument` for invalid options, `data_loss` if the log lacks committed entries.
+   */
   constructor(options: RaftOptions) {
     this.#raft = new Raft(options);
     this.#async = options.asyncStorageWrites ?? false;
@@ -120,19 +122,19 @@ export class RawNode {
     return this.#raft.log.committed;
   }
 
-  /** Term of the entry at `index`; undefined when it was compacted or is not there. */
+  /** Returns the term of the entry at `index`, or undefined if it is compacted or does not exist. */
   entryTerm(index: number): number | undefined {
     return this.#raft.log.term(index);
   }
 
-  /** One tick of the clock; what it means in milliseconds is the driver's. */
+  /** Advances the logical clock by one tick. The caller chooses the duration of a tick. */
   tick(): void {
     tick(this.#raft);
   }
 
   /**
-   * Starts an election now. Ignored with `lease-based` reads while a leader is heard of: its lease may rest
-   * on this node's word, which a campaign would break.
+   * Starts an election immediately. With `lease-based` reads the call is ignored while this node has an
+   * active leader, because an election could violate that leader's lease.
    */
   campaign(): void {
     if (this.#raft.options.readOnly === 'lease-based' && inLease(this.#raft)) return;
@@ -140,37 +142,40 @@ export class RawNode {
   }
 
   /**
-   * Proposes entries with the data given, in order, all or none. Followers forward them to the leader, and
-   * entries lost on the way are not reported.
+   * Proposes one entry per argument, in order and atomically. A follower forwards the proposal to the leader.
+   * A proposal that is lost in transit is not reported.
    */
   propose(...data: readonly Uint8Array[]): StepOutcome {
     return this.#propose(data.map((bytes) => ({ term: 0, index: 0, type: 'EntryNormal', data: bytes })));
   }
 
-  /** Proposes a change of the members; in the log it is empty when it may not be made now. */
+  /** Proposes a membership change. If the change is not allowed now, an empty entry is appended instead. */
   proposeConfChange(change: ConfChange | ConfChangeV2): StepOutcome {
     return this.#propose([{ term: 0, index: 0, ...encodeConfChange(change) }]);
   }
 
-  /** Whether the change would come to nothing if proposed now: see {@link RawNode.proposeConfChange}. */
+  /** Returns true if {@link RawNode.proposeConfChange} would replace the change with an empty entry. */
   refusesChange(change: ConfChange | ConfChangeV2): boolean {
     return this.changeRefusal(change) !== undefined;
   }
 
-  /** Why it would: another change is `pending`, or a joint configuration not left; or what is wrong. */
+  /**
+   * Returns the reason why the change would be rejected: `pending` if another change is unapplied or a joint
+   * configuration has not been left, or the fault of an invalid change.
+   */
   changeRefusal(change: ConfChange | ConfChangeV2): 'pending' | Fault | undefined {
     return changeRefusal(this.#raft, change);
   }
 
   /**
-   * To be called when a membership change is applied, unless the application refuses it.
-   * @throws {Fault} `failed_precondition` when the change cannot follow the configuration that holds.
+   * Must be called when a membership change is applied, unless the application rejects the change.
+   * @throws {Fault} `failed_precondition` if the change is invalid for the current configuration.
    */
   applyConfChange(change: ConfChange | ConfChangeV2): ConfState {
     return applyConfChange(this.#raft, change);
   }
 
-  /** Takes a message from the network, or a response of a storage thread. */
+  /** Processes a message from the network or a response from a storage thread. */
   step(message: Message): StepOutcome | Refusal {
     if (!isStorageThread(message.from)) {
       if (isLocalMessage(message.type)) return 'local-message';
@@ -182,8 +187,9 @@ export class RawNode {
   }
 
   /**
-   * Asks for an index up to which everything must be applied before a read that began now may be served; it
-   * comes back as a `ReadState` with `context`. Dropped requests and those of a lost leader never come back.
+   * Requests the index that must be applied before a linearizable read starting now may be served. The result
+   * arrives as a `ReadState` with the same `context`. A dropped request, or a request to a leader that is
+   * then lost, gets no result.
    */
   readIndex(context: Uint8Array): StepOutcome {
     const message = newMessage('MsgReadIndex', NONE, this.id);
@@ -191,27 +197,29 @@ export class RawNode {
     return step(this.#raft, message);
   }
 
-  /** To whom leadership would best go: the furthest voter that is heard of; 0 when there is none. */
+  /** The best target for a leadership transfer: the most up-to-date active voter, or 0 if there is none. */
   get successor(): NodeId {
     return this.isLeader ? successorOf(this.#raft) : NONE;
   }
 
-  /** Hands leadership to `to`, if all goes well within an election timeout. */
+  /** Starts a leadership transfer to `to`. The transfer is aborted after an election timeout. */
   transferLeadership(to: NodeId): void {
     step(this.#raft, newMessage('MsgTransferLeader', to, this.id));
   }
 
-  /** A follower that learned otherwise that its leader is gone stops believing in it. */
+  /** Makes a follower forget its leader, for use when the application knows that the leader is gone. */
   forgetLeader(): void {
     step(this.#raft, newMessage('MsgForgetLeader', NONE, this.id));
   }
 
-  /** The last message to `id` could not be sent. */
+  /** Reports that the last message to `id` could not be sent. */
   reportUnreachable(id: NodeId): void {
     step(this.#raft, newMessage('MsgUnreachable', id, this.id));
   }
 
-  /** How sending a snapshot to `id` ended. Must follow every `MsgSnap`, or `id` is never sent to again. */
+  /**
+   * Reports the result of a snapshot transfer. Must follow every `MsgSnap`, or replication to `id` stalls.
+   */
   reportSnapshot(id: NodeId, received: boolean): void {
     const message = newMessage('MsgSnapStatus', id, this.id);
     message.reject = !received;
@@ -234,9 +242,9 @@ export class RawNode {
     );
   }
 
-  /** What is to be done now. Taking it means to do it, and to `advance` before the next one is taken. */
+  /** Returns the pending work. The caller must process it and call `advance` before calling `ready` again. */
   ready(): Ready {
-    assert(this.#stepsOnAdvance.length === 0, 'a Ready was taken before the last one was done');
+    assert(this.#stepsOnAdvance.length === 0, 'call advance() before the next ready()');
     const raft = this.#raft;
     const { log } = raft;
     const entries = log.unstable.nextEntries();
@@ -267,9 +275,12 @@ export class RawNode {
     };
   }
 
-  /** The last `Ready` is done: written, sent and applied. */
+  /** Confirms that the last `Ready` has been written, sent and applied. */
   advance(): void {
-    assert(!this.#async, 'with asynchronous writes the responses take the place of advance');
+    assert(
+      !this.#async,
+      'advance() must not be called with asyncStorageWrites: deliver the responses instead',
+    );
     const steps = this.#stepsOnAdvance;
     this.#stepsOnAdvance = [];
     for (const message of steps) step(this.#raft, message);
@@ -281,21 +292,21 @@ export class RawNode {
     const progress = new Map<NodeId, Progress>();
     if (this.isLeader) {
       for (const member of tracker.ids) {
-        const of = tracker.get(member);
-        if (of !== undefined) progress.set(member, of);
+        const tracked = tracker.get(member);
+        if (tracked !== undefined) progress.set(member, tracked);
       }
     }
     const { confState } = tracker;
     return { id, softState, hardState, applied: log.applied, confState, leadTransferee, progress };
   }
 
-  /** Replaces the drawn election timeout until the role changes next; for tests of elections. */
+  /** Overrides the randomized election timeout until the next role change. Intended for tests. */
   setElectionTimeout(ticks: number): void {
     this.#raft.electionTimeout = ticks;
   }
 
   #propose(entries: readonly Entry[]): StepOutcome {
-    assert(entries.length > 0, 'a proposal proposes something');
+    assert(entries.length > 0, 'a proposal must have at least one entry');
     const message = newMessage('MsgProp', this.id, this.id);
     message.entries = entries;
     return step(this.#raft, message);
@@ -308,10 +319,10 @@ export class RawNode {
   }
 
   /**
-   * What tells this node that all it has handed out so far is durable. It names the end of the log rather
-   * than of this write: an answer to an earlier write may have been ignored for its term, and then this one
-   * stands in for it. That is safe only because writes end in order and the term in it is checked: within a
-   * term nothing on its way to storage can replace what it names.
+   * Builds the message that notifies this node that all writes issued so far are durable. It refers to the
+   * end of the log rather than the end of this write, so that it also covers an earlier write whose response
+   * was ignored because of its term. This is safe only because writes complete in order and the message's
+   * term is checked: within one term, no write in flight can overwrite the entry that it refers to.
    */
   #appendDone(snapshot: Snapshot | undefined): Message | undefined {
     const { log, term } = this.#raft;
@@ -340,7 +351,7 @@ export class RawNode {
       append.vote = hardState?.vote ?? NONE;
       append.commit = hardState?.commit ?? 0;
       append.snapshot = snapshot;
-      // A copy: an empty list stays in use and must not grow while the driver holds it.
+      // Copy the list: if it is empty it stays in use, and it must not grow while the caller holds it.
       const responses = [...messagesAfterAppend];
       if (appendDone !== undefined) responses.push(appendDone);
       append.responses = responses;

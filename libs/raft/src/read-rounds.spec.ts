@@ -7,7 +7,7 @@ import { ReadRounds } from './read-rounds.ts';
 const SELF = 1;
 const GROUP = confStateOf([1, 2, 3, 4, 5]);
 
-/** Indexes of the reads that an answer of `id` to `round` confirms. */
+/** Returns the indexes of the reads that are confirmed when node `id` acknowledges `round`. */
 function confirmed(rounds: ReadRounds, id: NodeId, round: number): number[] {
   return rounds.ack(id, round, SELF, GROUP).map(({ index }) => index);
 }
@@ -22,7 +22,7 @@ function reading(...indexes: readonly number[]): ReadRounds {
   return rounds;
 }
 
-test('a read is confirmed by a majority that answers its round, or a later one', () => {
+test('a read is confirmed when a quorum acknowledges its round or a later round', () => {
   const rounds = reading(10, 11, 12);
   expect(confirmed(rounds, 2, 1)).toEqual([]);
   expect(confirmed(rounds, 3, 2)).toEqual([10]);
@@ -31,26 +31,28 @@ test('a read is confirmed by a majority that answers its round, or a later one',
   expect(rounds.pending).toBe(0);
 });
 
-test('answers that come late, twice or in another order confirm nothing younger than themselves', () => {
-  const answerArb = fc.tuple(fc.integer({ min: 2, max: 5 }), fc.integer({ min: 1, max: 8 }));
+test('delayed, duplicate or reordered responses never confirm a newer round', () => {
+  const responseArb = fc.tuple(fc.integer({ min: 2, max: 5 }), fc.integer({ min: 1, max: 8 }));
   fc.assert(
-    fc.property(fc.array(answerArb, { maxLength: 40 }), (answers) => {
+    fc.property(fc.array(responseArb, { maxLength: 40 }), (responses) => {
       const rounds = reading(1, 2, 3, 4, 5, 6, 7, 8);
       const best = new Map<NodeId, number>();
-      for (const [id, round] of answers) {
+      for (const [id, round] of responses) {
         best.set(id, Math.max(round, best.get(id) ?? 0));
         for (const index of confirmed(rounds, id, round)) {
-          expect([...best.values()].filter((answered) => answered >= index).length).toBeGreaterThanOrEqual(2);
+          expect(
+            [...best.values()].filter((acknowledged) => acknowledged >= index).length,
+          ).toBeGreaterThanOrEqual(2);
         }
       }
-      // And nothing that a majority has answered is left.
+      // No read whose round a quorum has acknowledged is still pending.
       const second = [...best.values()].toSorted((a, b) => b - a)[1] ?? 0;
       expect(rounds.pending).toBe(8 - second);
     }),
   );
 });
 
-test('who has no vote confirms nothing', () => {
+test('responses from non-voters confirm nothing', () => {
   const rounds = reading(10);
   for (const id of [6, 7, 8]) expect(confirmed(rounds, id, 1)).toEqual([]);
 });
@@ -63,7 +65,7 @@ test('in a joint configuration both majorities must confirm', () => {
   expect(rounds.ack(4, 1, SELF, joint)).toHaveLength(1);
 });
 
-test('a round takes reads until it leaves', () => {
+test('a round accepts reads until it is sent', () => {
   const rounds = new ReadRounds();
   expect(rounds.joinable).toBe(false);
   rounds.begin(0);
@@ -72,7 +74,7 @@ test('a round takes reads until it leaves', () => {
   expect(rounds.joinable).toBe(false);
 });
 
-test('a round is as old as its sending, whenever it is confirmed', () => {
+test('confirmedTick is the time at which the round was sent, not confirmed', () => {
   const rounds = new ReadRounds();
   expect(rounds.confirmedTick).toBe(-Infinity);
   for (const tick of [10, 20, 30]) rounds.begin(tick);
@@ -81,14 +83,14 @@ test('a round is as old as its sending, whenever it is confirmed', () => {
   expect(rounds.confirmedTick).toBe(20);
 });
 
-test('rounds that are never confirmed do not gather for ever', () => {
+test('the latest round is still confirmed after thousands of unconfirmed rounds', () => {
   const rounds = new ReadRounds();
   for (let tick = 0; tick < 5_000; tick++) rounds.begin(tick);
   for (const id of [2, 3]) rounds.ack(id, 5_000, SELF, GROUP);
   expect(rounds.confirmedTick).toBe(4_999);
 });
 
-test('after a reset old answers are worth nothing, for the numbers go on', () => {
+test('responses from before a reset confirm nothing, because round numbers are not reused', () => {
   const rounds = reading(10, 11);
   rounds.reset();
   expect([rounds.pending, rounds.open, rounds.joinable]).toEqual([0, 0, false]);

@@ -1,17 +1,18 @@
 /**
- * Linearizable reads at the leader (Raft thesis §6.4). A read notes the commit index and waits until a
- * majority has confirmed, *after* the read came, that the leader still leads.
+ * Tracks linearizable reads on the leader (Raft thesis §6.4). A read records the commit index and waits until
+ * a quorum confirms the leadership *after* the read arrived. Each heartbeat broadcast for this purpose is a
+ * round.
  *
- * 1. Rounds are numbered and never reused while this node lives, so an answer to an old round, late or sent
- *    again, confirms no younger read.
- * 2. An answer to a round confirms every round before it: reads are batched by themselves.
- * 3. A lease is as old as the *sending* of the last confirmed round, and void once leadership was offered.
- * 4. A read may join a round whose heartbeats have not left this node yet; they leave after it came.
+ * 1. Round numbers are never reused during the node's lifetime, so a delayed or duplicate response cannot
+ *    confirm a newer read.
+ * 2. A response to a round also confirms all earlier rounds, which batches reads automatically.
+ * 3. A lease starts when the last confirmed round was *sent*, and is void once MsgTimeoutNow was sent.
+ * 4. A read may join a round whose heartbeats are still queued, because they are sent after it arrived.
  */
 import type { Entry, NodeId } from './message.ts';
 import { committedIndex, type AckedIndexer, type Electorate } from './quorum.ts';
 
-/** A read that waits; `from` is the node that asked. */
+/** A read that awaits confirmation. `from` is the requesting node. */
 export interface PendingRead {
   readonly from: NodeId;
   readonly entries: readonly Entry[];
@@ -19,7 +20,7 @@ export interface PendingRead {
   readonly round: number;
 }
 
-/** Rounds whose sending is remembered; where none is confirmed for so long, there is no lease anyway. */
+/** Maximum number of send times retained. After this many unconfirmed rounds the lease has expired anyway. */
 const ROUNDS_SENT_MAX = 1024;
 
 export class ReadRounds implements AckedIndexer {
@@ -27,11 +28,11 @@ export class ReadRounds implements AckedIndexer {
   #joinable = false;
   #pending: PendingRead[] = [];
   readonly #acked = new Map<NodeId, number>();
-  /** Ticks at which the rounds that no majority has confirmed yet were sent. */
+  /** Send times of the rounds that no quorum has confirmed yet. */
   #sent: { readonly round: number; readonly tick: number }[] = [];
   #confirmedTick = -Infinity;
 
-  /** Last round that a read waits for; 0 when none does. */
+  /** The newest round that a read waits for, or 0 if no read is pending. */
   get open(): number {
     return this.#pending.at(-1)?.round ?? 0;
   }
@@ -40,12 +41,12 @@ export class ReadRounds implements AckedIndexer {
     return this.#pending.length;
   }
 
-  /** Tick at which the last confirmed round was sent; -Infinity before the first one. */
+  /** The tick at which the last confirmed round was sent, or -Infinity if no round is confirmed. */
   get confirmedTick(): number {
     return this.#confirmedTick;
   }
 
-  /** True while the round that was begun last takes further reads. */
+  /** True while new reads may join the latest round. */
   get joinable(): boolean {
     return this.#joinable;
   }
@@ -59,17 +60,17 @@ export class ReadRounds implements AckedIndexer {
     return this.#round;
   }
 
-  /** The heartbeats of the last round leave. */
+  /** Closes the latest round to new reads, because its heartbeats are being sent. */
   close(): void {
     this.#joinable = false;
   }
 
-  /** Lets a read wait for the round that was begun last. */
+  /** Adds a read to the latest round. */
   add(from: NodeId, entries: readonly Entry[], index: number): void {
     this.#pending.push({ from, entries, index, round: this.#round });
   }
 
-  /** Node `id` has answered `round`. @returns the reads that are confirmed by it, oldest first. */
+  /** Records that node `id` acknowledged `round`. Returns the newly confirmed reads, oldest first. */
   ack(id: NodeId, round: number, self: NodeId, electorate: Electorate): readonly PendingRead[] {
     if (round < (this.#acked.get(id) ?? 0)) return [];
     this.#acked.set(id, round);
@@ -86,7 +87,7 @@ export class ReadRounds implements AckedIndexer {
     return this.#acked.get(id) ?? 0;
   }
 
-  /** Forgets everything but the count of rounds. */
+  /** Clears all state except the round counter. */
   reset(): void {
     this.#joinable = false;
     this.#pending = [];

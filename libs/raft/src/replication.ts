@@ -1,23 +1,25 @@
-/** How the leader brings the log to its followers, and what is committed by it (Raft §5.3, §5.4.2). */
+/** Log replication from the leader to its followers, and the commit rule (Raft §5.3, §5.4.2). */
 import { payloadBytes } from './entry-size.ts';
 import { newMessage, NO_ENTRIES, type Entry, type Message, type NodeId } from './message.ts';
 import type { Progress } from './progress.ts';
 import type { Raft } from './raft.ts';
 import { releaseEarlyReads } from './leader-reads.ts';
 
-/** Sends all members what is new, be it only the commit index. */
+/** Sends every peer its next entries, or only the commit index if it has them all. */
 export function broadcastAppend(raft: Raft): void {
   for (const id of raft.tracker.ids) {
     if (id !== raft.id) sendAppend(raft, id);
   }
 }
 
-/** Sends the next entries to a node, or the commit index alone. */
+/** Sends a peer its next entries, or only the commit index if it has them all. */
 export function sendAppend(raft: Raft, to: NodeId): void {
   maybeSendAppend(raft, to, true);
 }
 
-/** As {@link sendAppend}, but only if there are entries unless `evenEmpty`. True when something was sent. */
+/**
+ * Like {@link sendAppend}, but skips an empty append unless `evenEmpty`. Returns true if it sent a message.
+ */
 export function maybeSendAppend(raft: Raft, to: NodeId, evenEmpty: boolean): boolean {
   const progress = raft.tracker.get(to);
   if (progress === undefined || progress.isPaused) return false;
@@ -38,17 +40,17 @@ export function maybeSendAppend(raft: Raft, to: NodeId, evenEmpty: boolean): boo
   return true;
 }
 
-/** Handles a follower's, or the own disk's, answer to an append. */
+/** Handles an append response from a follower or from the leader's own storage. */
 export function handleAppendResponse(raft: Raft, progress: Progress, message: Message): void {
   progress.recentActive = true;
   if (message.reject) {
     handleRejection(raft, progress, message);
     return;
   }
-  // An answer that says nothing new still brings back a follower that is only being probed.
+  // A response that does not advance `match` still returns a probed follower to replication.
   const recovered = progress.match === message.index && progress.state === 'StateProbe';
   if (!progress.acknowledged(message.index) && !recovered) return;
-  resumed(raft, progress, message.index);
+  resumeReplication(raft, progress, message.index);
   const own = message.from === raft.id;
   if (maybeCommit(raft)) {
     releaseEarlyReads(raft);
@@ -57,26 +59,26 @@ export function handleAppendResponse(raft: Raft, progress: Progress, message: Me
     sendAppend(raft, message.from);
   }
   if (own) return;
-  // The window has room again, maybe for several messages.
+  // The in-flight window has capacity again, possibly for several messages.
   while (maybeSendAppend(raft, message.from, false));
   if (message.from === raft.leadTransferee && progress.match === raft.log.lastIndex) {
     raft.sendTimeoutNow(message.from);
   }
 }
 
-/** Commits what a majority has, if it is of the own term. True when the commit index moved. */
+/** Commits the quorum's index if that entry has the current term. Returns true if the commit advanced. */
 export function maybeCommit(raft: Raft): boolean {
   return raft.log.maybeCommit(raft.tracker.committed(), raft.term);
 }
 
-/** Takes a follower from probing, or from its snapshot, back to streaming. */
-function resumed(raft: Raft, progress: Progress, index: number): void {
+/** After an acknowledgement, moves the follower to `StateReplicate` or frees its in-flight window. */
+function resumeReplication(raft: Raft, progress: Progress, index: number): void {
   switch (progress.state) {
     case 'StateProbe':
       progress.becomeReplicate();
       return;
     case 'StateSnapshot':
-      // Whatever snapshot it was: what matters is that the log can go on from there.
+      // It does not matter which snapshot the follower installed, as long as the log continues from it.
       if (progress.match + 1 < raft.log.firstIndex) return;
       progress.becomeProbe();
       progress.becomeReplicate();
@@ -91,20 +93,20 @@ function handleRejection(
   progress: Progress,
   { from, index, rejectHint, logTerm }: Message,
 ): void {
-  // The follower's terms up to the hint are at most `logTerm`; ours above that can be skipped at once.
-  const hint = logTerm > 0 ? raft.log.agreementGuess(rejectHint, logTerm).index : rejectHint;
+  // The follower's terms up to the hint are at most `logTerm`, so skip local entries with higher terms.
+  const hint = logTerm > 0 ? raft.log.findMatchHint(rejectHint, logTerm).index : rejectHint;
   if (!progress.rejected(index, hint)) return;
   if (progress.state === 'StateReplicate') progress.becomeProbe();
   sendAppend(raft, from);
 }
 
-/** What to send next; nothing into a full window, undefined when it was compacted. */
+/** Returns the next entries to send: none if the window is full, or undefined if they are compacted. */
 function nextEntries(raft: Raft, progress: Progress): readonly Entry[] | undefined {
   if (progress.state === 'StateReplicate' && progress.inflights.full) return NO_ENTRIES;
   return raft.log.entriesFrom(progress.next, raft.options.messageBytesMax);
 }
 
-/** Sends the newest snapshot, if the node is alive to take it and there is one. */
+/** Sends the latest snapshot, provided that one exists and the follower was recently active. */
 function sendSnapshot(raft: Raft, to: NodeId, progress: Progress): boolean {
   if (!progress.recentActive) return false;
   const snapshot = raft.log.snapshot();

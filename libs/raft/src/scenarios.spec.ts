@@ -1,25 +1,25 @@
 /**
- * Our own scenarios, in the form of etcd's. After a change of behaviour that is meant,
- * `RAFT_SCENARIOS=rewrite vitest run src/scenarios.spec.ts` writes what they print now; read the difference.
+ * Runs this project's scenarios, which use etcd's format. After an intended change of behaviour,
+ * `RAFT_SCENARIOS=rewrite vitest run src/scenarios.spec.ts` regenerates the expected output. Review the diff.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { env } from 'node:process';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { runScenario, scenarioFiles, spoiledFile, type ScenarioFile } from '../conformance/conformance.ts';
+import { runScenario, scenarioFiles, mutatedFile, type ScenarioFile } from '../conformance/conformance.ts';
 
 const folder = fileURLToPath(new URL('../testdata', import.meta.url));
 
 if (env['RAFT_SCENARIOS'] === 'rewrite') for (const file of scenarioFiles(folder)) rewrite(file);
 const files = scenarioFiles(folder);
 
-test.each(files)('$name prints what it should', (file) => {
+test.each(files)('$name prints the expected output', (file) => {
   expect(runScenario(file).failure).toBeUndefined();
 });
 
 test.each(files)('$name fails with one expected byte changed', (file) => {
-  expect(runScenario(spoiledFile(file)).failure).toBeDefined();
+  expect(runScenario(mutatedFile(file)).failure).toBeDefined();
 });
 
 function rewrite({ name, directives, runner }: ScenarioFile): void {

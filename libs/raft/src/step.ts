@@ -1,6 +1,6 @@
 /**
- * What every message goes through first, whatever the role: the rules of terms (Raft §5.1), then votes and
- * the own disk's answers, then the role.
+ * Entry point for every message. It applies the term rules (Raft §5.1), handles votes and storage responses,
+ * and dispatches all other messages to the current role.
  */
 import { stepCandidate } from './candidate.ts';
 import { campaign, castVote, inLease, learnCommitted } from './election.ts';
@@ -11,10 +11,10 @@ import { newMessage, NONE, type Message } from './message.ts';
 import type { Raft, StepOutcome } from './raft.ts';
 
 export function step(raft: Raft, message: Message): StepOutcome {
-  if (message.reject && isVoteAnswer(message)) learnCommitted(raft, message);
+  if (message.reject && isVoteResponse(message)) learnCommitted(raft, message);
   if (message.term > raft.term && !followsHigherTerm(raft, message)) return 'accepted';
   if (message.term !== 0 && message.term < raft.term) {
-    answerLowerTerm(raft, message);
+    handleLowerTerm(raft, message);
     return 'accepted';
   }
   switch (message.type) {
@@ -49,22 +49,22 @@ function stepRole(raft: Raft, message: Message): StepOutcome {
   }
 }
 
-function isVoteAnswer({ type }: Message): boolean {
+function isVoteResponse({ type }: Message): boolean {
   return type === 'MsgVoteResp' || type === 'MsgPreVoteResp';
 }
 
-/** A higher term makes any node a follower. @returns false when the message goes no further. */
+/** Handles a message with a higher term, usually by becoming a follower. Returns false to ignore it. */
 function followsHigherTerm(raft: Raft, { type, from, term, reject, transfer }: Message): boolean {
   switch (type) {
     case 'MsgPreVote':
       return transfer || !inLease(raft);
     case 'MsgVote':
-      // A node that hears of its leader neither votes nor follows: the candidate was only cut off.
+      // A node with an active leader ignores the request: the candidate was merely partitioned.
       if (!transfer && inLease(raft)) return false;
       raft.becomeFollower(term, NONE);
       return true;
     case 'MsgPreVoteResp':
-      // A granted pre-vote names the term that was asked for, a refused one the term of who refused.
+      // A granted pre-vote carries the requested future term. A rejection carries the sender's actual term.
       if (reject) raft.becomeFollower(term, NONE);
       return true;
     case 'MsgApp':
@@ -78,23 +78,23 @@ function followsHigherTerm(raft: Raft, { type, from, term, reject, transfer }: M
   }
 }
 
-/** Messages of an old term change nothing; some deserve an answer, or their sender would be stuck. */
-function answerLowerTerm(raft: Raft, message: Message): void {
+/** Handles a message from an earlier term. Some get a response, without which the sender would be stuck. */
+function handleLowerTerm(raft: Raft, message: Message): void {
   const { checkQuorum, preVote } = raft.options;
   switch (message.type) {
     case 'MsgHeartbeat':
     case 'MsgApp':
-      // Votes alone may not bring an old leader up to date when they are refused within a lease.
+      // Notify the stale leader of the new term. Vote requests may not, because it ignores them in its lease.
       if (checkQuorum || preVote) raft.send(newMessage('MsgAppResp', raft.id, message.from));
       return;
     case 'MsgPreVote': {
-      const refusal = newMessage('MsgPreVoteResp', raft.id, message.from, raft.term);
-      refusal.reject = true;
-      raft.send(refusal);
+      const rejection = newMessage('MsgPreVoteResp', raft.id, message.from, raft.term);
+      rejection.reject = true;
+      raft.send(rejection);
       return;
     }
     case 'MsgStorageAppendResp':
-      // Entries of an old term may have been replaced since; a snapshot holds for every term.
+      // Entries of an earlier term may have been overwritten since, but a snapshot is valid in every term.
       if (message.snapshot !== undefined) appliedSnapshot(raft, message.snapshot);
       return;
     default:

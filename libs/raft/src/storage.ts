@@ -1,27 +1,26 @@
 /**
- * What the core reads of what was written down: the port that a log on disk implements, and the
- * implementation in memory beside it (memory-storage.ts). Reads are synchronous, for the core is; writing is
- * the driver's.
+ * The core's read-only view of persisted state. A disk-backed log implements it, as does `MemoryStorage`.
+ * Reads are synchronous, like the core. The caller performs all writes.
  */
 import type { ConfState, Entry, HardState, Snapshot } from './message.ts';
 
 export interface Storage {
-  /** State at the start: of the last run, or empty ones. */
+  /** Returns the state persisted by the previous run, or empty state on the first start. */
   initialState(): { readonly hardState: HardState; readonly confState: ConfState };
-  /** First index that can be read; one after the snapshot's when nothing follows it. */
+  /** Returns the first readable index. For an empty log this is the snapshot's index plus one. */
   firstIndex(): number;
-  /** Last index written; `firstIndex() - 1` when there is none. */
+  /** Returns the last written index, or `firstIndex() - 1` if the log is empty. */
   lastIndex(): number;
   /**
-   * Term of the entry at `index`, also of the one just before `firstIndex()`; undefined when it was compacted
-   * or not written yet.
+   * Returns the term of the entry at `index`, which may be as low as `firstIndex() - 1`. Returns undefined if
+   * the entry is compacted or not yet written.
    */
   term(index: number): number | undefined;
   /**
-   * Entries of [from, to), cut to `bytesMax` after at least one; undefined when `from` was compacted. Both
-   * ends lie within what was written.
+   * Returns the entries in [from, to), limited to `bytesMax` but at least one, or undefined if `from` is
+   * compacted. The range never extends beyond the last written index.
    */
   entries(from: number, to: number, bytesMax: number): readonly Entry[] | undefined;
-  /** The newest snapshot; undefined while one is being taken. */
+  /** Returns the latest snapshot, or undefined while a snapshot is being created. */
   snapshot(): Snapshot | undefined;
 }

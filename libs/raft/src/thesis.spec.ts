@@ -1,22 +1,22 @@
 /**
- * What Ongaro's thesis, "Consensus: Bridging Theory and Practice", adds to the paper. Membership (chapter 4)
- * is in membership-change.spec.ts, reads (§6.4) are in leader-reads.spec.ts.
+ * Tests the additions to the paper in Ongaro's thesis, "Consensus: Bridging Theory and Practice". Membership
+ * (chapter 4) is tested in membership-change.spec.ts, and reads (§6.4) in leader-reads.spec.ts.
  */
 import { describe, expect, test } from 'vitest';
 import { Cluster, type ClusterOptions } from '../cluster/cluster.ts';
 import { confStateOf } from './membership.ts';
 import { newMessage, type NodeId } from './message.ts';
 
-const led = (options: ClusterOptions = {}): Cluster => new Cluster(options).elect(1);
+const electedCluster = (options: ClusterOptions = {}): Cluster => new Cluster(options).elect(1);
 const transfer = (cluster: Cluster, to: NodeId, from: NodeId = 1): Cluster => {
   cluster.step(from, (node) => node.transferLeadership(to));
   return cluster;
 };
 
-describe('§3.8 what must be durable', () => {
+describe('§3.8 persisted state', () => {
   const async = { asyncStorageWrites: true };
 
-  test('a vote leaves only when it is on disk', () => {
+  test('a vote is sent only after it is on disk', () => {
     const cluster = new Cluster(async);
     cluster.node(1).campaign();
     cluster.handle(1);
@@ -28,7 +28,7 @@ describe('§3.8 what must be durable', () => {
   });
 
   test('a follower acknowledges entries only when they are on disk', () => {
-    const cluster = led(async);
+    const cluster = electedCluster(async);
     cluster.propose(1, 'a');
     cluster.handle(1);
     cluster.deliver();
@@ -41,9 +41,9 @@ describe('§3.8 what must be durable', () => {
   });
 
   test.each([1, 3])(
-    'a leader of %i sends while its own disk writes, and counts itself only after that',
+    'a leader of %i replicates during its own disk write, and counts itself only after the write',
     (start) => {
-      const cluster = led({ ...async, start });
+      const cluster = electedCluster({ ...async, start });
       cluster.propose(1, 'a');
       cluster.handle(1);
       expect(cluster.network).toHaveLength(start - 1);
@@ -69,7 +69,7 @@ describe('§3.8 what must be durable', () => {
   });
 
   test('after a restart a node knows its term, its vote and its log', () => {
-    const cluster = led();
+    const cluster = electedCluster();
     cluster.propose(1, 'a');
     cluster.settle().restart(1, 2, 3);
     for (const { node, log } of cluster.members) {
@@ -78,8 +78,8 @@ describe('§3.8 what must be durable', () => {
     }
   });
 
-  test('a node whose log was cut short says so instead of acknowledging what it lacks', () => {
-    const cluster = led();
+  test('a node that lost its log tail throws data_loss instead of acknowledging missing entries', () => {
+    const cluster = electedCluster();
     cluster.propose(1, 'a');
     cluster.settle();
     const heartbeat = newMessage('MsgHeartbeat', 1, 2, 1);
@@ -89,13 +89,13 @@ describe('§3.8 what must be durable', () => {
 });
 
 describe('§3.10 leadership transfer', () => {
-  test('the target leads within one round, in spite of leases', () => {
-    const cluster = transfer(led({ checkQuorum: true, preVote: true }), 2).settle();
+  test('the target becomes leader within one round, despite leases', () => {
+    const cluster = transfer(electedCluster({ checkQuorum: true, preVote: true }), 2).settle();
     expect([cluster.leader, cluster.node(2).term]).toEqual([2, 2]);
   });
 
-  test('a target that lags gets the rest of the log first; meanwhile proposals are dropped', () => {
-    const cluster = led().isolate(2);
+  test('a lagging target first receives the missing entries, and proposals are dropped meanwhile', () => {
+    const cluster = electedCluster().isolate(2);
     cluster.propose(1, 'a');
     transfer(cluster.settle().heal(), 2);
     expect(cluster.propose(1, 'b')).toBe('dropped');
@@ -103,13 +103,13 @@ describe('§3.10 leadership transfer', () => {
     expect(cluster.member(2).state).toEqual(['a']);
   });
 
-  test('ends after an election timeout if nothing comes of it', () => {
-    const cluster = transfer(led().crash(2), 2);
+  test('is aborted after an election timeout', () => {
+    const cluster = transfer(electedCluster().crash(2), 2);
     expect(cluster.tick(9, 1).propose(1, 'a')).toBe('dropped');
     expect(cluster.tick(1, 1).propose(1, 'a')).toBe('accepted');
   });
 
-  test('goes by itself to the voter that is furthest of those heard of lately', () => {
+  test('the suggested successor is the most up-to-date active voter', () => {
     const start = confStateOf([1, 3, 4, 5], [2]);
     const cluster = new Cluster({ start, checkQuorum: true }).elect(1).crash(3).pass(20);
     expect(cluster.node(1).successor).toBe(4);
@@ -118,8 +118,8 @@ describe('§3.10 leadership transfer', () => {
     expect(cluster.node(5).successor).toBe(0);
   });
 
-  test('is over when its target is removed meanwhile', () => {
-    const cluster = led().cut(1, 2);
+  test('is aborted if its target is removed', () => {
+    const cluster = electedCluster().cut(1, 2);
     const change = {
       kind: 'v1',
       type: 'ConfChangeRemoveNode',
@@ -131,15 +131,15 @@ describe('§3.10 leadership transfer', () => {
     expect(cluster.settle().propose(1, 'a')).toBe('accepted');
   });
 
-  test('may be asked for at any node, and be redirected', () => {
-    expect(transfer(led(), 2, 3).settle().leader).toBe(2);
-    expect(transfer(transfer(led().crash(2), 2), 3).settle().leader).toBe(3);
+  test('may be requested on any node, and redirected to another target', () => {
+    expect(transfer(electedCluster(), 2, 3).settle().leader).toBe(2);
+    expect(transfer(transfer(electedCluster().crash(2), 2), 3).settle().leader).toBe(3);
   });
 
   test.each([
     { to: 4, why: 'a learner' },
     { to: 1, why: 'the leader itself' },
-    { to: 5, why: 'who does not belong to the group' },
+    { to: 5, why: 'a non-member' },
   ])('to $why changes nothing', ({ to }) => {
     const cluster = transfer(new Cluster({ start: confStateOf([1, 2, 3], [4]), outsiders: 1 }).elect(1), to);
     expect(cluster.settle().node(1).status()).toMatchObject({ leadTransferee: 0, softState: { lead: 1 } });
@@ -148,8 +148,8 @@ describe('§3.10 leadership transfer', () => {
 });
 
 describe('§5 log compaction', () => {
-  test('a follower that needs what was discarded gets a snapshot, and the log from there on', () => {
-    const cluster = led().crash(3);
+  test('a follower that needs compacted entries receives a snapshot and the entries after it', () => {
+    const cluster = electedCluster().crash(3);
     for (const data of ['a', 'b', 'c']) cluster.propose(1, data);
     cluster.settle().member(1).compact();
     cluster.propose(1, 'd');
@@ -159,16 +159,16 @@ describe('§5 log compaction', () => {
     expect(cluster.member(3).log).toEqual(['1/6 d']);
   });
 
-  test('a late append of what was discarded is answered with what is committed', () => {
-    const cluster = led();
+  test('the response to a delayed append of compacted entries carries the commit index', () => {
+    const cluster = electedCluster();
     cluster.propose(1, 'a');
     cluster.settle().pass(1).member(2).compact();
     cluster.step(2, (node) => node.step(newMessage('MsgApp', 1, 2, 1)));
     expect(cluster.work(2).network).toMatchObject([{ type: 'MsgAppResp', index: 3, reject: false }]);
   });
 
-  test('a snapshot of what a follower has only tells it what is committed', () => {
-    const cluster = led();
+  test('a snapshot of entries that a follower already has leaves its log intact', () => {
+    const cluster = electedCluster();
     cluster.cut(1, 2);
     cluster.propose(1, 'a');
     cluster.settle().member(1).compact();
@@ -182,14 +182,14 @@ describe('§5 log compaction', () => {
     expect(cluster.network).toMatchObject([{ type: 'MsgAppResp', index: 3, reject: false }]);
   });
 
-  test('a report on a snapshot that comes late does not stop what is streaming again', () => {
-    const cluster = led();
+  test('a delayed snapshot status does not interrupt resumed replication', () => {
+    const cluster = electedCluster();
     cluster.step(1, (node) => node.reportSnapshot(2, false));
     expect(cluster.node(1).status().progress.get(2)?.state).toBe('StateReplicate');
   });
 
-  test('an answer from before a snapshot was sent does not have it sent again', () => {
-    const cluster = led().cut(1, 2);
+  test('a response that predates a snapshot does not cause the snapshot to be resent', () => {
+    const cluster = electedCluster().cut(1, 2);
     for (const data of ['a', 'b', 'c']) cluster.propose(1, data);
     cluster.settle().member(1).compact();
     const sent = (): number => cluster.network.filter(({ type }) => type === 'MsgSnap').length;
@@ -203,7 +203,7 @@ describe('§5 log compaction', () => {
   });
 
   test('a snapshot may come with entries that follow it', () => {
-    const cluster = led().crash(3);
+    const cluster = electedCluster().crash(3);
     cluster.propose(1, 'a');
     cluster.settle().member(1).compact();
     cluster.propose(1, 'b');
@@ -219,21 +219,21 @@ describe('§5 log compaction', () => {
     expect(cluster.work(3).member(3).state).toEqual(['a', 'b']);
   });
 
-  test('a node does not campaign in the middle of taking over a snapshot', () => {
-    const cluster = led({ asyncStorageWrites: true }).crash(3);
+  test('a node does not campaign while it installs a snapshot', () => {
+    const cluster = electedCluster({ asyncStorageWrites: true }).crash(3);
     cluster.propose(1, 'a');
     cluster.settle().member(1).compact();
     cluster.restart(3).tick(1, 1);
-    const onItsWay = (): number => cluster.network.findIndex(({ type }) => type === 'MsgSnap');
-    cluster.settleUntil(() => onItsWay() >= 0).deliver(onItsWay());
+    const snapshotInFlight = (): number => cluster.network.findIndex(({ type }) => type === 'MsgSnap');
+    cluster.settleUntil(() => snapshotInFlight() >= 0).deliver(snapshotInFlight());
     expect(cluster.node(3).committed).toBe(3);
     cluster.tick(30, 3).node(3).campaign();
     expect(cluster.node(3).softState.role).toBe('StateFollower');
     expect(cluster.settle().elect(3).leader).toBe(3);
   });
 
-  test('a snapshot waits until what is being applied is applied: a membership change may be in it', () => {
-    const cluster = led({ asyncStorageWrites: true, outsiders: 1 });
+  test('a snapshot is not installed while entries are being applied, as they may change members', () => {
+    const cluster = electedCluster({ asyncStorageWrites: true, outsiders: 1 });
     const snapshot = newMessage('MsgSnap', 1, 3, 1);
     snapshot.snapshot = { index: 9, term: 1, confState: confStateOf([1, 2, 3, 4]), data: Buffer.from('[]') };
     cluster.propose(1, 'a');
@@ -254,8 +254,8 @@ describe('§5 log compaction', () => {
     expect(cluster.node(3).committed).toBe(9);
   });
 
-  test('what was applied was committed, though the disk does not say so', () => {
-    const cluster = led();
+  test('applied entries count as committed after a restart, even if the stored commit index is lower', () => {
+    const cluster = electedCluster();
     cluster.propose(1, 'a');
     const { storage } = cluster.settle().member(1);
     cluster.member(1).compact();
@@ -267,40 +267,40 @@ describe('§5 log compaction', () => {
 });
 
 describe('§6.2 check-quorum', () => {
-  test('a leader that no majority answers steps down within two election timeouts', () => {
-    const cluster = led({ checkQuorum: true }).isolate(1).tick(20, 1);
+  test('a leader without a responsive quorum steps down within two election timeouts', () => {
+    const cluster = electedCluster({ checkQuorum: true }).isolate(1).tick(20, 1);
     expect(cluster.node(1).softState).toEqual({ role: 'StateFollower', lead: 0 });
   });
 
-  test('one that a majority answers leads on, and no node votes for another', () => {
-    const cluster = led({ checkQuorum: true }).crash(3).pass(100);
+  test('a leader with a responsive quorum stays leader, and no node votes for another candidate', () => {
+    const cluster = electedCluster({ checkQuorum: true }).crash(3).pass(100);
     cluster.elect(2);
     expect([cluster.leader, cluster.node(1).term]).toEqual([1, 1]);
   });
 
   test('a node that forgets its leader may vote at once', () => {
-    const cluster = led({ checkQuorum: true });
+    const cluster = electedCluster({ checkQuorum: true });
     cluster.isolate(1).step(3, (node) => node.forgetLeader());
     expect(cluster.elect(2).leader).toBe(2);
   });
 });
 
 describe('§9.6 pre-vote', () => {
-  test("is refused for a term in which the vote is another node's already", () => {
-    const cluster = led({ preVote: true });
+  test('is rejected for a term in which the node has already voted for another candidate', () => {
+    const cluster = electedCluster({ preVote: true });
     const request = { ...newMessage('MsgPreVote', 2, 3, 1), index: 9, logTerm: 1 };
     cluster.step(3, (node) => node.step(request));
     expect(cluster.work(3).network).toMatchObject([{ type: 'MsgPreVoteResp', to: 2, reject: true }]);
   });
 
-  test('a node that was cut off comes back without disturbing the others', () => {
-    const cluster = led({ preVote: true }).isolate(3).pass(200).heal().pass(5);
+  test('a partitioned node rejoins without disrupting the group', () => {
+    const cluster = electedCluster({ preVote: true }).isolate(3).pass(200).heal().pass(5);
     expect(cluster.members.map(({ node }) => node.term)).toEqual([1, 1, 1]);
     expect(cluster.leader).toBe(1);
   });
 
-  test('asking changes neither term nor vote, and a node that lacks entries is refused', () => {
-    const cluster = led({ preVote: true }).crash(3);
+  test('changes neither term nor vote, and is rejected for a node that lacks entries', () => {
+    const cluster = electedCluster({ preVote: true }).crash(3);
     cluster.propose(1, 'a');
     cluster.settle().crash(1).restart(3).elect(3);
     expect(cluster.members.slice(1).map(({ node }) => node.status().hardState.term)).toEqual([1, 1]);
@@ -308,8 +308,8 @@ describe('§9.6 pre-vote', () => {
     expect(cluster.elect(2).leader).toBe(2);
   });
 
-  test('a stranger in a higher term is brought back by the leader stepping into a new one', () => {
-    const cluster = led({ preVote: true, checkQuorum: true });
+  test('a node with a higher term rejoins by making the group move to a new term', () => {
+    const cluster = electedCluster({ preVote: true, checkQuorum: true });
     cluster.node(3).step(newMessage('MsgHeartbeatResp', 2, 3, 7));
     cluster.pass(60);
     expect(new Set(cluster.members.map(({ node }) => node.term)).size).toBe(1);

@@ -3,7 +3,7 @@ import { newMessage, NONE } from './message.ts';
 import type { Raft } from './raft.ts';
 import { step } from './step.ts';
 
-/** Time passes: a follower may campaign, a leader sends heartbeats and checks that it is still heard. */
+/** Advances time by one tick. A follower may campaign; a leader sends heartbeats and checks its quorum. */
 export function tick(raft: Raft): void {
   raft.ticks++;
   raft.electionElapsed++;
@@ -20,7 +20,7 @@ function tickLeader(raft: Raft): void {
   if (raft.electionElapsed >= electionTicks) {
     raft.electionElapsed = 0;
     if (checkQuorum) step(raft, newMessage('MsgCheckQuorum', raft.id, raft.id));
-    // A transfer that did not end within an election timeout has failed; the leader leads on.
+    // Abort a transfer that has not completed within an election timeout. This node stays leader.
     raft.leadTransferee = NONE;
     leaveJointIfDue(raft);
   }

@@ -1,6 +1,6 @@
 /**
- * Who belongs to the group, how far each of them is, and who voted how. Members are kept in the order of
- * their ids, so that a run is the same every time.
+ * Tracks a group's membership, each member's replication progress, and the votes of an election. Members are
+ * ordered by id, so that runs are deterministic.
  */
 import type { InflightLimits } from './inflights.ts';
 import { memberIds, type MembershipChange } from './membership.ts';
@@ -31,8 +31,8 @@ export class Tracker implements AckedIndexer {
   }
 
   /**
-   * Takes over the next configuration. Nodes that are new in it count as active, or a check of the quorum
-   * could fail before they had a chance to answer.
+   * Switches to the next configuration. New members count as active, because otherwise a quorum check could
+   * fail before they have had a chance to respond.
    */
   change({ confState, fresh }: MembershipChange, lastIndex: number): void {
     const before = this.#progress;
@@ -49,7 +49,7 @@ export class Tracker implements AckedIndexer {
     }
   }
 
-  /** Forgets how far each node is; the log goes on at `next`. */
+  /** Resets every member's progress, with `next` as the next index to send. */
   resetProgress(next: number): void {
     for (const id of this.ids) {
       const isLearner = this.#progress.get(id)?.isLearner ?? false;
@@ -61,12 +61,12 @@ export class Tracker implements AckedIndexer {
     return this.#progress.get(id)?.match;
   }
 
-  /** Highest index that the group has. */
+  /** Returns the highest index that a quorum has acknowledged. */
   committed(): number {
     return committedIndex(this.confState, this);
   }
 
-  /** True when those heard of lately can decide. */
+  /** Returns true if the recently active voters form a quorum. */
   quorumActive(): boolean {
     const active = new Map<NodeId, boolean>();
     for (const [id, progress] of this.#progress) {
@@ -75,7 +75,7 @@ export class Tracker implements AckedIndexer {
     return voteResult(this.confState, active) === 'VoteWon';
   }
 
-  /** True when `id` decides alone: no other vote counts. */
+  /** Returns true if `id` is the only voter. */
   isSoleVoter(id: NodeId): boolean {
     const { voters, votersOutgoing } = this.confState;
     return voters.length === 1 && voters[0] === id && votersOutgoing.length === 0;
@@ -89,7 +89,7 @@ export class Tracker implements AckedIndexer {
     this.#votes.clear();
   }
 
-  /** Counts the first vote of each node; a vote that comes twice changes nothing. */
+  /** Records a node's first vote, and ignores its later votes. */
   recordVote(id: NodeId, granted: boolean): void {
     if (!this.#votes.has(id)) this.#votes.set(id, granted);
   }

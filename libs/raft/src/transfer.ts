@@ -1,10 +1,10 @@
-/** Handing leadership over (Raft thesis §3.10): bring the other's log up to date, then have it campaign. */
+/** Leadership transfer (Raft thesis §3.10): bring the target's log up to date, then make it campaign. */
 import { NONE, type NodeId } from './message.ts';
 import type { Progress } from './progress.ts';
 import type { Raft } from './raft.ts';
 import { sendAppend } from './replication.ts';
 
-/** The voter that is furthest of those heard of lately, this node aside; none when there is none. */
+/** Returns the most up-to-date recently active voter other than this node, or NONE. */
 export function successorOf({ id: self, tracker }: Raft): NodeId {
   let [successor, furthest] = [NONE, -1];
   for (const id of tracker.ids) {
@@ -15,7 +15,7 @@ export function successorOf({ id: self, tracker }: Raft): NodeId {
   return successor;
 }
 
-/** Begins a transfer to `to`; while it lasts proposals are dropped, at most for an election timeout. */
+/** Starts a transfer to `to`. Proposals are dropped until it ends, for at most one election timeout. */
 export function transferLeadership(raft: Raft, to: NodeId, progress: Progress): void {
   if (progress.isLearner || raft.leadTransferee === to) return;
   raft.leadTransferee = NONE;

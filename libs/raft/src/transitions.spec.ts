@@ -6,11 +6,11 @@ import { newMessage, type Message, type MessageType } from './message.ts';
 import type { Raft, StepOutcome } from './raft.ts';
 import { TRANSITIONS } from './transitions.ts';
 
-/** Every transition that happened: `role message role`. */
+/** Every observed transition, as `role message role`. */
 const seen = new Set<string>();
 
-// The core as it is, with every message that it takes written down. Specs share modules, so those of this one
-// are loaded anew, and dropped again.
+// Wraps the real `step` to record every transition. Spec files share a module cache, so it is reset before
+// and after this file.
 let startWalk: (seed: number) => Walk;
 beforeAll(async () => {
   vi.resetModules();
@@ -34,7 +34,7 @@ afterAll(() => {
 
 const STEPS = 1_500;
 const WALKS_MAX = 3_000;
-/** What comes too seldom of itself: messages that say nothing but the term of who might have sent them. */
+/** Message types that are injected because they rarely occur by chance. They carry only a plausible term. */
 const STRAYS: readonly MessageType[] = [
   'MsgAppResp',
   'MsgVoteResp',
@@ -42,11 +42,11 @@ const STRAYS: readonly MessageType[] = [
   'MsgHeartbeatResp',
   'MsgReadIndexResp',
 ];
-/** Only a leader sends these, so they may come from one, or late from one that was. */
-const OF_LEADERS: readonly MessageType[] = ['MsgSnap', 'MsgTimeoutNow'];
+/** Only a leader sends these types, so they are injected from a leader, or with a stale term. */
+const LEADER_ONLY: readonly MessageType[] = ['MsgSnap', 'MsgTimeoutNow'];
 const STRAY_CHANCE = 0.02;
 
-test('random walks never leave the table, and come by all of it', () => {
+test('random walks make only transitions in the table, and cover the whole table', () => {
   const named = Object.entries(TRANSITIONS).flatMap(([before, row]) =>
     Object.entries(row).flatMap(([type, after]) => after.map((role) => `${before} ${type} ${role}`)),
   );
@@ -66,7 +66,7 @@ test('random walks never leave the table, and come by all of it', () => {
   expect(named.filter((transition) => !seen.has(transition))).toEqual([]);
 }, 120_000);
 
-test('nothing unasked makes a candidate or a leader, and a leader becomes nothing but a follower', () => {
+test('no unsolicited message makes a candidate or leader, and a leader only becomes a follower', () => {
   const rises = Object.entries(TRANSITIONS).flatMap(([before, row]) =>
     Object.entries(row)
       .filter(([, after]) => after.some((role) => role !== before && role !== 'StateFollower'))
@@ -87,10 +87,10 @@ function stray({ cluster }: Walk, random: SeededRandom): void {
   const from = pick(cluster.members.filter((other) => other.id !== id)).node;
   if (!up) return;
   const late = node.term > 1 && random.next() < 0.5;
-  const type = pick(late || from.isLeader ? [...STRAYS, ...OF_LEADERS] : STRAYS);
+  const type = pick(late || from.isLeader ? [...STRAYS, ...LEADER_ONLY] : STRAYS);
   const message = newMessage(type, from.id, id, late ? node.term - 1 : from.term);
   message.reject = true;
-  // A leader offers its place only to who has heard of its term.
+  // A leader sends MsgTimeoutNow only to a node that already knows its term.
   if (type === 'MsgTimeoutNow' && message.term > node.term) return;
   cluster.step(id, () => node.step(message));
 }

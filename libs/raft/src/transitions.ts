@@ -1,12 +1,13 @@
 /**
- * What a node may become by each message: the roles of figure 4 of the Raft paper, and pre-candidates. The
- * compiler refuses a missing cell; transitions.spec.ts takes random walks, which never leave the table and
- * come by all of it. Simulations use it as an invariant.
+ * The role transitions that each message type may cause: figure 4 of the Raft paper, plus pre-candidates. The
+ * compiler rejects a missing cell. transitions.spec.ts checks that random walks stay within the table and
+ * cover all of it, and simulations use it as an invariant.
  *
- * 1. Only what a node does of itself, or an answer it has asked for, makes it a candidate or a leader. All
- *    that comes unasked can at most make it a follower, by a higher term.
- * 2. A leader becomes nothing but a follower.
- * 3. One transition comes without a message: a leader that applies its own removal, with `stepDownOnRemoval`.
+ * 1. A node becomes a candidate or leader only by starting a campaign or by receiving a response that it
+ *    requested. Any other message can at most make it a follower.
+ * 2. A leader can only become a follower.
+ * 3. One transition has no message: with `stepDownOnRemoval`, a leader steps down when it applies its
+ *    removal.
  */
 import type { MessageType, Role } from './message.ts';
 
@@ -15,7 +16,7 @@ const preCandidate = 'StatePreCandidate';
 const candidate = 'StateCandidate';
 const leader = 'StateLeader';
 
-/** Roles that may follow, by role and message; none where that role never gets that message. */
+/** The possible next roles, by current role and message type. Empty if the role never gets that type. */
 export const TRANSITIONS: Readonly<Record<Role, Readonly<Record<MessageType, readonly Role[]>>>> = {
   StateFollower: {
     MsgHup: [follower, preCandidate, candidate],

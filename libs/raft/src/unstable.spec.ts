@@ -18,28 +18,28 @@ function written(): Unstable {
 }
 const state = ({ offset, end, inProgress }: Unstable): number[] => [offset, end, inProgress];
 
-test('what is being written is not handed out again', () => {
+test('entries with a write in progress are not returned again', () => {
   expect(written().nextEntries()).toEqual([entry(1, 7)]);
 });
 
 test.each([
-  { title: 'of all that is being written', index: 6, term: 1, after: [7, 8, 7] },
-  { title: 'of a part of it', index: 5, term: 1, after: [6, 8, 7] },
-  { title: 'of more than was handed out', index: 7, term: 1, after: [8, 8, 8] },
-  { title: 'of an entry that was replaced', index: 6, term: 2, after: [5, 8, 7] },
-  { title: 'that comes late', index: 4, term: 1, after: [5, 8, 7] },
-])('news $title leaves offset, end and progress at $after', ({ index, term, after }) => {
+  { title: 'for the whole write in progress', index: 6, term: 1, after: [7, 8, 7] },
+  { title: 'for part of the write', index: 5, term: 1, after: [6, 8, 7] },
+  { title: 'beyond the write in progress', index: 7, term: 1, after: [8, 8, 8] },
+  { title: 'for an overwritten entry', index: 6, term: 2, after: [5, 8, 7] },
+  { title: 'for an already stable entry', index: 4, term: 1, after: [5, 8, 7] },
+])('stableTo $title leaves offset, end and inProgress at $after', ({ index, term, after }) => {
   const unstable = written();
   unstable.stableTo(index, term);
   expect(state(unstable)).toEqual(after);
 });
 
 test.each([
-  { from: 8, after: [5, 9, 7], title: 'after the end adds to it' },
-  { from: 7, after: [5, 8, 7], title: 'into what waits replaces that' },
-  { from: 6, after: [5, 7, 6], title: 'into what is being written has it written anew from there' },
-  { from: 5, after: [5, 6, 5], title: 'in place of everything begins anew' },
-  { from: 3, after: [3, 4, 3], title: 'in place of what storage has replaces that too' },
+  { from: 8, after: [5, 9, 7], title: 'extends the log' },
+  { from: 7, after: [5, 8, 7], title: 'overwrites an entry that awaits writing' },
+  { from: 6, after: [5, 7, 6], title: 'restarts the write in progress from there' },
+  { from: 5, after: [5, 6, 5], title: 'replaces all unstable entries' },
+  { from: 3, after: [3, 4, 3], title: 'also replaces stored entries' },
 ])('an append at $from $title', ({ from, after }) => {
   const unstable = written();
   unstable.truncateAndAppend([entry(2, from)]);
@@ -48,18 +48,18 @@ test.each([
   expect(unstable.term(from + 1)).toBeUndefined();
 });
 
-test('entries that were handed out stay as they were when others take their place', () => {
+test('a returned slice is unchanged when its entries are overwritten', () => {
   const unstable = written();
   const handed = unstable.slice(5, 8);
   unstable.truncateAndAppend([entry(2, 6)]);
   expect(handed).toEqual([entry(1, 5), entry(1, 6), entry(1, 7)]);
 });
 
-test('an append leaves no gap: that would be our bug', () => {
+test('an append that would leave a gap fails an assertion', () => {
   expect(() => written().truncateAndAppend([entry(1, 9)])).toThrow(/gap/);
 });
 
-test('a snapshot takes the place of everything, and entries follow it', () => {
+test('a snapshot replaces all entries, and new entries follow it', () => {
   const unstable = written();
   unstable.restore(snapshotAt(9));
   expect(state(unstable)).toEqual([10, 10, 10]);
@@ -70,7 +70,7 @@ test('a snapshot takes the place of everything, and entries follow it', () => {
   expect([unstable.nextSnapshot(), unstable.nextEntries()]).toEqual([undefined, []]);
 });
 
-test('a snapshot stays until that very one is written', () => {
+test('a snapshot stays unstable until that same snapshot is written', () => {
   const unstable = new Unstable(5);
   unstable.restore(snapshotAt(9));
   unstable.acceptInProgress();

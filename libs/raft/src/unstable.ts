@@ -1,19 +1,19 @@
 /**
- * What the log has got and storage does not have for certain yet: entries, or a snapshot in front of them.
+ * The tail of the log that is not yet known to be durable: entries, optionally preceded by a snapshot.
  *
- * 1. `entries[i]` has the index `offset + i`; `offset` may lie before storage's end, which then is replaced.
- * 2. Entries before `inProgress` are handed out and being written; they stay readable here until they are
- *    known to be stable *and* nothing on its way to storage can overwrite them.
+ * 1. `entries[i]` has index `offset + i`. If `offset` is within the stored log, these entries overwrite it.
+ * 2. Entries before `inProgress` are being written. They stay readable here until they are known to be stable
+ *    *and* no write in flight can overwrite them.
  */
 import { assert } from '@ringwatch/kernel';
 import { NO_ENTRIES, type Entry, type Snapshot } from './message.ts';
 
 export class Unstable {
-  /** Index of the first entry here. */
+  /** Index of the first unstable entry. */
   offset: number;
   entries: Entry[] = [];
   snapshot: Snapshot | undefined;
-  /** One after the last index that is handed out for writing. */
+  /** Index of the first entry that has not been passed to storage yet. */
   inProgress: number;
   #snapshotInProgress = false;
 
@@ -22,7 +22,7 @@ export class Unstable {
     this.inProgress = offset;
   }
 
-  /** Index after the last one here. */
+  /** The index after the last unstable entry. */
   get end(): number {
     return this.offset + this.entries.length;
   }
@@ -32,11 +32,11 @@ export class Unstable {
     return this.snapshot?.index === index ? this.snapshot.term : undefined;
   }
 
-  /** Entries of [from, to), all of which must be here. */
+  /** Returns the entries in [from, to), all of which must be unstable. */
   slice(from: number, to: number): readonly Entry[] {
     assert(
       from >= this.offset && from <= to && to <= this.end,
-      'entries that are not unstable are asked for',
+      'the requested range is outside the unstable entries',
     );
     return this.entries.slice(from - this.offset, to - this.offset);
   }
@@ -45,23 +45,25 @@ export class Unstable {
     return this.end > this.inProgress;
   }
 
-  /** Entries that wait to be written. */
+  /** Returns the entries that have not been passed to storage yet. */
   nextEntries(): readonly Entry[] {
     return this.hasNextEntries ? this.entries.slice(this.inProgress - this.offset) : NO_ENTRIES;
   }
 
-  /** The snapshot that waits to be written. */
+  /** Returns the snapshot, unless it has already been passed to storage. */
   nextSnapshot(): Snapshot | undefined {
     return this.#snapshotInProgress ? undefined : this.snapshot;
   }
 
-  /** All that waits is being written from now on. */
+  /** Marks all entries and the snapshot as being written. */
   acceptInProgress(): void {
     if (this.entries.length > 0) this.inProgress = this.end;
     if (this.snapshot !== undefined) this.#snapshotInProgress = true;
   }
 
-  /** Storage has the entries up to this one. A mismatch means that they were replaced meanwhile: ignored. */
+  /**
+   * Marks the entries up to `index` as stable. Ignored if the term differs, as they were then overwritten.
+   */
   stableTo(index: number, term: number): void {
     if (index < this.offset || this.term(index) !== term) return;
     if (index + 1 === this.end) this.entries = [];
@@ -70,14 +72,14 @@ export class Unstable {
     this.inProgress = Math.max(this.inProgress, this.offset);
   }
 
-  /** Storage has the snapshot. */
+  /** Marks the snapshot at `index` as stable. */
   stableSnapshotTo(index: number): void {
     if (this.snapshot?.index !== index) return;
     this.snapshot = undefined;
     this.#snapshotInProgress = false;
   }
 
-  /** Begins anew after `snapshot`. */
+  /** Replaces all entries with `snapshot`. */
   restore(snapshot: Snapshot): void {
     this.offset = snapshot.index + 1;
     this.inProgress = this.offset;
@@ -86,7 +88,7 @@ export class Unstable {
     this.#snapshotInProgress = false;
   }
 
-  /** Puts `entries` in place; what stood at their first index and after it is gone. */
+  /** Appends `entries`, replacing all existing entries from their first index onward. */
   truncateAndAppend(entries: readonly Entry[]): void {
     const from = (entries[0] as Entry).index;
     if (from <= this.offset) {
@@ -95,7 +97,7 @@ export class Unstable {
       this.entries = entries.slice();
       return;
     }
-    assert(from <= this.end, 'the log would get a gap');
+    assert(from <= this.end, 'the append would leave a gap in the log');
     if (from < this.end) {
       this.entries.length = from - this.offset;
       this.inProgress = Math.min(this.inProgress, from);

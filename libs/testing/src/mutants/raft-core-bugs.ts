@@ -94,8 +94,8 @@ export const CORE_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: 'libs/raft/src/step.ts',
-        find: '// Entries of an old term may have been replaced since; a snapshot holds for every term.',
-        replace: 'if (message.index !== 0) raft.log.unstable.stableTo(message.index, message.logTerm);',
+        find: '// Entries of an earlier term',
+        replace: 'if (message.index !== 0) raft.log.unstable.stableTo(message.index, message.logTerm); //',
       },
     ],
   },
@@ -118,10 +118,10 @@ export const CORE_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: 'libs/raft/src/step.ts',
-        find: "case 'MsgHeartbeat': case 'MsgApp': // Votes alone",
+        find: "case 'MsgHeartbeat': case 'MsgApp': // Notify the stale leader",
         replace: `case 'MsgVoteResp': stepRole(raft, message); return;
           case 'MsgHeartbeat': case 'MsgApp':
-          // Votes alone`,
+          // Notify the stale leader`,
       },
     ],
   },
@@ -132,10 +132,10 @@ export const CORE_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: 'libs/raft/src/step.ts',
-        find: "case 'MsgHeartbeat': case 'MsgApp': // Votes alone",
+        find: "case 'MsgHeartbeat': case 'MsgApp': // Notify the stale leader",
         replace: `case 'MsgAppResp': stepRole(raft, message); return;
           case 'MsgHeartbeat': case 'MsgApp':
-          // Votes alone`,
+          // Notify the stale leader`,
       },
     ],
   },
@@ -146,10 +146,10 @@ export const CORE_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: 'libs/raft/src/step.ts',
-        find: "case 'MsgHeartbeat': case 'MsgApp': // Votes alone",
+        find: "case 'MsgHeartbeat': case 'MsgApp': // Notify the stale leader",
         replace: `case 'MsgHeartbeat': case 'MsgApp': stepRole(raft, message); return;
           case 'MsgStorageApply':
-          // Votes alone`,
+          // Notify the stale leader`,
       },
     ],
   },
@@ -160,8 +160,8 @@ export const CORE_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: 'libs/raft/src/step.ts',
-        find: 'refusal.reject = true; raft.send(refusal); return;',
-        replace: 'refusal.reject = true; return;',
+        find: 'rejection.reject = true; raft.send(rejection); return;',
+        replace: 'rejection.reject = true; return;',
       },
     ],
   },
