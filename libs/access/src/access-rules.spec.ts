@@ -9,7 +9,7 @@ import {
   type Identity,
   type Need,
   type TokenRule,
-} from './access-rules.ts';
+} from './index.ts';
 import { hashOf, partsOf, tokenIn, tokenOf, TOKEN_BYTES, type TokenParts } from './token.ts';
 
 const NOW = Date.parse('2027-01-01T00:00:00Z');
@@ -117,12 +117,12 @@ test('no header makes it throw or take long', () => {
 });
 
 const bad: readonly [string, unknown][] = [
-  ['it is no JSON', undefined],
+  ['not valid JSON at line 1, column 2', undefined],
   ['version 2', { ...documentWith(), version: 2 }],
   ['"roles" and "tokens"', { version: 1, roles: [] }],
   ['roles.viewer', { ...documentWith(), roles: { viewer: ['all'] } }],
-  ['under tokens is no id', { ...documentWith(), tokens: { x: {} } }],
-  ['is an object', { ...documentWith(), tokens: { [id]: null } }],
+  ['must be a distinct token id', { ...documentWith(), tokens: { x: {} } }],
+  ['must be an object', { ...documentWith(), tokens: { [id]: null } }],
   ['.name', documentWith({ name: '' })],
   ['.role', documentWith({ role: 'toString' })],
   ['.hash', documentWith({ hash: secret })],
@@ -131,9 +131,9 @@ const bad: readonly [string, unknown][] = [
   ['limits.none', { ...documentWith(), limits: { none: {} } }],
   ['limits.viewer', { ...documentWith(), limits: { viewer: { queries: 0 } } }],
   ['limits.viewer', { ...documentWith(), limits: { viewer: { querys: 1 } } }],
-  ['is an object', { ...documentWith(), issuers: { a: null } }],
+  ['must be an object', { ...documentWith(), issuers: { a: null } }],
   [
-    '.keys is an https URL',
+    '.keys must be an https URL',
     { ...documentWith(), issuers: { a: { audience: 'b', keys: 'http://c.example' } } },
   ],
 ];
@@ -147,7 +147,7 @@ test.each(bad)(
 
 test.each([
   ['.revoked', documentWith({ revoked: 'yesterday' })],
-  ['a field that is not known', documentWith({ revokd: '2020-01-01' } as object)],
+  ['unknown field "revokd"', documentWith({ revokd: '2020-01-01' } as object)],
   ['.expires', documentWith({ expires: 'soon' })],
   ['roles.viewer', { ...documentWith(), roles: { viewer: ['read', 'all'] } }],
   ['limits.viewer', { ...documentWith(), limits: { viewer: { querys: 1 } } }],

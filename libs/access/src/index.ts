@@ -1,18 +1,7 @@
-export {
-  AccessRules,
-  checkRight,
-  readAccess,
-  RIGHTS,
-  SKEW_SECONDS,
-  type AccessDocument,
-  type Claims,
-  type Identity,
-  type IssuerRule,
-  type Need,
-  type Right,
-  type RoleLimits,
-  type TokenRule,
-} from './access-rules.ts';
+export { readAccess } from './access-document.ts';
+export { AccessRules, checkRight, SKEW_SECONDS, type Claims, type Identity } from './access-rules.ts';
+export { RIGHTS, type Need, type Right } from './rights.ts';
+export type { AccessDocument, IssuerRule, RoleLimits, TokenRule } from './rule-format.ts';
 export { HostScope, PATTERNS_MAX } from './host-scope.ts';
 export { Meter } from './meter.ts';
 export {

@@ -10,6 +10,7 @@
  */
 import { createCipheriv, createDecipheriv } from 'node:crypto';
 import { assert, Fault } from '@ringwatch/kernel';
+import { parseJson } from '@ringwatch/kernel/internal/text';
 
 export interface Session {
   /** Of this session alone. */
@@ -109,11 +110,7 @@ export function sessionKeysText(id: Uint8Array, key: Uint8Array, before: readonl
 }
 
 function parsed(text: string): { readonly keys?: unknown } {
-  try {
-    return (JSON.parse(text) ?? {}) as { readonly keys?: unknown };
-  } catch {
-    throw unclear('they are no JSON');
-  }
+  return parseJson(text, { source: 'session keys: the text', reason: 'bad_session_keys' }) ?? {};
 }
 
 function unclear(detail: string): Fault {
