@@ -30,3 +30,14 @@ export function conditionOf(ifMatch: string | undefined, ifNoneMatch: string | u
   const detail = 'a condition is either If-Match with one "epoch-index" or If-None-Match: *';
   throw new Fault('invalid_argument', detail, { reason: 'condition_malformed' });
 }
+
+/**
+ * Parses the `dryRun` query parameter. A bare `?dryRun` means true.
+ * @throws {Fault} `invalid_argument`, reason `parameter_invalid`, for any other value or a repeated parameter.
+ */
+export function isDryRun(parameter: unknown = 'false'): boolean {
+  if (typeof parameter === 'string' && /^(true|1|)$/i.test(parameter)) return true;
+  if (typeof parameter === 'string' && /^(false|0)$/i.test(parameter)) return false;
+  const detail = 'dryRun must be given once, as true or false; nothing was changed';
+  throw new Fault('invalid_argument', detail, { reason: 'parameter_invalid' });
+}

@@ -1,5 +1,10 @@
 /** Documents as JSON answers: versions as text, the authority by the name of what it is. */
-import { formatVersion, type StoredDocument, type WriteResult } from '@ringwatch/config-store';
+import {
+  formatVersion,
+  type StoredDocument,
+  type WriteOptions,
+  type WriteResult,
+} from '@ringwatch/config-store';
 
 /** What this process calls its authority. */
 export type AuthorityName = 'consul' | 'embedded';
@@ -16,8 +21,16 @@ export class StoredAnswers {
 }
 
 /** A document that was written or deleted. */
-export function writeAnswer({ document, changed, copy }: WriteResult): object {
+export function writeAnswer({ document, changed, copy }: WriteResult, { dryRun }: WriteOptions): object {
   const { family, key, version, hash, text } = document;
   const content = text === undefined ? { deleted: true } : { value: JSON.parse(text) as unknown, hash };
-  return { family, key, version: formatVersion(version), ...content, changed, copy };
+  return {
+    family,
+    key,
+    version: formatVersion(version),
+    ...content,
+    changed,
+    copy,
+    ...(dryRun === true && { dryRun }),
+  };
 }

@@ -1,15 +1,11 @@
 /** Documents as messages of the protocol. */
 import { canonicalJson, type StoredDocument, type WriteResult } from '@ringwatch/config-store';
 import type { Document } from '@ringwatch/contracts';
-import { Fault } from '@ringwatch/kernel';
+import { parseJson } from '@ringwatch/kernel/internal/text';
 
 /** The value in a message. @throws {Fault} `invalid_argument`, reason `malformed_json`. */
 export function parseValue(valueJson: string): unknown {
-  try {
-    return JSON.parse(valueJson) as unknown;
-  } catch (error) {
-    throw new Fault('invalid_argument', 'value_json is not JSON', { reason: 'malformed_json', cause: error });
-  }
+  return parseJson(valueJson, { source: 'value_json', reason: 'malformed_json', allowsProtoKey: true });
 }
 
 /** A document that was read. */

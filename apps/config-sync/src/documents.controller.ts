@@ -1,9 +1,21 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import { Body, Controller, Delete, Get, Headers, HttpCode, Param, Post, Put, Res } from '@nestjs/common';
+import {
+  Body,
+  Controller,
+  Delete,
+  Get,
+  Headers,
+  HttpCode,
+  Param,
+  Post,
+  Put,
+  Query,
+  Res,
+} from '@nestjs/common';
 import { ConfigStore, type WriteOptions } from '@ringwatch/config-store';
 import { Clients } from '@ringwatch/service';
 import type { FastifyReply } from 'fastify';
-import { conditionOf, etagOf } from './conditions.ts';
+import { conditionOf, etagOf, isDryRun } from './conditions.ts';
 import { StoredAnswers, writeAnswer } from './document-answer.ts';
 
 /** The HTTP handlers for documents. */
@@ -41,10 +53,12 @@ export class DocumentsController {
     @Body() value: unknown,
     @Headers() headers: IncomingHttpHeaders,
     @Res({ passthrough: true }) reply: FastifyReply,
+    @Query('dryRun') dryRun: unknown,
   ): Promise<object> {
-    const result = await this.store.putJson(family, key, value, this.#optionsOf(family, headers));
+    const options = { ...this.#optionsOf(family, headers), dryRun: isDryRun(dryRun) };
+    const result = await this.store.putJson(family, key, value, options);
     void reply.header('etag', etagOf(result.document.version));
-    return writeAnswer(result);
+    return writeAnswer(result, options);
   }
 
   @Delete(':family/:key')
@@ -52,8 +66,10 @@ export class DocumentsController {
     @Param('family') family: string,
     @Param('key') key: string,
     @Headers() headers: IncomingHttpHeaders,
+    @Query('dryRun') dryRun: unknown,
   ): Promise<object> {
-    return writeAnswer(await this.store.delete(family, key, this.#optionsOf(family, headers)));
+    const options = { ...this.#optionsOf(family, headers), dryRun: isDryRun(dryRun) };
+    return writeAnswer(await this.store.delete(family, key, options), options);
   }
 
   #optionsOf(family: string, headers: IncomingHttpHeaders): WriteOptions {

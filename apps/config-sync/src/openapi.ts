@@ -17,6 +17,9 @@ import {
 const ifMatch = z.string().optional().meta({ description: 'Only if it has this version: "epoch-index"' });
 const ifNoneMatch = z.literal('*').optional().meta({ description: 'Only if there is no such document' });
 const conditions = z.object({ 'if-match': ifMatch, 'if-none-match': ifNoneMatch });
+const query = z.object({
+  dryRun: z.boolean().optional().meta({ description: 'Validate the request without writing anything' }),
+});
 
 let made: object | undefined;
 
@@ -60,13 +63,14 @@ function pathsOf(name: Family): ZodOpenApiPathsObject {
           `put${id}`,
           `Writes a document of ${name}`,
           writtenDocument(value),
-          { path, header: conditions },
+          { path, query, header: conditions },
           true,
         ),
         requestBody: { required: true, content: { 'application/json': { schema: value } } },
       },
       delete: operation(`delete${id}`, `Deletes a document of ${name}`, deletedDocument, {
         path,
+        query,
         header: conditions,
       }),
     },
@@ -77,7 +81,11 @@ function operation(
   operationId: string,
   summary: string,
   answer: z.ZodType,
-  requestParams: { readonly path?: z.ZodObject; readonly header?: z.ZodObject } = {},
+  requestParams: {
+    readonly path?: z.ZodObject;
+    readonly query?: z.ZodObject;
+    readonly header?: z.ZodObject;
+  } = {},
   hasEtag = false,
 ): ZodOpenApiOperationObject {
   const headers = hasEtag ? { headers: z.object({ etag: version }) } : {};

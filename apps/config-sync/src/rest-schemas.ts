@@ -38,6 +38,9 @@ const writeResult = {
   ...named,
   changed: z.boolean().meta({ description: 'False when the content was equal: nothing was written' }),
   copy: z.string().meta({ description: 'applied, or why the copy in Redis does not have it yet' }),
+  dryRun: z.literal(true).optional().meta({
+    description: 'Nothing was written. version is the current one; changed is what a write would report',
+  }),
 };
 export const writtenDocument = <T extends z.ZodType>(value: T) =>
   z.object({ ...writeResult, value, hash: z.string() });

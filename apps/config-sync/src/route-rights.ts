@@ -15,3 +15,9 @@ export const ROUTE_RIGHTS: RouteRights = {
   'DELETE /v1/*': 'member or operate',
   'CALL /ringwatch.v1.ConfigService/*': 'configure',
 };
+
+/** The query parameters of mutating routes. Administrative routes refuse all others. */
+export const QUERY_PARAMETERS = {
+  'PUT /api/v1/config/:family/:key': ['dryRun'],
+  'DELETE /api/v1/config/:family/:key': ['dryRun'],
+};

@@ -17,7 +17,7 @@ import { ConfigStatus } from './config-status.ts';
 import { ConfigSyncModule } from './config-sync.module.ts';
 import { mountKv } from './kv-routes.ts';
 import { openConfigStore } from './open-config-store.ts';
-import { ROUTE_RIGHTS } from './route-rights.ts';
+import { QUERY_PARAMETERS, ROUTE_RIGHTS } from './route-rights.ts';
 
 /** Opens the stores, then the listener. @throws {Fault} when the embedded store cannot be opened. */
 export async function startConfigSync(service: ServiceProcess<ConfigSyncConfig>): Promise<RunningApp> {
@@ -53,6 +53,7 @@ export async function startConfigSync(service: ServiceProcess<ConfigSyncConfig>)
     rights: ROUTE_RIGHTS,
     https,
     http: {
+      queryParameters: QUERY_PARAMETERS,
       configure: async (fastify) => {
         if (embedded === undefined) return;
         const { access } = service;

@@ -73,7 +73,7 @@ export class Authority {
     stamp: Stamp,
     read: Read,
   ): Promise<ConfigDocument | undefined> {
-    if (read.cas === 0) await this.#checkRoom(family);
+    await this.checkCapacity(family, read);
     const epoch = await this.raiseEpoch(1);
     if (!(await this.#kv.put(kvKeyOf(family, key), encodeEnvelope(text, stamp), { cas: read.cas })))
       return undefined;
@@ -81,6 +81,11 @@ export class Authority {
     const written = entry === undefined ? undefined : decodeEntry(entry, epoch);
     if (written !== undefined && written.text === text) return written;
     throw new Fault('aborted', 'another writer replaced the document', { reason: 'document_superseded' });
+  }
+
+  /** @throws {Fault} `resource_exhausted` if writing the document of `read` would overfill its family. */
+  async checkCapacity(family: Family, read: Read): Promise<void> {
+    if (read.cas === 0) await this.#checkRoom(family);
   }
 
   /**

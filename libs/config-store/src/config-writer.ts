@@ -9,6 +9,8 @@
  * 5. A route names a storage cluster that there is. One that is deleted later is the route's author's matter:
  *    brokers say that its reports wait.
  */
+import { readAccess } from '@ringwatch/access';
+import { checkNewDates, normalizeAccess } from '@ringwatch/access/internal';
 import { Fault, toFault, type Clock } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { Authority, type Read } from './authority.ts';
@@ -33,6 +35,7 @@ const RACES_MAX = 5;
 export const COPY_APPLIED = 'applied';
 /** What it says when the copy has a later version: of a writer that was faster, or made by hand. */
 export const COPY_LATER = 'the copy holds a later version';
+const COPY_DRY_RUN = 'dry run: nothing was written';
 
 export interface WriteOptions {
   /**
@@ -42,6 +45,8 @@ export interface WriteOptions {
   readonly ifVersion?: ConfigVersion;
   /** Who asks for it: the document says so. */
   readonly by?: string | undefined;
+  /** Runs every check and writes nothing. The result has the document's current version. */
+  readonly dryRun?: boolean;
 }
 
 export interface WriteResult {
@@ -95,7 +100,8 @@ export class ConfigWriter {
   ): Promise<WriteResult> {
     const known = checkFamily(family);
     checkKey(known, key);
-    return this.#write(known, key, checkValue(known, value), options);
+    const canonical = known === 'access' ? normalizeAccess(value) : value;
+    return this.#write(known, key, checkValue(known, canonical), options);
   }
 
   /** Reports for a cluster that there is not would wait for ever. The main one needs no document. */
@@ -128,7 +134,7 @@ export class ConfigWriter {
     family: Family,
     key: string,
     text: string | undefined,
-    { ifVersion, by }: WriteOptions,
+    { ifVersion, by, dryRun = false }: WriteOptions,
   ): Promise<WriteResult> {
     for (let race = 0; race < RACES_MAX; race++) {
       const read = await this.#authority.read(family, key);
@@ -137,11 +143,26 @@ export class ConfigWriter {
       if (text === undefined && current === undefined && read.unreadable === undefined)
         throw missing(family, key);
       if (text !== undefined && current?.hash === hashOf(text)) {
-        return { document: current, changed: false, copy: await this.#copied(current) };
+        return {
+          document: current,
+          changed: false,
+          copy: dryRun ? COPY_DRY_RUN : await this.#copied(current),
+        };
       }
       if (family === 'routes' && text !== undefined)
         await this.#checkCluster(valueOf(family, text).storageCluster);
+      if (family === 'access' && text !== undefined)
+        checkNewDates(readAccess(text), current?.text === undefined ? undefined : readAccess(current.text));
       const stamp = { atMs: this.#clock.nowMs(), by };
+      if (dryRun) {
+        await this.#authority.checkCapacity(family, read);
+        const [version, hash] = [current?.version ?? NO_VERSION, text === undefined ? '' : hashOf(text)];
+        return {
+          document: { family, key, version, text, hash, ...stamp },
+          changed: true,
+          copy: COPY_DRY_RUN,
+        };
+      }
       const document = await this.#authority.write(family, key, text, stamp, read);
       if (document !== undefined) return { document, changed: true, copy: await this.#copied(document) };
     }
