@@ -71,7 +71,7 @@ export type HostFault = (hostId: string, state: Pick<PartitionState, 'hosts'>) =
 
 type Selected = ReturnType<typeof selectRecords> extends Map<number, infer S> ? S : never;
 
-const SURPLUS_FACTOR = 2;
+export const SURPLUS_FACTOR = 2;
 /** Schemas that are remembered from requests, besides those in the log. */
 const REQUEST_SCHEMAS_MAX = 20_000;
 /** Records that are submitted together: the smallest log takes entries of 2 MiB, and others gather beside. */
@@ -111,7 +111,8 @@ export class Ingest {
    */
   async storeJson(body: unknown, hostFault?: HostFault): Promise<IngestResult> {
     const items = Array.isArray(body) ? body : [body];
-    const reports = items.map((item) => this.#decode(item));
+    const nowSeconds = this.options.clock.nowMs() / 1_000;
+    const reports = items.map((item) => this.#decode(item, nowSeconds));
     const result = await this.#storeReports(reports, hostFault);
     const first = result.refusals[0];
     if (first !== undefined && result.refusals.length === items.length) throw first.fault;
@@ -229,10 +230,10 @@ export class Ingest {
     return new Fault('out_of_range', message, { reason: 'timestamp_too_old' });
   }
 
-  #decode(item: unknown): Report | Fault {
+  #decode(item: unknown, nowSeconds: number): Report | Fault {
     try {
       // What an answer says of a report may be sent back: whether it is late is found out here.
-      return { ...this.#json.decode(item), late: false };
+      return { ...this.#json.decode(item, nowSeconds), late: false };
     } catch (error) {
       if (error instanceof Fault) return error;
       throw error;
@@ -261,7 +262,7 @@ function refusalOf(fault: Fault): Fault {
   return new Fault('unavailable', 'the log cannot be written', { cause: fault, reason: 'log_broken' });
 }
 
-function surplusFault(reportsMax: number): Fault {
+export function surplusFault(reportsMax: number): Fault {
   const message = `more than ${reportsMax} reports in a request`;
   return new Fault('invalid_argument', message, { reason: 'too_many_reports' });
 }

@@ -1,45 +1,71 @@
 /**
- * JSON bodies of untrusted clients: decompressed, decoded and parsed within limits, each refusal with its own
- * reason.
+ * Decompresses, decodes and parses the JSON and NDJSON bodies of untrusted clients.
  *
- * 1. Inflating stops at the limit, so a bomb costs no more than a large honest body.
- * 2. Bytes that are not UTF-8 are refused, not replaced.
- * 3. Keys that would reach a prototype and nesting beyond the limit are refused after parsing; parsing alone
- *    is harmless.
+ * 1. Decompression stops at the size limit, so a gzip bomb costs no more than a large valid body.
+ * 2. Depth and item counts are checked before parsing, against what valid reports can have.
  */
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
+import type { NestFastifyApplication } from '@nestjs/platform-fastify';
 import { Fault } from '@ringwatch/kernel';
-import { jsonShapeFault, type Limits } from '@ringwatch/metrics';
+import { decodeText, parseJson, parseJsonLines, type JsonLimits } from '@ringwatch/kernel/internal/text';
+import { LIMITS_CEILING, type Limits } from '@ringwatch/metrics';
+import type { FastifyRequest } from 'fastify';
+import { SURPLUS_FACTOR, surplusFault } from './ingest.ts';
 
 const gunzipAsync = promisify(gunzip);
-const utf8 = new TextDecoder('utf-8', { fatal: true });
+const source = 'the request body';
+
+const PARSERS = {
+  'application/json': parseJson,
+  'application/x-ndjson': parseJsonLines,
+  'application/ndjson': parseJsonLines,
+  'application/jsonl': parseJsonLines,
+};
+
+/** A report has three objects. The fourth lets a report with a nested value be refused by itself. */
+const CONTAINERS_PER_REPORT = 4;
+
+export function useReportBodyParsers(app: NestFastifyApplication, limits: () => Limits): void {
+  for (const [type, parse] of Object.entries(PARSERS)) {
+    app.useBodyParser(type, {}, (request: FastifyRequest, body: Buffer) =>
+      parseJsonBody(body, request.headers['content-encoding'], limits(), parse),
+    );
+  }
+}
 
 /**
  * @param encoding the request's Content-Encoding.
- * @throws {Fault} `invalid_argument`: `unsupported_encoding`, `body_too_large`, `malformed_gzip`,
- *   `malformed_utf8`, `malformed_json`, `too_deep`, `reserved_key`.
+ * @throws {Fault} `invalid_argument`: `unsupported_media_type`, `body_too_large`, `malformed_gzip`,
+ *   `malformed_utf8`, `malformed_json`, `too_deep`, `too_many_items`, `too_many_reports`, `reserved_key`.
  */
 export async function parseJsonBody(
   body: Buffer,
   encoding: string | undefined,
   limits: Limits,
+  parse = parseJson,
 ): Promise<unknown> {
   if (body.length > limits.requestBytesMax) throw tooLarge(limits.requestBytesMax);
-  const text = decode(await inflate(body, encoding, limits.inflatedBytesMax));
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch (error) {
-    throw invalid('malformed_json', 'the body is not JSON', error);
-  }
-  const fault = jsonShapeFault(value, limits.jsonDepthMax);
-  if (fault !== undefined) throw fault;
-  return value;
+  const bytes = await inflate(body, encoding, limits.inflatedBytesMax);
+  const text = decodeText(bytes, { source, remedy: 'send UTF-8, and declare gzip in Content-Encoding' });
+  return parse(text, { source, limits: jsonLimitsOf(limits) });
+}
+
+/** The limits are wider than those of reports, so that one oversized report does not fail the request. */
+function jsonLimitsOf({ reportsPerRequestMax, metricsPerReportMax, jsonDepthMax }: Limits): JsonLimits {
+  const reportsMax = SURPLUS_FACTOR * reportsPerRequestMax;
+  const lengthMax = SURPLUS_FACTOR * LIMITS_CEILING.metricsPerReportMax;
+  return {
+    depthMax: jsonDepthMax,
+    itemsMax: lengthMax + reportsMax * (metricsPerReportMax + LIMITS_CEILING.labelsPerReportMax),
+    containersMax: CONTAINERS_PER_REPORT * (reportsMax + 1),
+    lengthMax,
+    records: { max: reportsMax, fault: () => surplusFault(reportsPerRequestMax) },
+  };
 }
 
 async function inflate(body: Buffer, encoding: string | undefined, maxBytes: number): Promise<Buffer> {
-  // Names of codings ignore case, and x-gzip is another name of gzip (RFC 9110, 8.4.1).
+  // Content codings are case-insensitive, and x-gzip is an alias of gzip (RFC 9110, 8.4.1).
   const coding = (encoding ?? 'identity').trim().toLowerCase();
   if (coding === 'identity' || coding === '') return body;
   if (coding !== 'gzip' && coding !== 'x-gzip') {
@@ -53,14 +79,6 @@ async function inflate(body: Buffer, encoding: string | undefined, maxBytes: num
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') throw tooLarge(maxBytes);
     throw invalid('malformed_gzip', 'the body is not gzip', error);
-  }
-}
-
-function decode(bytes: Buffer): string {
-  try {
-    return utf8.decode(bytes);
-  } catch (error) {
-    throw invalid('malformed_utf8', 'the body is not UTF-8', error);
   }
 }
 

@@ -9,6 +9,7 @@ import {
   problem,
   recoveryAnswer,
   refusedAnswer,
+  report,
   reportsAnswer,
   reportsBody,
   snapshotAnswer,
@@ -34,7 +35,13 @@ export function openApiDocument(): object {
       '/api/v1/reports': {
         post: {
           ...operation('postReports', 'Stores one report or several', reportsAnswer),
-          requestBody: { required: true, content: { 'application/json': { schema: reportsBody } } },
+          requestBody: {
+            required: true,
+            content: {
+              'application/json': { schema: reportsBody },
+              'application/x-ndjson': { schema: report },
+            },
+          },
         },
       },
       '/api/v1/hosts/{hostId}': {

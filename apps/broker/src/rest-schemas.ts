@@ -16,7 +16,13 @@ export const report = z
       .string()
       .min(1)
       .meta({ description: `At most ${DEFAULT_LIMITS.hostIdBytesMax} bytes of UTF-8`, example: 'web-1' }),
-    timestamp: z.number().min(0).meta({ description: 'Unix seconds', example: 1_700_000_000 }),
+    timestamp: z
+      .union([z.number().min(0), z.string()])
+      .optional()
+      .meta({
+        description: 'Unix seconds, or ISO 8601 (UTC without an offset). Default: the time of arrival',
+        example: 1_700_000_000,
+      }),
     intervalMs: count.max(86_400_000).optional().meta({
       description: 'How often this host reports, milliseconds; absent or 0: not stated',
       example: 1_000,

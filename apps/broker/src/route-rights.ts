@@ -29,3 +29,6 @@ export const ROUTE_RIGHTS: RouteRights = {
   'PATTERN /greet': 'member',
   'PATTERN /propose': 'member',
 };
+
+/** The query parameters of mutating routes. Administrative routes refuse all others. */
+export const QUERY_PARAMETERS = { 'POST /api/v1/cluster/members/:id/leave': ['force'] };

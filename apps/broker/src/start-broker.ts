@@ -22,7 +22,6 @@ import {
   type ServiceProcess,
 } from '@ringwatch/service';
 import { bootstrap, grpcGuests, type RunningApp } from '@ringwatch/service/nest';
-import type { FastifyRequest } from 'fastify';
 import { httpsOf, processCertificates, ROLES, type Certificates, type Role } from '@ringwatch/tls';
 import { guardedGrpc } from '@ringwatch/tls/grpc';
 import { BrokerModule } from './broker.module.ts';
@@ -31,12 +30,12 @@ import { publishCluster } from './cluster-metrics.ts';
 import { ClusterView } from './cluster-view.ts';
 import { foldersOf, type BrokerConfig } from './config.ts';
 import { ConsulDirectory } from './consul-directory.ts';
-import { parseJsonBody } from './json-body.ts';
+import { useReportBodyParsers } from './json-body.ts';
 import { openMembership } from './membership.ts';
 import { openPartitions } from './open-partitions.ts';
 import { Recovery } from './recovery.ts';
 import { Reporters } from './reporters.ts';
-import { ROUTE_RIGHTS } from './route-rights.ts';
+import { QUERY_PARAMETERS, ROUTE_RIGHTS } from './route-rights.ts';
 import { SettingsHolder } from './settings.ts';
 import { restoreSnapshot, Snapshots } from './snapshots.ts';
 
@@ -110,14 +109,12 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
     access: service.access,
     rights: ROUTE_RIGHTS,
     https: httpsOf(config.https, certificates),
-    http: { bodyBytesMax: LIMITS_CEILING.requestBytesMax },
+    http: { bodyBytesMax: LIMITS_CEILING.requestBytesMax, queryParameters: QUERY_PARAMETERS },
     grpc: grpcOf(service, certificates),
     configure: async (app) => {
       readiness.clear(STARTING);
       await stopProbes();
-      app.useBodyParser('application/json', {}, (request: FastifyRequest, body: Buffer) =>
-        parseJsonBody(body, request.headers['content-encoding'], settings.current.limits),
-      );
+      useReportBodyParsers(app, () => settings.current.limits);
     },
   });
   port = Number(new URL(running.http).port);

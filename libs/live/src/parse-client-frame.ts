@@ -1,8 +1,9 @@
 /**
- * A client's frame from the text of a WebSocket message. Strict: unknown fields, other types and other
- * versions are refused, for a misspelt filter that were ignored would show the wrong hosts.
+ * Parses a client's WebSocket message. Unknown fields, types and versions are refused, because ignoring a
+ * misspelt filter would show the wrong hosts.
  */
 import { Fault } from '@ringwatch/kernel';
+import { parseJson } from '@ringwatch/kernel/internal/text';
 import type { ClientFrame, HostFilter, MetricFilter, SubscribeFrame } from './frame.ts';
 import {
   FILTER_LABELS_MAX,
@@ -14,6 +15,8 @@ import {
 } from './limits.ts';
 
 type Json = Readonly<Record<string, unknown>>;
+
+const JSON_OPTIONS = { source: 'the frame', reason: 'frame_malformed', allowsProtoKey: true };
 
 const PARSERS: { readonly [Type in ClientFrame['type']]: (frame: Json) => ClientFrame & { type: Type } } = {
   subscribe: subscribeOf,
@@ -27,7 +30,7 @@ const PARSERS: { readonly [Type in ClientFrame['type']]: (frame: Json) => Client
   },
 };
 
-/** All that {@link parseClientFrame} takes. */
+/** The frame types that {@link parseClientFrame} accepts. */
 export const CLIENT_FRAME_TYPES = Object.keys(PARSERS) as readonly ClientFrame['type'][];
 
 /**
@@ -36,7 +39,7 @@ export const CLIENT_FRAME_TYPES = Object.keys(PARSERS) as readonly ClientFrame['
  */
 export function parseClientFrame(text: string): ClientFrame {
   if (text.length > FRAME_SIZE_MAX) throw refuse('frame_too_large', `more than ${FRAME_SIZE_MAX} bytes`);
-  const frame = objectOf(parseJson(text), 'frame');
+  const frame = objectOf(parseJson(text, JSON_OPTIONS), 'frame');
   if (frame['v'] !== LIVE_VERSION) throw refuse('frame_version', `v must be ${LIVE_VERSION}`);
   const type = CLIENT_FRAME_TYPES.find((known) => known === frame['type']);
   if (type === undefined) throw refuse('frame_unknown_type', 'type must be subscribe, unsubscribe or ping');
@@ -103,14 +106,6 @@ function idOf(frame: Json): string {
 function nonceOf(value: unknown): number {
   if (Number.isSafeInteger(value)) return value as number;
   throw refuse('frame_malformed', 'nonce must be an integer');
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    throw refuse('frame_malformed', 'a frame must be JSON');
-  }
 }
 
 function objectOf(value: unknown, where: string): Json {

@@ -1,11 +1,11 @@
 /**
- * Reports as JSON: what `POST /api/v1/reports` takes and what the raw layout keeps in Redis by default.
+ * Decodes JSON reports: the body of `POST /api/v1/reports`, and the default encoding of the raw tier in Redis.
  *
- * 1. Decoding never merges user objects and never trusts a type; every refusal is a fault of one report, so
- *    that the rest of the request goes on.
- * 2. Encoding writes keys in the schema's order, so equal reports give equal text.
+ * The decoder checks every type and never merges the client's objects. Each fault concerns one report, so the
+ * other reports of a request are still accepted.
  */
 import { Fault } from '@ringwatch/kernel';
+import { ISO_TIME_EXAMPLE, parseIsoTime } from '@ringwatch/kernel/internal/text';
 import { LIMITS_CEILING, type Limits } from './limits.ts';
 import type { Labels } from './labels.ts';
 import { preview } from './plain-text.ts';
@@ -30,10 +30,10 @@ const REPORT_FIELDS: ReadonlySet<string> = new Set([
   'late',
 ]);
 
-/** Characters of raw keys that one decoder remembers. */
+/** Size of a decoder's layout cache, in characters of raw keys. */
 const LAYOUT_CHARS_MAX = 8 * 1024 * 1024;
 
-/** How the raw keys of one shape of object map to a schema: column of the schema → position in the object. */
+/** Maps the raw keys of a `metrics` object to a schema. `order` has the key position of each column. */
 interface Layout {
   readonly keys: readonly string[];
   readonly schema: Schema;
@@ -41,12 +41,12 @@ interface Layout {
 }
 
 /**
- * Decodes parsed JSON into reports. Remembers the shapes it has seen, so that a known one costs no hashing.
+ * Decodes parsed JSON into reports. Layouts are cached, so a known set of keys is not hashed again.
  */
 export class JsonReportDecoder {
   readonly #layouts = new Map<string, Layout>();
   #layoutChars = 0;
-  /** Of the report before: the next one is mostly alike, and to compare costs less than to look it up. */
+  /** The previous report's layout. The next report usually has it too, and comparing beats a lookup. */
   #last: Layout | undefined;
 
   constructor(
@@ -56,21 +56,21 @@ export class JsonReportDecoder {
 
   /**
    * @param value one element of a parsed request body.
+   * @param nowSeconds the timestamp of a report that has none. If absent, such a report is refused.
    * @throws {Fault} `invalid_argument` with a reason such as `report_not_object`, `unknown_field`,
    *   `metric_not_number`.
    */
-  decode(value: unknown): Report {
+  decode(value: unknown, nowSeconds?: number): Report {
     if (!isObject(value)) throw invalid('report_not_object', 'a report is a JSON object');
     for (const field of Object.keys(value)) {
       if (!REPORT_FIELDS.has(field))
         throw invalid('unknown_field', `unknown field ${JSON.stringify(field.slice(0, 40))}`);
     }
-    const { hostId, timestamp, intervalMs = 0, labels, metrics, late = false } = value;
+    const { hostId, timestamp: given = nowSeconds, intervalMs = 0, labels, metrics, late = false } = value;
     if (typeof hostId !== 'string') throw invalid('host_id_invalid', 'hostId is not a string');
-    if (typeof timestamp !== 'number')
-      throw invalid('timestamp_invalid', 'timestamp is not a number of Unix seconds');
+    const timestamp = decodeTimestamp(given);
     if (typeof intervalMs !== 'number') throw invalid('interval_invalid', 'intervalMs is not a number');
-    // Here already: gRPC could not carry it, and a sender would try for ever.
+    // Checked here because gRPC cannot encode an invalid interval, and a sender would retry forever.
     const intervalFault = checkInterval(intervalMs);
     if (intervalFault !== undefined) throw intervalFault;
     if (typeof late !== 'boolean') throw invalid('unknown_field', 'late is not a boolean');
@@ -126,18 +126,16 @@ function isSame(known: readonly string[], keys: readonly string[]): boolean {
 }
 
 /**
- * The report in columns that a plain one says. A program that makes many keeps a {@link JsonReportDecoder}
- * instead, which remembers the keys it has seen.
- * @throws {Fault} `invalid_argument` as {@link JsonReportDecoder.decode}, for what is no report at all; what
- *   brokers ask besides, they say.
+ * Converts a plain report to columns. To convert many, reuse a {@link JsonReportDecoder}, which caches keys.
+ * @throws {Fault} `invalid_argument` as {@link JsonReportDecoder.decode}. Brokers apply further limits.
  */
 export function reportOf(plain: PlainReport): Report {
   return new JsonReportDecoder(new SchemaTable(1), () => LIMITS_CEILING).decode(plain);
 }
 
 /**
- * What is wrong with the shape of a parsed JSON value: nested deeper than `depthMax`, or with a key that
- * would reach a prototype. Walks level by level, so a hostile depth cannot overflow the stack.
+ * Returns a fault if a parsed JSON value is nested deeper than `depthMax` or has the key `__proto__`. The walk
+ * is breadth-first, so no depth overflows the stack.
  */
 export function jsonShapeFault(value: unknown, depthMax: number): Fault | undefined {
   let level: object[] = isContainer(value) ? [value] : [];
@@ -153,6 +151,15 @@ export function jsonShapeFault(value: unknown, depthMax: number): Fault | undefi
 
 function isContainer(value: unknown): value is object {
   return typeof value === 'object' && value !== null;
+}
+
+function decodeTimestamp(timestamp: unknown): number {
+  if (typeof timestamp === 'number') return timestamp;
+  const time = typeof timestamp === 'string' ? parseIsoTime(timestamp) : undefined;
+  if (time !== undefined) return time.seconds;
+  const found = typeof timestamp === 'string' ? `, not the string ${preview(timestamp)}` : '';
+  const expected = `a number of Unix seconds or an ISO 8601 time such as ${ISO_TIME_EXAMPLE}`;
+  throw invalid('timestamp_invalid', `timestamp must be ${expected}${found}`);
 }
 
 function decodeLabels(labels: unknown): Labels | undefined {

@@ -1,13 +1,10 @@
-/**
- * Times are Unix seconds. One in a smaller unit lies thousands of years ahead, where nothing will ever be
- * found.
- */
+/** Detects times that are not in Unix seconds. Read as seconds, they lie thousands of years ahead. */
 import { Fault } from '@ringwatch/kernel';
 
 /** The year 5138 in seconds; in milliseconds, 1973. */
 const SECONDS_MAX = 1e11;
 
-/** Smaller units, each up to where the next one begins. */
+/** Smaller units, in the order in which they are tried. */
 const UNITS = [
   { name: 'milliseconds', perSecond: 1e3 },
   { name: 'microseconds', perSecond: 1e6 },
@@ -15,8 +12,8 @@ const UNITS = [
 ] as const;
 
 /**
- * What is wrong with `seconds` when it cannot be Unix seconds: `invalid_argument`, reason `time_unit`, with
- * the unit that it seems to be in. Undefined for every plausible time, and for what is no finite number.
+ * Returns an `invalid_argument` fault with reason `time_unit` that names the likely unit, if `seconds` is too
+ * large to be Unix seconds. Returns undefined for a plausible time and for a number that is not finite.
  */
 export function timeUnitFault(seconds: number): Fault | undefined {
   if (!Number.isFinite(seconds) || Math.abs(seconds) <= SECONDS_MAX) return undefined;

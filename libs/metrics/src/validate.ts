@@ -1,5 +1,5 @@
 /**
- * What every report must satisfy, whatever the format it came in. The schema has been checked already.
+ * Validates a report of any input format. Its schema has already been validated.
  */
 import { Fault } from '@ringwatch/kernel';
 import { LABELS_BYTES_MAX, type Limits } from './limits.ts';
@@ -7,10 +7,11 @@ import type { Labels } from './labels.ts';
 import type { Report } from './report.ts';
 import { hasControls, preview } from './plain-text.ts';
 import { isLabelName } from './series-key.ts';
+import { timeUnitFault } from './time-unit.ts';
 
 /**
- * The first thing wrong with `report`, or undefined. Costs no exception, for refusals must stay cheap under a
- * flood.
+ * Returns the first fault of `report`, or undefined. It does not throw, so that refusals stay cheap under
+ * load.
  * @param nowMs the broker's wall time, Unix milliseconds.
  * @returns `invalid_argument` with reason `host_id_invalid`, `interval_invalid`, `labels_invalid`,
  *   `values_length`, `value_not_finite`, or `out_of_range` with `timestamp_invalid`, `timestamp_too_old`,
@@ -52,15 +53,13 @@ function checkTimestamp(timestamp: number, limits: Limits, nowMs: number): Fault
     return range('timestamp_too_old', `the timestamp is more than ${limits.pastMaxMs / 1_000} s in the past`);
   }
   if (timestampMs > nowMs + limits.futureMaxMs) {
-    return range(
-      'timestamp_in_future',
-      `the timestamp is more than ${limits.futureMaxMs / 1_000} s in the future`,
-    );
+    const tooNew = `the timestamp is more than ${limits.futureMaxMs / 1_000} s in the future`;
+    return range('timestamp_in_future', timeUnitFault(timestamp)?.detail ?? tooNew);
   }
   return undefined;
 }
 
-/** A day: a host that reports more rarely is not monitored. */
+/** One day, the longest reporting interval that is useful for monitoring. */
 export const INTERVAL_MAX_MS = 86_400_000;
 
 export function checkInterval(intervalMs: number): Fault | undefined {
@@ -68,7 +67,7 @@ export function checkInterval(intervalMs: number): Fault | undefined {
   return invalid('interval_invalid', `the interval is not a whole number of 0 to ${INTERVAL_MAX_MS} ms`);
 }
 
-/** Labels are names as Prometheus has them, with one line of well-formed UTF-8 each. */
+/** A label has a legacy Prometheus name, and one line of well-formed Unicode as its value. */
 export function checkLabels(labels: Labels, limits: Limits): Fault | undefined {
   const names = Object.keys(labels);
   if (names.length > limits.labelsPerReportMax) {

@@ -6,6 +6,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { Fault, silentLogger, type Logger } from '@ringwatch/kernel';
+import { decodeText } from '@ringwatch/kernel/internal/text';
 import { Cluster, Redis, type RedisOptions } from 'ioredis';
 import { isClosed, isReconnectReply, isReply } from './redis-fault.ts';
 import { tlsOptionsOf } from './redis-tls.ts';
@@ -153,7 +154,7 @@ export function renewPassword(client: Redis | Cluster, address: RedisAddress): v
 function readPassword({ password, passwordFile }: RedisAddress): string | undefined {
   if (passwordFile === undefined) return password;
   try {
-    return readFileSync(passwordFile, 'utf8').trim();
+    return decodeText(readFileSync(passwordFile), { source: passwordFile }).trim();
   } catch {
     return undefined;
   }

@@ -9,6 +9,7 @@
 import { readFileSync } from 'node:fs';
 import { createSecureContext, type ConnectionOptions, type SecureContext } from 'node:tls';
 import { Fault } from '@ringwatch/kernel';
+import { decodeText } from '@ringwatch/kernel/internal/text';
 import type { RedisTls } from './redis-url.ts';
 
 /** For all clients of the process: one that begins while the files are replaced has none of its own. */
@@ -44,7 +45,7 @@ function contextOf(tls: RedisTls): SecureContext {
 /** Node takes an empty text for none, and would then trust all public authorities. */
 function readPem(path: string | undefined): string | undefined {
   if (path === undefined) return undefined;
-  const text = readFileSync(path, 'utf8');
+  const text = decodeText(readFileSync(path), { source: path });
   if (!text.includes('-----END ')) throw new Error(`${path} is not PEM`);
   return text;
 }

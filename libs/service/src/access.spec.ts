@@ -208,7 +208,7 @@ test('a revocation with a mistake holds all the same, and no process starts with
   write(['read'], { revoked: 'yesterday' });
   await look();
   expect(access.refusal(headers, 'read')).toMatchObject({ code: 'unauthenticated' });
-  expect(JSON.stringify(readiness.report())).toContain('.revoked is no time');
+  expect(JSON.stringify(readiness.report())).toContain('.revoked must be an ISO 8601 date');
   const parts = { clock, logger, readiness, metrics: new Metrics('b'), lifecycle: { on: () => undefined } };
   expect(() => new Access(path, parts)).toThrow('.revoked is no time');
   close();

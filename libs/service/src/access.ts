@@ -96,7 +96,12 @@ export class Access {
       const { detail, reason } = toFault(error);
       throw new Fault('failed_precondition', `${path}: ${detail}`, { reason });
     }
+    const logWarnings = (): void => {
+      for (const warning of this.#rules.current.warnings) logger.warn({ path }, `access rules: ${warning}`);
+    };
+    logWarnings();
     this.#rules.onChanged(() => {
+      logWarnings();
       this.#signed.forget();
       void this.#look();
     });

@@ -17,12 +17,14 @@ import { hashOf, SKEW_SECONDS } from '@ringwatch/access';
 import { Fault, type Clock } from '@ringwatch/kernel';
 import {
   createRemoteJWKSet,
+  customFetch,
   decodeJwt,
   errors,
   jwtVerify,
   type JWTVerifyGetKey,
   type JWTVerifyOptions,
 } from 'jose';
+import { fetchKeySet } from './key-set-fetch.ts';
 
 const ALGORITHMS = ['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512', 'ES256', 'ES384', 'ES512', 'EdDSA'];
 const CHECKED_MS = 60_000;
@@ -134,7 +136,10 @@ export class SignedTokens {
 
   /** Invariant 5. */
   #askedRarely(url: string): JWTVerifyGetKey {
-    const remote = createRemoteJWKSet(new URL(url), { timeoutDuration: KEYS_TIMEOUT_MS });
+    const remote = createRemoteJWKSet(new URL(url), {
+      timeoutDuration: KEYS_TIMEOUT_MS,
+      [customFetch]: fetchKeySet,
+    });
     let failure: { readonly error: unknown; readonly atMs: number } | undefined;
     return async (header, token) => {
       if (failure !== undefined && this.#clock.monotonicMs() - failure.atMs < ASK_AGAIN_MS)

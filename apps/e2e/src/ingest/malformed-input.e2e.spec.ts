@@ -57,8 +57,8 @@ const HTTP: readonly HttpCase[] = [
     reason: 'timestamp_invalid',
   },
   {
-    title: 'no timestamp',
-    body: json({ hostId: 'h', metrics: {} }),
+    title: 'null as the timestamp',
+    body: json({ ...good, timestamp: null }),
     status: 400,
     reason: 'timestamp_invalid',
   },

@@ -4,6 +4,7 @@
  * method.
  */
 import { Fault } from '@ringwatch/kernel';
+import { decodeText, parseJson } from '@ringwatch/kernel/internal/text';
 
 export class Fields {
   readonly #values: ReadonlyMap<string, unknown>;
@@ -68,11 +69,8 @@ export class Fields {
 
 /** The JSON of a body. @throws {Fault} `invalid_argument`. */
 export function parsed(body: Buffer): unknown {
-  try {
-    return JSON.parse(body.toString()) as unknown;
-  } catch (cause) {
-    throw new Fault('invalid_argument', 'Request decode failed: it is no JSON', { cause });
-  }
+  const options = { source: 'Request decode failed: the body' };
+  return parseJson(decodeText(body, options), options);
 }
 
 function plain(name: string): string {

@@ -1,6 +1,7 @@
 /** An ACL token in a file, which an operator may replace while the process runs. */
 import { readFile } from 'node:fs/promises';
 import { Fault, type Clock } from '@ringwatch/kernel';
+import { decodeText } from '@ringwatch/kernel/internal/text';
 
 const READ_EVERY_MS = 1_000;
 
@@ -21,10 +22,12 @@ export class TokenFile {
     const nowMs = this.clock.monotonicMs();
     if (nowMs - this.#readAtMs < READ_EVERY_MS) return this.#token;
     let why = this.path;
-    const text = await readFile(this.path, 'utf8').catch((error: unknown) => {
-      why = String(error);
-      return '';
-    });
+    const text = await readFile(this.path)
+      .then((bytes) => decodeText(bytes, { source: this.path }))
+      .catch((error: unknown) => {
+        why = String(error);
+        return '';
+      });
     const token = text.trim();
     if (token !== '') [this.#token, this.#readAtMs] = [token, nowMs];
     if (this.#token !== '') return this.#token;

@@ -19,6 +19,8 @@ export interface JsonOptions {
   readonly firstLine?: number;
   /** Replaces the reason of every fault, for protocols that have one reason for all malformed input. */
   readonly reason?: string;
+  /** Skips the check for `__proto__`, for callers that validate every key themselves. */
+  readonly allowsProtoKey?: boolean;
 }
 
 const LIMIT_UNITS = {
@@ -75,6 +77,7 @@ function parseRange(text: string, start: number, end: number, options: JsonOptio
     const position = locate(text, start + syntax.offset, options);
     throw refusal('malformed_json', `is not valid JSON at ${position}: ${syntax.problem}`, options);
   }
+  if (options.allowsProtoKey === true) return value;
   // Each character of the key is either literal or written as \u00XX.
   if ((json.includes('__proto__') || json.includes('\\u00')) && hasProtoKey(value))
     throw refusal('reserved_key', 'has the reserved key __proto__; rename it', options);

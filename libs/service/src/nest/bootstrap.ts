@@ -12,16 +12,18 @@ import { NestFactory } from '@nestjs/core';
 import type { NestFastifyApplication } from '@nestjs/platform-fastify';
 import type { ServerCredentials } from '@grpc/grpc-js';
 import type { FastifyInstance } from 'fastify';
-import { Fault, type Clock } from '@ringwatch/kernel';
+import type { Clock } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { TrustedProxies } from '../client-address.ts';
 import type { Https } from '../https.ts';
 import { authorityOf, logListening, type ServiceProcess } from '../start-process.ts';
+import { refuseForms, useJsonParser } from './body-parsers.ts';
 import type { PackageDefinition } from './decode-strictly.ts';
 import { FaultFilter } from './fault-filter.ts';
 import { GrpcListener } from './grpc-listener.ts';
 import { HttpListener } from './http-listener.ts';
 import { NestLogger } from './nest-logger.ts';
+import type { QueryParameters } from './query-parameters.ts';
 import type { GuardedRoute, RouteRights } from './route-rights.ts';
 
 export interface BootstrapOptions extends Pick<
@@ -51,6 +53,8 @@ export interface BootstrapOptions extends Pick<
     readonly connectionsPerAddressMax?: number;
     /** How long requests and WebSockets may take to finish while draining; default 10 s. */
     readonly drainGraceMs?: number;
+    /** The query parameters of mutating routes. Administrative routes refuse all others. */
+    readonly queryParameters?: QueryParameters;
     /** Registers parsers, plugins and hooks before Nest adds its routes. */
     readonly configure?: (fastify: FastifyInstance) => void | Promise<void>;
   };
@@ -107,6 +111,7 @@ export async function bootstrap(options: BootstrapOptions): Promise<RunningApp> 
   app.useGlobalFilters(new FaultFilter(logger));
   refuseForms(app);
   await options.configure?.(app);
+  useJsonParser(app);
   const grpc = connectGrpc(app, options);
   await app.init();
   lifecycle.on('drain', 'grpc', () => grpc?.drain());
@@ -123,20 +128,6 @@ export async function bootstrap(options: BootstrapOptions): Promise<RunningApp> 
   logger.debug({ routes }, 'routes');
   logListening(logger, addresses);
   return { app, routes, ...addresses };
-}
-
-/**
- * Our handlers take JSON; a body that a client sent as a form or as text by mistake is told so, not misread.
- */
-function refuseForms(app: NestFastifyApplication): void {
-  for (const type of ['application/x-www-form-urlencoded', 'text/plain']) {
-    app.getHttpAdapter().getInstance().removeContentTypeParser(type);
-    app.useBodyParser(type, {}, () => {
-      throw new Fault('invalid_argument', `send application/json, not ${type}`, {
-        reason: 'unsupported_media_type',
-      });
-    });
-  }
 }
 
 /** After the global filter, which the microservice inherits. */

@@ -13,11 +13,12 @@ import { faultOfHttpStatus, faultToGrpc, faultToProblem, isInternal } from '../f
 
 /** Fastify's error codes whose HTTP status alone says too little. */
 const FASTIFY_REASONS: Readonly<Record<string, string>> = {
-  FST_ERR_CTP_INVALID_JSON_BODY: 'malformed_json',
-  FST_ERR_CTP_EMPTY_JSON_BODY: 'malformed_json',
   FST_ERR_CTP_INVALID_CONTENT_LENGTH: 'content_length_mismatch',
   FST_ERR_BAD_URL: 'malformed_url',
 };
+
+const UNSUPPORTED_MEDIA_TYPE =
+  'the Content-Type is missing or unsupported: send application/json, or application/x-ndjson for reports';
 
 @Catch()
 export class FaultFilter implements ExceptionFilter {
@@ -75,6 +76,8 @@ function faultOfHttpException(exception: HttpException): Fault {
 /** The fault with the finer reason that its origin gives, if any. */
 function withReason(fault: Fault, origin: unknown): Fault {
   const code = typeof origin === 'object' && origin !== null && 'code' in origin ? String(origin.code) : '';
+  if (code === 'FST_ERR_CTP_INVALID_MEDIA_TYPE')
+    return new Fault(fault.code, UNSUPPORTED_MEDIA_TYPE, { cause: fault.cause, reason: fault.reason });
   const reason = FASTIFY_REASONS[code] ?? (origin instanceof SyntaxError ? 'malformed_json' : undefined);
   return reason === undefined ? fault : new Fault(fault.code, fault.detail, { cause: fault.cause, reason });
 }

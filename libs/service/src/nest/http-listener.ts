@@ -29,11 +29,13 @@ import { answerHealth, HEALTH_PATHS, type HealthSources } from '../health-server
 import { httpsOptions } from '../https.ts';
 import { hostRefusal, originRefusal, siteRefusal } from '../host-guard.ts';
 import { faultOfFastify } from './fault-filter.ts';
+import { queryRefusal, type QueryParameters } from './query-parameters.ts';
 import { GuardedRoutes, needOfToken, type GuardedRoute, type RouteRights } from './route-rights.ts';
 
 export interface HttpListenerOptions extends HealthSources, ConnectionsOptions {
   readonly clock: Clock;
   readonly rights: RouteRights;
+  readonly queryParameters?: QueryParameters;
   /** The address to listen on. */
   readonly listen: string;
   /** Largest request body as received; default 1 MiB. */
@@ -185,8 +187,19 @@ export class HttpListener {
       hostRefusal(this.#options.listen, host) ??
       siteRefusal(request.method, request.headers['sec-fetch-site']) ??
       (this.#options.access && originRefusal(request.method, request.headers)) ??
+      this.#queryRefusal(request) ??
       this.#reserveBody(request)
     );
+  }
+
+  #queryRefusal({ method, url: target, query, routeOptions: { url } }: FastifyRequest): Fault | undefined {
+    if (method === 'GET' || method === 'HEAD' || url === undefined || !target.includes('?')) return undefined;
+    const right = this.#routes.rightFor(method, url);
+    return queryRefusal(this.#options.queryParameters ?? {}, {
+      route: `${method} ${url}`,
+      names: Object.keys(query as object).filter((name) => name !== ''),
+      isAdministrative: right !== 'open' && isChange(method, needOfToken(right), url),
+    });
   }
 
   #accessRefusal(request: FastifyRequest, { raw: response }: FastifyReply): Fault | undefined {

@@ -1,0 +1,36 @@
+/** The request body parsers that every HTTP listener has. */
+import type { NestFastifyApplication } from '@nestjs/platform-fastify';
+import type { FastifyError, FastifyRequest } from 'fastify';
+import { Fault } from '@ringwatch/kernel';
+import { decodeText, parseJson } from '@ringwatch/kernel/internal/text';
+
+const JSON_TYPE = 'application/json';
+const source = 'the request body';
+
+/** Refuses a body that was sent as a form or as plain text by mistake, so that it is not misread. */
+export function refuseForms(app: NestFastifyApplication): void {
+  for (const type of ['application/x-www-form-urlencoded', 'text/plain']) {
+    app.getHttpAdapter().getInstance().removeContentTypeParser(type);
+    app.useBodyParser(type, {}, () => {
+      throw new Fault('invalid_argument', `send ${JSON_TYPE}, not ${type}`, {
+        reason: 'unsupported_media_type',
+      });
+    });
+  }
+}
+
+/**
+ * Replaces Fastify's JSON parser, which accepts invalid UTF-8 and does not limit depth or item count. A parser
+ * that the app has already registered stays.
+ */
+export function useJsonParser(app: NestFastifyApplication): void {
+  try {
+    app.useBodyParser(JSON_TYPE, {}, async (_request: FastifyRequest, body: Buffer) => {
+      const text = decodeText(body, { source, remedy: 'send uncompressed UTF-8' });
+      return parseJson(text, { source, reason: 'malformed_json' });
+    });
+  } catch (error) {
+    // `hasContentTypeParser` does not distinguish an app's parser from Fastify's default.
+    if ((error as FastifyError).code !== 'FST_ERR_CTP_ALREADY_PRESENT') throw error;
+  }
+}
