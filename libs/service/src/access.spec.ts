@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { mkdtempSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -198,10 +198,22 @@ test('rules that cannot be read change nothing, and are told of; at the start th
   expect(readiness.report().checks['access']).toMatchObject({ state: 'degraded' });
   const lifecycle = { on: () => undefined };
   expect(() => new Access(path, { ...parts, metrics: new Metrics('b'), readiness, lifecycle })).toThrow(
-    'no JSON',
+    'not valid JSON at line 1, column 2',
   );
   close();
 });
+
+test.each(['utf8', 'utf16le'] as const)(
+  'a revocation saved as %s with a BOM is in force',
+  async (encoding) => {
+    const { access, write, path, look, close } = opened();
+    write(['read'], { revoked: '2020-01-01' });
+    writeFileSync(path, `\uFEFF${readFileSync(path, 'utf8')}`, encoding);
+    await look();
+    expect(access.refusal(headers, 'read')).toMatchObject({ reason: 'token_revoked' });
+    close();
+  },
+);
 
 test('a revocation with a mistake holds all the same, and no process starts with it', async () => {
   const { access, write, path, look, readiness, clock, logger, close } = opened();
@@ -210,6 +222,6 @@ test('a revocation with a mistake holds all the same, and no process starts with
   expect(access.refusal(headers, 'read')).toMatchObject({ code: 'unauthenticated' });
   expect(JSON.stringify(readiness.report())).toContain('.revoked must be an ISO 8601 date');
   const parts = { clock, logger, readiness, metrics: new Metrics('b'), lifecycle: { on: () => undefined } };
-  expect(() => new Access(path, parts)).toThrow('.revoked is no time');
+  expect(() => new Access(path, parts)).toThrow('.revoked must be an ISO 8601 date');
   close();
 });
