@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import {
+  AccessRules,
   hashOf,
   partsOf,
   readSessionKeys,
@@ -14,6 +15,7 @@ import {
   type TokenParts,
   type TokenRule,
 } from '@ringwatch/access';
+import { decodeText } from '@ringwatch/kernel/internal/text';
 import { Option, type Command } from 'commander';
 import { EXIT, Failure, type GlobalFlags } from './broker-api.ts';
 import { table } from './cluster-view.ts';
@@ -156,11 +158,13 @@ async function addToken(
 
 async function read(rules: RulesPlace): Promise<AccessDocument> {
   const document = await rules.read();
-  if (document !== undefined) return document;
-  throw new Failure('there are no rules: ringwatch access init makes them');
+  if (document === undefined) throw new Failure('there are no rules: ringwatch access init makes them');
+  for (const warning of AccessRules.parse(JSON.stringify(document)).warnings)
+    process.stderr.write(`ringwatch: warning: access rules: ${warning}\n`);
+  return document;
 }
 
 async function renewSessionKeys(file: string): Promise<void> {
-  const before = existsSync(file) ? readSessionKeys(readFileSync(file, 'utf8')) : [];
+  const before = existsSync(file) ? readSessionKeys(decodeText(readFileSync(file), { source: file })) : [];
   await replace(file, sessionKeysText(randomBytes(6), randomBytes(SESSION_KEY_BYTES), before));
 }

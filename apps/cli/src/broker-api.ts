@@ -12,6 +12,7 @@ import type { Build } from '@ringwatch/service/internal';
 import { Certificates, clientOptions, ROLES } from '@ringwatch/tls';
 import { channelCredentials } from '@ringwatch/tls/grpc';
 import { EXIT } from './exit-codes.ts';
+import { decodeText } from '@ringwatch/kernel/internal/text';
 
 export interface GlobalFlags {
   readonly broker: string;
@@ -119,7 +120,8 @@ export class BrokerApi {
     const url = broker.includes('://') ? broker : `${scheme}://${broker}`;
     if (!URL.canParse(url)) throw new Failure(`--broker ${broker} is no address`, EXIT.usage);
     if (tokenFile !== undefined && !existsSync(tokenFile)) throw new Failure(`no ${tokenFile}`, EXIT.usage);
-    const token = tokenFile === undefined ? undefined : readFileSync(tokenFile, 'utf8').trim();
+    const token =
+      tokenFile === undefined ? undefined : decodeText(readFileSync(tokenFile), { source: tokenFile }).trim();
     return new BrokerApi(url, { certificates, token });
   }
 

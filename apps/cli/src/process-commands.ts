@@ -1,6 +1,7 @@
 /** The commands that run ringwatch itself: the whole system, or one of its processes. */
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { mainOf, type App } from './launcher/app-bundles.ts';
+import { escapeWrites } from './terminal.ts';
 
 interface ProcessCommand {
   readonly description: string;
@@ -17,6 +18,7 @@ export const PROCESS_COMMANDS: ReadonlyMap<string, ProcessCommand> = new Map([
 ]);
 
 async function runSystem(args: readonly string[], bundle: URL): Promise<void> {
+  for (const stream of [process.stdout, process.stderr]) escapeWrites(stream);
   const { launch } = await import('./launcher/launcher.ts');
   await launch({ command: 'ringwatch start', args, node: process.execPath, bundle });
 }

@@ -11,6 +11,7 @@ import { EXIT } from './exit-codes.ts';
 import { PROCESS_COMMANDS } from './process-commands.ts';
 import { addStatusCommands } from './status-commands.ts';
 import { addStoreCommands } from './store-commands.ts';
+import { escapeWrites } from './terminal.ts';
 
 export function createProgram(): Command {
   const program = new Command('ringwatch')
@@ -70,6 +71,7 @@ function listProcessCommands(program: Command): void {
 }
 
 export async function runProgram(): Promise<void> {
+  for (const stream of [process.stdout, process.stderr]) escapeWrites(stream);
   try {
     await createProgram().parseAsync();
   } catch (error) {

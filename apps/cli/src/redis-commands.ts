@@ -56,7 +56,9 @@ export async function lookThrough(url: string, isRepairing: boolean, prefix?: st
       keyspace,
       isRepairing,
       ...(prefix !== undefined && { prefix: `${prefix}:` }),
-      onProgress: process.stderr.isTTY ? (keys) => process.stderr.write(`\r${keys} keys `) : undefined,
+      onProgress: process.stderr.isTTY
+        ? (keys) => process.stderr.write(Buffer.from(`\r${keys} keys `))
+        : undefined,
     });
   } catch (error) {
     throw new Failure(toFault(error).detail);

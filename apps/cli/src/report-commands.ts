@@ -1,7 +1,8 @@
 import process from 'node:process';
 import { toFault } from '@ringwatch/kernel';
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { EXIT, Failure, type BrokerApi } from './broker-api.ts';
+import type { ReadOptions } from './report-files/text-file.ts';
 import type { ExportOptions } from './report-transfer.ts';
 import type { Imported } from './store-import.ts';
 
@@ -43,9 +44,16 @@ export function addReportCommands(store: Command, { api, print }: Surroundings):
     .description('sends the reports of such a file to the brokers')
     .option('--format <name>', 'ndjson, csv or parquet; default: what the name of the file ends in')
     .option('--rate <reports>', 'how many a second at most')
-    .action(async (file: string, { format, rate }: SendOptions) => {
+    .option(
+      '--encoding <name>',
+      'encoding of a text file without a BOM, such as windows-1252; default: utf-8',
+    )
+    .addOption(
+      new Option('--decimal-separator <char>', 'of numbers in CSV; default: inferred').choices(['.', ',']),
+    )
+    .action(async (file: string, { rate, ...options }: SendOptions & ReadOptions) => {
       const { importFile } = await import('./report-transfer.ts');
-      printImported(await inWords(importFile(api(), file, rateOf(rate), format)));
+      printImported(await inWords(importFile(api(), file, rateOf(rate), options)));
     });
 
   store

@@ -6,10 +6,12 @@ import { pipeline } from 'node:stream/promises';
 import { BrokerQueries, IngestStream } from '@ringwatch/broker-client';
 import { silentLogger } from '@ringwatch/kernel';
 import { EXIT, Failure, type BrokerApi } from './broker-api.ts';
-import { formatOf } from './report-files/report-format.ts';
+import { formatOf, readReports } from './report-files/report-format.ts';
+import type { ReadOptions } from './report-files/text-file.ts';
 import { backupPages, openBackup, writeBackup, type Backup } from './store-backup.ts';
 import { importReports, type Imported } from './store-import.ts';
 import { StoredReports, type Wanted } from './stored-reports.ts';
+import { dataForOutput } from './terminal.ts';
 import { unixSeconds } from './unix-seconds.ts';
 
 export interface ExportOptions {
@@ -42,7 +44,8 @@ export async function exportReports(
   if (from >= to) throw new Failure('--from is not before --to', EXIT.usage);
   return withStored(broker, { hosts, from, to, metrics }, async (stored) => {
     const content = format.encode(stored.pages());
-    if (file === '-') await pipeline(content, process.stdout, { end: false });
+    if (file === '-')
+      await pipeline(dataForOutput(content, process.stdout.isTTY), process.stdout, { end: false });
     else {
       await pipeline(content, createWriteStream(`${file}.part`, { flush: true }));
       await rename(`${file}.part`, file);
@@ -55,9 +58,9 @@ export async function importFile(
   broker: BrokerApi,
   file: string,
   rate: number | undefined,
-  format?: string,
+  options: ReadOptions & { readonly format?: string },
 ): Promise<Imported> {
-  return send(broker, formatOf(file, format).decode(file), rate);
+  return send(broker, readReports(file, { ...options, warn: tell }), rate);
 }
 
 export async function backUp(broker: BrokerApi, folder: string, hosts: string): Promise<Backup> {

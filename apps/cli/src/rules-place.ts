@@ -3,6 +3,7 @@ import { chmodSync, chownSync, existsSync, readFileSync, realpathSync, statSync 
 import { readAccess, type AccessDocument } from '@ringwatch/access';
 import { acquireFileLock, replaceFile } from '@ringwatch/kernel/system';
 import { BrokerApi, Failure, type GlobalFlags } from './broker-api.ts';
+import { decodeText } from '@ringwatch/kernel/internal/text';
 
 export interface RulesPlace {
   /** Undefined where there are none. */
@@ -39,7 +40,8 @@ export async function replace(file: string, text: string): Promise<void> {
 
 function rulesIn(file: string): RulesPlace {
   return {
-    read: async () => (existsSync(file) ? readAccess(readFileSync(file, 'utf8')) : undefined),
+    read: async () =>
+      existsSync(file) ? readAccess(decodeText(readFileSync(file), { source: file })) : undefined,
     write: (document) => {
       const text = `${JSON.stringify(document, undefined, 2)}\n`;
       readAccess(text);

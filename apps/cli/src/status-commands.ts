@@ -9,7 +9,7 @@ import { EXIT } from './exit-codes.ts';
 
 const WATCH_EVERY_MS = 1_000;
 /** Moves a terminal's cursor home and clears the screen. */
-const CLEAR = '\u001B[H\u001B[J';
+const CLEAR = Buffer.from('\u001B[H\u001B[J');
 
 export function addStatusCommands(program: Command, { api, print }: CommandContext): void {
   program
@@ -23,7 +23,8 @@ export function addStatusCommands(program: Command, { api, print }: CommandConte
           (line) => `${line}\n`,
         );
         const text = `${table(memberRows(cluster, Date.now()))}\n${wrong.join('') || 'all is well\n'}`;
-        print(cluster, watch ? `${CLEAR}${text}` : text);
+        if (watch && program.opts()['json'] !== true) process.stdout.write(CLEAR);
+        print(cluster, text);
         if (!watch) return;
         await delay(WATCH_EVERY_MS);
       }

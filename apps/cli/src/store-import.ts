@@ -1,21 +1,21 @@
 /**
  * `ringwatch store import`: sends the reports of a file to the brokers.
  *
- * 1. Reports are sent in the order of the file, each batch when the outcome of the one before is known: a
- *    host's are in the order of time when they are so in the file.
- * 2. It can be ended anywhere and begun again: what brokers have already is only counted.
+ * 1. Reports are sent in the order of the pages, and each batch waits for the previous one's acknowledgement.
+ * 2. An import is idempotent: it can be interrupted and run again, and stored reports count as duplicates.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { BATCH_REPORTS_MAX, type IngestStream } from '@ringwatch/broker-client';
 import { Fault } from '@ringwatch/kernel';
 import { JsonReportDecoder, LIMITS_CEILING, SchemaTable, type Report } from '@ringwatch/metrics';
 import { eachSecond } from './each-second.ts';
+import type { FilePage } from './report-files/text-file.ts';
 
 export interface ImportOptions {
   readonly ingest: Pick<IngestStream, 'send'>;
-  /** Reports a second at most; default: as fast as brokers take them. */
+  /** Maximum reports per second. Default: unlimited. */
   readonly rate?: number;
-  /** Takes once a second how far it is, and what may be done about refusals. */
+  /** Receives a progress line every second, and remedies for refusals. */
   readonly tell: (line: string) => void;
 }
 
@@ -23,10 +23,10 @@ export interface Imported {
   /** Stored for the first time. */
   readonly accepted: number;
   readonly duplicates: number;
-  /** Stored in the history only, unless that had another one of the same time. */
+  /** Stored in the history only, unless it already had a report with that time. */
   readonly late: number;
   readonly refused: number;
-  /** In the order in which they came up. */
+  /** In order of first occurrence. */
   readonly reasons: readonly RefusalReason[];
 }
 
@@ -34,13 +34,13 @@ interface RefusalReason {
   /** As docs/reference/ingest-api.md lists them. */
   readonly reason: string;
   readonly count: number;
-  /** Of the first one. */
+  /** The detail of the first refusal. */
   readonly detail: string;
 }
 
 const YEAR_MS = 365 * 86_400_000;
 const A_MILLION = 1_000_000;
-/** What settings of brokers allow the most of what is refused for a reason. */
+/** The most permissive broker settings, by the refusal reason that they prevent. */
 const SETTINGS: Readonly<Record<string, object>> = {
   timestamp_too_old: { historyRetentionMs: YEAR_MS, limits: { pastMaxMs: YEAR_MS } },
   new_hosts_quota: { limits: { newHostsPerHourMax: A_MILLION } },
@@ -48,32 +48,37 @@ const SETTINGS: Readonly<Record<string, object>> = {
 };
 
 /**
- * @param pages what is to be reports, as a file has it.
- * @returns the outcome of all of them.
+ * @param pages unvalidated reports from a file.
+ * @returns the totals of the import.
  */
 export async function importReports(
-  pages: AsyncIterable<readonly unknown[]>,
+  pages: AsyncIterable<FilePage>,
   { ingest, rate = Infinity, tell }: ImportOptions,
 ): Promise<Imported> {
   const decoder = new JsonReportDecoder(new SchemaTable(), () => LIMITS_CEILING);
   const refusals = new Refusals(tell);
   const progress = eachSecond(tell);
   const sum = { accepted: 0, duplicates: 0, late: 0 };
+  const lines = new WeakMap<Report, number | undefined>();
   const send = async (batch: readonly Report[]): Promise<void> => {
     const [result] = await Promise.all([ingest.send(batch), delay((batch.length * 1_000) / rate)]);
     sum.accepted += result.accepted - result.late;
     sum.duplicates += result.duplicates;
     sum.late += result.late;
-    for (const { fault } of result.refusals) refusals.add(fault);
+    for (const { fault, report } of result.refusals) refusals.add(fault, lines.get(report));
     progress(() => `${sum.accepted + sum.duplicates + sum.late + refusals.count} reports`);
   };
   const size = Math.min(Math.ceil(rate), BATCH_REPORTS_MAX);
   let batch: Report[] = [];
   for await (const page of pages) {
-    for (const item of page) {
+    for (const [i, item] of page.entries()) {
       const report = decoded(decoder, item);
-      if (report instanceof Fault) refusals.add(report);
-      else if (batch.push(report) === size) {
+      if (report instanceof Fault) {
+        refusals.add(report, page.lines?.[i]);
+        continue;
+      }
+      lines.set(report, page.lines?.[i]);
+      if (batch.push(report) === size) {
         await send(batch);
         batch = [];
       }
@@ -85,14 +90,14 @@ export async function importReports(
 
 function decoded(decoder: JsonReportDecoder, item: unknown): Report | Fault {
   try {
-    return { ...decoder.decode(item), late: false }; // Only brokers say so.
+    return { ...decoder.decode(item), late: false }; // Only brokers mark a report as late.
   } catch (error) {
     if (error instanceof Fault) return error;
     throw error;
   }
 }
 
-/** Counts refusals by reason, and says once how brokers are set to take more. */
+/** Counts refusals by reason, and prints the remedy for each reason once. */
 class Refusals {
   readonly #byReason = new Map<string, { count: number; readonly detail: string }>();
   readonly #tell: (line: string) => void;
@@ -106,14 +111,14 @@ class Refusals {
     return Array.from(this.#byReason, ([reason, said]) => ({ reason, ...said }));
   }
 
-  add({ reason, detail }: Fault): void {
+  add({ reason, detail }: Fault, line: number | undefined): void {
     this.count++;
     const known = this.#byReason.get(reason);
     if (known !== undefined) {
       known.count++;
       return;
     }
-    this.#byReason.set(reason, { count: 1, detail });
+    this.#byReason.set(reason, { count: 1, detail: line === undefined ? detail : `line ${line}: ${detail}` });
     const settings = SETTINGS[reason];
     if (settings !== undefined) this.#tell(`${reason}: ${detail}. ${settingText(settings)}`);
   }

@@ -13,9 +13,16 @@ test.each([
   expect(unixSeconds(text)).toBe(seconds);
 });
 
-test.each(['', 'yesterday', '-1', '1e9', '2023-13-40', '14.11.2023', '1700000000000'])(
-  '"%s" is refused',
-  (text) => {
-    expect(() => unixSeconds(text)).toThrow();
-  },
-);
+test.each([
+  '',
+  'yesterday',
+  '-1',
+  '1e9',
+  '2023-13-40',
+  '2026-02-30',
+  '2026-04-31T12:00:00Z',
+  '14.11.2023',
+  '1700000000000',
+])('"%s" is refused', (text) => {
+  expect(() => unixSeconds(text)).toThrow();
+});

@@ -10,6 +10,7 @@ import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { connect as connectTls, type ConnectionOptions } from 'node:tls';
 import { redisGroupOf, type RedisGroup, type ServerKind } from './server-urls.ts';
+import { decodeText } from '@ringwatch/kernel/internal/text';
 
 const RETRY_FOR_MS = 5_000;
 const ATTEMPT_MS = 1_500;
@@ -131,7 +132,8 @@ function checkRole(info: string, wantedMode: string): Attempt {
 /** The password may be in a file, as in `libs/redis-client/src/redis-url.ts`. */
 function withPassword(url: URL): URL {
   const file = url.searchParams.get('password-file');
-  if (file !== null) url.password = encodeURIComponent(readFileSync(file, 'utf8').trim());
+  if (file !== null)
+    url.password = encodeURIComponent(decodeText(readFileSync(file), { source: file }).trim());
   return url;
 }
 

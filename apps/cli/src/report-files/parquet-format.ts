@@ -1,15 +1,21 @@
 /**
- * A row for each value of a report, in row groups that fit into memory. Timestamps are Unix seconds, as
- * everywhere.
+ * Parquet with one row per value, in row groups that fit into memory. Timestamps are Unix seconds.
  */
 import { valueAt, type Report } from '@ringwatch/metrics';
 import { asyncBufferFromFile, parquetMetadataAsync, parquetReadObjects, type SchemaElement } from 'hyparquet';
 import { ByteWriter, ParquetWriter } from 'hyparquet-writer';
 import { EXIT, Failure } from '../broker-api.ts';
-import { COLUMNS, reportsOfRows, type MetricRow } from './metric-rows.ts';
+import {
+  cellFailure,
+  COLUMNS,
+  reportsOfRows,
+  type Column,
+  type MetricRow,
+  type RowSource,
+} from './metric-rows.ts';
 import type { ReportFormat } from './report-format.ts';
 
-/** A group has the reports with which it comes to so many. */
+/** A row group ends with the report that reaches this number of rows. */
 const GROUP_ROWS = 100_000;
 
 const TEXT = { type: 'BYTE_ARRAY', converted_type: 'UTF8', repetition_type: 'REQUIRED' } as const;
@@ -26,7 +32,7 @@ export const parquetFormat: ReportFormat = {
   async *encode(pages) {
     const bytes = new ByteWriter();
     const writer = new ParquetWriter({ writer: bytes, schema: SCHEMA, createdBy: 'ringwatch' });
-    /** What was written since the last call. */
+    /** Returns the bytes written since the previous call. */
     const written = (): Uint8Array => {
       const part = bytes.getBytes().slice();
       bytes.index = 0;
@@ -48,7 +54,8 @@ export const parquetFormat: ReportFormat = {
   },
 
   decode(file) {
-    return reportsOfRows(rowsOf(file));
+    const rowSource = { source: file, unit: 'row' } as const;
+    return reportsOfRows(rowsOf(file, rowSource), rowSource);
   },
 };
 
@@ -85,18 +92,38 @@ class RowGroup {
   }
 }
 
-async function* rowsOf(path: string): AsyncGenerator<readonly MetricRow[]> {
+async function* rowsOf(path: string, rowSource: RowSource): AsyncGenerator<readonly MetricRow[]> {
   if (path === '-') throw new Failure('Parquet is read from a file only, not from -', EXIT.usage);
   const file = await asyncBufferFromFile(path);
   const metadata = await parquetMetadataAsync(file);
   const names = new Set(metadata.schema.map(({ name }) => name));
   if (!COLUMNS.every((name) => names.has(name)))
-    throw new Failure(`${path} has not the columns ${COLUMNS.join(', ')}`);
+    throw new Failure(`${path} must have the columns ${COLUMNS.join(', ')}`);
   let rowStart = 0;
   for (const { num_rows: rows } of metadata.row_groups) {
     const rowEnd = rowStart + Number(rows);
     const columns = [...COLUMNS];
-    yield (await parquetReadObjects({ file, metadata, columns, rowStart, rowEnd })) as unknown as MetricRow[];
+    const records = await parquetReadObjects({ file, metadata, columns, rowStart, rowEnd });
+    const firstRow = rowStart + 1;
+    yield records.map((record, i) => toRow(record, firstRow + i, rowSource));
     rowStart = rowEnd;
   }
+}
+
+/** Other writers store numbers as INT64 and times as TIMESTAMP, which hyparquet returns as bigint and Date. */
+function toRow(record: Readonly<Record<string, unknown>>, position: number, file: RowSource): MetricRow {
+  const text = (column: Column): string => {
+    const cell = record[column];
+    if (typeof cell === 'string') return cell;
+    throw cellFailure(file, position, column, 'the cell must be a string');
+  };
+  const number = (column: Column): number => {
+    const cell = record[column];
+    if (typeof cell === 'number' || typeof cell === 'bigint') return Number(cell);
+    throw cellFailure(file, position, column, 'the cell must be a number');
+  };
+  const time = record['timestamp'];
+  const timestamp = time instanceof Date ? time.getTime() / 1_000 : number('timestamp');
+  if (!Number.isFinite(timestamp)) throw cellFailure(file, position, 'timestamp', 'the time must be finite');
+  return { hostId: text('hostId'), timestamp, metric: text('metric'), value: number('value'), position };
 }

@@ -97,7 +97,8 @@ test.each(['csv', 'parquet'])('%s keeps every value with its host, time and seri
         );
       const kept = reports
         .filter(hasValues)
-        .map((report) => ({ ...report, intervalMs: 0, labels: undefined }));
+        .map((report) => ({ ...report, intervalMs: 0, labels: undefined }))
+        .sort((a, b) => a.timestamp - b.timestamp || (a.hostId < b.hostId ? -1 : 1));
       const again = await read(file);
       expect(again.length).toBe(kept.length);
       for (const [i, report] of kept.entries()) expect(sameReport(report, again[i] as Report)).toBe(true);
@@ -126,7 +127,7 @@ test('CSV of other programs is read: line ends of two characters, quotes around 
 });
 
 test.each([
-  ['no header', 'a,1,load1,2\n', 'the first line'],
+  ['no header', 'a,1,load1,2\n', 'no header'],
   ['a field too many', 'hostId,timestamp,metric,value\na,1,load1,2,3\n', 'line 2'],
   ['no value', 'hostId,timestamp,metric,value\na,1,load1,\n', 'line 2'],
   ['text behind quotes', 'hostId,timestamp,metric,value\n"a"b,1,load1,2\n', 'line 2'],

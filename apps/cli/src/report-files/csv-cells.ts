@@ -1,0 +1,43 @@
+/**
+ * Writes and reads the text cells of CSV rows.
+ *
+ * A spreadsheet evaluates a cell that starts with `=`, `+`, `-` or `@`, so export puts an apostrophe before
+ * such a host id, and import removes it. A canonical series key never starts with one of these characters.
+ *
+ * Older releases wrote every host id literally, also one with a leading apostrophe or surrounding spaces.
+ * Import recognises their rows with {@link literalRow}. They never quoted the timestamp, so export quotes it
+ * to mark a row that has an escaped host id.
+ */
+
+/** Also matches an escaped formula, so that escaping is reversible. Includes the full-width forms. */
+const FORMULA = /^'*\s*[=+\-@\uFF1D\uFF0B\uFF0D\uFF20]/;
+
+/** Returns the first two cells of a row. */
+export function hostAndTimeCells(hostId: string, timestamp: number): string {
+  if (FORMULA.test(hostId)) return `${quote(`'${hostId}`)},"${timestamp}"`;
+  // Spreadsheets in many locales split at a semicolon, and import trims an unquoted cell.
+  return `${/;|^\s|\s$/.test(hostId) ? quote(hostId) : textCell(hostId)},${timestamp}`;
+}
+
+/** Quotes `text` if RFC 4180 requires it. */
+export function textCell(text: string): string {
+  return /[",\r\n]/.test(text) ? quote(text) : text;
+}
+
+export function valueCell(value: number): string {
+  return Object.is(value, -0) ? '-0' : String(value);
+}
+
+/** Reverses the formula escape of {@link hostAndTimeCells}. */
+export function unescapeHost(cell: string): string {
+  return cell.startsWith("'") && FORMULA.test(cell) ? cell.slice(1) : cell;
+}
+
+/** Returns the row that a release without escaping exported for these values. */
+export function literalRow(hostId: string, timestamp: number, metric: string, value: number): string {
+  return `${textCell(hostId)},${timestamp},${textCell(metric)},${valueCell(value)}\n`;
+}
+
+function quote(text: string): string {
+  return `"${text.replaceAll('"', '""')}"`;
+}
