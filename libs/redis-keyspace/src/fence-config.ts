@@ -1,16 +1,15 @@
 /**
- * Applies one configuration change to the fast copy, fenced by its version.
+ * Applies one configuration change to the Redis copy, fenced by its version.
  *
- * 1. A document changes only to a greater version; versions compare by epoch, then by index.
- * 2. A deletion removes the value and keeps version and tombstone, so that a late older write cannot revive
- *    it.
- * 3. Value, version, tombstone, change stream and message are one step: no reader sees a part of a change,
- *    and nothing is published that was not applied.
- * 4. The same version again writes nothing, unless the copy's content differs from it: then it is repaired.
- * 5. A stored version that none of ours can be (edited by hand) counts as none and is overwritten.
- * 6. Everything is read before the first write, so a key of another type in place of values, versions or
- *    tombstones is refused with nothing written. In place of the stream, a record for people, it is passed
- *    over.
+ * 1. A document changes only to a higher version. Versions compare by epoch, then by index.
+ * 2. A deletion removes the value but keeps the version and a tombstone, so that a delayed older write cannot
+ *    resurrect the document.
+ * 3. Value, version, tombstone, change stream and notification are updated atomically. Readers never see a
+ *    partial change, and only applied changes are published.
+ * 4. Repeating a version writes nothing, unless the stored content differs, in which case it is repaired.
+ * 5. An invalid stored version (edited by hand) is treated as missing and is overwritten.
+ * 6. All reads precede the first write, so a WRONGTYPE error on the values, versions or tombstones key leaves
+ *    everything unchanged. The change stream is only an audit trail, so an error on it is ignored.
  *
  * Tested by libs/redis-keyspace/src/redis-keyspace.contract.spec.ts.
  */
@@ -21,31 +20,31 @@ import { encodeName } from './name.ts';
 import type { Script, ScriptCall } from './script.ts';
 
 /**
- * The greatest epoch of a version. An epoch begins when the authority lost its state, so a greater one was
- * made by hand; readers would otherwise keep it for ever, because no later one could be written.
+ * The highest valid epoch. A new epoch starts only when the source of truth loses its state, so a higher
+ * value must have been written by hand. Accepting it would block all later writes to the document.
  */
 export const CONFIG_EPOCH_MAX = 1_000_000_000;
-/** Digits of an index: a double holds each such number exactly. */
+/** Maximum digits of an index, so that it is exact as a double. */
 const INDEX_DIGITS_MAX = 15;
 const VERSION = new RegExp(`^(0|[1-9]\\d{0,9})-(0|[1-9]\\d{0,${INDEX_DIGITS_MAX - 1}})$`);
 
-/** One document as the fast copy gets it. */
+/** A change of one document in the Redis copy. */
 export interface ConfigChange {
   readonly family: string;
   readonly key: string;
   readonly version: { readonly epoch: number; readonly index: number };
-  /** SHA-256 of the canonical JSON, hex; of a deletion, empty. */
+  /** Hex SHA-256 of the canonical JSON. Empty for a deletion. */
   readonly hash: string;
   /** Canonical JSON; absent means deleted. */
   readonly value?: string;
-  /** When a deletion happened, Unix milliseconds. */
+  /** Time of the deletion, in Unix milliseconds. */
   readonly atMs: number;
 }
 
-/** What happened: applied, already there, or refused because the copy holds a later version. */
+/** `same`: the copy already has this version. `stale`: the copy has a higher version. */
 export type FenceOutcome = 'applied' | 'same' | 'stale';
 
-/** What subscribers of the change channel get. A hint only: versions are the truth. */
+/** The notification on the change channel. It is only a hint; the stored versions are authoritative. */
 export interface ConfigMessage {
   readonly family: string;
   readonly key: string;
@@ -93,7 +92,7 @@ return 1
 export function fenceConfigCall(keyspace: Keyspace, change: ConfigChange): ScriptCall {
   const { family, key, version, hash, value } = change;
   const text = `${version.epoch}-${version.index}`;
-  assert(readConfigVersion(text) !== undefined, `not a version: ${text}`);
+  assert(readConfigVersion(text) !== undefined, `invalid configuration version: ${text}`);
   const message: ConfigMessage = {
     family,
     key,
@@ -130,8 +129,8 @@ export function readFenceConfig(reply: unknown): FenceOutcome {
 }
 
 /**
- * The version that `epoch-index` says, or undefined when ringwatch never writes this text: another spelling
- * of a number, an epoch beyond {@link CONFIG_EPOCH_MAX}, an index beyond 15 digits.
+ * Parses `epoch-index`. Returns undefined for text that ringwatch never writes: a non-canonical number, an
+ * epoch above {@link CONFIG_EPOCH_MAX}, or an index of more than 15 digits.
  */
 export function readConfigVersion(
   text: string,

@@ -26,7 +26,7 @@ export {
   type StoredReport,
   type WriteReportOutcome,
 } from './write-reports.ts';
-export { FORGET_HOST, forgetHostCall } from './forget-host.ts';
+export { DELETE_HOST, deleteHostCall } from './delete-host.ts';
 export { WRITE_SCHEMA, writeSchemaCall } from './write-schema.ts';
 export {
   knownChunks,
@@ -45,8 +45,8 @@ export {
   writeSummaryCall,
   type DerivedValue,
 } from './write-summary.ts';
-export { FORGET_CHUNKS, forgetChunksCall } from './forget-chunks.ts';
-export { MEND_INDEX, mendIndexCall } from './mend-index.ts';
+export { DELETE_CHUNKS, deleteChunksCall } from './delete-chunks.ts';
+export { REPAIR_INDEX, repairIndexCall } from './repair-index.ts';
 export { READ_REPORTS, readReadReports, readReportsCall, type FoundReport } from './read-reports.ts';
 export type { LogPosition } from './log-position.ts';
 export {
@@ -59,8 +59,18 @@ export {
   type ConfigMessage,
   type FenceOutcome,
 } from './fence-config.ts';
-export { FORGET_CONFIG, forgetConfigCall } from './forget-config.ts';
+export { PURGE_TOMBSTONE, purgeTombstoneCall } from './purge-tombstone.ts';
 export type { Script, ScriptCall } from './script.ts';
 export { decodeName, encodeName } from './name.ts';
 export { formatSeconds, parseSeconds, SECONDS_MAX } from './seconds.ts';
 export { SLOT_COUNT, slotOf } from './slot.ts';
+export {
+  FORGET_HOST,
+  forgetHostCall,
+  FORGET_CHUNKS,
+  forgetChunksCall,
+  FORGET_CONFIG,
+  forgetConfigCall,
+  MEND_INDEX,
+  mendIndexCall,
+} from './deprecated.ts';

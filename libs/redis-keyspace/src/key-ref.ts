@@ -1,7 +1,4 @@
-/**
- * What a key means, apart from how it is written. Times are Unix seconds; names are as their owners write
- * them.
- */
+/** The meaning of a key, independent of its spelling. Times are Unix seconds, and names are not encoded. */
 export type KeyRef =
   /** Hash `data`, `codec`: one report. */
   | { readonly kind: 'report'; readonly hostId: string; readonly timestamp: number }
@@ -11,15 +8,15 @@ export type KeyRef =
   | { readonly kind: 'host'; readonly hostId: string }
   /** Sorted set, score = last_seen, member = host id as it is (not encoded): all hosts. */
   | { readonly kind: 'hosts' }
-  /** String: the packed history of one window. */
+  /** String: the chunks of one host in one window. */
   | { readonly kind: 'chunk'; readonly hostId: string; readonly windowStart: number }
-  /** String: the series keys that a chunk's columns mean. */
+  /** String: the series keys of a schema. */
   | { readonly kind: 'schema'; readonly hash: string }
   /** Hash, field = start of the UTC day, value = packed chunk of hourly rollups. */
   | { readonly kind: 'rollup'; readonly hostId: string }
   /**
-   * String: part of what all hosts of a partition did in one window; part 0 is the directory. `1h` says that
-   * the rollups of the hour that begins there tell of all its windows.
+   * String: one part of a partition's summary for one window. Part 0 is the directory. Part `1h` is a marker
+   * that the hourly rollups cover all windows of the hour that starts at `windowStart`.
    */
   | {
       readonly kind: 'summary';
@@ -28,12 +25,12 @@ export type KeyRef =
       readonly part: SummaryPart;
     }
   /**
-   * Hash, field = id of a log, value = index up to which all reports of the partition are here. `beacon`: see
+   * Hash, field = log id, value = log index up to which the partition's reports are stored. For `beacon`, see
    * {@link BEACONS}.
    */
   | { readonly kind: 'watermark'; readonly partition: number; readonly beacon?: number }
   /**
-   * String, random: made where it is missing, so that a database that was emptied is known by another one.
+   * String: a random value that is created if missing. A changed value reveals that the database was wiped.
    */
   | { readonly kind: 'canary'; readonly beacon?: number }
   /** Hash, field = encoded document key, value = canonical JSON. */
@@ -42,7 +39,7 @@ export type KeyRef =
   | { readonly kind: 'config-versions'; readonly family: string }
   /** Hash, field = encoded document key, value = time of deletion in Unix milliseconds. */
   | { readonly kind: 'config-tombstones'; readonly family: string }
-  /** Stream of applied changes, newest {@link CONFIG_STREAM_LENGTH_MAX}. */
+  /** Stream of the last {@link CONFIG_STREAM_LENGTH_MAX} applied changes. */
   | { readonly kind: 'config-stream'; readonly family: string };
 
 export type SummaryPart = number | '1h';
@@ -50,18 +47,15 @@ export type SummaryPart = number | '1h';
 export type KeyKind = KeyRef['kind'];
 
 /**
- * In a Redis Cluster each server keeps what is told of itself under keys of its own: these many are spread
- * evenly over the slots, and move with them.
+ * In Redis Cluster, each server needs its own canary and watermarks. These keys therefore exist in this many
+ * copies (beacons), which are spread evenly over the slots and migrate with them.
  */
 export const BEACONS = 64;
 
 /** Fields of a report's hash. */
 export const REPORT_FIELDS = { data: 'data', codec: 'codec' } as const;
 
-/**
- * Fields of a host's hash. `latest*` describe the newest report, whose labels and schema the hash carries
- * too.
- */
+/** Fields of a host's hash. `latest*`, `labels` and `schema` describe the newest report. */
 export const HOST_FIELDS = {
   lastSeen: 'last_seen',
   firstSeen: 'first_seen',
@@ -69,29 +63,29 @@ export const HOST_FIELDS = {
   schema: 'schema',
   latest: 'latest',
   latestCodec: 'latest_codec',
-  /** The longest retention that stored reports were written under, milliseconds, and until when it counts. */
+  /** The longest retention of any stored report (milliseconds), and the time until which it applies. */
   retentionMs: 'retention_ms',
   retentionUntil: 'retention_until',
-  /** Name of the log that the next two are indices of. */
+  /** The log that the indexes in `deleted` and `written` refer to. */
   log: 'log',
-  /** Of the last deletion of the host: nothing that was logged before comes again. */
+  /** Log index of the host's last deletion. Writes from earlier indexes are rejected. */
   deleted: 'deleted',
-  /** Of the newest write: no deletion that was logged before it is done any more. */
+  /** Log index of the newest write. Deletions from earlier indexes are ignored. */
   written: 'written',
-  /** There while that deletion goes on. */
+  /** Present while a deletion is in progress. */
   deleting: 'deleting',
-  /** The same three of packed history, which is written by itself. */
+  /** `log`, `deleted` and `written` for the packed tier, which is written independently. */
   packedLog: 'packed_log',
   packedDeleted: 'packed_deleted',
   packedWritten: 'packed_written',
-  /** Starts of its first and last window, Unix seconds. */
+  /** Starts of the first and last window of packed history, in Unix seconds. */
   packedFirst: 'packed_first',
   packedLast: 'packed_last',
-  /** How wide all of them are, seconds. */
+  /** Width of the host's windows, in seconds. */
   packedWindow: 'packed_window',
-  /** The longest that any of them was written for, seconds. */
+  /** The longest retention of any of the host's windows, in seconds. */
   packedLifetime: 'packed_lifetime',
 } as const;
 
-/** Entries that a configuration family's change stream keeps. */
+/** Maximum length of a configuration family's change stream. */
 export const CONFIG_STREAM_LENGTH_MAX = 1_000;

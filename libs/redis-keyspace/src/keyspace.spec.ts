@@ -49,7 +49,7 @@ const refOf = (profile: KeyProfile): fc.Arbitrary<KeyRef> =>
     }),
   );
 
-describe('the bare profile is the contract of the users', () => {
+describe('the bare profile builds the documented keys', () => {
   const keys = new Keyspace();
   test.each([
     [keys.report('web-1', 1_700_000_000), 'monitor:metrics:web-1:1700000000'],
@@ -78,7 +78,7 @@ describe('the bare profile is the contract of the users', () => {
 describe.each(PROFILES)('profile %s', (profile) => {
   const keys = new Keyspace({ profile, prefix: 'acme' });
 
-  test('parse gives back what build was given', () => {
+  test('parse inverts build', () => {
     const parsed = fc.property(refOf(profile), (one) => {
       expect(keys.parse(keys.build(one))).toEqual(one);
     });
@@ -122,7 +122,7 @@ describe('slots', () => {
     ['{user1000}.following', 3_443],
     ['foo{}{bar}', 8_363],
     ['foo{{bar}}zap', 4_015],
-  ])('%s is in the slot that Redis says', (key, slot) => {
+  ])('%s hashes to the same slot as in Redis', (key, slot) => {
     expect(slotOf(key)).toBe(slot);
   });
 
@@ -145,7 +145,7 @@ describe('slots', () => {
     expect(slots('bare')).toBeGreaterThan(1);
   });
 
-  test('each server of a cluster has a canary, however its slots lie', () => {
+  test('canaries are spread evenly over the slots, so that each cluster server has one', () => {
     const keys = new Keyspace({ profile: 'tagged' });
     const parts = keys.beacons.map((beacon) => (slotOf(keys.canary(beacon)) * BEACONS) / SLOT_COUNT);
     expect(parts.map(Math.floor)).toEqual(Array.from({ length: BEACONS }, (_, part) => part));
@@ -163,7 +163,7 @@ describe('slots', () => {
   });
 });
 
-describe('what cannot be a key is refused', () => {
+describe('invalid key parts are rejected', () => {
   const keys = new Keyspace();
   test.each([
     ['an empty name', () => keys.host(''), 'name_empty'],

@@ -1,12 +1,10 @@
 /**
- * The key grammar: the only place that builds or reads a Redis key. The bare form is the users' contract,
- * readable by hand; the tagged forms write the host part in literal braces for Redis Cluster.
+ * The key grammar. No other code builds or parses Redis keys. The bare form is the documented, human-readable
+ * contract. The tagged forms wrap the host in a hash tag for Redis Cluster.
  *
  * 1. `parse(build(ref))` equals `ref`, and distinct refs never share a key (names are encoded injectively).
- * 2. `parse` accepts only what `build` writes: any other spelling of a number or a name is undefined.
- * 3. Under `tagged` all keys of a host share a slot. Under `tagged-day` all but its packed history do, which
- *    is spread over slots by UTC day; raw reports, index and metadata stay together because one script writes
- *    them.
+ * 2. `parse` accepts only the output of `build`. Any other spelling of a number or name yields undefined.
+ * 3. Under `tagged`, all keys of a host share a slot, as the scripts require.
  */
 import { assert, Fault } from '@ringwatch/kernel';
 import { BEACONS, type KeyRef, type SummaryPart } from './key-ref.ts';
@@ -14,13 +12,19 @@ import { decodeName, encodeName } from './name.ts';
 import { formatSeconds, parseSeconds, utcDay } from './seconds.ts';
 import { evenTags } from './slot.ts';
 
-/** `bare` for standalone and Sentinel, `tagged` and `tagged-day` for Redis Cluster. */
+/**
+ * `bare` is for standalone Redis and Sentinel, and `tagged` is for Redis Cluster.
+ *
+ * `tagged-day` is deprecated; use `tagged`. It spreads a host's chunks over slots by UTC day, but the chunk
+ * script must update a chunk and the host's metadata atomically, in one slot. It still builds and parses
+ * keys, but `writeChunksCall` rejects it.
+ */
 export type KeyProfile = 'bare' | 'tagged' | 'tagged-day';
 
 export interface KeyspaceOptions {
   /** Default `bare`. */
   readonly profile?: KeyProfile;
-  /** Put before every key and channel with a colon: letters, digits, `_`, `.`, `-`. Default none. */
+  /** Prepended to every key and channel, followed by a colon. 1 to 64 letters, digits, `_`, `.` or `-`. */
   readonly prefix?: string;
 }
 
@@ -30,17 +34,18 @@ const TIME = '([0-9.]+)';
 const NUMBER = '(\\d{1,15})';
 const BEACON_TAGS = evenTags(BEACONS);
 
-/** One deployment's keys: every method returns the key of what it names. Stateless, safe to share. */
+/** Builds and parses the keys of one deployment. Stateless and safe to share. */
 export class Keyspace {
   readonly profile: KeyProfile;
   readonly #prefix: string;
   readonly #grammar: readonly Rule[];
 
-  /** @throws {Fault} `invalid_argument` when the prefix could be mistaken for a part of a key. */
+  /** @throws {Fault} `invalid_argument` if the prefix is empty, too long or has a reserved character. */
   constructor(options: KeyspaceOptions = {}) {
     const { profile = 'bare', prefix } = options;
     if (prefix !== undefined && !PREFIX.test(prefix)) {
-      throw new Fault('invalid_argument', `not a key prefix: ${prefix}`, { reason: 'key_prefix_invalid' });
+      const detail = `invalid key prefix "${prefix}": use 1 to 64 letters, digits, "_", "." or "-"`;
+      throw new Fault('invalid_argument', detail, { reason: 'key_prefix_invalid' });
     }
     this.profile = profile;
     this.#prefix = prefix === undefined ? '' : `${prefix}:`;
@@ -86,8 +91,8 @@ export class Keyspace {
   /** `monitor:summary:{partition}:{windowStart}:{part}` */
   summary(partition: number, windowStart: number, part: SummaryPart): string {
     const last = part === '1h' ? part : count(part);
-    const place = `${count(partition)}:${formatSeconds(windowStart)}:${last}`;
-    return `${this.#prefix}monitor:summary:${place}`;
+    const suffix = `${count(partition)}:${formatSeconds(windowStart)}:${last}`;
+    return `${this.#prefix}monitor:summary:${suffix}`;
   }
 
   /** `monitor:watermark:{partition}`, in a Redis Cluster one for each of {@link beacons}. */
@@ -100,9 +105,7 @@ export class Keyspace {
     return `${this.#prefix}monitor:canary${this.#beacon(beacon)}`;
   }
 
-  /**
-   * What {@link canary} and {@link watermark} take under this profile: {@link BEACONS} numbers, or nothing.
-   */
+  /** The `beacon` arguments for {@link canary} and {@link watermark}: only undefined under `bare`. */
   get beacons(): readonly (number | undefined)[] {
     return this.profile === 'bare' ? [undefined] : Array.from(BEACON_TAGS.keys());
   }
@@ -166,7 +169,7 @@ export class Keyspace {
     }
   }
 
-  /** What `key` means, or undefined when it is no key of this deployment and profile. */
+  /** Parses `key`. Returns undefined if it does not belong to this prefix and profile. */
   parse(key: string): KeyRef | undefined {
     if (!key.startsWith(this.#prefix)) return undefined;
     const bare = key.slice(this.#prefix.length);
@@ -188,7 +191,7 @@ export class Keyspace {
   #beacon(beacon: number | undefined): string {
     if (beacon === undefined && this.profile === 'bare') return '';
     const tag = this.profile === 'bare' ? undefined : BEACON_TAGS[beacon ?? -1];
-    assert(tag !== undefined, `not a beacon of profile ${this.profile}: ${beacon}`);
+    assert(tag !== undefined, `invalid beacon for profile ${this.profile}: ${beacon}`);
     return `:{${tag}}`;
   }
 }
@@ -247,7 +250,7 @@ function grammarOf(profile: KeyProfile): readonly Rule[] {
 }
 
 function count(number: number): number {
-  assert(Number.isSafeInteger(number) && number >= 0, `not a number of ours: ${number}`);
+  assert(Number.isSafeInteger(number) && number >= 0, `expected a non-negative integer: ${number}`);
   return number;
 }
 

@@ -1,23 +1,23 @@
 /**
- * Where a log has something, as scripts compare it: what a writer sends late, because it was frozen or its
- * connection was slow, is told from what is newer.
+ * Log positions act as fencing tokens. Scripts compare them to reject a delayed write from a writer that was
+ * paused or had a slow connection.
  */
 import { assert } from '@ringwatch/kernel';
 
-/** An entry of a log. */
+/** The position of an entry in a log. */
 export interface LogPosition {
   /**
-   * Name of the log: positions in different ones do not compare. One that has lost its end goes on as
-   * `name+1`, and what is still sent as `name` comes too late.
+   * The log's name. Positions in different logs are not comparable. A log that lost its tail continues as
+   * `name+1`, after which writes from `name` are rejected.
    */
   readonly log: string;
   readonly index: number;
 }
 
-/** As two arguments of a script; empty for a writer without a log. */
+/** Encodes a position as two script arguments. The log name is empty for a writer without a log. */
 export function positionArgs(position: LogPosition | undefined): readonly string[] {
   if (position === undefined) return ['', '0'];
   const { log, index } = position;
-  assert(log !== '' && Number.isSafeInteger(index) && index >= 0, 'not a position in a log');
+  assert(log !== '' && Number.isSafeInteger(index) && index >= 0, 'invalid log position');
   return [log, String(index)];
 }

@@ -1,30 +1,30 @@
 /**
- * Names (hosts, families, document keys, schema hashes) inside Redis keys. A name is any text its owner
- * likes, a key is parsed by its colons and its slot is chosen by its braces, so whatever has a meaning there
- * is percent-encoded as UTF-8.
+ * Encodes names (hosts, families, document keys, schema hashes) for use in Redis keys. A name may be any
+ * text, but colons separate the parts of a key and braces select its slot, so reserved characters are
+ * percent-encoded as UTF-8.
  *
- * 1. Injective: distinct names give distinct encodings, and `decodeName(encodeName(name)) === name`.
- * 2. An encoded name holds no colon, brace, space or control character, so keys stay readable in redis-cli.
- * 3. The set below is written out instead of taken from Unicode classes, which differ between engine
- *    versions: two processes on different Node versions must build the same key.
+ * 1. The encoding is injective, and `decodeName(encodeName(name)) === name`.
+ * 2. An encoded name has no colon, brace, space or control character, so keys stay readable in redis-cli.
+ * 3. The reserved set is listed explicitly, because Unicode classes differ between engine versions and
+ *    processes on different Node versions must build the same key.
  *
  * Tested by keyspace.spec.ts.
  */
 import { Fault } from '@ringwatch/kernel';
 
-// oxlint-disable-next-line no-control-regex -- control characters are among what must not stand in a key
+// oxlint-disable-next-line no-control-regex -- control characters must be escaped in keys
 const RESERVED = /[\u0000-\u0020%:{}\u007f-\u00a0\u2028\u2029]/g;
-/** Nearly every name: visible ASCII without a reserved character. */
+/** The common case: visible ASCII without reserved characters. */
 const PLAIN = /^[!-$&-9;-z|~]+$/;
 const LONE_SURROGATE = /\p{Surrogate}/u;
 const ESCAPES = /(?:%[0-9A-F]{2})+/g;
 
 /**
- * `name` as it stands in a key.
- * @throws {Fault} `invalid_argument` when it is empty (Redis ignores an empty slot tag) or has no UTF-8 form.
+ * Encodes `name` for use in a key.
+ * @throws {Fault} `invalid_argument` if it is empty (Redis ignores an empty hash tag) or malformed Unicode.
  */
 export function encodeName(name: string): string {
-  if (PLAIN.test(name)) return name; // On the flush path.
+  if (PLAIN.test(name)) return name; // Fast path for flushes.
   if (name === '')
     throw new Fault('invalid_argument', 'a name in a key must not be empty', { reason: 'name_empty' });
   if (LONE_SURROGATE.test(name)) {

@@ -1,7 +1,6 @@
 /**
- * Reads several reports of a host in one step, which costs client and server much less than a command each.
- *
- * 1. A value of another kind costs its own place only.
+ * Reads several reports of a host in one call, which is much cheaper for client and server than one command
+ * per report. A key of the wrong type yields an error for that report only.
  *
  * Tested by libs/redis-keyspace/src/redis-keyspace.contract.spec.ts.
  */
@@ -22,16 +21,16 @@ return found
 `,
 };
 
-/** What is under a key; undefined: nothing. */
+/** The result for one key: the report, a Redis error, or undefined if the key does not exist. */
 export type FoundReport = { readonly data: Buffer; readonly codec: string } | Error | undefined;
 
 /** Keys and arguments of a {@link READ_REPORTS} call. @param reports keys of reports of one host. */
 export function readReportsCall(reports: readonly string[]): ScriptCall {
-  assert(reports.length <= REPORTS_PER_CALL_MAX, `reports in one call: ${reports.length}`);
+  assert(reports.length <= REPORTS_PER_CALL_MAX, `too many reports in one call: ${reports.length}`);
   return { keys: reports, args: [] };
 }
 
-/** The reply to a {@link READ_REPORTS} call, read as bytes, in the order of the keys. */
+/** Decodes the binary reply of {@link READ_REPORTS}, in the order of the keys. */
 export function readReadReports(reply: unknown): readonly FoundReport[] {
   return (reply as readonly (Buffer | readonly (Buffer | null)[])[]).map((found) => {
     if (Buffer.isBuffer(found)) return new Error(found.toString());

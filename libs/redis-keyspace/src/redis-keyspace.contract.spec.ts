@@ -1,8 +1,8 @@
 import {
   FENCE_CONFIG,
   fenceConfigCall,
-  FORGET_HOST,
-  forgetHostCall,
+  DELETE_HOST,
+  deleteHostCall,
   Keyspace,
   readFenceConfig,
   readWriteReports,
@@ -71,7 +71,7 @@ describe.skipIf(!server.available)(`scripts on Redis ${server.available ? '' : s
     });
   });
 
-  test('write-reports keeps the first content and tells a duplicate from a conflict', async () => {
+  test('write-reports keeps the first write and distinguishes duplicates from conflicts', async () => {
     await write({ reports: [report(100)] });
     expect(await write({ reports: [report(100), report(100, 'other')] })).toEqual(['duplicate', 'conflict']);
     expect(await redis.hget(keys.report('a', 100), 'data')).toBe('{"at":100}');
@@ -96,7 +96,7 @@ describe.skipIf(!server.available)(`scripts on Redis ${server.available ? '' : s
     });
   });
 
-  test('a report lives until its own time plus the retention, whenever it is written', async () => {
+  test('a report expires at its timestamp plus the retention, regardless of the write time', async () => {
     expect(await write({ reports: [report(100), report(50), report(40), report(39)] })).toEqual([
       'written',
       'written',
@@ -111,7 +111,7 @@ describe.skipIf(!server.available)(`scripts on Redis ${server.available ? '' : s
     expect(await redis.exists(keys.reportIndex('b'), keys.host('b'))).toBe(0);
   });
 
-  test('the index lets go of what has expired, and keeps what is late', async () => {
+  test('the index drops expired reports and keeps late ones', async () => {
     await write({ reports: [report(100), report(101), report(50)] });
     await write({ reports: [report(112)], nowMs: 111_000 });
     expect(await redis.zrange(keys.reportIndex('a'), '0', '-1')).toEqual(
@@ -131,18 +131,21 @@ describe.skipIf(!server.available)(`scripts on Redis ${server.available ? '' : s
   });
 
   const at = (index: number, log = 'c') => ({ log, index });
-  /** One call of a deletion, with the reports that the index names now, or those given. */
-  const forget = async (deleted: LogPosition | undefined, reports?: readonly string[]): Promise<unknown> => {
+  /** Makes one deletion call for the given reports, or for the first reports in the index. */
+  const deleteHost = async (
+    deleted: LogPosition | undefined,
+    reports?: readonly string[],
+  ): Promise<unknown> => {
     const named = reports ?? (await redis.zrange(keys.reportIndex('a'), '0', '1'));
-    return call(FORGET_HOST, forgetHostCall(keys, retention, 'a', named, deleted));
+    return call(DELETE_HOST, deleteHostCall(keys, retention, 'a', named, deleted));
   };
 
-  test('a host is deleted in steps, and with a log stays so for what was logged before', async () => {
+  test('a host is deleted in batches, and writes logged before the deletion are rejected', async () => {
     await write({ reports: [report(98), report(99), report(100)], logged: at(5) });
-    expect(await forget(at(6))).toBe(1);
-    // A write that was sent before.
+    expect(await deleteHost(at(6))).toBe(1);
+    // A delayed write from before the deletion.
     expect(await write({ reports: [report(97)], logged: at(5) })).toEqual(['expired']);
-    expect(await forget(at(6))).toBe(0);
+    expect(await deleteHost(at(6))).toBe(0);
     expect(await write({ reports: [report(97)], logged: at(5) })).toEqual(['expired']);
     expect(await redis.exists(...[98, 99, 100].map((time) => keys.report('a', time)))).toBe(0);
     expect(await redis.hgetall(keys.host('a'))).toEqual({ log: 'c', deleted: '6' });
@@ -151,41 +154,41 @@ describe.skipIf(!server.available)(`scripts on Redis ${server.available ? '' : s
 
   test.each([
     ['later in the log', at(7), -1],
-    ['by the log after it had lost its end', at(1, 'c+1'), -1],
+    ['by the log after it lost its tail', at(1, 'c+1'), -1],
     ['by a writer without a log', undefined, 0],
-  ])('what is written %s stays, also when the deletion arrives once more', async (_, logged, reply) => {
+  ])('data written %s survives a repeated deletion', async (_, logged, reply) => {
     await write({ reports: [report(99)], logged: at(5) });
     const old = [keys.report('a', 99)];
-    expect(await forget(at(6))).toBe(0);
+    expect(await deleteHost(at(6))).toBe(0);
     const reports = [report(99, 'new'), report(100)];
     expect(await write({ reports, logged })).toEqual(['written', 'written']);
     const before = await redis.hgetall(keys.host('a'));
-    expect(await forget(at(6), old)).toBe(reply);
-    expect(await forget(at(4), old)).toBe(-1);
+    expect(await deleteHost(at(6), old)).toBe(reply);
+    expect(await deleteHost(at(4), old)).toBe(-1);
     expect(await redis.hget(keys.report('a', 99), 'data')).toBe('new');
     expect(await redis.hgetall(keys.host('a'))).toEqual(before);
     expect(before['last_seen']).toBe('100');
   });
 
-  test('a late deletion that was never done removes nothing that came after it', async () => {
+  test('a delayed deletion does not remove newer data', async () => {
     await write({ reports: [report(99)], logged: at(9) });
-    expect(await forget(at(6))).toBe(-1);
+    expect(await deleteHost(at(6))).toBe(-1);
     expect(await redis.exists(keys.report('a', 99))).toBe(1);
   });
 
-  test('a server that takes no writes just now says so, and takes no report', async () => {
+  test('a server that rejects writes returns its error and changes nothing', async () => {
     await write({ reports: [report(98)] });
     await redis.config('SET', 'min-replicas-to-write', '1');
     try {
       await expect(write({ reports: [report(99)] })).rejects.toThrow('NOREPLICAS');
-      await expect(forget(at(9))).rejects.toThrow('NOREPLICAS');
+      await expect(deleteHost(at(9))).rejects.toThrow('NOREPLICAS');
     } finally {
       await redis.config('SET', 'min-replicas-to-write', '0');
     }
     expect(await redis.exists(keys.report('a', 98))).toBe(1);
   });
 
-  test('a late report does not shorten for how long an index keeps its reports', async () => {
+  test('a late report does not shorten the retention of the index', async () => {
     const long = { ...retention, rawMs: 3_600_000 };
     const [first, late] = [3_600, 100].map((time) => ({
       hostId: 'a',
@@ -199,13 +202,13 @@ describe.skipIf(!server.available)(`scripts on Redis ${server.available ? '' : s
     );
   });
 
-  test('without a log nothing is left of a deleted host', async () => {
+  test('deleting a host without a log leaves no keys', async () => {
     await write({ reports: [report(99)] });
-    expect(await forget(undefined)).toBe(0);
+    expect(await deleteHost(undefined)).toBe(0);
     expect(await redis.keys(`${prefix}:*`)).toEqual([]);
   });
 
-  test('data of another codec is told apart from a conflict', async () => {
+  test('a report in another codec is distinguished from a conflict', async () => {
     await write({ reports: [report(100)] });
     const columns = { timestamp: 100, data: 'x', codec: 'columns' };
     expect(await write({ reports: [columns] })).toEqual(['other-codec']);
@@ -219,24 +222,24 @@ describe.skipIf(!server.available)(`scripts on Redis ${server.available ? '' : s
     'sorted set': (key) => redis.zadd(key, 1, 'x'),
     stream: (key) => redis.xadd(key, '*', 'x', 'y'),
   };
-  describe.each(Object.keys(otherKinds))('a %s that is not ours', (kind) => {
+  describe.each(Object.keys(otherKinds))('a foreign %s', (kind) => {
     const put = otherKinds[kind] as (key: string) => Promise<unknown>;
 
-    test.skipIf(kind === 'hash')('under the key of a report costs that report', async () => {
+    test.skipIf(kind === 'hash')('under a report key rejects only that report', async () => {
       await put(keys.report('a', 100));
       expect(await write({ reports: [report(100), report(101)] })).toEqual(['refused', 'written']);
       expect(await redis.zrange(keys.reportIndex('a'), '0', '-1')).toEqual([keys.report('a', 101)]);
       expect(await redis.hget(keys.host('a'), 'first_seen')).toBe('101');
     });
 
-    test.skipIf(kind === 'hash')('under the key of the metadata costs the metadata', async () => {
+    test.skipIf(kind === 'hash')('under the metadata key prevents only the metadata update', async () => {
       await put(keys.host('a'));
       expect(await write({ reports: [report(100)] })).toEqual(['written']);
       expect(await redis.zcard(keys.reportIndex('a'))).toBe(1);
     });
 
     test.skipIf(kind === 'sorted set')(
-      'under the key of the index costs the host, half nothing',
+      'under the index key rejects all reports of the host and writes nothing',
       async () => {
         await put(keys.reportIndex('a'));
         expect(await write({ reports: [report(100), report(101)] })).toEqual(['refused', 'refused']);
@@ -246,7 +249,7 @@ describe.skipIf(!server.available)(`scripts on Redis ${server.available ? '' : s
   });
 
   test.each(['abc', '', 'nan', 'inf', '-inf', '1e400', '0x10', ' ', '1797607402000'])(
-    'a last_seen of %j counts as none',
+    'a last_seen of %j is treated as missing',
     async (text) => {
       await redis.hset(keys.host('a'), 'last_seen', text, 'first_seen', text);
       expect(await write({ reports: [report(100)] })).toEqual(['written']);
@@ -294,7 +297,7 @@ describe.skipIf(!server.available)(`scripts on Redis ${server.available ? '' : s
     expect(await redis.hget(keys.config('f'), 'k')).toBe('1');
   });
 
-  // Text that a hand wrote where `epoch-index` belongs; the same rule as in TypeScript, on the server.
+  // Invalid versions, as manual edits might produce. The script must apply the same rule as TypeScript.
   const garbled = [
     '|-|abc|1|1-|-1-5|1--5|1-2-3|01-2|1-02| 1-2|1-2 |1.5-2|1e3-1|0x10-1|NaN-1|inf-1|1-inf|1-2\n|1-2\u0000',
     '1000000001-1|1-1000000000000000|9007199254740991-5|9007199254740993-1|99999999999999999999-1',
@@ -311,7 +314,7 @@ describe.skipIf(!server.available)(`scripts on Redis ${server.available ? '' : s
     { of: 'values', key: keys.config('f') },
     { of: 'versions', key: keys.configVersions('f') },
     { of: 'tombstones', key: keys.configTombstones('f') },
-  ])('a key of another type in place of the $of is refused, and nothing is written', async ({ key }) => {
+  ])('a wrong type under the $of key fails the call, and nothing is written', async ({ key }) => {
     await fence({});
     const names = [keys.config('f'), keys.configVersions('f'), keys.configTombstones('f')];
     await redis.set(key, 'x');
@@ -322,7 +325,7 @@ describe.skipIf(!server.available)(`scripts on Redis ${server.available ? '' : s
     expect(await dump()).toEqual(before);
   });
 
-  test('a key of another type in place of the stream does not keep the copy from changing', async () => {
+  test('a wrong type under the stream key does not block the change', async () => {
     await redis.set(keys.configStream('f'), 'x');
     expect(await fence({})).toBe('applied');
     expect(await redis.hget(keys.config('f'), 'k')).toBe('1');

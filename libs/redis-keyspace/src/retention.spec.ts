@@ -9,7 +9,7 @@ import {
 
 const lifetimeOf = (kind: KeyKind): number => lifetimeMsOf(kind, DEFAULT_RETENTION) ?? Infinity;
 
-test('the index lives as long as the data it names, and a schema longer than any chunk', () => {
+test('the index lives as long as its reports, and a schema outlives every chunk', () => {
   expect(lifetimeOf('report-index')).toBe(lifetimeOf('report'));
   expect(lifetimeOf('schema')).toBeGreaterThan(lifetimeOf('chunk'));
   expect(lifetimeOf('host')).toBeGreaterThan(lifetimeOf('chunk'));

@@ -1,8 +1,8 @@
 /**
- * How long keys live. Every lifetime counts from the time that the content itself speaks of, never from when
- * it was written: a late write prolongs nothing, and writing again changes nothing.
+ * Key lifetimes. A lifetime counts from the timestamp of the content, not from the time of the write, so a
+ * late or repeated write never extends it.
  *
- * Everything is a function of the settings, so that a changed retention holds for the next write without a
+ * Lifetimes are computed from the settings, so a changed retention applies to the next write without a
  * migration.
  */
 import type { KeyKind } from './key-ref.ts';
@@ -11,7 +11,7 @@ const DAY_MS = 86_400_000;
 /** Hourly rollups are kept for a year and a month. */
 const ROLLUP_MS = 400 * DAY_MS;
 
-/** What a route says about the lifetime of reports. */
+/** The retention settings of a route. */
 export interface Retention {
   /** Lifetime of raw reports, milliseconds. Default 15 minutes. */
   readonly rawMs: number;
@@ -21,17 +21,17 @@ export interface Retention {
 
 export const DEFAULT_RETENTION: Retention = { rawMs: 15 * 60_000, historyMs: 15 * DAY_MS };
 
-/** What leads to packed history that lives for `historyMs` has to live by this, and by no shorter one. */
+/** Returns the retention for the keys that index packed history, so that they never expire before it. */
 export function retentionFor(historyMs: number): Retention {
   return { ...DEFAULT_RETENTION, historyMs: Math.max(DEFAULT_RETENTION.historyMs, historyMs) };
 }
 
-/** Width of the windows of packed history, seconds; a deployment may have another one from its start. */
+/** Default width of a packed history window, in seconds. A new deployment may choose another width. */
 export const CHUNK_WINDOW_SECONDS = 600;
 
 /**
- * How long a key of this kind lives after the newest time that its content speaks of, milliseconds; undefined
- * means until it is removed.
+ * Returns the lifetime of a kind of key in milliseconds, counted from the newest timestamp of its content.
+ * Undefined means that the key does not expire.
  */
 export function lifetimeMsOf(kind: KeyKind, { rawMs, historyMs }: Retention): number | undefined {
   switch (kind) {
@@ -42,7 +42,7 @@ export function lifetimeMsOf(kind: KeyKind, { rawMs, historyMs }: Retention): nu
     case 'summary':
     case 'watermark':
       return historyMs;
-    case 'schema': // A day longer than the last that needs it, and what is known of a host than its history.
+    case 'schema': // Schemas and host metadata outlive the history that needs them by one day.
     case 'host':
     case 'hosts':
       return historyMs + DAY_MS;

@@ -1,12 +1,9 @@
 /**
- * A Lua script with its contract. Redis runs a script as one step, so a script is the transaction of this key
- * space.
+ * A Lua script. Redis runs scripts atomically, so they are the transactions of this keyspace. When it is out
+ * of memory, Redis rejects a writing script as a whole, whereas a pipeline could be applied in part.
  *
- * 1. A script touches only the keys it declares, so that Redis Cluster and ACLs can check it
- *    (scripts.spec.ts).
- *
- * Its arguments are built and its reply is read by the functions beside it. Redis refuses a writing script as
- * a whole when it is out of memory, where a pipeline would write a part.
+ * A script touches only the keys that it declares, so that Redis Cluster and ACLs can check it
+ * (scripts.spec.ts). Each script's module also builds its arguments and decodes its reply.
  */
 export interface Script {
   /** Name for logs and for clients that register scripts. */

@@ -2,18 +2,20 @@ import { describe, expect, test } from 'vitest';
 import {
   DEFAULT_RETENTION,
   FENCE_CONFIG,
-  FORGET_CHUNKS,
-  FORGET_CONFIG,
-  FORGET_HOST,
-  forgetHostCall,
+  DELETE_CHUNKS,
+  PURGE_TOMBSTONE,
+  DELETE_HOST,
+  deleteHostCall,
   fenceConfigCall,
   Keyspace,
-  MEND_INDEX,
+  REPAIR_INDEX,
   readConfigVersion,
   readWriteReports,
   REPORTS_PER_CALL_MAX,
   slotOf,
+  knownChunks,
   WRITE_CHUNKS,
+  writeChunksCall,
   WRITE_REPORTS,
   writeReportsCall,
 } from './index.ts';
@@ -40,7 +42,7 @@ describe('write-reports', () => {
     expect(readWriteReports([1, 0, -1, -4])).toEqual(['written', 'duplicate', 'conflict', 'expired']);
   });
 
-  test('refuses a call that would block Redis for too long', () => {
+  test('rejects a call that would block Redis for too long', () => {
     const reports = Array.from({ length: REPORTS_PER_CALL_MAX + 1 }, (_, timestamp) => ({
       ...report,
       timestamp,
@@ -51,9 +53,9 @@ describe('write-reports', () => {
   });
 });
 
-test('forget-host declares what it deletes, and says where the log has it', () => {
+test('the host deletion declares its keys and passes its log position', () => {
   const position = { log: 'c', index: 7 };
-  const call = forgetHostCall(keys, DEFAULT_RETENTION, 'a', [keys.report('a', 1.5)], position);
+  const call = deleteHostCall(keys, DEFAULT_RETENTION, 'a', [keys.report('a', 1.5)], position);
   expect(call.keys).toEqual([keys.reportIndex('a'), keys.host('a'), keys.report('a', 1.5)]);
   expect(call.args).toEqual(['1382400000', 'c', '7']);
 });
@@ -79,7 +81,7 @@ test('fence-config publishes key, version and hash, never the value', () => {
 });
 
 describe('a configuration version', () => {
-  test.each(['0-0', '1-9', '1000000000-999999999999999'])('%s is one', (text) => {
+  test.each(['0-0', '1-9', '1000000000-999999999999999'])('%s is valid', (text) => {
     const version = readConfigVersion(text);
     expect(`${version?.epoch}-${version?.index}`).toBe(text);
   });
@@ -88,18 +90,46 @@ describe('a configuration version', () => {
     '|-|1|1-|-1|-1-5|1--5|1-2-3|01-2|1-02| 1-2|1-2 |1-2\n|1.5-2|a-b|1e3-1|0x10-1|+1-2|١-٢|NaN-1|nan-nan',
     '1000000001-1|9007199254740991-5|99999999999999999999-1|1-1000000000000000',
   ].flatMap((texts) => texts.split('|'));
-  test.each(garbled)('%j is none', (text) => {
+  test.each(garbled)('%j is invalid', (text) => {
     expect(readConfigVersion(text)).toBeUndefined();
   });
 });
 
-test.each([WRITE_REPORTS, FORGET_HOST, WRITE_CHUNKS, FORGET_CHUNKS, MEND_INDEX, FENCE_CONFIG, FORGET_CONFIG])(
-  '$name touches only keys that it declares',
-  ({ lua }) => {
-    const touched = [...lua.matchAll(/redis\.p?call\('(?!PUBLISH)\w+', (\w+)/g)].map(
-      ([, argument]) => argument,
-    );
-    expect(touched.length).toBeGreaterThan(0);
-    expect(new Set(touched)).toEqual(new Set(['KEYS']));
-  },
-);
+test.each([
+  WRITE_REPORTS,
+  DELETE_HOST,
+  WRITE_CHUNKS,
+  DELETE_CHUNKS,
+  REPAIR_INDEX,
+  FENCE_CONFIG,
+  PURGE_TOMBSTONE,
+])('$name touches only keys that it declares', ({ lua }) => {
+  const touched = [...lua.matchAll(/redis\.p?call\('(?!PUBLISH)\w+', (\w+)/g)].map(
+    ([, argument]) => argument,
+  );
+  expect(touched.length).toBeGreaterThan(0);
+  expect(new Set(touched)).toEqual(new Set(['KEYS']));
+});
+
+test('the deprecated tagged-day profile is rejected for chunks, with the remedy', () => {
+  const chunks = {
+    hostId: 'a',
+    window: 0,
+    windowSeconds: 600,
+    lifetimeSeconds: 60,
+    known: knownChunks(undefined),
+    chunks: Buffer.from('chunk'),
+    isAppended: false,
+    leftMs: 1_000,
+    newest: report,
+    oldest: 1.5,
+    schema: 'ff',
+  };
+  expect(new Set(writeChunksCall(keys, chunks).keys.map(slotOf)).size).toBe(1);
+  expect(() => writeChunksCall(new Keyspace({ profile: 'tagged-day' }), chunks)).toThrow(
+    expect.objectContaining({
+      reason: 'key_profile_unsupported',
+      detail: expect.stringContaining('use "tagged"'),
+    }),
+  );
+});

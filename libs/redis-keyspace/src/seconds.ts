@@ -1,24 +1,24 @@
 /**
- * Times as they stand in keys and fields: Unix seconds in plain decimals, with a fraction only where the time
- * has one (`1700000000`, `1700000000.25`), never with an exponent, so that any consumer can build the key of
- * a report by hand.
+ * Formats times for keys and fields as Unix seconds in plain decimal notation (`1700000000`,
+ * `1700000000.25`). There is never an exponent or a trailing zero, so that any consumer can build a report's
+ * key.
  */
 import { Fault } from '@ringwatch/kernel';
 
-/** The year 5138. What lies beyond is a time in milliseconds, sent by mistake. */
+/** The year 5138. A larger value is a time in milliseconds that was sent by mistake. */
 export const SECONDS_MAX = 1e11;
 /** Below this JavaScript prints an exponent. */
 const FRACTION_MIN = 1e-6;
 const PLAIN = /^(?:0|[1-9]\d*)(?:\.\d+)?$/;
 
 /**
- * `seconds` in plain decimals; equal numbers and only those give equal text.
- * @throws {Fault} `invalid_argument` unless it is 0 or lies in [1e-6, {@link SECONDS_MAX}].
+ * Formats `seconds` in plain decimal notation. Two numbers give the same text only if they are equal.
+ * @throws {Fault} `invalid_argument` unless it is 0 or in [1e-6, {@link SECONDS_MAX}].
  */
 export function formatSeconds(seconds: number): string {
   const plain = seconds === 0 || (seconds >= FRACTION_MIN && seconds <= SECONDS_MAX);
   if (!plain) {
-    throw new Fault('invalid_argument', `not a Unix time in seconds: ${seconds}`, {
+    throw new Fault('invalid_argument', `timestamp ${seconds} is not in Unix seconds (0 to ${SECONDS_MAX})`, {
       reason: 'timestamp_out_of_range',
     });
   }

@@ -1,10 +1,9 @@
 /**
- * Which of Redis Cluster's 16,384 slots a key lives in (Redis Cluster specification, "Hash tags" and appendix
- * A: CRC16/XMODEM, polynomial 0x1021). Only the first brace pair counts, and only when there is something
- * inside.
+ * Computes a key's Redis Cluster hash slot (Redis Cluster specification, "Hash tags" and appendix A:
+ * CRC16/XMODEM, polynomial 0x1021). Only the first pair of braces is a hash tag, and only if it is not empty.
  */
 
-/** Slots of a Redis Cluster. */
+/** Number of hash slots in Redis Cluster. */
 export const SLOT_COUNT = 16_384;
 
 const TABLE = Uint16Array.from({ length: 256 }, (_, byte) => {
@@ -15,7 +14,7 @@ const TABLE = Uint16Array.from({ length: 256 }, (_, byte) => {
 
 const utf8 = new TextEncoder();
 
-/** For each of `count` equal parts of all slots the smallest number that as a hash tag lies in it. */
+/** Splits the slots into `count` equal ranges and returns the smallest numeric hash tag in each range. */
 export function evenTags(count: number): readonly number[] {
   const tags = new Map<number, number>();
   for (let tag = 0; tags.size < count; tag++) {

@@ -1,19 +1,19 @@
 /**
- * Writes the packed history of one host in one window, if there still is what the writer knows.
+ * Writes one host's chunks for one window, as a compare-and-set.
  *
- * 1. What is there is known by its length and its last four bytes: the checksum of its last chunk. Anything
- *    else stays, and is the reply: the writer merges it with its own and tries again.
- * 2. A key lives as long as its content: writing again and merging prolong nothing.
- * 3. What was logged before the host was deleted is not written, however late it is sent; neither when only
- *    its raw reports have been deleted so far.
- * 4. The host's metadata change with a report that is newer than the stored latest. They remember the first
- *    and the last window, by which the history is found.
- * 5. A value of another kind under one of the keys stays as it is, and so does a history in windows of
- *    another width.
+ * 1. The stored value is compared by its length and its last four bytes, the checksum of its last chunk. On a
+ *    mismatch the script returns the stored value, and the writer merges it with its own and retries.
+ * 2. A key's lifetime follows from its content, so rewriting or merging never extends it. Windows written
+ *    under a longer retention keep that retention.
+ * 3. Reports logged before the host's deletion are never written, even if only the raw tier has applied the
+ *    deletion so far.
+ * 4. The host's latest-report metadata changes only for a newer report. The metadata also records the first
+ *    and last window, which readers use to find the history.
+ * 5. A value of the wrong type is never overwritten, and neither is a history with another window width.
  *
  * Tested by libs/redis-keyspace/src/redis-keyspace.contract.spec.ts.
  */
-import { assert } from '@ringwatch/kernel';
+import { assert, Fault } from '@ringwatch/kernel';
 import type { Keyspace } from './keyspace.ts';
 import { positionArgs, type LogPosition } from './log-position.ts';
 import { lifetimeMsOf, retentionFor } from './retention.ts';
@@ -21,46 +21,48 @@ import type { Script, ScriptCall } from './script.ts';
 import { formatSeconds } from './seconds.ts';
 import type { StoredReport } from './write-reports.ts';
 
-/** Chunks of a host and window, as they lie under their key one after the other; none: nothing is there. */
+/** The concatenated chunks of one host and window, or undefined if the key does not exist. */
 export type StoredChunks = Buffer | undefined;
 
-/** What one call writes. */
+/** The input of one call. */
 export interface HostChunks {
   readonly hostId: string;
   /** Start of the window, Unix seconds. */
   readonly window: number;
-  /** How wide the windows are: all of a host alike. */
+  /** Window width. It must be the same for all windows of a host. */
   readonly windowSeconds: number;
-  /** How long reports live after their own time. */
+  /** Retention of each report, counted from its timestamp. */
   readonly lifetimeSeconds: number;
-  /** What is there as far as is known, or only its length and end. */
+  /** The value that the writer expects to be stored. */
   readonly known: KnownChunks;
   readonly chunks: Buffer;
-  /** They come behind those that are there, and not in their place. */
+  /** True to append `chunks` to the stored value, false to replace it. */
   readonly isAppended: boolean;
-  /** How long the chunks still live, milliseconds. */
+  /** Remaining lifetime of the chunks, in milliseconds. */
   readonly leftMs: number;
-  /** The newest of their reports. */
+  /** The newest report in the chunks. */
   readonly newest: StoredReport;
-  /** Timestamp of the oldest, Unix seconds. */
+  /** Timestamp of the oldest report, in Unix seconds. */
   readonly oldest: number;
-  /** Labels of the newest as JSON text; absent leaves what is stored. */
+  /** Labels of the newest report as JSON. If absent, the stored labels are kept. */
   readonly labels?: string | undefined;
-  /** Hash of its schema. */
+  /** Schema hash of the newest report. */
   readonly schema: string;
-  /** Where a log has them; absent for a writer without a log. */
+  /** The log position of the reports. Absent for a writer without a log. */
   readonly logged?: LogPosition | undefined;
 }
 
-/** See {@link knownChunks}. */
+/** Identifies a stored value by its length and its last bytes; see {@link knownChunks}. */
 export interface KnownChunks {
   readonly bytes: number;
   readonly end: Buffer;
 }
 
 /**
- * `written`; `expired`: the host was deleted after them; `refused`: a value of another kind is in the way;
- * `other windows`: the history of the host is in windows of another width; or what is there instead.
+ * - `expired`: the host was deleted after these reports were logged.
+ * - `refused`: the key holds a value of the wrong type.
+ * - `other windows`: the host's history has a different window width.
+ * - `{ stored }`: the comparison failed, and this is the stored value.
  */
 export type WriteChunksOutcome =
   | 'written'
@@ -69,7 +71,7 @@ export type WriteChunksOutcome =
   | 'other windows'
   | { readonly stored: StoredChunks };
 
-/** So much of a value's end is compared. */
+/** Number of trailing bytes that are compared. */
 export const KNOWN_END_BYTES = 4;
 
 // KEYS: chunks, host
@@ -141,16 +143,24 @@ return 1
 `,
 };
 
-/** What {@link WRITE_CHUNKS} compares of chunks. */
+/** Returns the length and trailing bytes that {@link WRITE_CHUNKS} compares. */
 export function knownChunks(stored: StoredChunks): KnownChunks {
   return { bytes: stored?.length ?? 0, end: Buffer.from(stored?.subarray(-KNOWN_END_BYTES) ?? []) };
 }
 
-/** Keys and arguments of a {@link WRITE_CHUNKS} call. */
+/**
+ * Builds a {@link WRITE_CHUNKS} call.
+ * @throws {Fault} `invalid_argument`, reason `key_profile_unsupported`, for the `tagged-day` profile.
+ */
 export function writeChunksCall(keyspace: Keyspace, write: HostChunks): ScriptCall {
   const { hostId, window, known, chunks, newest, logged, lifetimeSeconds } = write;
   const retention = retentionFor(lifetimeSeconds * 1_000);
-  assert(keyspace.profile !== 'tagged-day', 'chunks share the slot of their host');
+  if (keyspace.profile === 'tagged-day') {
+    const detail =
+      'cannot write chunks with the deprecated key profile "tagged-day": ' +
+      'a chunk must share a hash slot with its host; use "tagged"';
+    throw new Fault('invalid_argument', detail, { reason: 'key_profile_unsupported' });
+  }
   return {
     keys: [keyspace.chunk(hostId, window), keyspace.host(hostId)],
     args: [
@@ -181,10 +191,10 @@ const OUTCOMES: Readonly<Record<number, WriteChunksOutcome>> = {
   [-5]: 'other windows',
 };
 
-/** The reply to a {@link WRITE_CHUNKS} call, read as bytes. */
+/** Decodes the binary reply of {@link WRITE_CHUNKS}. */
 export function readWriteChunks(reply: unknown): WriteChunksOutcome {
   if (Buffer.isBuffer(reply)) return { stored: reply.length === 0 ? undefined : reply };
   const outcome = OUTCOMES[Number(reply)];
-  assert(outcome !== undefined, `an outcome of writeChunks: ${String(reply)}`);
+  assert(outcome !== undefined, `unexpected writeChunks reply: ${String(reply)}`);
   return outcome;
 }

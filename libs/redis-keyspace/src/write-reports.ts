@@ -1,20 +1,22 @@
 /**
- * Writes reports of ONE host in one step: the data hashes, the time index and the host's metadata.
+ * Atomically writes reports of one host: the report hashes, the time index and the host's metadata.
  *
- * 1. The first content of a (host, timestamp) stays: equal content again is a duplicate, other content a
- *    conflict.
- * 2. A report lives until its own time plus the raw retention: a late write prolongs nothing, and one that is
- *    older is not written. The index names what is stored and nothing that has expired.
- * 3. `last_seen` never goes back, `first_seen` never forward; `latest`, its labels and its schema change only
- *    with a report that is not older than the stored latest. A refused report changes nothing of these.
- * 4. A report that is stored already is put into the index again, because its index may have been lost.
- * 5. What was logged before the host was deleted ({@link FORGET_HOST}) is not written, whatever client
- *    sends it, and however late.
- * 6. An error that may pass by itself (the server takes no writes just now) is the reply, not an outcome.
- * 7. A value of another kind under one of the keys costs what would have to be written there: a report, all
- *    reports of the host (the index, without which they could not be found), or the host's metadata. It is
- *    looked at before anything is written, and never changed. A time that is no number, or no date (most
- *    often milliseconds), counts as none.
+ * 1. The first write of a (host, timestamp) wins. A later write is a duplicate if its content is equal and a
+ *    conflict otherwise.
+ * 2. A report expires at its timestamp plus the raw retention, and a report that has already expired is not
+ *    written. The index lists the stored reports and drops expired ones. Reports written under a longer
+ *    retention keep that retention.
+ * 3. `last_seen` never decreases and `first_seen` never increases. `latest`, `labels` and `schema` change
+ *    only for a report that is not older than the stored latest. A rejected report changes none of them.
+ * 4. An already stored report is added to the index again, because the index may have been lost.
+ * 5. Reports logged before the host's deletion ({@link DELETE_HOST}) are never written, by any client.
+ * 6. A transient error, such as a server that currently rejects writes, fails the whole call.
+ * 7. A value of the wrong type is detected before any write and is never changed. Under a report key it
+ *    rejects that report, under the index key it rejects all of the host's reports, and under the metadata
+ *    key it skips the metadata. An invalid stored time (usually milliseconds) is treated as missing.
+ *
+ * For speed, the script defines no Lua functions (they would be recreated on every call), checks all keys
+ * with one EXISTS, and refreshes the metadata's TTL only once per hour.
  *
  * Tested by libs/redis-keyspace/src/redis-keyspace.contract.spec.ts.
  */
@@ -34,33 +36,39 @@ export interface StoredReport {
   readonly codec: string;
 }
 
-/** What one call writes. */
+/** The input of one call. */
 export interface HostReports {
   readonly hostId: string;
   readonly reports: readonly StoredReport[];
-  /** The time that lifetimes count by, Unix milliseconds. */
+  /** The current time for computing lifetimes, in Unix milliseconds. */
   readonly nowMs: number;
-  /** Labels of the newest of `reports` as JSON text; absent leaves what is stored. */
+  /** Labels of the newest report as JSON. If absent, the stored labels are kept. */
   readonly labels?: string;
-  /** Schema hash of the newest of `reports`; absent leaves what is stored. */
+  /** Schema hash of the newest report. If absent, the stored hash is kept. */
   readonly schema?: string;
-  /** Where a log has them; absent for a writer without a log. */
+  /** The log position of the reports. Absent for a writer without a log. */
   readonly logged?: LogPosition | undefined;
 }
 
 /**
- * What became of one report: written; the same again; other content was there first; another codec's bytes
- * were there first, which only a decoder can compare; its lifetime is over, or its host was deleted after it;
- * or a value of another kind is in the way.
+ * The outcome of one report.
+ *
+ * - `duplicate`, `conflict`: the key already holds equal or different content.
+ * - `other-codec`: the key holds a report in another codec, which only a decoder can compare.
+ * - `expired`: the report is past its retention, or its host was deleted after it was logged.
+ * - `refused`: a key holds a value of the wrong type.
  */
 export type WriteReportOutcome = 'written' | 'duplicate' | 'conflict' | 'other-codec' | 'expired' | 'refused';
 
-/** Reports in one call: a script blocks Redis while it runs. */
+/** Maximum reports per call, because a script blocks Redis while it runs. */
 export const REPORTS_PER_CALL_MAX = 500;
 
 const ARGS_BEFORE_REPORTS = 7;
 const ARGS_OF_REPORT = 3;
-/** Longer than `zset-max-listpack-value`, 64 bytes. */
+/**
+ * Longer than `zset-max-listpack-value` (64 bytes). Adding and removing it converts a new index to a skip
+ * list, which avoids the listpack's parsing of all scores on every insert.
+ */
 const LONG_MEMBER = '-'.repeat(65);
 
 // KEYS: index, host, report …
@@ -171,7 +179,7 @@ export function writeReportsCall(keyspace: Keyspace, retention: Retention, write
   const { hostId, reports, nowMs, logged } = write;
   assert(
     reports.length > 0 && reports.length <= REPORTS_PER_CALL_MAX,
-    `reports in one call: ${reports.length}`,
+    `expected 1 to ${REPORTS_PER_CALL_MAX} reports in one call: ${reports.length}`,
   );
   const keys = [keyspace.reportIndex(hostId), keyspace.host(hostId)];
   const args: (string | Buffer)[] = [
@@ -200,10 +208,10 @@ const OUTCOMES: Readonly<Record<number, WriteReportOutcome>> = {
 
 /** The outcome of each report, in the order of the call. */
 export function readWriteReports(reply: unknown): readonly WriteReportOutcome[] {
-  assert(Array.isArray(reply), 'writeReports replies with an array');
+  assert(Array.isArray(reply), 'the writeReports reply must be an array');
   return reply.map((code) => {
     const outcome = OUTCOMES[Number(code)];
-    assert(outcome !== undefined, `an outcome of writeReports: ${code}`);
+    assert(outcome !== undefined, `unexpected writeReports outcome: ${code}`);
     return outcome;
   });
 }

@@ -1,6 +1,7 @@
 /**
- * Keeps a schema for the longest that anybody needs it. Tested by
- * libs/redis-keyspace/src/redis-keyspace.contract.spec.ts.
+ * Stores a schema. Its TTL is only ever extended, never shortened.
+ *
+ * Tested by libs/redis-keyspace/src/redis-keyspace.contract.spec.ts.
  */
 import type { Keyspace } from './keyspace.ts';
 import type { Script, ScriptCall } from './script.ts';

@@ -1,10 +1,10 @@
 /**
- * Writes what is derived from reports, if there still is what the writer knows: a part of a window's summary,
- * or a day of a host's hourly rollups.
+ * Writes derived data as a compare-and-set: one part of a window's summary, or one day of a host's hourly
+ * rollups.
  *
- * 1. What is there is known by its length and its last four bytes. Anything else stays.
- * 2. Writing again prolongs nothing: a lifetime counts from what the value speaks of.
- * 3. Days that have outlived their rollups go when a new one begins.
+ * 1. The stored value is compared by its length and its last four bytes. On a mismatch nothing is written.
+ * 2. A lifetime counts from the time that the value covers, so rewriting never extends it.
+ * 3. Expired days are removed from the rollup hash when a new day is added.
  *
  * Tested by libs/metrics-store/src/summaries.contract.spec.ts.
  */
@@ -13,12 +13,12 @@ import type { Script, ScriptCall } from './script.ts';
 import { formatSeconds } from './seconds.ts';
 import { knownChunks, KNOWN_END_BYTES } from './write-chunks.ts';
 
-/** What a writer of derived values knows. */
+/** A derived value to write, with its precondition. */
 export interface DerivedValue {
   readonly bytes: Uint8Array;
-  /** How long it still lives, milliseconds. */
+  /** Remaining lifetime, in milliseconds. */
   readonly leftMs: number;
-  /** What is there, undefined when nothing is; absent: it does not matter. */
+  /** The expected stored value (undefined `value`: none). If absent, the write is unconditional. */
   readonly known?: { readonly value: Uint8Array | undefined };
 }
 

@@ -1,7 +1,6 @@
 /**
- * Makes the time index of a host name exactly those of the given reports that are stored.
- *
- * 1. Each is looked at in the same step as it is put in or taken out: what is written meanwhile stays.
+ * Repairs a host's time index for the given reports: stored reports are added and missing ones are removed.
+ * Each check is atomic with its index update, so concurrent writes are not lost.
  *
  * Tested by libs/redis-keyspace/src/redis-keyspace.contract.spec.ts.
  */
@@ -12,8 +11,8 @@ import type { Script, ScriptCall } from './script.ts';
 import { formatSeconds } from './seconds.ts';
 import { REPORTS_PER_CALL_MAX } from './write-reports.ts';
 
-// KEYS: index, report … ARGV: ttl of an index that had none, timestamp …
-export const MEND_INDEX: Script = {
+// KEYS: index, report … ARGV: TTL to set if the index has none, timestamp …
+export const REPAIR_INDEX: Script = {
   name: 'ringwatchMendIndex',
   lua: `
 local mended = 0
@@ -29,14 +28,14 @@ return mended
 `,
 };
 
-/** Keys and arguments of a {@link MEND_INDEX} call; it replies how many members came or left. */
-export function mendIndexCall(
+/** Builds a {@link REPAIR_INDEX} call. The reply is the number of members added or removed. */
+export function repairIndexCall(
   keyspace: Keyspace,
   retention: Retention,
   hostId: string,
   timestamps: readonly number[],
 ): ScriptCall {
-  assert(timestamps.length <= REPORTS_PER_CALL_MAX, `reports in one call: ${timestamps.length}`);
+  assert(timestamps.length <= REPORTS_PER_CALL_MAX, `too many reports in one call: ${timestamps.length}`);
   const reports = timestamps.map((timestamp) => keyspace.report(hostId, timestamp));
   const ttlMs = String(lifetimeMsOf('report-index', retention));
   return {

@@ -1,8 +1,7 @@
 /**
- * Forgets the deletion of a configuration document, once the authority has forgotten it too.
- *
- * 1. Only what is still deleted in exactly that version is forgotten: a document that was written meanwhile
- *    stays.
+ * Purges the tombstone of a configuration document from the Redis copy, after the source of truth has purged
+ * its own. The tombstone is purged only if the document is still deleted at exactly that version, so a
+ * document that was written in the meantime is kept.
  *
  * Tested by libs/config-store/src/fast-copy.suite.ts.
  */
@@ -11,7 +10,7 @@ import { encodeName } from './name.ts';
 import type { Script, ScriptCall } from './script.ts';
 
 // KEYS: versions, tombstones. ARGV: field, version.
-export const FORGET_CONFIG: Script = {
+export const PURGE_TOMBSTONE: Script = {
   name: 'ringwatchForgetConfig',
   lua: `
 if redis.call('HGET', KEYS[1], ARGV[1]) ~= ARGV[2] then return 0 end
@@ -20,11 +19,8 @@ return redis.call('HDEL', KEYS[1], ARGV[1])
 `,
 };
 
-/**
- * Keys and arguments of a {@link FORGET_CONFIG} call. It replies 1 when it forgot, 0 when there was nothing
- * to forget.
- */
-export function forgetConfigCall(
+/** Builds a {@link PURGE_TOMBSTONE} call. The reply is 1 if the tombstone was purged, and 0 otherwise. */
+export function purgeTombstoneCall(
   keyspace: Keyspace,
   family: string,
   key: string,

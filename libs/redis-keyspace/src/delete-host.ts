@@ -1,9 +1,10 @@
 /**
- * Deletes a host, a bounded number of its reports at a time, and leaves word of it.
+ * Deletes a host's raw reports, a bounded number per call, and leaves a tombstone in its metadata. The
+ * `packed_*` fields are preserved, because a separate script deletes the packed history.
  *
- * 1. From the first call on {@link WRITE_REPORTS} writes nothing that the same log has before the deletion,
- *    also when it is sent late: not a leader either that does not know yet that it is none any more.
- * 2. A call that arrives late does nothing: what came after the deletion stays.
+ * 1. From the first call on, {@link WRITE_REPORTS} rejects reports that precede the deletion in the same log.
+ *    This also fences delayed writes, including those of a deposed leader.
+ * 2. A delayed call does nothing, so data written after the deletion survives.
  *
  * Tested by libs/redis-keyspace/src/redis-keyspace.contract.spec.ts.
  */
@@ -15,7 +16,7 @@ import type { Script, ScriptCall } from './script.ts';
 import { REPORTS_PER_CALL_MAX } from './write-reports.ts';
 
 // KEYS: index, host, report … ARGV: host ttl, log, index.
-export const FORGET_HOST: Script = {
+export const DELETE_HOST: Script = {
   name: 'ringwatchForgetHost',
   lua: `
 local isLogged, index = ARGV[2] ~= '', tonumber(ARGV[3])
@@ -61,20 +62,20 @@ return isPackedNewer and 2 or 0
 };
 
 /**
- * Keys and arguments of a {@link FORGET_HOST} call. It replies 1 while the index names further reports, 0
- * when the deletion is over, 2 when it is and the host has newer packed history, and -1 when something newer
- * is there, or was deleted already.
- * @param reports keys of reports, as the index names them now.
- * @param deleted where a log has the deletion; absent for a writer without a log.
+ * Builds a {@link DELETE_HOST} call. The reply is 1 if the index lists more reports, 0 if the deletion is
+ * complete, 2 if it is complete and the host has newer packed history, and -1 if a newer write or deletion
+ * exists.
+ * @param reports report keys, as currently listed in the index.
+ * @param deleted the log position of the deletion. Omit it for a writer without a log.
  */
-export function forgetHostCall(
+export function deleteHostCall(
   keyspace: Keyspace,
   retention: Retention,
   hostId: string,
   reports: readonly string[],
   deleted?: LogPosition,
 ): ScriptCall {
-  assert(reports.length <= REPORTS_PER_CALL_MAX, `reports in one call: ${reports.length}`);
+  assert(reports.length <= REPORTS_PER_CALL_MAX, `too many reports in one call: ${reports.length}`);
   return {
     keys: [keyspace.reportIndex(hostId), keyspace.host(hostId), ...reports],
     args: [String(lifetimeMsOf('host', retention)), ...positionArgs(deleted)],

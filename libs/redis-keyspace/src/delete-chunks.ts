@@ -1,9 +1,10 @@
 /**
- * Deletes packed history of a host, a bounded number of windows at a time; at last its hourly rollups and its
- * metadata, unless its raw reports were deleted before and may have come again.
+ * Deletes a host's packed history, a bounded number of windows per call. The last call also deletes its
+ * hourly rollups and metadata. It keeps the metadata if the raw tier has already applied the deletion,
+ * because the host may have reported again since.
  *
- * 1. From the first call on `WRITE_CHUNKS` writes nothing that the same log has before the deletion.
- * 2. A call that arrives late does nothing: what came after the deletion stays.
+ * 1. From the first call on, `WRITE_CHUNKS` rejects reports that precede the deletion in the same log.
+ * 2. A delayed call does nothing, so data written after the deletion survives.
  *
  * Tested by libs/redis-keyspace/src/redis-keyspace.contract.spec.ts.
  */
@@ -15,7 +16,7 @@ import type { Script, ScriptCall } from './script.ts';
 import { REPORTS_PER_CALL_MAX } from './write-reports.ts';
 
 // KEYS: host, chunks … ARGV: host ttl, log, index, last.
-export const FORGET_CHUNKS: Script = {
+export const DELETE_CHUNKS: Script = {
   name: 'ringwatchForgetChunks',
   lua: `
 local isLogged, index = ARGV[2] ~= '', tonumber(ARGV[3])
@@ -49,12 +50,12 @@ return isRawNewer and 0 or 1
 };
 
 /**
- * Keys and arguments of a {@link FORGET_CHUNKS} call. It replies 1 when the host is gone with its last
- * windows, 0 when it has other reports, and -1 when something newer is there.
- * @param windows starts of windows, at most {@link REPORTS_PER_CALL_MAX}.
- * @param isLast no further windows of this deletion will follow.
+ * Builds a {@link DELETE_CHUNKS} call. The reply is 1 if the last call removes the host entirely, 0 if the
+ * raw tier holds newer state of the host, and -1 if newer packed data exists and nothing was deleted.
+ * @param windows window starts, at most {@link REPORTS_PER_CALL_MAX}.
+ * @param isLast true for the last call of this deletion.
  */
-export function forgetChunksCall(
+export function deleteChunksCall(
   keyspace: Keyspace,
   retention: Retention,
   hostId: string,
@@ -62,7 +63,7 @@ export function forgetChunksCall(
   isLast: boolean,
   deleted?: LogPosition,
 ): ScriptCall {
-  assert(windows.length <= REPORTS_PER_CALL_MAX, `windows in one call: ${windows.length}`);
+  assert(windows.length <= REPORTS_PER_CALL_MAX, `too many windows in one call: ${windows.length}`);
   return {
     keys: [
       keyspace.host(hostId),
