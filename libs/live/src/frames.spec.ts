@@ -53,7 +53,7 @@ describe('client frames', () => {
     ],
     ['33 labels', subscribe({ hosts: { labels: labelled(33) } }), 'too_many_patterns'],
     ['an overlong pattern', subscribe({ metrics: { globs: ['*'.repeat(4_097)] } }), 'pattern_too_long'],
-    ['a nonce that is no integer', 'a non-integer nonce', 'frame_malformed'],
+    ['a non-integer nonce', '{"v":1,"type":"ping","nonce":0.5}', 'frame_malformed'],
     ['more than 64 KiB', `{"v":1,"type":"ping"}${' '.repeat(64 * 1024)}`, 'frame_too_large'],
   ])('rejects %s', (_what, text, reason) => {
     expect(reasonOf(() => parseClientFrame(text))).toBe(reason);
