@@ -1,4 +1,5 @@
 /** The manual's examples work as printed. Only addresses and data directories are replaced. */
+import { randomInt } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { launch, stopLaunchers } from '../launcher.ts';
 import { runPage, type PageOptions } from './run-page.ts';
@@ -32,6 +33,7 @@ describe('on a system that the launcher started', () => {
   test.each([
     ['guides/sending-data.md', 3],
     ['guides/queries.md', 4],
+    ['guides/agent.md', 1],
     ['guides/live-updates.md', 0],
     ['guides/configuration.md', 4],
     ['getting-started.md', 3],
@@ -43,3 +45,18 @@ describe('on a system that the launcher started', () => {
     PAGE_TIMEOUT_MS,
   );
 });
+
+test(
+  'security/setup.md starts a cluster with TLS and tokens, to which an agent reports',
+  async () => {
+    // Each machine of the page gets a loopback address of its own, so the default ports are free.
+    const network = `127.${randomInt(1, 255)}.${randomInt(1, 255)}.`;
+    const localise: PageOptions['localise'] = (text, directory) =>
+      text
+        .replaceAll('10.0.0.', network)
+        .replaceAll('/var/lib/ringwatch', directory)
+        .replaceAll('ringwatch agent ', 'ringwatch agent --http-port 0 ');
+    expect(await runPage('security/setup.md', { localise })).toBe(1);
+  },
+  PAGE_TIMEOUT_MS,
+);
