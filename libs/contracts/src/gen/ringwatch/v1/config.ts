@@ -20,7 +20,7 @@ export const protobufPackage = "ringwatch.v1";
 
 export const protobufFileName = "ringwatch/v1/config.proto";
 
-/** Later documents have greater versions: compare epoch, then index. */
+/** Versions increase with each change. Compare the epoch first, then the index. */
 export interface Version {
   readonly epoch: number;
   /** ModifyIndex of the document in Consul. */
@@ -38,9 +38,9 @@ export interface Document {
   /** SHA-256 of the canonical JSON, hex. */
   readonly hash: string;
   readonly deleted: boolean;
-  /** False when the content was already this: nothing was written. */
+  /** False if the document already had this content, in which case nothing was written. */
   readonly changed: boolean;
-  /** "applied", or why the fast copy does not have it yet. */
+  /** The state of the Redis copy: "applied", or the reason why it does not have this version yet. */
   readonly copy: string;
 }
 
@@ -48,7 +48,10 @@ export interface PutDocumentRequest {
   readonly family: string;
   readonly key: string;
   readonly valueJson: string;
-  /** Only if the current version is this one; absent means whatever it is. {0, 0} means only if it does not exist. */
+  /**
+   * Compare-and-set: write only if this is the current version. {0, 0} requires that the document does not
+   * exist. If absent, the write is unconditional.
+   */
   readonly ifVersion: Version | undefined;
 }
 
@@ -547,7 +550,10 @@ export const DeleteDocumentRequest: MessageFns<DeleteDocumentRequest> = {
   },
 };
 
-/** Configuration documents: a family, a key, a JSON value and a version. Consul is the authority, Redis the fast copy. */
+/**
+ * Manages configuration documents. A document has a family, a key, a JSON value and a version. Consul is the
+ * source of truth, and Redis holds a copy for fast reads.
+ */
 export type ConfigServiceService = typeof ConfigServiceService;
 export const ConfigServiceService = {
   putDocument: {

@@ -26,10 +26,13 @@ export const protobufFileName = "ringwatch/v1/ingest.proto";
 export interface Batch {
   /** Chosen by the client, echoed in the acknowledgement. */
   readonly sequence: number;
-  /** The reports as messages, for programs that know nothing else. */
+  /** The reports as protobuf messages, for clients that do not implement the block format. */
   readonly schemas: readonly Schema[];
   readonly reports: readonly Report[];
-  /** The reports as a block (docs/internals/formats/block.md), in place of the above: the fast way. */
+  /**
+   * The reports as a block (docs/internals/formats/block.md), instead of `schemas` and `reports`. This is
+   * faster.
+   */
   readonly block?: Buffer | undefined;
 }
 
@@ -39,11 +42,14 @@ export interface BatchAck {
   readonly accepted: number;
   /** Reports that were already stored with equal content. */
   readonly duplicates: number;
-  /** Reports that came later than the log reaches back: the history takes each, unless it has another of that time. */
+  /**
+   * Reports older than the retained log. Each is stored unless the history already has a report of that host
+   * and timestamp.
+   */
   readonly late: number;
-  /** Reports that were refused, each with its reason. */
+  /** Rejected reports, each with its reason. */
   readonly faults: readonly ItemFault[];
-  /** Where in the logs the reports were applied; empty when none was taken. */
+  /** The log positions at which the reports were applied. Empty if no report was accepted. */
   readonly applied: readonly LogPosition[];
 }
 
@@ -342,12 +348,12 @@ export const UploadReply: MessageFns<UploadReply> = {
 };
 
 /**
- * The brokers' service for reports. An acknowledged batch is on disk; every batch gets exactly one
- * acknowledgement, in the order the batches were sent.
+ * Ingests reports. An acknowledged batch is durable on disk. Every batch receives exactly one
+ * acknowledgement, in the order in which the batches were sent.
  */
 export type IngestServiceService = typeof IngestServiceService;
 export const IngestServiceService = {
-  /** Client streaming: all batches, then one answer that acknowledges each of them. */
+  /** Client streaming: the client sends all batches, then receives one response that acknowledges each. */
   upload: {
     path: "/ringwatch.v1.IngestService/Upload" as const,
     requestStream: true as const,
@@ -357,7 +363,7 @@ export const IngestServiceService = {
     responseSerialize: (value: UploadReply): Buffer => Buffer.from(UploadReply.encode(value).finish()),
     responseDeserialize: (value: Buffer): UploadReply => UploadReply.decode(value),
   },
-  /** Bidirectional: an acknowledgement per batch as soon as it is durable. */
+  /** Bidirectional streaming: each batch is acknowledged as soon as it is durable. */
   push: {
     path: "/ringwatch.v1.IngestService/Push" as const,
     requestStream: true as const,
@@ -370,14 +376,14 @@ export const IngestServiceService = {
 } as const;
 
 export interface IngestServiceServer extends UntypedServiceImplementation {
-  /** Client streaming: all batches, then one answer that acknowledges each of them. */
+  /** Client streaming: the client sends all batches, then receives one response that acknowledges each. */
   upload: handleClientStreamingCall<Batch, UploadReply>;
-  /** Bidirectional: an acknowledgement per batch as soon as it is durable. */
+  /** Bidirectional streaming: each batch is acknowledged as soon as it is durable. */
   push: handleBidiStreamingCall<Batch, BatchAck>;
 }
 
 export interface IngestServiceClient extends Client {
-  /** Client streaming: all batches, then one answer that acknowledges each of them. */
+  /** Client streaming: the client sends all batches, then receives one response that acknowledges each. */
   upload(callback: (error: ServiceError | null, response: UploadReply) => void): ClientWritableStream<Batch>;
   upload(
     metadata: Metadata,
@@ -392,7 +398,7 @@ export interface IngestServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: UploadReply) => void,
   ): ClientWritableStream<Batch>;
-  /** Bidirectional: an acknowledgement per batch as soon as it is durable. */
+  /** Bidirectional streaming: each batch is acknowledged as soon as it is durable. */
   push(): ClientDuplexStream<Batch, BatchAck>;
   push(options: Partial<CallOptions>): ClientDuplexStream<Batch, BatchAck>;
   push(metadata: Metadata, options?: Partial<CallOptions>): ClientDuplexStream<Batch, BatchAck>;

@@ -41,22 +41,22 @@ export namespace HostStatus {
   export type OFFLINE = typeof HostStatus.OFFLINE;
 }
 
-/** What an answer may lack. Every answer carries one. */
+/** States whether a query response is complete, and which data is missing if it is not. */
 export interface Completeness {
   readonly partial: boolean;
   readonly missing: readonly Missing[];
-  /** Age of the newest applied entry that the answer reflects, in milliseconds. */
+  /** Age of the newest applied log entry that the response reflects, in milliseconds. */
   readonly stalenessMs: number;
 }
 
-/** A part that an answer lacks. */
+/** A gap: data that is missing from a response. */
 export interface Missing {
   /**
-   * "history": what the store keeps; "recent": what the brokers have at hand; "report": a single one;
-   * "dropped": what was too much for a store.
+   * The kind of missing data. "history": stored data; "recent": data in the brokers' retained log; "report":
+   * a single report; "dropped": data that was dropped because a store could not keep up.
    */
   readonly what: string;
-  /** Unix seconds; absent: without end. */
+  /** The time range in Unix seconds. An absent bound is open-ended. */
   readonly from?: number | undefined;
   readonly to?: number | undefined;
   readonly why: string;
@@ -72,30 +72,30 @@ export interface GetMetricsRequest {
     | undefined;
   /** Series keys or metric names to return; empty means all. A name without labels selects all its series. */
   readonly metrics: readonly string[];
-  /** Most reports to return, 0 means the broker's limit. */
+  /** Maximum number of reports to return. 0 means the broker's limit. */
   readonly limit: number;
-  /** Has the reply carry a checksum. */
+  /** Requests a checksum in the response. */
   readonly checksum?:
     | boolean
     | undefined;
-  /** Of a range: one report for each step that has any, in place of all. */
+  /** Downsamples a range to one report per non-empty step. */
   readonly steps?:
     | Steps
     | undefined;
-  /** Has the reply carry chunks in place of reports: a sixth of the bytes, and less work. */
+  /** Requests chunks instead of reports, which take about a sixth of the bytes and less CPU time. */
   readonly packed?: boolean | undefined;
 }
 
-/** Steps begin at multiples of their length since the Unix epoch. */
+/** Steps are aligned to multiples of their length since the Unix epoch. */
 export interface Steps {
-  /** Length of a step, at least 1. A range has 11,000 of them at most. */
+  /** Length of a step, at least 1. A range may have at most 11,000 steps. */
   readonly seconds: number;
-  /** What the values of a step come to. Default: the last one of a counter, the average of all else. */
+  /** How the values in a step are reduced. The default is "last" for counters and "avg" for gauges. */
   readonly aggregations: readonly Aggregation[];
 }
 
 export interface Aggregation {
-  /** A series key, or a metric name for all its series; empty for all metrics that no other one names. */
+  /** A series key, or a metric name for all its series. Empty applies to all metrics without their own entry. */
   readonly metric: string;
   /** "avg", "min", "max", "last" or "increase". */
   readonly function: string;
@@ -111,45 +111,49 @@ export interface GetMetricsReply {
   readonly schemas: readonly Schema[];
   /** Oldest first. */
   readonly reports: readonly Report[];
-  /** Where to go on when the limit was reached; absent at the end. */
+  /** If the limit was reached, the start of the next page. Absent on the last page. */
   readonly nextStart?: number | undefined;
   readonly completeness:
     | Completeness
     | undefined;
-  /** CRC-32, as zlib has it, of the reports as a block with all keys (docs/internals/formats/block.md). */
+  /**
+   * CRC-32 (as in zlib) of the reports, encoded as a block with all schema keys
+   * (docs/internals/formats/block.md).
+   */
   readonly checksum?:
     | number
     | undefined;
-  /** Of steps, what they were computed from: "reports", or "hours" where summaries of whole hours would do. */
+  /** For steps, the data that they were computed from: "reports", or "hours" for hourly rollups. */
   readonly tier?:
     | string
     | undefined;
-  /** The reports as chunks (docs/internals/formats/chunk.md), one after the other in time, when the request asked for it. */
+  /** If `packed` was requested, the reports as chunks (docs/internals/formats/chunk.md), in time order. */
   readonly chunks: readonly Buffer[];
 }
 
 export interface AggregateHostsRequest {
   /** A series key, or a metric name for all its series. */
   readonly metric: string;
-  /** Reaches from the start of the first step to the end of the last one that it touches. */
+  /** The range is extended to whole steps. */
   readonly range:
     | Range
     | undefined;
   /**
-   * Seconds: a multiple of the width of a window of packed history, which is 600. 0 means that width. Steps
-   * begin at multiples of their length since the Unix epoch; a range has 11,000 of them at most.
+   * Step length in seconds. It must be a multiple of the window width of packed history (600 by default), and
+   * 0 means one window. Steps are aligned to multiples of their length since the Unix epoch. A range may have
+   * at most 11,000 steps.
    */
   readonly stepSeconds: number;
   /**
-   * What each series comes to in a step: of a gauge "avg", "min" or "max", of a counter "increase" or "last";
-   * empty means the first.
+   * Reduces each series over a step: "avg" (the default), "min" or "max" for a gauge, and "increase" (the
+   * default) or "last" for a counter.
    */
   readonly function: string;
-  /** What these values come to together: "avg", "sum", "min" or "max"; empty means the first. */
+  /** Combines the series of each step: "avg" (the default), "sum", "min" or "max". */
   readonly together: string;
-  /** Only hosts with these labels, all of them. */
+  /** Selects only hosts that have all of these labels. */
   readonly labels: { [key: string]: string };
-  /** The answer is as if no other hosts were there. */
+  /** Restricts the query to these hosts, as if no others existed. */
   readonly onlyHosts?: HostPatterns | undefined;
 }
 
@@ -159,36 +163,36 @@ export interface AggregateHostsRequest_LabelsEntry {
 }
 
 export interface AggregateHostsReply {
-  /** Those that have any value, oldest first. */
+  /** The steps that have a value, oldest first. */
   readonly steps: readonly AggregateStep[];
   readonly completeness:
     | Completeness
     | undefined;
-  /** As of ListHostsReply. */
+  /** See ListHostsReply.narrowed. */
   readonly narrowed?: boolean | undefined;
 }
 
 export interface AggregateStep {
-  /** Unix seconds of its start. */
+  /** Start of the step, in Unix seconds. */
   readonly timestamp: number;
   readonly value: number;
-  /** How many series have a value. */
+  /** Number of series that have a value in this step. */
   readonly series: number;
 }
 
 export interface Host {
   readonly hostId: string;
   readonly status: HostStatus;
-  /** Unix milliseconds, the broker's time of the first and of the newest accepted report. */
+  /** When the first and the newest report were accepted, in Unix milliseconds on the broker's clock. */
   readonly firstSeenMs: number;
   readonly lastSeenMs: number;
   readonly intervalMs: number;
   readonly labels: { [key: string]: string };
-  /** Unix seconds of the newest report by its own timestamp. */
+  /** Timestamp of the newest report, in Unix seconds. */
   readonly latestTimestamp: number;
   /**
-   * The host's clock went back: earlier reports were dated up to this, Unix seconds. Absent once reports are
-   * dated after it.
+   * The highest timestamp (Unix seconds) seen before the host's clock went back. Absent once reports pass it
+   * again.
    */
   readonly clockWentBackFrom?: number | undefined;
 }
@@ -198,9 +202,9 @@ export interface Host_LabelsEntry {
   readonly value: string;
 }
 
-/** Hosts by their ids: those that any of the patterns fits. */
+/** Selects the hosts whose id matches any of the patterns. */
 export interface HostPatterns {
-  /** `*` stands for any text, all else for itself: `web-*`. 64 at most. */
+  /** At most 64 globs, such as `web-*`. `*` matches any text, and every other character is literal. */
   readonly patterns: readonly string[];
 }
 
@@ -209,15 +213,15 @@ export interface GetHostRequest {
 }
 
 export interface ListHostsRequest {
-  /** Continue after this host id, in the order of the bytes of UTF-8; empty means from the start. */
+  /** Start after this host id, in UTF-8 byte order. Empty starts at the first host. */
   readonly after: string;
   /** 0 means the broker's limit (1,000). */
   readonly limit: number;
-  /** Only hosts with these labels, all of them. */
+  /** Selects only hosts that have all of these labels. */
   readonly labels: { [key: string]: string };
-  /** Only hosts of this status; unspecified means all. */
+  /** Selects only hosts with this status. Unspecified selects all. */
   readonly status: HostStatus;
-  /** The answer is as if no other hosts were there. */
+  /** Restricts the query to these hosts, as if no others existed. */
   readonly onlyHosts?: HostPatterns | undefined;
 }
 
@@ -228,13 +232,13 @@ export interface ListHostsRequest_LabelsEntry {
 
 export interface ListHostsReply {
   readonly hosts: readonly Host[];
-  /** Pass as `after` to go on; empty at the end. */
+  /** Pass this as `after` to get the next page. Empty on the last page. */
   readonly nextAfter: string;
   readonly total: number;
   readonly completeness:
     | Completeness
     | undefined;
-  /** True when the answer keeps to `only_hosts`; brokers of before do not know it. */
+  /** True if `only_hosts` was applied. Older brokers ignore that field and leave this one unset. */
   readonly narrowed?: boolean | undefined;
 }
 
@@ -243,92 +247,99 @@ export interface GetLatestRequest {
   readonly hostIds: readonly string[];
   readonly metrics: readonly string[];
   readonly after: string;
-  /** Hosts of a page. */
+  /** Page size, in hosts. */
   readonly limit: number;
   /**
-   * Unix seconds: of each host the newest report that is dated then or up to ten minutes before, or three
-   * intervals of a host that reports less often. Hosts without one are left out. Absent: the newest of all.
+   * Queries a time in the past (Unix seconds). Returns each host's newest report at or before that time,
+   * looking back ten minutes or three of the host's intervals, whichever is longer. Hosts without such a
+   * report are omitted. If absent, the latest reports are returned.
    */
   readonly at?:
     | number
     | undefined;
-  /** With `at`: 2 gives of each host the report before, too, which increases of counters need. Default: 1. */
+  /** With `at`, the number of reports per host (default 1). Use 2 to compute counter increases. */
   readonly count?:
     | number
     | undefined;
-  /** The answer is as if no other hosts were there. */
+  /** Restricts the query to these hosts, as if no others existed. */
   readonly onlyHosts?: HostPatterns | undefined;
 }
 
 export interface GetLatestReply {
   readonly schemas: readonly Schema[];
-  /** Hosts in the order of their ids; of one host the newest first. */
+  /** Sorted by host id, and newest first within each host. */
   readonly reports: readonly Report[];
   readonly nextAfter: string;
   readonly completeness:
     | Completeness
     | undefined;
-  /** As of ListHostsReply. */
+  /** See ListHostsReply.narrowed. */
   readonly narrowed?: boolean | undefined;
 }
 
 export interface DeleteHostRequest {
   readonly hostId: string;
-  /** The client that asked for it, when a gateway passes that on. */
+  /** The client that requested the deletion, if a gateway forwards the request. */
   readonly by?: string | undefined;
 }
 
 export interface DeleteHostReply {
-  /** Partition and log index at which the host was forgotten. */
+  /** The partition and log index of the deletion. */
   readonly partition: number;
   readonly index: number;
 }
 
 export interface GetClusterRequest {
-  /** Answered with all that was changed before, or not at all: a majority of brokers has to be there. */
+  /** Requests a linearizable read, which reflects all earlier changes. It fails without a quorum of brokers. */
   readonly consistent: boolean;
 }
 
 export interface Cluster {
   readonly id: string;
-  /** Of the plan which brokers should decide for which partition. */
+  /** Version of the partition map, which assigns voters to partitions. */
   readonly epoch: number;
-  /** The broker that looks after the others; absent while there is none. */
+  /** The broker that leads the cluster's control group. Absent while there is no leader. */
   readonly leader?: string | undefined;
   readonly members: readonly ClusterMember[];
-  /** By number. */
+  /** Indexed by partition number. */
   readonly partitions: readonly ClusterPartition[];
-  /** What its brokers may write to each other: raised by hand once all of them know a later one. */
+  /**
+   * The cluster version, which determines the formats that brokers may send to each other. An operator raises
+   * it once all brokers support a newer version.
+   */
   readonly version: number;
-  /** Partitions stay where they are, whatever is wanted. */
+  /** True if partition moves are paused, even where the voters differ from the desired voters. */
   readonly movesPaused: boolean;
-  /** Brokers whose majority decides about the cluster itself. */
+  /** The voters of the control group, whose quorum decides changes to the cluster itself. */
   readonly voters: readonly string[];
-  /** Each broker copies what its store lacks from others, and no faster than this; 0: half of its time at most. */
+  /**
+   * Rate limit at which a broker copies the gaps in its store from other brokers. With 0, it spends at most
+   * half of its time copying.
+   */
   readonly copyBytesPerSecond: number;
-  /** Where the broker that answers learned of the others: "consul", "peers" (the flag), or empty when it is alone. */
+  /** How the responding broker discovered the others: "consul", "peers" (the flag), or empty if it is alone. */
   readonly foundBy: string;
 }
 
 export interface ClusterMember {
-  /** That of its data folder. */
+  /** The id stored in the broker's data folder. */
   readonly id: string;
   /** "active", "leaving" or "down". */
   readonly state: string;
-  /** When it came to this state, Unix milliseconds; 0: it was there from the start. */
+  /** When the broker entered this state, in Unix milliseconds. 0 if it has been in it since bootstrap. */
   readonly sinceMs: number;
-  /** For how long the broker that answers has not heard of it. */
+  /** Time since the responding broker last heard from this broker. */
   readonly silentMs: number;
   readonly zone: string;
-  /** Share of the partitions that it should have, beside those of the others. */
+  /** The broker's desired share of the partitions, relative to the weights of the other brokers. */
   readonly weight: number;
-  /** host:port of what it listens on, by name: "http", "grpc", "cluster", "raft". */
+  /** The host:port of each listener, by name: "http", "grpc", "cluster", "raft". */
   readonly addresses: { [key: string]: string };
-  /** The latest version of the cluster that it knows. */
+  /** The highest cluster version that the broker supports. */
   readonly version: number;
-  /** It should lead nothing. */
+  /** True if the broker is in maintenance and should not lead any partition. */
   readonly inMaintenance: boolean;
-  /** Unix seconds: its own store lacks reports up to then, and copies them from others. */
+  /** The broker's own store has gaps up to this time (Unix seconds), which it is copying from other brokers. */
   readonly lacksUntil?: number | undefined;
 }
 
@@ -338,11 +349,11 @@ export interface ClusterMember_AddressesEntry {
 }
 
 export interface ClusterPartition {
-  /** The broker that takes its reports; absent while there is none. */
+  /** The broker that accepts the partition's reports. Absent while there is no leader. */
   readonly leader?:
     | string
     | undefined;
-  /** Brokers whose majority decides, and those whose majority should. */
+  /** The current voters (`replicas`) and the desired voters (`wanted`). */
   readonly replicas: readonly string[];
   readonly wanted: readonly string[];
   readonly hosts: number;
@@ -356,40 +367,43 @@ export interface GetClientUsesReply {
 }
 
 export interface ClientUse {
-  /** What tells it from others, and what people call it. */
+  /** The client's unique id (`client`) and its display name (`name`). */
   readonly client: string;
   readonly name: string;
-  /** As the access rules name it. */
+  /** The name of the limit, as in the access rules. */
   readonly limit: string;
-  /** At the broker that answers, and what it may use of all together. */
+  /** The usage on the responding broker (`used`) and the cluster-wide limit (`max`). */
   readonly used: number;
   readonly max: number;
 }
 
-/** All partitions of the broker in one stream. */
+/** Subscribes to all partitions of the broker in one stream. */
 export interface SubscribeRequest {
-  /** Where to go on; a partition that is not named begins with a reset. */
+  /** The positions to resume from. A partition without a cursor starts with a reset. */
   readonly cursors: readonly Cursor[];
-  /** Events carry their reports as blocks (docs/internals/formats/block.md) in place of messages: the fast way. */
+  /** Requests reports as blocks (docs/internals/formats/block.md) instead of messages. This is faster. */
   readonly blocks: boolean;
 }
 
 export interface Cursor {
   readonly partition: number;
-  /** Identity of the logs that `from_index` belongs to, as resets tell it. */
+  /** The id of the log that `from_index` refers to, as received in a reset. */
   readonly logId: string;
-  /** First log index wanted. */
+  /** The first log index to receive. */
   readonly fromIndex: number;
 }
 
 export interface SubscribeEvent {
   readonly event:
     | //
-    /** What came of the partition before is void: the latest report of its hosts follows, possibly in several events. */
+    /**
+     * Discards all earlier state of the partition. The latest report of each of its hosts follows, possibly
+     * in several events.
+     */
     { readonly $case: "reset"; readonly value: Reset }
     | { readonly $case: "applied"; readonly value: Applied }
     | //
-    /** Sent when nothing was applied for a second, so that a silent stream is told from a dead one. */
+    /** A heartbeat, sent after a second without entries, so that clients can detect a dead stream. */
     { readonly $case: "idle"; readonly value: Idle }
     | { readonly $case: "forgotten"; readonly value: Forgotten }
     | undefined;
@@ -397,20 +411,20 @@ export interface SubscribeEvent {
 
 export interface Reset {
   readonly partition: number;
-  /** Partitions that this broker serves: so many begin with a reset. */
+  /** Number of partitions that this broker serves. Without cursors, each starts with a reset. */
   readonly partitions: number;
   readonly logId: string;
-  /** The snapshot reflects everything up to here. */
+  /** The snapshot reflects all entries up to this index. */
   readonly index: number;
   readonly schemas: readonly Schema[];
   readonly reports: readonly Report[];
-  /** In place of schemas and reports, when the request asked for it. */
+  /** Replaces `schemas` and `reports` if `blocks` was requested. */
   readonly block?:
     | Buffer
     | undefined;
   /** False while more of the snapshot follows. */
   readonly complete: boolean;
-  /** Where this broker takes reports over HTTP, on the host of this stream; 0 when it does not say. */
+  /** The broker's HTTP ingest port, on the same host as this stream. 0 if unknown. */
   readonly httpPort: number;
 }
 
@@ -419,18 +433,21 @@ export interface Applied {
   readonly index: number;
   readonly schemas: readonly Schema[];
   readonly reports: readonly Report[];
-  /** In place of schemas and reports, when the request asked for it. */
+  /** Replaces `schemas` and `reports` if `blocks` was requested. */
   readonly block?:
     | Buffer
     | undefined;
-  /** False while more of this index follows: a cursor may pass the index only after the last part. */
+  /** False while more parts of this index follow. Advance the cursor only after the last part. */
   readonly complete: boolean;
 }
 
 export interface Idle {
 }
 
-/** Hosts that were deleted, or silent for longer than the history is kept. Reports of them that follow make them anew. */
+/**
+ * Hosts that were deleted, or that were inactive for longer than the history's retention. A later report
+ * recreates the host.
+ */
 export interface Forgotten {
   readonly partition: number;
   readonly index: number;
@@ -3380,10 +3397,10 @@ export const Forgotten: MessageFns<Forgotten> = {
   },
 };
 
-/** Queries and subscriptions that a broker answers. */
+/** Queries and subscriptions, served by brokers. */
 export type MonitorServiceService = typeof MonitorServiceService;
 export const MonitorServiceService = {
-  /** One report (point) or the reports of [start, end) of one host. */
+  /** Returns one host's report at a timestamp, or its reports in the range [start, end). */
   getMetrics: {
     path: "/ringwatch.v1.MonitorService/GetMetrics" as const,
     requestStream: false as const,
@@ -3393,7 +3410,7 @@ export const MonitorServiceService = {
     responseSerialize: (value: GetMetricsReply): Buffer => Buffer.from(GetMetricsReply.encode(value).finish()),
     responseDeserialize: (value: Buffer): GetMetricsReply => GetMetricsReply.decode(value),
   },
-  /** What one metric of many hosts comes to, for each step of time. */
+  /** Aggregates one metric across hosts, with one value per step. */
   aggregateHosts: {
     path: "/ringwatch.v1.MonitorService/AggregateHosts" as const,
     requestStream: false as const,
@@ -3422,7 +3439,7 @@ export const MonitorServiceService = {
     responseSerialize: (value: Host): Buffer => Buffer.from(Host.encode(value).finish()),
     responseDeserialize: (value: Buffer): Host => Host.decode(value),
   },
-  /** The newest report of each host asked for, now or at a moment of the past. */
+  /** Returns the latest report of each requested host, now or as of a time in the past. */
   getLatest: {
     path: "/ringwatch.v1.MonitorService/GetLatest" as const,
     requestStream: false as const,
@@ -3432,7 +3449,7 @@ export const MonitorServiceService = {
     responseSerialize: (value: GetLatestReply): Buffer => Buffer.from(GetLatestReply.encode(value).finish()),
     responseDeserialize: (value: Buffer): GetLatestReply => GetLatestReply.decode(value),
   },
-  /** Forgets a host: its record, its recent reports and its history. Its next report makes it anew. */
+  /** Deletes a host with its recent reports and its history. Its next report recreates it. */
   deleteHost: {
     path: "/ringwatch.v1.MonitorService/DeleteHost" as const,
     requestStream: false as const,
@@ -3442,7 +3459,7 @@ export const MonitorServiceService = {
     responseSerialize: (value: DeleteHostReply): Buffer => Buffer.from(DeleteHostReply.encode(value).finish()),
     responseDeserialize: (value: Buffer): DeleteHostReply => DeleteHostReply.decode(value),
   },
-  /** The brokers, and which of them decide for which partition, as the one that answers knows it. */
+  /** Returns the brokers and the voters of each partition, as known to the responding broker. */
   getCluster: {
     path: "/ringwatch.v1.MonitorService/GetCluster" as const,
     requestStream: false as const,
@@ -3452,7 +3469,7 @@ export const MonitorServiceService = {
     responseSerialize: (value: Cluster): Buffer => Buffer.from(Cluster.encode(value).finish()),
     responseDeserialize: (value: Buffer): Cluster => Cluster.decode(value),
   },
-  /** What clients with limits use of them, at the broker that answers. */
+  /** Returns each limited client's usage of its limits on the responding broker. */
   getClientUses: {
     path: "/ringwatch.v1.MonitorService/GetClientUses" as const,
     requestStream: false as const,
@@ -3462,7 +3479,7 @@ export const MonitorServiceService = {
     responseSerialize: (value: GetClientUsesReply): Buffer => Buffer.from(GetClientUsesReply.encode(value).finish()),
     responseDeserialize: (value: Buffer): GetClientUsesReply => GetClientUsesReply.decode(value),
   },
-  /** Reports as they are applied, from a log index on. */
+  /** Streams reports as they are applied, starting at a log index. */
   subscribe: {
     path: "/ringwatch.v1.MonitorService/Subscribe" as const,
     requestStream: false as const,
@@ -3475,26 +3492,26 @@ export const MonitorServiceService = {
 } as const;
 
 export interface MonitorServiceServer extends UntypedServiceImplementation {
-  /** One report (point) or the reports of [start, end) of one host. */
+  /** Returns one host's report at a timestamp, or its reports in the range [start, end). */
   getMetrics: handleUnaryCall<GetMetricsRequest, GetMetricsReply>;
-  /** What one metric of many hosts comes to, for each step of time. */
+  /** Aggregates one metric across hosts, with one value per step. */
   aggregateHosts: handleUnaryCall<AggregateHostsRequest, AggregateHostsReply>;
   listHosts: handleUnaryCall<ListHostsRequest, ListHostsReply>;
   getHost: handleUnaryCall<GetHostRequest, Host>;
-  /** The newest report of each host asked for, now or at a moment of the past. */
+  /** Returns the latest report of each requested host, now or as of a time in the past. */
   getLatest: handleUnaryCall<GetLatestRequest, GetLatestReply>;
-  /** Forgets a host: its record, its recent reports and its history. Its next report makes it anew. */
+  /** Deletes a host with its recent reports and its history. Its next report recreates it. */
   deleteHost: handleUnaryCall<DeleteHostRequest, DeleteHostReply>;
-  /** The brokers, and which of them decide for which partition, as the one that answers knows it. */
+  /** Returns the brokers and the voters of each partition, as known to the responding broker. */
   getCluster: handleUnaryCall<GetClusterRequest, Cluster>;
-  /** What clients with limits use of them, at the broker that answers. */
+  /** Returns each limited client's usage of its limits on the responding broker. */
   getClientUses: handleUnaryCall<GetClientUsesRequest, GetClientUsesReply>;
-  /** Reports as they are applied, from a log index on. */
+  /** Streams reports as they are applied, starting at a log index. */
   subscribe: handleServerStreamingCall<SubscribeRequest, SubscribeEvent>;
 }
 
 export interface MonitorServiceClient extends Client {
-  /** One report (point) or the reports of [start, end) of one host. */
+  /** Returns one host's report at a timestamp, or its reports in the range [start, end). */
   getMetrics(
     request: GetMetricsRequest,
     callback: (error: ServiceError | null, response: GetMetricsReply) => void,
@@ -3510,7 +3527,7 @@ export interface MonitorServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: GetMetricsReply) => void,
   ): ClientUnaryCall;
-  /** What one metric of many hosts comes to, for each step of time. */
+  /** Aggregates one metric across hosts, with one value per step. */
   aggregateHosts(
     request: AggregateHostsRequest,
     callback: (error: ServiceError | null, response: AggregateHostsReply) => void,
@@ -3553,7 +3570,7 @@ export interface MonitorServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: Host) => void,
   ): ClientUnaryCall;
-  /** The newest report of each host asked for, now or at a moment of the past. */
+  /** Returns the latest report of each requested host, now or as of a time in the past. */
   getLatest(
     request: GetLatestRequest,
     callback: (error: ServiceError | null, response: GetLatestReply) => void,
@@ -3569,7 +3586,7 @@ export interface MonitorServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: GetLatestReply) => void,
   ): ClientUnaryCall;
-  /** Forgets a host: its record, its recent reports and its history. Its next report makes it anew. */
+  /** Deletes a host with its recent reports and its history. Its next report recreates it. */
   deleteHost(
     request: DeleteHostRequest,
     callback: (error: ServiceError | null, response: DeleteHostReply) => void,
@@ -3585,7 +3602,7 @@ export interface MonitorServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: DeleteHostReply) => void,
   ): ClientUnaryCall;
-  /** The brokers, and which of them decide for which partition, as the one that answers knows it. */
+  /** Returns the brokers and the voters of each partition, as known to the responding broker. */
   getCluster(
     request: GetClusterRequest,
     callback: (error: ServiceError | null, response: Cluster) => void,
@@ -3601,7 +3618,7 @@ export interface MonitorServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: Cluster) => void,
   ): ClientUnaryCall;
-  /** What clients with limits use of them, at the broker that answers. */
+  /** Returns each limited client's usage of its limits on the responding broker. */
   getClientUses(
     request: GetClientUsesRequest,
     callback: (error: ServiceError | null, response: GetClientUsesReply) => void,
@@ -3617,7 +3634,7 @@ export interface MonitorServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: GetClientUsesReply) => void,
   ): ClientUnaryCall;
-  /** Reports as they are applied, from a log index on. */
+  /** Streams reports as they are applied, starting at a log index. */
   subscribe(request: SubscribeRequest, options?: Partial<CallOptions>): ClientReadableStream<SubscribeEvent>;
   subscribe(
     request: SubscribeRequest,

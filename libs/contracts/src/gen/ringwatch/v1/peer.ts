@@ -27,7 +27,7 @@ export const protobufFileName = "ringwatch/v1/peer.proto";
 export interface Part {
   readonly sequence: number;
   readonly partition: number;
-  /** Checked reports as a block (docs/internals/formats/block.md). */
+  /** Validated reports as a block (docs/internals/formats/block.md). */
   readonly block: Buffer;
 }
 
@@ -35,9 +35,9 @@ export interface PartOutcome {
   readonly sequence: number;
   /** Index in the partition's log. */
   readonly index: number;
-  /** What became of each report, a byte each; empty when there is a fault. */
+  /** One status byte per report. Empty if `fault` is set. */
   readonly statuses: Buffer;
-  /** Why nothing was taken. */
+  /** Set if the whole part was rejected. */
   readonly fault?: ItemFault | undefined;
 }
 
@@ -188,10 +188,10 @@ export const PartOutcome: MessageFns<PartOutcome> = {
   },
 };
 
-/** What brokers ask of the one that leads a partition. It answers or refuses, and never asks another one. */
+/** Internal requests from a broker to a partition's leader. The receiver never forwards a request again. */
 export type PeerServiceService = typeof PeerServiceService;
 export const PeerServiceService = {
-  /** Reports of one partition each; an outcome for each part, in any order. */
+  /** Forwards reports. Each part holds reports of one partition and receives one outcome, in any order. */
   forward: {
     path: "/ringwatch.v1.PeerService/Forward" as const,
     requestStream: true as const,
@@ -213,13 +213,13 @@ export const PeerServiceService = {
 } as const;
 
 export interface PeerServiceServer extends UntypedServiceImplementation {
-  /** Reports of one partition each; an outcome for each part, in any order. */
+  /** Forwards reports. Each part holds reports of one partition and receives one outcome, in any order. */
   forward: handleBidiStreamingCall<Part, PartOutcome>;
   deleteHost: handleUnaryCall<DeleteHostRequest, DeleteHostReply>;
 }
 
 export interface PeerServiceClient extends Client {
-  /** Reports of one partition each; an outcome for each part, in any order. */
+  /** Forwards reports. Each part holds reports of one partition and receives one outcome, in any order. */
   forward(): ClientDuplexStream<Part, PartOutcome>;
   forward(options: Partial<CallOptions>): ClientDuplexStream<Part, PartOutcome>;
   forward(metadata: Metadata, options?: Partial<CallOptions>): ClientDuplexStream<Part, PartOutcome>;

@@ -9,8 +9,8 @@ export const protobufPackage = "ringwatch.v1";
 export const protobufFileName = "ringwatch/v1/report.proto";
 
 /**
- * The columns that reports refer to: series keys, sorted by code unit and without duplicates. Known by its hash, the
- * first 16 bytes of SHA-256 over the keys joined by "\n" (UTF-8).
+ * The columns of a report: distinct series keys, sorted by UTF-16 code unit. A schema is identified by its
+ * hash, the first 16 bytes of the SHA-256 of the keys joined by "\n" (UTF-8).
  */
 export interface Schema {
   readonly hash: Buffer;
@@ -39,12 +39,12 @@ export interface Report_LabelsEntry {
   readonly value: string;
 }
 
-/** The outcome of one report or request. Codes are the snake_case names of gRPC's status codes. */
+/** The error for one report or request. Codes are the snake_case names of gRPC's status codes. */
 export interface ItemFault {
   /** Index of the report in its batch. */
   readonly index: number;
   readonly code: string;
-  /** Finer than the code: "timestamp_too_old", "unknown_schema". */
+  /** A stable identifier that refines the code, such as "timestamp_too_old" or "unknown_schema". */
   readonly reason: string;
   readonly detail: string;
   /** 0 means not retryable, or no hint. */
