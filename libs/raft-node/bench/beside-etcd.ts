@@ -1,12 +1,13 @@
 /**
- * Puts a second beside a real etcd, on the same machine and with the same client program: three servers each,
- * synced to disk, values of 256 bytes. etcd is asked by unary calls, which is all it has for puts; we are
- * asked by a stream and, for comparison, by unary calls. The transport alone answers at once. Systems take
- * turns, each starting anew; figures are medians. Clients and servers share the machine, and the CPU of both
- * is printed per 1,000 puts.
+ * Compares put throughput and latency with a real etcd, on the same machine and with the same client: three
+ * servers each, synced to disk, 256-byte values. etcd is called with unary RPCs, its only API for puts.
+ * raft-node is called over a stream and, for comparison, with unary RPCs. The system `alone` is the gRPC
+ * server without Raft, which responds immediately. Systems are interleaved and restarted for each round, and
+ * figures are medians. Clients and servers share the machine, so the CPU time of both is printed per 1,000
+ * puts.
  *
- * usage: npm run bench -- beside-etcd [milliseconds per load, default 4000] [rounds, default 3]
- *        [systems, default etcd,stream,unary,alone]
+ * usage: npm run bench -- beside-etcd [milliseconds per load, default 4000] [rounds, default 3] [systems,
+ * default etcd,stream,unary,alone]
  */
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { startEtcdCluster } from './beside-etcd/etcd-cluster.ts';
@@ -17,10 +18,10 @@ import { startRaft, startTransportAlone } from './beside-etcd/put-processes.ts';
 
 const SEED = 20_261_121;
 const CLIENTS = [1, 64, 1_000];
-/** These ask before anything is measured: our servers are compiled while they run, etcd is not. */
-const FIRST_CLIENTS = 64;
-const WARM_UP_PART = 0.3;
-const YARDSTICK = 'etcd';
+/** Clients of the unmeasured first load, which warms up the JIT of our servers. etcd needs no warm-up. */
+const WARM_UP_CLIENTS = 64;
+const WARM_UP_FRACTION = 0.3;
+const BASELINE = 'etcd';
 
 interface System {
   readonly start: () => Promise<PutCluster | { readonly reason: string }>;
@@ -34,7 +35,7 @@ const SYSTEMS: Readonly<Record<string, System>> = {
   alone: { start: startTransportAlone, open: openStream },
 };
 
-/** Unit of each figure, and what is printed beside etcd's. */
+/** The unit of each figure that is printed. */
 const UNITS: Readonly<Record<keyof LoadFigures, string>> = {
   putsPerSecond: 'puts/s',
   p50Ms: 'ms p50',
@@ -43,23 +44,23 @@ const UNITS: Readonly<Record<keyof LoadFigures, string>> = {
   clientCpuMs: 'client CPU ms per 1000 puts',
 };
 
-/** The figures of one system at one number of clients, round by round. */
+/** Per-round figures, keyed by system and number of clients. */
 type Results = Map<string, LoadFigures[]>;
 
-/** One turn of one system: started, asked by ever more clients, stopped. */
+/** Runs one round of one system: starts it, loads it at each client count, and stops it. */
 async function measure(name: string, measuredMs: number, results: Results): Promise<void> {
   const { start, open } = SYSTEMS[name] as System;
   const cluster = await start();
   if ('reason' in cluster) {
-    console.error(`beside-etcd: without ${name}: ${cluster.reason}`);
+    console.error(`beside-etcd: skipping ${name}: ${cluster.reason}`);
     return;
   }
   const offer = (clients: number): Promise<LoadFigures> => {
     const random = new SeededRandom(SEED);
-    return offerLoad(cluster, open, { clients, measuredMs, warmUpMs: measuredMs * WARM_UP_PART, random });
+    return offerLoad(cluster, open, { clients, measuredMs, warmUpMs: measuredMs * WARM_UP_FRACTION, random });
   };
   try {
-    await offer(FIRST_CLIENTS);
+    await offer(WARM_UP_CLIENTS);
     for (const clients of CLIENTS) {
       const figures = await offer(clients);
       const key = keyOf(name, clients);
@@ -77,8 +78,8 @@ function printAll(names: readonly string[], results: Results): void {
     for (const name of names) {
       if (!results.has(keyOf(name, clients))) continue;
       for (const [of, unit] of Object.entries(UNITS) as [keyof LoadFigures, string][]) {
-        const beside = name !== YARDSTICK && results.has(keyOf(YARDSTICK, clients));
-        const against = beside ? { name: YARDSTICK, value: figure(YARDSTICK, of) } : undefined;
+        const hasBaseline = name !== BASELINE && results.has(keyOf(BASELINE, clients));
+        const against = hasBaseline ? { name: BASELINE, value: figure(BASELINE, of) } : undefined;
         print(keyOf(name, clients), figure(name, of), unit, against);
       }
     }
@@ -95,8 +96,8 @@ function median(values: readonly number[]): number {
 
 function print(name: string, value: number, unit: string, against?: { name: string; value: number }): void {
   const round = (number: number): number => Number(number.toPrecision(4));
-  const yardstick = against && { against: against.name, ratio: round(value / against.value) };
-  console.log(JSON.stringify({ bench: 'beside-etcd', name, value: round(value), unit, ...yardstick }));
+  const baseline = against && { against: against.name, ratio: round(value / against.value) };
+  console.log(JSON.stringify({ bench: 'beside-etcd', name, value: round(value), unit, ...baseline }));
 }
 
 async function main(measuredMs: number, rounds: number, names: readonly string[]): Promise<void> {

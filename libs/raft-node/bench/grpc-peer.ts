@@ -1,7 +1,7 @@
 /**
- * Peers over gRPC, for the comparison in bench/peer-transport.ts: a stream for control and one for appends to
- * each peer, with the same codec, the same messages per flush and the options that were fastest. What does
- * not bear on speed is left out: hello, bounds, reconnecting.
+ * A gRPC peer transport, used as the baseline in bench/peer-transport.ts. It has one control stream and one
+ * append stream per peer, the same codec and batching as the TCP transport, and the fastest gRPC options
+ * found. Handshake, queue limits and reconnection are omitted, because they do not affect throughput.
  */
 import {
   Client,
@@ -17,7 +17,7 @@ import type { GroupId, PeerHandler, PeerTransport } from '@ringwatch/raft-node';
 import { ByteWriter } from '../src/byte-writer.ts';
 import { decodeMessages, encodeMessage } from '../src/peers/message-codec.ts';
 
-/** What the benchmark uses of a transport. */
+/** The subset of a transport that the benchmark uses. */
 export type MessagePeer = Pick<PeerTransport, 'start' | 'setPeers' | 'send' | 'flush' | 'close'> & {
   readonly address: string;
 };
@@ -26,22 +26,22 @@ const MESSAGE_BYTES_MAX = 64 * 1024 * 1024;
 const OPTIONS = {
   'grpc.max_receive_message_length': MESSAGE_BYTES_MAX,
   'grpc.max_send_message_length': MESSAGE_BYTES_MAX,
-  // Retries keep a copy of what was sent.
+  // Retries would keep a copy of every sent message.
   'grpc.enable_retries': 0,
   'grpc-node.flow_control_window': 16 * 1024 * 1024,
 };
 
-const same = (bytes: Buffer): Buffer => bytes;
+const identity = (bytes: Buffer): Buffer => bytes;
 
 function method(path: string): MethodDefinition<Buffer, Buffer> {
   return {
     path,
     requestStream: true,
     responseStream: false,
-    requestSerialize: same,
-    requestDeserialize: same,
-    responseSerialize: same,
-    responseDeserialize: same,
+    requestSerialize: identity,
+    requestDeserialize: identity,
+    responseSerialize: identity,
+    responseDeserialize: identity,
   };
 }
 
@@ -103,7 +103,7 @@ export class GrpcPeer implements MessagePeer {
     for (const { control, append } of this.#peers.values()) {
       for (const { call, writer } of [control, append]) {
         if (writer.length === 0) continue;
-        // The stream reads it later, so it gets a copy of its own.
+        // Copy the bytes, because the stream reads them asynchronously.
         call.write(Buffer.from(writer.bytes));
         writer.reset();
       }
@@ -118,7 +118,7 @@ export class GrpcPeer implements MessagePeer {
   }
 
   #receive(call: ServerReadableStream<Buffer, Buffer>): void {
-    // With one peer in the benchmark the other end is known.
+    // The benchmark has only one peer, so that peer is the sender.
     const [from] = this.#peers.keys();
     call.on('data', (bytes: Buffer) => {
       this.#handler?.onMessages(from as NodeId, decodeMessages(bytes, from as NodeId, this.#id));
@@ -128,7 +128,7 @@ export class GrpcPeer implements MessagePeer {
 }
 
 function open(client: Client, lane: keyof typeof SERVICE): Stream {
-  const call = client.makeClientStreamRequest(SERVICE[lane].path, same, same, () => undefined);
+  const call = client.makeClientStreamRequest(SERVICE[lane].path, identity, identity, () => undefined);
   call.on('error', () => undefined);
   return { call, writer: new ByteWriter() };
 }

@@ -1,7 +1,8 @@
 /**
- * Messages between two processes on loopback, over TCP and over gRPC, by turns as the driver takes them: what
- * has arrived is handled, then one flush. One process appends, the other acknowledges. Transports take turns;
- * figures are medians of many short rounds. CPU is that of both processes. The codec alone runs in this one.
+ * Measures messaging between two processes on loopback, over the TCP transport and over gRPC. Like MultiRaft,
+ * each side handles all received messages and then flushes once. One process appends and the other
+ * acknowledges. The transports are interleaved, and figures are medians of many short rounds. CPU time covers
+ * both processes. The codec is also measured alone, in this process.
  *
  * usage: npm run bench -- peer-transport [milliseconds per round, default 300] [rounds, default 21]
  */
@@ -19,20 +20,20 @@ type Kind = (typeof KINDS)[number];
 
 const ENTRY_BYTES = 256;
 const IN_FLIGHT = 64;
-const WARM_UP_PART = 0.3;
+const WARM_UP_FRACTION = 0.3;
 const GROUP = 1;
 const data = Buffer.alloc(ENTRY_BYTES, 7);
 
-/** What one round of one transport came to. */
+/** The measurements of one round on one transport. */
 interface Round {
   readonly appendsPerSecond: number;
-  /** Median time of an append and its answer, milliseconds. */
+  /** Median round-trip latency of an append, in milliseconds. */
   readonly p50Ms: number;
   /** CPU milliseconds of both processes per thousand appends. */
   readonly cpuMs: number;
 }
 
-/** A process at the other end, and this end of the transport to it. */
+/** The remote process and the local end of the transport to it. */
 class Link {
   readonly #peer: MessagePeer;
   readonly #child: ChildProcess;
@@ -52,7 +53,7 @@ class Link {
     const [address] = (await once(child, 'message')) as [string];
     const link = new Link(peer, child);
     peer.start({
-      onMessages: (_from, messages) => link.#answered(messages),
+      onMessages: (_from, messages) => link.#onResponses(messages),
       onUnreachable: () => undefined,
       onSnapshot: () => undefined,
     });
@@ -72,7 +73,7 @@ class Link {
     this.#running = true;
     this.#due = inFlight;
     this.#turn();
-    await wait(roundMs * WARM_UP_PART);
+    await wait(roundMs * WARM_UP_FRACTION);
     this.#tookMs = [];
     const cpuBefore = await this.#cpuMs();
     const startMs = performance.now();
@@ -91,7 +92,7 @@ class Link {
     await Promise.all([this.#peer.close(), once(this.#child, 'exit')]);
   }
 
-  #answered(messages: readonly GroupMessage[]): void {
+  #onResponses(messages: readonly GroupMessage[]): void {
     const nowMs = performance.now();
     for (const { message } of messages) {
       this.#tookMs.push(nowMs - (this.#sentMs.get(message.index) ?? nowMs));
@@ -103,7 +104,7 @@ class Link {
     setImmediate(() => this.#turn());
   }
 
-  /** Sends as many appends as were answered. */
+  /** Sends one new append for each acknowledged append. */
   #turn(): void {
     this.#scheduled = false;
     if (!this.#running) {
@@ -127,7 +128,7 @@ class Link {
   }
 }
 
-/** The process at the other end: acknowledges appends until it is told to end. */
+/** Runs the remote process, which acknowledges appends until it receives `end`. */
 async function serve(kind: Kind): Promise<void> {
   const peer = await listen(kind, 2);
   let scheduled = false;
@@ -138,9 +139,9 @@ async function serve(kind: Kind): Promise<void> {
   peer.start({
     onMessages: (from, messages) => {
       for (const { group, message } of messages) {
-        const answer = newMessage('MsgAppResp', 2, from, message.term);
-        answer.index = message.index + message.entries.length;
-        peer.send(from, group, answer);
+        const response = newMessage('MsgAppResp', 2, from, message.term);
+        response.index = message.index + message.entries.length;
+        peer.send(from, group, response);
       }
       if (scheduled) return;
       scheduled = true;
@@ -170,7 +171,7 @@ function listen(kind: Kind, nodeId: number): Promise<MessagePeer> {
   }
 }
 
-/** Appends of `entries` a second that go through the codec, encoded and decoded again. */
+/** Measures how many appends of `count` entries the codec encodes and decodes per second. */
 function codecRate(count: number, roundMs: number): number {
   const writer = new ByteWriter();
   const entries = Array.from(
@@ -180,7 +181,7 @@ function codecRate(count: number, roundMs: number): number {
   let messages = 0;
   const startMs = performance.now();
   while (performance.now() - startMs < roundMs) {
-    // About as much as a turn of the driver has.
+    // Roughly the number of entries in one MultiRaft turn.
     for (let i = 0; i < IN_FLIGHT; i += count) encodeMessage(writer, 1, 2, GROUP, appendOf(i, entries));
     messages += decodeMessages(writer.bytes, 1, 2).length;
     writer.reset();
@@ -188,7 +189,7 @@ function codecRate(count: number, roundMs: number): number {
   return (messages * 1_000) / (performance.now() - startMs);
 }
 
-/** An append whose entries continue the log, as those of a leader do. */
+/** Builds an append whose entries follow `index`, as a leader's do. */
 function appendOf(index: number, entries: readonly Entry[]): Message {
   const append = newMessage('MsgApp', 1, 2, 2);
   append.index = index;
@@ -213,8 +214,8 @@ function median(values: readonly number[]): number {
 
 function print(name: string, value: number, unit: string, against?: { name: string; value: number }): void {
   const round = (number: number): number => Number(number.toPrecision(4));
-  const yardstick = against && { against: against.name, ratio: round(value / against.value) };
-  console.log(JSON.stringify({ bench: 'peer-transport', name, value: round(value), unit, ...yardstick }));
+  const baseline = against && { against: against.name, ratio: round(value / against.value) };
+  console.log(JSON.stringify({ bench: 'peer-transport', name, value: round(value), unit, ...baseline }));
 }
 
 async function main(roundMs: number, rounds: number): Promise<void> {

@@ -1,9 +1,9 @@
 /**
- * Entries a second that become durable through the write-ahead log, 1 KiB each, and how fast it is read back.
- * The yardstick is a bare loop over the same kind of file, zero-filled: one write and one fdatasync of as
- * many bytes. Ways take turns; figures are medians.
+ * Measures how many 1 KiB entries per second the write-ahead log makes durable, and its replay speed. The
+ * baseline is a bare loop of one write and one fdatasync of the same size on a zero-filled file. The methods
+ * are interleaved, and figures are medians.
  *
- * usage: npm run bench -- wal [milliseconds per way and round, default 1000] [MiB read back, default 256]
+ * usage: npm run bench -- wal [milliseconds per method and round, default 1000] [MiB to replay, default 256]
  */
 import { closeSync, fdatasyncSync, mkdtempSync, openSync, rmSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -21,9 +21,9 @@ const GROUPS = 8;
 
 const roundMs = Number(process.argv[2] ?? 1_000);
 const replayedBytes = Number(process.argv[3] ?? 256) * 1024 * 1024;
-/** 64 MiB, as in production, unless little is read back. */
+/** 64 MiB at the default replay size, as in production. */
 const segmentBytes = replayedBytes / 4;
-/** Entries that a group retains while it is written. */
+/** Entries that each group retains during the append benchmark. */
 const retainedEntries = replayedBytes / 2 / GROUPS / ENTRY_BYTES;
 const random = new SeededRandom(SEED);
 const data = Buffer.from(Array.from({ length: ENTRY_BYTES }, () => Math.floor(random.next() * 256)));
@@ -50,7 +50,7 @@ function append(wal: Wal, turn: number, count: number, retained = retainedEntrie
   });
 }
 
-/** Calls `turn` until the time is over; returns entries a second at `count` a turn. */
+/** Calls `turn` repeatedly for one round. Returns entries per second, given `count` entries per call. */
 function rate(count: number, turn: (number: number) => void): number {
   const startMs = performance.now();
   let turns = 0;
@@ -58,7 +58,7 @@ function rate(count: number, turn: (number: number) => void): number {
   return (turns * count * 1_000) / (performance.now() - startMs);
 }
 
-/** What is only read back needs no sync: a quarter of a million would take a minute. */
+/** Writes the replay input without syncs, because a quarter of a million syncs would take a minute. */
 const unsyncedDisk: LogDisk = {
   ...nodeLogDisk,
   open: (path, create) => {
@@ -68,7 +68,7 @@ const unsyncedDisk: LogDisk = {
   },
 };
 
-/** A zero-filled file that is written round and round, with a sync after each write. */
+/** A zero-filled file that is overwritten cyclically, with a sync after each write. */
 class BareFile {
   readonly #descriptor = openSync(join(root, 'bare'), 'w+');
   #at = 0;
@@ -96,7 +96,7 @@ function measureAppends(): void {
   const wal = open(join(root, 'appends'));
   const bare = new BareFile();
   append(wal, 0, 1);
-  // Steady state: every file served before, and none is filled with zeros any more.
+  // Reach the steady state, in which all segment files are recycled and none needs zero-filling.
   for (let turn = 0; wal.stats.segmentsFreed < 4; turn++) append(wal, turn, 256);
   for (const count of BATCHES) {
     const block = Buffer.alloc(count * ENTRY_BYTES, data);
@@ -105,9 +105,9 @@ function measureAppends(): void {
       rates.bare.push(rate(count, () => bare.write(block)));
       rates.wal.push(rate(count, (turn) => append(wal, turn, count)));
     }
-    const yardstick = median(rates.bare);
-    print(`bare file, batches of ${count}`, yardstick, 'entries/s');
-    const against = { name: `bare file, batches of ${count}`, value: yardstick };
+    const baseline = median(rates.bare);
+    print(`bare file, batches of ${count}`, baseline, 'entries/s');
+    const against = { name: `bare file, batches of ${count}`, value: baseline };
     print(`append, batches of ${count}`, median(rates.wal), 'entries/s', against);
   }
   wal.close();
@@ -138,8 +138,8 @@ function median(values: readonly number[]): number {
 
 function print(name: string, value: number, unit: string, against?: { name: string; value: number }): void {
   const round = (number: number): number => Math.round(number * 100) / 100;
-  const yardstick = against && { against: against.name, ratio: round(value / against.value) };
-  console.log(JSON.stringify({ bench: 'wal', name, value: Math.round(value), unit, ...yardstick }));
+  const baseline = against && { against: against.name, ratio: round(value / against.value) };
+  console.log(JSON.stringify({ bench: 'wal', name, value: Math.round(value), unit, ...baseline }));
 }
 
 try {

@@ -1,10 +1,10 @@
 /**
- * Bytes read one after the other: the counterpart of {@link ByteWriter}. Every read checks that it
- * stays inside, for what is read came from the network: what does not fit is a fault, never garbage.
+ * Sequential reader, the counterpart of {@link ByteWriter}. Its input comes from the network, so every read
+ * is bounds-checked and throws a fault instead of returning garbage.
  */
 import { Fault } from '@ringwatch/kernel';
 
-/** Above this, seven more bits do not fit into 32. */
+/** Beyond this shift, seven more bits would overflow a 32-bit integer. */
 const BITWISE_BITS = 28;
 const VARINT_BITS_MAX = 56;
 
@@ -17,19 +17,19 @@ export class ByteReader {
     this.#at = 0;
   }
 
-  /** Bytes that are left. */
+  /** Number of unread bytes. */
   get left(): number {
     return this.#bytes.length - this.#at;
   }
 
   u8(): number {
     const value = this.#bytes[this.#at];
-    if (value === undefined) throw malformed('it is cut short');
+    if (value === undefined) throw malformed('the data is truncated');
     this.#at++;
     return value;
   }
 
-  /** A number up to 2^53 - 1. */
+  /** Reads a varint of at most 2^53 - 1. */
   varint(): number {
     const bytes = this.#bytes;
     const first = bytes[this.#at];
@@ -46,28 +46,29 @@ export class ByteReader {
       if (value > Number.MAX_SAFE_INTEGER) break;
       return value;
     }
-    throw malformed('a number is too large');
+    throw malformed('a varint exceeds 2^53 - 1');
   }
 
-  /** A count of things of at least `bytesMin` bytes each, so that a wrong one cannot claim memory. */
+  /** Reads a count of items of at least `bytesMin` bytes. It is bounded by the input, to limit allocation. */
   count(bytesMin: number): number {
     const count = this.varint();
-    if (count > this.left / bytesMin) throw malformed('it holds less than it says');
+    if (count > this.left / bytesMin)
+      throw malformed(`a count of ${count} exceeds the remaining ${this.left} bytes`);
     return count;
   }
 
-  /** The next `length` bytes; shares memory with what is read. */
+  /** Returns the next `length` bytes, sharing memory with the input. */
   data(length: number): Buffer {
-    if (length > this.left) throw malformed('it is cut short');
+    if (length > this.left) throw malformed('the data is truncated');
     const from = this.#at;
     this.#at += length;
     return this.#bytes.subarray(from, this.#at);
   }
 }
 
-/** What a peer sent cannot be read. */
-export function malformed(what: string): Fault {
-  return new Fault('data_loss', `a peer sent a frame that cannot be read: ${what}`, {
+/** The fault for undecodable input from a peer. */
+export function malformed(detail: string): Fault {
+  return new Fault('data_loss', `cannot decode a frame from a peer: ${detail}`, {
     reason: 'peer_frame_malformed',
   });
 }

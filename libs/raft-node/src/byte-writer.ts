@@ -1,16 +1,16 @@
 /**
- * Bytes written one after the other into a buffer that grows and is kept: the writer of a connection lives as
- * long as the connection, so that a flush allocates nothing.
+ * Sequential writer over a growable, reusable buffer. A connection keeps its writer for its whole lifetime,
+ * so that a flush allocates nothing.
  *
- * A varint has seven bits a byte, the lowest first, and the eighth set while more follow; up to 2^53 - 1.
+ * Varints are unsigned LEB128, up to 2^53 - 1.
  */
 import { assert } from '@ringwatch/kernel';
 
-/** Bytes that a varint of at most 53 bits takes. */
+/** Maximum size of a 53-bit varint. */
 export const VARINT_BYTES_MAX = 8;
 const START_BYTES = 4 * 1024;
 const KEPT_BYTES = 512 * 1024;
-/** Below this, bitwise operators are right. */
+/** Bitwise operators are exact below this value. */
 const BITWISE_LIMIT = 2 ** 31;
 
 export class ByteWriter {
@@ -22,12 +22,12 @@ export class ByteWriter {
     return this.#at;
   }
 
-  /** What was written; shares the writer's memory, so it is valid until {@link ByteWriter.reset}. */
+  /** The written bytes. They share the writer's memory, and are valid until {@link ByteWriter.reset}. */
   get bytes(): Buffer<ArrayBuffer> {
     return this.#bytes.subarray(0, this.#at);
   }
 
-  /** What was written, in memory of its own, which may be given away; starts anew. */
+  /** Returns the written bytes in a buffer that the caller owns and may transfer, and resets the writer. */
   take(): Uint8Array<ArrayBuffer> {
     const written = this.bytes;
     const isLarge = this.#bytes.length > KEPT_BYTES;
@@ -35,15 +35,15 @@ export class ByteWriter {
     return isLarge ? written : new Uint8Array(written);
   }
 
-  /** Starts anew, in the same memory unless that has become very large. */
+  /** Empties the writer. The buffer is reused unless it has grown beyond KEPT_BYTES. */
   reset(): void {
     if (this.#bytes.length > KEPT_BYTES) this.#bytes = Buffer.allocUnsafeSlow(START_BYTES);
     this.#at = 0;
   }
 
-  /** Forgets what was written behind the first `length` bytes. */
+  /** Discards everything after the first `length` bytes. */
   truncate(length: number): void {
-    assert(length <= this.#at, 'a writer is cut back, not forth');
+    assert(length <= this.#at, 'cannot truncate a writer beyond its length');
     this.#at = length;
   }
 
@@ -57,14 +57,14 @@ export class ByteWriter {
     this.#at = this.#bytes.writeUInt32LE(value, this.#at);
   }
 
-  /** Puts a number that was not known when its place was written. */
+  /** Overwrites a u32 that was written earlier as a placeholder. */
   u32At(at: number, value: number): void {
-    assert(at + 4 <= this.#at, 'only what is written can be replaced');
+    assert(at + 4 <= this.#at, 'cannot overwrite bytes that were not written yet');
     this.#bytes.writeUInt32LE(value, at);
   }
 
   varint(value: number): void {
-    assert(value >= 0 && value <= Number.MAX_SAFE_INTEGER, 'a varint is a safe integer, not negative');
+    assert(value >= 0 && value <= Number.MAX_SAFE_INTEGER, 'a varint must be a non-negative safe integer');
     this.reserve(VARINT_BYTES_MAX);
     const bytes = this.#bytes;
     let at = this.#at;
@@ -87,7 +87,7 @@ export class ByteWriter {
     this.#at += data.length;
   }
 
-  /** Makes room for so many more bytes at once. */
+  /** Ensures capacity for `bytes` more bytes. */
   reserve(bytes: number): void {
     const needed = this.#at + bytes;
     if (needed <= this.#bytes.length) return;

@@ -16,7 +16,7 @@ import { Wal } from './wal/wal.ts';
 
 const IDS = [1, 2, 3];
 
-/** A disk that is full while `isFull` says so. */
+/** Returns a disk on which files cannot grow while `isFull` returns true. */
 function diskThat(isFull: () => boolean): LogDisk {
   const open: LogDisk['open'] = (path, create) => {
     const file = nodeLogDisk.open(path, create);
@@ -31,7 +31,7 @@ function diskThat(isFull: () => boolean): LogDisk {
   return { ...nodeLogDisk, open };
 }
 
-/** Three nodes, of which those in `full` have full disks; time passes only in `pass`. */
+/** Starts three nodes. The nodes in `full` have full disks. Time advances only in `pass`. */
 function cluster() {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-hand-over-'));
   const waiting: (() => void)[] = [];
@@ -73,25 +73,25 @@ function cluster() {
   return { groups, full, loggers, pass, leader };
 }
 
-test('a leader whose disk is full hands over, says so once, and takes part again with room', async () => {
+test('a leader with a full disk transfers leadership, logs it once, and catches up later', async () => {
   const { groups, full, loggers, pass, leader } = cluster();
   groups[0]?.campaign();
   await pass(200);
   const first = leader() as RaftGroup;
   const nodeId = groups.indexOf(first) + 1;
   full.add(nodeId);
-  let taken = 0;
+  let accepted = 0;
   for (let i = 0; i < 200; i++) {
     leader()
       ?.propose(Buffer.alloc(8 * 1024))
       .then(
-        () => taken++,
+        () => accepted++,
         () => undefined,
       );
     await pass(50);
   }
   expect(leader()).not.toBe(first);
-  expect(taken).toBeGreaterThan(150);
+  expect(accepted).toBeGreaterThan(150);
   const lines = (loggers.get(nodeId) as MemoryLogger).lines.map(({ message }) => message);
   expect(lines.filter((line) => line.startsWith('the disk is full'))).toHaveLength(1);
   expect(lines.length).toBeLessThan(10);
@@ -101,7 +101,7 @@ test('a leader whose disk is full hands over, says so once, and takes part again
   expect(groups.map(({ applied }) => applied)).toEqual([committed, committed, committed]);
 });
 
-test('a leader that is removed has its successor campaign: no election timeout passes', async () => {
+test('a removed leader makes its successor campaign, without waiting for an election timeout', async () => {
   const { groups, pass, leader } = cluster();
   groups[0]?.campaign();
   await pass(200);

@@ -16,7 +16,7 @@ const IDS = [1, 2, 3];
 const GROUPS = 16;
 const STEP_MS = 10;
 
-/** Three nodes in the same groups, whose messages take up to a step; time passes only in `pass`. */
+/** Starts three nodes with the same groups and up to STEP_MS of latency. Time advances only in `pass`. */
 function cluster() {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-lost-leader-'));
   const waiting: (() => void)[] = [];
@@ -54,7 +54,7 @@ function cluster() {
   return { hub, nodes, handlers, pass };
 }
 
-test('when a node ends, all that it led is led again before an election could time out', async () => {
+test('when a node exits, all of its groups elect new leaders before an election timeout', async () => {
   const { nodes, pass } = cluster();
   const [first, ...others] = nodes as [MultiRaft, ...MultiRaft[]];
   for (const group of first.groups()) group.campaign();
@@ -66,7 +66,7 @@ test('when a node ends, all that it led is led again before an election could ti
   expect(led).toEqual([GROUPS / 2, GROUPS / 2]);
 });
 
-test('a read that is on its way when the leader ends is answered by the next one', async () => {
+test('a read in flight when the leader exits is confirmed by the next leader', async () => {
   const { nodes, pass } = cluster();
   const [first, ...others] = nodes as [MultiRaft, ...MultiRaft[]];
   for (const group of first.groups()) group.campaign();
@@ -77,7 +77,7 @@ test('a read that is on its way when the leader ends is answered by the next one
   expect(await Promise.all(reads)).toHaveLength(2 * GROUPS);
 });
 
-test('a read whose request is lost on its way is asked for again', async () => {
+test('a read whose request is lost is retried', async () => {
   const { hub, nodes, pass } = cluster();
   const [first, second] = nodes as [MultiRaft, MultiRaft];
   for (const group of first.groups()) group.campaign();
@@ -86,20 +86,20 @@ test('a read whose request is lost on its way is asked for again', async () => {
   const reads = Array.from(second.groups(), (group) => group.readIndex());
   await pass(100);
   hub.heal(2, 1);
-  let answered = 0;
-  for (const read of reads) void read.then(() => answered++);
+  let resolved = 0;
+  for (const read of reads) void read.then(() => resolved++);
   await pass(500);
-  expect(answered).toBe(GROUPS);
+  expect(resolved).toBe(GROUPS);
 });
 
-test('nodes that find each other do not call an election while they wait for the end of one', async () => {
+test('newly connected nodes do not start an election while another election is in progress', async () => {
   const { hub, nodes, handlers, pass } = cluster();
   const [first, ...others] = nodes as [MultiRaft, ...MultiRaft[]];
   const voted = others.flatMap((node) => [...node.groups()]);
   for (const group of first.groups()) group.campaign();
   for (const { nodeId } of others) handlers.get(nodeId)?.onReachable?.(first.nodeId);
   while (voted.some(({ term }) => term < 2)) await pass(STEP_MS);
-  // Its disk is slow, say: they hear nothing of who has won.
+  // Simulate a slow winner: the voters do not learn the result of the election.
   for (const { nodeId } of others) hub.cut(first.nodeId, nodeId);
   await pass(600);
   expect(new Set(voted.map(({ term }) => term))).toEqual(new Set([2]));

@@ -11,7 +11,7 @@ import { MemoryHub } from './peers/memory-transport.ts';
 import { nodeLogDisk } from './wal/node-log-disk.ts';
 import { Wal } from './wal/wal.ts';
 
-/** A node with one group that does nothing before `work` is called. */
+/** Returns a node with one group, which does nothing until `work` is called. */
 function idleNode() {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-multi-raft-'));
   const turns: (() => void)[] = [];
@@ -48,7 +48,7 @@ function idleNode() {
   return { raft, work, failures };
 }
 
-test('a removal that is under way when Raft is closed is told so, and one after it too', async () => {
+test('a removal is rejected if Raft is closed during or before it', async () => {
   const { raft, work } = idleNode();
   await work();
   const outcome = raft.remove(1).catch((fault: unknown) => fault);
@@ -67,11 +67,14 @@ test('a removal resolves once it is durable', async () => {
   await raft.close();
 });
 
-test.each(['stop', 'remove', 'close'] as const)('a group has not failed when it ends by %s', async (end) => {
-  const { raft, work, failures } = idleNode();
-  await work();
-  void raft[end](1);
-  await work();
-  expect([failures, [...raft.groups()]]).toEqual([[], []]);
-  await raft.close();
-});
+test.each(['stop', 'remove', 'close'] as const)(
+  'ending a group with %s does not call onFailed',
+  async (end) => {
+    const { raft, work, failures } = idleNode();
+    await work();
+    void raft[end](1);
+    await work();
+    expect([failures, [...raft.groups()]]).toEqual([[], []]);
+    await raft.close();
+  },
+);

@@ -1,14 +1,14 @@
 /**
- * Many Raft groups in one process, over one log, one set of connections and one clock. Runs on one thread,
- * best one of its own (raft-worker.ts), and does everything in turns:
+ * Runs many Raft groups in one process, sharing one log, one set of connections and one clock. It runs on a
+ * single thread, ideally a dedicated one (raft-worker.ts), in iterations called turns.
  *
- * 1. Input gathers between turns. A turn feeds it to the groups, sends what may leave at once, then writes
- *    and syncs what all groups want durable in one go, then sends and applies what waited for that.
- * 2. A tick that could start an election waits for a poll of the network first: after a pause the heartbeats
- *    that prove it wrong lie in the sockets, and expired timers come before them.
- * 3. Ticks that a pause has swallowed are not made up for: a process that did not run has not waited.
- * 4. A sync that fails ends everything: nothing is acknowledged any more, and the process should end.
- * 5. While its disk is full a node hands over what it leads, and goes on as a follower; it says so once.
+ * 1. Input is batched between turns. A turn feeds it to the groups, sends the messages that depend on no
+ *    write, writes and syncs all groups' changes together, and then sends and applies the dependent work.
+ * 2. A tick is processed only after the network has been polled. After a process pause, expired timers fire
+ *    before the heartbeats waiting in the sockets are read, which would start needless elections.
+ * 3. Ticks missed during a pause are not made up for, because the process was not listening then.
+ * 4. A failed sync is fatal: nothing is acknowledged any more, and the process should exit.
+ * 5. While its disk is full, a node transfers its leaderships and continues as a follower. It logs this once.
  *
  * Tested by hand-over.spec.ts, lost-leader.spec.ts, group/full-disk.spec.ts and the simulation in
  * libs/testing/src/raft-simulation.
@@ -25,25 +25,25 @@ import { timingOf, type Timing, type TimingOptions } from './timing.ts';
 import type { Wal } from './wal/wal.ts';
 
 export interface MultiRaftOptions extends TimingOptions {
-  /** This node in all its groups: a positive integer, never used for another one. */
+  /** This node's id in all of its groups: a positive integer that is never reused for another node. */
   readonly nodeId: NodeId;
   readonly wal: Wal;
   readonly snapshots: SnapshotFiles;
   readonly transport: PeerTransport;
   readonly clock: Clock;
   readonly random: Random;
-  /** Calls `run` after the loop has polled the network once: `setImmediate`. */
+  /** Calls `run` after the event loop has polled the network once, like `setImmediate`. */
   readonly defer: (run: () => void) => void;
   readonly logger?: Logger;
-  /** Called once when the log is broken; the process should end. */
+  /** Called once if the log fails permanently. The process should then exit. */
   readonly onBroken: (fault: Fault) => void;
 }
 
 /**
- * Election timeouts from one handing over for want of space to the next, for the others may be full as well;
- * and without want of space until it is said that there is none.
+ * Election timeouts between leadership transfers caused by a full disk, since the peers may be full too. Also
+ * how long the disk must have free space before its recovery is logged.
  */
-const FULL_PAUSE = 10;
+const DISK_FULL_PAUSE_TIMEOUTS = 10;
 const FIRST_TERM = 1;
 const SOON_MS = 1;
 
@@ -55,20 +55,20 @@ export class MultiRaft implements GroupContext {
   readonly #logger: Logger;
   readonly #groups = new Map<GroupId, RaftGroup>();
   readonly #awake = new Set<TurnTaker>();
-  /** Groups that will campaign in a moment. */
+  /** Groups with a scheduled campaign. */
   readonly #campaigning = new Set<RaftGroup>();
-  /** What is to be done in a moment. */
+  /** Callbacks queued by `soon`. */
   #soon: (() => void)[] = [];
-  /** What waits for the next sync. */
+  /** Callbacks that wait for the next sync. */
   #waiting: (() => void)[] = [];
-  /** Removals that are not durable yet, by what rejects them. */
+  /** The reject functions of the group removals that are not durable yet. */
   readonly #removals = new Set<(fault: Fault) => void>();
   #flushing = false;
-  /** Since when something waits for the disk, or for room on it. */
+  /** The time since which a flush has been waiting for the disk, or for free space. */
   #unsyncedSinceMs: number | undefined;
-  /** A flush found no room, and no later one has. */
+  /** True if the last flush failed because the disk was full. */
   #isStuckFull = false;
-  /** When the disk was last seen full; undefined once it was said that it is not. */
+  /** When the disk was last seen full. Reset to undefined once the recovery is logged. */
   #fullAtMs: number | undefined;
   #handOverAtMs = 0;
   #scheduled = false;
@@ -93,13 +93,13 @@ export class MultiRaft implements GroupContext {
   }
 
   /**
-   * Starts a group on this node: as a member of a new one, as the member it was before, or waiting to be
-   * added by one.
-   * @throws {Fault} `already_exists`; `invalid_argument`; `data_loss` when its log or snapshot is damaged.
+   * Starts a group on this node: bootstraps it, resumes it from the log, or waits to be added to it.
+   * @throws {Fault} `already_exists`, `invalid_argument`, or `data_loss` if its log or snapshot is corrupt.
    */
   open(options: GroupOptions): RaftGroup {
     checkGroupOptions(options);
-    if (this.#groups.has(options.id)) throw new Fault('already_exists', `group ${options.id} is open`);
+    if (this.#groups.has(options.id))
+      throw new Fault('already_exists', `group ${options.id} is already open`);
     const log = this.#options.wal.group(options.id);
     if (log.snapshotMeta === undefined && options.members !== undefined) {
       log.applySnapshot({ index: FIRST_INDEX, term: FIRST_TERM, confState: options.members });
@@ -121,7 +121,7 @@ export class MultiRaft implements GroupContext {
     return this.#groups.values();
   }
 
-  /** Stops a group on this node; its log stays. */
+  /** Stops a group on this node, and keeps its log. */
   stop(id: GroupId): void {
     const group = this.#groups.get(id);
     this.#groups.delete(id);
@@ -131,9 +131,9 @@ export class MultiRaft implements GroupContext {
   }
 
   /**
-   * Stops a group and forgets all that it has here, for good. Only for a node that is no member any more: one
-   * that comes back under its id has forgotten its votes. @returns once that is durable; rejects when Raft is
-   * closed or breaks before.
+   * Stops a group and permanently deletes its data on this node. Only for a node that is no longer a member,
+   * because the node would have lost its votes if it rejoined under the same id.
+   * @returns once the removal is durable. Rejects if Raft is closed or fails first.
    */
   remove(id: GroupId): Promise<void> {
     if (this.#closed || this.#broken !== undefined) return Promise.reject(this.#broken ?? closedFault());
@@ -151,7 +151,7 @@ export class MultiRaft implements GroupContext {
     });
   }
 
-  /** Stops everything; what is not synced is lost, as it may be. */
+  /** Stops all groups. Unsynced writes are lost, which is safe because they were never acknowledged. */
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
@@ -162,7 +162,7 @@ export class MultiRaft implements GroupContext {
     this.#options.wal.close();
   }
 
-  /** Why nothing is acknowledged any more, if so. */
+  /** The fault that made the log fail permanently, if any. */
   get broken(): Fault | undefined {
     return this.#broken;
   }
@@ -173,7 +173,7 @@ export class MultiRaft implements GroupContext {
   }
 
   soon(run: () => void): void {
-    if (this.#soon.length === 0) this.#options.clock.after(SOON_MS, () => this.#doSoon());
+    if (this.#soon.length === 0) this.#options.clock.after(SOON_MS, () => this.#runSoonCallbacks());
     this.#soon.push(run);
   }
 
@@ -205,7 +205,7 @@ export class MultiRaft implements GroupContext {
     this.#options.wal.prepare();
   }
 
-  /** One write and one sync for all groups; without anything to sync, what waits is durable already. */
+  /** Flushes all groups with one write and one sync, if needed, and then runs the waiting callbacks. */
   #makeDurable(groups: readonly TurnTaker[]): void {
     if (this.#flushing) return;
     const { wal, clock } = this.#options;
@@ -222,7 +222,7 @@ export class MultiRaft implements GroupContext {
       this.#flushing = false;
       if (this.#closed) return;
       if (fault?.reason === 'disk_full') {
-        // Everything is still staged; the next tick tries again.
+        // The changes are still staged, and the next tick retries the flush.
         this.#isStuckFull = true;
         this.#waiting = [...waiting, ...this.#waiting];
         return;
@@ -236,12 +236,12 @@ export class MultiRaft implements GroupContext {
       for (const run of waiting) run();
       this.transport.flush();
       for (const group of groups) if (group.hasWork) this.wake(group);
-      // What was staged meanwhile is still to be synced.
+      // Changes staged during this flush need another one.
       if (wal.needsFlush || this.#waiting.length > 0) this.#schedule();
     });
   }
 
-  #doSoon(): void {
+  #runSoonCallbacks(): void {
     const runs = this.#soon;
     this.#soon = [];
     if (this.#closed || this.#broken !== undefined) return;
@@ -274,28 +274,28 @@ export class MultiRaft implements GroupContext {
   #unreachable(peer: NodeId, reset: boolean): void {
     for (const group of this.#groups.values()) {
       group.reportUnreachable(peer);
-      if (reset && group.leaderReset(peer)) this.#campaignInTurn(group, peer);
+      if (reset && group.leaderReset(peer)) this.#campaignStaggered(group, peer);
     }
   }
 
   /**
-   * All members see the reset at once. They ask one after the other, in each group another one first: votes
-   * that are split cost an election timeout.
+   * All members see the leader's connection reset at the same time. They campaign at staggered times, in an
+   * order that differs per group, because a split vote would cost an election timeout.
    */
-  #campaignInTurn(group: RaftGroup, lost: NodeId): void {
+  #campaignStaggered(group: RaftGroup, lost: NodeId): void {
     const { tickMs, heartbeatTicks } = this.timing;
     const { voters } = group.status().confState;
     const staying = voters.filter((id) => id !== lost).toSorted((a, b) => a - b);
     if (!staying.includes(this.nodeId)) return;
     const turn = (staying.indexOf(this.nodeId) + group.id) % staying.length;
-    // The first one waits a little, too: the others have to see the reset before it asks.
+    // The first candidate also waits briefly, so that the others see the reset before its request.
     const delayMs = turn * tickMs * heartbeatTicks + randomBelow(this.#options.random, Math.ceil(tickMs));
     this.#campaignAfter(group, delayMs);
   }
 
   /**
-   * A group that had no majority need not wait out its election timeout. Members come back one by one, so
-   * they are given more time than after a reset: an election should end before the next one begins.
+   * When a peer becomes reachable, leaderless groups campaign without waiting for an election timeout. The
+   * delay is longer than after a reset, because members return one by one and elections should not overlap.
    */
   #reachable(): void {
     const { tickMs, electionTicks } = this.timing;
@@ -304,7 +304,9 @@ export class MultiRaft implements GroupContext {
       if (group.lead === NONE) this.#campaignAfter(group, randomBelow(this.#options.random, withinMs));
   }
 
-  /** Unless another member leads by then. In a later term this node has voted: that election should end. */
+  /**
+   * Campaigns after `delayMs`, unless the group then has a leader, or a higher term from another election.
+   */
   #campaignAfter(group: RaftGroup, delayMs: number): void {
     if (this.#campaigning.has(group)) return;
     const { term } = group;
@@ -332,36 +334,36 @@ export class MultiRaft implements GroupContext {
     this.#tickDue = false;
     this.#options.wal.reclaim();
     for (const group of this.#groups.values()) group.tick();
-    this.#watchSpace();
+    this.#checkDiskSpace();
   }
 
-  /** The disk of the log is full, or was a moment ago. */
+  /** True if the log's disk is full, or was full recently. */
   get isDiskFull(): boolean {
     return this.#fullAtMs !== undefined;
   }
 
-  #watchSpace(): void {
+  #checkDiskSpace(): void {
     const { wal, clock } = this.#options;
     const isFull = this.#isStuckFull || wal.isDiskFull;
     const nowMs = clock.monotonicMs();
-    const pauseMs = FULL_PAUSE * this.timing.electionTicks * this.timing.tickMs;
-    this.#tellSpace(isFull, nowMs, pauseMs);
+    const pauseMs = DISK_FULL_PAUSE_TIMEOUTS * this.timing.electionTicks * this.timing.tickMs;
+    this.#logDiskState(isFull, nowMs, pauseMs);
     if (!isFull || nowMs < this.#handOverAtMs) return;
-    let isAny = false;
-    for (const group of this.#groups.values()) if (group.isLeader && group.handOver()) isAny = true;
-    if (isAny) this.#handOverAtMs = nowMs + pauseMs;
+    let hasTransferred = false;
+    for (const group of this.#groups.values()) if (group.isLeader && group.handOver()) hasTransferred = true;
+    if (hasTransferred) this.#handOverAtMs = nowMs + pauseMs;
   }
 
-  /** A log that lives on its own old segments finds a little room now and then: that is not logged. */
-  #tellSpace(isFull: boolean, nowMs: number, pauseMs: number): void {
+  /** Logs a full disk and its recovery, ignoring the brief recoveries that segment recycling causes. */
+  #logDiskState(isFull: boolean, nowMs: number, pauseMs: number): void {
     const fields = { nodeId: this.nodeId, logBytes: this.#options.wal.sizeBytes };
     if (isFull) {
       if (this.#fullAtMs === undefined)
-        this.#logger.error(fields, 'the disk is full: groups that are led here are handed over');
+        this.#logger.error(fields, 'the disk is full: transferring leadership of all groups');
       this.#fullAtMs = nowMs;
     } else if (this.#fullAtMs !== undefined && nowMs - this.#fullAtMs > pauseMs) {
       this.#fullAtMs = undefined;
-      this.#logger.info(fields, 'the disk has room again');
+      this.#logger.info(fields, 'the disk has free space again');
     }
   }
 }

@@ -10,7 +10,7 @@ const clock = new FakeClock();
 const random = new SeededRandom(1);
 const onBroken = (): void => undefined;
 
-/** What takes options, made with one of them. */
+/** Each option name, with a function that opens a Wal with that option. */
 const makers: readonly (readonly [option: string, make: (option: object) => unknown])[] = [
   'segmentBytes',
   'limitBytes',
@@ -26,7 +26,7 @@ const makers: readonly (readonly [option: string, make: (option: object) => unkn
 
 describe.each(makers)('the option %s', (name, make) => {
   test.each(['2', Number.NaN, -1, 1.5, Infinity, 2 ** 53, null, true, {}])(
-    'is refused as %o',
+    'rejects the value %o',
     async (value) => {
       const made = (async () => make({ [name]: value }))();
       await expect(made).rejects.toMatchObject({ code: 'invalid_argument' });

@@ -3,13 +3,16 @@ import { describe, expect, test } from 'vitest';
 import { checkGroupOptions } from './group/group-options.ts';
 import { timingOf } from './timing.ts';
 
-const never = ['2', Number.NaN, -1, Infinity, 2 ** 53, null, true, {}, 0];
+const invalidValues = ['2', Number.NaN, -1, Infinity, 2 ** 53, null, true, {}, 0];
 
-describe.each(['heartbeatMs', 'electionMs', 'proposalTimeoutMs', 'readTimeoutMs'])('the time %s', (name) => {
-  test.each(never)('is refused as %o', (value) => {
-    expect(() => timingOf({ [name]: value }, new SeededRandom(1))).toThrow(/\[invalid_argument\]/);
-  });
-});
+describe.each(['heartbeatMs', 'electionMs', 'proposalTimeoutMs', 'readTimeoutMs'])(
+  'the duration %s',
+  (name) => {
+    test.each(invalidValues)('rejects the value %o', (value) => {
+      expect(() => timingOf({ [name]: value }, new SeededRandom(1))).toThrow(/\[invalid_argument\]/);
+    });
+  },
+);
 
 describe.each([
   'queueBytesMax',
@@ -20,7 +23,7 @@ describe.each([
   'uncommittedBytesMax',
   'snapshotEveryBytes',
 ])('the limit %s of a group', (name) => {
-  test.each([...never, 1.5])('is refused as %o', (value) => {
+  test.each([...invalidValues, 1.5])('rejects the value %o', (value) => {
     const options = { id: 1, [name]: value } as unknown as Parameters<typeof checkGroupOptions>[0];
     expect(() => checkGroupOptions(options)).toThrow(/\[invalid_argument\]/);
   });

@@ -1,25 +1,25 @@
 import { checkNumber, Fault, TIMER_MAX_MS, type Random } from '@ringwatch/kernel';
 
-/** How fast a node lives. All members of a group should have the same. */
+/** Timeouts of a node. All members of a group should use the same values. */
 export interface TimingOptions {
-  /** From heartbeat to heartbeat. Default 100. */
+  /** Heartbeat interval. Default 100. */
   readonly heartbeatMs?: number;
-  /** Least time without a leader before an election; the most is twice that. Default 1,000. */
+  /** Minimum election timeout. The actual timeout is randomized up to twice this value. Default 1,000. */
   readonly electionMs?: number;
-  /** A proposal that was not applied by then is given up as unknown. Default 10,000. */
+  /** A proposal that is not applied within this time fails with an unknown outcome. Default 10,000. */
   readonly proposalTimeoutMs?: number;
-  /** A read that no majority confirmed by then is refused. Default: twice `electionMs`. */
+  /** A read that no quorum confirms within this time is rejected. Default: twice `electionMs`. */
   readonly readTimeoutMs?: number;
 }
 
-/** The same in ticks. */
+/** The timeouts converted to ticks. */
 export interface Timing {
   readonly tickMs: number;
   readonly heartbeatTicks: number;
   readonly electionTicks: number;
   readonly proposalTicks: number;
   readonly readTicks: number;
-  /** A disk that has not answered for so long is taken to be stuck. */
+  /** The disk counts as stalled once a flush has been pending for this long. */
   readonly stalledMs: number;
   readonly random: Random;
 }
@@ -27,23 +27,26 @@ export interface Timing {
 const HEARTBEAT_MS = 100;
 const ELECTION_MS = 1_000;
 const PROPOSAL_TIMEOUT_MS = 10_000;
-/** Ticks from heartbeat to heartbeat: finer ones spread the elections better. */
+/** Ticks per heartbeat interval. Finer ticks spread the election timeouts better. */
 const HEARTBEAT_TICKS = 2;
 
-/** The options with their defaults. */
+/** Fills in the defaults. */
 export function withDefaults(options: TimingOptions): Required<TimingOptions> {
   const { heartbeatMs = HEARTBEAT_MS, electionMs = ELECTION_MS } = options;
   const { proposalTimeoutMs = PROPOSAL_TIMEOUT_MS, readTimeoutMs = 2 * electionMs } = options;
   return { heartbeatMs, electionMs, proposalTimeoutMs, readTimeoutMs };
 }
 
-/** @throws {Fault} `invalid_argument` unless several heartbeats fit into the election timeout. */
+/** @throws {Fault} `invalid_argument` for an invalid duration, or an election timeout below 3 heartbeats. */
 export function timingOf(options: TimingOptions, random: Random): Timing {
   const timing = withDefaults(options);
   for (const [name, value] of Object.entries(timing)) checkNumber(name, value, { min: 1, max: TIMER_MAX_MS });
   const { heartbeatMs, electionMs, proposalTimeoutMs, readTimeoutMs } = timing;
   if (electionMs < 3 * heartbeatMs) {
-    throw new Fault('invalid_argument', 'electionMs must be at least three times heartbeatMs');
+    throw new Fault(
+      'invalid_argument',
+      `electionMs must be at least three times heartbeatMs (${heartbeatMs}), got ${electionMs}`,
+    );
   }
   const tickMs = heartbeatMs / HEARTBEAT_TICKS;
   const ticks = (ms: number): number => Math.ceil(ms / tickMs);

@@ -146,7 +146,7 @@ test.each([
   { who: 'another cluster', as: 1, logged: 'it is broker b1 of other, not of test' },
   { who: 'expired', as: 1, logged: 'its certificate is refused: CERT_HAS_EXPIRED' },
   { who: 'agent', as: 1, logged: 'it is agent b1 of test, not broker' },
-  { who: 'broker', as: 2, logged: 'it is broker b1, not node' },
+  { who: 'broker', as: 2, logged: 'the certificate of broker b1 does not belong to node' },
 ])('a Raft peer ($who, as b$as) is refused, logged and counted, and changes nothing', async (stranger) => {
   const { who, as, logged } = stranger;
   const { id } = await clusterAt(broker(0));

@@ -1,6 +1,6 @@
 /**
- * Messages as gRPC puts them on an HTTP/2 stream: a byte that says whether it is compressed, which ours never
- * are, the length in four bytes, the message.
+ * gRPC message framing on an HTTP/2 stream: a compression flag byte (always 0 here), a four-byte length, and
+ * the message.
  *
  * Source: gRPC over HTTP2, "Length-Prefixed-Message".
  */
@@ -17,7 +17,7 @@ export function framed(message: Buffer): Buffer {
   return frame;
 }
 
-/** Finds the messages in what arrives, however it was cut. */
+/** Reassembles messages from arbitrarily split chunks. */
 export class FrameReader {
   #rest: Buffer = NO_BYTES;
   readonly #onMessage: (message: Buffer) => void;
@@ -30,7 +30,7 @@ export class FrameReader {
     const bytes = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk]);
     let at = 0;
     while (at + HEADER_BYTES <= bytes.length) {
-      assert(bytes[at] === 0, 'compressed answers were not negotiated');
+      assert(bytes[at] === 0, 'compressed responses were not negotiated');
       const end = at + HEADER_BYTES + bytes.readUInt32BE(at + 1);
       if (end > bytes.length) break;
       this.#onMessage(bytes.subarray(at + HEADER_BYTES, end));

@@ -1,11 +1,11 @@
 /**
- * A connection that goes where the leader is: to the address that a refusal names, else to the next one of
- * the cluster. A put that failed is put again, so it may happen twice.
+ * A connection that follows the leader. After an error it moves to the leader that the error names, or else
+ * to the next member. Failed puts are retried, so a put may be applied twice.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { PutError, type OpenPuts, type PutConnection } from './put-connection.ts';
 
-/** Enough for an election and some more. */
+/** Enough attempts to outlast an election. */
 const TRIES_MAX = 100;
 const RETRY_DELAY_MS = 50;
 
@@ -16,7 +16,7 @@ export class LeaderConnection implements PutConnection {
   #connection: PutConnection;
   #closed = false;
 
-  /** @param addresses of all members; the first is tried first. */
+  /** @param addresses the addresses of all members. The first address is tried first. */
   constructor(open: OpenPuts, addresses: readonly [string, ...string[]]) {
     this.#open = open;
     this.#addresses = addresses;
@@ -34,7 +34,7 @@ export class LeaderConnection implements PutConnection {
         if (this.#closed || tries === TRIES_MAX) throw error;
         const leader = error instanceof PutError ? error.leader : undefined;
         if (leader === undefined) await delay(RETRY_DELAY_MS);
-        // Of all the puts that failed with this connection, the first one moves it.
+        // If several puts fail on the same connection, only the first failure reconnects.
         if (connection === this.#connection) this.#move(leader ?? this.#next());
       }
     }

@@ -1,20 +1,20 @@
 import { readFileSync } from 'node:fs';
 
-/** Servers of puts that make up a cluster, one process each. */
+/** A cluster of put servers, one process each. */
 export interface PutCluster {
-  /** Where clients reach them: `host:port`. The leader comes first, if the cluster says who that is. */
+  /** Client addresses as `host:port`. The leader is first, if it is known. */
   readonly addresses: readonly [string, ...string[]];
   readonly pids: readonly number[];
   stop(): Promise<void>;
 }
 
-/** What the kernel counts CPU time in for `/proc`, on every Linux that Node runs on. */
+/** The unit of CPU time in `/proc`, on every Linux that Node supports. */
 const TICK_MS = 10;
-/** Fields behind the program's name, which may hold spaces and ends with the last bracket. */
+/** Field positions after the program name, which may contain spaces and ends at the last parenthesis. */
 const FIELD = { user: 11, system: 12 } as const;
 
 /**
- * CPU time that the processes have used so far, all threads, user and system, milliseconds.
+ * Returns the user and system CPU time of the processes so far, over all threads, in milliseconds.
  * Source: proc_pid_stat(5).
  */
 export function cpuMsOf(pids: readonly number[]): number {

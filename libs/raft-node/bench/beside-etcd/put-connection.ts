@@ -1,9 +1,9 @@
 /**
- * One connection to a server of puts, over which many clients put at once: by a unary call for each put, as
- * etcd has it, or on one stream with ids.
+ * A connection to a put server, shared by many concurrent clients. It uses either one unary call per put, as
+ * etcd requires, or a single stream with request ids.
  *
- * gRPC is spoken by hand over Node's HTTP/2, for a client must not be what is measured: a unary call of
- * grpc-js takes three times the CPU of one from here, more than a put takes etcd's three servers.
+ * gRPC is implemented directly on Node's HTTP/2 so that the client is not the bottleneck. A unary call with
+ * grpc-js costs three times as much CPU as this client, and more than a put costs etcd's three servers.
  */
 import {
   connect,
@@ -16,21 +16,21 @@ import { FrameReader, framed } from './grpc-frame.ts';
 import { decodePut, encodePut } from './put-message.ts';
 import { LEADER_KEY, PUT_SERVICE } from './put-server.ts';
 
-/** Puts over gRPC; rejects with a {@link PutError}, or with an error of the connection. */
+/** Sends puts over gRPC. A put rejects with a {@link PutError} or a connection error. */
 export interface PutConnection {
   put(key: Buffer, value: Buffer): Promise<void>;
-  /** What is under way is rejected. */
+  /** Closes the connection and rejects the puts in flight. */
   close(): void;
 }
 
 /** Opens a connection to `host:port`. */
 export type OpenPuts = (address: string) => PutConnection;
 
-/** The server has ended a call or stream with another status than OK. */
+/** The server ended a call or stream with a status other than OK. */
 export class PutError extends Error {
   override readonly name = 'PutError';
 
-  /** Where the leader is, if the server has said so: `host:port`. */
+  /** The leader's `host:port`, if the server reported it. */
   readonly leader: string | undefined;
 
   constructor(message: string, leader?: string) {
@@ -42,7 +42,7 @@ export class PutError extends Error {
 const ETCD_PATH = '/etcdserverpb.KV/Put';
 const OK = '0';
 
-/** etcd's own method. */
+/** Calls etcd's `KV/Put` method. */
 export const openEtcd: OpenPuts = (address) => new UnaryPuts(address, ETCD_PATH);
 export const openUnary: OpenPuts = (address) => new UnaryPuts(address, PUT_SERVICE.put.path);
 export const openStream: OpenPuts = (address) => new StreamPuts(address);
@@ -80,9 +80,9 @@ interface Waiting {
 class StreamPuts implements PutConnection {
   readonly #session: ClientHttp2Session;
   readonly #call: ClientHttp2Stream;
-  /** Puts of this turn, which leave together. */
+  /** Buffers the puts of the current event-loop tick, which are sent in one write. */
   readonly #writer = new ByteWriter();
-  /** By id. */
+  /** Puts in flight, by request id. */
   readonly #waiting = new Map<number, Waiting>();
   #lastId = 0;
   #failure: Error | undefined;
@@ -92,8 +92,8 @@ class StreamPuts implements PutConnection {
     this.#call = callOf(this.#session, PUT_SERVICE.putStream.path, (error) =>
       this.#fail(error ?? new PutError('the server has ended the stream')),
     );
-    const answers = new FrameReader((message) => this.#answered(decodePut(message).id));
-    this.#call.on('data', (chunk: Buffer) => answers.read(chunk));
+    const responses = new FrameReader((message) => this.#onResponse(decodePut(message).id));
+    this.#call.on('data', (chunk: Buffer) => responses.read(chunk));
   }
 
   put(key: Buffer, value: Buffer): Promise<void> {
@@ -115,7 +115,7 @@ class StreamPuts implements PutConnection {
     this.#writer.reset();
   }
 
-  #answered(id: number): void {
+  #onResponse(id: number): void {
     this.#waiting.get(id)?.resolve();
     this.#waiting.delete(id);
   }
@@ -129,12 +129,12 @@ class StreamPuts implements PutConnection {
 
 function sessionTo(address: string): ClientHttp2Session {
   const session = connect(`http://${address}`, { settings: { enablePush: false } });
-  // Every call is told by itself.
+  // Each call receives its own error event.
   session.on('error', () => undefined);
   return session;
 }
 
-/** Begins a call; `ended` is called once. */
+/** Starts a call. `ended` is called exactly once. */
 function callOf(
   session: ClientHttp2Session,
   path: string,
@@ -142,7 +142,7 @@ function callOf(
 ): ClientHttp2Stream {
   const headers = { ':method': 'POST', ':path': path, 'content-type': 'application/grpc', te: 'trailers' };
   const call = session.request(headers);
-  // Where there is no message, what belongs to the end comes with the beginning.
+  // In a trailers-only response, the status arrives in the headers.
   let last: IncomingHttpHeaders = {};
   call.on('response', (headers) => (last = headers));
   call.on('trailers', (headers) => (last = headers));

@@ -1,7 +1,6 @@
 /**
- * Clients that put as fast as they are answered, each with one put under way; keys are random ones of a small
- * set. All of them share this process and one connection, whichever system serves: more connections made
- * etcd slower, not faster.
+ * Closed-loop load: each client has one put in flight, to a random key from a small set. For every system,
+ * all clients share this process and one connection, because etcd is slower with more connections.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { assert, randomBelow, type Random } from '@ringwatch/kernel';
@@ -19,18 +18,18 @@ export interface Load {
   readonly random: Random;
 }
 
-/** What a load came to. */
+/** The measurements of one load run. */
 export interface LoadFigures {
   readonly putsPerSecond: number;
   readonly p50Ms: number;
   readonly p99Ms: number;
   /** CPU milliseconds of all servers per 1,000 puts, user and system. */
   readonly serverCpuMs: number;
-  /** The same of this process. */
+  /** CPU milliseconds of this client process per 1,000 puts. */
   readonly clientCpuMs: number;
 }
 
-/** Offers `load` to a cluster. @throws when puts fail for good. */
+/** Runs `load` against a cluster. Throws if a put exhausts its retries. */
 export async function offerLoad(cluster: PutCluster, open: OpenPuts, load: Load): Promise<LoadFigures> {
   const connection = new LeaderConnection(open, cluster.addresses);
   const clients = new Clients(connection, load.random);
@@ -39,18 +38,18 @@ export async function offerLoad(cluster: PutCluster, open: OpenPuts, load: Load)
     return await Promise.race([measure(clients, cluster.pids, load), ended]);
   } finally {
     connection.close();
-    await ended.catch(() => undefined); // It ends the clients.
+    await ended.catch(() => undefined); // Closing the connection stops the clients.
   }
 }
 
 async function measure(clients: Clients, pids: readonly number[], load: Load): Promise<LoadFigures> {
   await delay(load.warmUpMs);
-  clients.take();
+  clients.drainLatencies();
   const [startMs, serversMs, ownMs] = [performance.now(), cpuMsOf(pids), ownCpuMs()];
   await delay(load.measuredMs);
-  const tookMs = clients.take();
+  const tookMs = clients.drainLatencies();
   const seconds = (performance.now() - startMs) / 1_000;
-  assert(tookMs.length > 0, 'a cluster that runs answers');
+  assert(tookMs.length > 0, 'no put completed during the measurement');
   return {
     putsPerSecond: tookMs.length / seconds,
     p50Ms: quantile(tookMs, 0.5),
@@ -73,13 +72,13 @@ class Clients {
     this.#value = Buffer.from(Array.from({ length: VALUE_BYTES }, () => randomBelow(random, 256)));
   }
 
-  /** Puts until the connection is closed; rejects then, or when one of them fails for good. */
+  /** Sends puts until the connection is closed or a put exhausts its retries, and then rejects. */
   run(count: number): Promise<never> {
     return Promise.race(Array.from({ length: count }, () => this.#client()));
   }
 
-  /** Times of the puts that were answered since this was called last, ascending, milliseconds. */
-  take(): Float64Array {
+  /** Returns the latencies of the puts completed since the previous call, in milliseconds, sorted. */
+  drainLatencies(): Float64Array {
     const tookMs = Float64Array.from(this.#tookMs).sort();
     this.#tookMs = [];
     return tookMs;

@@ -1,4 +1,4 @@
-/** The state machine behind the puts: the newest value of each key, as etcd keeps it too. */
+/** The benchmark's state machine, which keeps the latest value of each key. */
 import type { Entry } from '@ringwatch/raft';
 import { readSnapshot, snapshotOf, type SnapshotSource, type StateMachine } from '@ringwatch/raft-node';
 import { ByteReader } from '../../src/byte-reader.ts';
@@ -36,7 +36,7 @@ export class PutMachine implements StateMachine {
 
   #put(bytes: Buffer): void {
     const { key, value } = decodePut(bytes);
-    // A copy, for what the entry lies in is much larger.
+    // Copy the value, so that it does not retain the much larger buffer that holds the entry.
     this.#values.set(key.toString('latin1'), Buffer.from(value));
   }
 }

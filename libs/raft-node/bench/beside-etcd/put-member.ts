@@ -1,6 +1,6 @@
 /**
- * A process that serves puts: a member of a Raft group, with Raft in a worker thread and its options at their
- * defaults, or the transport alone, which answers at once. Started by put-processes.ts.
+ * A put server process, started by put-processes.ts. It is either a member of a Raft group, with Raft in a
+ * worker thread and default options, or the gRPC server alone, which responds immediately.
  *
  * usage: node put-member.ts raft NODE_ID FOLDER | alone
  */
@@ -15,19 +15,19 @@ import { PutServer } from './put-server.ts';
 
 const GROUP = 1;
 
-/** A member of the group that the parent's one message describes. */
+/** Runs a member of the group whose addresses the parent process sends. */
 async function serveRaft(nodeId: number, folder: string): Promise<void> {
   const onBroken = (): never => process.kill(process.pid, 'SIGKILL') as never;
   const thread = await RaftThread.start({ nodeId, clusterId: 'bench', folder, onBroken });
   const serving: { group?: ThreadGroup; readonly addresses: Map<number, string> } = { addresses: new Map() };
   const server = await PutServer.listen({
     put: async (key, value) => {
-      assert(serving.group !== undefined, 'there is no leader before there is a group');
+      assert(serving.group !== undefined, 'a put arrived before the group was opened');
       await serving.group.propose(encodePut({ key, value, id: 0 }));
     },
     leader: () => serving.group && serving.addresses.get(serving.group.lead),
   });
-  tell({ kind: 'listening', nodeId, peerAddress: thread.address, clientAddress: server.address });
+  notifyParent({ kind: 'listening', nodeId, peerAddress: thread.address, clientAddress: server.address });
   const [members] = (await once(process, 'message')) as [readonly MemberAddresses[]];
   for (const { nodeId, clientAddress } of members) serving.addresses.set(nodeId, clientAddress);
   const others = members.filter((member) => member.nodeId !== nodeId);
@@ -37,20 +37,20 @@ async function serveRaft(nodeId: number, folder: string): Promise<void> {
     machine: new PutMachine(),
     members: confStateOf(members.map((member) => member.nodeId)),
     onRole: ({ isLeader }) => {
-      if (isLeader) tell({ kind: 'leads', nodeId });
+      if (isLeader) notifyParent({ kind: 'leads', nodeId });
     },
   });
 }
 
-/** Answers at once: what gRPC itself allows. */
+/** Responds immediately, which measures the upper bound that gRPC imposes. */
 async function serveAlone(): Promise<void> {
   const server: PutServer = await PutServer.listen({ put: async () => {}, leader: () => server.address });
-  tell({ kind: 'listening', nodeId: 1, peerAddress: '', clientAddress: server.address });
+  notifyParent({ kind: 'listening', nodeId: 1, peerAddress: '', clientAddress: server.address });
   await once(process, 'message');
-  tell({ kind: 'leads', nodeId: 1 });
+  notifyParent({ kind: 'leads', nodeId: 1 });
 }
 
-function tell(event: MemberEvent): void {
+function notifyParent(event: MemberEvent): void {
   process.send?.(event);
 }
 

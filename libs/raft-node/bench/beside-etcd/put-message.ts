@@ -1,7 +1,7 @@
 /**
- * A put and its answer in protobuf, written by hand: etcd's PutRequest as far as a benchmark needs it, with
- * an id besides by which answers on a stream are told apart. As protobuf has it, a field that is empty or
- * zero is left out, so an answer is the id alone.
+ * Protobuf codec for a put and its response: the subset of etcd's PutRequest that the benchmark needs, plus
+ * an id that matches responses to requests on a stream. Protobuf omits empty and zero fields, so a response
+ * contains only the id.
  *
  *     bytes  key   = 1   tag 0x0a
  *     bytes  value = 2   tag 0x12
@@ -21,7 +21,7 @@ export interface PutMessage {
   readonly id: number;
 }
 
-/** Kept from message to message; what leaves is a copy. */
+/** Reused for every message, so callers get a copy of its bytes. */
 const writer = new ByteWriter();
 
 export function encodePut({ key, value, id }: PutMessage): Buffer {
@@ -35,12 +35,12 @@ export function encodePut({ key, value, id }: PutMessage): Buffer {
   return Buffer.from(writer.bytes);
 }
 
-/** The answer to the put with this id. */
-export function encodeAnswer(id: number): Buffer {
+/** Encodes the response to the put with this id. */
+export function encodeResponse(id: number): Buffer {
   return encodePut({ key: NO_BYTES, value: NO_BYTES, id });
 }
 
-/** Key and value share memory with `bytes`. @throws {Fault} `data_loss` when it is no such message. */
+/** Decodes a put. Key and value share memory with `bytes`. @throws {Fault} `data_loss` if it is malformed. */
 export function decodePut(bytes: Buffer): PutMessage {
   const reader = new ByteReader(bytes);
   let key: Buffer = NO_BYTES;
@@ -51,7 +51,7 @@ export function decodePut(bytes: Buffer): PutMessage {
     if (tag === TAG.key) key = reader.data(reader.varint());
     else if (tag === TAG.value) value = reader.data(reader.varint());
     else if (tag === TAG.id) id = reader.varint();
-    else throw malformed(`a put has no field of tag ${tag}`);
+    else throw malformed(`unknown field tag ${tag} in a put`);
   }
   return { key, value, id };
 }

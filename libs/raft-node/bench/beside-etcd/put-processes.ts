@@ -1,4 +1,4 @@
-/** Our own servers of puts: processes on this machine, data in fresh folders, stopped by process id. */
+/** Starts raft-node put servers as local processes with temporary data folders. */
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -10,26 +10,26 @@ import type { PutCluster } from './put-cluster.ts';
 const PROGRAM = fileURLToPath(new URL('./put-member.ts', import.meta.url));
 const START_TIMEOUT_MS = 20_000;
 
-/** Where a member is reached, by its peers and by clients: `host:port`. */
+/** A member's peer and client addresses, as `host:port`. */
 export interface MemberAddresses {
   readonly nodeId: number;
   readonly peerAddress: string;
   readonly clientAddress: string;
 }
 
-/** What a member's process tells. */
+/** An event that a member process reports to its parent. */
 export type MemberEvent =
   | ({ readonly kind: 'listening' } & MemberAddresses)
   | { readonly kind: 'leads'; readonly nodeId: number };
 
-/** Three members of one Raft group. */
+/** Starts three members of one Raft group. */
 export async function startRaft(): Promise<PutCluster> {
   const folder = await mkdtemp(join(tmpdir(), 'ringwatch-raft-'));
   const argsOf = (nodeId: number): string[] => ['raft', String(nodeId), join(folder, String(nodeId))];
   return start([1, 2, 3].map(argsOf), () => rm(folder, { recursive: true }));
 }
 
-/** One process that answers at once. */
+/** Starts one server process without Raft, which responds immediately. */
 export async function startTransportAlone(): Promise<PutCluster> {
   return start([['alone']], async () => {});
 }
@@ -56,13 +56,13 @@ async function start(
   }
 }
 
-/** The first event of a kind that a process tells. @throws when one ends, or none tells in time. */
+/** Waits for the first event of a kind from any of the processes. Rejects on an exit or a timeout. */
 function firstEvent<Kind extends MemberEvent['kind']>(
   children: readonly ChildProcess[],
   kind: Kind,
 ): Promise<Extract<MemberEvent, { kind: Kind }>> {
   return new Promise((resolve, reject) => {
-    const late = (): void => reject(new Error(`no member said '${kind}' within ${START_TIMEOUT_MS} ms`));
+    const late = (): void => reject(new Error(`no member reported '${kind}' within ${START_TIMEOUT_MS} ms`));
     const timer = setTimeout(late, START_TIMEOUT_MS);
     for (const child of children) {
       child.on('message', (event: MemberEvent) => {
@@ -70,7 +70,7 @@ function firstEvent<Kind extends MemberEvent['kind']>(
         clearTimeout(timer);
         resolve(event as Extract<MemberEvent, { kind: Kind }>);
       });
-      child.once('exit', () => reject(new Error('a member ended before it served')));
+      child.once('exit', () => reject(new Error('a member exited during startup')));
     }
   });
 }

@@ -3,12 +3,12 @@ import { FrameReader, framed } from './grpc-frame.ts';
 import { LeaderConnection } from './leader-connection.ts';
 import { openStream, openUnary, type PutConnection } from './put-connection.ts';
 import { PutMachine } from './put-machine.ts';
-import { decodePut, encodeAnswer, encodePut } from './put-message.ts';
+import { decodePut, encodeResponse, encodePut } from './put-message.ts';
 import { PutServer, type PutServerOptions } from './put-server.ts';
 
-const WAYS = [
-  { way: 'unary calls', open: openUnary },
-  { way: 'a stream', open: openStream },
+const MODES = [
+  { mode: 'unary calls', open: openUnary },
+  { mode: 'a stream', open: openStream },
 ];
 
 const opened: { close(): void }[] = [];
@@ -16,7 +16,7 @@ afterEach(() => {
   for (const one of opened.splice(0)) one.close();
 });
 
-/** A server that leads unless it is told otherwise. */
+/** Starts a server that is the leader unless `options` override that. */
 async function serve(options: Partial<PutServerOptions>): Promise<PutServer> {
   const server: PutServer = await PutServer.listen({
     put: async () => {},
@@ -35,7 +35,7 @@ function closing<T extends PutConnection>(connection: T): T {
 const bytes = (text: string): Buffer => Buffer.from(text);
 
 describe('puts over gRPC', () => {
-  test.each(WAYS)('by $way key and value come to the server', async ({ open }) => {
+  test.each(MODES)('over $mode, the key and value reach the server', async ({ open }) => {
     const puts: string[] = [];
     const server = await serve({
       put: async (key, value) => void puts.push(Buffer.concat([key, value]).toString()),
@@ -46,20 +46,25 @@ describe('puts over gRPC', () => {
     expect(puts).toEqual(['a1', 'b']);
   });
 
-  test.each(WAYS)('by $way a put is answered when it counts, whatever was put before', async ({ open }) => {
-    let count = (): void => undefined;
-    const counts = new Promise<void>((resolve) => (count = resolve));
-    const server = await serve({ put: (key) => (key.toString() === 'slow' ? counts : Promise.resolve()) });
-    const connection = closing(open(server.address));
-    const answered: string[] = [];
-    const slow = connection.put(bytes('slow'), bytes('')).then(() => answered.push('slow'));
-    await connection.put(bytes('fast'), bytes('')).then(() => answered.push('fast'));
-    count();
-    await slow;
-    expect(answered).toEqual(['fast', 'slow']);
-  });
+  test.each(MODES)(
+    'over $mode, a put is acknowledged when it commits, regardless of earlier puts',
+    async ({ open }) => {
+      let commit = (): void => undefined;
+      const committed = new Promise<void>((resolve) => (commit = resolve));
+      const server = await serve({
+        put: (key) => (key.toString() === 'slow' ? committed : Promise.resolve()),
+      });
+      const connection = closing(open(server.address));
+      const acknowledged: string[] = [];
+      const slow = connection.put(bytes('slow'), bytes('')).then(() => acknowledged.push('slow'));
+      await connection.put(bytes('fast'), bytes('')).then(() => acknowledged.push('fast'));
+      commit();
+      await slow;
+      expect(acknowledged).toEqual(['fast', 'slow']);
+    },
+  );
 
-  test.each(WAYS)('by $way a put goes where a follower says that the leader is', async ({ open }) => {
+  test.each(MODES)("over $mode, a put follows a follower's redirect to the leader", async ({ open }) => {
     const puts: string[] = [];
     const leader = await serve({ put: async (key) => void puts.push(key.toString()) });
     const refused = async (): Promise<void> => Promise.reject(new Error('only the leader may be asked'));
@@ -69,25 +74,25 @@ describe('puts over gRPC', () => {
     expect(puts).toEqual(['a', 'b']);
   });
 
-  test.each(WAYS)('by $way a put fails with what the server says', async ({ open }) => {
+  test.each(MODES)("over $mode, a put fails with the server's error message", async ({ open }) => {
     const server = await serve({ put: async () => Promise.reject(new Error('the disk is full')) });
     const put = closing(open(server.address)).put(bytes('a'), bytes(''));
     await expect(put).rejects.toThrow('the disk is full');
   });
 });
 
-describe('the messages of a put', () => {
-  test('are those of etcd', () => {
+describe('put messages', () => {
+  test('match the encoding of etcd', () => {
     expect(encodePut({ key: bytes('k'), value: bytes('v'), id: 0 }).toString('hex')).toBe('0a016b120176');
   });
 
-  test('come back as they were written', () => {
+  test('survive an encode and decode round trip', () => {
     const put = { key: bytes('key'), value: Buffer.alloc(300, 7), id: 1_000_000 };
     expect(decodePut(encodePut(put))).toEqual(put);
-    expect(decodePut(encodeAnswer(7)).id).toBe(7);
+    expect(decodePut(encodeResponse(7)).id).toBe(7);
   });
 
-  test('are found in a stream however it is cut', () => {
+  test('are reassembled from any split of the stream', () => {
     const stream = Buffer.concat(['one', '', 'three'].map((text) => framed(bytes(text))));
     for (let cut = 1; cut <= stream.length; cut++) {
       const found: string[] = [];
@@ -98,7 +103,7 @@ describe('the messages of a put', () => {
   });
 });
 
-test('the state machine takes over what another one has kept', () => {
+test('the state machine restores the snapshot of another instance', () => {
   const [from, to] = [new PutMachine(), new PutMachine()];
   const entryOf = (key: string, value: string, index: number) => {
     const data = encodePut({ key: bytes(key), value: bytes(value), id: 0 });

@@ -1,11 +1,11 @@
 /**
- * Puts over gRPC, one per call or many on a stream, for a store that makes them durable.
+ * A gRPC put service, unary and streaming, in front of a durable store.
  *
- * 1. A put is answered when the promise of `put` is resolved, on a stream in whatever order that happens; the
- *    answer has the request's id.
- * 2. Only the leader takes puts. Others end the call or stream with UNAVAILABLE and, when they know it, the
- *    leader's address in the trailing metadata `leader`.
- * 3. So does a put that fails: the client asks again, here or where it is sent.
+ * 1. A put is acknowledged when the promise of `put` resolves. Responses on a stream may be out of order, and
+ *    carry the request's id.
+ * 2. Only the leader accepts puts. Other members end the call or stream with UNAVAILABLE and, if they know
+ *    it, the leader's address in the trailing metadata `leader`.
+ * 3. A failed put ends the call in the same way, and the client retries.
  */
 import {
   Metadata,
@@ -18,15 +18,15 @@ import {
   type ServerUnaryCall,
   type StatusObject,
 } from '@grpc/grpc-js';
-import { decodePut, encodeAnswer } from './put-message.ts';
+import { decodePut, encodeResponse } from './put-message.ts';
 
 /** The trailing metadata that names the leader. */
 export const LEADER_KEY = 'leader';
-/** Puts of one stream that are not answered yet, beyond which it is not read. */
-const UNANSWERED_MAX = 4_096;
+/** Backpressure limit: a stream is paused while it has this many puts in flight. */
+const IN_FLIGHT_MAX = 4_096;
 
 export interface PutServerOptions {
-  /** Resolves when the put counts. */
+  /** Resolves when the put is committed. */
   readonly put: (key: Buffer, value: Buffer) => Promise<void>;
   /** Address of the leader's {@link PutServer}, which may be this one; undefined without a leader. */
   readonly leader: () => string | undefined;
@@ -34,21 +34,21 @@ export interface PutServerOptions {
 
 const OPTIONS = { 'grpc.enable_channelz': 0, 'grpc-node.flow_control_window': 1024 * 1024 };
 
-const same = (bytes: Buffer): Buffer => bytes;
+const identity = (bytes: Buffer): Buffer => bytes;
 
 function method(path: string, stream: boolean): MethodDefinition<Buffer, Buffer> {
   return {
     path,
     requestStream: stream,
     responseStream: stream,
-    requestSerialize: same,
-    requestDeserialize: same,
-    responseSerialize: same,
-    responseDeserialize: same,
+    requestSerialize: identity,
+    requestDeserialize: identity,
+    responseSerialize: identity,
+    responseDeserialize: identity,
   };
 }
 
-/** The service; paths are what clients of it need. */
+/** The service definition. Clients only need its paths. */
 export const PUT_SERVICE = {
   put: method('/ringwatch.bench.KV/Put', false),
   putStream: method('/ringwatch.bench.KV/PutStream', true),
@@ -67,8 +67,8 @@ export class PutServer {
   static async listen(options: PutServerOptions): Promise<PutServer> {
     const server = new PutServer(options);
     server.#server.addService(PUT_SERVICE, {
-      put: (call: ServerUnaryCall<Buffer, Buffer>, answer: sendUnaryData<Buffer>) =>
-        void server.#put(call, answer),
+      put: (call: ServerUnaryCall<Buffer, Buffer>, respond: sendUnaryData<Buffer>) =>
+        void server.#put(call, respond),
       putStream: (call: ServerDuplexStream<Buffer, Buffer>) => server.#stream(call),
     });
     const port = await new Promise<number>((resolve, reject) => {
@@ -80,7 +80,7 @@ export class PutServer {
     return server;
   }
 
-  /** Where it is reached: `host:port`. */
+  /** The listening address as `host:port`. */
   get address(): string {
     return this.#address;
   }
@@ -89,39 +89,39 @@ export class PutServer {
     this.#server.forceShutdown();
   }
 
-  async #put(call: ServerUnaryCall<Buffer, Buffer>, answer: sendUnaryData<Buffer>): Promise<void> {
+  async #put(call: ServerUnaryCall<Buffer, Buffer>, respond: sendUnaryData<Buffer>): Promise<void> {
     if (!this.#isLeader) {
-      answer(this.#refusal('does not lead'));
+      respond(this.#refusal('not the leader'));
       return;
     }
     const { key, value, id } = decodePut(call.request);
     try {
       await this.#options.put(key, value);
-      answer(null, encodeAnswer(id));
+      respond(null, encodeResponse(id));
     } catch (error) {
-      answer(this.#refusal(String(error)));
+      respond(this.#refusal(String(error)));
     }
   }
 
   #stream(call: ServerDuplexStream<Buffer, Buffer>): void {
-    let unanswered = 0;
+    let inFlight = 0;
     const refuse = (reason: string): void => {
       if (!call.writableEnded) call.emit('error', this.#refusal(reason));
     };
-    const answer = (id: number): void => {
+    const respond = (id: number): void => {
       if (call.writableEnded) return;
-      call.write(encodeAnswer(id));
-      if (unanswered-- === UNANSWERED_MAX) call.resume();
+      call.write(encodeResponse(id));
+      if (inFlight-- === IN_FLIGHT_MAX) call.resume();
     };
     call.on('data', (bytes: Buffer) => {
       if (!this.#isLeader) {
-        refuse('does not lead');
+        refuse('not the leader');
         return;
       }
-      if (++unanswered === UNANSWERED_MAX) call.pause();
+      if (++inFlight === IN_FLIGHT_MAX) call.pause();
       const { key, value, id } = decodePut(bytes);
       this.#options.put(key, value).then(
-        () => answer(id),
+        () => respond(id),
         (error: unknown) => refuse(String(error)),
       );
     });

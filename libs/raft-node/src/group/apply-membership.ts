@@ -11,8 +11,8 @@ import {
 import type { GroupSettings } from './group-options.ts';
 
 /**
- * Applies an entry that changes the members, and nothing else. Every replica refuses the same changes, for
- * all come to the same configuration by the same log.
+ * Applies `entry` if it is a membership change. Every replica rejects the same invalid changes, because all
+ * replicas derive the same configuration from the same log.
  */
 export function applyMembership(
   node: RawNode,
@@ -26,18 +26,18 @@ export function applyMembership(
   } catch (error) {
     const fault = toFault(error);
     if (fault.code !== 'failed_precondition') throw error;
-    logger.warn({ group: id, fault: fault.message }, 'a membership change was refused');
+    logger.warn({ group: id, fault: fault.message }, 'skipped an invalid membership change');
   }
 }
 
 /**
- * Goes on without voters that are `lost` for good, where too few are left to decide. Raft promises nothing
- * then: what only they had is gone, and they must never be heard of again. It holds in memory only, until the
- * next leader has written it to the log.
+ * Forces permanently `lost` voters out of a group that has no quorum left. This voids Raft's guarantees:
+ * entries that only the lost voters had are gone, and those voters must never return. The change exists only
+ * in memory until the next leader writes it to the log.
  *
- * All that are left vote, for any of them may have what the others lack.
+ * All surviving members become voters, because any of them may have entries that the others lack.
  */
-export function leaveOut(
+export function forceRemoveVoters(
   node: RawNode,
   lost: readonly NodeId[],
   { onMembers }: Pick<GroupSettings, 'onMembers'>,
@@ -46,17 +46,17 @@ export function leaveOut(
     onMembers(node.applyConfChange({ ...change, context: NO_DATA }));
 }
 
-/** The changes that leave `lost` out of a group, in this order; `self` is left, a member or not. */
+/** Returns the ordered changes that remove the `lost` voters and promote all survivors, including `self`. */
 export function changesWithout(
   { voters, learners }: ConfState,
   self: NodeId,
   lost: readonly NodeId[],
 ): readonly Omit<ConfChange, 'context'>[] {
-  const rising = [...learners, self].filter((id) => !lost.includes(id) && !voters.includes(id));
+  const promoted = [...learners, self].filter((id) => !lost.includes(id) && !voters.includes(id));
   const change = (type: 'ConfChangeAddNode' | 'ConfChangeRemoveNode', nodeId: NodeId) =>
     ({ kind: 'v1', type, nodeId }) as const;
   return [
-    ...Array.from(new Set(rising), (id) => change('ConfChangeAddNode', id)),
+    ...Array.from(new Set(promoted), (id) => change('ConfChangeAddNode', id)),
     ...voters.filter((id) => lost.includes(id)).map((id) => change('ConfChangeRemoveNode', id)),
   ];
 }

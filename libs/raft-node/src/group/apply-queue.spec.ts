@@ -7,13 +7,13 @@ function entry(index: number, data = 'x'): Entry {
   return { term: 1, index, type: 'EntryNormal', data: Buffer.from(data) };
 }
 
-test('work is done one piece at a time and in order, however late the answers come', () => {
+test('jobs run one at a time and in order, however late they complete', () => {
   const done: string[] = [];
-  const answers: (() => void)[] = [];
+  const completions: (() => void)[] = [];
   const queue = new ApplyQueue({
     apply: (entries, finish) => {
       done.push(`apply ${entries.map(({ index }) => index).join(' ')}`);
-      answers.push(finish);
+      completions.push(finish);
     },
     snapshot: (finish) => {
       done.push('snapshot');
@@ -33,14 +33,14 @@ test('work is done one piece at a time and in order, however late the answers co
     () => done.push('restored'),
   );
   expect(done).toEqual(['apply 1']);
-  answers.shift()?.();
+  completions.shift()?.();
   expect(done).toEqual(['apply 1', '1 is applied', 'snapshot', 'snapshot taken', 'apply 2 3']);
-  answers.shift()?.();
+  completions.shift()?.();
   expect(done.slice(5)).toEqual(['3 is applied', 'restore 9', 'restored']);
   expect(queue.idle).toBe(true);
 });
 
-test('membership changes and empty entries are not shown to the state machine, but count as applied', () => {
+test('membership changes and empty entries are hidden from the state machine, but count as applied', () => {
   const seen: number[] = [];
   const queue = new ApplyQueue({
     apply: (entries, finish) => {
@@ -57,7 +57,7 @@ test('membership changes and empty entries are not shown to the state machine, b
   expect(applied).toBe(true);
 });
 
-test('thousands of pieces that are answered at once do not exhaust the stack', () => {
+test('thousands of jobs that complete synchronously do not overflow the stack', () => {
   const queue = new ApplyQueue({
     apply: (_entries, finish) => finish(),
     snapshot: () => undefined,

@@ -1,7 +1,6 @@
 /**
- * The work of one group's state machine, one piece at a time and in order: entries to apply, a snapshot to
- * take over, a snapshot to take. How much waits here is bounded by the core, which hands out no more entries
- * than it is allowed to have on their way.
+ * Serializes the work of one group's state machine: applying entries, restoring a snapshot and taking a
+ * snapshot. The core bounds the queue, because it limits the bytes of entries that are not yet applied.
  */
 import type { Entry } from '@ringwatch/raft';
 import type { SnapshotSource } from '../peers/peer-transport.ts';
@@ -28,7 +27,7 @@ export class ApplyQueue {
     return !this.#busy && this.#jobs.length === 0;
   }
 
-  /** Applies `entries`, of which the state machine sees those with data of its own. */
+  /** Queues `entries`. The state machine sees only the normal, non-empty entries. */
   apply(entries: readonly Entry[], done: () => void): void {
     this.#add({ kind: 'apply', entries, done });
   }
@@ -37,12 +36,12 @@ export class ApplyQueue {
     this.#add({ kind: 'restore', index, source, done });
   }
 
-  /** Takes a snapshot after everything that was handed in before. */
+  /** Queues a snapshot of the state after all previously queued jobs. */
   snapshot(done: (source: SnapshotSource) => void): void {
     this.#add({ kind: 'snapshot', done });
   }
 
-  /** Drops what has not begun. */
+  /** Drops the jobs that have not started. */
   clear(): void {
     this.#jobs = [];
   }
@@ -52,7 +51,7 @@ export class ApplyQueue {
     this.#pump();
   }
 
-  /** A loop, for a state machine may answer before its call returns and a long queue must not nest. */
+  /** Runs jobs in a loop, because they may complete synchronously and recursion could overflow the stack. */
   #pump(): void {
     if (this.#pumping) return;
     this.#pumping = true;

@@ -4,37 +4,41 @@ import { firstNeeded } from './followers.ts';
 
 const limits = { messagesMax: 8, bytesMax: 1_000 };
 
-function progress(set: (one: Progress) => void): Progress {
-  const one = new Progress(50, false, limits);
-  one.recentActive = true;
-  set(one);
-  return one;
+function progress(set: (follower: Progress) => void): Progress {
+  const follower = new Progress(50, false, limits);
+  follower.recentActive = true;
+  set(follower);
+  return follower;
 }
 
-const replicating = progress((one) => {
-  one.acknowledged(40);
-  one.becomeReplicate();
+const replicating = progress((follower) => {
+  follower.acknowledged(40);
+  follower.becomeReplicate();
 });
-const installing = progress((one) => {
-  one.recentActive = false;
-  one.becomeSnapshot(30);
+const installing = progress((follower) => {
+  follower.recentActive = false;
+  follower.becomeSnapshot(30);
 });
-const installed = progress((one) => {
-  one.becomeSnapshot(35);
-  one.becomeProbe();
+const installed = progress((follower) => {
+  follower.becomeSnapshot(35);
+  follower.becomeProbe();
 });
-const gone = progress((one) => {
-  one.acknowledged(1);
-  one.becomeReplicate();
-  one.recentActive = false;
+const gone = progress((follower) => {
+  follower.acknowledged(1);
+  follower.becomeReplicate();
+  follower.recentActive = false;
 });
 
 test.each([
-  { title: 'nothing when there are none', of: [], first: Infinity },
-  { title: 'what follows the last entry that a follower acknowledged', of: [replicating], first: 41 },
-  { title: 'what follows a snapshot on its way, heard of or not', of: [replicating, installing], first: 31 },
-  { title: 'what follows a snapshot that has just arrived', of: [replicating, installed], first: 36 },
-  { title: 'nothing for a follower that is not heard of', of: [gone], first: Infinity },
+  { title: 'no entry if there are no followers', of: [], first: Infinity },
+  { title: 'the entries after the last acknowledged entry', of: [replicating], first: 41 },
+  {
+    title: 'the entries after an in-flight snapshot, even if inactive',
+    of: [replicating, installing],
+    first: 31,
+  },
+  { title: 'the entries after a just installed snapshot', of: [replicating, installed], first: 36 },
+  { title: 'no entry if they are inactive', of: [gone], first: Infinity },
 ])('followers need $title', ({ of, first }) => {
-  expect(firstNeeded(new Map<NodeId, Progress>(of.map((one, i) => [i + 1, one])))).toBe(first);
+  expect(firstNeeded(new Map<NodeId, Progress>(of.map((follower, i) => [i + 1, follower])))).toBe(first);
 });

@@ -1,9 +1,9 @@
-/** What a leader knows of its followers, as the driver needs it. */
+/** Derives from the followers' progress which entries the leader must retain. */
 import type { NodeId, Progress } from '@ringwatch/raft';
 
 /**
- * First entry that is still to be sent to a follower that is heard of, or to one that a snapshot is on its
- * way to; Infinity when there is none.
+ * Returns the lowest index still needed by an active follower or by a follower that is receiving a snapshot,
+ * or Infinity if there is no such follower.
  */
 export function firstNeeded(progress: ReadonlyMap<NodeId, Readonly<Progress>>): number {
   let first = Infinity;
@@ -13,7 +13,7 @@ export function firstNeeded(progress: ReadonlyMap<NodeId, Readonly<Progress>>): 
         first = Math.min(first, pendingSnapshot + 1);
         break;
       case 'StateProbe':
-        // After a snapshot it is asked for what follows that, however little it is known to have.
+        // Use `next`: after a snapshot the probe starts there, even though `match` may be much lower.
         if (recentActive) first = Math.min(first, next);
         break;
       case 'StateReplicate':

@@ -25,7 +25,7 @@ beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'ringwatch-full-'));
 });
 
-/** A node that is a group of its own; what is deferred waits for `run`. */
+/** Starts a single-node cluster. Deferred callbacks run only when the test calls `run`. */
 function node(sizes: typeof SMALL, snapshotDisk: LogDisk = nodeLogDisk, disk: LogDisk = nodeLogDisk) {
   const waiting: (() => void)[] = [];
   const later = (callback: () => void): void => void waiting.push(callback);
@@ -63,7 +63,7 @@ function node(sizes: typeof SMALL, snapshotDisk: LogDisk = nodeLogDisk, disk: Lo
   };
   const propose = async (group: RaftGroup, bytes: number): Promise<string> => {
     const outcome = group.propose(Buffer.alloc(bytes)).then(
-      () => 'taken',
+      () => 'accepted',
       ({ reason }: Fault) => reason,
     );
     await run();
@@ -72,13 +72,13 @@ function node(sizes: typeof SMALL, snapshotDisk: LogDisk = nodeLogDisk, disk: Lo
   return { raft, clock, logger, run, lead, propose };
 }
 
-test('a group that leads again while the log is full refuses, and lives', async () => {
+test('a group that is re-elected while the log is full rejects proposals and keeps running', async () => {
   const before = node(SMALL);
   const filling = await before.lead();
-  let outcome = 'taken';
-  for (let i = 0; i < 100 && outcome === 'taken'; i++) outcome = await before.propose(filling, 500);
+  let outcome = 'accepted';
+  for (let i = 0; i < 100 && outcome === 'accepted'; i++) outcome = await before.propose(filling, 500);
   expect(outcome).toBe('log_full');
-  // Of what another leader sends it takes three quarters of its limit more, and then nothing.
+  // As a follower it accepts entries up to 75 % beyond the limit, and no more.
   const { lastIndex: full, term } = filling;
   for (let i = 0; i < 30; i++) {
     const index = filling.lastIndex;
@@ -101,7 +101,7 @@ test('a group that leads again while the log is full refuses, and lives', async 
   await raft.close();
 });
 
-test('what waits for its turn while other groups fill the log is refused', async () => {
+test('a queued proposal is rejected if other groups fill the log before its turn', async () => {
   const MIB = 1024 * KIB;
   const { raft, run, lead } = node({ segmentBytes: 64 * MIB, limitBytes: 1024 * MIB });
   const machine = {
@@ -112,28 +112,28 @@ test('what waits for its turn while other groups fill the log is refused', async
   const groups = [await lead(), ...[2, 3].map((id) => raft.open({ id, members, machine }))];
   for (const group of groups.slice(1)) group.campaign();
   await run();
-  // The first two bring more than may wait for the disk at once.
+  // The first two groups together exceed the limit on staged bytes.
   const outcomes: string[] = [];
   for (const [at, group] of groups.entries())
     for (let mib = 0; mib < (at < 2 ? 35 : 1); mib++)
       group.propose(Buffer.alloc(MIB)).then(
-        () => (outcomes[at] = 'taken'),
+        () => (outcomes[at] = 'accepted'),
         ({ reason }: Fault) => (outcomes[at] = reason ?? 'refused'),
       );
   while (outcomes.filter(Boolean).length < 3) await run();
-  expect(outcomes).toEqual(['taken', 'taken', 'log_full']);
+  expect(outcomes).toEqual(['accepted', 'accepted', 'log_full']);
   await raft.close();
 });
 
-test('an entry that could not be sent, or would fill a small log, is refused at once', async () => {
+test('an entry that is too large to send or for a small log is rejected immediately', async () => {
   const { raft, lead, propose } = node(SMALL);
   const group = await lead();
-  expect(await propose(group, KIB)).toBe('taken');
+  expect(await propose(group, KIB)).toBe('accepted');
   expect(await propose(group, KIB + 1)).toBe('entry_too_large');
   await raft.close();
 });
 
-test('by default a full log forgets what only followers would want, and goes on', async () => {
+test('by default a full log discards the entries retained for followers and continues', async () => {
   const { raft, clock, run, lead, propose } = node({ segmentBytes: 64 * KIB, limitBytes: 512 * KIB });
   const group = await lead();
   let taken = 0;
@@ -144,13 +144,13 @@ test('by default a full log forgets what only followers would want, and goes on'
       await run(5);
       outcome = await propose(group, 32 * KIB);
     }
-    if (outcome === 'taken') taken++;
+    if (outcome === 'accepted') taken++;
   }
   expect(taken).toBe(60);
   await raft.close();
 });
 
-test('a disk that is full is said once, and once that it has room again', async () => {
+test('a full disk is logged once, and so is its recovery', async () => {
   let isFull = false;
   const open: LogDisk['open'] = (path, create) => {
     const file = nodeLogDisk.open(path, create);
@@ -172,27 +172,27 @@ test('a disk that is full is said once, and once that it has room again', async 
     await run(5);
   }
   expect(outcomes).toContain('log_full');
-  const said = (): string[] =>
+  const diskLogLines = (): string[] =>
     logger.lines.map(({ message }) => message).filter((line) => line.includes('disk'));
-  expect(said()).toEqual(['the disk is full: groups that are led here are handed over']);
+  expect(diskLogLines()).toEqual(['the disk is full: transferring leadership of all groups']);
   isFull = false;
   for (let i = 0; i < 120; i++) {
     await clock.advance(100);
     await run(5);
   }
-  expect(said()[1]).toBe('the disk has room again');
-  expect(await propose(group, 8 * KIB)).toBe('taken');
-  expect(said()).toHaveLength(2);
+  expect(diskLogLines()[1]).toBe('the disk has free space again');
+  expect(await propose(group, 8 * KIB)).toBe('accepted');
+  expect(diskLogLines()).toHaveLength(2);
   await raft.close();
 });
 
-test('a proposal that meets a full disk is acknowledged when it is durable, not before', async () => {
+test('a proposal that hits a full disk is acknowledged only once it is durable', async () => {
   let isFull = false;
   const open: LogDisk['open'] = (path, create) => {
     const file = nodeLogDisk.open(path, create);
     const write = file.write.bind(file);
     file.write = (source, position) => {
-      // As where the file system copies on write: also what has its place needs room.
+      // Simulates a copy-on-write file system, where even an overwrite needs free space.
       if (isFull) throw new Fault('resource_exhausted', 'no space left', { reason: 'disk_full' });
       write(source, position);
     };
@@ -203,7 +203,7 @@ test('a proposal that meets a full disk is acknowledged when it is durable, not 
   isFull = true;
   let outcome = 'waits';
   group.propose(Buffer.alloc(KIB)).then(
-    () => (outcome = 'taken'),
+    () => (outcome = 'accepted'),
     () => (outcome = 'refused'),
   );
   await run();
@@ -211,11 +211,11 @@ test('a proposal that meets a full disk is acknowledged when it is durable, not 
   isFull = false;
   await clock.advance(100);
   await run();
-  expect(outcome).toBe('taken');
+  expect(outcome).toBe('accepted');
   await raft.close();
 });
 
-test('a snapshot for which there is no room is given up, and a later one taken', async () => {
+test('a snapshot is abandoned if the disk is full, and a later snapshot succeeds', async () => {
   let isFull = true;
   const open: LogDisk['open'] = (path, create) => {
     if (isFull && create) throw new Fault('resource_exhausted', 'no space left', { reason: 'disk_full' });
@@ -223,13 +223,13 @@ test('a snapshot for which there is no room is given up, and a later one taken',
   };
   const { raft, run, lead, propose } = node(ROOMY, { ...nodeLogDisk, open });
   const group = await lead();
-  expect(await propose(group, 1)).toBe('taken');
+  expect(await propose(group, 1)).toBe('accepted');
   group.takeSnapshot();
   await run();
   expect([group.failed, group.stats().snapshotsTaken, await propose(group, 1)]).toEqual([
     undefined,
     0,
-    'taken',
+    'accepted',
   ]);
   isFull = false;
   group.takeSnapshot();
@@ -238,7 +238,7 @@ test('a snapshot for which there is no room is given up, and a later one taken',
   await raft.close();
 });
 
-test('a snapshot whose last bytes find no room is not there', () => {
+test('a snapshot leaves no file if its last write hits a full disk', () => {
   let isFull = false;
   const open: LogDisk['open'] = (path, create) => {
     const file = nodeLogDisk.open(path, create);
@@ -260,7 +260,7 @@ test('a snapshot whose last bytes find no room is not there', () => {
   expect(readdirSync(join(folder, 'snapshots'))).toEqual([]);
 });
 
-test('a group that stops while it takes a snapshot leaves nothing behind', async () => {
+test('a group that stops while it takes a snapshot leaves no file behind', async () => {
   const { raft, run, lead } = node(ROOMY);
   let closed = 0;
   const endless = { next: () => Buffer.alloc(KIB), close: () => void closed++ };
@@ -274,12 +274,12 @@ test('a group that stops while it takes a snapshot leaves nothing behind', async
 });
 
 test.each([
-  [{ id: 0 }, 'cannot be a group'],
-  [{ id: 1.5 }, 'cannot be a group'],
-  [{ id: 1, members: { voters: [1] } }, 'is not a configuration'],
-])('a group of %j is refused', async (options, why) => {
+  [{ id: 0 }, 'invalid group id'],
+  [{ id: 1.5 }, 'invalid group id'],
+  [{ id: 1, members: { voters: [1] } }, 'invalid members option'],
+])('the group options %j are rejected', async (options, message) => {
   const { raft } = node(ROOMY);
   const machine = { apply: () => undefined, snapshot: () => undefined, restore: () => undefined };
-  expect(() => raft.open({ machine, ...options } as never)).toThrow(why);
+  expect(() => raft.open({ machine, ...options } as never)).toThrow(message);
   await raft.close();
 });

@@ -2,36 +2,36 @@ import type { NodeId, SoftState } from '@ringwatch/raft';
 import type { PeerTransport } from '../peers/peer-transport.ts';
 import type { Timing } from '../timing.ts';
 
-/** What has turns, and may want another one. */
+/** A unit of work that MultiRaft schedules. A turn is one iteration of its processing loop. */
 export interface TurnTaker {
   turn(): void;
   /** True when another turn is needed without any input. */
   readonly hasWork: boolean;
 }
 
-/** What a group needs of the process that it shares. */
+/** The services that a group needs from the MultiRaft that hosts it. */
 export interface GroupContext {
   readonly nodeId: NodeId;
   readonly transport: PeerTransport;
   readonly timing: Timing;
-  /** Lets the group have a turn soon. */
+  /** Schedules a turn for the group. */
   wake(group: TurnTaker): void;
-  /** Calls `run` in about a millisecond; what it sends leaves then. */
+  /** Calls `run` after about a millisecond, and then flushes the messages that it sent. */
   soon(run: () => void): void;
-  /** Calls `run` when all that is staged by now is durable. */
+  /** Calls `run` once everything staged so far is durable. */
   afterDurable(run: () => void): void;
-  /** True while heartbeats should not be sent, for the disk does not keep up. */
+  /** True while the disk is stalled, in which case leaders must not send heartbeats. */
   readonly diskStalled: boolean;
 }
 
-/** Counts since the start, and what holds now; for metrics. */
+/** A group's current state and its counters since startup, for metrics. */
 export interface GroupStats {
   readonly role: SoftState['role'];
   readonly lead: NodeId;
   readonly term: number;
   readonly committed: number;
   readonly applied: number;
-  /** Elections that this node began, pre-votes not counted. */
+  /** Elections started by this node, excluding pre-votes. */
   readonly elections: number;
   readonly proposals: number;
   readonly snapshotsTaken: number;

@@ -1,6 +1,6 @@
 /**
- * What applications ask of a group, from the call to the answer: proposals gather until the group's turn and
- * go into the log as one append, reads that gather share one request.
+ * Tracks the application's requests to a group until they complete. Proposals are batched until the group's
+ * next turn and appended together. Reads in the same turn share one read-index request.
  */
 import { Fault } from '@ringwatch/kernel';
 import {
@@ -18,15 +18,17 @@ import {
   changeImpossible,
   changePending,
   logFull,
-  noBytes,
+  notBytes,
   notLeader,
+  queueFull,
   tooLarge,
+  tooManyReads,
 } from './group-refusals.ts';
 import { Proposals, type LogPosition, type Proposal } from './proposals.ts';
 import { Reads, type Reader } from './reads.ts';
 import type { Timing } from '../timing.ts';
 
-/** What the intake needs of its group. */
+/** The parts of its group that the intake uses. */
 export interface IntakeContext {
   readonly node: RawNode;
   readonly log: GroupLog;
@@ -35,9 +37,9 @@ export interface IntakeContext {
   readonly wake: () => void;
 }
 
-/** A read is asked for about so often before it is given up. */
+/** Approximate number of times that a read request is sent before it times out. */
 const READ_REQUESTS = 8;
-/** An entry up to this size that frees the log is taken however full that is. */
+/** An entry up to this size that frees log space is accepted however full the log is. */
 const SMALL_BYTES = 4_096;
 
 export class GroupIntake {
@@ -47,9 +49,9 @@ export class GroupIntake {
   #queue: Proposal[] = [];
   #queuedBytes = 0;
   #ticks = 0;
-  #over: Fault | undefined;
-  /** Proposals taken since the start. */
-  taken = 0;
+  #failure: Fault | undefined;
+  /** Number of proposals accepted since startup. */
+  accepted = 0;
 
   constructor(context: IntakeContext) {
     this.#context = context;
@@ -58,7 +60,9 @@ export class GroupIntake {
 
   propose(proposal: Proposal): void {
     const isBytes = (proposal.data as unknown) instanceof Uint8Array;
-    const refusal = isBytes ? this.#refusal(proposal.data.length, proposal.relieves) : noBytes(proposal.data);
+    const refusal = isBytes
+      ? this.#refusal(proposal.data.length, proposal.relieves)
+      : notBytes(proposal.data);
     if (refusal !== undefined) {
       proposal.reject(refusal);
       return;
@@ -81,7 +85,7 @@ export class GroupIntake {
 
   read(reader: Reader): void {
     const full = this.#reads.count >= this.#context.settings.readsMax;
-    const refusal = this.#over ?? (full ? busy('too many reads wait') : undefined);
+    const refusal = this.#failure ?? (full ? tooManyReads(this.#context.settings.readsMax) : undefined);
     if (refusal !== undefined) {
       reader.reject(refusal);
       return;
@@ -90,7 +94,7 @@ export class GroupIntake {
     this.#context.wake();
   }
 
-  /** Hands what has gathered to the core. */
+  /** Passes the batched proposals and reads to the core. */
   turn(): void {
     const { node, timing } = this.#context;
     this.#propose();
@@ -99,42 +103,44 @@ export class GroupIntake {
   }
 
   /**
-   * Asks again for the reads that no leader has confirmed: after an election, for another member was asked,
-   * or none; and every now and then, for a request or its answer may be lost on the way.
+   * Resends the unconfirmed reads. Called after an election, because the request went to the old leader or to
+   * none, and periodically, because a request or its response may be lost.
    */
-  askAgain(): void {
+  retryReads(): void {
     for (const context of this.#reads.unconfirmed()) this.#context.node.readIndex(context);
   }
 
   tick(): void {
     this.#ticks++;
     this.#proposals.expire(this.#ticks);
-    this.#reads.expire(this.#ticks, () => busy('no majority confirmed the leader in time'));
-    if (this.#ticks % Math.ceil(this.#context.timing.readTicks / READ_REQUESTS) === 0) this.askAgain();
+    this.#reads.expire(this.#ticks, () =>
+      busy('linearizable read timed out: no quorum confirmed the leader; retry'),
+    );
+    if (this.#ticks % Math.ceil(this.#context.timing.readTicks / READ_REQUESTS) === 0) this.retryReads();
   }
 
-  /** The core has confirmed reads. */
+  /** Handles the reads that the core has confirmed. */
   confirmed(states: readonly ReadState[], applied: number): void {
     if (states.length === 0) return;
     for (const state of states) this.#reads.confirmed(state);
     this.#reads.release(applied);
   }
 
-  /** The state machine has applied `entries`. */
+  /** Completes the proposals and reads that waited for `entries` to be applied. */
   applied(entries: readonly Entry[]): void {
     this.#proposals.applied(entries);
     this.#reads.release(entries.at(-1)?.index ?? 0);
   }
 
-  /** The state machine is that of a snapshot after `index`. */
+  /** Handles the restore of a snapshot at `index`. */
   restored(index: number): void {
     this.#proposals.restored(index);
     this.#reads.release(index);
   }
 
-  /** Nothing is taken any more; proposals that wait are rejected with `fault`. */
+  /** Rejects all pending and future requests with `fault`. */
   fail(fault: Fault): void {
-    this.#over = fault;
+    this.#failure = fault;
     for (const { reject } of this.#queue.splice(0)) reject(fault);
     this.#proposals.fail(fault);
     this.#reads.fail(fault);
@@ -142,17 +148,17 @@ export class GroupIntake {
 
   #refusal(bytes: number, relieves = false): Fault | undefined {
     const { node, log, settings } = this.#context;
-    if (this.#over !== undefined) return this.#over;
+    if (this.#failure !== undefined) return this.#failure;
     if (!node.isLeader) return notLeader(node.softState.lead);
     if (bytes > log.entryBytesMax) return tooLarge(bytes, log.entryBytesMax);
     if (relieves ? bytes > SMALL_BYTES && log.refusesRelief : log.pinsOldest) return logFull();
     if (this.#queuedBytes + bytes > settings.queueBytesMax) {
-      return busy('too much waits for the log', 'log_queue_full');
+      return queueFull(`${settings.queueBytesMax} bytes`);
     }
     return undefined;
   }
 
-  /** Proposes everything that has gathered as one append. */
+  /** Proposes all queued entries in one append. */
   #propose(): void {
     if (this.#queue.length === 0) return;
     const { node, log } = this.#context;
@@ -160,7 +166,7 @@ export class GroupIntake {
     this.#queue = [];
     this.#queuedBytes = 0;
     if (log.pinsOldest) {
-      // Others have filled it since.
+      // The log has filled up since these proposals were queued.
       for (const { relieves, reject } of proposals) if (relieves !== true) reject(logFull());
       proposals = proposals.filter(({ relieves }) => relieves);
       if (proposals.length === 0) return;
@@ -176,11 +182,14 @@ export class GroupIntake {
     const { node, timing } = this.#context;
     const first = node.lastIndex + 1;
     if (propose() === 'dropped') {
-      const fault = busy('the leader takes no proposals now', 'proposal_dropped');
+      const fault = busy(
+        'the leader dropped the proposal (leadership transfer, or too much uncommitted data); retry',
+        'proposal_dropped',
+      );
       for (const { reject } of proposals) reject(fault);
       return;
     }
-    this.taken += proposals.length;
+    this.accepted += proposals.length;
     this.#proposals.add(proposals, first, node.term, this.#ticks + timing.proposalTicks);
   }
 }

@@ -5,57 +5,58 @@ import { GROUP_MAX } from '../wal/wal-options.ts';
 import type { StateMachine } from './state-machine.ts';
 import type { Timing } from '../timing.ts';
 
-/** How a group is run on this node. */
+/** Options of a group on this node. */
 export interface GroupOptions {
-  /** The same number on all members; 0 is taken by the log. */
+  /** Group id, which must be the same on all members. The log reserves 0. */
   readonly id: GroupId;
   readonly machine: StateMachine;
   /**
-   * The members of a group that begins now, the same on each of them. Without it the node waits to be added
-   * by a member. Not looked at once the group has a log here.
+   * The initial membership of a new group, which must be the same on all initial members. If omitted, the
+   * node waits to be added by an existing member. Ignored once the group has a log on this node.
    */
   readonly members?: ConfState;
-  /** Bytes of proposals that may wait for a turn. Default 64 MiB. */
+  /** Maximum bytes of proposals queued for the group's next turn. Default 64 MiB. */
   readonly queueBytesMax?: number;
-  /** Reads that may wait. Default 65,536. */
+  /** Maximum number of pending reads. Default 65,536. */
   readonly readsMax?: number;
-  /** See the core's options. Default 256 KiB. */
+  /** Maximum bytes of entries per append message. Default 256 KiB. */
   readonly messageBytesMax?: number;
-  /** Default 64. */
+  /** Maximum number of append messages in flight to one follower. Default 64. */
   readonly inflightMessagesMax?: number;
-  /** Bytes handed to the state machine and not yet applied, `snapshotEveryBytes` at most. Default 1 MiB. */
+  /** Maximum bytes being applied at a time, capped at `snapshotEveryBytes`. Default 1 MiB. */
   readonly applyingBytesMax?: number;
-  /** Default 64 MiB. */
+  /** Maximum bytes of uncommitted entry data. Default 64 MiB. */
   readonly uncommittedBytesMax?: number;
-  /** A snapshot is taken after this many bytes of entries, the first one sooner. Default 64 MiB. */
+  /** Bytes of applied entries between snapshots. The first snapshot may come sooner. Default 64 MiB. */
   readonly snapshotEveryBytes?: number;
   /**
-   * Entries before a snapshot's that are kept for followers that are behind; a full log keeps none, for those
-   * can have a snapshot. Default 1,000.
+   * Number of entries before a snapshot's index that are retained for lagging followers. A full log retains
+   * none, because those followers can receive the snapshot instead. Default 1,000.
    */
   readonly retainEntries?: number;
   /**
-   * The application reads back what it still needs, and says from where on that is ({@link RaftGroup.hold}).
-   * Until it does, everything is kept; a full log refuses entries instead of forgetting any. A snapshot
-   * counts when it is older than all that is kept. Default false.
+   * Lets the application read entries back and control compaction with {@link RaftGroup.hold}. Until it calls
+   * `hold`, all entries are retained, and a full log rejects proposals instead of compacting. A snapshot
+   * takes effect only once it is older than every held entry. Default false.
    */
   readonly holds?: boolean;
-  /** In place of `retainEntries`: first index to retain once there is a snapshot after `index`. */
+  /** Overrides `retainEntries`: returns the first index to retain after a snapshot at `index`. */
   readonly retainFrom?: (index: number) => number;
-  /** Role or leader have changed. */
+  /** Called when the role or the leader changes. */
   readonly onRole?: (soft: SoftState, term: number) => void;
-  /** The members have changed: a change was applied here, or came with a snapshot. */
+  /** Called when the membership changes, through an applied entry or a restored snapshot. */
   readonly onMembers?: (members: ConfState) => void;
-  /** Everything up to `index` is applied. */
+  /** Called when all entries up to `index` are applied. */
   readonly onApplied?: (index: number) => void;
-  /** The group has stopped on this node for good: what it had promised is not there any more. */
+  /** Called when the group stops permanently on this node, for example because it lost durable state. */
   readonly onFailed?: (fault: Fault) => void;
   readonly logger?: Logger;
 }
 
 /**
- * Every group begins with this index as if compacted, so that a node that joins later gets the members by
- * snapshot instead of a log that does not name them. The state there is the state machine's first one.
+ * Every group starts as if compacted up to this index, so that a node that joins later learns the initial
+ * membership from a snapshot, because no log entry contains it. That snapshot is the state machine's initial
+ * state.
  */
 export const FIRST_INDEX = 1;
 
@@ -72,26 +73,26 @@ const LIMITS = {
   retainEntries: {},
 };
 
-/** Options of a group at work: who its members are stands in its log. */
+/** Resolved options of a running group. The membership is omitted, because the log holds it. */
 export type GroupSettings = Required<Omit<GroupOptions, 'members' | 'retainFrom'>> &
   Pick<GroupOptions, 'retainFrom'>;
 
-/** @throws {Fault} `invalid_argument`. */
+/** Validates the options. @throws {Fault} `invalid_argument`. */
 export function checkGroupOptions(options: GroupOptions): void {
   const { id, members } = options;
   if (!Number.isInteger(id) || id <= 0 || id > GROUP_MAX) {
-    throw new Fault('invalid_argument', `${id} cannot be a group's id`);
+    throw new Fault('invalid_argument', `invalid group id ${id}: expected an integer from 1 to ${GROUP_MAX}`);
   }
   checkIntegers(options, LIMITS);
   if (members === undefined) return;
   const { voters, votersOutgoing, learners, learnersNext } = members;
   for (const ids of [voters, votersOutgoing, learners, learnersNext]) {
     if (Array.isArray(ids) && ids.every((node) => Number.isSafeInteger(node) && node > 0)) continue;
-    throw new Fault('invalid_argument', 'members is not a configuration; see confStateOf');
+    throw new Fault('invalid_argument', 'invalid members option: expected a ConfState; use confStateOf()');
   }
 }
 
-/** The options with their defaults. */
+/** Fills in the defaults. */
 export function settingsOf(options: GroupOptions): GroupSettings {
   return {
     queueBytesMax: 64 * 1024 * 1024,
@@ -112,7 +113,7 @@ export function settingsOf(options: GroupOptions): GroupSettings {
   };
 }
 
-/** What of a node does not stand in a group's options. */
+/** The core options that do not come from the group's options. */
 export interface CoreContext {
   readonly nodeId: NodeId;
   readonly timing: Timing;
@@ -121,8 +122,8 @@ export interface CoreContext {
 }
 
 /**
- * How the core is run: it asks before it campaigns, leads only while it is heard, writes asynchronously, and
- * leaves to the application what to do with a proposal that came to the wrong node.
+ * Configures the core with pre-vote, check-quorum and asynchronous writes. Proposals are not forwarded, so
+ * the application decides what to do with a proposal that reaches a follower.
  */
 export function coreOptions(settings: GroupSettings, context: CoreContext): RaftOptions {
   const { nodeId, timing, storage, applied } = context;
@@ -141,8 +142,9 @@ export function coreOptions(settings: GroupSettings, context: CoreContext): Raft
     disableProposalForwarding: true,
     messageBytesMax: settings.messageBytesMax,
     inflightMessagesMax: settings.inflightMessagesMax,
-    // A restart applies the log in steps, between which snapshots are taken. In one go there would be one of
-    // its end only, which does not count before the application holds the log from a later entry on.
+    // After a restart the log must be applied in steps, with snapshots in between. A single batch would
+    // produce a snapshot only at its end, which cannot take effect until the application holds the log from a
+    // later entry.
     applyingBytesMax: Math.min(settings.applyingBytesMax, settings.snapshotEveryBytes),
     uncommittedBytesMax: settings.uncommittedBytesMax,
   };

@@ -1,11 +1,11 @@
-/** Why a group does not take what it is asked; it is certain that nothing came of it. */
+/** The faults with which a group rejects a request. Each guarantees that the request had no effect. */
 import { Fault } from '@ringwatch/kernel';
 import { NONE, type NodeId } from '@ringwatch/raft';
 
-/** One for each node that leads, for clients ask followers often and the stack of a fault is expensive. */
+/** Cached per leader, because clients often call followers and capturing a stack trace is expensive. */
 const notLeaders = new Map<NodeId, Fault>();
 
-/** Nothing was taken; the message names the leader if there is one. */
+/** This node is not the leader. The message names the leader, if one is known. */
 export function notLeader(lead: NodeId): Fault {
   let fault = notLeaders.get(lead);
   if (fault === undefined) {
@@ -16,40 +16,53 @@ export function notLeader(lead: NodeId): Fault {
   return fault;
 }
 
-/** A change of the members now could make majorities that do not meet. */
+/** A concurrent membership change could produce quorums that do not intersect. */
 export function changePending(): Fault {
-  return new Fault('failed_precondition', 'another change of the members is not applied yet, or not left', {
-    reason: 'change_pending',
-  });
+  return new Fault(
+    'failed_precondition',
+    'cannot change the membership: another change is in progress; retry',
+    {
+      reason: 'change_pending',
+    },
+  );
 }
 
-/** It would leave no configuration that a group can have. */
+/** The membership change would result in an invalid configuration. */
 export function changeImpossible({ detail }: Fault): Fault {
-  const message = `the members cannot be changed so: ${detail}`;
+  const message = `invalid membership change: ${detail}`;
   return new Fault('failed_precondition', message, { reason: 'change_impossible' });
 }
 
-/** An entry is bytes, and the caller knows how they are encoded. */
-export function noBytes(data: unknown): Fault {
+/** The proposal is not a Uint8Array. Encoding is the caller's responsibility. */
+export function notBytes(data: unknown): Fault {
   const given = data === null ? 'null' : typeof data;
-  return new Fault('invalid_argument', `an entry is a Uint8Array, not ${given}`, {
+  return new Fault('invalid_argument', `proposal data must be a Uint8Array, got ${given}`, {
     reason: 'entry_no_bytes',
   });
 }
 
-/** Nothing was taken. */
+/** The log has reached its size limit. */
 export function logFull(): Fault {
-  return busy('the log is full until it is compacted', 'log_full');
+  return busy('the log is full; retry after it is compacted', 'log_full');
 }
 
-/** It would not fit into a message to a peer, or into the log beside others. */
+/** Too many proposals are waiting to be appended. */
+export function queueFull(limit: string): Fault {
+  return busy(`the proposal queue is full (limit ${limit}); retry`, 'log_queue_full');
+}
+
+export function tooManyReads(limit: number): Fault {
+  return busy(`too many pending reads (limit ${limit}); retry`);
+}
+
+/** The entry would not fit into a peer message, or would take too large a share of the log. */
 export function tooLarge(bytes: number, bytesMax: number): Fault {
-  return new Fault('invalid_argument', `an entry of ${bytes} bytes, and ${bytesMax} is the most`, {
+  return new Fault('invalid_argument', `entry of ${bytes} bytes is too large (limit ${bytesMax}); split it`, {
     reason: 'entry_too_large',
   });
 }
 
-/** Nothing was taken; the same may be tried again soon. */
+/** A temporary overload. The request may be retried after a short delay. */
 export function busy(message: string, reason = 'raft_busy'): Fault {
   return new Fault('unavailable', message, { reason, retryAfterMs: 100 });
 }

@@ -5,16 +5,16 @@ import { GroupSender, type SenderContext } from './group-sender.ts';
 
 const entry: Entry = { index: 8, term: 1, type: 'EntryNormal', data: NO_DATA };
 
-/** A sender whose messages and moments are seen. */
+/** Returns a sender that records its messages and its delayed callbacks. */
 function sending(diskStalled = false) {
   const sent: string[] = [];
-  const moments: (() => void)[] = [];
+  const delayed: (() => void)[] = [];
   const transport = {
     send: (to: NodeId, group: number, { type, commit, entries }: Message): void => {
       sent.push(`${type} of group ${group} to ${to}: ${entries.length} entries, commit ${commit}`);
     },
   } as SenderContext['process']['transport'];
-  const process = { transport, diskStalled, soon: (run: () => void) => void moments.push(run) };
+  const process = { transport, diskStalled, soon: (run: () => void) => void delayed.push(run) };
   const openToSend = (): never => {
     throw new Fault('data_loss', 'it is not there');
   };
@@ -28,19 +28,19 @@ function sending(diskStalled = false) {
     sender.send(message);
   };
   const pass = (): void => {
-    for (const run of moments.splice(0)) run();
+    for (const run of delayed.splice(0)) run();
   };
-  return { sender, sent, moments, append, pass };
+  return { sender, sent, delayed, append, pass };
 }
 
-test('entries leave at once', () => {
-  const { sent, append, moments } = sending();
+test('an append with entries is sent immediately', () => {
+  const { sent, append, delayed } = sending();
   append(2, 7, [entry]);
   expect(sent).toEqual(['MsgApp of group 5 to 2: 1 entries, commit 7']);
-  expect(moments).toEqual([]);
+  expect(delayed).toEqual([]);
 });
 
-test('a commit index waits a moment, and the last one is told once to each follower', () => {
+test('commit-only appends are delayed, and each follower gets only the latest', () => {
   const { sent, append, pass } = sending();
   append(2, 7);
   append(3, 7);
@@ -55,7 +55,7 @@ test('a commit index waits a moment, and the last one is told once to each follo
   expect(sent).toHaveLength(2);
 });
 
-test('a commit index goes with the entries that come meanwhile', () => {
+test('a delayed commit index is piggybacked on the next entries', () => {
   const { sent, append, pass } = sending();
   append(2, 7);
   append(2, 8, [entry]);
@@ -63,12 +63,12 @@ test('a commit index goes with the entries that come meanwhile', () => {
   expect(sent).toEqual(['MsgApp of group 5 to 2: 1 entries, commit 8']);
 });
 
-test('after a moment has passed the next commit index gets one of its own', () => {
-  const { sent, append, pass, moments } = sending();
+test('a commit index after a flush starts a new delay', () => {
+  const { sent, append, pass, delayed } = sending();
   append(2, 7);
   pass();
   append(2, 8);
-  expect(moments).toHaveLength(1);
+  expect(delayed).toHaveLength(1);
   pass();
   expect(sent).toHaveLength(2);
 });
@@ -76,14 +76,14 @@ test('after a moment has passed the next commit index gets one of its own', () =
 test.each([
   [false, 1],
   [true, 0],
-])('heartbeats while the disk is stuck %s: %i', (diskStalled, count) => {
+])('with diskStalled %s, the number of heartbeats sent is %i', (diskStalled, count) => {
   const { sender, sent } = sending(diskStalled);
   sender.send(newMessage('MsgHeartbeat', 1, 2, 1));
   sender.send(newMessage('MsgVote', 1, 2, 1));
   expect(sent).toHaveLength(count + 1);
 });
 
-test('a snapshot that cannot be opened is reported, or its follower would be waited for for ever', () => {
+test('a snapshot that cannot be opened is reported as failed, so that its follower does not stall', () => {
   const { sender, sent } = sending();
   const snapshot = { index: 7, term: 1, confState: confStateOf([1]), data: NO_DATA };
   sender.send({ ...newMessage('MsgSnap', 1, 2, 1), snapshot });

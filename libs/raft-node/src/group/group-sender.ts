@@ -1,30 +1,30 @@
 /**
- * What a group's core says to its peers, on its way to the transport.
+ * Passes a group's outgoing messages to the transport.
  *
- * 1. A leader whose disk is stuck sends no heartbeats, so that others can take over.
- * 2. A snapshot's state comes from a file, by a connection of its own.
- * 3. An append that tells the commit index and nothing else waits a little. The next entries tell it too, and
- *    under load they come at once: an entry then costs a follower one message instead of two.
+ * 1. A leader with a stalled disk sends no heartbeats, so that another node can take over.
+ * 2. Snapshot data is streamed from its file over a separate connection.
+ * 3. An append that carries only a commit index is delayed briefly. Under load the next entries follow at
+ *    once and carry that index too, so each entry costs a follower one message instead of two.
  */
 import type { Message, NodeId } from '@ringwatch/raft';
 import type { GroupContext } from './group-context.ts';
 import type { GroupSnapshots } from './group-snapshots.ts';
 import type { GroupId, SnapshotSource } from '../peers/peer-transport.ts';
 
-/** What the sender needs of its group. */
+/** The parts of its group that the sender uses. */
 export interface SenderContext {
   readonly group: GroupId;
   readonly process: Pick<GroupContext, 'transport' | 'diskStalled' | 'soon'>;
   readonly snapshots: GroupSnapshots;
-  /** A snapshot has come to `peer`, or has not. */
-  readonly reportSnapshot: (peer: NodeId, taken: boolean) => void;
+  /** Reports whether `peer` accepted a snapshot. */
+  readonly reportSnapshot: (peer: NodeId, accepted: boolean) => void;
 }
 
 export class GroupSender {
   readonly #context: SenderContext;
-  /** Commit indices to tell, at most one per follower: a later one says more. */
-  readonly #notices = new Map<NodeId, Message>();
-  #isNoticing = false;
+  /** Delayed commit-only appends. Only the latest is kept per follower, because it supersedes the others. */
+  readonly #delayedCommits = new Map<NodeId, Message>();
+  #isFlushScheduled = false;
 
   constructor(context: SenderContext) {
     this.#context = context;
@@ -33,7 +33,7 @@ export class GroupSender {
   send(message: Message): void {
     switch (message.type) {
       case 'MsgHeartbeat':
-        if (!this.#context.process.diskStalled) this.#pass(message);
+        if (!this.#context.process.diskStalled) this.#sendNow(message);
         return;
       case 'MsgApp':
         this.#append(message);
@@ -42,29 +42,29 @@ export class GroupSender {
         this.#sendSnapshot(message);
         return;
       default:
-        this.#pass(message);
+        this.#sendNow(message);
     }
   }
 
-  #pass(message: Message): void {
+  #sendNow(message: Message): void {
     const { process, group } = this.#context;
     process.transport.send(message.to, group, message);
   }
 
   #append(message: Message): void {
-    const notices = this.#notices;
+    const delayed = this.#delayedCommits;
     if (message.entries.length > 0) {
-      notices.delete(message.to);
-      this.#pass(message);
+      delayed.delete(message.to);
+      this.#sendNow(message);
       return;
     }
-    notices.set(message.to, message);
-    if (this.#isNoticing) return;
-    this.#isNoticing = true;
+    delayed.set(message.to, message);
+    if (this.#isFlushScheduled) return;
+    this.#isFlushScheduled = true;
     this.#context.process.soon(() => {
-      this.#isNoticing = false;
-      for (const notice of notices.values()) this.#pass(notice);
-      notices.clear();
+      this.#isFlushScheduled = false;
+      for (const commit of delayed.values()) this.#sendNow(commit);
+      delayed.clear();
     });
   }
 
@@ -76,10 +76,12 @@ export class GroupSender {
     try {
       source = snapshots.openToSend(snapshot);
     } catch {
-      // A newer one has taken its place, or will; the next attempt sends that.
+      // A newer snapshot has replaced this one, or will. The next attempt sends the newer snapshot.
       reportSnapshot(to, false);
       return;
     }
-    process.transport.sendSnapshot(to, { group, message }, source, (taken) => reportSnapshot(to, taken));
+    process.transport.sendSnapshot(to, { group, message }, source, (accepted) =>
+      reportSnapshot(to, accepted),
+    );
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The snapshots of one group: taking them from the state machine, a few chunks a turn so that other groups
- * need not wait, and handing them to and from other nodes. The log names the snapshot that counts.
+ * Manages one group's snapshot files: writes the state machine's snapshots, a few chunks per turn so that
+ * other groups are not delayed, and sends and receives snapshots. The log records which snapshot is current.
  */
 import { Fault, toFault, type Logger } from '@ringwatch/kernel';
 import type { GroupId, SnapshotSink, SnapshotSource } from '../peers/peer-transport.ts';
@@ -8,10 +8,10 @@ import { FIRST_INDEX } from './group-options.ts';
 import type { SnapshotFiles, SnapshotName } from './snapshot-files.ts';
 import type { SnapshotMeta } from '../wal/wal-section.ts';
 
-/** Of a group that has just begun: its state machines are as they began. */
+/** The empty data of the bootstrap snapshot, which represents a state machine's initial state. */
 const NO_STATE: SnapshotSource = { next: () => undefined, close: () => undefined };
 
-/** Chunks written from the state machine's snapshot in one turn. */
+/** Maximum number of snapshot chunks written in one turn. */
 const CHUNKS_PER_TURN_MAX = 4;
 
 interface Writing {
@@ -24,12 +24,12 @@ interface Writing {
 
 export class GroupSnapshots {
   #writing: Writing | undefined;
-  /** What could not be read back; as good as not there. */
-  #damaged: SnapshotMeta | undefined;
-  /** The last failure that was logged: the same one again is not logged. */
-  #told = '';
+  /** A snapshot that failed to read. It is treated as missing. */
+  #corrupt: SnapshotMeta | undefined;
+  /** The last logged failure, used to suppress repeats. */
+  #lastLogged = '';
 
-  /** The snapshot that the log names is the one that counts; all others are left from a crash. */
+  /** Removes all of the group's snapshots except `current`. They are leftovers of a crash. */
   constructor(
     private readonly group: GroupId,
     private readonly files: SnapshotFiles,
@@ -39,13 +39,13 @@ export class GroupSnapshots {
     files.remove(group, ({ index, term }) => index !== current?.index || term !== current.term);
   }
 
-  /** True while there is something to write in the next turn. */
+  /** True while there are chunks to write in the next turn. */
   get busy(): boolean {
     return this.#writing !== undefined && !this.#writing.finishing && this.#writing.source.isReady !== false;
   }
 
   has(meta: SnapshotMeta): boolean {
-    return !this.#isDamaged(meta) && this.files.has(this.#name(meta));
+    return !this.#isCorrupt(meta) && this.files.has(this.#name(meta));
   }
 
   open(meta: SnapshotMeta): SnapshotSource {
@@ -53,8 +53,8 @@ export class GroupSnapshots {
   }
 
   /**
-   * As {@link GroupSnapshots.open}, to send it to another node: one that cannot be read is told, and not
-   * there any more, so that another one is taken.
+   * Opens a snapshot to send to a peer. A snapshot that fails to read is logged and marked as corrupt, so
+   * that a new snapshot is taken.
    */
   openToSend(meta: SnapshotMeta): SnapshotSource {
     if (meta.index === FIRST_INDEX) return NO_STATE;
@@ -62,7 +62,7 @@ export class GroupSnapshots {
       try {
         return read();
       } catch (error) {
-        if (this.has(meta)) this.#foundDamaged(meta, toFault(error));
+        if (this.has(meta)) this.#markCorrupt(meta, toFault(error));
         throw error;
       }
     };
@@ -71,43 +71,43 @@ export class GroupSnapshots {
   }
 
   /**
-   * Takes in a snapshot that another node sends, and calls `onTaken` when it is whole and safe; undefined
-   * when there is no room for it.
+   * Returns a sink for a snapshot from a peer, or undefined if the file cannot be created, as on a full disk.
+   * Calls `onStored` once the snapshot is complete and durable.
    */
-  receive(meta: SnapshotMeta, onTaken: () => void): SnapshotSink | undefined {
+  receive(meta: SnapshotMeta, onStored: () => void): SnapshotSink | undefined {
     try {
       const sink = this.files.create(this.#name(meta));
-      const finish = (done: (taken: boolean) => void): void =>
-        sink.finish((taken) => {
-          if (taken) onTaken();
-          done(taken);
+      const finish = (done: (stored: boolean) => void): void =>
+        sink.finish((stored) => {
+          if (stored) onStored();
+          done(stored);
         });
       return { write: (chunk) => sink.write(chunk), abort: () => sink.abort(), finish };
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
-      this.#tell(error);
+      this.#logWriteFailure(error);
       return undefined;
     }
   }
 
-  /** Removes those before `meta`, which the log names durably; a younger one may be about to be named. */
+  /** Removes the snapshots older than `meta`, which the log has recorded. A newer one may be pending. */
   removeBefore(meta: SnapshotMeta): void {
     this.files.remove(this.group, ({ index }) => index < meta.index);
   }
 
-  /** Begins to write the state after `meta.index`; `done` with nothing when it failed. */
+  /** Starts writing the state at `meta.index`. On failure, `done` is called with undefined. */
   write(meta: SnapshotMeta, source: SnapshotSource, done: Writing['done']): void {
     try {
       this.#writing = { meta, source, sink: this.files.create(this.#name(meta)), done, finishing: false };
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
-      this.#tell(error);
+      this.#logWriteFailure(error);
       source.close();
       done(undefined);
     }
   }
 
-  /** Gives up what is being written: the group has stopped. */
+  /** Abandons the snapshot being written, because the group has stopped. */
   stop(): void {
     const writing = this.#writing;
     this.#writing = undefined;
@@ -117,7 +117,7 @@ export class GroupSnapshots {
       writing.sink.abort();
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
-      this.#tell(error);
+      this.#logWriteFailure(error);
     }
   }
 
@@ -135,31 +135,31 @@ export class GroupSnapshots {
         writing.sink.write(chunk);
       }
     } catch (error) {
-      this.#tell(toFault(error));
+      this.#logWriteFailure(toFault(error));
       writing.sink.abort();
       this.#end(writing, undefined);
     }
   }
 
-  #isDamaged({ index, term }: SnapshotMeta): boolean {
-    return this.#damaged?.index === index && this.#damaged.term === term;
+  #isCorrupt({ index, term }: SnapshotMeta): boolean {
+    return this.#corrupt?.index === index && this.#corrupt.term === term;
   }
 
-  #foundDamaged(meta: SnapshotMeta, { message: fault }: Fault): void {
-    this.#damaged = meta;
+  #markCorrupt(meta: SnapshotMeta, { message: fault }: Fault): void {
+    this.#corrupt = meta;
     const fields = { group: this.group, index: meta.index, fault };
-    this.logger.error(fields, 'a snapshot is damaged; another one is taken in its place');
+    this.logger.error(fields, 'snapshot is corrupt; taking a new snapshot');
   }
 
-  #tell(fault: Fault): void {
-    if (fault.message === this.#told) return;
-    this.#told = fault.message;
-    this.logger.error({ group: this.group, fault: fault.message }, 'a snapshot could not be written');
+  #logWriteFailure(fault: Fault): void {
+    if (fault.message === this.#lastLogged) return;
+    this.#lastLogged = fault.message;
+    this.logger.error({ group: this.group, fault: fault.message }, 'failed to write a snapshot');
   }
 
   #finish(writing: Writing): void {
     writing.finishing = true;
-    writing.sink.finish((taken) => this.#end(writing, taken ? writing.meta : undefined));
+    writing.sink.finish((stored) => this.#end(writing, stored ? writing.meta : undefined));
   }
 
   #end(writing: Writing, meta: SnapshotMeta | undefined): void {
@@ -167,8 +167,8 @@ export class GroupSnapshots {
     if (this.#writing !== writing) return;
     this.#writing = undefined;
     if (meta !== undefined) {
-      this.#told = '';
-      if (this.#isDamaged(meta)) this.#damaged = undefined;
+      this.#lastLogged = '';
+      if (this.#isCorrupt(meta)) this.#corrupt = undefined;
     }
     writing.done(meta);
   }

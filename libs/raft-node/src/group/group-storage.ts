@@ -10,13 +10,13 @@ import {
 import type { GroupLog } from '../wal/group-log.ts';
 
 /**
- * A group's log as the core reads it. Snapshots carry no data here: the state lies in a file, and the driver
- * sends that.
+ * Adapts a group's log to the core's `Storage`. Snapshots carry no data here, because GroupSender streams the
+ * data from the snapshot file.
  */
 export class GroupStorage implements Storage {
   constructor(
     private readonly log: GroupLog,
-    /** Whether the state of the newest snapshot is on disk; asks for one to be taken when it is not. */
+    /** Returns whether the latest snapshot's file exists, and requests a new snapshot if it does not. */
     private readonly hasState: () => boolean,
   ) {}
 

@@ -8,8 +8,8 @@ import { snapshotOf } from './snapshot-source.ts';
 
 const SNAPSHOT: Snapshot = { index: 7, term: 2, confState: confStateOf([1]), data: new Uint8Array(0) };
 
-/** A writer whose disk is done at once, whose state machine has a snapshot after `restore`, and its steps. */
-function scene() {
+/** Returns a writer with an instant disk, a restore that ends on `restore()`, and a record of its steps. */
+function setUp() {
   const steps: string[] = [];
   let restore = (): void => undefined;
   const nothing = (): void => undefined;
@@ -26,7 +26,7 @@ function scene() {
     } as unknown as GroupSnapshots,
     applies: new ApplyQueue(machine),
     afterDurable: (run) => run(),
-    deliver: (responses) => steps.push(...responses.map(({ index }) => `answer ${index}`)),
+    deliver: (responses) => steps.push(...responses.map(({ index }) => `response ${index}`)),
     restored: ({ index }) => steps.push(`restored ${index}`),
   });
   const write = (index: number, snapshot?: Snapshot): void => {
@@ -36,13 +36,13 @@ function scene() {
   return { steps, write, restore: () => restore() };
 }
 
-test('answers to a snapshot, and to what is written after it, wait until the state machine has it', () => {
-  const { steps, write, restore } = scene();
+test('responses to a snapshot and to later writes wait until the state machine has restored it', () => {
+  const { steps, write, restore } = setUp();
   write(1);
   write(7, SNAPSHOT);
   write(8);
-  expect(steps).toEqual(['answer 1']);
+  expect(steps).toEqual(['response 1']);
   restore();
   write(9);
-  expect(steps).toEqual(['answer 1', 'restored 7', 'answer 7', 'answer 8', 'answer 9']);
+  expect(steps).toEqual(['response 1', 'restored 7', 'response 7', 'response 8', 'response 9']);
 });

@@ -1,9 +1,9 @@
 /**
- * What a group's core wants on disk, on its way there: staged in the shared log, answered when it is durable.
+ * Stages the core's writes in the shared log, and delivers their responses once they are durable.
  *
- * 1. Answers are delivered in the order of the writes.
- * 2. Those to a snapshot, and to all that was written after it, wait until its state is restored too: the
- *    core takes them for the word that the snapshot is applied.
+ * 1. Responses are delivered in the order of the writes.
+ * 2. The responses to a snapshot, and to all later writes, also wait until the state machine has restored the
+ *    snapshot, because the core treats them as confirmation that the snapshot is applied.
  *
  * Tested by group-writer.spec.ts and the simulation in libs/testing/src/raft-simulation.
  */
@@ -13,15 +13,15 @@ import { FIRST_INDEX } from './group-options.ts';
 import type { GroupLog } from '../wal/group-log.ts';
 import type { GroupSnapshots } from './group-snapshots.ts';
 
-/** What the writer needs of its group. */
+/** The parts of its group that the writer uses. */
 export interface WriterContext {
   readonly log: GroupLog;
   readonly snapshots: GroupSnapshots;
   readonly applies: ApplyQueue;
   readonly afterDurable: (run: () => void) => void;
-  /** Hands answers to the core or to the peers that they are for. */
+  /** Delivers responses to the local core or to the peers that they address. */
   readonly deliver: (responses: readonly Message[]) => void;
-  /** The state machine is that of a snapshot now. */
+  /** Called when the state machine has restored a snapshot. */
   readonly restored: (snapshot: Snapshot) => void;
 }
 
@@ -34,7 +34,7 @@ export class GroupWriter {
     this.#context = context;
   }
 
-  /** True while the state machine takes over a snapshot. */
+  /** True while the state machine is restoring a snapshot. */
   get isRestoring(): boolean {
     return this.#restoring > 0;
   }
@@ -45,10 +45,10 @@ export class GroupWriter {
     if (snapshot !== undefined) this.#restore(snapshot);
     if (entries.length > 0) log.append(entries, true);
     if (term !== 0 || vote !== NONE || commit !== 0) log.setHardState({ term, vote, commit }, mustSync);
-    if (responses.length > 0) afterDurable(() => this.#answer(responses));
+    if (responses.length > 0) afterDurable(() => this.#respond(responses));
   }
 
-  #answer(responses: readonly Message[]): void {
+  #respond(responses: readonly Message[]): void {
     if (this.isRestoring) this.#held.push(...responses);
     else this.#context.deliver(responses);
   }
@@ -63,7 +63,7 @@ export class GroupWriter {
       restored(snapshot);
       if (!this.isRestoring) deliver(this.#held.splice(0));
     };
-    // At the start of a group every state machine is as it began.
+    // The bootstrap snapshot is the state machine's initial state, so there is nothing to restore.
     if (index === FIRST_INDEX) applies.apply([], done);
     else applies.restore(index, () => snapshots.open(snapshot), done);
     afterDurable(() => snapshots.removeBefore(snapshot));

@@ -1,4 +1,4 @@
-/** A log that the application reads back: it is kept from where it says on, whatever snapshots are taken. */
+/** Tests the option `holds`: the log is retained from the held index, regardless of snapshots. */
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,7 +17,7 @@ import type { StateMachine } from './state-machine.ts';
 
 const LIMIT = { segmentBytes: 16 * 1024, limitBytes: 64 * 1024 };
 
-/** A state machine that remembers what it was told, and how it began. */
+/** A state machine that records its entries and the index that it was restored from. */
 class Memory implements StateMachine {
   words: string[] = [];
   restoredAt = 0;
@@ -35,7 +35,7 @@ class Memory implements StateMachine {
   }
 }
 
-/** A leader, with its data in `folder`, and that of its followers below. */
+/** Starts a leader with its data in `folder`, and its followers in subfolders. */
 async function open(folder: string, options: Pick<GroupOptions, 'snapshotEveryBytes'> = {}, nodes = [1]) {
   const waiting: (() => void)[] = [];
   const defer = (run: () => void): void => void waiting.push(run);
@@ -59,7 +59,7 @@ async function open(folder: string, options: Pick<GroupOptions, 'snapshotEveryBy
   };
   const { raft, machine, group } = start(1);
   const followers = nodes.slice(1).map(start);
-  /** Works until nothing is left to do, also on the real disk. */
+  /** Runs deferred work until the nodes are idle, including I/O on the real disk. */
   const run = async (): Promise<void> => {
     for (let idle = 0; idle < 5; idle++) {
       for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
@@ -87,7 +87,7 @@ function firstWords(group: RaftGroup, from: number): string[] {
   return group.read(from, 1_000_000).map(({ data }) => Buffer.from(data).toString());
 }
 
-test('a snapshot counts when it is older than what is held; a start from it applies the rest', async () => {
+test('a snapshot older than the held index takes effect, and a restart applies the rest', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-held-'));
   const first = await open(folder);
   const a = await first.propose('a');
@@ -108,7 +108,7 @@ test('a snapshot counts when it is older than what is held; a start from it appl
   await second.raft.close();
 });
 
-test('a restart takes snapshots on its way: a log is trimmed however short its lives are', async () => {
+test('replay takes intermediate snapshots, so the log is compacted even with frequent restarts', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-held-'));
   const options = { snapshotEveryBytes: 2_000 };
   const first = await open(folder, options);
@@ -125,7 +125,7 @@ test('a restart takes snapshots on its way: a log is trimmed however short its l
   await second.raft.close();
 });
 
-test('a full log refuses entries instead of forgetting what is held', async () => {
+test('a full log rejects proposals instead of discarding held entries', async () => {
   const { raft, group, run, propose } = await open(mkdtempSync(join(tmpdir(), 'ringwatch-held-')));
   const word = 'x'.repeat(4_000);
   const first = await propose(word);
@@ -139,9 +139,9 @@ test('a full log refuses entries instead of forgetting what is held', async () =
   group.takeSnapshot();
   await run();
   expect(firstWords(group, first)[0]).toBe(word);
-  // What the application frees the log by.
+  // An entry that frees log space is still accepted.
   expect(await propose('trim', true)).toBe(last + 1);
-  // At once: no turn of the group is waited for.
+  // The rejection is immediate, without waiting for the group's turn.
   await expect(group.propose(Buffer.from('y'))).rejects.toMatchObject({ reason: 'log_full' });
   group.hold(last + 1);
   await run();
@@ -149,7 +149,7 @@ test('a full log refuses entries instead of forgetting what is held', async () =
   await raft.close();
 });
 
-test('followers whose logs are full as well take the entries that free them', async () => {
+test('followers with full logs accept the entries that free log space', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-held-'));
   const { raft, followers, propose } = await open(folder, {}, [1, 2, 3]);
   const fill = async (): Promise<void> => {
@@ -161,7 +161,7 @@ test('followers whose logs are full as well take the entries that free them', as
   await Promise.all([raft, ...followers.map((follower) => follower.raft)].map((node) => node.close()));
 }, 30_000);
 
-test('large entries that free a log leave its followers room for a small one', async () => {
+test('large space-freeing entries leave the followers enough capacity for a small one', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-held-'));
   const { raft, followers, propose } = await open(folder, {}, [1, 2, 3]);
   const fill = async (): Promise<void> => {

@@ -32,14 +32,14 @@ test('a proposal resolves when its entry is applied, not before', () => {
   expect(proposals.count).toBe(0);
 });
 
-test('a proposal is aborted when the entry of another term is applied in its place', () => {
+test('a proposal is aborted when an entry of another term is applied at its index', () => {
   const proposals = new Proposals();
   proposals.add([proposal('a')], 5, 2, 100);
   proposals.applied(entries(5, 3));
   expect(outcomes).toEqual(['a aborted']);
 });
 
-test('what an earlier term has left behind further on does not hold back, or abort, later proposals', () => {
+test('a proposal from an earlier term at a higher index neither delays nor aborts later proposals', () => {
   const proposals = new Proposals();
   proposals.add([proposal('old')], 9, 2, 100);
   proposals.add([proposal('new')], 5, 4, 100);
@@ -49,7 +49,7 @@ test('what an earlier term has left behind further on does not hold back, or abo
   expect(outcomes).toEqual(['new at 4/5', 'old at 2/9']);
 });
 
-test('of two proposals for one index the one whose term is applied resolves', () => {
+test('if two proposals share an index, the proposal whose term is applied resolves', () => {
   const proposals = new Proposals();
   proposals.add([proposal('old')], 5, 2, 100);
   proposals.add([proposal('new')], 5, 4, 100);
@@ -58,8 +58,8 @@ test('of two proposals for one index the one whose term is applied resolves', ()
 });
 
 test.each([
-  { title: 'its time is over', end: (proposals: Proposals) => proposals.expire(100) },
-  { title: 'a snapshot took its place', end: (proposals: Proposals) => proposals.restored(5) },
+  { title: 'it times out', end: (proposals: Proposals) => proposals.expire(100) },
+  { title: 'a snapshot covers its index', end: (proposals: Proposals) => proposals.restored(5) },
 ])('the outcome of a proposal is unknown when $title', ({ end }) => {
   const proposals = new Proposals();
   proposals.add([proposal('a')], 5, 2, 100);

@@ -1,21 +1,21 @@
 /**
- * Proposals between being taken into the leader's log and being applied. An entry is identified by index and
- * term, so its outcome is known as soon as its index is applied: it was this entry, or another one took its
- * place and it will never count.
+ * Tracks proposals from their append to the leader's log until they are applied. An index and a term identify
+ * an entry, so the outcome is known once the index is applied: either the term matches, or another entry has
+ * overwritten the proposal and it will never commit.
  */
 import { assert, Fault } from '@ringwatch/kernel';
 import type { Entry } from '@ringwatch/raft';
 
-/** Where a proposal stands in the log. */
+/** The position of a proposal in the log. */
 export interface LogPosition {
   readonly index: number;
   readonly term: number;
 }
 
-/** A proposal and who waits for it. */
+/** A proposal and its completion callbacks. */
 export interface Proposal {
   readonly data: Uint8Array;
-  /** The application frees the log by it, so a full log takes it too. */
+  /** Marks an entry that lets the application free log space, so that a full log still accepts it. */
   readonly relieves?: boolean;
   readonly resolve: (proposed: LogPosition) => void;
   readonly reject: (fault: Fault) => void;
@@ -27,52 +27,56 @@ interface Pending extends LogPosition {
 }
 
 export class Proposals {
-  /** By index; those of the same index are of different terms. */
+  /** Sorted by index. Proposals with the same index have different terms. */
   #pending: Pending[] = [];
-  /** Those before this position are settled; to cut the array at every apply would be quadratic. */
+  /** Position of the first unsettled proposal. Shifting the array on every apply would be quadratic. */
   #head = 0;
 
   get count(): number {
     return this.#pending.length - this.#head;
   }
 
-  /** Takes note of proposals that were appended from `firstIndex` on. */
+  /** Records proposals that were appended starting at `firstIndex`. */
   add(proposals: readonly Proposal[], firstIndex: number, term: number, deadlineTick: number): void {
     const last = this.#pending.at(-1);
     for (const [i, proposal] of proposals.entries()) {
       this.#pending.push({ index: firstIndex + i, term, proposal, deadlineTick });
     }
-    // What an earlier term of this leader has left behind may lie further on, and may still come to count.
+    // Proposals from an earlier term of this leader may have higher indexes, and may still commit.
     if (last !== undefined && last.index >= firstIndex) {
       this.#keep(this.#pending.slice(this.#head).sort((a, b) => a.index - b.index));
     }
   }
 
-  /** Settles the proposals whose indices `entries` cover, which have just been applied. */
+  /** Settles the proposals at the indexes of `entries`, which have just been applied. */
   applied(entries: readonly Entry[]): void {
     const [first, last] = [entries[0], entries.at(-1)];
     if (first === undefined || last === undefined) return;
     for (; this.#head < this.#pending.length; this.#head++) {
       const { index, term, proposal } = this.#pending[this.#head] as Pending;
       if (index > last.index) return;
-      assert(index >= first.index, 'a proposal was passed over');
+      assert(index >= first.index, 'the index of a pending proposal was skipped');
       if (entries[index - first.index]?.term === term) proposal.resolve({ index, term });
       else proposal.reject(superseded(index));
     }
     this.#keep([]);
   }
 
-  /** A snapshot took the place of the log up to `index`: what became of these proposals is not known here. */
+  /**
+   * Rejects the proposals up to `index` with an unknown outcome, because a snapshot replaced their entries.
+   */
   restored(index: number): void {
     this.#rejectAll((pending) => pending.index <= index, unknownOutcome());
   }
 
-  /** Gives up those that wait too long; they may still be applied. */
+  /** Rejects the proposals that have timed out. They may still be applied later. */
   expire(tick: number): void {
     if (this.count > 0) this.#rejectAll((pending) => pending.deadlineTick <= tick, unknownOutcome());
   }
 
-  /** The group will not settle anything any more; what is in other nodes' logs may count all the same. */
+  /**
+   * Rejects all proposals with an unknown outcome: the group has stopped, but other nodes may commit them.
+   */
   fail(fault: Fault): void {
     this.#rejectAll(() => true, unknownOutcome(fault));
   }
@@ -81,7 +85,7 @@ export class Proposals {
     const pending = this.#pending.slice(this.#head);
     const rejected = pending.filter(matches);
     if (rejected.length === 0) return;
-    this.#keep(pending.filter((one) => !matches(one)));
+    this.#keep(pending.filter((candidate) => !matches(candidate)));
     for (const { proposal } of rejected) proposal.reject(fault);
   }
 
@@ -92,12 +96,12 @@ export class Proposals {
 }
 
 function superseded(index: number): Fault {
-  const message = `another leader's entry took the place of the proposal at ${index}`;
+  const message = `the proposal at index ${index} was overwritten by another leader's entry; retry`;
   return new Fault('aborted', message, { reason: 'proposal_superseded' });
 }
 
-/** It may have been committed, or may still be. */
+/** The fault for a proposal that may already be committed, or may commit later. */
 export function unknownOutcome(cause?: Fault): Fault {
-  const message = 'the proposal was not seen to be applied; it may still be, or have been';
+  const message = 'the outcome of the proposal is unknown: it may have been applied, or may be applied later';
   return new Fault('deadline_exceeded', message, { reason: 'proposal_unknown', cause });
 }

@@ -17,7 +17,7 @@ const GROUP = 1;
 const SEED = 20_261_121;
 const members = confStateOf([1, 2]);
 
-/** A state machine that has nothing to remember. */
+/** A stateless state machine. */
 const machine: StateMachine = {
   apply: (_entries, done) => done(),
   snapshot: (done) => done(snapshotOf(NO_DATA)),
@@ -27,7 +27,7 @@ const machine: StateMachine = {
   },
 };
 
-/** Node 1 leads; node 2, a learner, is the spec: it takes each snapshot, and then says that it has not. */
+/** Node 1 is the leader. The test plays learner 2, which reads each snapshot and then reports failure. */
 async function leaderOfLearner() {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-group-'));
   const waiting: (() => void)[] = [];
@@ -50,7 +50,7 @@ async function leaderOfLearner() {
     onMessages: (_from, messages) => {
       for (const { message } of messages) {
         if (message.type !== 'MsgApp') continue;
-        // It has nothing yet.
+        // The learner's log is empty.
         const refusal = {
           ...newMessage('MsgAppResp', 2, 1, message.term),
           index: message.index,
@@ -63,7 +63,7 @@ async function leaderOfLearner() {
     onUnreachable: () => undefined,
     onSnapshot: () => {
       const chunks: Uint8Array[] = [];
-      const finish = (done: (was: boolean) => void): void => {
+      const finish = (done: (accepted: boolean) => void): void => {
         taken.push(Buffer.concat(chunks).toString());
         done(false);
       };
@@ -90,8 +90,8 @@ async function leaderOfLearner() {
   return { raft, group, peer, taken, logger, snapshots, run, clock };
 }
 
-/** Node 1 as it runs; node 2 is the spec, which sees what is sent to it. What is deferred waits for `run`. */
-function underWay() {
+/** Node 1 is a real node, and the test plays node 2. Deferred callbacks run only on `run`. */
+function nodeWithFakePeer() {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-group-'));
   const waiting: (() => void)[] = [];
   const later = (callback: () => void): void => void waiting.push(callback);
@@ -122,7 +122,7 @@ function underWay() {
   return { raft, group, peer, received, run };
 }
 
-test('a damaged snapshot is found when it is sent, said once, and replaced by a new one', async () => {
+test('a corrupt snapshot is detected when sent, logged once, and replaced by a new snapshot', async () => {
   const { raft, group, peer, taken, logger, snapshots, run, clock } = await leaderOfLearner();
   expect(taken).toHaveLength(1);
   const [file] = readdirSync(snapshots);
@@ -131,25 +131,25 @@ test('a damaged snapshot is found when it is sent, said once, and replaced by a 
   bytes.writeUInt8(bytes.readUInt8(50) ^ 1, 50);
   writeFileSync(path, bytes);
   for (let i = 0; i < 40 && taken.length < 2; i++) {
-    // The learner has lost what it was sent: it answers heartbeats and knows of no entry.
+    // The learner has lost the snapshot: it responds to heartbeats but has no entries.
     peer.send(1, GROUP, newMessage('MsgHeartbeatResp', 2, 1, group.term));
     peer.flush();
     await clock.advance(100);
     run();
   }
   expect(taken).toEqual(['state', 'state']);
-  const said = logger.lines.filter(({ message }) => message.includes('is damaged'));
-  expect(said).toHaveLength(1);
+  const logged = logger.lines.filter(({ message }) => message.includes('is corrupt'));
+  expect(logged).toHaveLength(1);
   await raft.close();
 });
 
-test('a snapshot of what the node has committed is refused, and its sender hears how far it is', async () => {
-  const { raft, group, peer, received, run } = underWay();
+test('a snapshot at a committed index is declined, and the sender receives the commit index', async () => {
+  const { raft, group, peer, received, run } = nodeWithFakePeer();
   run();
   const message = newMessage('MsgSnap', 2, 1, 5);
   message.snapshot = { index: group.committed, term: 1, confState: members, data: NO_DATA };
   let taken: boolean | undefined;
-  peer.sendSnapshot(1, { group: GROUP, message }, snapshotOf(NO_DATA), (was) => (taken = was));
+  peer.sendSnapshot(1, { group: GROUP, message }, snapshotOf(NO_DATA), (accepted) => (taken = accepted));
   run();
   expect(taken).toBe(false);
   expect(received).toMatchObject([{ type: 'MsgAppResp', term: 5, index: group.committed, reject: false }]);

@@ -1,12 +1,12 @@
 /**
- * One Raft group of this process: the core, its log, its state machine, and who waits for what.
+ * One Raft group of this process: its core, log, state machine and pending requests.
  *
- * 1. Everything happens in turns (multi-raft.ts): input is taken in at any time, and worked off in the next
- *    turn, so that all groups share one write and one packet per peer.
- * 2. What the core wants sent after its writes are durable is sent after a sync that began later; answers of
- *    the disk reach the core in the order of the writes, those of a snapshot after its state is restored.
- * 3. Only the leader takes proposals. A non-leader refuses with the leader's id; proposals are never
- *    forwarded, so it is known whether one was taken.
+ * 1. Work happens in turns (multi-raft.ts). Input is accepted at any time and processed in the next turn, so
+ *    that all groups share one disk write, and one packet per peer.
+ * 2. A message that depends on a write is sent after a sync that started after that write. Storage responses
+ *    reach the core in write order, and those for a snapshot only after it is restored.
+ * 3. Only the leader accepts proposals. Other nodes reject them with the leader's id and never forward them,
+ *    so the caller always knows whether a proposal was accepted.
  */
 import { Fault, toFault } from '@ringwatch/kernel';
 import {
@@ -28,7 +28,7 @@ import { ApplyQueue } from './apply-queue.ts';
 import { coreOptions, FIRST_INDEX, settingsOf } from './group-options.ts';
 import type { GroupOptions, GroupSettings } from './group-options.ts';
 import type { GroupContext, GroupStats, TurnTaker } from './group-context.ts';
-import { applyMembership, leaveOut } from './apply-membership.ts';
+import { applyMembership, forceRemoveVoters } from './apply-membership.ts';
 import { firstNeeded } from './followers.ts';
 import { GroupIntake } from './group-intake.ts';
 import type { GroupSnapshots } from './group-snapshots.ts';
@@ -57,8 +57,8 @@ export class RaftGroup implements TurnTaker {
   readonly #writer: GroupWriter;
   readonly #sender: GroupSender;
   #failed: Fault | undefined;
-  /** Asks this node to campaign, which it does not with a membership change left to apply. */
-  #held: Message | undefined;
+  /** A MsgTimeoutNow deferred until all is applied: the core ignores it while a change is unapplied. */
+  #deferredTimeoutNow: Message | undefined;
   #elections = 0;
   #snapshotsReceived = 0;
 
@@ -107,47 +107,46 @@ export class RaftGroup implements TurnTaker {
   }
 
   /**
-   * Adds `data` to the log; with `relieves` also to a full one, for the application frees it by this entry.
-   * Half beyond its limit the log takes such entries only up to 4 KiB.
-   * @returns where, once it is committed and applied here.
-   * @throws {Fault} `unavailable`: not the leader (`not_leader`, the message names it), handing over, too
-   *   much waits, or the log is full: it was not taken. `aborted`: it will never count. `deadline_exceeded`:
-   *   the outcome is unknown.
+   * Appends `data` to the log. Set `relieves` if the entry lets the application free log space: a full log
+   * then still accepts it, although only up to 4 KiB once the log is 50 % over its limit.
+   * @returns the entry's position, once it is committed and applied on this node.
+   * @throws {Fault} `unavailable` if not accepted (`not_leader`, naming the leader; a leadership transfer; a
+   * full queue or log), `aborted` if it will never commit, `deadline_exceeded` if the outcome is unknown.
    */
   propose(data: Uint8Array, relieves = false): Promise<LogPosition> {
     return new Promise((resolve, reject) => this.proposeTo({ data, relieves, resolve, reject }));
   }
 
-  /** As {@link RaftGroup.propose}, by callbacks. */
+  /** Like {@link RaftGroup.propose}, with callbacks. */
   proposeTo(proposal: Proposal): void {
     this.#intake.propose(proposal);
   }
 
-  /** Changes the members. @returns once applied; see {@link RaftGroup.propose} for the faults. */
+  /** Changes the membership, and resolves once applied. See {@link RaftGroup.propose} for the faults. */
   changeMembers(change: ConfChange | ConfChangeV2): Promise<LogPosition> {
     return this.#intake.changeMembers(change);
   }
 
   /**
-   * An index up to which this node has applied, and after everything acknowledged before the call: a read of
-   * the state machine from then on is linearizable. On any member.
-   * @throws {Fault} `unavailable` when no leader that a majority follows was found in time.
+   * Resolves once this node has applied every entry acknowledged before the call, so that a read of the state
+   * machine is then linearizable. Works on any member. Returns the read index.
+   * @throws {Fault} `unavailable` if no quorum confirmed a leader in time.
    */
   readIndex(): Promise<number> {
     return new Promise((resolve, reject) => this.readTo({ resolve, reject }));
   }
 
-  /** As {@link RaftGroup.readIndex}, by callbacks. */
+  /** Like {@link RaftGroup.readIndex}, with callbacks. */
   readTo(reader: Reader): void {
     this.#intake.read(reader);
   }
 
-  /** Hands leadership to `to`; watch the role to see whether it worked. */
+  /** Starts a leadership transfer to `to`. Watch the role to see whether it succeeded. */
   transferLeadership(to: NodeId): void {
     this.#guarded(() => this.#node.transferLeadership(to));
   }
 
-  /** Hands leadership, if it is here, to the follower that is furthest. False when there is none. */
+  /** Transfers leadership to the most up-to-date follower. Returns false if there is no such target. */
   handOver(): boolean {
     const { successor } = this.#node;
     if (successor === NONE) return false;
@@ -155,31 +154,31 @@ export class RaftGroup implements TurnTaker {
     return true;
   }
 
-  /** Starts an election, asking first; `without` voters that are gone for good, see {@link leaveOut}. */
+  /** Starts an election with pre-vote. `without` lists permanently lost voters: {@link forceRemoveVoters}. */
   campaign(without: readonly NodeId[] = []): void {
     this.#guarded(() => {
-      if (without.length > 0) leaveOut(this.#node, without, this.#options);
+      if (without.length > 0) forceRemoveVoters(this.#node, without, this.#options);
       this.#node.campaign();
     });
   }
 
-  /** Takes a snapshot and forgets what the retention policy lets go. */
+  /** Requests a snapshot, after which the log is compacted as far as the retention policy allows. */
   takeSnapshot(): void {
     this.#taker.want();
   }
 
-  /** Forgets the log up to `index`, if a snapshot stands for it and the state machine has it. */
+  /** Compacts the log up to `index`, but not beyond the latest snapshot or the applied index. */
   compact(index: number): void {
     const covered = Math.min(index, this.#log.snapshotMeta?.index ?? 0, this.#applied);
     if (covered > this.#log.firstIndex - 1) this.#log.compact(covered);
   }
 
-  /** The application needs the log from `index` on only; see {@link GroupOptions.holds}. */
+  /** Declares that the application needs only the entries from `index` on. See {@link GroupOptions.holds}. */
   hold(index: number): void {
     this.#taker.hold(index);
   }
 
-  /** Applied entries, see {@link readApplied}. @throws {Fault} `out_of_range`, `data_loss`. */
+  /** Returns applied entries, see {@link readApplied}. @throws {Fault} `out_of_range`, `data_loss`. */
   read(from: number, bytesMax: number): readonly Entry[] {
     return readApplied(this.#log, from, this.#applied, bytesMax);
   }
@@ -197,7 +196,7 @@ export class RaftGroup implements TurnTaker {
       committed: this.#node.committed,
       applied: this.#applied,
       elections: this.#elections,
-      proposals: this.#intake.taken,
+      proposals: this.#intake.accepted,
       snapshotsTaken: this.#taker.taken,
       snapshotsReceived: this.#snapshotsReceived,
     };
@@ -215,57 +214,58 @@ export class RaftGroup implements TurnTaker {
     return this.#node.term;
   }
 
-  /** Last entry known to be committed. */
+  /** Highest index known to be committed. */
   get committed(): number {
     return this.#node.committed;
   }
 
-  /** Last entry of the log, durable or not. */
+  /** Last index of the log, which may not be durable yet. */
   get lastIndex(): number {
     return this.#node.lastIndex;
   }
 
-  /** Term of the entry at `index`; undefined when it was compacted or is not there. */
+  /** Returns the term of the entry at `index`, or undefined if it is compacted or does not exist. */
   entryTerm(index: number): number | undefined {
     return this.#node.entryTerm(index);
   }
 
-  /** Last entry that the state machine has. */
+  /** Last index applied to the state machine. */
   get applied(): number {
     return this.#applied;
   }
 
-  /** Nothing is taken until the log is compacted, for it is full and begins with this group's entries. */
+  /** True if proposals are rejected until compaction: the log is full and this group pins its oldest part. */
   get isLogFull(): boolean {
     return this.#log.pinsOldest;
   }
 
-  /** Why the group has stopped for good on this node, if it has. */
+  /** The fault that permanently stopped the group on this node, if any. */
   get failed(): Fault | undefined {
     return this.#failed;
   }
 
-  /** For the driver: a tick of the clock. */
+  /** Called by MultiRaft on every clock tick. */
   tick(): void {
     this.#guarded(() => this.#node.tick());
     this.#intake.tick();
     if (this.isLogFull) this.#taker.relieve();
   }
 
-  /** For the driver: a message from a peer. */
+  /** Called by MultiRaft for each message from a peer. */
   step(message: Message): void {
-    // What cannot be written must not be taken: the leader sends it again when there is room.
+    // Drop entries that the log has no capacity for. The leader resends them later.
     if (message.type === 'MsgApp' && message.entries.length > 0 && this.#log.refusesLeader) return;
-    if (message.type === 'MsgTimeoutNow' && this.#applied < this.#node.committed) this.#held = message;
+    if (message.type === 'MsgTimeoutNow' && this.#applied < this.#node.committed)
+      this.#deferredTimeoutNow = message;
     else this.#guarded(() => this.#node.step(message));
   }
 
-  /** For the driver: a snapshot is coming in. */
+  /** Called by MultiRaft when a snapshot starts to arrive. Returns undefined to decline it. */
   receive(message: Message): SnapshotSink | undefined {
     const { snapshot } = message;
     if (snapshot === undefined || this.#failed !== undefined) return undefined;
     if (snapshot.index <= this.#node.committed) {
-      // Not needed; but the leader has to be told how far this node is, or it sends it again for ever.
+      // Decline it, but let the core report its commit index, or the leader would resend it forever.
       this.step(message);
       return undefined;
     }
@@ -275,14 +275,14 @@ export class RaftGroup implements TurnTaker {
     });
   }
 
-  /** For the driver: what was sent to `peer` is probably lost. */
+  /** Called by MultiRaft when messages to `peer` were probably lost. */
   reportUnreachable(peer: NodeId): void {
     if (this.#node.isLeader) this.#guarded(() => this.#node.reportUnreachable(peer));
   }
 
   /**
-   * For the driver: the connection to `peer` was reset. If that was the leader, its process is gone, and
-   * waiting out the election timeout would help no client. True when this group lost its leader by it.
+   * Called by MultiRaft when the connection to `peer` was reset. If `peer` is the leader, its process has
+   * exited, so it is forgotten without waiting for an election timeout. Returns true in that case.
    */
   leaderReset(peer: NodeId): boolean {
     if (this.#node.softState.lead !== peer) return false;
@@ -290,7 +290,7 @@ export class RaftGroup implements TurnTaker {
     return true;
   }
 
-  /** For the driver: works off what has come in. */
+  /** Called by MultiRaft to process the pending input. */
   turn(): void {
     if (this.#failed !== undefined) return;
     try {
@@ -303,13 +303,13 @@ export class RaftGroup implements TurnTaker {
     }
   }
 
-  /** For the driver: true when another turn is needed without any input. */
+  /** True if the group needs another turn even without new input. */
   get hasWork(): boolean {
     if (this.#failed !== undefined) return false;
     return this.#node.hasReady() || this.#snapshots.busy;
   }
 
-  /** Stops the group on this node for good; calls that wait are rejected. */
+  /** Permanently stops the group on this node, and rejects its pending requests. */
   fail(fault: Fault): void {
     if (this.#failed !== undefined) return;
     this.#failed = fault;
@@ -334,7 +334,7 @@ export class RaftGroup implements TurnTaker {
           this.#sender.send(message);
       }
     }
-    if ((ready.softState?.lead ?? NONE) !== NONE) this.#guarded(() => this.#intake.askAgain());
+    if ((ready.softState?.lead ?? NONE) !== NONE) this.#guarded(() => this.#intake.retryReads());
   }
 
   #deliver(responses: readonly Message[]): void {
@@ -368,15 +368,15 @@ export class RaftGroup implements TurnTaker {
       this.#guarded(() => {
         for (const response of responses) this.#node.step(response);
       });
-      this.#stepHeld();
+      this.#stepDeferred();
     });
   }
 
-  #stepHeld(): void {
-    const held = this.#held;
-    if (held === undefined || this.#applied < this.#node.committed) return;
-    this.#held = undefined;
-    this.#guarded(() => this.#node.step(held));
+  #stepDeferred(): void {
+    const deferred = this.#deferredTimeoutNow;
+    if (deferred === undefined || this.#applied < this.#node.committed) return;
+    this.#deferredTimeoutNow = undefined;
+    this.#guarded(() => this.#node.step(deferred));
   }
 
   #roleChanged(soft: SoftState): void {
@@ -384,7 +384,7 @@ export class RaftGroup implements TurnTaker {
     this.#options.onRole(soft, this.#node.term);
   }
 
-  /** A fault of the core means that this node has lost what it had promised; only this group ends by it. */
+  /** Calls the core. A `data_loss` fault means lost durable state, and stops only this group. */
   #guarded(work: () => void): void {
     if (this.#failed !== undefined) return;
     try {

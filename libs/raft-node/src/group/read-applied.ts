@@ -3,7 +3,8 @@ import type { Entry } from '@ringwatch/raft';
 import type { GroupLog } from '../wal/group-log.ts';
 
 /**
- * Entries with data from `from` to `applied`: at least one, then up to `bytesMax`; none when there is none.
+ * Returns the non-empty normal entries from `from` to `applied`, limited to about `bytesMax`. The result has
+ * at least one entry, unless the range has none.
  */
 export function readApplied(
   log: GroupLog,
@@ -13,9 +14,13 @@ export function readApplied(
 ): readonly Entry[] {
   for (let next = from; next <= applied;) {
     const entries = log.entries(next, applied + 1, bytesMax);
-    if (entries === undefined) throw new Fault('out_of_range', `the log begins after entry ${next}`);
-    const own = entries.filter(({ type, data }) => type === 'EntryNormal' && data.length > 0);
-    if (own.length > 0) return own;
+    if (entries === undefined)
+      throw new Fault(
+        'out_of_range',
+        `cannot read entry ${next}: it is compacted, and the log starts at ${log.firstIndex}`,
+      );
+    const withData = entries.filter(({ type, data }) => type === 'EntryNormal' && data.length > 0);
+    if (withData.length > 0) return withData;
     next += entries.length;
   }
   return [];

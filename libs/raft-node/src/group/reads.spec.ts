@@ -7,7 +7,7 @@ function reader(outcomes: (number | string)[]): Reader {
   return { resolve: (index) => outcomes.push(index), reject: ({ code }) => outcomes.push(code) };
 }
 
-test('reads of a turn share a request and are let go when enough is applied', () => {
+test('reads in one turn share a request, and resolve once its index is applied', () => {
   const outcomes: (number | string)[] = [];
   const reads = new Reads(new SeededRandom(1));
   reads.add(reader(outcomes));
@@ -22,7 +22,7 @@ test('reads of a turn share a request and are let go when enough is applied', ()
   expect(outcomes).toEqual([7, 7]);
 });
 
-test('an answer to a read of an earlier life of the process confirms nothing', () => {
+test('a response to a read from before a restart confirms nothing', () => {
   const outcomes: (number | string)[] = [];
   const before = new Reads(new SeededRandom(1));
   const late = before.begin(10);
@@ -34,7 +34,7 @@ test('an answer to a read of an earlier life of the process confirms nothing', (
   expect(outcomes).toEqual([]);
 });
 
-test('a read is refused when no majority confirms it in time', () => {
+test('a read is rejected if no quorum confirms it in time', () => {
   const outcomes: (number | string)[] = [];
   const reads = new Reads(new SeededRandom(1));
   const fault = new Fault('unavailable', 'no leader');
@@ -47,7 +47,7 @@ test('a read is refused when no majority confirms it in time', () => {
   expect(reads.count).toBe(0);
 });
 
-test('a read can be asked for again until it is confirmed; the first answer holds', () => {
+test('a read can be retried until it is confirmed, and the first response wins', () => {
   const outcomes: (number | string)[] = [];
   const reads = new Reads(new SeededRandom(1));
   reads.add(reader(outcomes));

@@ -1,14 +1,14 @@
 /**
- * Linearizable reads of one group. Those that arrive in a turn share one request to the core; each is let go
- * when everything up to the index that the request came back with is applied.
+ * Linearizable reads of one group. Reads that arrive in the same turn share one request to the core, and
+ * resolve once the returned index is applied.
  *
- * A request carries a number that no request ever carried before, of this process or of an earlier one of the
- * node: an answer that was long on its way must not be taken for the answer to a later read.
+ * Each request has a context that is unique, also across restarts of the node, so that a delayed response is
+ * never mistaken for the response to a later read.
  */
 import { randomBelow, type Fault, type Random } from '@ringwatch/kernel';
 import type { ReadState } from '@ringwatch/raft';
 
-/** Who waits for a read. */
+/** The completion callbacks of a linearizable read. */
 export interface Reader {
   readonly resolve: (index: number) => void;
   readonly reject: (fault: Fault) => void;
@@ -18,16 +18,16 @@ interface Batch {
   readonly context: Uint8Array;
   readonly readers: readonly Reader[];
   readonly deadlineTick: number;
-  /** What must be applied; unknown until a majority has confirmed the leader. */
+  /** The index that must be applied. Undefined until a quorum has confirmed the leader. */
   index: number | undefined;
 }
 
-/** Together with the count of batches as good as unique: 2^64 runs. */
+/** A random 64-bit nonce per run. With the batch counter it makes each context practically unique. */
 const NONCE_BYTES = 8;
 const CONTEXT_BYTES = 16;
 
 export class Reads {
-  /** A context but for the number of its batch. */
+  /** A context with the nonce filled in and the batch number left empty. */
   readonly #template: Buffer;
   #waiting: Reader[] = [];
   #lastBatch = 0;
@@ -43,7 +43,7 @@ export class Reads {
     return this.#waiting.length;
   }
 
-  /** Readers in all states. */
+  /** Number of pending reads, both unbatched and batched. */
   get count(): number {
     let count = this.#waiting.length;
     for (const { readers } of this.#batches.values()) count += readers.length;
@@ -54,7 +54,7 @@ export class Reads {
     this.#waiting.push(reader);
   }
 
-  /** Makes a batch of those that wait. @returns the context to ask the core with. */
+  /** Puts the waiting reads into a new batch. Returns the context to pass to the core. */
   begin(deadlineTick: number): Uint8Array {
     this.#lastBatch++;
     const context = Buffer.from(this.#template);
@@ -66,16 +66,16 @@ export class Reads {
 
   confirmed({ context, index }: ReadState): void {
     const batch = this.#batches.get(this.#batchOf(context));
-    // The first answer holds for a request that was repeated.
+    // If the request was retried, the first response wins.
     if (batch !== undefined) batch.index ??= index;
   }
 
-  /** The contexts that no leader has confirmed yet. */
+  /** Yields the contexts that no leader has confirmed yet. */
   *unconfirmed(): Iterable<Uint8Array> {
     for (const { context, index } of this.#batches.values()) if (index === undefined) yield context;
   }
 
-  /** Lets go of all that wait for no more than `applied`. */
+  /** Resolves the reads whose index is at most `applied`. */
   release(applied: number): void {
     if (this.#batches.size === 0) return;
     for (const [id, { readers, index }] of this.#batches) {
@@ -100,7 +100,7 @@ export class Reads {
     for (const { reject } of batch?.readers ?? []) reject(fault);
   }
 
-  /** The batch that was asked for with `context`; 0, which is none, if that was not this process. */
+  /** Returns the batch number in `context`, or 0 (no batch) if the context is from another run. */
   #batchOf(context: Uint8Array): number {
     const bytes = Buffer.from(context.buffer, context.byteOffset, context.byteLength);
     if (bytes.length !== CONTEXT_BYTES) return 0;

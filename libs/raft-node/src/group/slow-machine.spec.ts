@@ -12,7 +12,7 @@ import { SnapshotFiles } from './snapshot-files.ts';
 
 const PROPOSAL_TIMEOUT_MS = 2_000;
 
-test('neither refusals nor time-outs wait for a state machine that does not end', async () => {
+test('rejections and timeouts do not wait for a hung state machine', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-slow-'));
   const clock = new FakeClock();
   const shared = { clock, random: new SeededRandom(1), onBroken: () => undefined };

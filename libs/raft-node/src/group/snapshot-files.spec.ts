@@ -21,9 +21,9 @@ beforeEach(() => {
 function save(name = NAME): void {
   const sink = files.create(name);
   sink.write(state);
-  let taken = false;
-  sink.finish((done) => (taken = done));
-  expect(taken).toBe(true);
+  let stored = false;
+  sink.finish((done) => (stored = done));
+  expect(stored).toBe(true);
 }
 
 test('a snapshot is read back as it was written, whatever its size', () => {
@@ -32,7 +32,7 @@ test('a snapshot is read back as it was written, whatever its size', () => {
   expect(readSnapshot(files.open(NAME)).equals(state)).toBe(true);
 });
 
-test('nothing is seen of a snapshot that was not finished, and a restart removes it', () => {
+test('an unfinished snapshot is invisible, and a restart removes it', () => {
   files.create(NAME).write(state);
   expect(files.has(NAME)).toBe(false);
   expect(readdirSync(folder)).toHaveLength(1);
@@ -40,7 +40,7 @@ test('nothing is seen of a snapshot that was not finished, and a restart removes
   expect(readdirSync(folder)).toHaveLength(0);
 });
 
-test.each([5, 40, 60, CHUNK_BYTES_MAX + 60])('a changed byte at %i is found', (position) => {
+test.each([5, 40, 60, CHUNK_BYTES_MAX + 60])('a changed byte at offset %i is detected', (position) => {
   save();
   const path = join(folder, readdirSync(folder)[0] as string);
   const bytes = readFileSync(path);
@@ -49,26 +49,26 @@ test.each([5, 40, 60, CHUNK_BYTES_MAX + 60])('a changed byte at %i is found', (p
   expect(() => readSnapshot(files.open(NAME))).toThrow(/\[data_loss\]/);
 });
 
-test('a snapshot that was cut short is found', () => {
+test('a truncated snapshot is detected', () => {
   save();
   const path = join(folder, readdirSync(folder)[0] as string);
   writeFileSync(path, readFileSync(path).subarray(0, -8));
   expect(() => readSnapshot(files.open(NAME))).toThrow(/\[data_loss\]/);
 });
 
-test('a snapshot that is missing is a damage that names it', () => {
+test('opening a missing snapshot throws data_loss with its name', () => {
   expect(() => files.open(NAME)).toThrow(/\[data_loss\] snapshot 3-42-7\.snapshot/);
 });
 
-test('a large snapshot is synced as it is written, not all at once in the end', () => {
+test('a large snapshot is synced incrementally, not only at the end', () => {
   const mebibyte = Buffer.alloc(1024 * 1024, 3);
-  let [unsyncedBytes, most] = [0, 0];
+  let [unsyncedBytes, unsyncedBytesMax] = [0, 0];
   const open: LogDisk['open'] = (path, create) => {
     const file = nodeLogDisk.open(path, create);
     const [write, sync] = [file.write.bind(file), file.sync.bind(file)];
     file.write = (source, position) => {
       unsyncedBytes += source.length;
-      most = Math.max(most, unsyncedBytes);
+      unsyncedBytesMax = Math.max(unsyncedBytesMax, unsyncedBytes);
       write(source, position);
     };
     file.sync = (done) => {
@@ -79,13 +79,13 @@ test('a large snapshot is synced as it is written, not all at once in the end', 
   };
   const sink = new SnapshotFiles({ ...nodeLogDisk, open }, folder).create(NAME);
   for (let i = 0; i < 20; i++) sink.write(mebibyte);
-  let taken = false;
-  sink.finish((was) => (taken = was));
-  expect([taken, unsyncedBytes]).toEqual([true, 0]);
-  expect(most).toBeLessThan(5 * 1024 * 1024);
+  let stored = false;
+  sink.finish((succeeded) => (stored = succeeded));
+  expect([stored, unsyncedBytes]).toEqual([true, 0]);
+  expect(unsyncedBytesMax).toBeLessThan(5 * 1024 * 1024);
 });
 
-test('a snapshot of which a part failed to sync is not taken, though its last sync succeeds', () => {
+test('a snapshot fails if an intermediate sync failed, even though the last sync succeeds', () => {
   let syncs = 0;
   const open: LogDisk['open'] = (path, create) => {
     const file = nodeLogDisk.open(path, create);
@@ -94,9 +94,9 @@ test('a snapshot of which a part failed to sync is not taken, though its last sy
   };
   const sink = new SnapshotFiles({ ...nodeLogDisk, open }, folder).create(NAME);
   sink.write(Buffer.alloc(5 * 1024 * 1024));
-  let taken = true;
-  sink.finish((was) => (taken = was));
-  expect([syncs, taken, readdirSync(folder).filter((name) => !name.endsWith('.part'))]).toEqual([
+  let stored = true;
+  sink.finish((succeeded) => (stored = succeeded));
+  expect([syncs, stored, readdirSync(folder).filter((name) => !name.endsWith('.part'))]).toEqual([
     2,
     false,
     [],

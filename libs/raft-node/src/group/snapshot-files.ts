@@ -1,13 +1,13 @@
 /**
- * Snapshots on disk: one file each, written in chunks beside where it will stand and renamed there when it
- * is whole and synced.
+ * Snapshot files. Each snapshot is written in chunks to a temporary file, which is renamed once it is
+ * complete and synced.
  *
  *     file    "RWSF" | u16 version = 1 | u16 0 | u32 group | u32 0 | u64 index | u64 term | u32 crc of these
  *     chunk   u32 bytes | u32 crc of the bytes | bytes
  *     end     u32 0 | u32 crc over all chunks
  *
- * Little-endian, CRC-32. The name says group, index and term too. Members and everything else that the log
- * must know stands in the log, which names the file that counts: the others are left from a crash.
+ * Little-endian, CRC-32. The file name also holds the group, index and term. The membership is stored in
+ * the log, which records the current snapshot. Any other snapshot file is a leftover of a crash.
  */
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
@@ -15,14 +15,14 @@ import { Fault } from '@ringwatch/kernel';
 import type { LogDisk, LogFile } from '../wal/log-disk.ts';
 import type { GroupId, SnapshotSink, SnapshotSource } from '../peers/peer-transport.ts';
 
-/** Which snapshot: the state of `group` after the entry at `index`, which was of `term`. */
+/** Identifies a snapshot: the state of `group` after the entry at `index` and `term`. */
 export interface SnapshotName {
   readonly group: GroupId;
   readonly index: number;
   readonly term: number;
 }
 
-/** A chunk on disk, and in the network, is at most this large; what is handed in larger is cut. */
+/** Maximum chunk size on disk and on the network. Larger input is split. */
 export const CHUNK_BYTES_MAX = 256 * 1024;
 
 const MAGIC = 0x46535752; // "RWSF"
@@ -36,7 +36,7 @@ export class SnapshotFiles {
   readonly #folder: string;
   #next = 0;
 
-  /** Creates the folder when it is missing, and removes what an earlier run did not finish. */
+  /** Creates the folder if needed, and removes the unfinished files of earlier runs. */
   constructor(disk: LogDisk, folder: string) {
     this.#disk = disk;
     this.#folder = folder;
@@ -46,15 +46,15 @@ export class SnapshotFiles {
     }
   }
 
-  /** Writes a new snapshot. Nothing is to be seen of it until its sink is finished. */
+  /** Starts a new snapshot, which is invisible until its sink is finished. */
   create(name: SnapshotName): SnapshotSink {
     const part = join(this.#folder, `${this.#next++}.part`);
     return new FileSink(this.#disk, name, part, this.#folder);
   }
 
-  /** Reads a snapshot. @throws {Fault} `data_loss` when it is missing or damaged. */
+  /** Opens a snapshot. @throws {Fault} `data_loss` if it is missing or corrupt. */
   open(name: SnapshotName): SnapshotSource {
-    if (!this.has(name)) throw damaged(fileName(name), 'it is not there');
+    if (!this.has(name)) throw corrupt(fileName(name), 'the file is missing');
     return new FileSource(this.#disk.open(join(this.#folder, fileName(name)), false), name);
   }
 
@@ -62,7 +62,7 @@ export class SnapshotFiles {
     return this.#disk.list(this.#folder).includes(fileName(name));
   }
 
-  /** Removes the snapshots of `group` that `obsolete` says are not needed any more. */
+  /** Removes the snapshots of `group` for which `obsolete` returns true. */
   remove(group: GroupId, obsolete: (snapshot: SnapshotName) => boolean): void {
     for (const name of this.#disk.list(this.#folder)) {
       const [, itsGroup, index = 0, term = 0] = NAME.exec(name)?.map(Number) ?? [];
@@ -72,7 +72,7 @@ export class SnapshotFiles {
   }
 }
 
-/** Synced so often while it is written: the last sync of a large file alone would keep all groups waiting. */
+/** Bytes between intermediate syncs. A single final sync of a large file would block all groups. */
 const SYNC_EVERY_BYTES = 4 * 1024 * 1024;
 
 class FileSink implements SnapshotSink {
@@ -103,7 +103,7 @@ class FileSink implements SnapshotSink {
     }
   }
 
-  finish(done: (taken: boolean) => void): void {
+  finish(done: (stored: boolean) => void): void {
     try {
       this.#writeFrame(0, this.#crc);
     } catch (error) {
@@ -123,7 +123,7 @@ class FileSink implements SnapshotSink {
     this.disk.remove(this.part);
   }
 
-  /** False when the disk does not let it: what is left of it goes with the next start. */
+  /** Renames the file into place. Returns false on a disk error; the next start removes the leftover. */
   #publish(): boolean {
     try {
       this.disk.rename(this.part, join(this.folder, fileName(this.name)));
@@ -162,7 +162,7 @@ class FileSource implements SnapshotSource {
     private readonly file: LogFile,
     private readonly name: SnapshotName,
   ) {
-    if (!header(name).equals(this.#read(0, HEADER_BYTES))) throw this.#damaged('its header is wrong');
+    if (!header(name).equals(this.#read(0, HEADER_BYTES))) throw this.#corrupt('invalid header');
   }
 
   next(): Uint8Array | undefined {
@@ -170,12 +170,12 @@ class FileSource implements SnapshotSource {
     const [bytes, crc] = [frame.readUInt32LE(0), frame.readUInt32LE(4)];
     this.#at += CHUNK_HEADER_BYTES;
     if (bytes === 0) {
-      if (crc !== this.#crc) throw this.#damaged('it has lost a part');
+      if (crc !== this.#crc) throw this.#corrupt('file checksum mismatch');
       return undefined;
     }
-    if (bytes > CHUNK_BYTES_MAX) throw this.#damaged('a chunk is too long');
+    if (bytes > CHUNK_BYTES_MAX) throw this.#corrupt(`chunk of ${bytes} bytes (limit ${CHUNK_BYTES_MAX})`);
     const chunk = this.#read(this.#at, bytes);
-    if (crc32(chunk) !== crc) throw this.#damaged('a chunk has another checksum');
+    if (crc32(chunk) !== crc) throw this.#corrupt('chunk checksum mismatch');
     this.#crc = crc32(chunk, this.#crc);
     this.#at += bytes;
     return chunk;
@@ -187,12 +187,12 @@ class FileSource implements SnapshotSource {
 
   #read(at: number, bytes: number): Buffer {
     const target = Buffer.alloc(bytes);
-    if (this.file.read(target, at) !== bytes) throw this.#damaged('it is cut short');
+    if (this.file.read(target, at) !== bytes) throw this.#corrupt('the file is truncated');
     return target;
   }
 
-  #damaged(what: string): Fault {
-    return damaged(fileName(this.name), what);
+  #corrupt(detail: string): Fault {
+    return corrupt(fileName(this.name), detail);
   }
 }
 
@@ -211,6 +211,6 @@ function fileName({ group, index, term }: SnapshotName): string {
   return `${group}-${index}-${term}.snapshot`;
 }
 
-function damaged(name: string, what: string): Fault {
-  return new Fault('data_loss', `snapshot ${name} cannot be used: ${what}`, { reason: 'snapshot_corrupt' });
+function corrupt(name: string, detail: string): Fault {
+  return new Fault('data_loss', `snapshot ${name} cannot be used: ${detail}`, { reason: 'snapshot_corrupt' });
 }

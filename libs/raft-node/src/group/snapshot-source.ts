@@ -1,6 +1,6 @@
 import type { SnapshotSource } from '../peers/peer-transport.ts';
 
-/** A snapshot's state that is in memory already, as one chunk or none. */
+/** Wraps in-memory state as a snapshot source with one chunk, or none if the state is empty. */
 export function snapshotOf(state: Uint8Array): SnapshotSource {
   let rest: Uint8Array | undefined = state.length > 0 ? state : undefined;
   return {
@@ -15,7 +15,7 @@ export function snapshotOf(state: Uint8Array): SnapshotSource {
   };
 }
 
-/** All of a snapshot's state in one piece. @throws {Fault} `data_loss` when it cannot be read. */
+/** Reads a whole snapshot into one buffer. @throws {Fault} `data_loss` if it cannot be read. */
 export function readSnapshot(source: SnapshotSource): Buffer {
   const chunks: Uint8Array[] = [];
   try {

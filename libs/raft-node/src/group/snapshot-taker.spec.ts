@@ -16,15 +16,15 @@ import { SnapshotTaker } from './snapshot-taker.ts';
 const KIB = 1024;
 const LIMIT = 256 * KIB;
 
-/** Written in three turns. */
+/** Enough chunks that writing a snapshot takes three turns. */
 const CHUNKS = 10;
 const stateOf = (chunks: number): SnapshotSource => {
   let left = chunks;
   return { next: () => (left-- > 0 ? Buffer.from('s') : undefined), close: () => undefined };
 };
 
-/** A log of `entries` KiB-sized entries, and who takes its snapshots. */
-function scene(
+/** Returns a log with `entries` entries of 1 KiB, and its SnapshotTaker. */
+function setUp(
   entries: number,
   needed: number,
   retainFrom?: (index: number) => number,
@@ -64,9 +64,9 @@ function scene(
   return { wal, log, taker };
 }
 
-/** First index of the log after a snapshot of all of it. */
-function firstAfterSnapshot(...args: Parameters<typeof scene>): number {
-  const { wal, log, taker } = scene(...args);
+/** Snapshots the whole log and returns the first index after compaction. */
+function firstAfterSnapshot(...args: Parameters<typeof setUp>): number {
+  const { wal, log, taker } = setUp(...args);
   taker.want();
   for (let turn = 0; turn < 3; turn++) taker.turn();
   const { firstIndex } = log;
@@ -76,20 +76,20 @@ function firstAfterSnapshot(...args: Parameters<typeof scene>): number {
 
 test.each([
   { title: 'the last entries', entries: 60, needed: Infinity, first: 51 },
-  { title: 'what a follower needs, however far behind', entries: 60, needed: 7, first: 7 },
-  { title: 'no more for a follower that needs less than that', entries: 60, needed: 59, first: 51 },
-  { title: 'the last entries alone once it is half full', entries: 170, needed: 7, first: 161 },
+  { title: 'the entries that a lagging follower needs', entries: 60, needed: 7, first: 7 },
+  { title: 'only the last entries if no follower needs more', entries: 60, needed: 59, first: 51 },
+  { title: 'only the last entries once it is half full', entries: 170, needed: 7, first: 161 },
 ])('after a snapshot a log keeps $title', ({ entries, needed, first }) => {
   expect(firstAfterSnapshot(entries, needed)).toBe(first);
 });
 
-test('what the application retains is kept as well', () => {
+test('the entries that the application retains are kept too', () => {
   expect(firstAfterSnapshot(60, Infinity, () => 20)).toBe(20);
   expect(firstAfterSnapshot(60, 7, () => 20)).toBe(7);
 });
 
-test('a follower that asks for a snapshot again while one is taken does not cause another one', () => {
-  const { wal, taker } = scene(60, Infinity);
+test('repeated snapshot requests during a snapshot do not cause a second snapshot', () => {
+  const { wal, taker } = setUp(60, Infinity);
   expect(taker.canSend()).toBe(false);
   for (let turn = 0; turn < 6; turn++) {
     taker.turn();
@@ -99,8 +99,8 @@ test('a follower that asks for a snapshot again while one is taken does not caus
   wal.close();
 });
 
-test('a snapshot is given up for a newer one that came from another node meanwhile', () => {
-  const { wal, log, taker } = scene(60, Infinity);
+test('a snapshot is abandoned if a newer snapshot arrives from the leader meanwhile', () => {
+  const { wal, log, taker } = setUp(60, Infinity);
   taker.want();
   taker.turn();
   log.applySnapshot({ index: 90, term: 2, confState: confStateOf([1]) });
@@ -109,10 +109,10 @@ test('a snapshot is given up for a newer one that came from another node meanwhi
   wal.close();
 });
 
-test('groups that grow alike take their snapshots apart', () => {
+test('groups that grow at the same rate take their snapshots at different times', () => {
   const everyBytes = 100;
   const takenAt = [1, 2, 3, 4].map((id) => {
-    const { taker } = scene(20, Infinity, undefined, { id, snapshotEveryBytes: everyBytes });
+    const { taker } = setUp(20, Infinity, undefined, { id, snapshotEveryBytes: everyBytes });
     const at: number[] = [];
     for (let bytes = 1; bytes <= 3 * everyBytes; bytes++) {
       const before = taker.taken;

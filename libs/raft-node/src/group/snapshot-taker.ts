@@ -1,12 +1,12 @@
 /**
- * When a group takes a snapshot of its own, and what it then forgets of the log. It takes one after so many
- * bytes, when it is told to, and when another node needs one and the newest will not do.
+ * Decides when a group takes a snapshot and how far it then compacts the log. A snapshot is taken after
+ * `snapshotEveryBytes`, on request, and when a follower needs one and the latest snapshot is unusable.
  *
- * Where the application holds part of the log, a snapshot waits until it is older than that part: a node that
- * starts from it applies everything that is held in the ordinary way.
+ * If the application holds part of the log, a snapshot takes effect only once it is older than that part, so
+ * that a node that starts from the snapshot applies all held entries normally.
  *
- * Groups of a process often grow alike. Their first snapshots come at different parts of that size, so that
- * later ones do not fall together either.
+ * The groups of a process often grow at the same rate. Their first snapshots are staggered over different
+ * fractions of `snapshotEveryBytes`, so that later snapshots do not coincide either.
  */
 import type { ConfState } from '@ringwatch/raft';
 import type { ApplyQueue } from './apply-queue.ts';
@@ -16,7 +16,7 @@ import type { GroupSnapshots } from './group-snapshots.ts';
 import type { SnapshotSource } from '../peers/peer-transport.ts';
 import type { LogPosition } from './proposals.ts';
 
-/** What the taker needs of its group. */
+/** The parts of its group that the taker uses. */
 export interface TakerContext {
   readonly log: GroupLog;
   readonly snapshots: GroupSnapshots;
@@ -25,22 +25,22 @@ export interface TakerContext {
     GroupSettings,
     'id' | 'snapshotEveryBytes' | 'retainFrom' | 'retainEntries' | 'holds'
   >;
-  /** Last entry that the state machine has, and the members after it. */
+  /** The last applied entry, and the membership as of that entry. */
   readonly applied: () => LogPosition;
   readonly confState: () => ConfState;
-  /** First entry that a follower needs which is being brought up to date; Infinity when none does. */
+  /** The lowest index that a follower still needs, or Infinity. */
   readonly needed: () => number;
   readonly wake: () => void;
   readonly afterDurable: (run: () => void) => void;
 }
 
-/** Snapshots that wait; no other is taken meanwhile. */
+/** Maximum number of snapshots waiting to take effect. No further snapshot is taken at this limit. */
 const WAITING_MAX = 16;
 
-/** Multiples of it, without their whole part, keep apart from each other, however many there are. */
-const GOLDEN_PART = 0.618034;
+/** The fractional parts of multiples of the golden ratio are well spread for any number of groups. */
+const GOLDEN_RATIO_FRACTION = 0.618034;
 
-/** A snapshot on disk. */
+/** A snapshot that is on disk. */
 type Written = LogPosition & { readonly confState: ConfState };
 
 export class SnapshotTaker {
@@ -48,73 +48,73 @@ export class SnapshotTaker {
   #wanted = false;
   #taking = false;
   #bytesSince = 0;
-  /** The next one is taken after so many. */
+  /** Applied bytes after which the next snapshot is taken. */
   #dueBytes: number;
   /** First index that the application holds. */
   #heldFrom = 0;
-  /** Snapshots that are not older than what is held, oldest first. */
+  /** Written snapshots that are not yet older than the held index, oldest first. */
   #waiting: Written[] = [];
-  /** Snapshots taken since the start. */
+  /** Number of snapshots taken since startup. */
   taken = 0;
 
   constructor(context: TakerContext) {
     this.#context = context;
     this.#dueBytes =
-      context.settings.snapshotEveryBytes * (1 - (((context.settings.id - 1) * GOLDEN_PART) % 1));
+      context.settings.snapshotEveryBytes * (1 - (((context.settings.id - 1) * GOLDEN_RATIO_FRACTION) % 1));
   }
 
-  /** Takes one in the next turn. */
+  /** Requests a snapshot in the next turn. */
   want(): void {
     this.#wanted = true;
     this.#context.wake();
   }
 
-  /** The application needs the log from `index` on only. */
+  /** Declares that the application needs only the entries from `index` on. */
   hold(index: number): void {
     this.#heldFrom = Math.max(this.#heldFrom, index);
     const older = this.#waiting.filter((meta) => meta.index < this.#heldFrom);
     const newest = older.at(-1);
     if (newest === undefined) return;
     this.#waiting = this.#waiting.slice(older.length);
-    this.#name(newest);
+    this.#activate(newest);
     this.#context.wake();
   }
 
-  /** The log is full: a newer snapshot, if there can be one, lets it forget more. */
+  /** Called when the log is full. Requests a snapshot if that would allow more compaction. */
   relieve(): void {
     const { log, applied, settings } = this.#context;
     const known = log.snapshotMeta?.index ?? 0;
     if (!settings.holds && applied().index > known && !this.#taking) this.want();
   }
 
-  /** So much was applied. */
+  /** Counts applied bytes, and requests a snapshot when one is due. */
   applied(bytes: number): void {
     this.#bytesSince += bytes;
     if (this.#bytesSince >= this.#dueBytes) this.want();
   }
 
-  /** The state was replaced by another node's. */
+  /** Resets the counters after the state was replaced by the leader's snapshot. */
   restored(): void {
     this.#bytesSince = 0;
     this.#waiting = [];
   }
 
   /**
-   * Whether the newest snapshot can be sent; takes another one if not. The start of a group has no file: its
-   * state is that of a state machine that has applied nothing. Where the application does not hold the log, a
-   * newer one spares a node that joins most of it.
+   * Returns whether the latest snapshot can be sent, and requests a new snapshot if not. The bootstrap
+   * snapshot has no file, because it is the initial state. It is sent only if the application holds the log;
+   * otherwise a new snapshot saves the joining node from replaying most of the log.
    */
   canSend(): boolean {
     const { log, snapshots, settings } = this.#context;
     const meta = log.snapshotMeta;
     if (meta !== undefined && snapshots.has(meta)) return true;
     if (settings.holds && meta?.index === FIRST_INDEX) return true;
-    // Asked with each heartbeat: one that is being taken, or waits, may do.
+    // This is called on every heartbeat. A snapshot that is in progress or waiting may be enough.
     if (!this.#taking && this.#waiting.length === 0) this.want();
     return false;
   }
 
-  /** Begins one that is wanted, and writes some of the one that is being taken. */
+  /** Starts a requested snapshot, and writes part of the snapshot in progress. */
   turn(): void {
     const { applies, snapshots, settings } = this.#context;
     if (this.#wanted && !this.#taking && this.#waiting.length < WAITING_MAX) {
@@ -141,11 +141,11 @@ export class SnapshotTaker {
     if (meta.index < (this.#context.log.snapshotMeta?.index ?? 0)) return;
     this.taken++;
     if (this.#context.settings.holds && meta.index >= this.#heldFrom) this.#waiting.push(meta);
-    else this.#name(meta);
+    else this.#activate(meta);
   }
 
-  /** The log may forget what the snapshot stands for once it names it; another node's may stand for more. */
-  #name(meta: Written): void {
+  /** Records the snapshot in the log as the current one, and compacts the entries that it covers. */
+  #activate(meta: Written): void {
     const { log, snapshots, afterDurable } = this.#context;
     log.saveSnapshotMeta(meta);
     log.setHardState(log.hardState, true);
@@ -155,14 +155,14 @@ export class SnapshotTaker {
   }
 
   /**
-   * Followers that are heard of are not overtaken, nor is a snapshot on its way, or each would need the next
-   * one for ever; unless the log is half full already, for it cannot wait for the slowest.
+   * Returns the first index to retain. Entries needed by active followers or after an in-flight snapshot are
+   * kept, or those followers could need new snapshots forever, unless the log is already half full.
    */
   #retainedFrom(index: number): number {
     const { log, settings, needed } = this.#context;
     const { retainFrom, retainEntries } = settings;
-    const isAllLeft = settings.holds || log.pinsOldest;
-    const byDefault = isAllLeft ? index + 1 : index - retainEntries + 1;
+    const compactsAll = settings.holds || log.pinsOldest;
+    const byDefault = compactsAll ? index + 1 : index - retainEntries + 1;
     const wanted = retainFrom === undefined ? byDefault : retainFrom(index);
     return log.isTight ? wanted : Math.min(wanted, needed());
   }

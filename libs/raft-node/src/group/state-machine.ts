@@ -2,20 +2,20 @@ import type { Entry } from '@ringwatch/raft';
 import type { SnapshotSource } from '../peers/peer-transport.ts';
 
 /**
- * What a group's log is for: the application's state, as a port. The driver makes one call at a time and
- * goes on when it is answered, so a slow one holds back its own group and no other.
+ * The application state that a group replicates. The group makes one call at a time and waits for its `done`,
+ * so a slow state machine delays only its own group.
  *
- * 1. `apply` sees every committed entry with data once, in order, the same on every replica; membership
- *    changes and empty entries are not shown. After a restart it begins after the newest snapshot.
- * 2. What `snapshot` returns is the state after the last entry applied, however long it takes to read.
+ * 1. `apply` receives every committed, non-empty entry once, in the same order on every replica. Membership
+ *    changes and empty entries are omitted. After a restart it resumes after the latest snapshot.
+ * 2. `snapshot` must return the state as of the last applied entry, however long it takes to read.
  *
  * Tested by the simulation in libs/testing/src/raft-simulation.
  */
 export interface StateMachine {
-  /** Applies `entries`; `done` may be called before this returns. Must not throw: its bugs crash. */
+  /** Applies `entries`. `done` may be called synchronously. Must not throw: an exception crashes the node. */
   apply(entries: readonly Entry[], done: () => void): void;
-  /** The state now. */
+  /** Captures the current state. */
   snapshot(done: (source: SnapshotSource) => void): void;
-  /** Replaces the state by the one of a snapshot after the entry at `index`. */
+  /** Replaces the state with a snapshot taken after the entry at `index`. */
   restore(index: number, source: SnapshotSource, done: () => void): void;
 }

@@ -1,13 +1,13 @@
 /**
- * {@link PeerTransport} within one process: nodes join a hub, which hands over what they flush. For tests,
- * simulations and examples; links can be cut, each way by itself.
+ * In-process {@link PeerTransport} for tests, simulations and examples. Nodes join a hub, which delivers the
+ * messages that they flush. Each direction of a link can be cut separately.
  *
- * 1. Handlers are only called from callbacks that were given to `schedule`, which decides when; what one node
- *    flushes to another arrives in order whatever the order of the callbacks.
- * 2. A cut link loses what is on its way without a report, as a network does. A node that closes resets its
- *    connections, as a process that ends does.
+ * 1. Handlers are called only from callbacks passed to `schedule`, which controls the timing. Messages
+ *    between two nodes arrive in order, regardless of the order of those callbacks.
+ * 2. A cut link silently drops its messages, like a network. A node that closes resets its connections, like
+ *    a process that exits.
  *
- * Tested by libs/raft-node/src/peers/peer-transport.spec.ts.
+ * Tested by peer-transport.spec.ts.
  */
 import { assert, Fault } from '@ringwatch/kernel';
 import type { Message, NodeId } from '@ringwatch/raft';
@@ -20,16 +20,16 @@ import type {
   SnapshotSource,
 } from './peer-transport.ts';
 
-/** Messages on their way from one node to another; more are dropped. */
+/** Maximum number of messages in flight from one node to another. Further messages are dropped. */
 export const MESSAGES_WAITING_MAX = 16_384;
 
 /**
- * Calls a function later: in the next turn, after a while of virtual time, … It stands for something on its
- * way from one node to another, or for what a node learns by itself when both are the same.
+ * Runs `callback` later, for example in the next event-loop tick or after a virtual delay. The callback is a
+ * delivery from node `from` to node `to`, or a local event if the two are equal.
  */
 export type Schedule = (callback: () => void, from: NodeId, to: NodeId) => void;
 
-/** Where the nodes of one process meet. */
+/** Connects the nodes of one process. */
 export class MemoryHub {
   readonly schedule: Schedule;
   readonly #nodes = new Map<NodeId, MemoryTransport>();
@@ -39,15 +39,15 @@ export class MemoryHub {
     this.schedule = schedule;
   }
 
-  /** A node's transport; addresses may be any text. @throws {Fault} `already_exists` while it is there. */
+  /** Creates a node's transport. Addresses are ignored. @throws {Fault} `already_exists` for a joined id. */
   join(id: NodeId): MemoryTransport {
-    if (this.#nodes.has(id)) throw new Fault('already_exists', `node ${id} is there already`);
+    if (this.#nodes.has(id)) throw new Fault('already_exists', `node ${id} has already joined the hub`);
     const transport = new MemoryTransport(this, id);
     this.#nodes.set(id, transport);
     return transport;
   }
 
-  /** From now on nothing comes from one node to the other. */
+  /** Drops all messages from one node to the other until the link is healed. */
   cut(from: NodeId, to: NodeId): void {
     this.#cuts.set(from, (this.#cuts.get(from) ?? new Set()).add(to));
   }
@@ -60,13 +60,13 @@ export class MemoryHub {
     return this.#cuts.get(from)?.has(to) ?? false;
   }
 
-  /** The node with that id when it is there and takes what comes from `from`. */
+  /** Returns node `to` if it has joined and accepts messages from `from`. */
   reach(from: NodeId, to: NodeId): MemoryTransport | undefined {
     const node = this.#nodes.get(to);
     return node?.takesFrom(from) === true ? node : undefined;
   }
 
-  /** The node's process has ended, as far as the others can see. */
+  /** Removes a node, which its peers observe as a connection reset. */
   leave(id: NodeId): void {
     this.#nodes.delete(id);
     for (const [other, node] of this.#nodes) {
@@ -75,24 +75,24 @@ export class MemoryHub {
   }
 }
 
-/** The way from this node to another. */
+/** The outgoing link from this node to a peer. */
 interface Link {
-  /** Taken since the last flush. */
-  taken: GroupMessage[];
-  /** Flushed and not delivered. */
+  /** Messages queued since the last flush. */
+  queued: GroupMessage[];
+  /** Batches that are flushed but not yet delivered. */
   readonly batches: GroupMessage[][];
-  /** Messages in both. */
+  /** Total number of messages in `queued` and `batches`. */
   waiting: number;
   dropped: boolean;
   readonly transfers: Transfer[];
 }
 
-/** A snapshot on its way; the first of a link moves. */
+/** A snapshot transfer. Only the first transfer of a link makes progress. */
 interface Transfer {
   readonly snapshot: GroupMessage;
   readonly chunks: SnapshotSource;
-  readonly done: (taken: boolean) => void;
-  /** Where it began to arrive; a node of the same id that came later does not know of it. */
+  readonly done: (accepted: boolean) => void;
+  /** The receiving transport. If the node rejoins under the same id, the transfer fails. */
   target?: MemoryTransport;
   sink?: SnapshotSink | undefined;
 }
@@ -111,15 +111,15 @@ export class MemoryTransport implements PeerTransport {
   }
 
   start(handler: PeerHandler): void {
-    assert(this.#handler === undefined, 'a transport is started once');
+    assert(this.#handler === undefined, 'the transport is already started');
     this.#handler = handler;
   }
 
   setPeers(addresses: ReadonlyMap<NodeId, string>): void {
-    for (const id of this.#links.keys()) if (!addresses.has(id)) this.#forget(id);
+    for (const id of this.#links.keys()) if (!addresses.has(id)) this.#removeLink(id);
     for (const id of addresses.keys()) {
       if (id === this.#id || this.#links.has(id)) continue;
-      this.#links.set(id, { taken: [], batches: [], waiting: 0, dropped: false, transfers: [] });
+      this.#links.set(id, { queued: [], batches: [], waiting: 0, dropped: false, transfers: [] });
     }
   }
 
@@ -131,14 +131,14 @@ export class MemoryTransport implements PeerTransport {
       return;
     }
     link.waiting++;
-    link.taken.push({ group, message });
+    link.queued.push({ group, message });
   }
 
   flush(): void {
     for (const [to, link] of this.#links) {
-      if (link.taken.length > 0) {
-        link.batches.push(link.taken);
-        link.taken = [];
+      if (link.queued.length > 0) {
+        link.batches.push(link.queued);
+        link.queued = [];
         this.#hub.schedule(() => this.#deliver(to, link), this.#id, to);
       }
       if (!link.dropped) continue;
@@ -151,19 +151,19 @@ export class MemoryTransport implements PeerTransport {
     to: NodeId,
     snapshot: GroupMessage,
     chunks: SnapshotSource,
-    done: (taken: boolean) => void,
+    done: (accepted: boolean) => void,
   ): void {
     const transfer: Transfer = { snapshot, chunks, done };
     const link = this.#links.get(to);
     if (link === undefined) this.#hub.schedule(() => end(transfer, false), this.#id, this.#id);
     else if (link.transfers.push(transfer) === 1)
-      this.#hub.schedule(() => this.#move(to, link), this.#id, to);
+      this.#hub.schedule(() => this.#advanceTransfer(to, link), this.#id, to);
   }
 
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
-    for (const id of this.#links.keys()) this.#forget(id);
+    for (const id of this.#links.keys()) this.#removeLink(id);
     this.#hub.leave(this.#id);
   }
 
@@ -175,7 +175,7 @@ export class MemoryTransport implements PeerTransport {
     if (this.#links.has(id)) this.#handler?.onUnreachable(id, reset);
   }
 
-  #forget(id: NodeId): void {
+  #removeLink(id: NodeId): void {
     const link = this.#links.get(id);
     this.#links.delete(id);
     if (link === undefined) return;
@@ -196,25 +196,25 @@ export class MemoryTransport implements PeerTransport {
     else target.#handler?.onMessages(this.#id, batch);
   }
 
-  /** The first snapshot of a link goes a step further. */
-  #move(to: NodeId, link: Link): void {
+  /** Advances the link's first snapshot transfer by one step. */
+  #advanceTransfer(to: NodeId, link: Link): void {
     const [transfer] = link.transfers;
     if (transfer === undefined) return;
-    const again = (): void => this.#hub.schedule(() => this.#move(to, link), this.#id, to);
-    const ended = (taken: boolean): void => {
+    const again = (): void => this.#hub.schedule(() => this.#advanceTransfer(to, link), this.#id, to);
+    const ended = (accepted: boolean): void => {
       if (link.transfers[0] !== transfer) return;
       link.transfers.shift();
-      end(transfer, taken);
+      end(transfer, accepted);
       if (link.transfers.length > 0) again();
     };
     const target = this.#hub.isCut(this.#id, to) ? undefined : this.#hub.reach(this.#id, to);
     const outcome = this.#step(transfer, target);
     if (outcome === 'moved') again();
-    else if (outcome === 'through') transfer.sink?.finish(ended);
+    else if (outcome === 'complete') transfer.sink?.finish(ended);
     else ended(false);
   }
 
-  #step(transfer: Transfer, target: MemoryTransport | undefined): 'moved' | 'through' | 'failed' {
+  #step(transfer: Transfer, target: MemoryTransport | undefined): 'moved' | 'complete' | 'failed' {
     const { snapshot, chunks, sink } = transfer;
     if (sink === undefined) {
       if (target === undefined) return 'failed';
@@ -225,7 +225,7 @@ export class MemoryTransport implements PeerTransport {
     try {
       if (target !== transfer.target) throw new Fault('unavailable', 'the node is gone');
       const chunk = chunks.next();
-      if (chunk === undefined) return 'through';
+      if (chunk === undefined) return 'complete';
       sink.write(chunk);
       return 'moved';
     } catch (error) {
@@ -236,7 +236,7 @@ export class MemoryTransport implements PeerTransport {
   }
 }
 
-function end({ chunks, done }: Transfer, taken: boolean): void {
+function end({ chunks, done }: Transfer, accepted: boolean): void {
   chunks.close();
-  done(taken);
+  done(accepted);
 }

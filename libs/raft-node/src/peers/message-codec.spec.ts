@@ -22,7 +22,7 @@ const SENT = [
   'MsgPreVote',
   'MsgPreVoteResp',
 ] as const satisfies readonly MessageType[];
-const KEPT = [
+const LOCAL = [
   'MsgHup',
   'MsgBeat',
   'MsgUnreachable',
@@ -38,7 +38,7 @@ const KEPT = [
 const FROM = 3;
 const TO = 7;
 
-// Small and large numbers alike: a varint changes its shape at every seven bits.
+// Mix small and large numbers, because a varint's length changes every seven bits.
 const whole = fc.oneof(fc.maxSafeNat(), fc.nat(300), fc.constant(0), fc.constant(Number.MAX_SAFE_INTEGER));
 const bytes = fc.uint8Array({ maxLength: 300 });
 const ids = fc.array(whole, { maxLength: 5 });
@@ -80,7 +80,7 @@ const message: fc.Arbitrary<Message> = fc.record({
 const batch: fc.Arbitrary<GroupMessage[]> = fc.array(fc.record({ group: whole, message }), { maxLength: 4 });
 
 describe('message codec', () => {
-  test('gives back every message as it was', () => {
+  test('round-trips every message', () => {
     fc.assert(
       fc.property(batch, (messages) => {
         expect(plain(decodeMessages(encode(messages), FROM, TO))).toEqual(plain(messages));
@@ -88,14 +88,14 @@ describe('message codec', () => {
     );
   });
 
-  test('never ends in anything but whole messages or a fault, wherever the bytes are cut', () => {
+  test('decodes truncated input to complete messages or a fault', () => {
     fc.assert(
       fc.property(batch, (messages) => {
         const encoded = encode(messages);
         for (let length = 0; length < encoded.length; length++) {
           const decoded = decodedOrFault(encoded.subarray(0, length));
           if (decoded === undefined) continue;
-          // A cut between two messages cannot be told from an end; the frame's length tells it.
+          // A cut between two messages looks like a normal end. Only the frame's length can detect it.
           expect(plain(decoded)).toEqual(plain(messages.slice(0, decoded.length)));
         }
       }),
@@ -103,15 +103,15 @@ describe('message codec', () => {
     );
   });
 
-  test('never ends in anything but well-formed messages or a fault, whatever bits are flipped', () => {
+  test('decodes input with flipped bits to well-formed messages or a fault', () => {
     const flips = fc.array(fc.nat(), { minLength: 1, maxLength: 4 });
     fc.assert(
-      fc.property(batch, flips, (messages, places) => {
+      fc.property(batch, flips, (messages, positions) => {
         const altered = encode(messages);
         fc.pre(altered.length > 0);
-        for (const place of places) {
-          const at = (place >>> 3) % altered.length;
-          altered[at] = (altered[at] as number) ^ (1 << (place & 7));
+        for (const position of positions) {
+          const at = (position >>> 3) % altered.length;
+          altered[at] = (altered[at] as number) ^ (1 << (position & 7));
         }
         expect((decodedOrFault(altered) ?? []).filter(isIllFormed)).toEqual([]);
       }),
@@ -119,7 +119,7 @@ describe('message codec', () => {
     );
   });
 
-  test('never ends in anything but well-formed messages or a fault on bytes of no origin', () => {
+  test('decodes random bytes to well-formed messages or a fault', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (noise) => {
         expect((decodedOrFault(Buffer.from(noise)) ?? []).filter(isIllFormed)).toEqual([]);
@@ -154,19 +154,21 @@ describe('message codec', () => {
     expect(decoded?.message.entries[0]?.data.buffer).toBe(frame.buffer);
   });
 
-  test('a count that its bytes cannot hold claims no memory', () => {
+  test('a count that exceeds the input is rejected without allocating', () => {
     // MsgApp, the flag of entries alone, group 1, and a count of 2^53 - 1.
     const claim = Buffer.from([2, 16, 1, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x0f]);
     expect(() => decodeMessages(claim, FROM, TO)).toThrow(expect.objectContaining({ code: 'data_loss' }));
   });
 
-  test('a number above 2^53 - 1 is refused', () => {
+  test('a number above 2^53 - 1 is rejected', () => {
     const number = Buffer.from([2, 1, 1, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x1f]);
     expect(() => decodeMessages(number, FROM, TO)).toThrow(expect.objectContaining({ code: 'data_loss' }));
   });
 
-  test.each(KEPT)('%s never leaves its node', (type) => {
-    expect(() => encode([{ group: 1, message: newMessage(type, FROM, TO) }])).toThrow('stays there');
+  test.each(LOCAL)('the local message %s cannot be encoded', (type) => {
+    expect(() => encode([{ group: 1, message: newMessage(type, FROM, TO) }])).toThrow(
+      'cannot encode a local message',
+    );
   });
 });
 
@@ -176,7 +178,7 @@ function encode(messages: readonly GroupMessage[]): Buffer {
   return Buffer.from(writer.bytes);
 }
 
-/** The messages, or undefined when decoding says in the one way it may that there are none. */
+/** Returns the messages, or undefined if decoding throws the one permitted fault. */
 function decodedOrFault(bytes: Buffer): GroupMessage[] | undefined {
   try {
     return decodeMessages(bytes, FROM, TO);
@@ -187,13 +189,13 @@ function decodedOrFault(bytes: Buffer): GroupMessage[] | undefined {
   }
 }
 
-/** The same with all bytes as plain arrays: a `Buffer` is not a `Uint8Array` to the comparison. */
+/** Converts all bytes to plain arrays, because `toEqual` distinguishes `Buffer` from `Uint8Array`. */
 function plain(messages: readonly GroupMessage[]): unknown {
   return JSON.parse(JSON.stringify(messages, (_, value) => (isBytes(value) ? [...bytesOf(value)] : value)));
 }
 
 function isBytes(value: unknown): value is Uint8Array | { type: 'Buffer'; data: number[] } {
-  // `JSON.stringify` shows a Buffer to the replacer as what its own `toJSON` made of it.
+  // `JSON.stringify` passes the replacer the result of a Buffer's `toJSON`.
   return value instanceof Uint8Array || (value as { type?: unknown } | null)?.type === 'Buffer';
 }
 
@@ -201,7 +203,7 @@ function bytesOf(value: Uint8Array | { data: number[] }): Iterable<number> {
   return value instanceof Uint8Array ? value : value.data;
 }
 
-/** True unless the message has the shape of one that was sent, whatever it says. */
+/** Returns true if the message is structurally invalid, regardless of its meaning. */
 function isIllFormed({ group, message }: GroupMessage): boolean {
   const { from, to, term, logTerm, index, commit, vote, rejectHint, readRound, entries } = message;
   const numbers = [group, from, to, term, logTerm, index, commit, vote, rejectHint, readRound];

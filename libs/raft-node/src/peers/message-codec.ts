@@ -1,20 +1,19 @@
 /**
- * Messages of Raft as bytes. Drawn in docs/internals/formats/peer-frames.md.
+ * Wire encoding of Raft messages, specified in docs/internals/formats/peer-frames.md.
  *
- *     message   u8 type | varint flags | varint group | the fields that flags name, in the order of FLAGS
+ *     message   u8 type | varint flags | varint group | the fields set in flags, in the order of FLAGS
  *     entries   varint count | per entry: u8 flags | varint term? | varint index? | varint bytes | data
  *     snapshot  varint index | varint term | u8 auto-leave | 4 lists of varints, each after its count
  *               | varint bytes | data
  *
- * 1. A field that is zero, empty or false takes no bytes. Sender and receiver are those of the connection,
- *    unless flags say otherwise; an entry follows the one before it in index and term, unless its flags do.
- * 2. Messages of a node to itself are never written, and codes are never used again for another type.
- * 3. Decoded data share memory with the frame, which must not be written to afterwards.
- * 4. Whatever the bytes are, decoding ends in messages or in a fault `peer_frame_malformed`. There is no
- *    checksum here: those of TCP and the link, later TLS, watch over the way, and one over each frame would
- *    cost as much as the codec itself.
+ * 1. Fields that are zero, empty or false are omitted. Unless flags override them, sender and receiver are
+ *    the connection's endpoints, and an entry has the previous entry's term and the next index.
+ * 2. Local messages are never encoded, and a type code is never reused for another type.
+ * 3. Decoded data share memory with the frame, which must not be modified afterwards.
+ * 4. Any input decodes to messages or throws `peer_frame_malformed`. There is no checksum, because TCP, the
+ *    link layer and TLS already protect the data, and a checksum would cost as much as the codec itself.
  *
- * The hot path of every append: mutates the writer and the message that it builds, allocates little else.
+ * This is the hot path of every append. It mutates the writer and the decoded message to avoid allocations.
  */
 import { assert } from '@ringwatch/kernel';
 import {
@@ -31,7 +30,7 @@ import { ByteReader, malformed } from '../byte-reader.ts';
 import type { ByteWriter } from '../byte-writer.ts';
 import type { GroupId, GroupMessage } from './peer-transport.ts';
 
-/** Types by their code; the code of a type that stays in its node is 0. */
+/** Wire code of each message type. Local message types have code 0. */
 const CODES: Readonly<Record<MessageType, number>> = {
   MsgHup: 0,
   MsgBeat: 0,
@@ -60,7 +59,7 @@ const CODES: Readonly<Record<MessageType, number>> = {
 };
 const TYPES: readonly (MessageType | undefined)[] = typesByCode();
 
-/** Which fields follow; the first seven fit into one byte and are all that a usual message has. */
+/** Flags for the fields that follow. The first seven fit into one byte and cover the common messages. */
 const FLAGS = {
   term: 1 << 0,
   index: 1 << 1,
@@ -78,16 +77,16 @@ const FLAGS = {
 } as const;
 const FLAGS_LIMIT = 1 << 13;
 
-/** In an entry's flags: its type, and what it has besides its data. */
+/** An entry's flags hold its type, and whether an explicit term or index follows. */
 const ENTRY_TYPES: readonly EntryType[] = ['EntryNormal', 'EntryConfChange', 'EntryConfChangeV2'];
 const ENTRY_TYPE_MASK = 3;
 const ENTRY_TERM = 4;
 const ENTRY_INDEX = 8;
 const ENTRY_FLAGS_LIMIT = 16;
-/** Flags and the length of no data. */
+/** The smallest entry: a flags byte and a zero length. */
 const ENTRY_BYTES_MIN = 2;
 
-/** Writes one message of a group, from one process to another. */
+/** Encodes one message of a group for the connection from node `from` to node `to`. */
 export function encodeMessage(
   writer: ByteWriter,
   from: NodeId,
@@ -96,7 +95,7 @@ export function encodeMessage(
   message: Message,
 ): void {
   const code = CODES[message.type];
-  assert(code !== 0 && message.responses.length === 0, 'a message of a node to itself stays there');
+  assert(code !== 0 && message.responses.length === 0, 'cannot encode a local message');
   const flags = flagsOf(message, from, to);
   writer.u8(code);
   writer.varint(flags);
@@ -115,7 +114,7 @@ export function encodeMessage(
 }
 
 /**
- * The messages that `bytes` are full of, from one process to another.
+ * Decodes all messages in `bytes`, received on the connection from node `from` to node `to`.
  * @throws {Fault} `data_loss`, reason `peer_frame_malformed`.
  */
 export function decodeMessages(bytes: Buffer, from: NodeId, to: NodeId): GroupMessage[] {
@@ -127,9 +126,9 @@ export function decodeMessages(bytes: Buffer, from: NodeId, to: NodeId): GroupMe
 
 function decodeMessage(reader: ByteReader, from: NodeId, to: NodeId): GroupMessage {
   const type = TYPES[reader.u8()];
-  if (type === undefined) throw malformed('a message of no known type');
+  if (type === undefined) throw malformed('unknown message type');
   const flags = reader.varint();
-  if (flags >= FLAGS_LIMIT) throw malformed('a message has unknown fields');
+  if (flags >= FLAGS_LIMIT) throw malformed(`unknown message flags ${flags}`);
   const group = reader.varint();
   const message = newMessage(type, from, to);
   if ((flags & FLAGS.term) !== 0) message.term = reader.varint();
@@ -166,7 +165,7 @@ function flagsOf(message: Message, from: NodeId, to: NodeId): number {
   return flags;
 }
 
-/** Entries usually continue the log behind the message's index, in its term. */
+/** Entries usually follow the message's index and have its term, so both are omitted in that case. */
 function encodeEntries(writer: ByteWriter, { entries, term, index }: Message): void {
   let lastTerm = term;
   let lastIndex = index;
@@ -193,10 +192,10 @@ function decodeEntries(reader: ByteReader, messageTerm: number, messageIndex: nu
   for (let i = 0; i < entries.length; i++) {
     const flags = reader.u8();
     const type = ENTRY_TYPES[flags & ENTRY_TYPE_MASK];
-    if (type === undefined || flags >= ENTRY_FLAGS_LIMIT) throw malformed('an entry of no known type');
+    if (type === undefined || flags >= ENTRY_FLAGS_LIMIT) throw malformed(`unknown entry flags ${flags}`);
     if ((flags & ENTRY_TERM) !== 0) term = reader.varint();
     index = (flags & ENTRY_INDEX) !== 0 ? reader.varint() : index + 1;
-    if (index > Number.MAX_SAFE_INTEGER) throw malformed('a number is too large');
+    if (index > Number.MAX_SAFE_INTEGER) throw malformed('an entry index exceeds 2^53 - 1');
     entries[i] = { term, index, type, data: reader.data(reader.varint()) };
   }
   return entries;
@@ -219,7 +218,7 @@ function decodeSnapshot(reader: ByteReader): Snapshot {
   const index = reader.varint();
   const term = reader.varint();
   const autoLeave = reader.u8();
-  if (autoLeave > 1) throw malformed('a yes or no is neither');
+  if (autoLeave > 1) throw malformed(`autoLeave is ${autoLeave}, expected 0 or 1`);
   const confState: ConfState = {
     voters: decodeIds(reader),
     votersOutgoing: decodeIds(reader),

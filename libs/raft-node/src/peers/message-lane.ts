@@ -1,12 +1,13 @@
 /**
- * Messages on their way to a peer by one connection. They are encoded when they are sent, into blocks of
- * memory that come back when the socket has taken them: a flush is one write, and little is allocated.
+ * The outgoing message queue of one connection (lane) to a peer. Messages are encoded immediately into pooled
+ * blocks, which are recycled once the socket has sent them, so a flush is one write and allocates little.
  *
- * 1. While a write is under way the next one gathers, and goes by itself when that has ended. What waits in
- *    both is bounded, and a message beyond that is dropped, which {@link MessageLane.send} returns.
- * 2. Messages wait for the attempt to connect that is under way, not for the one after the next backoff:
- *    they would be of the past by then.
- * 3. A renewed connection takes the place of the one before without that the peer counts as down.
+ * 1. While a write is in flight, new messages are batched and sent automatically when it completes. The total
+ *    queued size is bounded. Beyond the limit a message is dropped and {@link MessageLane.send} returns
+ *    false.
+ * 2. Messages wait for a connection attempt in progress, but are dropped during a backoff, because they would
+ *    be stale by the next attempt.
+ * 3. A renewed connection replaces the previous connection without reporting the peer as down.
  *
  * Tested by tcp-transport.spec.ts, peer-transport.suite.ts and tcp-renewal.spec.ts.
  */
@@ -18,16 +19,16 @@ import { beginFrame, bodyBytes, endFrame, FRAME_BYTES_MAX, type Lane } from './p
 import type { PeerAddress } from './peer-socket.ts';
 import type { GroupId } from './peer-transport.ts';
 
-/** A frame that is at least this long is full: its receiver should not wait for more of it. */
+/** A frame is closed at this size, so that the receiver can start processing it. */
 const FULL_FRAME_BYTES = 16 * 1024;
-/** So that one more message fits into a frame that is not full. */
+/** Leaves enough capacity for the largest message in any frame that is still open. */
 const MESSAGE_BYTES_MAX = FRAME_BYTES_MAX - FULL_FRAME_BYTES;
-/** A block that is at least this long is full; smaller ones stay in the processor's cache. */
+/** A block is closed at this size, so that it stays in the CPU cache. */
 const FULL_BLOCK_BYTES = 256 * 1024;
-/** Blocks that are kept for the next flush. */
+/** Maximum number of blocks pooled for reuse. */
 const FREE_BLOCKS_MAX = 8;
 
-/** What a lane says to its owner. */
+/** The events that a lane reports to its owner. */
 export interface LaneEvents {
   onUp(): void;
   onDown(reason: DownReason): void;
@@ -40,16 +41,16 @@ export class MessageLane {
   readonly #events: LaneEvents;
   readonly #newDialer: () => PeerDialer;
   #dialer: PeerDialer;
-  /** Is to take its place. */
+  /** The replacement connection during a certificate renewal. */
   #next: PeerDialer | undefined;
-  /** What takes the next message. */
+  /** The block that receives the next message. */
   #block = new ByteWriter();
-  /** Place in it of the frame that does. */
+  /** Offset of the open frame in that block. */
   #frameAt: number | undefined;
   #full: ByteWriter[] = [];
-  /** What the socket holds. */
+  /** The blocks that the socket is currently writing. */
   #written: readonly ByteWriter[] = [];
-  /** Bytes in the full blocks and in those that the socket holds. */
+  /** Total bytes in `#full` and `#written`. */
   #waitingBytes = 0;
   readonly #free: ByteWriter[] = [];
 
@@ -70,7 +71,7 @@ export class MessageLane {
         onUp: () => this.#up(dialer),
         onDown: (reason) => this.#down(dialer, reason),
         onWritten: () => void (dialer === this.#dialer && this.#onWritten()),
-        onFrame: () => dialer.drop('a frame where none belongs'),
+        onFrame: () => dialer.drop('unexpected frame'),
       });
       return dialer;
     };
@@ -87,8 +88,8 @@ export class MessageLane {
   }
 
   /**
-   * Connects anew, by the certificate of now, and gives up the connection of before when the new one is up.
-   * What is on its way at that moment may be lost, and nothing is told to be down.
+   * Opens a new connection with the current certificate, and closes the old connection once the new one is
+   * up. Messages in flight at that moment may be lost, but the peer is not reported as down.
    */
   renew(): void {
     if (!this.#dialer.isUp) return;
@@ -98,8 +99,8 @@ export class MessageLane {
   }
 
   /**
-   * Takes a message for the next flush. False when it was dropped for want of room; what is dropped between
-   * two attempts to connect was told by `onDown`.
+   * Queues a message for the next flush. Returns false if it was dropped because of a size limit. A message
+   * dropped during a backoff returns true, because `onDown` has already reported the loss.
    */
   send(group: GroupId, message: Message): boolean {
     if (this.#dialer.isWaiting) {
@@ -113,13 +114,14 @@ export class MessageLane {
     encodeMessage(block, this.#context.nodeId, this.#to, group, message);
     const bytes = block.length - from;
     const waitingBytes = this.#waitingBytes + length;
-    // Alone it may be larger, or it could never be sent.
-    const tooMuch = waitingBytes > 0 && waitingBytes + bytes > this.#waitingBytesMax;
-    if (tooMuch || bytes > MESSAGE_BYTES_MAX) {
+    // A message in an empty queue may exceed the limit, or it could never be sent.
+    const isQueueFull = waitingBytes > 0 && waitingBytes + bytes > this.#waitingBytesMax;
+    if (isQueueFull || bytes > MESSAGE_BYTES_MAX) {
       block.truncate(length);
       this.#context.counters.droppedMessages++;
       const fields = { peer: this.#to, group, bytes };
-      if (!tooMuch) this.#context.logger.error(fields, 'a message is too long to send');
+      if (!isQueueFull)
+        this.#context.logger.error(fields, 'dropped a message that exceeds the frame size limit');
       return false;
     }
     this.#frameAt = frameAt;
@@ -127,7 +129,7 @@ export class MessageLane {
     return true;
   }
 
-  /** Says that this process lives, by a frame without messages, unless something else is on its way. */
+  /** Sends an empty frame as a keep-alive, unless other data is already queued or in flight. */
   ping(): void {
     if (!this.#dialer.isUp || this.#written.length > 0 || this.#full.length > 0) return;
     if (this.#block.length > 0) return;
@@ -135,13 +137,13 @@ export class MessageLane {
     this.flush();
   }
 
-  /** Gives up the connection, and begins another at once. */
+  /** Drops the connection and reconnects immediately. */
   redial(why: string): void {
     if (this.#dialer.isUp) this.#dialer.drop(why);
     this.#dialer.dial();
   }
 
-  /** Writes what was taken, unless a write is under way. */
+  /** Writes the queued messages, unless a write is in flight. */
   flush(): void {
     if (!this.#dialer.isUp || this.#written.length > 0) return;
     this.#endFrame();
@@ -163,13 +165,13 @@ export class MessageLane {
     if (dialer !== this.#dialer) return;
     const next = this.#next;
     if (next !== undefined && !next.isWaiting) {
-      // The peer has let the new connection in, and ended this one: that is heard first sometimes.
+      // The peer accepted the new connection and closed this one. The close sometimes arrives first.
       this.#takeOver(next);
       return;
     }
     next?.close();
     this.#next = undefined;
-    this.#forget();
+    this.#discardQueue();
     this.#events.onDown(reason);
   }
 
@@ -200,7 +202,7 @@ export class MessageLane {
     this.flush();
   }
 
-  /** The socket has taken what was written. */
+  /** Returns the written blocks to the pool. */
   #recycle(): void {
     for (const block of this.#written) {
       this.#waitingBytes -= block.length;
@@ -210,8 +212,8 @@ export class MessageLane {
     this.#written = [];
   }
 
-  /** What waited is lost with the connection. */
-  #forget(): void {
+  /** Discards all queued messages after the connection is lost. */
+  #discardQueue(): void {
     this.#recycle();
     this.#full = [];
     this.#waitingBytes = 0;

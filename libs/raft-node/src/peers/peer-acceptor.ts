@@ -1,6 +1,6 @@
 /**
- * A connection that a peer has dialled: its hello, then what its lane carries. This end only sends the
- * answer to the hello, and outcomes of snapshots.
+ * An inbound connection from a peer: the handshake (hello), followed by the frames of its lane. This side
+ * sends only the handshake response and snapshot outcomes.
  */
 import type { Socket } from 'node:net';
 import { Fault } from '@ringwatch/kernel';
@@ -26,19 +26,19 @@ import {
 import type { PeerHandler } from './peer-transport.ts';
 import { SnapshotReceiver } from './snapshot-receiver.ts';
 
-/** From its beginning to the hello. */
+/** Time allowed between accepting a connection and receiving its hello. */
 const HELLO_TIMEOUT_MS = 5_000;
 
-/** What a connection says to the transport that it belongs to. */
+/** The callbacks from an inbound connection to its transport. */
 export interface AcceptorEvents {
-  /** Whether a peer that introduces itself rightly is one that this node knows. */
+  /** Returns whether `from` is a configured peer. */
   knows(from: NodeId): boolean;
-  /** Whether the certificate of a peer is the one by which it is known; `name` is undefined without one. */
-  isNamed(from: NodeId, name: string | undefined): boolean;
-  /** Whether the log is the one by which the peer is known; remembers that of a new peer. */
-  isLogOf(from: NodeId, logId: string | undefined): boolean;
+  /** Returns whether the certificate `name`, undefined without TLS, is the name configured for the peer. */
+  hasExpectedName(from: NodeId, name: string | undefined): boolean;
+  /** Returns whether `logId` matches the peer's recorded log id. Records the log id of a new peer. */
+  hasExpectedLog(from: NodeId, logId: string | undefined): boolean;
   onWelcomed(connection: PeerAcceptor): void;
-  /** The connection is gone; `reset` when its other end ended it or died. */
+  /** Called when the connection closes. `reset` is true if the peer closed it or its process exited. */
   onClosed(connection: PeerAcceptor, reset: boolean): void;
 }
 
@@ -51,10 +51,10 @@ export class PeerAcceptor {
   #hello: Hello | undefined;
   #snapshots: SnapshotReceiver | undefined;
   #closed = false;
-  /** When the certificate at the other end does, Unix milliseconds: the connection does not outlive it. */
+  /** Expiry of the peer's certificate, in Unix milliseconds. The connection is closed at that time. */
   endsAtMs = Infinity;
-  /** Something came since the owner looked last. */
-  wasHeard = false;
+  /** Whether data has arrived since the transport's last liveness check. */
+  hasReceived = false;
   readonly #cancelTimer: () => void;
 
   constructor(context: PeerContext, handler: PeerHandler, socket: Socket, events: AcceptorEvents) {
@@ -70,7 +70,7 @@ export class PeerAcceptor {
     this.#cancelTimer = context.clock.after(HELLO_TIMEOUT_MS, () => this.#end(false));
   }
 
-  /** Who dialled; undefined before its hello was found right. */
+  /** The peer's id, or undefined until its hello is accepted. */
   get from(): NodeId | undefined {
     return this.#hello?.from;
   }
@@ -85,14 +85,14 @@ export class PeerAcceptor {
 
   #received(received: Buffer): void {
     if (this.#closed) return;
-    this.wasHeard = true;
+    this.hasReceived = true;
     this.#context.counters.receivedBytes += received.length;
     try {
       this.#reader.push(received);
     } catch (error) {
       if (!(error instanceof Fault) || !PEER_REASONS.has(error.reason)) throw error;
       const fields = { peer: this.from, address: this.#socket.remoteAddress, fault: error.message };
-      this.#context.logger.warn(fields, 'closed a connection that cannot be understood');
+      this.#context.logger.warn(fields, 'closed a peer connection after a protocol error');
       if (this.#hello === undefined && error.code === 'unimplemented') this.#refuse('other-version');
       else this.#end(false);
     }
@@ -102,12 +102,12 @@ export class PeerAcceptor {
     if (this.#closed) return;
     const hello = this.#hello;
     if (hello === undefined) {
-      if (kind !== 'hello') throw malformed('it comes before a hello');
-      this.#greeted(readHello(body));
+      if (kind !== 'hello') throw malformed(`expected a hello frame, got ${kind}`);
+      this.#onHello(readHello(body));
     } else if (this.#snapshots !== undefined) {
       this.#snapshots.take(kind, body);
     } else {
-      if (kind !== 'messages') throw malformed(`${kind} where none belongs`);
+      if (kind !== 'messages') throw malformed(`unexpected ${kind} frame`);
       if (body.length === 0) return;
       const messages = decodeMessages(body, hello.from, this.#context.nodeId);
       for (const { message } of messages) checkMessage(message);
@@ -115,13 +115,14 @@ export class PeerAcceptor {
     }
   }
 
-  #greeted(hello: Hello): void {
-    const answer = this.#answerTo(hello);
+  #onHello(hello: Hello): void {
+    const answer = this.#checkHello(hello);
     if (answer !== 'welcome') {
       const fields = { ...hello, address: this.#socket.remoteAddress, answer };
-      this.#context.logger.warn(fields, 'refused a connection');
+      this.#context.logger.warn(fields, 'rejected a peer connection');
       if (answer === 'other-name') {
-        const why = `it is broker ${memberAt(this.#socket)?.name}, not node ${hello.from}`;
+        const name = memberAt(this.#socket)?.name;
+        const why = `the certificate of broker ${name} does not belong to node ${hello.from}`;
         this.#context.certificates?.refused(why, { address: fields.address });
       }
       this.#refuse(answer);
@@ -133,19 +134,19 @@ export class PeerAcceptor {
     this.#reader.bytesMax = FRAME_BYTES_MAX;
     const { nodeId, logger } = this.#context;
     if (hello.lane === 'snapshot') {
-      const outcome = (taken: boolean): void => this.#send('outcome', taken ? 1 : 0);
+      const outcome = (accepted: boolean): void => this.#send('outcome', accepted ? 1 : 0);
       this.#snapshots = new SnapshotReceiver(this.#handler, hello.from, nodeId, logger, outcome);
     }
     this.#send('answer', ANSWERS.indexOf('welcome'));
     this.#events.onWelcomed(this);
   }
 
-  #answerTo({ clusterId, from, to, logId }: Hello): Answer {
+  #checkHello({ clusterId, from, to, logId }: Hello): Answer {
     if (clusterId !== this.#context.clusterId) return 'other-cluster';
     if (to !== this.#context.nodeId) return 'other-node';
     if (!this.#events.knows(from)) return 'unknown-peer';
-    if (!this.#events.isNamed(from, memberAt(this.#socket)?.name)) return 'other-name';
-    return this.#events.isLogOf(from, logId) ? 'welcome' : 'other-log';
+    if (!this.#events.hasExpectedName(from, memberAt(this.#socket)?.name)) return 'other-name';
+    return this.#events.hasExpectedLog(from, logId) ? 'welcome' : 'other-log';
   }
 
   #refuse(answer: Answer): void {
@@ -167,24 +168,24 @@ export class PeerAcceptor {
     if (this.#closed) return;
     this.#closed = true;
     this.#cancelTimer();
-    // A refusal still has to leave.
+    // Let a pending rejection frame be sent before the socket closes.
     this.#socket.destroySoon();
     this.#snapshots?.close();
     this.#events.onClosed(this, reset);
   }
 }
 
-/** Faults that a peer's bytes cause; others come out of the handler and are not the peer's. */
+/** Fault reasons caused by the peer's bytes. Any other fault comes from the handler and is rethrown. */
 const PEER_REASONS = new Set(['peer_frame_malformed', 'peer_version_unknown']);
 
-/** What no leader sends must not come to the log. @throws {Fault} as for bytes that are malformed. */
+/** Keeps messages that no correct leader sends away from the log. @throws {Fault} `peer_frame_malformed`. */
 function checkMessage({ type, term, index, logTerm, entries }: Message): void {
-  if (type === 'MsgSnap') throw malformed('a snapshot has a connection of its own');
+  if (type === 'MsgSnap') throw malformed('MsgSnap is only valid on the snapshot connection');
   if (type !== 'MsgApp') return;
   let [lastIndex, lastTerm] = [index, logTerm];
   for (const entry of entries) {
     if (entry.index !== ++lastIndex || entry.term < lastTerm || entry.term > term) {
-      throw malformed('entries that do not follow each other');
+      throw malformed('an append has non-consecutive indexes or invalid terms');
     }
     lastTerm = entry.term;
   }

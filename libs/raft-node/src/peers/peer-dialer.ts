@@ -1,19 +1,19 @@
 /**
- * One connection to a peer for one lane, dialled again whenever it is gone. Only this end sends on it, but
- * for the answer to its hello and the outcomes of snapshots.
+ * An outbound connection to a peer for one lane, which reconnects whenever it is lost. The peer sends only
+ * the handshake response and snapshot outcomes on it.
  *
  *     idle ── dial ──► dialling ── welcome ──► up
  *                        │  ▲                  │
- *             no answer, │  │ backoff, wake    │ gone
+ *               timeout, │  │ backoff, wake    │ gone
  *                refused ▼  │                  │
  *                       waiting ◄──────────────┘
  *
- * 1. Nothing but the hello is written before the peer has said welcome.
- * 2. Attempts are apart by a backoff with jitter, which begins anew only after a connection has lasted; after
- *    one that was not answered at all the next one follows at once.
- * 3. Each state is left by one event; what a socket says after its connection was given up is not heard.
+ * 1. Only the hello is written until the peer responds with `welcome`.
+ * 2. Attempts use exponential backoff with jitter, which resets only after a stable connection. An attempt
+ *    that timed out is retried after the minimum delay.
+ * 3. Exactly one event ends each state. Events from an abandoned socket are ignored.
  *
- * Tested by libs/raft-node/src/peers/tcp-transport.spec.ts and tcp-hello.spec.ts.
+ * Tested by tcp-transport.spec.ts and tcp-hello.spec.ts.
  */
 import type { Socket } from 'node:net';
 import { backoffMs, Fault, type Clock, type Logger, type Random } from '@ringwatch/kernel';
@@ -31,45 +31,45 @@ import {
 } from './peer-frame.ts';
 import { dialPeer, formatAddress, type PeerAddress } from './peer-socket.ts';
 
-/** From the start of an attempt to the welcome: short, for the kernel repeats its own less and less. */
+/** Timeout for connect and handshake. It is short because the kernel's SYN retries back off quickly. */
 export const WELCOME_TIMEOUT_MS = 1_500;
 export const BACKOFF_BASE_MS = 20;
 export const BACKOFF_MAX_MS = 1_000;
-/** A connection that lasted this long was a good one. */
-const LASTED_MS = 1_000;
+/** A connection that stayed up this long counts as stable, and resets the backoff. */
+const STABLE_AFTER_MS = 1_000;
 
-const NO_ANSWER = 'no answer';
+const TIMED_OUT = 'handshake timeout';
 
-/** What this process is and has, the same for all of its connections. */
+/** The identity and services of this process, shared by all of its connections. */
 export interface PeerContext {
   readonly nodeId: NodeId;
   readonly clusterId: string;
-  /** The log of this process, if it names one to its peers. */
+  /** The id of this process's log, if it is sent to peers. */
   logId: string | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
   readonly counters: PeerCounters;
-  /** Undefined: connections are not encrypted. */
+  /** If undefined, connections are not encrypted. */
   readonly certificates: Certificates | undefined;
 }
 
-/** What went through the connections of this process since its start; they keep it. */
+/** Traffic counters of all peer connections since startup. */
 export interface PeerCounters {
   sentBytes: number;
   receivedBytes: number;
   droppedMessages: number;
 }
 
-/** Why a connection is not there: its other end is gone, nothing listens there, or anything else. */
+/** Why a connection is down: the peer closed it, nothing listens at the address, or any other failure. */
 export type DownReason = 'gone' | 'refused' | 'failed';
 
-/** What a connection says to the lane that uses it. */
+/** The callbacks from a connection to its lane. */
 export interface DialerEvents {
   onUp(): void;
-  /** An attempt has failed, or a connection has ended; another attempt follows by itself. */
+  /** Called when an attempt fails or a connection ends. The dialer reconnects automatically. */
   onDown(reason: DownReason): void;
-  /** Everything that was written has left this process. */
+  /** Called when the kernel has accepted all written data. */
   onWritten(): void;
   onFrame(kind: FrameKind, body: Buffer): void;
 }
@@ -85,7 +85,7 @@ export class PeerDialer {
   #cancelTimer: () => void = () => undefined;
   #attempt = 0;
   #upSinceMs = 0;
-  /** The last failure that was logged: the same one again is not logged. */
+  /** The last logged failure, used to suppress repeats. */
   #logged: string | undefined;
 
   constructor(context: PeerContext, to: NodeId, address: PeerAddress, lane: Lane, events: DialerEvents) {
@@ -100,29 +100,29 @@ export class PeerDialer {
     return this.#state === 'up';
   }
 
-  /** True between an attempt that failed and the next one. */
+  /** True during the backoff between two attempts. */
   get isWaiting(): boolean {
     return this.#state === 'waiting';
   }
 
-  /** Begins an attempt, unless one is under way or has succeeded. */
+  /** Starts a connection attempt, unless the dialer is already connecting or connected. */
   dial(): void {
     if (this.#state !== 'idle' && this.#state !== 'waiting') return;
     this.#state = 'dialling';
     this.#cancelTimer();
-    const socket = dialPeer(this.#address, this.#context.certificates, () => this.#greet(socket));
+    const socket = dialPeer(this.#address, this.#context.certificates, () => this.#sendHello(socket));
     this.#socket = socket;
     const reader = new FrameReader((kind, body) => this.#frame(socket, kind, body), HELLO_BYTES_MAX);
     socket.on('data', (received) => this.#received(socket, reader, received));
     socket.on('error', (error: NodeJS.ErrnoException) => this.#lost(socket, reasonOf(error)));
     socket.on('end', () => this.#lost(socket, 'EOF'));
     socket.on('close', () => this.#lost(socket, 'closed'));
-    this.#cancelTimer = this.#context.clock.after(WELCOME_TIMEOUT_MS, () => this.#lost(socket, NO_ANSWER));
+    this.#cancelTimer = this.#context.clock.after(WELCOME_TIMEOUT_MS, () => this.#lost(socket, TIMED_OUT));
   }
 
   /**
-   * Writes blocks of whole frames; only while it {@link PeerDialer.isUp}.
-   * @returns true when their memory may be used again at once, otherwise after `onWritten`.
+   * Writes blocks of complete frames. Requires {@link PeerDialer.isUp}.
+   * @returns true if the blocks may be reused immediately. Otherwise they may be reused after `onWritten`.
    */
   write(blocks: readonly ByteWriter[]): boolean {
     const socket = this.#socket as Socket;
@@ -135,7 +135,7 @@ export class PeerDialer {
     return socket.writableLength === 0;
   }
 
-  /** Gives up this connection or attempt; another follows after a backoff. */
+  /** Abandons the current connection or attempt, and reconnects after a backoff. */
   drop(why: string): void {
     if (this.#socket !== undefined) this.#lost(this.#socket, why);
   }
@@ -151,7 +151,7 @@ export class PeerDialer {
     if (this.#state === 'up' && this.#socket?.writableLength === 0) this.#events.onWritten();
   };
 
-  #greet(socket: Socket): void {
+  #sendHello(socket: Socket): void {
     const { clusterId, nodeId: from, logId } = this.#context;
     const writer = new ByteWriter();
     const hello = { lane: this.#lane, clusterId, from, to: this.#to };
@@ -192,7 +192,7 @@ export class PeerDialer {
 
   #refused(socket: Socket, answer: Answer): void {
     const isWiped = answer === 'other-log';
-    this.#log(answer, isWiped ? REFUSED_LOG : 'a peer refuses the connection of this node');
+    this.#log(answer, isWiped ? LOG_ID_REJECTED : 'a peer rejected the connection from this node');
     this.#lost(socket, answer);
   }
 
@@ -204,8 +204,8 @@ export class PeerDialer {
     this.#cancelTimer();
     this.#state = 'waiting';
     const { clock, random } = this.#context;
-    if (wasUp && clock.monotonicMs() - this.#upSinceMs >= LASTED_MS) this.#attempt = 0;
-    const attempt = why === NO_ANSWER ? 0 : this.#attempt++;
+    if (wasUp && clock.monotonicMs() - this.#upSinceMs >= STABLE_AFTER_MS) this.#attempt = 0;
+    const attempt = why === TIMED_OUT ? 0 : this.#attempt++;
     const delayMs = backoffMs(random, attempt, BACKOFF_BASE_MS, BACKOFF_MAX_MS);
     this.#cancelTimer = clock.after(delayMs, () => this.dial());
     this.#log(why, wasUp ? 'lost the connection to a peer' : 'cannot reach a peer');
@@ -223,17 +223,17 @@ export class PeerDialer {
   }
 }
 
-/** What a node is told that has lost its disk: it must not vote or acknowledge as the one it was. */
-const REFUSED_LOG =
-  'a peer knows this node by another log: its disk was replaced. Start it under a new node id, add that to ' +
-  'its groups and remove the old one';
+/** Logged by a node that lost its disk. It must not vote or acknowledge entries under its old id. */
+const LOG_ID_REJECTED =
+  'a peer has a different log id on record for this node: its disk was replaced. Restart this node under a ' +
+  'new node id, add the new id to its groups and remove the old id';
 
-/** The codes of the operating system say enough, those of Node and of TLS do not. */
+/** Operating system error codes are self-explanatory. For Node and TLS errors the message is more useful. */
 function reasonOf({ code, message }: NodeJS.ErrnoException): string {
   return code === undefined || code.startsWith('ERR_') ? message : code;
 }
 
-/** True for what the operating system says when the process at the other end is gone. */
+/** Returns true for the error codes that mean that the remote process has closed the connection or exited. */
 export function isGone(code: string | undefined): boolean {
   return code === 'EOF' || code === 'ECONNRESET' || code === 'EPIPE';
 }

@@ -31,7 +31,7 @@ const frames = fc.array(frame, { maxLength: 6 });
 const hello: Hello = { lane: 'append', clusterId: 'ålesund', from: 3, to: 2 ** 40 };
 
 describe('peer frames', () => {
-  test('come out as they went in, however the connection cuts them up', () => {
+  test('round-trip for any split of the byte stream', () => {
     const cuts = fc.array(fc.nat(300), { maxLength: 12 });
     fc.assert(
       fc.property(frames, cuts, (written, cuts) => {
@@ -43,13 +43,13 @@ describe('peer frames', () => {
     );
   });
 
-  test('end in a fault or in other frames, never in another error, whatever bits are flipped', () => {
+  test('with flipped bits decode to other frames or a fault, never another error', () => {
     fc.assert(
-      fc.property(frames, fc.nat(), (written, place) => {
+      fc.property(frames, fc.nat(), (written, position) => {
         const bytes = encode(written);
         fc.pre(bytes.length > 0);
-        const at = (place >>> 3) % bytes.length;
-        bytes[at] = (bytes[at] as number) ^ (1 << (place & 7));
+        const at = (position >>> 3) % bytes.length;
+        bytes[at] = (bytes[at] as number) ^ (1 << (position & 7));
         try {
           read([bytes]);
         } catch (error) {
@@ -60,7 +60,7 @@ describe('peer frames', () => {
     );
   });
 
-  test('of another version are refused before their body has come', () => {
+  test('of another version are rejected before their body arrives', () => {
     const bytes = encode([{ kind: 'chunk', body: new Uint8Array(10) }]);
     bytes[4] = 2;
     expect(() => read([bytes.subarray(0, FRAME_HEADER_BYTES)])).toThrow(
@@ -68,19 +68,19 @@ describe('peer frames', () => {
     );
   });
 
-  test('that claim to be too long are refused before their body has come', () => {
+  test('with an excessive length are rejected before their body arrives', () => {
     const bytes = encode([{ kind: 'chunk', body: new Uint8Array(0) }]);
     bytes.writeUInt32LE(FRAME_BYTES_MAX + 1);
     expect(() => read([bytes])).toThrow(expect.objectContaining({ code: 'data_loss' }));
   });
 
-  test('a hello says who dials whom, for what and in which cluster', () => {
+  test('a hello carries the sender, receiver, lane and cluster id', () => {
     const writer = new ByteWriter();
     writeHello(writer, hello);
     expect(readHello(Buffer.from(writer.bytes.subarray(FRAME_HEADER_BYTES)))).toEqual(hello);
   });
 
-  test('a hello that is cut short or goes on is a fault', () => {
+  test('a hello that is truncated or has trailing bytes is a fault', () => {
     const writer = new ByteWriter();
     writeHello(writer, hello);
     const body = writer.bytes.subarray(FRAME_HEADER_BYTES);
@@ -92,11 +92,11 @@ describe('peer frames', () => {
     expect(() => readHello(Buffer.concat([body, Buffer.from([0])]))).toThrow(Fault);
   });
 
-  test.each([[[]], [[7]], [[0, 0]]])('%j is no answer', (bytes) => {
+  test.each([[[]], [[7]], [[0, 0]]])('%j is an invalid handshake response', (bytes) => {
     expect(() => readAnswer(Buffer.from(bytes))).toThrow(expect.objectContaining({ code: 'data_loss' }));
   });
 
-  test.each(['', 'x'.repeat(256), 'é'.repeat(128)])('%j cannot name a cluster', (clusterId) => {
+  test.each(['', 'x'.repeat(256), 'é'.repeat(128)])('%j is an invalid cluster id', (clusterId) => {
     expect(() => checkClusterId(clusterId)).toThrow(expect.objectContaining({ code: 'invalid_argument' }));
   });
 });

@@ -1,17 +1,17 @@
 /**
- * What a connection between two processes carries: frames. Drawn in docs/internals/formats/peer-frames.md.
+ * Framing of peer connections, specified in docs/internals/formats/peer-frames.md.
  *
  *     frame    u32 bytes of the body | u8 version = 1 | u8 kind | body
  *     hello    u8 lane | varint from | varint to | varint bytes | cluster id, UTF-8 | 16 B log id?
  *     answer   u8 index in ANSWERS
- *     outcome  u8 1 when the snapshot was taken
+ *     outcome  u8 1 if the snapshot was accepted
  *
- * The other bodies: messages are those of message-codec.ts up to the end, of which a snapshot's first frame
- * has one; a chunk is bytes of its state; end and abort are empty.
+ * A `messages` body is a sequence of messages (message-codec.ts), a `snapshot` body is one MsgSnap, a `chunk`
+ * body is snapshot data, and `end` and `abort` are empty.
  *
- * 1. A frame of another version is refused before its body is looked at; the first one is always a hello.
- * 2. A length above the reader's limit is refused before memory is claimed for it: {@link FRAME_BYTES_MAX}
- *    from a peer that has introduced itself, a few hundred bytes from any other connection.
+ * 1. A frame of another version is rejected before its body is read. The first frame is always a hello.
+ * 2. A length above the reader's limit is rejected before any memory is allocated. The limit is
+ *    {@link HELLO_BYTES_MAX} before the handshake and {@link FRAME_BYTES_MAX} after it.
  */
 import { Fault } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
@@ -20,11 +20,11 @@ import type { ByteWriter } from '../byte-writer.ts';
 
 export const FRAME_VERSION = 1;
 export const FRAME_HEADER_BYTES = 6;
-/** The largest body; a message that does not fit is not sent. */
+/** Maximum size of a frame body. A larger message is dropped. */
 export const FRAME_BYTES_MAX = 64 * 1024 * 1024;
 const CLUSTER_ID_BYTES_MAX = 255;
 const LOG_ID_BYTES = 16;
-/** The largest body of a hello, and of everything that answers. */
+/** Maximum body size of a hello, a handshake response or a snapshot outcome. */
 export const HELLO_BYTES_MAX = 512;
 
 export const FRAME_KINDS = {
@@ -39,11 +39,11 @@ export const FRAME_KINDS = {
 } as const;
 export type FrameKind = keyof typeof FRAME_KINDS;
 
-/** What a connection is for; each has its own, so that none waits behind another. */
+/** The traffic classes. Each has its own connection, which avoids head-of-line blocking between them. */
 export const LANES = ['control', 'append', 'snapshot'] as const;
 export type Lane = (typeof LANES)[number];
 
-/** What a process answers to a hello. */
+/** The possible responses to a hello. Every value except `welcome` is a rejection. */
 export const ANSWERS = [
   'welcome',
   'other-version',
@@ -55,21 +55,21 @@ export const ANSWERS = [
 ] as const;
 export type Answer = (typeof ANSWERS)[number];
 
-/** How a connection introduces itself. */
+/** The handshake that opens a connection. */
 export interface Hello {
   readonly lane: Lane;
   readonly clusterId: string;
   readonly from: NodeId;
-  /** Whom it believes to have reached. */
+  /** The node that the sender expects to have reached. */
   readonly to: NodeId;
-  /** The log of who dials, 32 hex digits; undefined when it has none that it could lose. */
+  /** The sender's log id as 32 hex digits, or undefined if it has no persistent log. */
   readonly logId?: string;
 }
 
-/** Takes the frames of a connection; each body shares memory with what was received. */
+/** Receives the frames of a connection. Each body shares memory with the received data. */
 export type FrameHandler = (kind: FrameKind, body: Buffer) => void;
 
-/** Begins a frame; what is written until {@link endFrame} is its body. @returns its place. */
+/** Starts a frame, whose body is everything written until {@link endFrame}. Returns its offset. */
 export function beginFrame(writer: ByteWriter, kind: FrameKind): number {
   const at = writer.length;
   writer.u32(0);
@@ -82,7 +82,7 @@ export function endFrame(writer: ByteWriter, at: number): void {
   writer.u32At(at, writer.length - at - FRAME_HEADER_BYTES);
 }
 
-/** Bytes of the body so far of the frame that begins at `at`. */
+/** Returns the current body size of the frame at offset `at`. */
 export function bodyBytes(writer: ByteWriter, at: number): number {
   return writer.length - at - FRAME_HEADER_BYTES;
 }
@@ -99,11 +99,14 @@ export function writeHello(writer: ByteWriter, { lane, clusterId, from, to, logI
   endFrame(writer, at);
 }
 
-/** @throws {Fault} `invalid_argument` for a cluster id that no hello can carry. */
+/** @throws {Fault} `invalid_argument` if the cluster id is empty or too long for a hello. */
 export function checkClusterId(clusterId: string): void {
   const bytes = Buffer.byteLength(clusterId);
   if (bytes > 0 && bytes <= CLUSTER_ID_BYTES_MAX) return;
-  throw new Fault('invalid_argument', `a cluster id of ${bytes} bytes; 1 to ${CLUSTER_ID_BYTES_MAX} will do`);
+  throw new Fault(
+    'invalid_argument',
+    `the cluster id has ${bytes} bytes: expected 1 to ${CLUSTER_ID_BYTES_MAX}`,
+  );
 }
 
 /** @throws {Fault} `data_loss`, reason `peer_frame_malformed`. */
@@ -113,26 +116,26 @@ export function readHello(body: Buffer): Hello {
   const [from, to] = [reader.varint(), reader.varint()];
   const clusterId = reader.data(reader.varint()).toString();
   const log = reader.left === 0 ? {} : { logId: reader.data(LOG_ID_BYTES).toString('hex') };
-  if (lane === undefined || reader.left > 0) throw malformed('a hello that is none');
+  if (lane === undefined || reader.left > 0) throw malformed('invalid hello');
   return { lane, clusterId, from, to, ...log };
 }
 
 /** @throws {Fault} `data_loss`, reason `peer_frame_malformed`. */
 export function readAnswer(body: Buffer): Answer {
   const answer = ANSWERS[body[0] ?? ANSWERS.length];
-  if (answer === undefined || body.length !== 1) throw malformed('an answer that is none');
+  if (answer === undefined || body.length !== 1) throw malformed('invalid handshake response');
   return answer;
 }
 
-/** Frames out of the pieces in which a connection delivers them. */
+/** Reassembles frames from the chunks that a socket delivers. */
 export class FrameReader {
-  /** The largest body that is taken. */
+  /** Maximum accepted body size. */
   bytesMax: number;
   readonly #onFrame: FrameHandler;
-  /** Pieces of a frame that is not whole yet. */
+  /** Received chunks of an incomplete frame. */
   #pieces: Buffer[] = [];
   #pieceBytes = 0;
-  /** Bytes that the pieces must come to before there is anything to look at. */
+  /** Bytes that must be buffered before parsing can continue. */
   #wantedBytes = FRAME_HEADER_BYTES;
 
   constructor(onFrame: FrameHandler, bytesMax: number) {
@@ -141,9 +144,9 @@ export class FrameReader {
   }
 
   /**
-   * Takes in what was received.
-   * @throws {Fault} `data_loss`, reason `peer_frame_malformed`, or `unimplemented` for another version;
-   *   nothing more may be pushed then. What `onFrame` throws comes through.
+   * Processes received data. Exceptions from `onFrame` propagate.
+   * @throws {Fault} `data_loss`, reason `peer_frame_malformed`, or `unimplemented` for another version. The
+   * reader must not be used afterwards.
    */
   push(received: Buffer): void {
     let bytes = received;
@@ -169,16 +172,16 @@ export class FrameReader {
     }
   }
 
-  /** Bytes of the frame at `at` with its header; those of a header while that is not whole. */
+  /** Returns the total size of the frame at `at`, or the header size if the header is incomplete. */
   #frameBytesAt(bytes: Buffer, at: number): number {
     if (bytes.length - at < FRAME_HEADER_BYTES) return FRAME_HEADER_BYTES;
     const version = bytes[at + 4] as number;
     if (version !== FRAME_VERSION) {
-      const message = `a peer speaks version ${version} of the protocol, this node ${FRAME_VERSION}`;
+      const message = `a peer uses protocol version ${version}, but this node supports only ${FRAME_VERSION}`;
       throw new Fault('unimplemented', message, { reason: 'peer_version_unknown' });
     }
     const bodyBytes = bytes.readUInt32LE(at);
-    if (bodyBytes > this.bytesMax) throw malformed(`${bodyBytes} bytes are too many`);
+    if (bodyBytes > this.bytesMax) throw malformed(`body of ${bodyBytes} bytes (limit ${this.bytesMax})`);
     return FRAME_HEADER_BYTES + bodyBytes;
   }
 
@@ -194,7 +197,7 @@ const KINDS: readonly (FrameKind | undefined)[] = kindsByCode();
 
 function kindOf(code: number): FrameKind {
   const kind = KINDS[code];
-  if (kind === undefined) throw malformed('a frame of no known kind');
+  if (kind === undefined) throw malformed(`unknown frame kind ${code}`);
   return kind;
 }
 

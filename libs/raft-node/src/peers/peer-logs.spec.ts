@@ -17,8 +17,8 @@ function open(): PeerLogFile {
   return new PeerLogFile(nodeLogDisk, folder, (fault) => expect(fault).toBeUndefined());
 }
 
-describe('by which log a peer is known', () => {
-  test('outlives the process', () => {
+describe('the file of peer log ids', () => {
+  test('survives a restart', () => {
     const logs = open();
     expect(logs.of(2)).toBeUndefined();
     logs.learn(2, 'a'.repeat(32));
@@ -26,8 +26,11 @@ describe('by which log a peer is known', () => {
     expect([open().of(2), open().of(3), open().of(4)]).toEqual(['a'.repeat(32), 'b'.repeat(32), undefined]);
   });
 
-  test.each(['', '{', '[]x', '{"0":"aa"}', '{"2":7}', '{"2":"short"}'])('is a fault as %j', (text) => {
-    writeFileSync(join(folder, 'peer-logs.json'), text);
-    expect(open).toThrow(expect.objectContaining({ code: 'data_loss', reason: 'peer_logs_corrupt' }));
-  });
+  test.each(['', '{', '[]x', '{"0":"aa"}', '{"2":7}', '{"2":"short"}'])(
+    'is reported as corrupt if it contains %j',
+    (text) => {
+      writeFileSync(join(folder, 'peer-logs.json'), text);
+      expect(open).toThrow(expect.objectContaining({ code: 'data_loss', reason: 'peer_logs_corrupt' }));
+    },
+  );
 });

@@ -1,6 +1,6 @@
 /**
- * By which log each peer is known: the one that it named when it was first heard of. Kept on disk, or a node
- * that has lost its disk would be welcome again once all others were restarted.
+ * Records the log id that each peer presented on first contact. The record is persisted, because otherwise a
+ * node that lost its disk would be accepted again once all of its peers had restarted.
  *
  *     file   JSON: {"2": "32 hex digits", …}, by node id
  */
@@ -9,7 +9,7 @@ import type { NodeId } from '@ringwatch/raft';
 import type { LogDisk } from '../wal/log-disk.ts';
 
 export interface PeerLogs {
-  /** The log by which a peer is known; undefined when it was never heard of. */
+  /** Returns the recorded log id of a peer, or undefined if the peer has never connected. */
   of(peer: NodeId): string | undefined;
   learn(peer: NodeId, logId: string): void;
 }
@@ -36,8 +36,8 @@ export class PeerLogFile implements PeerLogs {
   readonly #logs: Map<NodeId, string>;
 
   /**
-   * @param onFault told when what was learned could not be written; it holds until the process ends.
-   * @throws {Fault} `data_loss`, reason `peer_logs_corrupt`, when the file is damaged.
+   * @param onFault called if a new log id cannot be persisted. The id still applies until the process exits.
+   * @throws {Fault} `data_loss`, reason `peer_logs_corrupt`, if the file is corrupt.
    */
   constructor(disk: LogDisk, folder: string, onFault: (fault: Fault) => void) {
     this.#disk = disk;
@@ -85,11 +85,11 @@ function read(disk: LogDisk, folder: string): Map<NodeId, string> {
     const logs = Object.entries(JSON.parse(bytes.toString()) as Record<string, string>);
     assert(
       logs.every(([id, log]) => Number(id) > 0 && LOG_ID.test(log)),
-      'node ids with logs',
+      'expected node ids mapped to log ids',
     );
     return new Map(logs.map(([id, log]) => [Number(id), log]));
   } catch (error) {
-    const detail = `${path} is damaged; remove it only when every peer is known to have its disk still`;
+    const detail = `${path} is corrupt; delete it only if you are sure that no peer has lost its disk`;
     throw new Fault('data_loss', detail, { reason: 'peer_logs_corrupt', cause: error });
   }
 }

@@ -1,7 +1,7 @@
 import type { NodeId } from '@ringwatch/raft';
 import type { GroupMessage, PeerHandler, SnapshotSink } from '../index.ts';
 
-/** A snapshot as it arrived. */
+/** A received snapshot. */
 export interface ReceivedSnapshot {
   readonly from: NodeId;
   readonly announced: GroupMessage;
@@ -9,23 +9,23 @@ export interface ReceivedSnapshot {
   end: 'open' | 'finished' | 'aborted';
 }
 
-/** Remembers what a transport reports, and lets tests wait for it without a clock. */
+/** Records a transport's events, and lets tests wait for them without a clock. */
 export class PeerRecorder implements PeerHandler {
   readonly messages: { readonly from: NodeId; readonly group: number; readonly index: number }[] = [];
   readonly whole: GroupMessage[] = [];
   readonly unreachable: { readonly peer: NodeId; readonly reset: boolean }[] = [];
   readonly snapshots: ReceivedSnapshot[] = [];
-  /** Decides what becomes of the snapshots to come; a sink may be replaced in part. Default: taken. */
+  /** Overrides parts of the sink for later snapshots, or declines them. By default they are accepted. */
   snapshotSink: (received: ReceivedSnapshot) => Partial<SnapshotSink> | undefined = () => ({});
   #waiting: { readonly condition: () => boolean; readonly resolve: () => void }[] = [];
 
-  /** Resolves as soon as the condition holds; it is looked at whenever something was reported. */
+  /** Resolves as soon as the condition holds. It is checked after every event. */
   until(condition: () => boolean): Promise<void> {
     if (condition()) return Promise.resolve();
     return new Promise((resolve) => this.#waiting.push({ condition, resolve }));
   }
 
-  /** Times that `peer` was reported with a reset. */
+  /** Returns how many times `peer` was reported with a reset. */
   resetsOf(peer: NodeId): number {
     return this.unreachable.filter((report) => report.peer === peer && report.reset).length;
   }
@@ -33,12 +33,12 @@ export class PeerRecorder implements PeerHandler {
   onMessages(from: NodeId, messages: readonly GroupMessage[]): void {
     for (const { group, message } of messages) this.messages.push({ from, group, index: message.index });
     this.whole.push(...messages);
-    this.noticed();
+    this.recheck();
   }
 
   onUnreachable(peer: NodeId, reset: boolean): void {
     this.unreachable.push({ peer, reset });
-    this.noticed();
+    this.recheck();
   }
 
   onSnapshot(from: NodeId, announced: GroupMessage): SnapshotSink | undefined {
@@ -48,12 +48,12 @@ export class PeerRecorder implements PeerHandler {
     this.snapshots.push(received);
     const ended = (end: 'finished' | 'aborted'): void => {
       received.end = end;
-      this.noticed();
+      this.recheck();
     };
     return {
       write: (chunk) => {
         received.chunks.push(Buffer.from(chunk));
-        this.noticed();
+        this.recheck();
       },
       finish: (done) => {
         ended('finished');
@@ -64,13 +64,13 @@ export class PeerRecorder implements PeerHandler {
     };
   }
 
-  /** Looks again at what is waited for. */
-  noticed(): void {
+  /** Re-evaluates the conditions that tests are waiting for. */
+  recheck(): void {
     const waiting = this.#waiting;
     this.#waiting = [];
-    for (const one of waiting) {
-      if (one.condition()) one.resolve();
-      else this.#waiting.push(one);
+    for (const waiter of waiting) {
+      if (waiter.condition()) waiter.resolve();
+      else this.#waiting.push(waiter);
     }
   }
 }

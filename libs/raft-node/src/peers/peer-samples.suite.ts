@@ -1,4 +1,4 @@
-/** What the specs of peer transports send, and how they wait. */
+/** Sample messages and wait helpers for the transport specs. */
 import { EMPTY_CONF_STATE, newMessage, type Message, type NodeId } from '@ringwatch/raft';
 import type { GroupMessage, PeerTransport, SnapshotSource } from '../index.ts';
 
@@ -8,14 +8,14 @@ export function appendAt(index: number, data: Uint8Array = Buffer.alloc(1)): Mes
   return { ...message, index, entries: [{ term: 1, index: index + 1, type: 'EntryNormal', data }] };
 }
 
-/** The announcement of a snapshot from node 1 to node 2. */
+/** The MsgSnap of a snapshot from node 1 to node 2. */
 export function snapshotAt(index: number, group = 1): GroupMessage {
   const confState = { ...EMPTY_CONF_STATE, voters: [1, 2] };
   const snapshot = { index, term: 4, confState, data: Buffer.alloc(0) };
   return { group, message: { ...newMessage('MsgSnap', 1, 2, 5), snapshot } };
 }
 
-/** Sends a snapshot; resolves with whether the peer has taken it. */
+/** Sends a snapshot, and resolves with whether the peer accepted it. */
 export function sendSnapshot(
   transport: PeerTransport,
   snapshot: GroupMessage,
@@ -25,15 +25,15 @@ export function sendSnapshot(
   return new Promise((resolve) => transport.sendSnapshot(to, snapshot, source, resolve));
 }
 
-/** A source that counts. */
+/** A snapshot source that counts its calls. */
 export interface CountingSource extends SnapshotSource {
-  /** Chunks that were read. */
+  /** Number of chunks read. */
   readonly read: number;
-  /** Times that it was closed. */
+  /** Number of `close` calls. */
   readonly closed: number;
 }
 
-/** Gives the chunks, then what `last` returns. */
+/** Returns a source that yields `chunks`, and then the results of `last`. */
 export function sourceOf(
   chunks: readonly Uint8Array[],
   last: () => Uint8Array | undefined = () => undefined,
@@ -61,7 +61,7 @@ export function endlessSource(): CountingSource {
   return sourceOf([], () => chunk);
 }
 
-/** Waits until no more of a source is read, and something was. @returns how many chunks. */
+/** Waits until reading of the source has started and stalled. Returns the number of chunks read. */
 export async function stuck(source: CountingSource): Promise<number> {
   let read = -1;
   while (read !== source.read || read === 0) {
@@ -71,12 +71,12 @@ export async function stuck(source: CountingSource): Promise<number> {
   return read;
 }
 
-/** One poll of the network. */
+/** Waits for one event-loop poll of the network. */
 export function poll(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
-/** A few polls of the network: what needs no timer has come. */
+/** Waits for enough polls to deliver everything that needs no timer. */
 export async function polls(): Promise<void> {
   for (let i = 0; i < 20; i++) await poll();
 }

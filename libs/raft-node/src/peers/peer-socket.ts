@@ -1,7 +1,6 @@
 /**
- * The only place where sockets between processes are made. Small packets leave at once; a connection whose
- * other end has vanished is noticed by keep-alive. With certificates both ends show theirs, and each connects
- * with brokers of its cluster only.
+ * Creates all peer sockets. They use TCP_NODELAY, and TCP keep-alive to detect a vanished peer. With
+ * certificates they use mutual TLS, and each side accepts only brokers of its own cluster.
  */
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { connect as connectSecurely, createServer as createSecureServer } from 'node:tls';
@@ -16,13 +15,13 @@ const PEERS = { roles: ['broker'] } as const;
 export interface PeerAddress {
   readonly host: string;
   readonly port: number;
-  /** By which its certificate knows the peer. */
+  /** The name in the peer's certificate. */
   readonly name?: string | undefined;
 }
 
 /**
- * `host:port`, an IPv6 host in brackets; `name@host:port` for a peer with a certificate.
- * @throws {Fault} `invalid_argument` for anything else.
+ * Parses `host:port`, with an IPv6 host in brackets, or `name@host:port` for a peer with a certificate.
+ * @throws {Fault} `invalid_argument` for any other format.
  */
 export function parseAddress(address: string): PeerAddress {
   const [, name, ipv6, dns, digits] =
@@ -30,7 +29,10 @@ export function parseAddress(address: string): PeerAddress {
   const host = ipv6 ?? dns;
   const port = Number(digits);
   if (host === undefined || port < 1 || port > 65_535) {
-    throw new Fault('invalid_argument', `${JSON.stringify(address)} is not host:port`);
+    throw new Fault(
+      'invalid_argument',
+      `invalid peer address ${JSON.stringify(address)}: expected host:port or name@host:port`,
+    );
   }
   return name === undefined ? { host, port } : { host, port, name };
 }
@@ -39,7 +41,7 @@ export function formatAddress({ host, port }: PeerAddress): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** @param onReady called when something can be written, and the peer is the one that is meant. */
+/** @param onReady called once the socket is writable and, with TLS, the peer's identity is verified. */
 export function dialPeer(
   { host, port, name }: PeerAddress,
   certificates: Certificates | undefined,
@@ -51,7 +53,7 @@ export function dialPeer(
   return socket.setNoDelay(true).setKeepAlive(true, KEEP_ALIVE_MS);
 }
 
-/** A server that is not listening yet. */
+/** Creates a server that is not listening yet. */
 export function peerServer(
   connectionsMax: number,
   certificates: Certificates | undefined,

@@ -10,11 +10,9 @@ describePeerTransport('memory', () => new MemoryNetwork());
 
 describePeerTransport('TCP', () => new TcpNetwork({ appendBytesMax: 256 * 1024 }));
 
-const authority = await newAuthority();
+const ca = await newAuthority();
 const members = new Map(
-  await Promise.all(
-    [1, 2, 3].map(async (id) => [id, await memberOf(authority, 'broker', `n${id}`)] as const),
-  ),
+  await Promise.all([1, 2, 3].map(async (id) => [id, await memberOf(ca, 'broker', `n${id}`)] as const)),
 );
 describePeerTransport('TCP with certificates', () => new TcpNetwork({ appendBytesMax: 256 * 1024 }, members));
 afterAll(closeMembers);
@@ -25,7 +23,7 @@ class MemoryNetwork implements PeerNetwork {
     else this.#held.push(callback);
   });
   readonly #nodes = new Map<NodeId, PeerNode>();
-  /** What is on its way and waits. */
+  /** Deliveries that are being held back. */
   #held: (() => void)[] | undefined;
 
   async open(ids: readonly NodeId[]): Promise<ReadonlyMap<NodeId, PeerNode>> {

@@ -13,19 +13,19 @@ import {
   sourceOf,
 } from './peer-samples.suite.ts';
 
-/** A node's transport, and what it has reported. */
+/** A node's transport and its recorded events. */
 export interface PeerNode {
   readonly transport: PeerTransport;
   readonly recorder: PeerRecorder;
 }
 
-/** What the suite needs of a kind of transport. */
+/** The fixture that each transport implementation provides to the suite. */
 export interface PeerNetwork {
-  /** Nodes that know each other. */
+  /** Starts nodes that are configured as peers of each other. */
   open(ids: readonly NodeId[]): Promise<ReadonlyMap<NodeId, PeerNode>>;
-  /** One of them that was closed begins anew. */
+  /** Restarts a closed node. */
   reopen(id: NodeId): Promise<PeerNode>;
-  /** From now on what nodes flush does not arrive, but waits. */
+  /** Holds back all flushed messages until `release`. */
   hold(): void;
   release(): void;
   close(): Promise<void>;
@@ -33,11 +33,11 @@ export interface PeerNetwork {
 
 const GROUP = 9;
 const DATA = Buffer.alloc(4_096, 7);
-/** Appends of 4 KiB that no implementation lets wait: 256 MiB. */
+/** More 4 KiB appends than any implementation may queue: 256 MiB. */
 const FAR_TOO_MANY = 65_536;
 const LAST_INDEX = 2 ** 31;
 
-/** What every {@link PeerTransport} keeps. */
+/** The contract of {@link PeerTransport}. */
 export function describePeerTransport(name: string, newNetwork: () => PeerNetwork): void {
   const networks: PeerNetwork[] = [];
   const open = async (ids: readonly NodeId[] = [1, 2]) => {
@@ -53,7 +53,7 @@ export function describePeerTransport(name: string, newNetwork: () => PeerNetwor
       for (const network of networks.splice(0)) await network.close();
     });
 
-    test('delivers every field of a message as it was, to the group that it is for', async () => {
+    test('delivers every field of a message unchanged, with its group', async () => {
       const { one, two } = await open();
       const message = fullAppend();
       one.transport.send(2, GROUP, message);
@@ -61,19 +61,18 @@ export function describePeerTransport(name: string, newNetwork: () => PeerNetwor
       await two.recorder.until(() => two.recorder.whole.length > 0);
       const [delivered] = two.recorder.whole as [GroupMessage];
       expect(delivered.group).toBe(GROUP);
-      // One implementation delivers the bytes as they were handed in, the other as a view of what it
-      // received.
+      // One implementation delivers the original bytes, the other a view of its receive buffer.
       const entries = delivered.message.entries.map((entry) => ({ ...entry, data: Buffer.from(entry.data) }));
       expect({ ...delivered.message, entries }).toEqual(message);
     });
 
-    test('keeps messages of a kind in order and once each, over many flushes and groups', async () => {
+    test('delivers messages of one type once and in order, across many flushes and groups', async () => {
       const { one, two } = await open();
       const count = 2_000;
       for (let i = 1; i <= count; i++) {
         one.transport.send(2, i % 7, appendAt(i));
         if (i % 10 === 0) one.transport.flush();
-        // By and by the connection is idle again, and busy.
+        // Let the connection alternate between idle and busy.
         if (i % 200 === 0) await two.recorder.until(() => two.recorder.messages.length >= i);
       }
       expect(two.recorder.messages.map(({ index }) => index)).toEqual(
@@ -81,7 +80,7 @@ export function describePeerTransport(name: string, newNetwork: () => PeerNetwor
       );
     });
 
-    test('says whom a message is from, each of several', async () => {
+    test('reports the sender of each message', async () => {
       const { node } = await open([1, 2, 3]);
       for (const id of [1, 2]) {
         node(id).transport.send(3, GROUP, newMessage('MsgHeartbeat', id, 3, 1));
@@ -106,7 +105,7 @@ export function describePeerTransport(name: string, newNetwork: () => PeerNetwor
       }
     });
 
-    test('bounds what waits for a peer: drops more, says so, and goes on when there is room', async () => {
+    test('bounds the queue to a peer: drops the excess, reports it, and resumes later', async () => {
       const { network, one, two } = await open();
       one.transport.send(2, GROUP, appendAt(1));
       one.transport.flush();
@@ -128,7 +127,7 @@ export function describePeerTransport(name: string, newNetwork: () => PeerNetwor
       expect(two.recorder.messages.length).toBeLessThan(sent + 1_000);
     });
 
-    test('reports a peer that ended, once and as a reset', async () => {
+    test('reports a peer that exited once, as a reset', async () => {
       const { one, two } = await open();
       one.transport.send(2, GROUP, appendAt(1));
       one.transport.flush();
@@ -139,7 +138,7 @@ export function describePeerTransport(name: string, newNetwork: () => PeerNetwor
       expect(one.recorder.resetsOf(2)).toBe(1);
     });
 
-    test('reaches a peer that came back', async () => {
+    test('reaches a peer that restarted', async () => {
       const { network, one, two } = await open();
       one.transport.send(2, GROUP, appendAt(1));
       one.transport.flush();
@@ -155,7 +154,7 @@ export function describePeerTransport(name: string, newNetwork: () => PeerNetwor
       expect(recorder.messages[0]).toEqual({ from: 1, group: GROUP, index: 2 });
     });
 
-    test('takes nothing from a node that it was not told of, or not any more', async () => {
+    test('accepts nothing from a node that is not, or no longer, a configured peer', async () => {
       const { node, one } = await open([1, 2, 3]);
       const { transport, recorder } = node(3);
       transport.setPeers(new Map([[2, '127.0.0.1:1']]));
@@ -166,7 +165,7 @@ export function describePeerTransport(name: string, newNetwork: () => PeerNetwor
       expect(recorder.messages).toEqual([]);
     });
 
-    test('hands over a snapshot with its announcement, whole and in order', async () => {
+    test('delivers a snapshot with its MsgSnap, complete and in order', async () => {
       const { one, two } = await open();
       const state = Buffer.from(Array.from({ length: 700_000 }, (_, i) => (i * 31) & 0xff));
       const source = sourceOf([state.subarray(0, 100_000), state.subarray(100_000)]);
@@ -179,7 +178,7 @@ export function describePeerTransport(name: string, newNetwork: () => PeerNetwor
       expect([received?.end, source.closed]).toEqual(['finished', 1]);
     });
 
-    test('tells the sender that a snapshot is not wanted', async () => {
+    test('reports a declined snapshot to the sender', async () => {
       const { one, two } = await open();
       two.recorder.snapshotSink = () => undefined;
       const source = endlessSource();
@@ -187,13 +186,13 @@ export function describePeerTransport(name: string, newNetwork: () => PeerNetwor
       expect(source.closed).toBe(1);
     });
 
-    test('tells the sender of a snapshot that does not add up', async () => {
+    test('reports a snapshot that fails verification to the sender', async () => {
       const { one, two } = await open();
       two.recorder.snapshotSink = () => ({ finish: (done) => setImmediate(done, false) });
       expect(await sendSnapshot(one.transport, snapshotAt(5), sourceOf([DATA]))).toBe(false);
     });
 
-    test('gives up a snapshot that cannot be written, and sends the next one', async () => {
+    test('aborts a snapshot that cannot be written, and sends the next snapshot', async () => {
       const { one, two } = await open();
       two.recorder.snapshotSink = () => ({
         write: () => {
@@ -206,17 +205,17 @@ export function describePeerTransport(name: string, newNetwork: () => PeerNetwor
       expect(await sendSnapshot(one.transport, snapshotAt(6), sourceOf([DATA]))).toBe(true);
     });
 
-    test('gives up a snapshot that cannot be read, and sends the next one', async () => {
+    test('aborts a snapshot that cannot be read, and sends the next snapshot', async () => {
       const { one, two } = await open();
       const broken = sourceOf([DATA], () => {
-        throw new Fault('data_loss', 'a chunk is damaged');
+        throw new Fault('data_loss', 'a chunk is corrupt');
       });
       expect(await sendSnapshot(one.transport, snapshotAt(5), broken)).toBe(false);
       expect([two.recorder.snapshots[0]?.end, broken.closed]).toEqual(['aborted', 1]);
       expect(await sendSnapshot(one.transport, snapshotAt(6), sourceOf([DATA]))).toBe(true);
     });
 
-    test('sends snapshots to a peer one after the other, each with its own outcome', async () => {
+    test('sends snapshots to a peer sequentially, each with its own outcome', async () => {
       const { one, two } = await open();
       two.recorder.snapshotSink = ({ announced }) => (announced.group === 2 ? undefined : {});
       const outcomes = await Promise.all(
@@ -226,33 +225,33 @@ export function describePeerTransport(name: string, newNetwork: () => PeerNetwor
       expect(two.recorder.snapshots.map(({ announced }) => announced.group)).toEqual([1, 3]);
     });
 
-    test('gives up a snapshot whose receiver ends', async () => {
+    test('aborts a snapshot whose receiver exits', async () => {
       const { one, two } = await open();
       const source = endlessSource();
-      const taken = sendSnapshot(one.transport, snapshotAt(5), source);
+      const accepted = sendSnapshot(one.transport, snapshotAt(5), source);
       await two.recorder.until(() => (two.recorder.snapshots[0]?.chunks.length ?? 0) > 2);
       await two.transport.close();
-      expect(await taken).toBe(false);
+      expect(await accepted).toBe(false);
       expect([two.recorder.snapshots[0]?.end, source.closed]).toEqual(['aborted', 1]);
     });
 
-    test('gives up a snapshot whose sender ends', async () => {
+    test('aborts a snapshot whose sender exits', async () => {
       const { one, two } = await open();
       const source = endlessSource();
-      const taken = sendSnapshot(one.transport, snapshotAt(5), source);
+      const accepted = sendSnapshot(one.transport, snapshotAt(5), source);
       await two.recorder.until(() => (two.recorder.snapshots[0]?.chunks.length ?? 0) > 2);
       await one.transport.close();
-      expect(await taken).toBe(false);
+      expect(await accepted).toBe(false);
       await two.recorder.until(() => two.recorder.snapshots[0]?.end === 'aborted');
       expect(source.closed).toBe(1);
     });
 
-    test('fails a snapshot to a node that it does not know', async () => {
+    test('fails a snapshot to an unknown node', async () => {
       const { one } = await open();
       expect(await sendSnapshot(one.transport, snapshotAt(5), sourceOf([DATA]), 3)).toBe(false);
     });
 
-    test('reports nothing once it is closed, and closes once', async () => {
+    test('reports nothing after close, and close is idempotent', async () => {
       const { one, two } = await open();
       one.transport.send(2, GROUP, appendAt(1));
       one.transport.flush();

@@ -1,79 +1,79 @@
 /**
- * How the groups of this process talk to those of other processes: the port, with an implementation in memory
- * (memory-transport.ts) and a real one over TCP (tcp-transport.ts).
+ * The interface through which this process's groups exchange messages with other processes. It is implemented
+ * in memory (memory-transport.ts) and over TCP (tcp-transport.ts).
  *
- * 1. Messages may be lost, and may be delivered late or twice after a reconnect; they are never altered.
- * 2. Heartbeats, votes and their answers never queue behind entries, entries never behind a snapshot.
- * 3. What waits for a peer is bounded; beyond that messages are dropped and the peer reported unreachable.
+ * 1. Messages may be lost, and may be delayed or duplicated after a reconnect. They are never altered.
+ * 2. Heartbeats, votes and their responses never queue behind entries, and entries never behind a snapshot.
+ * 3. The queue to each peer is bounded. Excess messages are dropped, and the peer is reported as unreachable.
  *
- * Tested by libs/raft-node/src/peers/peer-transport.suite.ts and tcp-transport.spec.ts.
+ * Tested by peer-transport.suite.ts and tcp-transport.spec.ts.
  */
 import type { Message, NodeId } from '@ringwatch/raft';
 
-/** Which Raft group of the process; the same number in every process. */
+/** Identifies a Raft group. A group has the same id in every process. */
 export type GroupId = number;
 
-/** A message and the group that it is for. */
+/** A message and the group that it belongs to. */
 export interface GroupMessage {
   readonly group: GroupId;
   readonly message: Message;
 }
 
 export interface PeerTransport {
-  /** Begins to listen and to deliver. Call once, before anything is sent. */
+  /** Starts delivering to `handler`. Call it once, before sending anything. */
   start(handler: PeerHandler): void;
-  /** Where each peer is reached; connections to peers that are not named any more are closed. */
+  /** Sets the address of each peer, and closes the connections to peers that are no longer listed. */
   setPeers(addresses: ReadonlyMap<NodeId, string>): void;
-  /** Takes a message, which leaves with the next {@link PeerTransport.flush} at the latest. */
+  /** Queues a message, which is sent no later than the next {@link PeerTransport.flush}. */
   send(to: NodeId, group: GroupId, message: Message): void;
-  /** Sends what was taken: once a turn, so that all groups share a packet. */
+  /** Sends the queued messages. Called once per turn, so that all groups share a packet. */
   flush(): void;
   /**
-   * Sends a `MsgSnap` with the state that it stands for, chunk by chunk as the peer takes them.
-   * Closes the source when it is through with it.
-   * @param done called once, with whether the peer has taken it all.
+   * Sends a `MsgSnap` and streams its data, with backpressure from the peer. Closes the source afterwards.
+   * @param done called once, with whether the peer accepted the whole snapshot.
    */
   sendSnapshot(
     to: NodeId,
     snapshot: GroupMessage,
     chunks: SnapshotSource,
-    done: (taken: boolean) => void,
+    done: (accepted: boolean) => void,
   ): void;
   close(): Promise<void>;
 }
 
-/** What arrives. Calls come one at a time, and never from within a call to the transport. */
+/** Receives a transport's events, one at a time and never from within a call to the transport. */
 export interface PeerHandler {
   onMessages(from: NodeId, messages: readonly GroupMessage[]): void;
   /**
-   * Messages to the peer were probably lost. `reset` when its end of the connection is gone all at once, as
-   * when its process was killed, or nothing listens there; not when it only stopped answering.
+   * Reports that messages to the peer were probably lost. `reset` is true if the peer closed the connection,
+   * as when its process is killed, or nothing listens at its address. It is false if the peer is only
+   * unresponsive.
    */
   onUnreachable(peer: NodeId, reset: boolean): void;
-  /** The peer can be reached, for the first time or again. */
+  /** Reports that the peer has become reachable. */
   onReachable?(peer: NodeId): void;
-  /** A snapshot begins to arrive; undefined refuses it. */
+  /** Called when a snapshot starts to arrive. Return undefined to decline it. */
   onSnapshot(from: NodeId, snapshot: GroupMessage): SnapshotSink | undefined;
 }
 
-/** A snapshot's state in pieces. */
+/** Provides snapshot data in chunks. */
 export interface SnapshotSource {
-  /** The next chunk; undefined after the last one. @throws {Fault} `data_loss` when it cannot be read. */
+  /** Returns the next chunk, or undefined at the end. @throws {Fault} `data_loss` if it cannot be read. */
   next(): Uint8Array | undefined;
   close(): void;
-  /** False while the next chunk is still to come; absent: it is always there. */
+  /** False while the next chunk is not available yet. If absent, the source is always ready. */
   readonly isReady?: boolean;
 }
 
-/** Takes a snapshot's state in pieces. */
+/** Consumes snapshot data in chunks. */
 export interface SnapshotSink {
-  /** @throws {Fault} when it cannot be written; the snapshot is given up. */
+  /** @throws {Fault} if the chunk cannot be written, which aborts the snapshot. */
   write(chunk: Uint8Array): void;
   /**
-   * All chunks are there.
-   * @param done called once, with whether they are safe on disk and make up the snapshot announced.
+   * Completes the snapshot after the last chunk.
+   * @param done called once, with whether the data is durable and forms the announced snapshot.
    */
-  finish(done: (taken: boolean) => void): void;
-  /** The rest will not come. */
+  finish(done: (accepted: boolean) => void): void;
+  /** Discards an incomplete snapshot. */
   abort(): void;
 }

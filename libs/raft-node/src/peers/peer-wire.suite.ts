@@ -1,16 +1,16 @@
 /**
- * A wire between two processes that a test can hold and cut: a port that passes on what it is told, in
- * front of a node's own.
+ * A TCP proxy in front of a node's port, with which a test can pause or reset the connections between two
+ * nodes.
  */
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 
-/** Where a hello says what its connection is for: behind the frame's header. */
+/** Offset of the lane in a hello, just after the frame header. */
 const LANE_AT = 6;
 export const WIRE_LANES = ['control', 'append', 'snapshot'] as const;
 export type WireLane = (typeof WIRE_LANES)[number];
 
-interface Passage {
+interface ProxiedConnection {
   readonly near: Socket;
   readonly far: Socket;
   lane: WireLane | undefined;
@@ -19,13 +19,13 @@ interface Passage {
 export class PeerWire {
   readonly #server: Server;
   readonly #target: () => string;
-  readonly #passages = new Set<Passage>();
-  /** Connections that there have been. */
+  readonly #open = new Set<ProxiedConnection>();
+  /** Total number of connections accepted. */
   connections = 0;
   #isHeld: (lane: WireLane) => boolean = () => false;
 
-  /** @param target where it leads, `host:port`, looked up for each connection. */
-  static async lay(target: () => string): Promise<PeerWire> {
+  /** @param target returns the `host:port` to forward to. It is called for each connection. */
+  static async start(target: () => string): Promise<PeerWire> {
     const wire = new PeerWire(target);
     wire.#server.listen(0, '127.0.0.1');
     await once(wire.#server, 'listening');
@@ -41,25 +41,25 @@ export class PeerWire {
     return `127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
   }
 
-  /** Lanes that have a connection through this wire. */
+  /** The lanes that currently have a connection through this proxy. */
   get lanes(): WireLane[] {
-    return Array.from(this.#passages, ({ lane }) => lane).filter((lane) => lane !== undefined);
+    return Array.from(this.#open, ({ lane }) => lane).filter((lane) => lane !== undefined);
   }
 
-  /** From now on nothing is read from connections of these lanes. */
+  /** Stops reading from the connections of these lanes. */
   hold(...lanes: readonly WireLane[]): void {
     this.#isHeld = (lane) => lanes.includes(lane);
-    for (const { near, lane } of this.#passages) if (lane !== undefined && lanes.includes(lane)) near.pause();
+    for (const { near, lane } of this.#open) if (lane !== undefined && lanes.includes(lane)) near.pause();
   }
 
   release(): void {
     this.#isHeld = () => false;
-    for (const { near } of this.#passages) near.resume();
+    for (const { near } of this.#open) near.resume();
   }
 
-  /** Ends connections of these lanes as the operating system does for a process that was killed. */
+  /** Resets the connections of these lanes, as the operating system does for a killed process. */
   reset(...lanes: readonly WireLane[]): void {
-    for (const { near, far, lane } of this.#passages) {
+    for (const { near, far, lane } of this.#open) {
       if (lane === undefined || !lanes.includes(lane)) continue;
       near.resetAndDestroy();
       far.resetAndDestroy();
@@ -67,7 +67,7 @@ export class PeerWire {
   }
 
   async close(): Promise<void> {
-    for (const { near, far } of this.#passages) {
+    for (const { near, far } of this.#open) {
       near.destroy();
       far.destroy();
     }
@@ -77,16 +77,16 @@ export class PeerWire {
   #connect(near: Socket): void {
     const [host, port] = this.#target().split(':');
     const far = connect({ host: host as string, port: Number(port), noDelay: true });
-    const passage: Passage = { near, far, lane: undefined };
-    this.#passages.add(passage);
+    const connection: ProxiedConnection = { near, far, lane: undefined };
+    this.#open.add(connection);
     this.connections++;
     near.on('data', (bytes) => {
-      passage.lane ??= WIRE_LANES[bytes[LANE_AT] ?? WIRE_LANES.length];
-      if (passage.lane !== undefined && this.#isHeld(passage.lane)) near.pause();
+      connection.lane ??= WIRE_LANES[bytes[LANE_AT] ?? WIRE_LANES.length];
+      if (connection.lane !== undefined && this.#isHeld(connection.lane)) near.pause();
       if (!far.write(bytes)) near.pause();
     });
     far.on('drain', () => {
-      if (passage.lane === undefined || !this.#isHeld(passage.lane)) near.resume();
+      if (connection.lane === undefined || !this.#isHeld(connection.lane)) near.resume();
     });
     far.on('data', (bytes) => near.write(bytes));
     for (const [one, other] of [
@@ -94,10 +94,10 @@ export class PeerWire {
       [far, near],
     ] as const) {
       one.on('end', () => other.end());
-      // Not by a reset: where one comes while the socket shuts down, Node.js 24 leaves it open.
+      // Avoid a reset here: Node.js 24 leaves a socket open if a reset arrives during its shutdown.
       one.on('error', () => other.destroy());
       one.on('close', () => {
-        this.#passages.delete(passage);
+        this.#open.delete(connection);
         other.destroy();
       });
     }

@@ -1,11 +1,11 @@
 /**
- * Snapshots on their way to a peer, one after the other by one connection: a frame that announces it, its
- * state in chunks, an end. The peer answers each with one outcome, maybe before the end when it does not
- * want it; only then the next one begins.
+ * Sends snapshots to a peer sequentially over one connection: a MsgSnap frame, the data chunks and an end
+ * frame. The peer responds to each snapshot with one outcome, which comes early if it declines the snapshot.
+ * The next snapshot starts only after that outcome.
  *
- * 1. A chunk is read when the one before has left, and one a turn at most, so that neither a slow peer fills
- *    memory nor a fast one keeps this process from everything else.
- * 2. `done` is called once for each snapshot, after its source was closed, and not from within `send`.
+ * 1. A chunk is read only after the previous chunk was sent, and at most one per event-loop tick, so that a
+ *    slow peer cannot fill memory and a fast peer cannot starve other work.
+ * 2. `done` is called once per snapshot, after its source is closed, and never from within `send`.
  *
  * Tested by tcp-transport.spec.ts and peer-transport.suite.ts.
  */
@@ -19,18 +19,18 @@ import type { PeerAddress } from './peer-socket.ts';
 import type { GroupMessage, SnapshotSource } from './peer-transport.ts';
 import { CHUNK_BYTES_MAX } from '../group/snapshot-files.ts';
 
-/** Snapshots that wait for the one that is being sent; more are refused at once, and tried again by Raft. */
+/** Maximum number of queued snapshots. Further snapshots fail immediately, and Raft retries them. */
 export const SNAPSHOTS_WAITING_MAX = 64;
-/** A peer that neither takes a chunk nor gives an outcome for this long is given up. */
+/** The connection is dropped if the peer neither reads a chunk nor sends an outcome for this long. */
 export const SNAPSHOT_STALL_MS = 30_000;
 
 interface Job {
   readonly snapshot: GroupMessage;
   readonly chunks: SnapshotSource;
-  readonly done: (taken: boolean) => void;
-  /** What is left of a chunk that is larger than one may be. */
+  readonly done: (accepted: boolean) => void;
+  /** The unsent remainder of a source chunk that exceeds CHUNK_BYTES_MAX. */
   rest: Uint8Array | undefined;
-  /** False once the end, or that it was given up, is on its way. */
+  /** False once the end or abort frame has been written. */
   sending: boolean;
 }
 
@@ -41,7 +41,7 @@ export class SnapshotLane {
   readonly #writer = new ByteWriter();
   readonly #waiting: Job[] = [];
   #current: Job | undefined;
-  /** True while the socket holds the writer's bytes. */
+  /** True while the socket still uses the writer's bytes. */
   #blocked = false;
   #cancelStall: () => void = () => undefined;
 
@@ -56,8 +56,8 @@ export class SnapshotLane {
     });
   }
 
-  /** Sends a snapshot when those before it are through; connects when there is no connection. */
-  send(snapshot: GroupMessage, chunks: SnapshotSource, done: (taken: boolean) => void): void {
+  /** Queues a snapshot, and connects if necessary. */
+  send(snapshot: GroupMessage, chunks: SnapshotSource, done: (accepted: boolean) => void): void {
     const job: Job = { snapshot, chunks, done, rest: undefined, sending: true };
     if (this.#dialer.isWaiting || this.#waiting.length >= SNAPSHOTS_WAITING_MAX) {
       queueMicrotask(() => end(job, false));
@@ -68,7 +68,7 @@ export class SnapshotLane {
     this.#advance();
   }
 
-  /** Gives up the connection and what is under way; Raft tries again. */
+  /** Drops the connection and fails all pending snapshots, which Raft retries. */
   drop(why: string): void {
     this.#dialer.drop(why);
   }
@@ -78,7 +78,7 @@ export class SnapshotLane {
     this.#failAll();
   }
 
-  /** Does the next step, once the socket has taken the one before. */
+  /** Sends the next frame once the socket has sent the previous frame. */
   #advance(): void {
     if (!this.#dialer.isUp || this.#writer.length > 0) return;
     if (this.#current === undefined) this.#begin();
@@ -96,7 +96,7 @@ export class SnapshotLane {
     this.#write();
   }
 
-  /** Sends the next chunk, or what comes after the last one. */
+  /** Sends the next chunk, or the end or abort frame. */
   #pump(job: Job): void {
     const chunk = this.#chunkOf(job);
     job.sending = typeof chunk !== 'string';
@@ -115,13 +115,13 @@ export class SnapshotLane {
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
       const fields = { peer: this.#to, group: job.snapshot.group, fault: error.message };
-      this.#context.logger.error(fields, 'a snapshot cannot be read, so it is not sent');
+      this.#context.logger.error(fields, 'failed to read a snapshot; aborting its transfer');
       return 'abort';
     }
   }
 
   #write(): void {
-    this.#watch();
+    this.#restartStallTimer();
     this.#blocked = !this.#dialer.write([this.#writer]);
     if (this.#blocked) return;
     this.#writer.reset();
@@ -135,17 +135,17 @@ export class SnapshotLane {
     this.#advance();
   }
 
-  #watch(): void {
+  #restartStallTimer(): void {
     this.#cancelStall();
     this.#cancelStall = this.#context.clock.after(SNAPSHOT_STALL_MS, () =>
-      this.#dialer.drop('it takes no more of a snapshot'),
+      this.#dialer.drop('snapshot transfer stalled'),
     );
   }
 
   #outcome(kind: FrameKind, body: Buffer): void {
     const job = this.#current;
     if (kind !== 'outcome' || body.length !== 1 || job === undefined) {
-      this.#dialer.drop('a frame where none belongs');
+      this.#dialer.drop('unexpected frame');
       return;
     }
     this.#cancelStall();
@@ -164,7 +164,7 @@ export class SnapshotLane {
   }
 }
 
-function end({ chunks, done }: Job, taken: boolean): void {
+function end({ chunks, done }: Job, accepted: boolean): void {
   chunks.close();
-  done(taken);
+  done(accepted);
 }

@@ -1,4 +1,4 @@
-/** The receiving end of a snapshot connection: what it announces goes into sinks, one after the other. */
+/** The receiving side of a snapshot connection, which writes each incoming snapshot to a sink. */
 import { Fault, type Logger } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
 import { malformed } from '../byte-reader.ts';
@@ -6,7 +6,7 @@ import { decodeMessages } from './message-codec.ts';
 import type { FrameKind } from './peer-frame.ts';
 import type { PeerHandler, SnapshotSink } from './peer-transport.ts';
 
-/** What it has to do with what comes: nothing yet, write it, wait for the disk, or let it pass unread. */
+/** The receiver's state: idle, writing chunks, waiting for the disk, or discarding a declined snapshot. */
 type Receiving =
   | { readonly kind: 'nothing' }
   | { readonly kind: 'chunks'; readonly sink: SnapshotSink }
@@ -18,25 +18,25 @@ export class SnapshotReceiver {
   readonly #from: NodeId;
   readonly #to: NodeId;
   readonly #logger: Logger;
-  readonly #answer: (taken: boolean) => void;
+  readonly #respond: (accepted: boolean) => void;
   #receiving: Receiving = { kind: 'nothing' };
 
-  /** @param answer sends the outcome of a snapshot to its sender. */
+  /** @param respond sends the outcome of a snapshot to its sender. */
   constructor(
     handler: PeerHandler,
     from: NodeId,
     to: NodeId,
     logger: Logger,
-    answer: (taken: boolean) => void,
+    respond: (accepted: boolean) => void,
   ) {
     this.#handler = handler;
     this.#from = from;
     this.#to = to;
     this.#logger = logger;
-    this.#answer = answer;
+    this.#respond = respond;
   }
 
-  /** @throws {Fault} `data_loss`, reason `peer_frame_malformed`, for a frame that is out of place. */
+  /** Handles a frame. @throws {Fault} `data_loss`, reason `peer_frame_malformed`, if it is unexpected. */
   take(kind: FrameKind, body: Buffer): void {
     const receiving = this.#receiving;
     if (kind === 'snapshot' && (receiving.kind === 'nothing' || receiving.kind === 'refused')) {
@@ -45,16 +45,16 @@ export class SnapshotReceiver {
       this.#write(receiving.sink, body);
     } else if (kind === 'end' && receiving.kind === 'chunks') {
       this.#receiving = { kind: 'finishing' };
-      receiving.sink.finish((taken) => this.#finished(taken));
+      receiving.sink.finish((accepted) => this.#finished(accepted));
     } else if (kind === 'abort' && receiving.kind === 'chunks') {
       receiving.sink.abort();
       this.#refuse();
     } else if (receiving.kind !== 'refused') {
-      throw malformed(`${kind} where none belongs`);
+      throw malformed(`unexpected ${kind} frame`);
     }
   }
 
-  /** The connection is gone. */
+  /** Aborts the snapshot in progress, because the connection has closed. */
   close(): void {
     if (this.#receiving.kind === 'chunks') this.#receiving.sink.abort();
     this.#receiving = { kind: 'refused' };
@@ -63,7 +63,7 @@ export class SnapshotReceiver {
   #begin(body: Buffer): void {
     const [snapshot, ...others] = decodeMessages(body, this.#from, this.#to);
     if (snapshot?.message.type !== 'MsgSnap' || others.length > 0)
-      throw malformed('no snapshot is announced');
+      throw malformed('a snapshot frame must contain exactly one MsgSnap');
     const sink = this.#handler.onSnapshot(this.#from, snapshot);
     if (sink === undefined) this.#refuse();
     else this.#receiving = { kind: 'chunks', sink };
@@ -74,7 +74,10 @@ export class SnapshotReceiver {
       sink.write(chunk);
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
-      this.#logger.error({ peer: this.#from, fault: error.message }, 'a snapshot cannot be written');
+      this.#logger.error(
+        { peer: this.#from, fault: error.message },
+        'failed to write a snapshot from a peer',
+      );
       sink.abort();
       this.#refuse();
     }
@@ -82,12 +85,12 @@ export class SnapshotReceiver {
 
   #refuse(): void {
     this.#receiving = { kind: 'refused' };
-    this.#answer(false);
+    this.#respond(false);
   }
 
-  #finished(taken: boolean): void {
+  #finished(accepted: boolean): void {
     if (this.#receiving.kind !== 'finishing') return;
     this.#receiving = { kind: 'nothing' };
-    this.#answer(taken);
+    this.#respond(accepted);
   }
 }

@@ -12,14 +12,14 @@ import {
   KIND,
   kindsUntilEnd,
   received,
-} from './peer-frames-by-hand.suite.ts';
+} from './raw-frames.suite.ts';
 import { endlessSource, polls, sendSnapshot, snapshotAt, sourceOf, stuck } from './peer-samples.suite.ts';
 import { WIRE_LANES } from './peer-wire.suite.ts';
 import { sendAlone, TcpNetwork, type TcpNode } from './tcp-network.suite.ts';
 
 const CLUSTER = 'test';
-/** Draws the longest delay between attempts. */
-const LATEST = { next: () => 1 - 2 ** -40 };
+/** A random source that always yields the maximum backoff delay. */
+const MAX_JITTER = { next: () => 1 - 2 ** -40 };
 
 const networks: TcpNetwork[] = [];
 const sockets: Socket[] = [];
@@ -31,8 +31,8 @@ afterEach(async () => {
   for (const network of networks.splice(0)) await network.close();
 });
 
-describe('a peer that speaks by hand', () => {
-  test('gets whole frames, also when it refuses a snapshot that is stuck half-way', async () => {
+describe('a peer that uses raw frames', () => {
+  test('receives complete frames, even if it declines a snapshot that is stalled midway', async () => {
     const { one } = await alone();
     let lane: Socket | undefined;
     const address = await listen((socket) => {
@@ -51,7 +51,7 @@ describe('a peer that speaks by hand', () => {
     const kinds = await kindsUntilEnd(lane as Socket);
     lane?.write(frame(KIND.outcome, [1]));
     expect(await next).toBe(true);
-    // Every chunk that was read, the one that was stuck included, came once.
+    // Every chunk that was read, including the stalled chunk, arrived exactly once.
     const chunks = source.read;
     expect(kinds).toEqual([
       KIND.snapshot,
@@ -68,25 +68,25 @@ describe('a hello', () => {
     { title: 'another cluster', clusterId: 'other', from: 2, to: 1, answer: ANSWER.otherCluster },
     { title: 'a wrong address', clusterId: CLUSTER, from: 2, to: 3, answer: ANSWER.otherNode },
     { title: 'an unknown peer', clusterId: CLUSTER, from: 3, to: 1, answer: ANSWER.unknownPeer },
-  ])('of $title is refused, and says why in the log', async ({ clusterId, from, to, answer }) => {
+  ])('with $title is rejected and logged', async ({ clusterId, from, to, answer }) => {
     const { one } = await alone();
     one.transport.setPeers(new Map([[2, '127.0.0.1:1']]));
     const socket = dialled(one);
     socket.write(hello(from, to, clusterId));
     expect(await received(socket)).toEqual(frame(KIND.answer, [answer]));
-    expect(one.warnings).toContain('refused a connection');
+    expect(one.warnings).toContain('rejected a peer connection');
   });
 
-  test('of another version is refused with the one that is spoken here', async () => {
+  test('of another version is rejected with a frame of the supported version', async () => {
     const { one } = await alone();
     const socket = dialled(one);
     socket.write(frame(KIND.hello, [1, 2, 3], 2));
     expect(await received(socket)).toEqual(frame(KIND.answer, [ANSWER.otherVersion]));
-    expect(one.warnings).toEqual(['closed a connection that cannot be understood']);
+    expect(one.warnings).toEqual(['closed a peer connection after a protocol error']);
   });
 
-  test('that is refused is logged by its sender once a lane, and tried again', async () => {
-    const { clock, one } = await alone({ random: LATEST });
+  test('that is rejected is logged by its sender once per lane, and retried', async () => {
+    const { clock, one } = await alone({ random: MAX_JITTER });
     let attempts = 0;
     const address = await listen((socket) => {
       socket.once('data', () => socket.end(frame(KIND.answer, [ANSWER.otherCluster])));
@@ -100,11 +100,11 @@ describe('a hello', () => {
       await one.recorder.until(() => one.recorder.unreachable.length >= tried + 2);
     }
     expect(attempts).toBe(8);
-    expect(one.warnings.filter((line) => line.includes('refuses')).length).toBe(2);
+    expect(one.warnings.filter((line) => line.includes('a peer rejected')).length).toBe(2);
     expect(one.recorder.resetsOf(2)).toBe(0);
   });
 
-  test('that does not come in time ends the connection', async () => {
+  test('that does not arrive in time closes the connection', async () => {
     const { clock, one } = await alone();
     const socket = dialled(one);
     await once(socket, 'connect');
@@ -113,8 +113,8 @@ describe('a hello', () => {
     expect(await received(socket)).toEqual(Buffer.alloc(0));
   });
 
-  test('that is not answered in time ends the attempt, and the backoff does not grow', async () => {
-    const { clock, one } = await alone({ random: LATEST });
+  test('without a timely response ends the attempt, and the backoff does not grow', async () => {
+    const { clock, one } = await alone({ random: MAX_JITTER });
     let attempts = 0;
     const address = await listen(() => attempts++);
     one.transport.setPeers(new Map([[2, address]]));
@@ -127,7 +127,7 @@ describe('a hello', () => {
     expect(one.recorder.unreachable).toContainEqual({ peer: 2, reset: false });
   });
 
-  test('of a node with another log than it had is refused, and says what to do', async () => {
+  test('with a changed log id is rejected, and the remedy is logged', async () => {
     const { one } = await alone();
     one.transport.setPeers(new Map([[2, '127.0.0.1:1']]));
     for (const [log, answer] of [
@@ -144,7 +144,7 @@ describe('a hello', () => {
     expect(one.errors.join()).toMatch(/its disk was replaced.*under a new node id/);
   });
 
-  test('that is refused for its log tells the node what to do', async () => {
+  test('that is rejected for its log id makes the sender log the remedy', async () => {
     const { one } = await alone();
     const address = await listen((socket) => {
       socket.once('data', () => socket.end(frame(KIND.answer, [ANSWER.otherLog])));
@@ -154,7 +154,7 @@ describe('a hello', () => {
     expect(one.warnings.join()).toMatch(/its disk was replaced.*under a new node id/);
   });
 
-  test('is short: an unknown peer that announces a large frame is not waited for', async () => {
+  test('has a size limit: a large frame before the handshake closes the connection', async () => {
     const { one } = await alone();
     const socket = dialled(one);
     const announced = frame(KIND.hello, []);
@@ -163,33 +163,34 @@ describe('a hello', () => {
     expect(await received(socket)).toEqual(Buffer.alloc(0));
   });
 
-  test('must come first: anything else ends the connection', async () => {
+  test('must come first: any other frame closes the connection', async () => {
     const { one } = await alone();
     const socket = dialled(one);
     socket.write(frame(KIND.messages, []));
     expect(await received(socket)).toEqual(Buffer.alloc(0));
   });
 
-  test('a damaged frame ends its connection, and only that', async () => {
+  test('a malformed frame closes only its own connection', async () => {
     const network = new TcpNetwork();
     networks.push(network);
     const { one, two } = await network.connect();
     const socket = dialled(one);
     socket.write(Buffer.concat([hello(2, 1, CLUSTER, { lane: 1 }), frame(KIND.messages, [200, 200])]));
     expect(await received(socket)).toEqual(frame(KIND.answer, [ANSWER.welcome]));
-    expect(one.warnings).toContain('closed a connection that cannot be understood');
+    expect(one.warnings).toContain('closed a peer connection after a protocol error');
     sendAlone(two, newMessage('MsgHeartbeat', 2, 1, 3), 1);
     await one.recorder.until(() => one.recorder.whole.length === 1);
     expect(one.recorder.messages.map(({ from }) => from)).toEqual([2]);
   });
 
-  // An append of term 50 behind entry 1/1: code, flags, group, term, index, log term, commit, then entries.
+  // Each body is an append of term 50 after entry 1/1: code, flags, group, term, index, log term, commit,
+  // entries.
   test.each([
     ['leave a gap', [2, 31, 1, 50, 1, 1, 1, 2, 0, 0, 8, 9, 0]],
     ['do not follow', [2, 31, 1, 50, 1, 1, 1, 1, 8, 9, 0]],
     ['are of a later term', [2, 31, 1, 50, 1, 1, 1, 1, 4, 51, 0]],
     ['are of an earlier term', [2, 31, 1, 50, 1, 9, 1, 1, 4, 8, 0]],
-  ])('entries that %s end the connection and reach no group', async (_what, body) => {
+  ])('entries that %s close the connection and reach no group', async (_what, body) => {
     const { one } = await alone();
     one.transport.setPeers(new Map([[2, '127.0.0.1:1']]));
     const socket = dialled(one);
@@ -198,7 +199,7 @@ describe('a hello', () => {
     expect(one.recorder.messages).toEqual([]);
   });
 
-  test('entries that follow are taken', async () => {
+  test('consecutive entries are accepted', async () => {
     const { one } = await alone();
     one.transport.setPeers(new Map([[2, '127.0.0.1:1']]));
     const body = [2, 31, 1, 50, 1, 1, 1, 2, 4, 49, 0, 4, 50, 0];
@@ -230,14 +231,14 @@ async function alone(options: Partial<TcpTransportOptions> = {}) {
   return { clock: network.clock, one: nodes.get(1) as TcpNode };
 }
 
-/** A connection to the node's own port. */
+/** Opens a raw connection to the node's port. */
 function dialled({ transport }: TcpNode): Socket {
   const socket = dial(transport.address);
   sockets.push(socket);
   return socket;
 }
 
-/** A server that only does what it is told. @returns its address. */
+/** Starts a stub server and returns its address. */
 async function listen(onSocket: (socket: Socket) => void): Promise<string> {
   const server = createServer((socket) => {
     sockets.push(socket);

@@ -10,14 +10,14 @@ import { PeerWire, WIRE_LANES } from './peer-wire.suite.ts';
 /** A node of a {@link TcpNetwork}. */
 export interface TcpNode extends PeerNode {
   readonly transport: TcpTransport;
-  /** What it logged at these levels. */
+  /** The messages that the node logged at these levels. */
   readonly warnings: readonly string[];
   readonly errors: readonly string[];
 }
 
 /**
- * Nodes in this process that talk over real sockets, each to each by a wire that tests can hold and cut. The
- * clock stands still, so nothing is tried again unless a test lets time pass.
+ * In-process nodes that communicate over real sockets, with a {@link PeerWire} proxy for each direction. The
+ * clock is fake, so nothing is retried unless a test advances it.
  */
 export class TcpNetwork implements PeerNetwork {
   readonly clock = new FakeClock();
@@ -26,7 +26,7 @@ export class TcpNetwork implements PeerNetwork {
   readonly #nodes = new Map<NodeId, TcpNode>();
   readonly #wires = new Map<string, PeerWire>();
 
-  /** @param members their certificates; without them they connect without. */
+  /** @param members the certificate of each node. If omitted, the nodes connect without TLS. */
   constructor(options: Partial<TcpTransportOptions> = {}, members?: ReadonlyMap<NodeId, Certificates>) {
     this.#options = options;
     this.#members = members;
@@ -35,7 +35,7 @@ export class TcpNetwork implements PeerNetwork {
   async open(ids: readonly NodeId[]): Promise<ReadonlyMap<NodeId, TcpNode>> {
     for (const from of ids) {
       for (const to of ids) {
-        if (from !== to) this.#wires.set(`${from}-${to}`, await PeerWire.lay(() => this.#addressOf(to)));
+        if (from !== to) this.#wires.set(`${from}-${to}`, await PeerWire.start(() => this.#addressOf(to)));
       }
     }
     for (const id of ids) this.#nodes.set(id, await this.#listen(id));
@@ -43,14 +43,14 @@ export class TcpNetwork implements PeerNetwork {
     return this.#nodes;
   }
 
-  /** Two nodes with all their message connections up, proved by an append and a heartbeat. */
+  /** Starts two nodes, and verifies their message connections with an append and a heartbeat. */
   async connect(): Promise<{ readonly one: TcpNode; readonly two: TcpNode }> {
     const nodes = await this.open([1, 2]);
     const [one, two] = [nodes.get(1) as TcpNode, nodes.get(2) as TcpNode];
     sendAlone(one, appendAt(1));
     sendAlone(one, newMessage('MsgHeartbeat', 1, 2, 1));
     await two.recorder.until(() => two.recorder.messages.length === 2);
-    // The other way connects by itself, so only its welcome has to be waited for.
+    // The reverse direction connects automatically, so only wait for its handshakes.
     while (this.wire(2, 1).lanes.length < 2) await polls();
     await polls();
     return { one, two };
@@ -119,7 +119,7 @@ export class TcpNetwork implements PeerNetwork {
   }
 }
 
-/** Sends one message by a flush of its own. */
+/** Sends one message and flushes. */
 export function sendAlone({ transport }: TcpNode, message: Message, to: NodeId = 2): void {
   transport.send(to, 1, message);
   transport.flush();

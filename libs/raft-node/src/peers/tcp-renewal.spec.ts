@@ -5,11 +5,11 @@ import { closeMembers, memberOf, newAuthority } from '@ringwatch/tls/internal';
 import { appendAt, polls } from './peer-samples.suite.ts';
 import { sendAlone, TcpNetwork, type TcpNode } from './tcp-network.suite.ts';
 
-let authority: Authority;
+let ca: Authority;
 const networks: TcpNetwork[] = [];
 
 beforeAll(async () => {
-  authority = await newAuthority();
+  ca = await newAuthority();
 });
 
 afterEach(async () => {
@@ -20,8 +20,8 @@ afterAll(closeMembers);
 
 async function opened() {
   const members = new Map([
-    [1, await memberOf(authority, 'broker', 'one')],
-    [2, await memberOf(authority, 'broker', 'two')],
+    [1, await memberOf(ca, 'broker', 'one')],
+    [2, await memberOf(ca, 'broker', 'two')],
   ]);
   const network = new TcpNetwork({}, members);
   networks.push(network);
@@ -30,7 +30,7 @@ async function opened() {
   return { members, network, one, two };
 }
 
-test('renewed certificates are shown at once, without that a peer counts as down', async () => {
+test('renewed certificates are presented immediately, without reporting the peer as down', async () => {
   const { members, network, one, two } = await opened();
   sendAlone(one, appendAt(1));
   sendAlone(one, newMessage('MsgHeartbeat', 1, 2, 1));
@@ -40,7 +40,7 @@ test('renewed certificates are shown at once, without that a peer counts as down
     for (const certificates of members.values()) {
       const renewed = new Promise((resolve) => certificates.onRenewed(resolve));
       const { role, name } = certificates.current.member;
-      await writeCertificates(certificates.folder, await authority.issue({ role, name }));
+      await writeCertificates(certificates.folder, await ca.issue({ role, name }));
       await renewed;
     }
     // Both lanes have a new connection.
@@ -58,7 +58,7 @@ test('renewed certificates are shown at once, without that a peer counts as down
   expect([...one.warnings, ...two.warnings]).toEqual([]);
 }, 30_000);
 
-test('a connection ends with the certificate that it was accepted with', async () => {
+test('a connection is closed when the certificate that it was accepted with expires', async () => {
   const { network, one, two } = await opened();
   sendAlone(one, appendAt(1));
   await two.recorder.until(() => two.recorder.messages.length === 1);

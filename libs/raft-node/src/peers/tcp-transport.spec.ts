@@ -18,8 +18,8 @@ import { WIRE_LANES } from './peer-wire.suite.ts';
 import { sendAlone, TcpNetwork, type TcpNode } from './tcp-network.suite.ts';
 
 const MIB = 1024 * 1024;
-/** Draws the longest delay between attempts. */
-const LATEST = { next: () => 1 - 2 ** -40 };
+/** A random source that always yields the maximum backoff delay. */
+const MAX_JITTER = { next: () => 1 - 2 ** -40 };
 
 const networks: TcpNetwork[] = [];
 
@@ -47,7 +47,7 @@ describe('TCP transport: lanes', () => {
     expect(two.recorder.messages.at(-1)?.index).toBe(99);
   });
 
-  test('heartbeats of a thousand groups leave in a dozen bytes each', async () => {
+  test('heartbeats of a thousand groups take about a dozen bytes each', async () => {
     const { one, two } = await connected();
     const before = one.transport.counters.sentBytes;
     for (let group = 0; group < 1_000; group++) {
@@ -70,12 +70,12 @@ describe('TCP transport: lanes', () => {
     expect(indices).toEqual(Array.from({ length: 10_000 }, (_, i) => i + 1));
   });
 
-  test('a message that no frame can hold is dropped, said aloud, and stops nothing', async () => {
+  test('an oversized message is dropped and logged, and later messages are sent', async () => {
     const { one, two } = await connected();
     sendAlone(one, appendAt(2, Buffer.alloc(64 * MIB)));
     await one.recorder.until(() => one.recorder.unreachable.length === 1);
     expect(one.recorder.unreachable).toEqual([{ peer: 2, reset: false }]);
-    expect(one.errors).toEqual(['a message is too long to send']);
+    expect(one.errors).toEqual(['dropped a message that exceeds the frame size limit']);
     sendAlone(one, appendAt(3));
     await two.recorder.until(() => two.recorder.messages.at(-1)?.index === 3);
     expect(two.recorder.messages.map(({ index }) => index)).not.toContain(2);
@@ -99,7 +99,7 @@ describe('TCP transport: loss', () => {
     expect(one.recorder.unreachable).toEqual([{ peer: 2, reset: false }]);
   });
 
-  test('a peer that only stops reading is not reported while there is room', async () => {
+  test('a peer that only stops reading is not reported until the queue is full', async () => {
     const { network, one } = await connected();
     network.wire(1, 2).hold(...WIRE_LANES);
     for (let i = 0; i < 100; i++) sendAlone(one, appendAt(i));
@@ -107,8 +107,8 @@ describe('TCP transport: loss', () => {
     expect(one.recorder.unreachable).toEqual([]);
   });
 
-  test('a connection that was lost is dialled again after a backoff, growing unless it lasted', async () => {
-    const { network, one, two } = await connected({ random: LATEST });
+  test('a lost connection is redialled after a backoff, which grows unless it was stable', async () => {
+    const { network, one, two } = await connected({ random: MAX_JITTER });
     let index = 0;
     for (const [delayMs, lastsMs] of [
       [20, 0],
@@ -120,7 +120,7 @@ describe('TCP transport: loss', () => {
       await one.recorder.until(() => one.recorder.unreachable.length > reports);
       await network.clock.advance(delayMs - 1);
       await polls();
-      sendAlone(one, appendAt(100)); // Between two attempts: lost.
+      sendAlone(one, appendAt(100)); // Sent during the backoff, so it is dropped.
       await network.clock.advance(1);
       sendAlone(one, appendAt(++index));
       await two.recorder.until(() => two.recorder.messages.at(-1)?.index === index);
@@ -129,7 +129,7 @@ describe('TCP transport: loss', () => {
     expect(two.recorder.messages.map((message) => message.index)).not.toContain(100);
   });
 
-  test('what was stuck when a connection was lost does not come by the next one', async () => {
+  test('messages queued when a connection was lost are not sent on the next connection', async () => {
     const { network, one, two } = await connected({ appendBytesMax: MIB });
     network.wire(1, 2).hold('append');
     await fill(one);
@@ -145,14 +145,14 @@ describe('TCP transport: loss', () => {
     expect(two.recorder.messages.slice(before).map(({ index }) => index)).toEqual([7]);
   });
 
-  test('a refused connection is reported once an attempt, and attempts grow apart to a second', async () => {
-    const { clock, one } = await alone({ random: LATEST });
+  test('a refused connection is reported once per attempt, and the backoff grows to one second', async () => {
+    const { clock, one } = await alone({ random: MAX_JITTER });
     const atMs: number[] = [];
     one.transport.setPeers(new Map([[2, `127.0.0.1:${await freePort()}`]]));
     for (let attempt = 1; attempt <= 9; attempt++) {
       await one.recorder.until(() => one.recorder.resetsOf(2) === attempt);
       atMs.push(clock.monotonicMs());
-      // Just short of the next attempt, then over it.
+      // Advance to just before the next attempt, and then past it.
       const delayMs = Math.min(1_000, 20 * 2 ** (attempt - 1));
       await clock.advance(delayMs - 1);
       expect(one.recorder.resetsOf(2)).toBe(attempt);
@@ -162,7 +162,7 @@ describe('TCP transport: loss', () => {
     expect(one.warnings).toEqual(['cannot reach a peer', 'cannot reach a peer']);
   });
 
-  test('a peer that was silent for two seconds is dialled anew, and is not taken for dead', async () => {
+  test('a peer that is silent for two seconds is redialled and reached again', async () => {
     const { network, one, two } = await connected();
     for (const wire of [network.wire(1, 2), network.wire(2, 1)]) wire.hold(...WIRE_LANES);
     sendAlone(one, appendAt(6));
@@ -174,21 +174,21 @@ describe('TCP transport: loss', () => {
     expect(one.warnings).toContain('lost the connection to a peer');
   });
 
-  test('peers that have nothing to say to each other keep their connections', async () => {
+  test('idle peers keep their connections', async () => {
     const { network, one, two } = await connected();
     for (let ms = 0; ms < 10_000; ms += 500) await quiet(network, 500);
     expect([one.recorder.unreachable, two.recorder.unreachable]).toEqual([[], []]);
     expect([one.warnings, two.warnings]).toEqual([[], []]);
   });
 
-  test('a process that stood still reads what came before it takes a peer for silent', async () => {
+  test('after a pause, a process reads pending data before it considers a peer silent', async () => {
     const { network, one, two } = await connected();
     await network.clock.advance(60_000);
     await polls();
     expect([one.recorder.unreachable, two.recorder.unreachable]).toEqual([[], []]);
   });
 
-  test('peers that are not named any more lose their connections and are not reported', async () => {
+  test('removed peers are disconnected and not reported', async () => {
     const { network, one } = await connected();
     one.transport.setPeers(new Map());
     while (network.wire(1, 2).lanes.length + network.wire(2, 1).lanes.length > 0) await polls();
@@ -208,17 +208,17 @@ describe('TCP transport: snapshots', () => {
     expect([taken, sizes]).toEqual([true, [262_144, 262_144, 262_144, 213_568, 10]]);
   });
 
-  test('are read no faster than the peer takes them', async () => {
+  test('are read no faster than the peer consumes them', async () => {
     const { network, one, two } = await connected();
     const source = endlessSource();
     void sendSnapshot(one.transport, snapshotAt(5), source);
     await two.recorder.until(() => two.recorder.snapshots.length === 1);
     network.wire(1, 2).hold('snapshot');
-    // The buffers of four sockets hold them.
+    // The buffers of the four sockets absorb some chunks.
     expect(await stuck(source)).toBeLessThan(200);
   });
 
-  test('are read a chunk a turn, so that a fast peer does not hold up everything else', async () => {
+  test('are read one chunk per event-loop tick, so that a fast peer does not starve other work', async () => {
     const { one } = await connected();
     const source = endlessSource();
     void sendSnapshot(one.transport, snapshotAt(5), source);
@@ -231,7 +231,7 @@ describe('TCP transport: snapshots', () => {
     expect(most).toBe(1);
   });
 
-  test('are given up when the peer takes nothing for half a minute', async () => {
+  test('are aborted if the peer reads nothing for 30 seconds', async () => {
     const { network, one, two } = await connected();
     const taken = sendSnapshot(one.transport, snapshotAt(5), endlessSource());
     await two.recorder.until(() => two.recorder.snapshots.length === 1);
@@ -244,7 +244,7 @@ describe('TCP transport: snapshots', () => {
 });
 
 describe('TCP transport: addresses', () => {
-  test('listens on loopback unless told otherwise', async () => {
+  test('listens on loopback by default', async () => {
     const { one } = await alone();
     expect(one.transport.address).toMatch(/^127\.0\.0\.1:\d+$/);
   });
@@ -265,7 +265,7 @@ describe('TCP transport: addresses', () => {
   );
 
   test.each(['', 'host', 'host:0', 'host:65536', 'a:b:1', '::1:80', 'a b:1'])(
-    '%j is refused',
+    '%j is rejected',
     async (address) => {
       const { one } = await alone();
       expect(() => one.transport.setPeers(new Map([[2, address]]))).toThrow(
@@ -277,7 +277,7 @@ describe('TCP transport: addresses', () => {
   test('closing leaves no socket behind', async () => {
     const open = (): number =>
       process.getActiveResourcesInfo().filter((kind) => kind.startsWith('TCP')).length;
-    // Sockets of tests before this one may be closing still.
+    // Sockets of earlier tests may still be closing.
     await expect.poll(open).toBe(0);
     const { network, one, two } = await connected();
     void sendSnapshot(one.transport, snapshotAt(5), endlessSource());
@@ -302,7 +302,7 @@ async function alone(options: Partial<TcpTransportOptions> = {}) {
   return { clock: network.clock, one: nodes.get(1) as TcpNode };
 }
 
-/** Appends until one is dropped. */
+/** Sends appends until the queue overflows. */
 async function fill(node: TcpNode): Promise<void> {
   const data = Buffer.alloc(64 * 1024);
   while (node.recorder.unreachable.length === 0) {
@@ -311,7 +311,7 @@ async function fill(node: TcpNode): Promise<void> {
   }
 }
 
-/** Lets time pass, and what is on its way arrive. */
+/** Advances the clock and lets the data in flight arrive. */
 async function quiet(network: TcpNetwork, ms: number): Promise<void> {
   await network.clock.advance(ms);
   for (let i = 0; i < 3; i++) await polls();

@@ -1,26 +1,22 @@
 /**
- * {@link PeerTransport} over TCP. A process listens on one address and dials three connections to each peer,
- * for what it sends: control, entries, snapshots. What it receives comes by those that peers dial.
+ * {@link PeerTransport} over TCP. A process listens on one address, and sends over three outbound connections
+ * (lanes) per peer: control, append and snapshot. It receives over the connections that its peers dial.
  *
- * 1. The control connections tell whether a peer's process lives: when one of them ends, `reset` is reported,
- *    once until the peer is heard of again. A refused attempt to connect reports it again, once per attempt,
- *    unless the peer's own control connection stands.
- * 2. A peer that dials is alive, so it is dialled at once, whatever the backoff.
- * 3. Only peers that were named are let in, one connection per lane; a new one replaces the old.
- * 4. A process says that it lives at least every 500 ms. A peer that was not heard for 2 s, without that its
- *    connections ended, is cut off: they are given up and dialled anew, for TCP itself would wait longer and
- *    longer. Counted in checks, so that a process that was stopped itself reads what came meanwhile first.
- * 5. A peer has the log that it had when it was first heard of. One with another has lost its disk, and with
- *    it what it had promised: it is refused.
- * 6. With certificates a peer is let in, and reached, only as the node that its certificate names.
- * 7. Renewed certificates are shown to peers at once, by connections that take the place of those before;
- *    that is no reset. A connection ends with the certificate that it was accepted with.
+ * 1. When a control connection ends, `reset` is reported, once until the peer connects again. Each refused
+ *    connection attempt also reports it, unless the peer's inbound control connection is up.
+ * 2. An inbound connection proves that the peer is alive, so the peer is dialled at once despite any backoff.
+ * 3. Only configured peers are accepted, with one connection per lane. A new connection replaces the old one.
+ * 4. A process sends a keep-alive at least every 500 ms. If a connected peer is silent for 2 s, its
+ *    connections are dropped and redialled, because TCP's own retransmission would back off for much longer.
+ *    Silence is counted in checks, so a process that was paused first reads the data that arrived meanwhile.
+ * 5. A peer must keep the log id that it first presented. A peer with another log id has lost its disk, and
+ *    with it its votes and acknowledged entries, so it is rejected.
+ * 6. With certificates, a peer is accepted and dialled only as the node that its certificate names.
+ * 7. After a certificate renewal, new connections replace the old ones at once, without a reset. A connection
+ *    is closed when the certificate that it was accepted with expires.
  * 8. The handler is never called from within a call to the transport.
  *
- * Tested by libs/raft-node/src/peers/tcp-transport.spec.ts, tcp-hello.spec.ts, tcp-strangers.spec.ts
- * and tcp-renewal.spec.ts.
- *
- * Without certificates nothing is encrypted or authenticated: it listens on loopback unless told otherwise.
+ * Without certificates there is no encryption or authentication, so the default address is loopback.
  */
 import { once } from 'node:events';
 import type { AddressInfo, Server, Socket } from 'node:net';
@@ -46,17 +42,17 @@ import { SnapshotLane } from './snapshot-lane.ts';
 
 const CONTROL_BYTES_MAX = 1024 * 1024;
 const APPEND_BYTES_MAX = 16 * 1024 * 1024;
-/** How often a process says that it lives, and looks whether others do. */
+/** Interval of keep-alives and liveness checks. */
 const CHECK_MS = 500;
-/** A peer that was not heard for so long is dialled anew. */
+/** A peer that is silent for this long is redialled. */
 export const SILENT_MS = 2_000;
-/** Connections from outside, those that have not said who they are included; more are closed at once. */
+/** Maximum number of inbound connections, including those before the handshake. Others are closed. */
 const CONNECTIONS_MAX = 1024;
 const PORT_MAX = 65_535;
 
 export interface TcpTransportOptions {
   readonly nodeId: NodeId;
-  /** Nodes of other clusters are refused; 1 to 255 bytes of UTF-8. */
+  /** 1 to 255 bytes of UTF-8. Nodes with another cluster id are rejected. */
   readonly clusterId: string;
   /** Default 127.0.0.1. */
   readonly host?: string;
@@ -66,11 +62,11 @@ export interface TcpTransportOptions {
   readonly random: Random;
   /** Default: silent. */
   readonly logger?: Logger;
-  /** Votes, heartbeats and reads that wait for one peer. Default 1 MiB. */
+  /** Maximum bytes of votes, heartbeats and reads queued for one peer. Default 1 MiB. */
   readonly controlBytesMax?: number;
-  /** Appends and their answers that wait for one peer. Default 16 MiB. */
+  /** Maximum bytes of appends and their responses queued for one peer. Default 16 MiB. */
   readonly appendBytesMax?: number;
-  /** Of this process; peers need some, too, and names in their addresses. Default: nothing is encrypted. */
+  /** Enables mutual TLS. Peers then need certificates, and names in their addresses. Default: no TLS. */
   readonly certificates?: Certificates | undefined;
 }
 
@@ -81,11 +77,11 @@ interface Peer {
   readonly append: MessageLane;
   readonly snapshots: SnapshotLane;
   readonly incoming: Map<Lane, PeerAcceptor>;
-  /** A control connection was there since the last reset. */
+  /** Whether a control connection has been up since the last reset. */
   alive: boolean;
-  /** A message was dropped since the last flush. */
+  /** Whether a message was dropped since the last flush. */
   dropped: boolean;
-  /** Checks in a row at which nothing had been heard. */
+  /** Number of consecutive checks without any data from the peer. */
   silentChecks: number;
 }
 
@@ -94,12 +90,12 @@ export class TcpTransport implements PeerTransport {
   readonly #context: PeerContext;
   readonly #server: Server;
   readonly #peers = new Map<NodeId, Peer>();
-  /** Connections that were let in or wait for it. */
+  /** All inbound connections, including those that have not completed the handshake. */
   readonly #accepted = new Set<PeerAcceptor>();
   readonly #acceptorEvents: AcceptorEvents = {
     knows: (from) => this.#peers.has(from),
-    isNamed: (from, name) => this.#isNamed(from, name),
-    isLogOf: (from, logId) => this.#isLogOf(from, logId),
+    hasExpectedName: (from, name) => this.#hasExpectedName(from, name),
+    hasExpectedLog: (from, logId) => this.#hasExpectedLog(from, logId),
     onWelcomed: (connection) => this.#welcomed(connection),
     onClosed: (connection, reset) => this.#incomingClosed(connection, reset),
   };
@@ -111,8 +107,8 @@ export class TcpTransport implements PeerTransport {
   #closed = false;
 
   /**
-   * Takes the address; delivers nothing before {@link TcpTransport.start}.
-   * @throws {Fault} `unavailable` when it cannot listen there, `invalid_argument` for a bad id or port.
+   * Binds the address. Nothing is delivered before {@link TcpTransport.start}.
+   * @throws {Fault} `unavailable` if the address cannot be bound, `invalid_argument` for a bad id or port.
    */
   static async listen(options: TcpTransportOptions): Promise<TcpTransport> {
     checkClusterId(options.clusterId);
@@ -139,7 +135,7 @@ export class TcpTransport implements PeerTransport {
     this.#server.on('drop', () => logger.warn({ connectionsMax: CONNECTIONS_MAX }, 'too many connections'));
   }
 
-  /** Where it listens: `host:port`. */
+  /** The listening address as `host:port`. */
   get address(): string {
     const { address: host, port } = this.#server.address() as AddressInfo;
     return formatAddress({ host, port });
@@ -150,17 +146,17 @@ export class TcpTransport implements PeerTransport {
   }
 
   /**
-   * Says by which log this process is known, 32 hex digits that are durable, and where it keeps by which
-   * others are. Call before {@link TcpTransport.start}; without it no peer asks for a log.
+   * Sets this process's durable log id (32 hex digits) and the store of its peers' log ids. Call it before
+   * {@link TcpTransport.start}. Without it, peers do not check this node's log id.
    */
   identify(logId: string, peerLogs: PeerLogs): void {
-    assert(this.#handler === undefined, 'peers are greeted from the start on');
+    assert(this.#handler === undefined, 'identify() must be called before start()');
     this.#context.logId = logId;
     this.#peerLogs = peerLogs;
   }
 
   start(handler: PeerHandler): void {
-    assert(this.#handler === undefined, 'a transport is started once');
+    assert(this.#handler === undefined, 'the transport is already started');
     this.#handler = handler;
     for (const peer of this.#peers.values()) dial(peer);
     this.#armCheck();
@@ -171,7 +167,7 @@ export class TcpTransport implements PeerTransport {
     this.#stopRenewing = this.#context.certificates?.onRenewed(renew) ?? this.#stopRenewing;
   }
 
-  /** @throws {Fault} `invalid_argument` for an address that is not host:port; nothing has changed then. */
+  /** @throws {Fault} `invalid_argument` for a malformed address, in which case nothing is changed. */
   setPeers(addresses: ReadonlyMap<NodeId, string>): void {
     for (const address of addresses.values()) parseAddress(address);
     for (const [id, peer] of this.#peers) {
@@ -191,7 +187,7 @@ export class TcpTransport implements PeerTransport {
     const peer = this.#peers.get(to);
     if (peer === undefined) return;
     const lane = LANES_OF[message.type];
-    assert(lane !== undefined, 'a message of a node to itself stays there, a snapshot goes by sendSnapshot');
+    assert(lane !== undefined, 'send() does not accept local messages or MsgSnap');
     if (!peer[lane].send(group, message)) peer.dropped = true;
   }
 
@@ -209,9 +205,9 @@ export class TcpTransport implements PeerTransport {
     to: NodeId,
     snapshot: GroupMessage,
     chunks: SnapshotSource,
-    done: (taken: boolean) => void,
+    done: (accepted: boolean) => void,
   ): void {
-    assert(snapshot.message.type === 'MsgSnap', 'a snapshot is announced by its message');
+    assert(snapshot.message.type === 'MsgSnap', 'sendSnapshot() requires a MsgSnap');
     const peer = this.#peers.get(to);
     if (peer !== undefined) {
       peer.snapshots.send(snapshot, chunks, done);
@@ -260,7 +256,7 @@ export class TcpTransport implements PeerTransport {
       this.#armCheck();
       if (this.#isChecking) return;
       this.#isChecking = true;
-      // After the network was polled: what came while this process stood still lies there.
+      // Check after the network poll, which reads the data that arrived while this process was paused.
       setImmediate(() => {
         this.#isChecking = false;
         for (const peer of this.#peers.values()) this.#check(peer);
@@ -268,15 +264,15 @@ export class TcpTransport implements PeerTransport {
     });
   }
 
-  /** Only a peer that has dialled is expected to be heard. */
+  /** Sends a keep-alive and checks liveness. Only a peer with an inbound connection can count as silent. */
   #check(peer: Peer): void {
     peer.control.ping();
     const incoming = [...peer.incoming.values()];
     for (const connection of incoming)
       if (this.#context.clock.nowMs() >= connection.endsAtMs) connection.close();
-    const isHeard = !peer.incoming.has('control') || incoming.some(({ wasHeard }) => wasHeard);
-    peer.silentChecks = isHeard ? 0 : peer.silentChecks + 1;
-    for (const connection of incoming) connection.wasHeard = false;
+    const isLive = !peer.incoming.has('control') || incoming.some(({ hasReceived }) => hasReceived);
+    peer.silentChecks = isLive ? 0 : peer.silentChecks + 1;
+    for (const connection of incoming) connection.hasReceived = false;
     if (peer.silentChecks * CHECK_MS < SILENT_MS) return;
     peer.silentChecks = 0;
     for (const connection of incoming) connection.close();
@@ -285,17 +281,17 @@ export class TcpTransport implements PeerTransport {
     peer.control.redial('silent');
   }
 
-  #isNamed(from: NodeId, name: string | undefined): boolean {
+  #hasExpectedName(from: NodeId, name: string | undefined): boolean {
     if (this.#context.certificates === undefined) return true;
     return name !== undefined && parseAddress(this.#peers.get(from)?.address ?? '').name === name;
   }
 
-  #isLogOf(from: NodeId, logId: string | undefined): boolean {
+  #hasExpectedLog(from: NodeId, logId: string | undefined): boolean {
     if (logId === undefined) return true;
     const known = this.#peerLogs.of(from);
     if (known === undefined) this.#peerLogs.learn(from, logId);
     if (known === undefined || known === logId) return true;
-    this.#context.logger.error({ peer: from, known, logId }, OTHER_LOG);
+    this.#context.logger.error({ peer: from, known, logId }, LOG_ID_CHANGED);
     return false;
   }
 
@@ -322,7 +318,7 @@ export class TcpTransport implements PeerTransport {
   }
 
   #accept(socket: Socket): void {
-    // Without a handler there is nothing to deliver to; the peer dials again.
+    // There is no handler to deliver to. The peer will reconnect.
     if (this.#handler === undefined || this.#closed) {
       socket.destroy();
       return;
@@ -351,12 +347,12 @@ export class TcpTransport implements PeerTransport {
   }
 }
 
-/** What an operator is told of a peer that has lost its disk. */
-const OTHER_LOG =
-  'a peer comes back with another log: its disk was replaced, and what it had promised is gone. ' +
-  'Start it under a new node id, add that to its groups and remove the old one';
+/** Logged when a peer has lost its disk. */
+const LOG_ID_CHANGED =
+  'a peer reconnected with a different log id: its disk was replaced, so its votes and entries are lost. ' +
+  'Restart it under a new node id, add the new id to its groups and remove the old id';
 
-/** What each message travels by; none for those that stay in their node, or come as a snapshot. */
+/** The lane of each message type. Local messages have none, and MsgSnap uses `sendSnapshot`. */
 const LANES_OF: Readonly<Record<MessageType, 'control' | 'append' | undefined>> = {
   MsgProp: 'append',
   MsgApp: 'append',
@@ -384,7 +380,7 @@ const LANES_OF: Readonly<Record<MessageType, 'control' | 'append' | undefined>> 
   MsgStorageApplyResp: undefined,
 };
 
-/** The snapshot connection is dialled when there is a snapshot. */
+/** Dials the message lanes. The snapshot lane is dialled on demand. */
 function dial({ control, append }: Peer): void {
   control.dial();
   append.dial();

@@ -2,12 +2,13 @@ import { constants, copyFileSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { toFault } from '@ringwatch/kernel';
 
-/** Files that hold nothing yet. */
+/** Matches spare segments and unfinished snapshots, which hold no data. */
 const UNUSED = /^spare-|\.part$/;
 
 /**
- * Copies the log and the snapshots in `folder` to `to`, which is made. At once: the thread that writes them
- * does nothing else meanwhile, so that they fit together. @throws {Fault} `unavailable`
+ * Copies the log and the snapshots from `folder` to `to`, creating it. The copy is synchronous on the thread
+ * that writes these files, so they are consistent with each other.
+ * @throws {Fault} `unavailable` on an I/O error.
  */
 export function copyFolder(folder: string, to: string): void {
   try {

@@ -1,13 +1,13 @@
 /**
- * Raft in a thread of its own, as the main thread sees it: open groups, propose, read. The state machines
- * run here, in the main thread, on entries that the worker sends over.
+ * The main thread's handle to Raft running in a worker thread: it opens groups, proposes and reads. The state
+ * machines run in the main thread, on entries that the worker sends.
  *
- * 1. One buffer per turn each way; a proposal, its entry and its answer share buffers with many others.
- * 2. A proposal or read is answered after everything before it was applied here. Refusals and what takes too
- *    long wait for nothing.
- * 3. The folder is locked before anything in it is read or a port is taken, until the worker has ended.
- * 4. When the log is broken, or the worker ends, everything that waits is refused as unknown and `onBroken`
- *    is called once: the process should end.
+ * 1. Each direction transfers one buffer per turn, shared by many proposals, entries and responses.
+ * 2. A proposal or read resolves after all earlier entries are applied in the main thread. Rejections and
+ *    timeouts do not wait for that.
+ * 3. The folder is locked before any file is read or a port is bound, and until the worker exits.
+ * 4. If the log fails or the worker exits, all pending calls fail with an unknown outcome and `onBroken` is
+ *    called once. The process should then exit.
  *
  * Tested by apps/e2e/src/raft/raft-thread.e2e.spec.ts.
  */
@@ -20,7 +20,7 @@ import { ByteReader } from '../byte-reader.ts';
 import type { GroupId } from '../peers/peer-transport.ts';
 import type { LogPosition } from '../group/proposals.ts';
 import type { WorkerOptions } from './raft-worker.ts';
-import { OneATurn } from './one-a-turn.ts';
+import { TickQueue } from './tick-queue.ts';
 import { ThreadGroup, type ThreadGroupOptions } from './thread-group.ts';
 import {
   faultOf,
@@ -45,17 +45,17 @@ const LOCK_NAME = 'lock';
 
 export interface RaftThreadOptions extends WorkerOptions {
   readonly logger?: Logger;
-  /** Called once when nothing can be acknowledged any more; the process should end. */
+  /** Called once when nothing can be acknowledged any more. The process should then exit. */
   readonly onBroken: (fault: Fault) => void;
-  /** Told of processes that are refused by their certificate. */
+  /** Called when a peer is rejected because of its certificate, with the reason and log fields. */
   readonly onRefused?: ((why: string, what: object) => void) | undefined;
-  /** The worker's program, for applications that are bundled. Default: the file beside this one. */
+  /** The worker's entry file, for bundled applications. Default: raft-worker.js next to this file. */
   readonly workerUrl?: URL;
 }
 
-/** The worker answers questions at once, unless its disk hangs. */
-const QUESTION_TIMEOUT_MS = 2_000;
-/** What ends with the worker's own time limits, or at once. */
+/** Timeout of status queries, to which the worker responds immediately unless its disk hangs. */
+const QUERY_TIMEOUT_MS = 2_000;
+/** Added to the proposal timeout for commands, so that the worker's own timeouts fire first. */
 const COMMAND_SLACK_MS = 5_000;
 
 export class RaftThread {
@@ -65,16 +65,16 @@ export class RaftThread {
   readonly #logger: Logger;
   readonly #writer: RecordWriter;
   readonly #waiting: WaitingCalls;
-  /** For how long after the last pulse no other node can have been elected. */
+  /** The time after the worker's last pulse during which no other node can have been elected. */
   readonly #leaseMs: number;
   readonly #groups = new Map<GroupId, ThreadGroup>();
-  /** Of all groups together: their snapshots may fall together. */
-  readonly #snapshotSlices = new OneATurn();
-  #heardAtMs = 0;
+  /** Shared by all groups, because their snapshots may coincide. */
+  readonly #snapshotSlices = new TickQueue();
+  #lastPulseMs = 0;
   #stopTicks: () => void = () => undefined;
   #address = '';
-  #over: Fault | undefined;
-  #isGivenUp = false;
+  #failure: Fault | undefined;
+  #isAbandoned = false;
   #closing: Promise<void> | undefined;
   /** The promise of {@link RaftThread.start}, while it is pending. */
   #starting:
@@ -91,7 +91,7 @@ export class RaftThread {
       propose: proposalTimeoutMs,
       read: readTimeoutMs,
       command: proposalTimeoutMs + COMMAND_SLACK_MS,
-      question: QUESTION_TIMEOUT_MS,
+      query: QUERY_TIMEOUT_MS,
       long: Infinity,
     });
     try {
@@ -111,14 +111,14 @@ export class RaftThread {
     this.#worker.on('error', (error) =>
       this.#end(new Fault('internal', 'the Raft worker failed', { cause: error })),
     );
-    this.#worker.on('exit', () => this.#end(new Fault('unavailable', 'the Raft worker has ended')));
+    this.#worker.on('exit', () => this.#end(new Fault('unavailable', 'the Raft worker exited')));
   }
 
   /**
-   * Starts the worker: locks the folder, listens for peers, opens the log.
-   * @throws {Fault} `failed_precondition`, reason `store_locked`, when a process, which is named, or this one
-   *   uses the folder; `unavailable` when it cannot listen, `data_loss` when the log is damaged,
-   *   `invalid_argument`; `onBroken` is not called then.
+   * Starts the worker, which locks the folder, listens for peers and opens the log.
+   * @throws {Fault} `failed_precondition`, reason `store_locked`, if the folder is in use (the message names
+   * the process); `unavailable` if the address cannot be bound; `data_loss` if the log is corrupt;
+   * `invalid_argument`. `onBroken` is not called for these faults.
    */
   static async start(options: RaftThreadOptions): Promise<RaftThread> {
     nodeLogDisk.makeFolder(options.folder);
@@ -128,7 +128,7 @@ export class RaftThread {
         thread.#starting = { resolve, reject };
       });
     } catch (error) {
-      // The folder is locked until then, and the caller may try again at once.
+      // Wait for the exit, which unlocks the folder, so that the caller can retry immediately.
       await thread.#exited;
       throw error;
     }
@@ -137,25 +137,26 @@ export class RaftThread {
     return thread;
   }
 
-  /** Where peers reach this process: `host:port`. */
+  /** The address at which peers reach this process, as `host:port`. */
   get address(): string {
     return this.#address;
   }
 
-  /** Where the other nodes are reached. */
+  /** Sets the addresses of the other nodes. */
   async setPeers(addresses: ReadonlyMap<NodeId, string>): Promise<void> {
     await this.#command({ kind: 'peers', addresses: [...addresses] });
   }
 
-  /** Starts a group here; see `MultiRaft.open`. @throws {Fault} as it does. */
+  /** Starts a group on this node. See `MultiRaft.open`, which also lists the faults. */
   async open(options: ThreadGroupOptions): Promise<ThreadGroup> {
-    if (this.#groups.has(options.id)) throw new Fault('already_exists', `group ${options.id} is open`);
+    if (this.#groups.has(options.id))
+      throw new Fault('already_exists', `group ${options.id} is already open`);
     const { machine: _machine, onRole: _onRole, onMembers: _, onFailed: _onFailed, ...sent } = options;
     const group = new ThreadGroup(options, {
       propose: (data, relieves) => this.#propose(group, data, relieves),
       read: () => this.#read(group),
       command: (command) => this.#command(command),
-      isHeard: () => machineMs() - this.#heardAtMs <= this.#leaseMs,
+      isHeard: () => machineMs() - this.#lastPulseMs <= this.#leaseMs,
       entries: (from, bytesMax) => this.#entries(options.id, from, bytesMax),
       hold: (index) => this.#record(TO_WORKER.hold, [options.id, index]),
       taken: (bytes) => this.#record(TO_WORKER.taken, [options.id, bytes]),
@@ -172,15 +173,15 @@ export class RaftThread {
     return group;
   }
 
-  /** Stops a group here; its log stays. Proposals and reads that wait are refused. */
+  /** Stops a group on this node and keeps its log. Pending proposals and reads are rejected. */
   async stop(id: GroupId): Promise<void> {
     await this.#command({ kind: 'stop', group: id });
     this.#stopped(id);
   }
 
   /**
-   * Stops a group here and forgets its log and snapshots; resolves when that is durable. Only for a node that
-   * is no member of it any more: see `MultiRaft.remove`.
+   * Stops a group on this node and deletes its log and snapshots. Resolves once that is durable. Only for a
+   * node that is no longer a member of the group: see `MultiRaft.remove`.
    */
   async remove(id: GroupId): Promise<void> {
     await this.#command({ kind: 'remove', group: id });
@@ -193,33 +194,33 @@ export class RaftThread {
     this.#groups.delete(id);
   }
 
-  /** @throws {Fault} `unavailable`, reason `raft_stuck`, when the worker does not answer within 2 s. */
+  /** @throws {Fault} `unavailable`, reason `raft_stuck`, if the worker does not respond within 2 s. */
   async stats(): Promise<ThreadStats> {
     return (await this.#command({ kind: 'stats' })) as ThreadStats;
   }
 
   /**
-   * Copies log and snapshots to a folder, as they are at one moment; Raft stands still meanwhile.
+   * Writes a consistent copy of the log and snapshots to `folder`. Raft is paused during the copy.
    * @returns the last index of each group's log.
    */
   async copyTo(folder: string): Promise<ReadonlyMap<GroupId, number>> {
     return new Map((await this.#command({ kind: 'copy', folder })) as [GroupId, number][]);
   }
 
-  /** Ends the worker. Nothing is taken any more; what waits is refused, or unknown. */
+  /** Stops the worker. New calls are rejected, and pending calls fail, possibly with an unknown outcome. */
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;
   }
 
   async #close(): Promise<void> {
-    if (this.#over !== undefined) return;
+    if (this.#failure !== undefined) return;
     const closed = this.#command({ kind: 'close' });
-    this.#over = new Fault('unavailable', 'Raft was closed', { reason: 'closed' });
-    // A worker that ends before it has answered is closed as well.
+    this.#failure = new Fault('unavailable', 'Raft was closed', { reason: 'closed' });
+    // A worker that exits before it responds also counts as closed.
     await closed.catch(() => undefined);
     await this.#exited;
-    this.#giveUp(this.#over);
+    this.#failPending(this.#failure);
   }
 
   #propose(group: ThreadGroup, data: Uint8Array, relieves: boolean): Promise<LogPosition> {
@@ -231,34 +232,34 @@ export class RaftThread {
       this.#record(TO_WORKER.share, [group.id, id]);
       this.#writer.share(buffer, byteOffset, length);
     };
-    return this.#ask<LogPosition>('propose', group, send, data);
+    return this.#call<LogPosition>('propose', group, send, data);
   }
 
   #read(group: ThreadGroup): Promise<number> {
-    return this.#ask<number>('read', group, (id) => this.#record(TO_WORKER.read, [group.id, id]));
+    return this.#call<number>('read', group, (id) => this.#record(TO_WORKER.read, [group.id, id]));
   }
 
-  /** Answered whatever is still to be applied here. */
+  /** Reads entries back. The response does not wait for entries that the main thread has yet to apply. */
   #entries(group: GroupId, from: number, bytesMax: number): Promise<readonly Entry[]> {
-    return this.#ask<readonly Entry[]>('question', undefined, (id) =>
+    return this.#call<readonly Entry[]>('query', undefined, (id) =>
       this.#record(TO_WORKER.entries, [group, id, from, bytesMax]),
     );
   }
 
   #command(command: CommandBody): Promise<unknown> {
-    return this.#ask<unknown>(KIND_OF[command.kind], undefined, (id) => {
+    return this.#call<unknown>(KIND_OF[command.kind], undefined, (id) => {
       this.#writer.begin(TO_WORKER.command);
       this.#writer.json({ ...command, id });
     });
   }
 
-  #ask<T>(
+  #call<T>(
     kind: CallKind,
     group: ThreadGroup | undefined,
     send: (id: number) => void,
     data = NO_DATA,
   ): Promise<T> {
-    const refusal = this.#over ?? this.#waiting.refusal(kind, data.length);
+    const refusal = this.#failure ?? this.#waiting.refusal(kind, data.length);
     if (refusal !== undefined) return Promise.reject(refusal);
     return new Promise<T>((resolve, reject) => {
       send(this.#waiting.add(kind, { resolve: resolve as Call['resolve'], reject, group, data }));
@@ -280,10 +281,10 @@ export class RaftThread {
 
   #receive(bytes: Uint8Array): void {
     const reader = new ByteReader(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength));
-    while (reader.left > 0 && !this.#isGivenUp) this.#take(reader.u8(), reader);
+    while (reader.left > 0 && !this.#isAbandoned) this.#handleRecord(reader.u8(), reader);
   }
 
-  #take(kind: number, reader: ByteReader): void {
+  #handleRecord(kind: number, reader: ByteReader): void {
     switch (kind) {
       case TO_MAIN.apply: {
         const group = this.#groups.get(reader.varint());
@@ -292,13 +293,13 @@ export class RaftThread {
         return;
       }
       case TO_MAIN.proposed:
-        this.#answer(reader.varint(), { index: reader.varint(), term: reader.varint() });
+        this.#resolve(reader.varint(), { index: reader.varint(), term: reader.varint() });
         return;
       case TO_MAIN.read:
-        this.#answer(reader.varint(), reader.varint());
+        this.#resolve(reader.varint(), reader.varint());
         return;
       case TO_MAIN.entries:
-        this.#answer(reader.varint(), readEntries(reader));
+        this.#resolve(reader.varint(), readEntries(reader));
         return;
       case TO_MAIN.refused: {
         const id = reader.varint();
@@ -307,7 +308,7 @@ export class RaftThread {
         return;
       }
       case TO_MAIN.done:
-        this.#answer(reader.varint(), readJson(reader));
+        this.#resolve(reader.varint(), readJson(reader));
         return;
       case TO_MAIN.restore: {
         const group = this.#groups.get(reader.varint());
@@ -322,13 +323,13 @@ export class RaftThread {
         return;
       }
       case TO_MAIN.pulse:
-        this.#heardAtMs = reader.varint();
+        this.#lastPulseMs = reader.varint();
         return;
       case TO_MAIN.event:
         this.#event(readJson(reader) as WorkerEvent);
         return;
       default:
-        assert(false, `the worker sent a record of kind ${kind}`);
+        assert(false, `the worker sent an unknown record kind ${kind}`);
     }
   }
 
@@ -342,9 +343,9 @@ export class RaftThread {
     return entries;
   }
 
-  /** In the order of the stream, and after what is before it in there was applied. */
-  #answer(id: number, answer: unknown): void {
-    const resolve = (): void => this.#waiting.take(id)?.resolve(answer);
+  /** Resolves a call in stream order, after the entries that precede its response are applied. */
+  #resolve(id: number, result: unknown): void {
+    const resolve = (): void => this.#waiting.take(id)?.resolve(result);
     const group = this.#waiting.groupOf(id);
     if (group === undefined) resolve();
     else group.afterApplied(resolve);
@@ -379,16 +380,16 @@ export class RaftThread {
   }
 
   #end(fault: Fault): void {
-    this.#giveUp(this.#over ?? fault);
-    if (this.#over !== undefined) return;
-    this.#over = fault;
+    this.#failPending(this.#failure ?? fault);
+    if (this.#failure !== undefined) return;
+    this.#failure = fault;
     if (this.#starting === undefined) this.#options.onBroken(fault);
     else this.#starting.reject(fault);
   }
 
-  /** Nothing will be answered any more. */
-  #giveUp(fault: Fault): void {
-    this.#isGivenUp = true;
+  /** Fails all pending calls and groups, because the worker will not respond any more. */
+  #failPending(fault: Fault): void {
+    this.#isAbandoned = true;
     this.#stopTicks();
     this.#waiting.fail(fault);
     for (const group of this.#groups.values()) group.ended(fault);

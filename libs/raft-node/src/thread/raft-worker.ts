@@ -1,9 +1,9 @@
 /**
- * The thread that Raft has to itself: its timers, its peers' sockets and its disk. Whatever the main thread
- * does, heartbeats leave in time. State machines live in the main thread; entries go there in order, and
- * what waits for them to be applied is answered in the same stream, behind them.
+ * The dedicated Raft thread, which owns the timers, peer sockets and disk, so that heartbeats are sent on
+ * time whatever the main thread does. State machines run in the main thread. Entries are streamed to it in
+ * order, and the responses that depend on them follow in the same stream.
  *
- * Started by {@link RaftThread}, with {@link WorkerOptions} as its data.
+ * {@link RaftThread} starts the worker with {@link WorkerOptions} as its data.
  */
 import { parentPort, workerData, type MessagePort } from 'node:worker_threads';
 import { join } from 'node:path';
@@ -20,7 +20,7 @@ import { SnapshotFiles } from '../group/snapshot-files.ts';
 import { PeerLogFile } from '../peers/peer-logs.ts';
 import { TcpTransport } from '../peers/tcp-transport.ts';
 import { copyFolder } from './copy-folder.ts';
-import { obeyGroup } from './obey-group.ts';
+import { runGroupCommand } from './group-commands.ts';
 import { ThreadMachine } from './thread-machine.ts';
 import {
   machineMs,
@@ -39,17 +39,17 @@ import {
 import type { Timing, TimingOptions } from '../timing.ts';
 import { Wal } from '../wal/wal.ts';
 
-/** How a worker is started; everything can be cloned. */
+/** Options of the worker. All values must support structured cloning. */
 export interface WorkerOptions extends TimingOptions {
   readonly nodeId: NodeId;
   readonly clusterId: string;
-  /** Holds the log and the snapshots; the thread locks it. */
+  /** Folder for the log and the snapshots. The thread locks it. */
   readonly folder: string;
   /** Default 127.0.0.1. */
   readonly host?: string;
-  /** For peers; default 0, any free one. */
+  /** Port for peer connections. Default 0, which picks a free port. */
   readonly port?: number;
-  /** Folder of the certificates of this process; default: peers connect without. */
+  /** Folder with this process's certificates. By default peers connect without TLS. */
   readonly certificatesFolder?: string | undefined;
   readonly segmentBytes?: number;
   readonly limitBytes?: number;
@@ -60,7 +60,7 @@ class RaftWorker {
   readonly #port: MessagePort;
   readonly #writer = new RecordWriter((message) => this.#port.postMessage(message, [message.bytes.buffer]));
   readonly #machines = new Map<GroupId, ThreadMachine>();
-  /** Proposals of the main thread that are not answered, by their bytes. */
+  /** Call ids of the main thread's pending proposals, keyed by their data buffer. */
   readonly #proposed = new Map<Uint8Array, number>();
   readonly #logger: Logger = {
     debug: (fields, message) => this.#log('debug', fields, message),
@@ -79,14 +79,14 @@ class RaftWorker {
     this.#port = port;
   }
 
-  /** False when it could not, and the main thread was told. */
+  /** Returns false if startup failed, after reporting the fault to the main thread. */
   async start(options: WorkerOptions): Promise<boolean> {
     try {
       await this.#start(options);
       return true;
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
-      this.#tell({ kind: 'not-started', fault: sentFault(error) });
+      this.#emit({ kind: 'not-started', fault: sentFault(error) });
       await this.#transport?.close();
       this.#close();
       return false;
@@ -99,11 +99,11 @@ class RaftWorker {
     if (certificatesFolder !== undefined)
       this.#certificates = Certificates.open(certificatesFolder, {
         clock: systemClock,
-        onRefused: (why, what) => this.#tell({ kind: 'refused', why, what }),
+        onRefused: (why, what) => this.#emit({ kind: 'refused', why, what }),
       });
     const certificates = this.#certificates;
     const shared = { clock: systemClock, random: systemRandom };
-    // Before the log is read: an address that is taken is a mistake in the options.
+    // Listen before reading the log, so that a configuration error such as a used address fails fast.
     this.#transport = await TcpTransport.listen({
       ...options,
       ...shared,
@@ -120,12 +120,12 @@ class RaftWorker {
       ...shared,
       disk: nodeLogDisk,
       folder: join(folder, 'wal'),
-      onTorn: (path, at) => this.#logger.warn({ path, at }, 'the last write to the log was not finished'),
+      onTorn: (path, at) => this.#logger.warn({ path, at }, 'discarded a torn write at the end of the log'),
       onBroken,
     });
     await begin(this.#wal);
     const peerLogs = new PeerLogFile(nodeLogDisk, folder, ({ message }) =>
-      this.#logger.error({ fault: message }, 'by which log a peer is known could not be written'),
+      this.#logger.error({ fault: message }, "failed to persist a peer's log id"),
     );
     this.#transport.identify(this.#wal.walId, peerLogs);
     this.#raft = new MultiRaft({
@@ -140,10 +140,10 @@ class RaftWorker {
       onBroken,
     });
     this.#pulse(this.#raft.timing);
-    this.#tell({ kind: 'listening', address: this.#transport.address });
+    this.#emit({ kind: 'listening', address: this.#transport.address });
   }
 
-  /** The main thread believes in a leader only as long as it hears that this thread runs. */
+  /** Signals that this thread is running. Without pulses the main thread stops trusting its leadership. */
   #pulse(timing: Timing): void {
     this.#writer.begin(TO_MAIN.pulse);
     this.#writer.varint(machineMs());
@@ -189,7 +189,7 @@ class RaftWorker {
         void this.#command(readJson(reader) as Command);
         return;
       default:
-        assert(false, `the main thread sent a record of kind ${kind}`);
+        assert(false, `the main thread sent an unknown record kind ${kind}`);
     }
   }
 
@@ -241,7 +241,7 @@ class RaftWorker {
       this.#writer.begin(TO_MAIN.entries);
       this.#writer.varint(id);
       this.#writer.entries(entries);
-      // At once: the main thread looks at them while the next are read.
+      // Send immediately, so that the main thread processes these entries while the next are read.
       this.#writer.send();
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
@@ -251,10 +251,10 @@ class RaftWorker {
 
   async #command(command: Command): Promise<void> {
     try {
-      const answer = await this.#obey(command);
+      const result = await this.#execute(command);
       this.#writer.begin(TO_MAIN.done);
       this.#writer.varint(command.id);
-      this.#writer.json(answer ?? null);
+      this.#writer.json(result ?? null);
       if (command.kind === 'close') this.#close();
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
@@ -262,9 +262,9 @@ class RaftWorker {
     }
   }
 
-  async #obey(command: Command): Promise<unknown> {
+  async #execute(command: Command): Promise<unknown> {
     const raft = this.#raft;
-    assert(raft !== undefined, 'commands come after the start');
+    assert(raft !== undefined, 'a command arrived before the worker started');
     switch (command.kind) {
       case 'open':
         return this.#open(raft, command.options);
@@ -283,17 +283,17 @@ class RaftWorker {
       case 'close':
         return raft.close();
       case 'stop':
-        this.#forget(command.group);
+        this.#stopMachine(command.group);
         return raft.stop(command.group);
       case 'remove':
-        this.#forget(command.group);
+        this.#stopMachine(command.group);
         return raft.remove(command.group);
       default:
-        return obeyGroup(this.#existing(command.group), command);
+        return runGroupCommand(this.#existing(command.group), command);
     }
   }
 
-  #forget(group: GroupId): void {
+  #stopMachine(group: GroupId): void {
     this.#machines.get(group)?.stop();
     this.#machines.delete(group);
   }
@@ -310,25 +310,25 @@ class RaftWorker {
       },
       onFault: (fault) => raft.group(options.id)?.fail(fault),
     });
-    const tellRole = (): void => {
+    const emitRole = (): void => {
       const group = raft.group(options.id);
       if (group === undefined) return;
       const { softState: soft, confState: members } = group.status();
-      this.#tell({ kind: 'role', group: options.id, soft, term: group.term, members });
+      this.#emit({ kind: 'role', group: options.id, soft, term: group.term, members });
     };
     raft.open({
       ...options,
       machine,
-      onRole: tellRole,
-      onMembers: (members) => this.#tell({ kind: 'members', group: options.id, members }),
-      onFailed: (fault) => this.#tell({ kind: 'failed', group: options.id, fault: sentFault(fault) }),
+      onRole: emitRole,
+      onMembers: (members) => this.#emit({ kind: 'members', group: options.id, members }),
+      onFailed: (fault) => this.#emit({ kind: 'failed', group: options.id, fault: sentFault(fault) }),
     });
     this.#machines.set(options.id, machine);
-    tellRole();
+    emitRole();
   }
 
   #group(id: GroupId): RaftGroup | Fault {
-    return this.#raft?.group(id) ?? new Fault('not_found', `group ${id} is not open here`);
+    return this.#raft?.group(id) ?? new Fault('not_found', `group ${id} is not open on this node`);
   }
 
   #existing(id: GroupId): RaftGroup {
@@ -344,15 +344,15 @@ class RaftWorker {
   }
 
   #broken(fault: Fault): void {
-    this.#tell({ kind: 'broken', fault: sentFault(fault) });
+    this.#emit({ kind: 'broken', fault: sentFault(fault) });
     this.#writer.send();
   }
 
   #log(level: LogLevel, fields: object, message: string): void {
-    this.#tell({ kind: 'log', level, fields, message });
+    this.#emit({ kind: 'log', level, fields, message });
   }
 
-  #tell(event: WorkerEvent): void {
+  #emit(event: WorkerEvent): void {
     this.#writer.begin(TO_MAIN.event);
     this.#writer.json(event);
   }
@@ -365,23 +365,23 @@ class RaftWorker {
   }
 }
 
-/** Makes durable what was found, or that there is a log now: its id is told to peers, who remember it. */
+/** Makes the replayed or newly created log durable, because peers record its id in the handshake. */
 function begin(wal: Wal): Promise<void> {
   return new Promise((resolve, reject) => {
     wal.flush((fault) => {
-      // A log that was there before can wait for room.
+      // An existing log can start on a full disk and wait for free space.
       if (fault === undefined || (fault.reason === 'disk_full' && wal.stats.segments > 0)) resolve();
       else reject(fault);
     });
   });
 }
 
-/** Messages that come while it starts wait. */
+/** Starts the worker. Messages that arrive during startup are queued by the port. */
 async function serve(port: MessagePort): Promise<void> {
   const worker = new RaftWorker(port);
   if (await worker.start(workerData as WorkerOptions))
     port.on('message', (message: TurnMessage) => worker.receive(message));
 }
 
-// Imported elsewhere it does nothing.
+// Importing this module in the main thread has no effect.
 if (parentPort !== null) void serve(parentPort);

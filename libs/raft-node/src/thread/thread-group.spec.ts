@@ -6,8 +6,8 @@ import { ThreadGroup, type GroupLink } from './thread-group.ts';
 const CHUNKS = 10;
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-/** A group whose state has many chunks, what was sent of it, and whether it was closed. */
-function scene() {
+/** Returns a group with a multi-chunk state, the sizes of the chunks sent, and the state of the source. */
+function setUp() {
   const sent: number[] = [];
   const source = { left: CHUNKS, isClosed: false };
   const machine = {
@@ -27,18 +27,18 @@ function scene() {
   return { group, sent, source };
 }
 
-test('the thread is told now and then how much was applied', () => {
-  const told: number[] = [];
+test('applied bytes are reported to the worker in batches', () => {
+  const reported: number[] = [];
   const machine = { apply: (_entries: unknown, done: () => void) => done() } as unknown as StateMachine;
-  const link = { taken: (bytes: number) => void told.push(bytes) } as unknown as GroupLink;
+  const link = { taken: (bytes: number) => void reported.push(bytes) } as unknown as GroupLink;
   const group = new ThreadGroup({ id: 1, machine }, link);
   const entry = { index: 1, term: 1, type: 'EntryNormal', data: Buffer.alloc(100 * 1024) } as const;
   for (let i = 0; i < 7; i++) group.apply([entry]);
-  expect(told).toEqual([300 * 1024, 300 * 1024]);
+  expect(reported).toEqual([300 * 1024, 300 * 1024]);
 });
 
-test('a snapshot is read a few chunks at a time, between which the application has its turns', async () => {
-  const { group, sent, source } = scene();
+test('a snapshot is read a few chunks at a time, yielding to the event loop in between', async () => {
+  const { group, sent, source } = setUp();
   group.snapshot(1);
   const counts = [sent.length];
   while (!source.isClosed) {
@@ -49,8 +49,8 @@ test('a snapshot is read a few chunks at a time, between which the application h
   expect(sent.at(-1)).toBe(0);
 });
 
-test('a snapshot of a group that was stopped is given up', async () => {
-  const { group, sent, source } = scene();
+test('the snapshot of a stopped group is abandoned', async () => {
+  const { group, sent, source } = setUp();
   group.snapshot(1);
   group.ended(new Fault('unavailable', 'group 1 was stopped'));
   await turn();

@@ -2,7 +2,7 @@
 import { Fault } from '@ringwatch/kernel';
 import type { ConfState, Entry, NodeId, SoftState } from '@ringwatch/raft';
 import { ApplyQueue } from '../group/apply-queue.ts';
-import { noBytes } from '../group/group-refusals.ts';
+import { notBytes } from '../group/group-refusals.ts';
 import type { GroupId, SnapshotSource } from '../peers/peer-transport.ts';
 import type { LogPosition } from '../group/proposals.ts';
 import type { StateMachine } from '../group/state-machine.ts';
@@ -14,30 +14,30 @@ import {
   type ThreadStatus,
 } from './thread-protocol.ts';
 
-/** How a group is opened in a thread. */
+/** Options for opening a group in a {@link RaftThread}. */
 export interface ThreadGroupOptions extends SentGroupOptions {
   readonly machine: StateMachine;
   readonly onRole?: (group: ThreadGroup) => void;
-  /** The members have changed, or came with a snapshot: see {@link ThreadGroup.members}. */
+  /** Called when the membership changes, by an entry or a snapshot. See {@link ThreadGroup.members}. */
   readonly onMembers?: (group: ThreadGroup) => void;
   readonly onFailed?: (fault: Fault) => void;
 }
 
-/** The worker is told after so many bytes that they were applied; far less than it lets be on their way. */
-const TOLD_BYTES = 256 * 1024;
+/** Applied bytes are reported to the worker in batches of this size, far below its in-flight limit. */
+const REPORT_EVERY_BYTES = 256 * 1024;
 
-/** What a group asks of its thread. */
+/** The operations that a group needs from its RaftThread. */
 export interface GroupLink {
   propose(data: Uint8Array, relieves: boolean): Promise<LogPosition>;
   read(): Promise<number>;
   command(command: CommandBody): Promise<unknown>;
-  /** Was the worker heard of so lately that no other node can lead? */
+  /** Returns whether the worker's last pulse is so recent that no other node can have been elected. */
   isHeard(): boolean;
   entries(from: number, bytesMax: number): Promise<readonly Entry[]>;
   hold(index: number): void;
   taken(bytes: number): void;
   state(job: number, chunk: Uint8Array): void;
-  /** Calls `run` in a later turn of the event loop, which it has for itself. */
+  /** Calls `run` in a later event-loop tick that runs no other snapshot work. */
   inTurn(run: () => void): void;
 }
 
@@ -47,10 +47,10 @@ export class ThreadGroup {
   readonly #link: GroupLink;
   readonly #applies: ApplyQueue;
   #restoring: Uint8Array[] = [];
-  /** Applied, and not yet told. */
-  #untoldBytes = 0;
-  /** Why nothing is taken any more. */
-  #over: Fault | undefined;
+  /** Applied bytes that are not yet reported to the worker. */
+  #unreportedBytes = 0;
+  /** The reason why the group no longer accepts calls. */
+  #failure: Fault | undefined;
   #soft: SoftState = { lead: 0, role: 'StateFollower' };
   #term = 0;
   #members: ConfState | undefined;
@@ -63,12 +63,12 @@ export class ThreadGroup {
     this.#applies = new ApplyQueue(options.machine);
   }
 
-  /** False also when the worker was not heard of for so long that another node may have been elected. */
+  /** Also false if the worker has been silent for so long that another node may have been elected. */
   get isLeader(): boolean {
     return this.#soft.role === 'StateLeader' && this.#link.isHeard();
   }
 
-  /** The leader, as far as this node knows; 0 for none. */
+  /** The leader known to this node, or 0 if there is none. */
   get lead(): NodeId {
     return this.#soft.lead;
   }
@@ -77,33 +77,33 @@ export class ThreadGroup {
     return this.#term;
   }
 
-  /** Who belongs to the group, after the last change that was applied here; undefined before it is open. */
+  /** The membership after the last change applied on this node. Undefined until the group is open. */
   get members(): ConfState | undefined {
     return this.#members;
   }
 
   /**
-   * See `RaftGroup.propose`. The state machine is given these very bytes, so they must not change; in a
-   * `SharedArrayBuffer` they are not copied for the worker either.
+   * See `RaftGroup.propose`. The state machine receives this same buffer, so it must not be modified. Data in
+   * a `SharedArrayBuffer` is also not copied to the worker.
    */
   propose(data: Uint8Array, relieves = false): Promise<LogPosition> {
-    if (!((data as unknown) instanceof Uint8Array)) return Promise.reject(noBytes(data));
-    return this.#over === undefined ? this.#link.propose(data, relieves) : Promise.reject(this.#over);
+    if (!((data as unknown) instanceof Uint8Array)) return Promise.reject(notBytes(data));
+    return this.#failure === undefined ? this.#link.propose(data, relieves) : Promise.reject(this.#failure);
   }
 
   /** See `RaftGroup.readIndex`. */
   readIndex(): Promise<number> {
-    return this.#over === undefined ? this.#link.read() : Promise.reject(this.#over);
+    return this.#failure === undefined ? this.#link.read() : Promise.reject(this.#failure);
   }
 
-  /** See `RaftGroup.read`; what was applied by the worker may still be on its way here. */
+  /** See `RaftGroup.read`. The result may include entries that the main thread has not applied yet. */
   read(from: number, bytesMax: number): Promise<readonly Entry[]> {
-    return this.#over === undefined ? this.#link.entries(from, bytesMax) : Promise.reject(this.#over);
+    return this.#failure === undefined ? this.#link.entries(from, bytesMax) : Promise.reject(this.#failure);
   }
 
   /** See `RaftGroup.hold`. */
   hold(index: number): void {
-    if (this.#over === undefined) this.#link.hold(index);
+    if (this.#failure === undefined) this.#link.hold(index);
   }
 
   /** See `RaftGroup.changeMembers`. */
@@ -111,7 +111,7 @@ export class ThreadGroup {
     return (await this.#link.command({ kind: 'change', group: this.id, change })) as LogPosition;
   }
 
-  /** Asks for it; the role tells whether anything came of it. */
+  /** Requests a leadership transfer. Watch the role to see whether it succeeded. */
   async transferLeadership(to: NodeId): Promise<void> {
     await this.#link.command({ kind: 'transfer', group: this.id, to });
   }
@@ -121,42 +121,42 @@ export class ThreadGroup {
     await this.#link.command({ kind: 'campaign', group: this.id, without });
   }
 
-  /** Asks for one; it is taken and written in turns to come. */
+  /** Requests a snapshot, which is taken and written asynchronously. */
   async takeSnapshot(): Promise<void> {
     await this.#link.command({ kind: 'snapshot', group: this.id });
   }
 
-  /** Forgets the log up to `index`; see `RaftGroup.compact`. */
+  /** Compacts the log up to `index`. See `RaftGroup.compact`. */
   async compact(index: number): Promise<void> {
     await this.#link.command({ kind: 'compact', group: this.id, index });
   }
 
-  /** @throws {Fault} `unavailable`, reason `raft_stuck`, when the worker does not answer within 2 s. */
+  /** @throws {Fault} `unavailable`, reason `raft_stuck`, if the worker does not respond within 2 s. */
   async status(): Promise<ThreadStatus> {
     return (await this.#link.command({ kind: 'status', group: this.id })) as ThreadStatus;
   }
 
-  /** For the thread: entries to apply. */
+  /** Called by RaftThread with entries to apply. */
   apply(entries: readonly Entry[]): void {
     let bytes = 0;
     for (const { data } of entries) bytes += data.length;
-    this.#applies.apply(entries, () => this.#taken(bytes));
+    this.#applies.apply(entries, () => this.#reportApplied(bytes));
   }
 
-  /** Tells the worker now and then: it cares for the order of magnitude only. */
-  #taken(bytes: number): void {
-    this.#untoldBytes += bytes;
-    if (this.#untoldBytes < TOLD_BYTES || this.#over !== undefined) return;
-    this.#link.taken(this.#untoldBytes);
-    this.#untoldBytes = 0;
+  /** Reports applied bytes to the worker in batches, because its flow control needs no precision. */
+  #reportApplied(bytes: number): void {
+    this.#unreportedBytes += bytes;
+    if (this.#unreportedBytes < REPORT_EVERY_BYTES || this.#failure !== undefined) return;
+    this.#link.taken(this.#unreportedBytes);
+    this.#unreportedBytes = 0;
   }
 
-  /** For the thread: calls `run` after what has come so far was applied. */
+  /** Called by RaftThread. Calls `run` once all entries received so far are applied. */
   afterApplied(run: () => void): void {
     this.#applies.apply([], run);
   }
 
-  /** For the thread: a chunk of a snapshot to take over; an empty one ends it. */
+  /** Called by RaftThread with a chunk of a snapshot to restore. An empty chunk marks the end. */
   restore(index: number, chunk: Uint8Array): void {
     if (chunk.length > 0) {
       this.#restoring.push(chunk);
@@ -172,17 +172,17 @@ export class ThreadGroup {
     );
   }
 
-  /** For the thread: the state is wanted; it is read in slices, between which the application has turns. */
+  /** Called by RaftThread to take a snapshot, which is read in slices so that other work can run. */
   snapshot(job: number): void {
     this.#applies.snapshot((source) => this.#link.inTurn(() => this.#sendState(job, source)));
   }
 
   #sendState(job: number, source: SnapshotSource): void {
     for (let i = 0; i < CHUNKS_PER_SLICE; i++) {
-      const chunk = this.#over === undefined ? source.next() : undefined;
+      const chunk = this.#failure === undefined ? source.next() : undefined;
       if (chunk === undefined) {
         source.close();
-        if (this.#over === undefined) this.#link.state(job, new Uint8Array(0));
+        if (this.#failure === undefined) this.#link.state(job, new Uint8Array(0));
         return;
       }
       if (chunk.length > 0) this.#link.state(job, chunk);
@@ -190,7 +190,7 @@ export class ThreadGroup {
     this.#link.inTurn(() => this.#sendState(job, source));
   }
 
-  /** For the thread. */
+  /** Called by RaftThread when the role or the leader changes. */
   roleChanged(soft: SoftState, term: number, members: ConfState): void {
     this.#soft = soft;
     this.#term = term;
@@ -198,22 +198,22 @@ export class ThreadGroup {
     this.#options.onRole?.(this);
   }
 
-  /** For the thread. */
+  /** Called by RaftThread when the membership changes. */
   membersChanged(members: ConfState): void {
     this.#members = members;
     this.#options.onMembers?.(this);
   }
 
   /**
-   * For the thread: nothing is heard of the group any more. Nor does it say anything: another one may be open
-   * under its number.
+   * Called by RaftThread when the group stops. It then sends nothing more to the worker, because another
+   * group may be opened with the same id.
    */
   ended(why: Fault): void {
-    this.#over ??= why;
+    this.#failure ??= why;
     this.#soft = { lead: 0, role: 'StateFollower' };
   }
 
-  /** For the thread. */
+  /** Called by RaftThread when the group has failed permanently. */
   failed(fault: Fault): void {
     this.#options.onFailed?.(fault);
   }

@@ -9,7 +9,7 @@ const CHUNKS = 100;
 
 const MINE = Buffer.from('proposed here');
 
-/** A machine whose deferred slices wait for `slice`, and the sizes of what it has sent. */
+/** Returns a machine whose deferred slices run on `slice`, and the sizes of the chunks that it sent. */
 function machine() {
   const deferred: (() => void)[] = [];
   const faults: Fault[] = [];
@@ -40,7 +40,7 @@ function machine() {
   return { tested, writer, slice, sent, faults };
 }
 
-/** `count` chunks, and how often it was closed. */
+/** Returns a source of `count` chunks that counts its `close` calls. */
 function source(count: number, last: () => undefined = () => undefined) {
   let left = count;
   const made = {
@@ -51,7 +51,7 @@ function source(count: number, last: () => undefined = () => undefined) {
   return made;
 }
 
-test('of an entry that the main thread proposed only the number goes back to it', () => {
+test('an entry that the main thread proposed is sent back as a call id, without its data', () => {
   const { tested, writer } = machine();
   const others = Buffer.from('of a peer');
   const entry = { term: 2, type: 'EntryNormal' } as const;
@@ -67,7 +67,7 @@ test('of an entry that the main thread proposed only the number goes back to it'
   expect([readSized(reader), reader.left]).toEqual([others, 0]);
 });
 
-test('entries wait while much is on its way to the main thread', () => {
+test('entries wait while too many bytes are in flight to the main thread', () => {
   const { tested } = machine();
   const entry = { index: 1, term: 1, type: 'EntryNormal', data: Buffer.alloc(5 * 1024 * 1024) } as const;
   const done: number[] = [];
@@ -80,8 +80,8 @@ test('entries wait while much is on its way to the main thread', () => {
   expect(done).toEqual([1, 2]);
 });
 
-describe('a snapshot on its way to the state machine', () => {
-  test('is read a mebibyte at a time, between which others have their turns', () => {
+describe('a snapshot being sent to the state machine', () => {
+  test('is read one mebibyte at a time, yielding in between', () => {
     const { tested, slice, sent } = machine();
     let isDone = false;
     const chunks = source(CHUNKS);
@@ -93,7 +93,7 @@ describe('a snapshot on its way to the state machine', () => {
     expect([isDone, chunks.closed]).toEqual([true, 1]);
   });
 
-  test('ends with its group: nothing of it comes to the one that is opened next', () => {
+  test('stops with its group, so that no chunk reaches a reopened group', () => {
     const { tested, slice, sent } = machine();
     let isDone = false;
     const chunks = source(CHUNKS);
@@ -104,10 +104,10 @@ describe('a snapshot on its way to the state machine', () => {
     expect([sent(), isDone, chunks.closed]).toEqual([[], false, 1]);
   });
 
-  test('that cannot be read is the fault of its group', () => {
+  test('that cannot be read fails its group', () => {
     const { tested, slice, faults } = machine();
     const chunks = source(6, () => {
-      throw new Fault('data_loss', 'a chunk has another checksum');
+      throw new Fault('data_loss', 'chunk checksum mismatch');
     });
     tested.restore(5, chunks, () => expect.unreachable());
     while (slice());

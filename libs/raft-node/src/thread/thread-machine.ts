@@ -1,8 +1,8 @@
 /**
- * The state machine of a group, seen from the Raft worker: the real one lives in the main thread. Entries
- * count as applied when they are in the stream to it, for everything that waits for them follows in the same
- * stream; how much may be on its way is limited. A snapshot comes and goes in slices, between which entries
- * are applied and the other groups of the process have their turns.
+ * The worker's proxy for a state machine that runs in the main thread. Entries count as applied once they are
+ * in the stream to the main thread, because every response that depends on them follows in the same stream.
+ * The bytes in flight are bounded. Snapshots are transferred in slices, so that entries can be applied and
+ * other groups can run in between.
  */
 import { toFault, type Fault } from '@ringwatch/kernel';
 import type { Entry } from '@ringwatch/raft';
@@ -10,25 +10,25 @@ import type { GroupId, SnapshotSource } from '../peers/peer-transport.ts';
 import type { StateMachine } from '../group/state-machine.ts';
 import { CHUNKS_PER_SLICE, TO_MAIN, type RecordWriter } from './thread-protocol.ts';
 
-/** Bytes of entries on their way to the main thread, beyond which the next ones wait. */
-const UNTAKEN_BYTES_MAX = 8 * 1024 * 1024;
+/** Backpressure limit on the bytes of entries in flight to the main thread. */
+const IN_FLIGHT_BYTES_MAX = 8 * 1024 * 1024;
 
-/** What a machine needs of its worker. */
+/** The parts of the worker that the proxy uses. */
 export interface MachineContext {
   readonly group: GroupId;
   readonly writer: RecordWriter;
-  /** The proposal of the main thread that brought these bytes, while it waits. */
+  /** Returns the call id of the main thread's pending proposal with this data buffer, if any. */
   readonly proposalOf: (data: Uint8Array) => number | undefined;
   /** Calls `run` after other work. */
   readonly defer: (run: () => void) => void;
-  /** More of a snapshot has come. */
+  /** Called when another snapshot chunk has arrived from the main thread. */
   readonly onState: () => void;
-  /** The snapshot to take over cannot be read. */
+  /** Called if the snapshot being restored cannot be read. */
   readonly onFault: (fault: Fault) => void;
 }
 
 export class ThreadMachine implements StateMachine {
-  #untakenBytes = 0;
+  #inFlightBytes = 0;
   #waiting: (() => void) | undefined;
   readonly #jobs = new Map<number, StateStream>();
   #lastJob = 0;
@@ -48,16 +48,16 @@ export class ThreadMachine implements StateMachine {
       writer.varint(term);
       writer.varint(id === undefined ? 0 : id + 1);
       if (id === undefined) writer.sized(data);
-      this.#untakenBytes += data.length;
+      this.#inFlightBytes += data.length;
     }
-    if (this.#untakenBytes <= UNTAKEN_BYTES_MAX) done();
+    if (this.#inFlightBytes <= IN_FLIGHT_BYTES_MAX) done();
     else this.#waiting = done;
   }
 
-  /** The main thread has applied `bytes`. */
+  /** Records that the main thread has applied `bytes` more bytes. */
   taken(bytes: number): void {
-    this.#untakenBytes -= bytes;
-    if (this.#waiting === undefined || this.#untakenBytes > UNTAKEN_BYTES_MAX / 2) return;
+    this.#inFlightBytes -= bytes;
+    if (this.#waiting === undefined || this.#inFlightBytes > IN_FLIGHT_BYTES_MAX / 2) return;
     const done = this.#waiting;
     this.#waiting = undefined;
     done();
@@ -74,7 +74,7 @@ export class ThreadMachine implements StateMachine {
     done(stream);
   }
 
-  /** A chunk of the state that {@link ThreadMachine.snapshot} asked for; an empty one ends it. */
+  /** Receives a chunk of the state that {@link ThreadMachine.snapshot} requested. An empty chunk ends it. */
   state(job: number, chunk: Uint8Array): void {
     this.#jobs.get(job)?.push(chunk);
     this.context.onState();
@@ -98,12 +98,12 @@ export class ThreadMachine implements StateMachine {
     slice();
   }
 
-  /** The group has stopped: what is not sent yet must not come to its successor. */
+  /** Stops sending, so that the rest of a snapshot cannot reach a group reopened with the same id. */
   stop(): void {
     this.#isStopped = true;
   }
 
-  /** False when there is no more. */
+  /** Sends one slice of a snapshot. Returns false at its end. */
   #restoreSlice(index: number, source: SnapshotSource): boolean {
     for (let i = 0; i < CHUNKS_PER_SLICE; i++) {
       const chunk = source.next();
@@ -122,7 +122,7 @@ export class ThreadMachine implements StateMachine {
   }
 }
 
-/** A state that the main thread sends, as it comes. */
+/** A snapshot source fed by the chunks that the main thread sends. */
 class StateStream implements SnapshotSource {
   #chunks: Uint8Array[] = [];
   #ended = false;
@@ -133,7 +133,7 @@ class StateStream implements SnapshotSource {
     return this.#ended || this.#chunks.length > 0;
   }
 
-  /** An empty chunk ends it. */
+  /** Adds a chunk. An empty chunk marks the end. */
   push(chunk: Uint8Array): void {
     if (chunk.length > 0) this.#chunks.push(chunk);
     else this.#ended = true;

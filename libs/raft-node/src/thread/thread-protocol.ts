@@ -1,29 +1,29 @@
 /**
- * What the main thread and the Raft worker tell each other: one buffer per turn and direction, transferred,
- * with records one after the other. Both ends are of the same build, so there is no version.
+ * The protocol between the main thread and the Raft worker. Each direction transfers one buffer of records
+ * per turn. Both sides come from the same build, so the protocol has no version.
  *
  *     to the worker    propose   group, id, data          a proposal
  *                      share     group, id, n, at, size   the same, in the n-th shared buffer of the message
- *                      relieve   group, id, data          a proposal that a full log takes too
+ *                      relieve   group, id, data          a proposal that a full log still accepts
  *                      read      group, id                a linearizable read
- *                      taken     group, bytes             the state machine has applied so much
+ *                      taken     group, bytes             the state machine has applied these bytes
  *                      state     group, job, data         a chunk of a snapshot; an empty one ends it
- *                      entries   group, id, from, bytes   applied entries are read back
- *                      hold      group, index             the log is needed from there on
- *                      command   JSON                     all that is rare
+ *                      entries   group, id, from, bytes   a request to read applied entries
+ *                      hold      group, index             the log is needed from this index on
+ *                      command   JSON                     any infrequent operation
  *     to the main      apply     group, count, per entry: index, term, 0 and data, or 1 + id of the proposal
- *                                that it is: the main thread has its data
- *                      proposed  id, index, term          and applied: the entries came before
+ *                                whose data the main thread already has
+ *                      proposed  id, index, term          committed; its entry was sent earlier
  *                      read      id, index
  *                      entries   id, count, per entry: index, term, data
  *                      refused   id, JSON                 a proposal, read or command failed
  *                      done      id, JSON                 a command succeeded
  *                      restore   group, index, data       a chunk of a snapshot; an empty one ends it
- *                      snapshot  group, job               the state is wanted
+ *                      snapshot  group, job               a request for a snapshot
  *                      event     JSON
- *                      pulse     ms                       the worker ran at that time of the machine's
+ *                      pulse     ms                       the worker was running at this machineMs()
  *
- * A kind is a byte; numbers are varints; data has its length in front.
+ * A record kind is one byte, numbers are varints, and data is length-prefixed.
  */
 import { hrtime } from 'node:process';
 import { Fault, toFault, type FaultCode } from '@ringwatch/kernel';
@@ -68,19 +68,19 @@ export const TO_MAIN = {
   entries: 10,
 } as const;
 
-/** Chunks of a snapshot that either end reads and sends in one slice. */
+/** Number of snapshot chunks that either side reads and sends in one slice. */
 export const CHUNKS_PER_SLICE = 4;
 
-/** Index, term and length of an entry. */
+/** Maximum encoded size of an entry's index, term and length. */
 const ENTRY_HEADER_BYTES_MAX = 3 * VARINT_BYTES_MAX;
 
-/** Options of a group that can be sent: functions stay behind. */
+/** The group options that can be sent to the worker, which excludes functions. */
 export type SentGroupOptions = Omit<
   GroupOptions,
   'machine' | 'retainFrom' | 'onRole' | 'onMembers' | 'onApplied' | 'onFailed' | 'logger'
 >;
 
-/** Rare things that the main thread asks for. */
+/** An infrequent request from the main thread. */
 export type Command = { readonly id: number } & (
   | { readonly kind: 'open'; readonly options: SentGroupOptions }
   | { readonly kind: 'stop' | 'remove'; readonly group: GroupId }
@@ -94,13 +94,13 @@ export type Command = { readonly id: number } & (
   | { readonly kind: 'stats' | 'close' }
 );
 
-/** `Omit` for each member of a union apart. */
+/** A distributive `Omit`, applied to each member of a union. */
 type WithoutId<T> = T extends unknown ? Omit<T, 'id'> : never;
 
-/** A command before it has its number. */
+/** A command without its call id. */
 export type CommandBody = WithoutId<Command>;
 
-/** What an operator may want to know of a group; how far each member is, only its leader knows. */
+/** A group's state, for monitoring. `progress` is empty unless this node is the leader. */
 export interface ThreadStatus extends Omit<Status, 'progress'> {
   readonly progress: readonly {
     readonly id: NodeId;
@@ -110,18 +110,18 @@ export interface ThreadStatus extends Omit<Status, 'progress'> {
   }[];
 }
 
-/** Counts of the log and of every group. */
+/** Statistics of the log and of every group. */
 export interface ThreadStats {
   readonly wal: WalStats;
-  /** Then nothing is led here, and followers take what finds room. */
+  /** While the disk is full this node gives up its leaderships, and accepts only the entries that fit. */
   readonly isDiskFull: boolean;
   readonly groups: readonly (readonly [GroupId, GroupStats])[];
 }
 
-/** A membership change; its context does not travel, for state machines do not see it. */
+/** A membership change without its context, which is not sent because state machines never see it. */
 export type SentChange = Omit<ConfChange, 'context'> | Omit<ConfChangeV2, 'context'>;
 
-/** What the worker tells of its own accord. */
+/** An unsolicited event from the worker. */
 export type WorkerEvent =
   | { readonly kind: 'listening'; readonly address: string }
   | { readonly kind: 'not-started'; readonly fault: SentFault }
@@ -135,7 +135,7 @@ export type WorkerEvent =
   | { readonly kind: 'members'; readonly group: GroupId; readonly members: ConfState }
   | { readonly kind: 'failed'; readonly group: GroupId; readonly fault: SentFault }
   | { readonly kind: 'broken'; readonly fault: SentFault }
-  /** A peer, by its certificate. */
+  /** A peer was rejected because of its certificate. `why` is the reason, and `what` holds log fields. */
   | { readonly kind: 'refused'; readonly why: string; readonly what: object }
   | { readonly kind: 'log'; readonly level: LogLevel; readonly fields: object; readonly message: string };
 
@@ -148,30 +148,30 @@ export interface SentFault {
   readonly retryAfterMs?: number;
 }
 
-/** What is posted: the records of a turn, and the memory that both threads see, which some of them name. */
+/** A posted message: the records of one turn, and the shared buffers that they refer to. */
 export interface TurnMessage {
   readonly bytes: Uint8Array<ArrayBuffer>;
   readonly shared: readonly SharedArrayBuffer[];
 }
 
-/** A clock that all threads of a process share. */
+/** A monotonic clock that all threads of a process share. */
 export function machineMs(): number {
   return Number(hrtime.bigint() / 1_000_000n);
 }
 
-/** Gathers records and sends them when the turn is over. */
+/** Batches records and posts them at the end of the current turn. */
 export class RecordWriter extends ByteWriter {
   #scheduled = false;
   #shared: SharedArrayBuffer[] = [];
   readonly #post: (message: TurnMessage) => void;
 
-  /** @param post sends a message whose bytes it may transfer. */
+  /** @param post sends a message, and may transfer its bytes. */
   constructor(post: (message: TurnMessage) => void) {
     super();
     this.#post = post;
   }
 
-  /** Begins a record; it leaves with the others of this turn. */
+  /** Starts a record, which is sent with the other records of this turn. */
   begin(kind: number): void {
     this.u8(kind);
     if (this.#scheduled) return;
@@ -179,7 +179,7 @@ export class RecordWriter extends ByteWriter {
     queueMicrotask(() => this.send());
   }
 
-  /** Sends what has gathered, now. */
+  /** Sends the batched records immediately. */
   send(): void {
     this.#scheduled = false;
     if (this.length === 0) return;
@@ -188,9 +188,9 @@ export class RecordWriter extends ByteWriter {
     this.#post({ bytes: this.take(), shared });
   }
 
-  /** Names memory that both threads see, in place of sending it. */
+  /** Writes a reference to shared memory instead of copying the data. */
   share(memory: SharedArrayBuffer, at: number, size: number): void {
-    // Those of a turn are mostly the same one.
+    // The proposals of one turn usually use the same buffer, so search from the end.
     const known = this.#shared.lastIndexOf(memory);
     this.varint(known < 0 ? this.#shared.push(memory) - 1 : known);
     this.varint(at);
@@ -219,7 +219,7 @@ export class RecordWriter extends ByteWriter {
   }
 }
 
-/** JSON has no word for what is without a limit. */
+/** Replaces Infinity, which JSON cannot represent. */
 function finite(_key: string, value: unknown): unknown {
   return value === Infinity ? Number.MAX_SAFE_INTEGER : value;
 }
@@ -228,7 +228,7 @@ export function readSized(reader: ByteReader): Buffer {
   return reader.data(reader.varint());
 }
 
-/** What {@link RecordWriter.entries} wrote. */
+/** Reads the output of {@link RecordWriter.entries}. */
 export function readEntries(reader: ByteReader): Entry[] {
   const entries: Entry[] = [];
   for (let count = reader.varint(); count > 0; count--) {

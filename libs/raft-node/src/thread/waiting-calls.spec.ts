@@ -8,52 +8,52 @@ import {
   type CallKind,
 } from './waiting-calls.ts';
 
-const TIMEOUTS = { propose: 1_000, read: 300, command: 2_000, question: 200, long: Infinity };
+const TIMEOUTS = { propose: 1_000, read: 300, command: 2_000, query: 200, long: Infinity };
 
 function waiting() {
   const calls = new WaitingCalls(TIMEOUTS);
-  const answers: unknown[] = [];
+  const results: unknown[] = [];
   const add = (kind: CallKind, bytes = 0): number =>
     calls.add(kind, {
-      resolve: (answer) => void answers.push(answer),
-      reject: (fault) => void answers.push(fault),
+      resolve: (result) => void results.push(result),
+      reject: (fault) => void results.push(fault),
       group: undefined,
       data: new Uint8Array(bytes),
     });
   const pass = (ms: number): void => {
     for (let passed = 0; passed < ms; passed += 100) calls.tick();
   };
-  return { calls, answers, add, pass };
+  return { calls, results, add, pass };
 }
 
-describe('calls that the worker has not answered', () => {
+describe('calls pending on the worker', () => {
   test.each([
     ['propose', 1_000, { code: 'deadline_exceeded', reason: 'proposal_unknown' }],
     ['read', 300, { code: 'unavailable', reason: 'raft_busy' }],
     ['command', 2_000, { code: 'deadline_exceeded', reason: 'raft_stuck' }],
-    ['question', 200, { code: 'unavailable', reason: 'raft_stuck' }],
-  ] as const)('%s is given up after %i ms, once, and a late answer is not heard', (kind, ms, fault) => {
-    const { calls, answers, add, pass } = waiting();
+    ['query', 200, { code: 'unavailable', reason: 'raft_stuck' }],
+  ] as const)('%s times out once after %i ms, and a late response is ignored', (kind, ms, fault) => {
+    const { calls, results, add, pass } = waiting();
     const id = add(kind);
     pass(ms);
-    expect(answers).toEqual([]);
+    expect(results).toEqual([]);
     pass(100);
-    expect(answers).toMatchObject([fault]);
+    expect(results).toMatchObject([fault]);
     calls.take(id)?.resolve('late');
     pass(10_000);
-    expect(answers).toHaveLength(1);
+    expect(results).toHaveLength(1);
   });
 
-  test('what may take long is never given up, and each is answered by its id', () => {
-    const { calls, answers, add, pass } = waiting();
+  test('long calls never time out, and each call is resolved by its id', () => {
+    const { calls, results, add, pass } = waiting();
     const ids = (['long', 'propose', 'read', 'long'] as const).map((kind) => add(kind));
     pass(60_000);
-    answers.length = 0;
+    results.length = 0;
     for (const [i, id] of ids.entries()) calls.take(id)?.resolve(i);
-    expect([answers, calls.size]).toEqual([[0, 3], 0]);
+    expect([results, calls.size]).toEqual([[0, 3], 0]);
   });
 
-  test('proposals that were given up count until the worker has answered them', () => {
+  test('timed-out proposals count toward the limit until the worker responds', () => {
     const { calls, add, pass } = waiting();
     const id = add('propose', PROPOSED_BYTES_MAX);
     pass(5_000);
@@ -65,21 +65,21 @@ describe('calls that the worker has not answered', () => {
   test.each([
     ['propose', PROPOSALS_MAX],
     ['read', READS_MAX],
-  ] as const)('%s is refused beyond %i', (kind, most) => {
+  ] as const)('%s is rejected beyond %i pending calls', (kind, limit) => {
     const { calls, add } = waiting();
-    for (let i = 1; i < most; i++) add(kind);
+    for (let i = 1; i < limit; i++) add(kind);
     expect(calls.refusal(kind, 0)).toBeUndefined();
     add(kind);
     expect(calls.refusal(kind, 0)).toMatchObject({ code: 'unavailable' });
     expect(calls.refusal('command', 0)).toBeUndefined();
   });
 
-  test('all are told when the worker is gone', () => {
-    const { calls, answers, add, pass } = waiting();
-    for (const kind of ['propose', 'read', 'command', 'question', 'long'] as const) add(kind);
+  test('all calls are rejected when the worker exits', () => {
+    const { calls, results, add, pass } = waiting();
+    for (const kind of ['propose', 'read', 'command', 'query', 'long'] as const) add(kind);
     calls.fail(new Fault('unavailable', 'gone'));
     pass(10_000);
-    expect(answers).toHaveLength(5);
+    expect(results).toHaveLength(5);
     expect(calls.size).toBe(0);
   });
 });

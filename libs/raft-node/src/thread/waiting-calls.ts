@@ -1,29 +1,30 @@
 /**
- * What the main thread has asked of the Raft worker and waits for. A worker whose disk hangs answers nothing,
- * so bounds and time limits are kept on this side.
+ * The main thread's pending calls to the Raft worker. Limits and timeouts are enforced on this side, because
+ * a worker whose disk hangs does not respond at all.
  *
- * 1. A call is answered once: by the worker, or as given up when its time is over.
- * 2. What was given up still counts for the bounds until the worker has answered it: it lies in the worker's
+ * 1. A call settles exactly once, by the worker's response or by a timeout.
+ * 2. A timed-out call counts toward the limits until the worker responds, because it still uses the worker's
  *    memory.
- * 3. Time is counted in ticks: what a busy main thread has not seen yet may lie in its queue.
+ * 3. Timeouts are counted in ticks, not wall time, because a busy main thread may have responses in its
+ *    queue.
  */
 import { assert, Fault } from '@ringwatch/kernel';
-import { busy } from '../group/group-refusals.ts';
+import { busy, queueFull, tooManyReads } from '../group/group-refusals.ts';
 import { unknownOutcome } from '../group/proposals.ts';
 import type { ThreadGroup } from './thread-group.ts';
 import type { CommandBody } from './thread-protocol.ts';
 
-/** Bytes and number of proposals, and number of reads, that the worker has not answered. */
+/** Limits on pending calls: bytes of proposals, number of proposals and number of reads. */
 export const PROPOSED_BYTES_MAX = 64 * 1024 * 1024;
 export const PROPOSALS_MAX = 65_536;
 export const READS_MAX = 65_536;
 export const TICK_MS = 100;
 
-const KINDS = ['propose', 'read', 'command', 'question', 'long'] as const;
-/** `question`: what the worker answers at once when it can; `long`: what may take as long as it takes. */
+const KINDS = ['propose', 'read', 'command', 'query', 'long'] as const;
+/** A call's timeout class. A `query` normally gets an immediate response, and `long` has no timeout. */
 export type CallKind = (typeof KINDS)[number];
 
-/** How long each command may take. */
+/** The timeout class of each command. */
 export const KIND_OF: Readonly<Record<CommandBody['kind'], CallKind>> = {
   open: 'long',
   copy: 'long',
@@ -36,28 +37,28 @@ export const KIND_OF: Readonly<Record<CommandBody['kind'], CallKind>> = {
   transfer: 'command',
   change: 'command',
   peers: 'command',
-  status: 'question',
-  stats: 'question',
+  status: 'query',
+  stats: 'query',
 };
 
 export interface Call {
-  readonly resolve: (answer: unknown) => void;
+  readonly resolve: (result: unknown) => void;
   readonly reject: (fault: Fault) => void;
-  /** Whose entries must be applied before it is answered; commands wait for none. */
+  /** The group whose entries must be applied before the call resolves. Undefined for commands. */
   readonly group: ThreadGroup | undefined;
-  /** What is proposed; the worker sends its number in place of it. */
+  /** The proposed data, kept because the worker sends back the call id instead of the data. */
   readonly data: Uint8Array;
 }
 
 interface Waiting extends Call {
   readonly deadlineTick: number;
-  isOver: boolean;
+  hasTimedOut: boolean;
 }
 
-/** Calls of one kind; those that were made first expire first. */
+/** The pending calls of one kind, which expire in the order in which they were made. */
 interface Queue {
   readonly calls: Map<number, Waiting>;
-  /** Ids that may still expire, in order; those before `head` are through. */
+  /** Call ids in expiry order. The ids before `head` are already processed. */
   expiring: number[];
   head: number;
 }
@@ -77,56 +78,56 @@ export class WaitingCalls {
     return this.#queues.reduce((total, { calls }) => total + calls.size, 0);
   }
 
-  /** Why a call must not be made now. */
+  /** Returns the fault with which a new call must be rejected now, if any. */
   refusal(kind: CallKind, bytes: number): Fault | undefined {
     const { size } = this.#queue(kind).calls;
-    if (kind === 'read' && size >= READS_MAX) return busy('too many reads wait');
+    if (kind === 'read' && size >= READS_MAX) return tooManyReads(READS_MAX);
     if (kind !== 'propose') return undefined;
-    // One alone may be larger.
+    // A single proposal may exceed the byte limit.
     const isFull = size >= PROPOSALS_MAX || (size > 0 && this.#proposedBytes + bytes > PROPOSED_BYTES_MAX);
-    return isFull ? busy('too much waits for the log', 'log_queue_full') : undefined;
+    return isFull ? queueFull(`${PROPOSALS_MAX} proposals or ${PROPOSED_BYTES_MAX} bytes`) : undefined;
   }
 
-  /** @returns the id by which it is answered. */
+  /** Registers a call and returns its id. */
   add(kind: CallKind, call: Call): number {
     const id = this.#count++ * KINDS.length + KINDS.indexOf(kind);
     const queue = this.#queue(kind);
     const deadlineTick = this.#tick + 1 + Math.ceil(this.#timeoutMs[kind] / TICK_MS);
-    queue.calls.set(id, { ...call, deadlineTick, isOver: false });
+    queue.calls.set(id, { ...call, deadlineTick, hasTimedOut: false });
     if (deadlineTick < Infinity) queue.expiring.push(id);
     this.#proposedBytes += call.data.length;
     return id;
   }
 
-  /** The group that a call's answer has to wait for. */
+  /** Returns the group whose applied entries the call must wait for. */
   groupOf(id: number): ThreadGroup | undefined {
     return this.#queueOf(id).calls.get(id)?.group;
   }
 
-  /** What was proposed by a call that the worker has not answered yet. */
+  /** Returns the data of a proposal that the worker has not responded to yet. */
   dataOf(id: number): Uint8Array {
     const call = this.#queueOf(id).calls.get(id);
-    assert(call !== undefined, 'an entry comes before the answer to its proposal');
+    assert(call !== undefined, 'an entry must arrive before the response to its proposal');
     return call.data;
   }
 
-  /** The worker has answered; undefined when the call was given up before. */
+  /** Removes a call that the worker has responded to. Returns undefined if it has already timed out. */
   take(id: number): Call | undefined {
     const { calls } = this.#queueOf(id);
     const call = calls.get(id);
     if (call === undefined) return undefined;
     calls.delete(id);
     this.#proposedBytes -= call.data.length;
-    return call.isOver ? undefined : call;
+    return call.hasTimedOut ? undefined : call;
   }
 
-  /** Time passes: gives up what waits for too long. */
+  /** Advances time by one tick, and rejects the calls that have timed out. */
   tick(): void {
     this.#tick++;
     for (const [i, queue] of this.#queues.entries()) this.#expire(KINDS[i] as CallKind, queue);
   }
 
-  /** Nothing will be answered any more. */
+  /** Rejects all calls with an unknown outcome, because the worker will not respond any more. */
   fail(fault: Fault): void {
     const unknown = unknownOutcome(fault);
     for (const queue of this.#queues) {
@@ -134,20 +135,20 @@ export class WaitingCalls {
       queue.calls.clear();
       queue.expiring = [];
       queue.head = 0;
-      for (const { isOver, reject } of waiting) if (!isOver) reject(unknown);
+      for (const { hasTimedOut, reject } of waiting) if (!hasTimedOut) reject(unknown);
     }
     this.#proposedBytes = 0;
   }
 
   #expire(kind: CallKind, queue: Queue): void {
     const { calls, expiring } = queue;
-    // One for all: there may be many thousands, and the stack of a fault is expensive.
+    // Share one fault, because thousands of calls may expire and capturing a stack trace is expensive.
     let fault: Fault | undefined;
     for (; queue.head < expiring.length; queue.head++) {
       const call = calls.get(expiring[queue.head] as number);
       if (call === undefined) continue;
       if (call.deadlineTick > this.#tick) break;
-      call.isOver = true;
+      call.hasTimedOut = true;
       call.reject((fault ??= this.#expired(kind)));
     }
     queue.expiring = expiring.slice(queue.head);
@@ -156,9 +157,9 @@ export class WaitingCalls {
 
   #expired(kind: CallKind): Fault {
     if (kind === 'propose') return unknownOutcome();
-    if (kind === 'read') return busy('the read was not answered in time');
-    const message = `the Raft thread has not answered for ${this.#timeoutMs[kind]} ms; does its disk hang?`;
-    const code = kind === 'question' ? 'unavailable' : 'deadline_exceeded';
+    if (kind === 'read') return busy(`linearizable read timed out after ${this.#timeoutMs.read} ms; retry`);
+    const message = `the Raft thread did not respond within ${this.#timeoutMs[kind]} ms; check its disk`;
+    const code = kind === 'query' ? 'unavailable' : 'deadline_exceeded';
     return new Fault(code, message, { reason: 'raft_stuck' });
   }
 

@@ -26,7 +26,7 @@ function groupOf(window: EntryWindow): Cached {
 }
 
 describe('entry window', () => {
-  test('gives entries by index while both ends move', () => {
+  test('returns entries by index while both ends move', () => {
     const window = windowOf(new EntryCache(0), 5, 10);
     window.drop(7);
     window.truncate(12);
@@ -35,14 +35,14 @@ describe('entry window', () => {
     expect(window.from(12).map(({ index }) => index)).toEqual([12, 13]);
   });
 
-  test('goes on wherever a truncation below its first entry leaves the log', () => {
+  test('resumes at the truncation point if that is below its first entry', () => {
     const window = windowOf(new EntryCache(0), 5, 3);
     window.truncate(2);
     window.push(entry(3));
     expect([window.first, window.at(3).index]).toEqual([3, 3]);
   });
 
-  test('counts what it holds and nothing else', () => {
+  test('accounts for exactly the entries that it holds', () => {
     const cache = new EntryCache(0);
     const window = windowOf(cache, 1, 100);
     expect(cache.bytes).toBe(100 * (4 + CACHED_ENTRY_BYTES));
@@ -55,7 +55,7 @@ describe('entry window', () => {
 });
 
 describe('entry cache', () => {
-  test('forgets the oldest flush first, of whichever group', () => {
+  test('evicts the oldest flush first, across groups', () => {
     const cache = new EntryCache(15 * (4 + CACHED_ENTRY_BYTES));
     const [a, b] = [windowOf(cache, 1, 10), windowOf(cache, 1, 10)];
     cache.flushed(groupOf(b), 10);
@@ -63,7 +63,7 @@ describe('entry cache', () => {
     expect([b.first, a.first]).toEqual([11, 1]);
   });
 
-  test('does not gather notes of flushes whose entries are gone', () => {
+  test('does not accumulate records of flushes whose entries are gone', () => {
     const cache = new EntryCache(Infinity);
     const window = new EntryWindow(cache, 1);
     for (let index = 1; index <= 100_000; index++) {

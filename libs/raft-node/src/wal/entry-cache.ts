@@ -1,37 +1,38 @@
 /**
- * Recent entries of all groups in memory, bounded together: the oldest flush is forgotten first, whichever
- * group it belongs to.
+ * Caches the recent entries of all groups under one size limit. The oldest flush is evicted first, regardless
+ * of its group.
  *
- * 1. A window holds the last entries of its group without gaps, what waits for a flush included.
- * 2. Only flushed entries are evicted. What waits for a flush counts, so it pushes the others out.
+ * 1. A group's window holds a contiguous tail of its log, including the staged (unflushed) entries.
+ * 2. Only flushed entries are evicted. Staged entries count toward the limit, so they displace flushed
+ *    entries.
  */
 import type { Entry } from '@ringwatch/raft';
 
-/** What an entry costs in memory besides its data, about. */
+/** Approximate memory overhead of an entry, in addition to its data. */
 export const CACHED_ENTRY_BYTES = 96;
-/** Notes of flushes whose entries went otherwise are swept when this many more have come. */
+/** Number of new flush records after which the records of already removed entries are swept. */
 const SWEEP_NOTES = 1024;
 
-/** The entries in memory of one group: consecutive indices up to the last one of its log. */
+/** One group's cached entries: consecutive indexes up to the last index of its log. */
 export class EntryWindow {
   readonly #cache: EntryCache;
-  /** Undefined in front: dropped and not yet cut off. */
+  /** The first `#dropped` slots are undefined until the array is trimmed. */
   #entries: (Entry | undefined)[] = [];
   #dropped = 0;
   #first: number;
 
-  /** @param first index of the entry that will be pushed first. */
+  /** @param first the index of the first entry that will be pushed. */
   constructor(cache: EntryCache, first: number) {
     this.#cache = cache;
     this.#first = first;
   }
 
-  /** First index held; one after the last of the log when nothing is. */
+  /** First cached index, or the log's last index plus one if the window is empty. */
   get first(): number {
     return this.#first;
   }
 
-  /** The entry at `index`, which must be held. */
+  /** Returns the entry at `index`, which must be cached. */
   at(index: number): Entry {
     return this.#entries[index - this.#first + this.#dropped] as Entry;
   }
@@ -41,19 +42,19 @@ export class EntryWindow {
     this.#cache.bytes += entry.data.length + CACHED_ENTRY_BYTES;
   }
 
-  /** The entries from `from` on, which must be held or the next to come. */
+  /** Returns the entries from index `from`, which must be cached or be the next index. */
   from(from: number): Entry[] {
     return this.#entries.slice(from - this.#first + this.#dropped) as Entry[];
   }
 
-  /** Forgets what is behind index `last`; the next one pushed is `last + 1`. */
+  /** Removes the entries after index `last`. The next entry pushed has index `last + 1`. */
   truncate(last: number): void {
     const left = Math.max(last + 1 - this.#first, 0) + this.#dropped;
     while (this.#entries.length > left) this.#uncount(this.#entries.pop() as Entry);
     if (last + 1 < this.#first) this.#restart(last + 1);
   }
 
-  /** Forgets what is up to and with `index`. */
+  /** Removes the entries up to and including `index`. */
   drop(index: number): void {
     const count = Math.min(index + 1 - this.#first, this.#entries.length - this.#dropped);
     for (let i = 0; i < count; i++) {
@@ -65,7 +66,7 @@ export class EntryWindow {
     else if (this.#dropped * 2 > this.#entries.length) this.#cutOff();
   }
 
-  /** Forgets everything; the next one pushed is `first`. */
+  /** Removes all entries. The next entry pushed has index `first`. */
   clear(first: number): void {
     this.truncate(this.#first - 1);
     this.#restart(first);
@@ -87,33 +88,33 @@ export class EntryWindow {
   }
 }
 
-/** A group as the cache sees it. */
+/** The cache's view of a group. */
 export interface Cached {
-  /** First index in memory. */
+  /** First cached index. */
   readonly cachedFrom: number;
-  /** Forgets entries up to `index` as far as they were flushed. */
+  /** Evicts the flushed entries up to `index`. */
   evict(index: number): void;
 }
 
 export class EntryCache {
   readonly #limitBytes: number;
-  /** Flushes in order, each with the last index that it brought to a group. */
+  /** One record per flush and group, oldest first, with the last index that the flush wrote. */
   #notes: { group: Cached; last: number }[] = [];
   #head = 0;
   #sweepAt = SWEEP_NOTES;
-  /** What all windows hold; they keep it. */
+  /** Total size of all windows, which update this field themselves. */
   bytes = 0;
 
   constructor(limitBytes: number) {
     this.#limitBytes = limitBytes;
   }
 
-  /** Flushes that it remembers. */
+  /** Number of flush records. */
   get notes(): number {
     return this.#notes.length - this.#head;
   }
 
-  /** Notes that a group's entries up to `last` were flushed, and evicts the oldest beyond the limit. */
+  /** Records a flush of a group's entries up to `last`, and evicts the oldest entries above the limit. */
   flushed(group: Cached, last: number): void {
     this.#notes.push({ group, last });
     while (this.bytes > this.#limitBytes && this.#head < this.#notes.length) {

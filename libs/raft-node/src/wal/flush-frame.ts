@@ -1,4 +1,4 @@
-/** The frame of a flush: what is staged, of all groups, in the order in which it is to be replayed. */
+/** Builds the frame of a flush: the staged changes of all groups, in replay order. */
 import type { GroupLog } from './group-log.ts';
 import type { SegmentChain } from './segment-chain.ts';
 import type { FrameWriter } from './wal-frame.ts';
@@ -6,29 +6,29 @@ import type { Move } from './wal-moves.ts';
 import { writeDropped, writeRemoved, writeSegments } from './wal-section.ts';
 import type { WalSegment } from './wal-segment.ts';
 
-/** What goes into a frame. */
+/** The input of a frame. */
 export interface Staged {
   readonly chain: SegmentChain;
-  /** All groups, and those with something staged. */
+  /** `groups` is all groups, and `dirty` is the groups with staged changes. */
   readonly groups: Iterable<GroupLog>;
   readonly dirty: Iterable<GroupLog>;
   readonly removed: readonly GroupLog[];
   readonly moves: readonly Move[];
 }
 
-/** A frame and what it changes when it is durable. */
+/** A built frame, and the effects that apply once it is durable. */
 export interface FlushFrame {
   readonly segment: WalSegment;
   /** Valid until the writer begins the next frame. */
   readonly bytes: Buffer;
-  /** Groups with entries or state in it. */
+  /** The groups that have entries or state in the frame. */
   readonly groups: ReadonlySet<GroupLog>;
-  /** Segments that it says are dropped. */
+  /** The segments that the frame declares as dropped. */
   readonly dropped: readonly WalSegment[];
   readonly movedBytes: number;
 }
 
-/** Writes frame `number` for `segment`; the first one of a segment has the state of every group. */
+/** Builds frame `number` for `segment`. The first frame of a segment includes the state of every group. */
 export function buildFlushFrame(
   frame: FrameWriter,
   segment: WalSegment,
@@ -41,7 +41,7 @@ export function buildFlushFrame(
   const groups = new Set(changed);
   for (const { group } of moves) groups.add(group);
   frame.begin(segment.salt);
-  if (isFirst) writeSegments(frame, chain.usesBeside(segment, dropped));
+  if (isFirst) writeSegments(frame, chain.usesExcept(segment, dropped));
   else if (dropped.length > 0) writeDropped(frame, dropped);
   for (const { id } of removed) writeRemoved(frame, id);
   for (const group of groups) group.beginFrame();

@@ -1,10 +1,10 @@
 /**
- * Replays frames in order into the groups' images.
+ * Replays frames in order to rebuild the state of each group.
  *
- * 1. An entry's place is the last one that a frame gave it. Segments that nothing needs any more may be among
- *    the replayed ones or not: the first frame of every segment has the state of all groups, so what they
- *    said is corrected by a later segment.
- * 2. In the end every entry of every log has a place.
+ * 1. An entry's location is the last location that any frame wrote it to. Obsolete segments may or may not be
+ *    among those replayed. That is harmless, because the first frame of every later segment restates the
+ *    state of all groups.
+ * 2. After replay, every entry of every log must have a location.
  */
 import { assert, Fault } from '@ringwatch/kernel';
 import { EMPTY_HARD_STATE } from '@ringwatch/raft';
@@ -14,26 +14,26 @@ import type { FrameInfo, Section } from '../wal/wal-frame.ts';
 import { readDropped, readEntriesHeader, readSnapshot, readState, SECTION } from '../wal/wal-section.ts';
 import type { WalSegment } from '../wal/wal-segment.ts';
 
-/** A group and the last frame that had its state. */
+/** A group, and the number of the last frame that included its state. */
 type Replaying = GroupImage & { stateIn: number };
 
 export class FrameReplay {
   readonly groups = new Map<number, Replaying>();
-  /** Numbers of segments that nothing needed any more. */
+  /** The numbers of the segments that were declared as dropped. */
   readonly dropped = new Set<number>();
 
   apply(segment: WalSegment, bytes: Buffer, frame: FrameInfo): void {
-    let isWhole = false;
+    let isFirstOfSegment = false;
     for (const section of frame.sections) {
-      isWhole ||= section.kind === SECTION.segments;
+      isFirstOfSegment ||= section.kind === SECTION.segments;
       this.#applySection(segment, bytes, section, frame.number);
     }
-    if (!isWhole) return;
-    // Groups without a state in the first frame of a segment were removed before it.
+    if (!isFirstOfSegment) return;
+    // A group without state in the first frame of a segment was removed before that frame.
     for (const [id, { stateIn }] of this.groups) if (stateIn !== frame.number) this.groups.delete(id);
   }
 
-  /** @throws {Fault} `data_loss` when an entry has no place. */
+  /** @throws {Fault} `data_loss` if an entry has no location. */
   check(): void {
     for (const [id, { runs, start, lastIndex }] of this.groups) {
       runs.compact(start.index, ignore);
@@ -47,7 +47,7 @@ export class FrameReplay {
     }
   }
 
-  /** Tells the segments in use what is needed of them. */
+  /** Registers with each segment the bytes that each group still needs from it. */
   hold(chain: readonly WalSegment[]): void {
     const segments = new Map(chain.map((segment) => [segment.number, segment]));
     for (const [id, { runs }] of this.groups) {
@@ -63,7 +63,7 @@ export class FrameReplay {
   #applySection(segment: WalSegment, bytes: Buffer, section: Section, frame: number): void {
     switch (section.kind) {
       case SECTION.segments:
-        // Snapshots of the groups that are left follow in this frame.
+        // The snapshot metadata of the remaining groups follows in this frame.
         for (const group of this.groups.values()) group.snapshotMeta = undefined;
         break;
       case SECTION.dropped:
@@ -83,7 +83,7 @@ export class FrameReplay {
         this.#applyEntries(this.#group(section.group), segment, bytes, section);
         break;
       default:
-        throw new Fault('unimplemented', `${segment.path} has a section of kind ${section.kind}`);
+        throw new Fault('unimplemented', `${segment.path} has an unknown section kind ${section.kind}`);
     }
   }
 

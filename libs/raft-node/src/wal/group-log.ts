@@ -1,15 +1,13 @@
 /**
- * The log and the small state of one Raft group, as a view on the shared write-ahead log.
+ * One Raft group's log and hard state, as a view of the shared write-ahead log.
  *
- * 1. What is staged is seen by every read at once, and counts as durable when a flush that began later has
+ * 1. A staged change is visible to reads immediately, and is durable once a flush that started after it has
  *    completed.
- * 2. Entries that were flushed stay on disk until what replaced or compacted them is durable itself: runs
- *    that are no longer needed are handed to the flush that makes their removal durable.
- * 3. `firstIndex - 1` is the log's start: its term is known although its entry is gone.
+ * 2. Flushed entries stay on disk until their truncation or compaction is durable: freed runs are passed to
+ *    the flush that records their removal.
+ * 3. `firstIndex - 1` is the start of the log. Its term is known, although its entry is gone.
  *
- * Tested by wal.spec.ts and libs/raft-node/src/wal/wal.simulation.spec.ts.
- *
- * Mutates owned state; what is appended belongs to the log from then on and must not be changed.
+ * The log owns appended entries, so the caller must not modify them afterwards.
  */
 import { assert, Fault } from '@ringwatch/kernel';
 import { EMPTY_HARD_STATE, ENTRY_OVERHEAD_BYTES, type Entry, type HardState } from '@ringwatch/raft';
@@ -28,22 +26,22 @@ import {
 } from './wal-section.ts';
 import type { WalSegment } from './wal-segment.ts';
 
-/** What a group needs of the log that it shares. */
+/** The parts of the shared log that a group uses. */
 export interface GroupHost {
   readonly cache: EntryCache;
-  /** Must the group not append now, for want of space? */
-  /** @param beyond the part of its limit by which the log may exceed it; default none. */
+  /** Returns true if the group must not append now, because of a space limit. */
+  /** @param beyond the fraction of its limit by which the log may exceed that limit; default 0. */
   refuses(group: number, beyond?: number): boolean;
-  /** Is more than half of the log's limit in use? */
+  /** Returns true if more than half of the log's limit is in use. */
   isTight(): boolean;
-  /** The longest entry that is taken. */
+  /** Maximum size of an entry. */
   readonly entryBytesMax: number;
-  /** Takes note that something of the group waits, and by how many bytes of entries it changed. */
+  /** Records that the group has staged changes, which change its staged entries by `bytes`. */
   staged(group: GroupLog, bytes: number): void;
   segment(number: number): WalSegment;
 }
 
-/** A group as it was replayed. */
+/** A group's state after replay. */
 export interface GroupImage {
   hardState: HardState;
   snapshotMeta: SnapshotMeta | undefined;
@@ -58,10 +56,10 @@ export interface FreedBytes {
   sizeBytes: number;
 }
 
-/** So much of its limit a follower's log takes beyond it; less than what stops all groups. */
-const FOLLOWER_ROOM = 0.75;
-/** So much a leader's takes of large entries that free it; the rest of the followers' is for small ones. */
-const RELIEF_ROOM = 0.5;
+/** The fraction by which a follower's log may exceed its limit. It is below the hard limit for all groups. */
+const FOLLOWER_MARGIN = 0.75;
+/** The same for large space-freeing entries on a leader. The rest of the margin is for small entries. */
+const RELIEF_MARGIN = 0.5;
 
 export class GroupLog implements Cached {
   readonly id: number;
@@ -72,10 +70,10 @@ export class GroupLog implements Cached {
   #lastIndex: number;
   #hardState: HardState;
   #snapshotMeta: SnapshotMeta | undefined;
-  /** First index that no frame has yet. */
+  /** First index that has not been written to a frame. */
   #stagedFrom: number;
-  #stateWaits = false;
-  #snapshotWaits = false;
+  #isStateDirty = false;
+  #isSnapshotDirty = false;
   #mustSync = false;
   #flushedBytes = 0;
   #stagedBytes = 0;
@@ -85,7 +83,7 @@ export class GroupLog implements Cached {
   #exists: boolean;
   #isRemoved = false;
 
-  /** Called by the log; all others ask it for `group(id)`. */
+  /** Called by the Wal. Other code must use `Wal.group(id)`. */
   constructor(id: number, host: GroupHost, replayed?: GroupImage) {
     const image = replayed ?? emptyImage();
     this.id = id;
@@ -101,7 +99,7 @@ export class GroupLog implements Cached {
     for (let i = 0; i < image.runs.length; i++) this.#flushedBytes += image.runs.run(i).sizeBytes;
   }
 
-  /** First index that can be read, of staged and durable entries; `lastIndex + 1` when there is none. */
+  /** First readable index, staged or durable, or `lastIndex + 1` if the log is empty. */
   get firstIndex(): number {
     return this.#start.index + 1;
   }
@@ -114,67 +112,65 @@ export class GroupLog implements Cached {
     return this.#hardState;
   }
 
-  /** The newest snapshot, taken or received; its data is not in the log. */
+  /** Metadata of the latest snapshot, taken or received. The snapshot's data is not in the log. */
   get snapshotMeta(): SnapshotMeta | undefined {
     return this.#snapshotMeta;
   }
 
-  /** True when something waits that must be durable before it is spoken of. */
+  /** True if a staged change must become durable before dependent messages are sent. */
   get needsFlush(): boolean {
     return this.#mustSync;
   }
 
-  /** Bytes that the group keeps in the log, framing included: what a full rewrite would cost at most. */
+  /** Bytes that the group occupies in the log, including framing: an upper bound on the cost of a rewrite. */
   get liveBytes(): number {
     return this.#flushedBytes + this.#stagedBytes;
   }
 
   /**
-   * True when {@link append} would refuse: the log is beyond its limit and the group holds one of the
-   * segments that should go, or there is no room for any group.
+   * True if {@link append} would throw: the log is over its limit and this group pins one of the oldest
+   * segments, or there is no capacity for any group.
    */
   get pinsOldest(): boolean {
     return this.#host.refuses(this.id);
   }
 
-  /** As {@link pinsOldest}, but later: of large entries by which the log is freed. */
+  /** Like {@link pinsOldest}, at the higher threshold for large entries that free log space. */
   get refusesRelief(): boolean {
-    return this.#host.refuses(this.id, RELIEF_ROOM);
+    return this.#host.refuses(this.id, RELIEF_MARGIN);
   }
 
-  /** As {@link pinsOldest}, but later: among a leader's entries may be those by which the log is freed. */
+  /** Like {@link pinsOldest}, at the higher threshold for a leader's entries, which may free log space. */
   get refusesLeader(): boolean {
-    return this.#host.refuses(this.id, FOLLOWER_ROOM);
+    return this.#host.refuses(this.id, FOLLOWER_MARGIN);
   }
 
-  /** True when the log has no room for what is kept as a favour. */
+  /** True if the log is more than half full, so that entries are no longer retained for followers. */
   get isTight(): boolean {
     return this.#host.isTight();
   }
 
-  /** Bytes of the longest entry that should be appended. */
+  /** Maximum size of an entry that should be appended. */
   get entryBytesMax(): number {
     return this.#host.entryBytesMax;
   }
 
-  /** For the log: false until something is staged. */
+  /** Used by the Wal. False until the group has staged or replayed any state. */
   get exists(): boolean {
     return this.#exists;
   }
 
-  /** For the log: true when there are freed runs that the next flush will take note of. */
+  /** Used by the Wal. True if there are freed runs that the next flush will record. */
   get hasDeaths(): boolean {
     return this.#freed.length > 0;
   }
 
-  /** For the cache: first index in memory. */
+  /** Used by the cache. The first cached index. */
   get cachedFrom(): number {
     return this.#isRemoved ? Infinity : this.#window.first;
   }
 
-  /**
-   * Term of the entry at `index`, also of the one before the first; undefined when compacted or not there.
-   */
+  /** Returns the term at `index`, including `firstIndex - 1`, or undefined if it is compacted or missing. */
   term(index: number): number | undefined {
     if (index === this.#start.index) return this.#start.term;
     if (index < this.#start.index || index > this.#lastIndex) return undefined;
@@ -182,17 +178,17 @@ export class GroupLog implements Cached {
   }
 
   /**
-   * Entries of [from, to), cut to `bytesMax` after at least one; undefined when `from` was compacted.
-   * Bytes are counted as the core counts them.
-   * @throws {Fault} `data_loss` when what is read back from disk is damaged.
+   * Returns the entries in [from, to), limited to `bytesMax` but at least one, or undefined if `from` is
+   * compacted. Sizes are counted as in the core.
+   * @throws {Fault} `data_loss` if the data on disk is corrupt.
    */
   entries(from: number, to: number, bytesMax: number): readonly Entry[] | undefined {
     if (from <= this.#start.index) return undefined;
-    assert(to <= this.#lastIndex + 1, 'entries that were never appended are asked for');
+    assert(to <= this.#lastIndex + 1, 'the requested range extends beyond the last index');
     const entries: Entry[] = [];
     let bytes = 0;
     let index = from;
-    const take = (entry: Entry): boolean => {
+    const collect = (entry: Entry): boolean => {
       bytes += entry.data.length + ENTRY_OVERHEAD_BYTES;
       if (entries.length > 0 && bytes > bytesMax) return false;
       entries.push(entry);
@@ -203,43 +199,46 @@ export class GroupLog implements Cached {
       const end = Math.min(to, this.#window.first);
       const segment = (number: number): WalSegment => this.#host.segment(number);
       const read = readRuns(this.#runs, segment, this.id, index, end, Math.max(bytesMax - bytes, 0));
-      for (const entry of read) if (!take(entry)) return entries;
+      for (const entry of read) if (!collect(entry)) return entries;
     }
-    for (let held = index; held < to; held++) if (!take(this.#window.at(held))) break;
+    for (let cached = index; cached < to; cached++) if (!collect(this.#window.at(cached))) break;
     return entries;
   }
 
   /**
-   * Adds entries of consecutive indices; what stands at the first one's index and behind is gone.
-   * @param isTaken the core has taken them already, so a full log must take them too: look at
-   *   {@link pinsOldest} before you ask the core.
-   * @throws {Fault} `unavailable`, reason `log_full`: nothing was added.
+   * Appends consecutive entries, replacing all existing entries from their first index onward.
+   * @param isAccepted the core has already accepted the entries, so even a full log must store them. Check
+   * {@link pinsOldest} before passing entries to the core.
+   * @throws {Fault} `unavailable`, reason `log_full`, in which case nothing was appended.
    */
-  append(entries: readonly Entry[], isTaken = false): void {
+  append(entries: readonly Entry[], isAccepted = false): void {
     const first = entries[0];
     if (first === undefined) return;
-    assert(!this.#isRemoved, 'a removed group stages nothing');
-    assert(first.index > this.#start.index && first.index <= this.#lastIndex + 1, 'a log has no gaps');
+    assert(!this.#isRemoved, 'cannot write to a removed group');
+    assert(
+      first.index > this.#start.index && first.index <= this.#lastIndex + 1,
+      'the append would leave a gap',
+    );
     let bytes = 0;
     for (const { data } of entries) bytes += data.length + ENTRY_HEADER_BYTES;
-    if (!isTaken && this.#host.refuses(this.id))
+    if (!isAccepted && this.#host.refuses(this.id))
       throw new Fault('unavailable', `the log is full for group ${this.id}`, { reason: 'log_full' });
     this.#truncate(first.index - 1);
     for (const entry of entries) {
-      assert(entry.index === ++this.#lastIndex, 'appended entries follow each other');
+      assert(entry.index === ++this.#lastIndex, 'appended entries must have consecutive indexes');
       this.#window.push(entry);
     }
     this.#stage(true, bytes);
   }
 
-  /** With `mustSync` false, as for a mere advance of `commit`, it only rides along with the next flush. */
+  /** With `mustSync` false, as when only `commit` advances, the state is written with the next flush. */
   setHardState(hardState: HardState, mustSync: boolean): void {
     this.#hardState = hardState;
-    this.#stateWaits = true;
+    this.#isStateDirty = true;
     this.#stage(mustSync);
   }
 
-  /** Replaces the whole log by a received snapshot: the log goes on behind `meta.index`. */
+  /** Replaces the whole log with a received snapshot. The log continues after `meta.index`. */
   applySnapshot(meta: SnapshotMeta): void {
     this.#truncate(0);
     this.#start = { index: meta.index, term: meta.term };
@@ -247,22 +246,22 @@ export class GroupLog implements Cached {
     this.#stagedFrom = meta.index + 1;
     this.#window.clear(meta.index + 1);
     this.#snapshotMeta = meta;
-    this.#snapshotWaits = this.#stateWaits = true;
+    this.#isSnapshotDirty = this.#isStateDirty = true;
     this.#stage(true);
   }
 
-  /** Notes a snapshot that this node took; the log stays. Rides along with the next flush. */
+  /** Records a locally created snapshot and keeps the log. It is written with the next flush. */
   saveSnapshotMeta(meta: SnapshotMeta): void {
     this.#snapshotMeta = meta;
-    this.#snapshotWaits = true;
+    this.#isSnapshotDirty = true;
     this.#stage(false);
   }
 
-  /** Forgets the entries up to `index`; what to retain is the caller's to decide. Rides along. */
+  /** Discards the entries up to `index`, with the next flush. The caller decides what to retain. */
   compact(index: number): void {
     if (index <= this.#start.index) return;
     const term = this.term(index);
-    assert(term !== undefined, `the log is compacted behind its end, at ${index}`);
+    assert(term !== undefined, `cannot compact to index ${index}, beyond the end of the log`);
     let bytes = 0;
     for (let staged = this.#stagedFrom; staged <= index; staged++)
       bytes -= this.#window.at(staged).data.length + ENTRY_HEADER_BYTES;
@@ -270,55 +269,55 @@ export class GroupLog implements Cached {
     this.#stagedFrom = Math.max(this.#stagedFrom, index + 1);
     this.#start = { index, term };
     this.#runs.compact(index, this.#onFreed);
-    this.#stateWaits = true;
+    this.#isStateDirty = true;
     this.#stage(false, bytes);
   }
 
-  /** For the cache: forgets flushed entries up to `index`. */
+  /** Used by the cache. Evicts the flushed entries up to `index`. */
   evict(index: number): void {
     this.#window.drop(Math.min(index, this.#stagedFrom - 1));
   }
 
-  /** For the log: the group is gone, and so is what it holds once that is durable. */
+  /** Used by the Wal. Removes the group, whose space is freed once the removal is durable. */
   remove(): void {
     this.#truncate(0);
     this.#isRemoved = true;
   }
 
-  /** For the log: the runs that hold entries, oldest first. */
+  /** Used by the Wal. The runs that hold the group's entries, oldest first. */
   get runs(): RunList {
     return this.#runs;
   }
 
-  /** For the log: writes what stands before entries; with `whole` also what is durable already. */
+  /** Used by the Wal. Writes the snapshot and state sections if they changed, or always with `whole`. */
   writeState(frame: FrameWriter, whole: boolean): void {
-    if (this.#snapshotMeta !== undefined && (this.#snapshotWaits || whole))
+    if (this.#snapshotMeta !== undefined && (this.#isSnapshotDirty || whole))
       writeSnapshot(frame, this.id, this.#snapshotMeta);
-    if (!this.#stateWaits && !whole) return;
+    if (!this.#isStateDirty && !whole) return;
     const [hardState, start, lastIndex] = [this.#hardState, this.#start, this.#lastIndex];
     writeState(frame, this.id, { hardState, start, lastIndex });
   }
 
-  /** For the log: writes entries of older runs again, those that are still part of the log. */
+  /** Used by the Wal. Rewrites those entries of older runs that are still part of the log. */
   writeMoved(frame: FrameWriter, entries: readonly Entry[]): void {
     const end = Math.min(this.#stagedFrom - 1, this.#runs.length > 0 ? this.#runs.last : 0);
     const live = entries.filter(({ index }) => index > this.#start.index && index <= end);
     this.#writeEntries(frame, SECTION.moved, live);
   }
 
-  /** For the log: writes the entries that wait. */
+  /** Used by the Wal. Writes the staged entries. */
   writeStaged(frame: FrameWriter): void {
     this.#writeEntries(frame, SECTION.entries, this.#window.from(this.#stagedFrom));
   }
 
-  /** For the log: a frame is built, perhaps anew. */
+  /** Used by the Wal before a frame is built or rebuilt. */
   beginFrame(): void {
     this.#written = [];
   }
 
   /**
-   * For the log: what the last frame has of the group now stands in `segment`. Returns the bytes of entries
-   * that wait no longer.
+   * Used by the Wal. Records that the group's sections of the last frame are now in `segment`. Returns the
+   * bytes of entries that are no longer staged.
    */
   placeWritten(segment: WalSegment, frameAt: number): number {
     for (const { at, ...written } of this.#written) {
@@ -326,18 +325,18 @@ export class GroupLog implements Cached {
       segment.hold(this.id, written.sizeBytes);
       this.#flushedBytes += written.sizeBytes;
     }
-    // A moved run takes the live part of an older one, which may have begun with compacted entries.
+    // A moved run replaces the live part of an older run, which may have started with compacted entries.
     this.#runs.compact(this.#start.index, this.#onFreed);
     this.#written = [];
     if (this.#stagedFrom <= this.#lastIndex) this.#host.cache.flushed(this, this.#lastIndex);
     this.#stagedFrom = this.#lastIndex + 1;
-    this.#stateWaits = this.#snapshotWaits = this.#mustSync = false;
+    this.#isStateDirty = this.#isSnapshotDirty = this.#mustSync = false;
     const bytes = this.#stagedBytes;
     this.#stagedBytes = 0;
     return bytes;
   }
 
-  /** For the log: what was freed since the last call; that is durable with the flush that takes it. */
+  /** Used by the Wal. Returns the bytes freed since the last call. The calling flush makes that durable. */
   takeFreed(): FreedBytes[] {
     const freed = this.#freed;
     this.#freed = [];
@@ -367,7 +366,7 @@ export class GroupLog implements Cached {
   }
 
   #stage(mustSync: boolean, bytes = 0): void {
-    assert(!this.#isRemoved, 'a removed group stages nothing');
+    assert(!this.#isRemoved, 'cannot write to a removed group');
     this.#exists = true;
     this.#mustSync ||= mustSync;
     this.#count(bytes);

@@ -13,8 +13,8 @@ beforeEach(() => {
 
 afterEach(() => rmSync(folder, { recursive: true }));
 
-describe("the machine's disk", () => {
-  test('writes and reads at positions, and tells the end of a file by fewer bytes', () => {
+describe('the real disk', () => {
+  test('writes and reads at offsets, and returns a short read at the end of a file', () => {
     const file = nodeLogDisk.open(join(folder, 'a'), true);
     file.write(Buffer.from('cdef'), 2);
     const read = Buffer.alloc(10, '.');
@@ -27,15 +27,15 @@ describe("the machine's disk", () => {
   test('has synced before sync returns', () => {
     const file = nodeLogDisk.open(join(folder, 'a'), true);
     file.write(Buffer.from('text'), 0);
-    const answers: (Fault | undefined)[] = [];
-    file.sync((fault) => void answers.push(fault));
-    expect(answers).toEqual([undefined]);
+    const results: (Fault | undefined)[] = [];
+    file.sync((fault) => void results.push(fault));
+    expect(results).toEqual([undefined]);
     file.close();
   });
 
-  test('tells a sync that failed by its fault, and does not take what the caller throws for one', () => {
+  test('reports a failed sync as a fault, and does not mistake a callback exception for one', () => {
     const calls: string[] = [];
-    // A device that cannot be synced.
+    // /dev/null cannot be synced.
     for (const path of [join(folder, 'a'), '/dev/null']) {
       const file = nodeLogDisk.open(path, true);
       const sync = (): void =>
@@ -65,7 +65,7 @@ describe("the machine's disk", () => {
     expect(nodeLogDisk.list(inner)).toEqual([]);
   });
 
-  test('answers what fails with a coded fault', () => {
+  test('throws a coded fault for a failed operation', () => {
     const missing = join(folder, 'missing');
     const failed = expect.objectContaining({ code: 'unavailable', reason: 'disk_failed' });
     expect(() => nodeLogDisk.open(missing, false)).toThrow(failed);

@@ -1,4 +1,4 @@
-/** The machine's own disk, by Node's synchronous calls. */
+/** {@link LogDisk} on the real file system, using Node's synchronous calls. */
 import {
   closeSync,
   constants,
@@ -79,7 +79,7 @@ class NodeLogFile implements LogFile {
   }
 
   sync(done: (fault?: Fault) => void): void {
-    // `done` runs outside the attempt: what it throws is not the disk's failure.
+    // Call `done` outside the try block, because its exceptions are not disk failures.
     let fault: Fault | undefined;
     try {
       fdatasyncSync(this.#descriptor);
@@ -90,7 +90,7 @@ class NodeLogFile implements LogFile {
   }
 
   close(): void {
-    assert(!this.#isClosed, 'a file is closed once: its number may be that of another file by now');
+    assert(!this.#isClosed, 'the file is already closed, and its descriptor may have been reused');
     this.#isClosed = true;
     attempt(() => closeSync(this.#descriptor));
   }

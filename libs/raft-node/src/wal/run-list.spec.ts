@@ -14,14 +14,14 @@ const run = (first: number, last: number, segment: number): Run => ({
 
 const none = (): void => undefined;
 
-/** Index and segment of every entry that the list holds. */
-function placesOf(runs: RunList): Map<number, number> {
-  const places = new Map<number, number>();
+/** Maps the index of every entry in the list to its segment. */
+function locationsOf(runs: RunList): Map<number, number> {
+  const locations = new Map<number, number>();
   for (let i = 0; i < runs.length; i++) {
     const { first, last, segment } = runs.run(i);
-    for (let index = first; index <= last; index++) places.set(index, segment);
+    for (let index = first; index <= last; index++) locations.set(index, segment);
   }
-  return places;
+  return locations;
 }
 
 describe('run list', () => {
@@ -33,7 +33,7 @@ describe('run list', () => {
     expect(runs.term(9)).toBe(1);
   });
 
-  test('reports a run that is gone, and keeps one that lost only a part', () => {
+  test('reports a fully removed run, and keeps a partly removed run', () => {
     const runs = new RunList();
     for (const [first, last, segment] of [
       [1, 4, 1],
@@ -50,7 +50,7 @@ describe('run list', () => {
     expect(freed).toEqual([3, 1]);
   });
 
-  test('fills a gap at the front, in the middle and behind', () => {
+  test('fills a gap at the start, in the middle and at the end', () => {
     const runs = new RunList();
     runs.push(run(11, 12, 1));
     runs.place(run(3, 4, 2), none);
@@ -60,10 +60,10 @@ describe('run list', () => {
     runs.place(run(5, 10, 4), none);
     runs.place(run(13, 14, 5), none);
     expect(runs.findGap(3)).toBeUndefined();
-    expect([...placesOf(runs).values()]).toEqual([2, 2, 4, 4, 4, 4, 4, 4, 1, 1, 5, 5, 3]);
+    expect([...locationsOf(runs).values()]).toEqual([2, 2, 4, 4, 4, 4, 4, 4, 1, 1, 5, 5, 3]);
   });
 
-  test.each([1, 2, 3, 4, 5])('holds what a plain map would after random changes, seed %i', (seed) => {
+  test.each([1, 2, 3, 4, 5])('matches a plain map after random changes, seed %i', (seed) => {
     const random = new SeededRandom(seed);
     const runs = new RunList();
     const expected = new Map<number, number>();
@@ -86,7 +86,7 @@ describe('run list', () => {
         runs.place(placed, none);
       }
       const sorted = new Map([...expected].toSorted(([a], [b]) => a - b));
-      expect(placesOf(runs)).toEqual(sorted);
+      expect(locationsOf(runs)).toEqual(sorted);
     }
   });
 });

@@ -1,10 +1,10 @@
 /**
- * Where the entries of one group lie: runs of consecutive indices of one term, each in one section of a
- * segment. Five numbers per run in typed arrays, so that a log of small entries does not cost objects.
+ * The on-disk index of one group's entries. A run is a range of consecutive entries of one term, stored in
+ * one section of a segment. Each run is five numbers in typed arrays, so that small entries cost no objects.
  *
- * 1. Runs are in the order of their indices and without gaps: each ends where the next begins, the last one
- *    at `last`. While a log is replayed a gap is a run in {@link NO_SEGMENT}.
- * 2. A run whose entries are all gone is passed to `freed`; one that lost only some of them is kept as it is.
+ * 1. Runs are sorted and contiguous: each ends where the next begins, and the last run ends at `last`. During
+ *    replay a gap is represented as a run in {@link NO_SEGMENT}.
+ * 2. A run is passed to `freed` once all of its entries are removed. A partly removed run is kept.
  */
 import { assert } from '@ringwatch/kernel';
 
@@ -12,7 +12,7 @@ import { assert } from '@ringwatch/kernel';
 export const NO_SEGMENT = 0;
 const CAPACITY_MIN = 16;
 
-/** Entries `first`..`last`, in the section at `at` of a segment; `sizeBytes` is the whole section's. */
+/** Entries `first` to `last`, in the section at offset `at` of a segment. `sizeBytes` is the section size. */
 export interface Run {
   readonly first: number;
   readonly last: number;
@@ -22,7 +22,7 @@ export interface Run {
   readonly sizeBytes: number;
 }
 
-/** Is told the segment and the size of each run that is gone. */
+/** Called with the segment and size of each removed run. */
 export type OnFreed = (segment: number, sizeBytes: number) => void;
 
 export class RunList {
@@ -49,7 +49,7 @@ export class RunList {
     return this.#last;
   }
 
-  /** Run number `i`, counted from the oldest one that is left. */
+  /** Returns run number `i`, counting from the oldest remaining run. */
   run(i: number): Run {
     const slot = this.#head + i;
     return {
@@ -78,27 +78,27 @@ export class RunList {
     return this.#terms[this.#head + this.find(index)] as number;
   }
 
-  /** Adds a run behind the last one; indices between them become a gap. */
+  /** Appends a run. Any indexes between it and the previous run become a gap. */
   push(run: Run): void {
     if (this.length > 0 && run.first > this.#last + 1) this.#append(gap(this.#last + 1, run.first - 1));
-    assert(this.length === 0 || run.first === this.#last + 1, 'runs follow each other');
+    assert(this.length === 0 || run.first === this.#last + 1, 'runs must be contiguous');
     this.#append(run);
   }
 
-  /** Forgets all entries behind index `last`. */
+  /** Removes all entries after index `last`. */
   truncate(last: number, freed: OnFreed): void {
     while (this.length > 0 && (this.#firsts[this.#tail - 1] as number) > last)
       this.#report(--this.#tail, freed);
     this.#last = Math.min(this.#last, last);
   }
 
-  /** Forgets all entries up to and with `index`. */
+  /** Removes the runs that end at or before `index`. */
   compact(index: number, freed: OnFreed): void {
     while (this.length > 0 && this.#lastOf(this.#head) <= index) this.#report(this.#head++, freed);
     if (this.length === 0) this.#head = this.#tail = 0;
   }
 
-  /** Puts a run in the place of what stood at its indices, which may be gaps or nothing. */
+  /** Inserts a run, replacing the runs or gaps at its indexes. */
   place(run: Run, freed: OnFreed): void {
     if (this.length === 0 || run.first > this.#last) return this.push(run);
     const from = this.#slotAfter(run.first - 1);
@@ -112,7 +112,7 @@ export class RunList {
     this.#last = Math.max(this.#last, run.last);
   }
 
-  /** First gap between `from` and the last index; undefined when all entries have a place. */
+  /** Returns the first gap between `from` and the last index, or undefined if every entry has a location. */
   findGap(from: number): Pick<Run, 'first' | 'last'> | undefined {
     if (this.length > 0 && this.first > from) return { first: from, last: this.first - 1 };
     for (let slot = this.#head; slot < this.#tail; slot++)
@@ -122,7 +122,7 @@ export class RunList {
   }
 
   #append(run: Run): void {
-    if (this.#tail === this.#firsts.length) this.#makeRoom(1);
+    if (this.#tail === this.#firsts.length) this.#grow(1);
     this.#set(this.#tail++, run);
     this.#last = run.last;
   }
@@ -139,7 +139,7 @@ export class RunList {
     return slot + 1 < this.#tail ? (this.#firsts[slot + 1] as number) - 1 : this.#last;
   }
 
-  /** First slot whose run begins behind `index`. */
+  /** Returns the first slot whose run starts after `index`. */
   #slotAfter(index: number): number {
     let low = this.#head;
     let high = this.#tail;
@@ -159,15 +159,15 @@ export class RunList {
   #splice(slot: number, removed: number, runs: readonly Run[]): void {
     const offset = slot - this.#head;
     const growth = runs.length - removed;
-    if (this.#tail + growth > this.#firsts.length) this.#makeRoom(growth);
+    if (this.#tail + growth > this.#firsts.length) this.#grow(growth);
     const at = this.#head + offset;
     for (const column of this.#columns()) column.copyWithin(at + runs.length, at + removed, this.#tail);
     this.#tail += growth;
     runs.forEach((run, i) => this.#set(at + i, run));
   }
 
-  /** Moves all runs to the front of arrays with room for `more`. */
-  #makeRoom(more: number): void {
+  /** Moves all runs to the start of new arrays with capacity for `more` additional runs. */
+  #grow(more: number): void {
     const capacity = Math.max(CAPACITY_MIN, (this.length + more) * 2);
     const [head, tail] = [this.#head, this.#tail];
     const moved = <T extends Float64Array | Uint32Array>(from: T, to: T): T => {

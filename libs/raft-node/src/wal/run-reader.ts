@@ -1,6 +1,6 @@
 /**
- * Reads entries back from the segments. A section is read as a whole and its checksum looked at again: what a
- * disk garbled since the log was opened must not travel to other nodes.
+ * Reads entries from the segments. Each section is read in full and its checksum is verified again, so that
+ * corruption since the log was opened is not replicated to other nodes.
  */
 import type { Entry } from '@ringwatch/raft';
 import type { Run, RunList } from './run-list.ts';
@@ -8,14 +8,14 @@ import { sectionAt } from './wal-frame.ts';
 import { readEntries, readEntriesHeader, SECTION } from './wal-section.ts';
 import type { WalSegment } from './wal-segment.ts';
 
-/** Sections of one group that lie this close are fetched by one read, foreign bytes between them included. */
+/** A group's sections at most this far apart are fetched in one read, including the bytes in between. */
 const GAP_BYTES_MAX = 4 * 1024;
-/** Most bytes of one read that takes several sections. */
+/** Maximum size of a read that spans several sections. */
 const SPAN_BYTES_MAX = 1024 * 1024;
 
 /**
- * Entries of [from, to), at least the first and then until about `bytesMax`; all of them lie in `runs`.
- * @throws {Fault} `data_loss` when a section is damaged.
+ * Returns entries in [from, to): at least one, and up to about `bytesMax`. The range must be within `runs`.
+ * @throws {Fault} `data_loss` if a section is corrupt.
  */
 export function readRuns(
   runs: RunList,
@@ -40,9 +40,10 @@ export function readRuns(
     const section = sectionAt(bytes, run.at - head.at, bytes.length, segment.salt);
     const isEntries = section?.kind === SECTION.entries || section?.kind === SECTION.moved;
     if (!isEntries || section.group !== group || section.sizeBytes !== run.sizeBytes)
-      throw segment.corrupt(run.at, 'damaged entries');
+      throw segment.corrupt(run.at, 'invalid entries section');
     const { first, count } = readEntriesHeader(bytes, section);
-    if (first > run.first || first + count <= run.last) throw segment.corrupt(run.at, 'other entries');
+    if (first > run.first || first + count <= run.last)
+      throw segment.corrupt(run.at, 'the section does not hold the expected entries');
     for (const entry of readEntries(bytes, section, Math.max(from, run.first), Math.min(to, run.last + 1)))
       entries.push(entry);
   }

@@ -1,6 +1,4 @@
-/**
- * The segments in use, oldest first; the last one is active, the others are closed and written to no more.
- */
+/** The segments in use, oldest first. The last segment is active, and the others are closed to writes. */
 import { assert } from '@ringwatch/kernel';
 import type { SegmentUse } from './wal-section.ts';
 import type { WalSegment } from './wal-segment.ts';
@@ -18,7 +16,7 @@ export class SegmentChain {
     return this.#segments.length;
   }
 
-  /** Where frames go; undefined before the first flush of a new log. */
+  /** The segment that receives new frames. Undefined before the first flush of a new log. */
   get active(): WalSegment | undefined {
     return this.#segments.at(-1);
   }
@@ -27,25 +25,25 @@ export class SegmentChain {
     return this.#segments.slice(0, -1);
   }
 
-  /** Closed segments that nothing needs. */
+  /** Closed segments that no group needs. */
   get free(): readonly WalSegment[] {
     return this.closed.filter(({ isFree }) => isFree);
   }
 
-  /** Closed segments count in full, the active one as far as it is written. */
+  /** Total size. Closed segments count in full, and the active segment up to its write offset. */
   get sizeBytes(): number {
     let bytes = this.active?.usedBytes ?? 0;
     for (const segment of this.#segments) if (segment !== this.active) bytes += this.#sizeOf(segment);
     return bytes;
   }
 
-  /** Bytes that fit into the active segment. */
-  get roomBytes(): number {
+  /** Remaining capacity of the active segment, in bytes. */
+  get remainingBytes(): number {
     return this.active === undefined ? 0 : this.#segmentBytes - this.active.usedBytes;
   }
 
-  /** What the first frame of a segment says of the others: all but it and `dropped`. */
-  usesBeside(segment: WalSegment, dropped: readonly WalSegment[]): readonly SegmentUse[] {
+  /** Returns the segments to list in the first frame of `segment`: all except itself and `dropped`. */
+  usesExcept(segment: WalSegment, dropped: readonly WalSegment[]): readonly SegmentUse[] {
     return this.#segments.filter((other) => other !== segment && !dropped.includes(other));
   }
 
@@ -55,7 +53,7 @@ export class SegmentChain {
     return segment;
   }
 
-  /** Does a group hold one of the oldest segments that make up `excessBytes`? */
+  /** Returns true if the group needs one of the oldest segments that together make up `excessBytes`. */
   holdsOldest(group: number, excessBytes: number): boolean {
     let left = excessBytes;
     for (const segment of this.#segments) {
@@ -66,12 +64,12 @@ export class SegmentChain {
     return false;
   }
 
-  /** A new active segment. */
+  /** Adds a new active segment. */
   push(segment: WalSegment): void {
     this.#segments = [...this.#segments, segment];
   }
 
-  /** Takes out free segments and closes their files. */
+  /** Removes free segments from the chain and closes their files. */
   drop(dropped: readonly WalSegment[]): void {
     if (dropped.length === 0) return;
     this.#segments = this.#segments.filter((segment) => !dropped.includes(segment));

@@ -1,15 +1,14 @@
 /**
- * Makes segments ahead of need, in bounded steps.
+ * Preallocates the next segment in bounded steps.
  *
- * 1. A segment is filled with zeros and synced to its full size before use: a file that grows, or whose
- *    blocks are not allocated, costs a journal commit with every sync. A file that served before needs no
- *    filling.
- * 2. It is made under a spare name and gets its own with its header durable and the folder synced, so that a
- *    crash at any point leaves either a spare, which holds nothing, or a whole segment.
- * 3. The header of the segment that waits is told now and then how many frames the log has: one that has lost
- *    its end is found by that.
+ * 1. A segment is zero-filled and synced to its full size before use, because every sync of a growing or
+ *    sparse file costs a journal commit. A recycled file needs no filling.
+ * 2. The file is prepared under a spare name, and renamed only when its header is durable; the folder is then
+ *    synced. A crash at any point therefore leaves either an empty spare or a valid segment.
+ * 3. The header of the prepared segment is periodically updated with the log's frame count, so that replay
+ *    can detect a log that has lost its tail.
  *
- * Tested by libs/raft-node/src/wal/wal-space.spec.ts and wal.simulation.spec.ts.
+ * Tested by wal-space.spec.ts and wal.simulation.spec.ts.
  */
 import { join } from 'node:path';
 import { Fault, type Random } from '@ringwatch/kernel';
@@ -24,12 +23,12 @@ import {
   type SegmentHeader,
 } from './wal-segment.ts';
 
-/** Zeros written, and synced, in one step. */
+/** Bytes of zeros written and synced in one step. */
 export const FILL_STEP_BYTES = 1024 * 1024;
-/** Free files that are kept for recycling; more are removed. */
+/** Maximum number of free files kept for recycling. Further files are deleted. */
 export const SPARES_MAX = 2;
-/** Frames after which the next segment is told of them: one sync more for so many. */
-export const TOLD_FRAMES = 64;
+/** Frames between updates of the frame count in the next segment's header. Each update costs one sync. */
+export const FRAME_COUNT_INTERVAL = 64;
 
 export interface SegmentSupplyOptions {
   readonly disk: LogDisk;
@@ -37,37 +36,37 @@ export interface SegmentSupplyOptions {
   readonly walId: string;
   readonly segmentBytes: number;
   readonly random: Random;
-  /** Number of the first segment it makes. */
+  /** Number of the first segment to create. */
   readonly nextNumber: number;
-  /** Frames of the log that are durable. */
+  /** Returns the number of durable frames in the log. */
   readonly frames: () => number;
-  /** Called with what goes wrong in a step without a caller that waits. */
+  /** Called with the fault of a background step that no caller is waiting for. */
   readonly onFault: (fault: Fault) => void;
 }
 
-/** A file on its way to be the next segment. */
-interface Making {
+/** A file that is being prepared as the next segment. */
+interface PendingSegment {
   readonly path: string;
   readonly file: LogFile;
   filledBytes: number;
   header: SegmentHeader | undefined;
 }
 
-type Taken = (segment: WalSegment | undefined, fault?: Fault) => void;
+type SegmentCallback = (segment: WalSegment | undefined, fault?: Fault) => void;
 
 export class SegmentSupply {
   readonly #options: SegmentSupplyOptions;
   readonly #zeros: Buffer;
-  /** Files that no segment needs, by path. */
+  /** Paths of the files available for recycling. */
   readonly #free: string[] = [];
   #number: number;
-  #making: Making | undefined;
+  #pending: PendingSegment | undefined;
   #next: WalSegment | undefined;
-  /** What the header of the next segment says, and how often that was changed. */
-  #told = { frames: 0, turn: 0 };
+  /** The frame count in the next segment's header, and the number of times that it was updated. */
+  #recorded = { frames: 0, turn: 0 };
   #busy = false;
-  #waiting: Taken | undefined;
-  /** True from a step that found no space until a segment is made. */
+  #waiting: SegmentCallback | undefined;
+  /** True from a step that failed on a full disk until a segment is successfully prepared. */
   isStarved = false;
 
   constructor(options: SegmentSupplyOptions) {
@@ -76,31 +75,31 @@ export class SegmentSupply {
     this.#zeros = Buffer.alloc(Math.min(FILL_STEP_BYTES, options.segmentBytes));
   }
 
-  /** How much of the next segment is made, 0 to 1. */
+  /** Fraction of the next segment that is prepared, from 0 to 1. */
   get progress(): number {
     if (this.#next !== undefined) return 1;
-    // The header counts as one step more.
-    return (this.#making?.filledBytes ?? 0) / (this.#options.segmentBytes + this.#zeros.length);
+    // Writing the header counts as one more step.
+    return (this.#pending?.filledBytes ?? 0) / (this.#options.segmentBytes + this.#zeros.length);
   }
 
-  /** True when the next segment does not know of many frames. */
-  get isTellingDue(): boolean {
-    return this.#next !== undefined && this.#options.frames() >= this.#told.frames + TOLD_FRAMES;
+  /** True if the frame count in the next segment's header is due for an update. */
+  get isFrameCountDue(): boolean {
+    return this.#next !== undefined && this.#options.frames() >= this.#recorded.frames + FRAME_COUNT_INTERVAL;
   }
 
-  /** Takes over a file that no segment needs any more, closed. */
+  /** Adds a closed file that is no longer needed to the recycling pool. */
   offer(path: string): void {
     this.#free.push(path);
   }
 
-  /** One step towards the next segment, or of tidying up; nothing while one is under way. */
+  /** Performs one step of preparation or cleanup, unless a step is in progress. */
   prepare(): void {
     if (!this.#busy) this.#step();
   }
 
-  /** Hands over the next segment, after the steps that are left. */
-  take(taken: Taken): void {
-    this.#waiting = taken;
+  /** Completes any remaining steps and passes the next segment to the callback. */
+  take(callback: SegmentCallback): void {
+    this.#waiting = callback;
     if (this.#busy) return;
     if (this.#next !== undefined) this.#stepped();
     else this.#step();
@@ -108,9 +107,9 @@ export class SegmentSupply {
 
   close(): void {
     this.#waiting = undefined;
-    this.#making?.file.close();
+    this.#pending?.file.close();
     this.#next?.file.close();
-    this.#making = this.#next = undefined;
+    this.#pending = this.#next = undefined;
   }
 
   #step(): void {
@@ -124,48 +123,48 @@ export class SegmentSupply {
     }
     if (written === undefined) return this.#stepped();
     written.sync((fault) => {
-      const making = this.#making;
-      if ((making ?? this.#next)?.file !== written) return; // Closed meanwhile.
+      const pending = this.#pending;
+      if ((pending ?? this.#next)?.file !== written) return; // The supply was closed during the sync.
       if (fault !== undefined) this.#failed(fault);
-      else if (making === undefined) this.#stepped();
-      else this.#synced(making);
+      else if (pending === undefined) this.#stepped();
+      else this.#synced(pending);
     });
   }
 
-  /** The work of a step; returns the file that has to be synced to end it. */
+  /** Performs the I/O of one step. Returns the file that must be synced to complete it, if any. */
   #work(): LogFile | undefined {
     const { disk, folder, walId, segmentBytes, random, frames } = this.#options;
     if (this.#next !== undefined) {
       if (this.#free.length > SPARES_MAX) disk.remove(this.#free.shift() as string);
-      if (!this.isTellingDue) return undefined;
-      this.#told = { frames: frames(), turn: this.#told.turn + 1 };
-      writeFrames(this.#next, this.#told.frames, this.#told.turn);
+      if (!this.isFrameCountDue) return undefined;
+      this.#recorded = { frames: frames(), turn: this.#recorded.turn + 1 };
+      writeFrames(this.#next, this.#recorded.frames, this.#recorded.turn);
       return this.#next.file;
     }
-    const making = this.#making;
-    if (making === undefined) {
-      this.#making = this.#begin(join(folder, spareName(this.#number)));
+    const pending = this.#pending;
+    if (pending === undefined) {
+      this.#pending = this.#begin(join(folder, spareName(this.#number)));
       return undefined;
     }
-    if (making.filledBytes < segmentBytes) {
-      const zeros = this.#zeros.subarray(0, segmentBytes - making.filledBytes);
-      making.file.write(zeros, making.filledBytes);
-      making.filledBytes += zeros.length;
+    if (pending.filledBytes < segmentBytes) {
+      const zeros = this.#zeros.subarray(0, segmentBytes - pending.filledBytes);
+      pending.file.write(zeros, pending.filledBytes);
+      pending.filledBytes += zeros.length;
     } else {
-      making.header = { walId, number: this.#number, salt: newSalt(random), frames: frames() };
-      making.file.write(encodeSegmentHeader(making.header), 0);
+      pending.header = { walId, number: this.#number, salt: newSalt(random), frames: frames() };
+      pending.file.write(encodeSegmentHeader(pending.header), 0);
     }
-    return making.file;
+    return pending.file;
   }
 
-  /** Opens a free file under a spare name, or creates one. */
-  #begin(path: string): Making {
+  /** Opens a recycled file under a spare name, or creates a new file. */
+  #begin(path: string): PendingSegment {
     const { disk, folder, segmentBytes } = this.#options;
     const [free] = this.#free.splice(Math.max(this.#free.indexOf(path), 0), 1);
     if (free !== undefined) {
       if (free !== path) disk.rename(free, path);
-      // Before the header changes: the old name must not come back with it, also when an earlier process gave
-      // the new one.
+      // Sync the rename before the header changes, so that a crash cannot leave the new header under the old
+      // name. This also covers a rename by an earlier process.
       disk.syncFolder(folder);
     }
     const file = disk.open(path, true);
@@ -173,7 +172,7 @@ export class SegmentSupply {
     return { path, file, filledBytes: file.sizeBytes(), header: undefined };
   }
 
-  #synced({ path, file, header }: Making): void {
+  #synced({ path, file, header }: PendingSegment): void {
     if (header === undefined) return this.#stepped();
     const { disk, folder } = this.#options;
     const named = join(folder, segmentName(header.number));
@@ -184,9 +183,9 @@ export class SegmentSupply {
       if (!(error instanceof Fault)) throw error;
       return this.#failed(error);
     }
-    this.#making = undefined;
+    this.#pending = undefined;
     this.#next = new WalSegment(header, named, file);
-    this.#told = { frames: header.frames, turn: 0 };
+    this.#recorded = { frames: header.frames, turn: 0 };
     this.#number++;
     this.isStarved = false;
     this.#stepped();
@@ -196,31 +195,31 @@ export class SegmentSupply {
     this.#busy = false;
     if (this.#waiting === undefined) return;
     if (this.#next === undefined) return this.#step();
-    const [taken, segment] = [this.#waiting, this.#next];
+    const [callback, segment] = [this.#waiting, this.#next];
     this.#waiting = this.#next = undefined;
-    taken(segment);
+    callback(segment);
   }
 
   #failed(fault: Fault): void {
     this.#busy = false;
     this.isStarved = fault.reason === 'disk_full';
     this.#abandon();
-    const taken = this.#waiting;
+    const callback = this.#waiting;
     this.#waiting = undefined;
-    if (taken === undefined) this.#options.onFault(fault);
-    else taken(undefined, fault);
+    if (callback === undefined) this.#options.onFault(fault);
+    else callback(undefined, fault);
   }
 
-  /** Gives back what an unfinished file takes. */
+  /** Deletes a partly prepared file to free its space. */
   #abandon(): void {
-    const making = this.#making;
-    this.#making = undefined;
-    if (making === undefined) return;
+    const pending = this.#pending;
+    this.#pending = undefined;
+    if (pending === undefined) return;
     try {
-      making.file.close();
-      this.#options.disk.remove(making.path);
+      pending.file.close();
+      this.#options.disk.remove(pending.path);
     } catch (error) {
-      // The fault that led here is the one to report.
+      // Ignore this fault, because the caller reports the original one.
       if (!(error instanceof Fault)) throw error;
     }
   }

@@ -1,16 +1,16 @@
 /**
- * The disk of the write-ahead log in memory, with all that a real one may do when the power goes.
- * Deterministic from its random source.
+ * An in-memory {@link LogDisk} that models the power-loss behaviour of a real disk. It is deterministic for a
+ * given random source.
  *
- * 1. A write is durable when a sync that began after it has completed. Until then {@link
- *    SimulatedLogDisk.crash} decides for each sector of 512 bytes: it holds what it held before, what was
- *    written, or garbage. Garbage replaces bytes that were being changed only: a sector's other bytes are
- *    safe, as SQLite's "powersafe overwrite" has it, and so are those that were written again unchanged.
- * 2. Names change durably, in order, with the folder's sync; a crash leaves a head of the changes since.
- * 3. What failed to sync looks written and counts as clean: it stays in danger, whatever syncs succeed later,
- *    unless it is written again. A process that starts reads it from the kernel's memory as if it were safe,
- *    until a crash, or until {@link SimulatedLogDisk.evict} makes the kernel forget it.
- * 4. A handle from before a crash or restart is void, and syncs that were under way never end.
+ * 1. A write is durable once a sync that started after it has completed. Until then,
+ *    {@link SimulatedLogDisk.crash} leaves each 512-byte sector with its old data, its new data or garbage.
+ *    Garbage replaces only bytes whose value was changing, as in SQLite's "powersafe overwrite".
+ * 2. Creations, renames and removals become durable, in order, when the folder is synced. A crash keeps a
+ *    prefix of the unsynced changes.
+ * 3. Pages that failed to sync read as written and are marked clean, so later syncs do not save them unless
+ *    they are rewritten. A restarted process reads them from the page cache as if they were durable, until a
+ *    crash or {@link SimulatedLogDisk.evict} drops them.
+ * 4. A crash or restart invalidates all open handles, and syncs in flight never complete.
  */
 import { assert, Fault, randomBelow, type Random } from '@ringwatch/kernel';
 import type { LogDisk, LogFile } from '../index.ts';
@@ -24,21 +24,19 @@ import {
   type Unsynced,
 } from './simulated-log-file.ts';
 
-/** One in so many sectors that a crash may change becomes garbage. */
+/** A crash turns one in this many unsynced sectors into garbage. */
 const GARBAGE_ODDS = 8;
 
-/**
- * Is thrown by the operation at which {@link SimulatedLogDisk.crashAfter} stages a crash, and by all later.
- */
+/** Thrown by the operation at which {@link SimulatedLogDisk.crashAfter} fires, and by all later ones. */
 export class SimulatedCrash extends Error {
   override readonly name = 'SimulatedCrash';
 }
 
 export interface SimulatedLogDiskOptions {
   readonly random: Random;
-  /** Bytes of all files together; beyond it the disk is full. Default: no limit. */
+  /** Total size of all files at which the disk is full. Default: unlimited. */
   readonly capacityBytes?: number;
-  /** Runs the end of a sync, later if it likes. Default: at once. */
+  /** Schedules the completion of a sync. Default: completes immediately. */
   readonly schedule?: (done: () => void) => void;
 }
 
@@ -50,7 +48,7 @@ interface NameChange {
 export class SimulatedLogDisk implements LogDisk {
   readonly #random: Random;
   readonly #schedule: (done: () => void) => void;
-  /** Names as a process sees them, and as they are on the medium. */
+  /** The directory entries that a process sees, and those that are durable. */
   #names = new Map<string, Content>();
   #durableNames = new Map<string, Content>();
   #changes: NameChange[] = [];
@@ -58,11 +56,9 @@ export class SimulatedLogDisk implements LogDisk {
   #operationsLeft = Infinity;
   #isDown = false;
   #epoch = 0;
-  /** Bytes of all files together; a file that would grow beyond finds the disk full. */
+  /** Total size of all files at which the disk is full. */
   capacityBytes: number;
-  /**
-   * What happened so far. `tornWrites` counts files of which a crash kept some unsynced sectors, lost others.
-   */
+  /** Event counts. `tornWrites` counts files in which a crash kept some unsynced sectors and lost others. */
   readonly counters = {
     syncs: 0,
     syncErrors: 0,
@@ -80,17 +76,17 @@ export class SimulatedLogDisk implements LogDisk {
     this.#schedule = schedule;
   }
 
-  /** The next `count` syncs, of files or folders, fail. */
+  /** Makes the next `count` file or folder syncs fail. */
   failSyncs(count: number): void {
     this.#failingSyncs = count;
   }
 
-  /** The operation that comes after `operations` others is the last: it throws {@link SimulatedCrash}. */
+  /** Lets `operations` more operations succeed. The next operation throws {@link SimulatedCrash}. */
   crashAfter(operations: number): void {
     this.#operationsLeft = operations;
   }
 
-  /** Power loss and return. */
+  /** Simulates a power loss and a reboot. */
   crash(): void {
     this.counters.crashes++;
     this.#epoch++;
@@ -104,23 +100,27 @@ export class SimulatedLogDisk implements LogDisk {
     for (const content of new Set(this.#names.values())) this.#tear(content);
   }
 
-  /** The process ends and nothing else: what it wrote is still there, synced or not. */
+  /** Simulates a process restart, which keeps all written data, synced or not. */
   restart(): void {
     this.#epoch++;
     this.#isDown = false;
     this.#operationsLeft = Infinity;
   }
 
-  /** Leaves room for `bytes` more. */
+  /** Sets the capacity so that only `bytes` more bytes fit. */
   fill(bytes: number): void {
     this.capacityBytes = bytes;
     for (const { sizeBytes } of this.#names.values()) this.capacityBytes += sizeBytes;
   }
 
-  /** The kernel needs its memory: of what failed to sync a reader sees from now on what the medium holds. */
+  /**
+   * Evicts the pages that failed to sync from the page cache, so that reads return the data on the medium.
+   */
   evict(): void {
     for (const { bytes, generations } of new Set(this.#names.values())) {
-      const dirty = new Set(generations.flatMap((one) => (one.hasFailed ? [] : [...one.sectors.keys()])));
+      const dirty = new Set(
+        generations.flatMap((generation) => (generation.hasFailed ? [] : [...generation.sectors.keys()])),
+      );
       const failed = generations.filter(({ hasFailed }) => hasFailed);
       for (const number of new Set(failed.flatMap(({ sectors }) => [...sectors.keys()]))) {
         if (dirty.has(number)) continue;
@@ -132,26 +132,26 @@ export class SimulatedLogDisk implements LogDisk {
     }
   }
 
-  /** Flips one bit of what is stored under `path`. */
+  /** Flips one bit of the file at `path`. */
   flipBit(path: string, position: number, bit: number): void {
     const { bytes, sizeBytes } = this.#content(path);
-    assert(position < sizeBytes && bit < 8, 'there is such a bit');
+    assert(position < sizeBytes && bit < 8, 'the bit to flip is out of range');
     bytes.writeUInt8(bytes.readUInt8(position) ^ (1 << bit), position);
     this.counters.bitFlips++;
   }
 
-  /** All files, sorted. */
+  /** Returns the paths of all files, sorted. */
   paths(): string[] {
     return [...this.#names.keys()].toSorted();
   }
 
-  /** A copy of what a process would read. */
+  /** Returns a copy of a file's contents, as a process would read them. */
   contentOf(path: string): Buffer {
     const { bytes, sizeBytes } = this.#content(path);
     return Buffer.from(bytes.subarray(0, sizeBytes));
   }
 
-  /** Folders are there. */
+  /** Folders are implicit, so this only counts as an operation. */
   makeFolder(): void {
     this.#operate();
   }
@@ -257,7 +257,7 @@ export class SimulatedLogDisk implements LogDisk {
     content.generations = [newGeneration(sizeBytes)];
   }
 
-  /** Decides what the medium holds of a sector that was written more often than synced. */
+  /** Chooses the durable contents of a sector with unsynced writes. */
   #settle(bytes: Buffer, number: number, candidates: readonly Unsynced[]): 'lost' | 'written' {
     const start = number * SECTOR_BYTES;
     const written = Buffer.from(bytes.subarray(start, start + SECTOR_BYTES));

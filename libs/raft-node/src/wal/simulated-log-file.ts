@@ -1,17 +1,17 @@
-/** A file of the log's simulated disk: what it holds, and what of it is not on the medium yet. */
+/** A file of the simulated disk: its contents, and the writes that are not durable yet. */
 import { assert, Fault } from '@ringwatch/kernel';
 import type { LogFile } from '../index.ts';
 
 export const SECTOR_BYTES = 512;
 
-/** A sector's bytes before it was written, and which of them were. */
+/** A sector's previous contents, and the range of bytes that was written. */
 export interface Unsynced {
   readonly before: Buffer;
   from: number;
   to: number;
 }
 
-/** What was written between two syncs. */
+/** The writes between two syncs. */
 export interface Generation {
   readonly sectors: Map<number, Unsynced>;
   sizeBefore: number;
@@ -21,11 +21,11 @@ export interface Generation {
 export interface Content {
   bytes: Buffer;
   sizeBytes: number;
-  /** Oldest first; the last one takes writes. */
+  /** Oldest first. New writes go to the last generation. */
   generations: Generation[];
 }
 
-/** What a file needs of its disk. */
+/** The parts of the disk that a file uses. */
 export interface FileHost {
   check(): void;
   operate(): void;
@@ -64,7 +64,7 @@ export class SimulatedLogFile implements LogFile {
     this.#remember(position, end);
     this.#content.bytes.set(source, position);
     this.#content.sizeBytes = Math.max(this.#content.sizeBytes, end);
-    // A crash at a write leaves what was written of it to chance, like all that is not synced.
+    // A crash during this write leaves its data to chance, like any other unsynced data.
     this.#host.operate();
   }
 
@@ -98,7 +98,7 @@ export class SimulatedLogFile implements LogFile {
       for (const { sectors, hasFailed } of ended)
         if (!hasFailed)
           for (const number of sectors.keys()) for (const old of failed) old.sectors.delete(number);
-      // Sizes are the file system's own, and are not forgotten to be written.
+      // The size is file system metadata, which a later successful sync does persist.
       for (const old of failed) old.sizeBefore = sizeBytes;
       content.generations.unshift(...failed.filter(({ sectors }) => sectors.size > 0));
       this.#host.synced();
@@ -116,7 +116,7 @@ export class SimulatedLogFile implements LogFile {
     assert(!this.#isClosed, 'a closed file is used');
   }
 
-  /** Keeps what [from, to) holds for a crash, and makes room for it. */
+  /** Saves the current contents of [from, to) for a crash, and grows the buffer to cover the range. */
   #remember(from: number, to: number): void {
     const content = this.#content;
     const needed = Math.ceil(to / SECTOR_BYTES) * SECTOR_BYTES;

@@ -1,12 +1,12 @@
 /**
- * Raft groups in SQLite, an independent store with the same promises (WAL journal, synchronous=FULL): the
- * oracle of the write-ahead log. What is staged is a transaction that {@link SqliteGroups.flush} commits.
+ * The test oracle for the write-ahead log: Raft groups stored in SQLite with the same guarantees (WAL
+ * journal, synchronous=FULL). Staged changes form a transaction that {@link SqliteGroups.flush} commits.
  */
 import { DatabaseSync } from 'node:sqlite';
 import type { Entry, EntryType, HardState } from '@ringwatch/raft';
 import { withinBytes } from '@ringwatch/raft';
 import type { SnapshotMeta } from '../index.ts';
-import type { Changing, Groups } from './wal-model.suite.ts';
+import type { MutableGroup, Groups } from './wal-model.suite.ts';
 
 const SCHEMA = `
   PRAGMA journal_mode = WAL;
@@ -44,7 +44,7 @@ export class SqliteGroups implements Groups {
     this.#database.exec('COMMIT; BEGIN');
   }
 
-  /** What was not flushed is gone. */
+  /** Closes the database and discards unflushed changes. */
   close(): void {
     this.#database.exec('ROLLBACK');
     this.#database.close();
@@ -55,7 +55,7 @@ export class SqliteGroups implements Groups {
     return rows.map((row) => (row as { id: number }).id);
   }
 
-  group(id: number): Changing {
+  group(id: number): MutableGroup {
     return new SqliteGroup(this.#database, id);
   }
 
@@ -65,7 +65,7 @@ export class SqliteGroups implements Groups {
   }
 }
 
-class SqliteGroup implements Changing {
+class SqliteGroup implements MutableGroup {
   readonly #database: DatabaseSync;
   readonly #id: number;
 

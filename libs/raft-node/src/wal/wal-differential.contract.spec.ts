@@ -33,36 +33,39 @@ function open(random: SeededRandom): { wal: Wal; sqlite: SqliteGroups } {
   return { wal, sqlite: new SqliteGroups(join(folder, 'oracle.db')) };
 }
 
-describe('write-ahead log beside SQLite', () => {
-  test.each([1, 2, 3, 4])('holds the same after the same changes, flushes and restarts, seed %i', (seed) => {
-    const random = new SeededRandom(seed);
-    let [model, flushed] = [new WalModel(), new WalModel()];
-    let { wal, sqlite } = open(random);
-    let restarts = 0;
-    for (let step = 0; step < STEPS; step++) {
-      const dice = randomBelow(random, 100);
-      if (dice < 70) {
-        const operation = randomOperation(random, model, LIMITS);
-        for (const groups of [wal, sqlite, model]) operation.apply(groups);
-      } else if (dice < 80) {
-        expect(differenceOfRead(random, model, wal)).toBeUndefined();
-      } else if (dice < 97) {
-        wal.reclaim();
-        wal.flush((fault) => expect(fault).toBeUndefined());
-        sqlite.flush();
-        flushed = model.copy();
-      } else {
-        wal.close();
-        sqlite.close();
-        ({ wal, sqlite } = open(random));
-        model = flushed.copy();
-        restarts++;
-        expect([step, stateOf(wal)]).toEqual([step, stateOf(sqlite)]);
+describe('write-ahead log compared with SQLite', () => {
+  test.each([1, 2, 3, 4])(
+    'has the same state after the same changes, flushes and restarts, seed %i',
+    (seed) => {
+      const random = new SeededRandom(seed);
+      let [model, flushed] = [new WalModel(), new WalModel()];
+      let { wal, sqlite } = open(random);
+      let restarts = 0;
+      for (let step = 0; step < STEPS; step++) {
+        const dice = randomBelow(random, 100);
+        if (dice < 70) {
+          const operation = randomOperation(random, model, LIMITS);
+          for (const groups of [wal, sqlite, model]) operation.apply(groups);
+        } else if (dice < 80) {
+          expect(differenceOfRead(random, model, wal)).toBeUndefined();
+        } else if (dice < 97) {
+          wal.reclaim();
+          wal.flush((fault) => expect(fault).toBeUndefined());
+          sqlite.flush();
+          flushed = model.copy();
+        } else {
+          wal.close();
+          sqlite.close();
+          ({ wal, sqlite } = open(random));
+          model = flushed.copy();
+          restarts++;
+          expect([step, stateOf(wal)]).toEqual([step, stateOf(sqlite)]);
+        }
       }
-    }
-    expect(stateOf(wal)).toBe(stateOf(sqlite));
-    expect(restarts).toBeGreaterThan(10);
-    wal.close();
-    sqlite.close();
-  });
+      expect(stateOf(wal)).toBe(stateOf(sqlite));
+      expect(restarts).toBeGreaterThan(10);
+      wal.close();
+      sqlite.close();
+    },
+  );
 });

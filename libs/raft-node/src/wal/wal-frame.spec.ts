@@ -16,7 +16,7 @@ function frameOf(texts: readonly string[], offset = 0, { salt = SALT, number = 7
 }
 
 describe('frame', () => {
-  test('gives back its sections, number and size', () => {
+  test('round-trips its sections, number and size', () => {
     const bytes = frameOf(['a', '', 'sixteen bytes ..']);
     const frame = frameAt(bytes, 0, SALT);
     expect(frame).toMatchObject({ at: 0, number: 7, sizeBytes: bytes.length });
@@ -34,7 +34,7 @@ describe('frame', () => {
     expect(frameAt(frameOf(['a'], 0, { number }), 0, SALT)?.number).toBe(number);
   });
 
-  test('is void when any one bit of it differs', () => {
+  test('is invalid if any single bit is flipped', () => {
     const bytes = frameOf(['some text', 'more']);
     for (let at = 0; at < bytes.length; at++) {
       for (let bit = 0; bit < 8; bit++) {
@@ -45,13 +45,13 @@ describe('frame', () => {
     }
   });
 
-  test('is void when it is cut short anywhere', () => {
+  test('is invalid if it is truncated at any length', () => {
     const bytes = frameOf(['some text', 'more']);
     for (let length = 0; length < bytes.length; length++)
       expect(frameAt(bytes.subarray(0, length), 0, SALT)).toBeUndefined();
   });
 
-  test('is void under another salt, and at another offset than its own', () => {
+  test('is invalid with another salt or at another offset', () => {
     const bytes = frameOf(['text'], 64);
     expect(frameAt(bytes, 0, SALT)).toBeUndefined();
     const moved = Buffer.concat([Buffer.alloc(64), bytes]);
@@ -59,26 +59,26 @@ describe('frame', () => {
     expect(frameAt(moved, 64, SALT + 2)).toBeUndefined();
   });
 
-  test('is void when a section of another frame stands in the place of its own', () => {
+  test('is invalid if a section is replaced by a section of another frame', () => {
     const [one, other] = [frameOf(['aaaa', 'bbbb']), frameOf(['cccc', 'dddd'])];
     other.copy(one, FRAME_HEADER_BYTES, FRAME_HEADER_BYTES, FRAME_HEADER_BYTES + 24);
     expect(sectionAt(one, FRAME_HEADER_BYTES, one.length, SALT)).toBeDefined();
     expect(frameAt(one, 0, SALT)).toBeUndefined();
   });
 
-  test('is found behind damage, at multiples of 8', () => {
+  test('is found after corrupt bytes, at a multiple of 8', () => {
     const bytes = Buffer.concat([Buffer.alloc(40, 0xff), frameOf(['a'], 40)]);
     expect(hasFrameAfter(bytes, 0, SALT)).toBe(true);
     expect(hasFrameAfter(bytes, 40, SALT)).toBe(false);
   });
 
-  test('is not seen in a section that spells one without knowing the salt', () => {
+  test('forged inside a section without the salt is not recognized', () => {
     const forged = Buffer.concat([Buffer.alloc(64 - 48), frameOf(['forged'], 64, { salt: 1 })]);
     const bytes = frameOf([forged.toString('latin1')]);
     expect(hasFrameAfter(bytes, 0, SALT)).toBe(false);
   });
 
-  test('of more bytes than the buffer holds makes the writer grow, and the next one is small again', () => {
+  test('larger than the buffer makes the writer grow, and a small frame still works afterwards', () => {
     const writer = new FrameWriter();
     for (const length of [3_000_000, 5]) {
       writer.begin(SALT);

@@ -1,5 +1,5 @@
 /**
- * Frames: what one flush made durable, for all groups at once. Drawn in docs/internals/formats/wal.md.
+ * A frame holds the changes of all groups in one flush. Specified in docs/internals/formats/wal.md.
  * Little-endian; frames and sections start at multiples of 8.
  *
  *     frame    u32 salt | u32 crc of the header's rest | u32 bytes, all | u32 sections | u64 number
@@ -8,22 +8,22 @@
  *     section  u32 crc of all that follows | u32 group | u32 kind | u32 bytes of the body         16 bytes
  *              | body, padded to 8
  *
- * 1. Each byte is summed once: sections by their own sums, these by the fold, the fold by the frame's sum. So
- *    the frame counts as a whole or not at all, and one section can be checked when it is read back.
- * 2. The salt is random per use of a file and seeds all sums: neither a frame of the file's earlier use nor
- *    an entry whose data spells a frame can pass for one.
- * 3. A frame knows its offset and number, so one that landed elsewhere does not pass either.
+ * 1. Each byte is checksummed once: a section by its own CRC, those CRCs by the fold (a hash), and the fold
+ *    by the header's CRC. A frame is therefore atomic, and a single section can be verified when it is read.
+ * 2. The salt is random for each use of a file and seeds all checksums, so neither a frame from the file's
+ *    previous use nor entry data that imitates a frame is accepted.
+ * 3. A frame contains its offset and number, so a misdirected write is not accepted either.
  *
- * The writer mutates a buffer that it reuses; what it returns is valid until the next frame begins.
+ * The writer reuses its buffer, so a returned frame is valid only until the next frame begins.
  */
 import { crc32 } from 'node:zlib';
 
 export const FRAME_HEADER_BYTES = 32;
 export const SECTION_HEADER_BYTES = 16;
-/** A buffer that grew beyond this for one large frame is not kept. */
+/** A buffer that grew beyond this size for a large frame is released afterwards. */
 const KEPT_BUFFER_BYTES = 8 * 1024 * 1024;
 const START_BUFFER_BYTES = 64 * 1024;
-/** A frame's sum covers its header from here on, a section's sum the section. */
+/** Offsets at which the checksummed bytes of a frame header and of a section start. */
 const FRAME_SUMMED_FROM = 8;
 const SECTION_SUMMED_FROM = 4;
 /** From this size on `fill` copies data faster than `set`. */
@@ -31,12 +31,12 @@ const FILLED_BYTES_MIN = 512;
 /** Offset of the fold in a frame's header. */
 const FOLD_AT = 28;
 
-/** Where a whole, intact frame lies in its segment. */
+/** The location of a complete, intact frame in its segment. */
 export interface FrameInfo {
   readonly at: number;
   readonly sizeBytes: number;
   readonly sections: readonly Section[];
-  /** Frames are counted over the life of the log, from 1. */
+  /** Sequence number of the frame over the log's lifetime, from 1. */
   readonly number: number;
 }
 
@@ -46,13 +46,13 @@ export interface Section {
   readonly kind: number;
   /** Offset of its header in the buffer it was read from. */
   readonly at: number;
-  /** Header, body and padding. */
+  /** Total size of header, body and padding. */
   readonly sizeBytes: number;
   readonly bodyAt: number;
   readonly bodyBytes: number;
 }
 
-/** Builds one frame after another in the same buffer. */
+/** Builds frames sequentially in a reused buffer. */
 export class FrameWriter {
   #bytes = Buffer.allocUnsafeSlow(START_BUFFER_BYTES);
   #view = new DataView(this.#bytes.buffer);
@@ -70,7 +70,7 @@ export class FrameWriter {
     this.#fold = salt;
   }
 
-  /** Offset in the frame at which the next byte goes. */
+  /** Offset in the frame of the next byte to write. */
   get at(): number {
     return this.#at;
   }
@@ -81,7 +81,7 @@ export class FrameWriter {
 
   beginSection(group: number, kind: number): void {
     this.#sectionAt = this.#at;
-    this.u32(0); // The sum and the body's size follow when the body is there.
+    this.u32(0); // The checksum and body size are filled in by endSection.
     this.u32(group);
     this.u32(kind);
     this.u32(0);
@@ -117,13 +117,13 @@ export class FrameWriter {
 
   data(data: Uint8Array): void {
     this.#reserve(data.length);
-    // `set` copies memory that threads share byte by byte, unless both ends are aligned alike.
+    // `set` copies shared memory byte by byte unless source and target have the same alignment.
     if (data.length < FILLED_BYTES_MIN) this.#bytes.set(data, this.#at);
     else this.#bytes.fill(data, this.#at, this.#at + data.length);
     this.#at += data.length;
   }
 
-  /** The finished frame, for `offset` in its segment; shares the writer's buffer. */
+  /** Completes the frame for `offset` in its segment. The result shares the writer's buffer. */
   finish(number: number, offset: number): Buffer {
     const sizeBytes = this.#at;
     this.#view.setUint32(0, this.#salt, true);
@@ -152,9 +152,7 @@ export class FrameWriter {
   }
 }
 
-/**
- * The frame at `at` in a segment's bytes, which begin at its offset 0; undefined when none is intact there.
- */
+/** Parses the frame at offset `at` of a whole segment's bytes. Returns undefined unless it is intact. */
 export function frameAt(bytes: Buffer, at: number, salt: number): FrameInfo | undefined {
   const bodyAt = at + FRAME_HEADER_BYTES;
   if (bodyAt > bytes.length || bytes.readUInt32LE(at) !== salt) return undefined;
@@ -178,7 +176,7 @@ export function frameAt(bytes: Buffer, at: number, salt: number): FrameInfo | un
   return { at, sizeBytes, sections, number: u64At(bytes, at + 16) };
 }
 
-/** True when an intact frame starts anywhere behind `at`: then what is bad at `at` is not a torn tail. */
+/** Returns true if an intact frame starts after `at`, which means that bad data at `at` is no torn tail. */
 export function hasFrameAfter(bytes: Buffer, at: number, salt: number): boolean {
   const mark = Buffer.alloc(4);
   mark.writeUInt32LE(salt);
@@ -188,7 +186,7 @@ export function hasFrameAfter(bytes: Buffer, at: number, salt: number): boolean 
   return false;
 }
 
-/** The section at `at`; undefined when it does not end by `end` or is damaged. */
+/** Parses the section at `at`. Returns undefined if it is corrupt or extends beyond `end`. */
 export function sectionAt(bytes: Buffer, at: number, end: number, salt: number): Section | undefined {
   const bodyAt = at + SECTION_HEADER_BYTES;
   if (bodyAt > end) return undefined;
@@ -205,12 +203,12 @@ export function u64At(bytes: Buffer, at: number): number {
   return bytes.readUInt32LE(at + 4) * 2 ** 32 + bytes.readUInt32LE(at);
 }
 
-/** Rounds up to a multiple of 8. Not by bit operations: sizes reach 2^32. */
+/** Rounds up to a multiple of 8. Bitwise operators would overflow, because sizes can reach 2^32. */
 function padded(sizeBytes: number): number {
   return Math.ceil(sizeBytes / 8) * 8;
 }
 
-/** Takes one more sum into a fold (FNV-1a by words): another sum at any place gives another fold. */
+/** Mixes a checksum into the fold (word-wise FNV-1a), so that changing any one checksum changes the fold. */
 function folded(fold: number, sum: number): number {
   return Math.imul(fold ^ sum, 0x01000193) >>> 0;
 }

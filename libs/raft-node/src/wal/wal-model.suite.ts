@@ -1,13 +1,13 @@
 /**
- * What the write-ahead log should hold, in plain arrays, and random operations that are legal for it. Both
- * the log and its oracles take them, so that their states can be compared.
+ * A reference model of the write-ahead log in plain arrays, and a generator of valid random operations. The
+ * operations are applied to both the log and its oracles, so that their states can be compared.
  */
 import { randomBelow, type Random } from '@ringwatch/kernel';
 import { EMPTY_HARD_STATE, withinBytes, type Entry, type EntryType, type HardState } from '@ringwatch/raft';
 import type { GroupLog, SnapshotMeta } from '../index.ts';
 
-/** A group's log as {@link randomOperation} changes it; {@link GroupLog} is one. */
-export type Changing = Pick<
+/** The subset of {@link GroupLog} that {@link randomOperation} uses. */
+export type MutableGroup = Pick<
   GroupLog,
   | 'firstIndex'
   | 'lastIndex'
@@ -22,14 +22,14 @@ export type Changing = Pick<
   | 'compact'
 >;
 
-/** The log and each of its oracles. */
+/** The interface shared by the log and its oracles. */
 export interface Groups {
   groupIds(): number[];
-  group(id: number): Changing;
+  group(id: number): MutableGroup;
   removeGroup(id: number): void;
 }
 
-export class ModelGroup implements Changing {
+export class ModelGroup implements MutableGroup {
   hardState: HardState = EMPTY_HARD_STATE;
   snapshotMeta: SnapshotMeta | undefined;
   #start = { index: 0, term: 0 };
@@ -113,7 +113,7 @@ export class WalModel implements Groups {
   }
 }
 
-/** One change, to be made to the log and to its model. */
+/** One change to apply to both the log and its model. */
 export interface Operation {
   readonly kind: 'append' | 'truncate' | 'hard-state' | 'compact' | 'receive' | 'snapshot' | 'remove';
   readonly apply: (groups: Groups) => void;
@@ -126,13 +126,13 @@ export interface OperationLimits {
 
 const TYPES: readonly EntryType[] = ['EntryNormal', 'EntryConfChange', 'EntryConfChangeV2'];
 const ENTRIES_MAX = 6;
-/** The dice from which on a group is removed. */
+/** A roll of this value or higher removes a group. */
 const REMOVE_FROM = 98;
 
-/** A change that is legal in the state of `model`, which is left as it is. */
+/** Draws a change that is valid in the state of `model`, without modifying the model. */
 export function randomOperation(random: Random, model: WalModel, limits: OperationLimits): Operation {
   const dice = randomBelow(random, 100);
-  // Some groups change often and some hardly ever, but any may be removed.
+  // Some groups change often and others rarely, but all are equally likely to be removed.
   const id = 1 + Math.floor(random.next() ** (dice < REMOVE_FROM ? 3 : 1) * limits.groups);
   const isNew = !model.groupIds().includes(id);
   const group = isNew ? new ModelGroup() : model.group(id);
@@ -164,7 +164,7 @@ export function randomOperation(random: Random, model: WalModel, limits: Operati
   return { kind: 'remove', apply: (groups) => groups.removeGroup(id) };
 }
 
-/** All that can be read of a log, as one text. */
+/** Serializes the whole readable state of a log. */
 export function stateOf(groups: Groups): string {
   const state = groups.groupIds().map((id) => {
     const group = groups.group(id);
@@ -177,7 +177,7 @@ export function stateOf(groups: Groups): string {
   return JSON.stringify(state);
 }
 
-/** Compares a random read of a random group; returns what differs. */
+/** Compares a random read of a random group with the model. Returns a description of any difference. */
 export function differenceOfRead(random: Random, model: WalModel, groups: Groups): string | undefined {
   const ids = model.groupIds();
   const id = ids[randomBelow(random, ids.length + 1)];
@@ -187,7 +187,7 @@ export function differenceOfRead(random: Random, model: WalModel, groups: Groups
   const from = Math.max(firstIndex - 1 + randomBelow(random, lastIndex - firstIndex + 3), 1);
   const to = Math.min(lastIndex + 1, from + randomBelow(random, 12));
   const bytesMax = randomBelow(random, 2_000);
-  const text = (of: Changing): string =>
+  const text = (of: MutableGroup): string =>
     JSON.stringify([
       of.firstIndex,
       of.lastIndex,
@@ -198,7 +198,7 @@ export function differenceOfRead(random: Random, model: WalModel, groups: Groups
   return left === right ? undefined : `group ${id} [${from}, ${to}): ${right} instead of ${left}`;
 }
 
-function change(kind: Operation['kind'], id: number, make: (group: Changing) => void): Operation {
+function change(kind: Operation['kind'], id: number, make: (group: MutableGroup) => void): Operation {
   return { kind, apply: (groups) => make(groups.group(id)) };
 }
 

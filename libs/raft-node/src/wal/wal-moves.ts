@@ -1,8 +1,8 @@
 /**
- * Rewrites what is still needed of old segments forward, so that a group which writes little does not keep
- * whole segments alive. While there is room only small remains are worth it; a log that is nearly full
- * rewrites every segment of which enough is free, so that groups which need no more than half of it together
- * are never refused. What a step costs is bounded.
+ * Rewrites the live entries of old segments at the end of the log, so that a rarely written group does not
+ * pin whole segments. Normally only small remnants are moved. A nearly full log rewrites every segment with
+ * enough dead space, so that groups that together need at most half of the limit are never rejected. The cost
+ * of each step is bounded.
  */
 import type { Entry } from '@ringwatch/raft';
 import type { GroupLog } from './group-log.ts';
@@ -10,36 +10,37 @@ import { readRuns } from './run-reader.ts';
 import { SECTION_BYTES_MAX } from './wal-section.ts';
 import type { WalSegment } from './wal-segment.ts';
 
-/** Most bytes that one step rewrites, give or take a section. */
+/** Maximum bytes rewritten in one step, to within one section. */
 export const MOVE_BYTES_MAX = 1024 * 1024;
-/** The same, as a share of a segment. */
+/** The same limit as a fraction of the segment size. */
 const MOVE_SHARE = 1 / 16;
-/** A log is nearly full beyond this part of its limit. */
+/** A log is nearly full above this fraction of its limit. */
 const NEARLY_FULL = 3 / 4;
-/** Then a segment is rewritten when no more than this share of it is needed. */
-const NEEDED_SHARE_MAX = 7 / 8;
+/** A nearly full log rewrites a segment if at most this fraction of it is live. */
+const LIVE_FRACTION_MAX = 7 / 8;
 
-/** Entries of one group to be written again; each list has consecutive indices. */
+/** One group's entries to rewrite. Each list has consecutive indexes. */
 export interface Move {
   readonly group: GroupLog;
   readonly lists: readonly (readonly Entry[])[];
 }
 
-/** Indices [from, to) and what their sections take. */
+/** The indexes [from, to) and the size of their sections. */
 interface Range {
   readonly from: number;
   to: number;
   sizeBytes: number;
 }
 
-/** Bytes that one step rewrites of segments of this size. */
+/** Returns the bytes that one step rewrites for this segment size. */
 export function moveBytes(segmentBytes: number): number {
   return Math.min(MOVE_BYTES_MAX, segmentBytes * MOVE_SHARE);
 }
 
 /**
- * The segment to rewrite next: the oldest whose remains fit into one step; in a log that is nearly full the
- * one of which least is needed, as long as that frees something. `fullness`: its size as a part of its limit.
+ * Picks the segment to rewrite next: the oldest whose live bytes fit into one step or, in a nearly full log,
+ * the segment with the lowest live fraction, if that frees space. `fullness` is the log's size divided by its
+ * limit.
  */
 export function movable(
   segments: readonly WalSegment[],
@@ -49,16 +50,16 @@ export function movable(
   const used = segments.filter(({ isFree }) => !isFree);
   const small = used.find(({ liveBytes }) => liveBytes <= moveBytes(segmentBytes));
   if (small !== undefined || fullness <= NEARLY_FULL) return small;
-  // It may have been made when segments were larger.
-  const neededShare = ({ liveBytes, usedBytes }: WalSegment): number =>
+  // The segment may date from a configuration with larger segments.
+  const liveFraction = ({ liveBytes, usedBytes }: WalSegment): number =>
     liveBytes / Math.max(usedBytes, segmentBytes);
-  const [least] = used.toSorted((a, b) => neededShare(a) - neededShare(b));
-  return least !== undefined && neededShare(least) <= NEEDED_SHARE_MAX ? least : undefined;
+  const [least] = used.toSorted((a, b) => liveFraction(a) - liveFraction(b));
+  return least !== undefined && liveFraction(least) <= LIVE_FRACTION_MAX ? least : undefined;
 }
 
 /**
- * Reads what `groups` need of `segment`, about `bytesMax` of it. @throws {Fault} `data_loss` when that is
- * damaged.
+ * Reads about `bytesMax` of the live entries in `segment`.
+ * @throws {Fault} `data_loss` if they are corrupt.
  */
 export function readMoves(
   segment: WalSegment,
@@ -79,8 +80,8 @@ export function readMoves(
 }
 
 /**
- * The first ranges [from, to) of indices that a group has in `segment`, until they make up `bytesMax`. Each
- * is written again as one section, so none takes a part of a run and leaves another.
+ * Returns the group's first index ranges in `segment`, up to about `bytesMax`. Each range is rewritten as one
+ * section, so a range never splits a run.
  */
 function rangesIn(
   segment: WalSegment,

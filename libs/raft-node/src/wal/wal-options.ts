@@ -3,34 +3,34 @@ import type { LogDisk } from './log-disk.ts';
 
 export interface WalOptions {
   readonly disk: LogDisk;
-  /** Folder of the log; created when missing. One process uses it at a time, which the caller sees to. */
+  /** Folder of the log, created if missing. The caller must ensure that only one process uses it. */
   readonly folder: string;
   /** Size of a segment, a multiple of 8 from 4 KiB to 1 GiB. Default 64 MiB. */
   readonly segmentBytes?: number;
   /**
-   * Beyond it groups that hold the oldest segments must not append, beyond {@link LIMIT_FACTOR} times it none
-   * must. At least two segments. Default 1 GiB.
+   * Size limit of the log. Above it, the groups that pin the oldest segments cannot append. Above
+   * {@link LIMIT_FACTOR} times the limit, no group can. At least two segments. Default 1 GiB.
    */
   readonly limitBytes?: number;
-  /** Recent entries of all groups that stay in memory. Default 64 MiB. */
+  /** Size limit of the in-memory cache of recent entries, shared by all groups. Default 64 MiB. */
   readonly cacheBytes?: number;
-  /** Makes the log's id and its salts; unpredictable outside of simulations. */
+  /** Generates the log id and the salts. Must be unpredictable, except in simulations. */
   readonly random: Random;
-  /** Times the syncs. */
+  /** Measures sync latency. */
   readonly clock: Pick<Clock, 'monotonicMs'>;
-  /** Told where a write was not finished when the log was closed; it is left out. */
+  /** Called on open with the location of a torn write, which is discarded. */
   readonly onTorn?: (path: string, at: number) => void;
-  /** Called once when the log breaks; the process should end. */
+  /** Called once if the log fails permanently. The process should then exit. */
   readonly onBroken: (fault: Fault) => void;
 }
 
-/** Figures for the metrics page. */
+/** Statistics of the log, for metrics. */
 export interface WalStats {
   readonly flushes: number;
   readonly syncLastMs: number;
   readonly syncMaxMs: number;
   readonly bytesWritten: number;
-  /** Bytes of entries that were written again to free a segment. */
+  /** Bytes of entries that were rewritten to free a segment. */
   readonly movedBytes: number;
   readonly segmentsFreed: number;
   readonly segments: number;
@@ -39,10 +39,10 @@ export interface WalStats {
   readonly isBroken: boolean;
 }
 
-/** The largest number of a group. */
+/** Maximum group id. */
 export const GROUP_MAX = 2 ** 32 - 1;
 export const LIMIT_FACTOR = 2;
-/** Entries of all groups that may wait for a flush; while there are more no group must append. */
+/** Limit on the staged entries of all groups. While it is exceeded, no group can append. */
 export const STAGED_BYTES_MAX = 64 * 1024 * 1024;
 export const SEGMENT_BYTES_DEFAULT = 64 * 1024 * 1024;
 const SEGMENT_BYTES_MIN = 4 * 1024;
@@ -50,7 +50,7 @@ const SEGMENT_BYTES_MAX = 1024 * 1024 * 1024;
 const LIMIT_BYTES_DEFAULT = 1024 * 1024 * 1024;
 const CACHE_BYTES_DEFAULT = 64 * 1024 * 1024;
 
-/** `options` with defaults. @throws {Fault} `invalid_argument` for sizes that cannot be. */
+/** Fills in the defaults. @throws {Fault} `invalid_argument` for invalid sizes. */
 export function withDefaults(options: WalOptions): Required<WalOptions> {
   const {
     segmentBytes = SEGMENT_BYTES_DEFAULT,
@@ -64,7 +64,13 @@ export function withDefaults(options: WalOptions): Required<WalOptions> {
   );
   const isSize =
     segmentBytes % 8 === 0 && segmentBytes >= SEGMENT_BYTES_MIN && segmentBytes <= SEGMENT_BYTES_MAX;
-  if (!isSize || limitBytes < 2 * segmentBytes)
-    throw new Fault('invalid_argument', `segments of ${segmentBytes} bytes, ${limitBytes} in all`);
+  if (!isSize) {
+    const expected = `a multiple of 8 from ${SEGMENT_BYTES_MIN} to ${SEGMENT_BYTES_MAX}`;
+    throw new Fault('invalid_argument', `invalid log segment size ${segmentBytes}: expected ${expected}`);
+  }
+  if (limitBytes < 2 * segmentBytes) {
+    const expected = `at least two segments (${2 * segmentBytes} bytes)`;
+    throw new Fault('invalid_argument', `invalid log size limit ${limitBytes}: expected ${expected}`);
+  }
   return { ...options, segmentBytes, limitBytes, cacheBytes, onTorn };
 }

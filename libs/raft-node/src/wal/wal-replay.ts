@@ -1,15 +1,16 @@
 /**
- * Reads the log back at open.
+ * Replays the log when it is opened.
  *
- * 1. The newest segment that has a frame is the active one. Its first frame lists the segments in use before
- *    it and how far each is written: segments in the middle may be gone, and one that must be there is
- *    missed. A header tells how many frames there were when it was written: fewer are a lost end.
- * 2. In an older segment every frame up to that length must be intact. In the active one what follows the
- *    last intact frame is a torn write that was never acknowledged, unless an intact frame comes after it.
- * 3. Nothing is written. All frames but the last are durable, for each was synced before the next; the last
- *    may be in the kernel's memory only, and be called clean there after a sync that failed.
+ * 1. The newest segment with a frame is the active segment. Its first frame lists the earlier segments in use
+ *    and their lengths, so a freed segment may be absent but a missing live segment is detected. Segment
+ *    headers record a frame count, so finding fewer frames means that the log has lost its tail.
+ * 2. In an older segment, every frame up to the listed length must be intact. In the active segment, bad data
+ *    after the last intact frame is a torn write that was never acknowledged, unless an intact frame follows
+ *    it.
+ * 3. Replay writes nothing. Every frame except the last is durable, because each was synced before the next.
+ *    The last frame may exist only in the page cache, where it is marked clean after a failed sync.
  *
- * Tested by wal.spec.ts and libs/raft-node/src/wal/wal.simulation.spec.ts.
+ * Tested by wal.spec.ts and wal.simulation.spec.ts.
  */
 import { join } from 'node:path';
 import { Fault } from '@ringwatch/kernel';
@@ -28,24 +29,26 @@ import {
   WalSegment,
 } from './wal-segment.ts';
 
-/** The last frame, and zeros in place of a torn one's header: what is here need not be on the disk. */
-export interface Unsure {
+/** The possibly non-durable tail: the last frame, plus zeros that overwrite the header of a torn frame. */
+export interface UnsyncedTail {
   readonly at: number;
   readonly bytes: Buffer;
 }
 
-/** What was found on disk. */
+/** The result of replay. */
 export interface Replayed {
   /** Undefined when there is no log yet. */
   readonly walId: string | undefined;
   /** Segments in use, oldest first; the last one is active. */
   readonly chain: WalSegment[];
   readonly groups: ReadonlyMap<number, GroupImage>;
-  /** What has to be written to the active segment before it is synced; undefined when there is none. */
-  readonly unsure: Unsure | undefined;
-  /** Files that may be used again. */
+  /**
+   * The bytes to rewrite in the active segment before its first sync. Undefined without an active segment.
+   */
+  readonly tail: UnsyncedTail | undefined;
+  /** Files that can be recycled. */
   readonly free: readonly string[];
-  /** Number of the segment to be made next. */
+  /** Number of the next segment to create. */
   readonly nextNumber: number;
   /** Number of the last frame; 0 when there is none. */
   readonly frames: number;
@@ -53,7 +56,7 @@ export interface Replayed {
 
 type ReplayOptions = Pick<Required<WalOptions>, 'disk' | 'folder' | 'onTorn'>;
 
-/** @throws {Fault} `data_loss` with file and byte, `unimplemented` for another version. */
+/** @throws {Fault} `data_loss` with the file and offset, or `unimplemented` for another format version. */
 export function replayWal({ disk, folder, onTorn }: ReplayOptions): Replayed {
   const found = new SegmentFiles(disk, folder);
   try {
@@ -78,17 +81,17 @@ function replay(files: SegmentFiles, onTorn: ReplayOptions['onTorn']): Replayed 
     if (buffer.length < use.usedBytes) buffer = Buffer.allocUnsafeSlow(use.usedBytes);
     const read = segment.file.read(buffer.subarray(0, use.usedBytes), 0);
     number = replaySegment(frames, segment, buffer.subarray(0, read), number);
-    if (segment.usedBytes !== use.usedBytes) throw segment.corrupt(segment.usedBytes, 'a damaged frame');
+    if (segment.usedBytes !== use.usedBytes) throw segment.corrupt(segment.usedBytes, 'invalid frame');
     chain.push(segment);
   }
-  let unsure: Unsure | undefined;
+  let tail: UnsyncedTail | undefined;
   if (active !== undefined) {
     number = replaySegment(frames, active.segment, active.bytes, number);
-    unsure = unsureOf(active.segment, active.bytes, onTorn);
+    tail = unsyncedTailOf(active.segment, active.bytes, onTorn);
     chain.push(active.segment);
   }
   if (number < files.frames) {
-    const detail = `the log ends at frame ${number} and had ${files.frames}`;
+    const detail = `the log ends at frame ${number}, but it had ${files.frames} frames`;
     const { segment } = active ?? {};
     throw segment?.corrupt(segment.usedBytes, detail) ?? lost(detail);
   }
@@ -102,16 +105,16 @@ function replay(files: SegmentFiles, onTorn: ReplayOptions['onTorn']): Replayed 
   frames.hold(used);
   const nextNumber = 1 + Math.max(0, ...files.segments.map((segment) => segment.number));
   const { walId } = files;
-  return { walId, chain: used, groups, unsure, free: files.close(used), nextNumber, frames: number };
+  return { walId, chain: used, groups, tail, free: files.close(used), nextNumber, frames: number };
 }
 
-/** Replays intact frames up to the first that is not; returns the number of the last one. */
+/** Replays frames until the first invalid frame. Returns the number of the last intact frame. */
 function replaySegment(replay: FrameReplay, segment: WalSegment, bytes: Buffer, last: number): number {
   let number = last;
   let at = SEGMENT_HEADER_BYTES;
   for (let frame = frameAt(bytes, at, segment.salt); frame; frame = frameAt(bytes, at, segment.salt)) {
     if (at > SEGMENT_HEADER_BYTES && frame.number !== number + 1)
-      throw segment.corrupt(at, `frame ${frame.number} where ${number + 1} should be`);
+      throw segment.corrupt(at, `found frame ${frame.number}, expected ${number + 1}`);
     number = frame.number;
     replay.apply(segment, bytes, frame);
     segment.lastFrameAt = at;
@@ -121,7 +124,7 @@ function replaySegment(replay: FrameReplay, segment: WalSegment, bytes: Buffer, 
   return number;
 }
 
-/** What the first frame of a segment says of those before it. */
+/** Returns the earlier segments that the first frame of `segment` lists. */
 function segmentsBefore(segment: WalSegment, bytes: Buffer): SegmentUse[] {
   const section = frameAt(bytes, SEGMENT_HEADER_BYTES, segment.salt)?.sections[0];
   if (section?.kind !== SECTION.segments)
@@ -129,15 +132,17 @@ function segmentsBefore(segment: WalSegment, bytes: Buffer): SegmentUse[] {
   return readSegments(bytes, section);
 }
 
-/** The last intact frame, and zeros for the header of a torn one behind it, which must not count later. */
-function unsureOf(active: WalSegment, bytes: Buffer, onTorn: ReplayOptions['onTorn']): Unsure {
+/**
+ * Returns the last intact frame, plus zeros for the header of a torn frame, which must never become valid.
+ */
+function unsyncedTailOf(active: WalSegment, bytes: Buffer, onTorn: ReplayOptions['onTorn']): UnsyncedTail {
   const end = active.usedBytes;
-  if (hasFrameAfter(bytes, end, active.salt)) throw active.corrupt(end, 'a damaged frame');
+  if (hasFrameAfter(bytes, end, active.salt)) throw active.corrupt(end, 'invalid frame');
   const torn = bytes.subarray(end, end + FRAME_HEADER_BYTES);
   const isTorn = torn.length >= 4 && torn.readUInt32LE(0) === active.salt;
   if (isTorn) onTorn(active.path, end);
   const kept = bytes.subarray(active.lastFrameAt, end);
-  // A copy, so that the segment's other bytes need not be kept.
+  // Copy the bytes, so that the whole segment's buffer is not retained.
   return { at: active.lastFrameAt, bytes: Buffer.concat([kept, Buffer.alloc(isTorn ? torn.length : 0)]) };
 }
 
@@ -145,12 +150,12 @@ function lost(detail: string): Fault {
   return new Fault('data_loss', detail, { reason: 'log_corrupt' });
 }
 
-/** The files in the folder of a log. */
+/** The files in a log's folder. */
 class SegmentFiles {
-  /** By number, ascending; their files are open. */
+  /** The open segments, in ascending order of number. */
   readonly segments: WalSegment[] = [];
   walId: string | undefined;
-  /** Frames that the log had at least, as the headers say. */
+  /** A lower bound on the log's frame count, from the segment headers. */
   frames = 0;
   readonly #disk: LogDisk;
   readonly #folder: string;
@@ -168,20 +173,19 @@ class SegmentFiles {
   }
 
   /**
-   * The newest segment with a frame. Newer ones were made ahead of need, or are lost with their torn first
-   * frame.
+   * Finds the newest segment with a frame. Any newer segment is preallocated, or has only a torn first frame.
    */
   findActive(): { segment: WalSegment; bytes: Buffer } | undefined {
     for (const segment of this.segments.toReversed()) {
       const bytes = segment.read(0, segment.file.sizeBytes());
       if (frameAt(bytes, SEGMENT_HEADER_BYTES, segment.salt) !== undefined) return { segment, bytes };
       if (hasFrameAfter(bytes, SEGMENT_HEADER_BYTES, segment.salt))
-        throw segment.corrupt(SEGMENT_HEADER_BYTES, 'a damaged frame');
+        throw segment.corrupt(SEGMENT_HEADER_BYTES, 'invalid frame');
     }
     return undefined;
   }
 
-  /** Closes all segments but those in `used`; returns the paths of the others and of spare files. */
+  /** Closes all segments except `used`. Returns the paths of the closed segments and of the spare files. */
   close(used: readonly WalSegment[]): string[] {
     const unused = this.segments.filter((segment) => !used.includes(segment));
     for (const { file } of unused) file.close();
@@ -194,7 +198,8 @@ class SegmentFiles {
     try {
       const header = readSegmentHeader(path, file);
       this.walId ??= header.walId;
-      if (this.walId !== header.walId) throw corruptAt(path, 8, `of log ${header.walId}, not ${this.walId}`);
+      if (this.walId !== header.walId)
+        throw corruptAt(path, 8, `the segment has log id ${header.walId}, expected ${this.walId}`);
       this.frames = Math.max(this.frames, header.frames);
       this.segments.push(new WalSegment(header, path, file));
     } catch (error) {

@@ -1,13 +1,14 @@
 /**
- * One life after another of a write-ahead log on a simulated disk, beside its model: random changes, flushes,
- * reads, idle work, and an end at any operation of the disk or by a sync that fails, by a crash or by a kill
- * that leaves the kernel's memory as it is.
+ * Runs a write-ahead log on a simulated disk through successive process lifetimes, and compares it with its
+ * model. A lifetime has random changes, flushes, reads and background work. It ends at an arbitrary disk
+ * operation or a failed sync, with a power loss or with a kill that preserves the page cache.
  *
- * 1. After an end the log holds what the last completed flush, or one that began after it, was given. Nothing
- *    that was acknowledged is lost.
- * 2. What a kill left unsynced may go with the next crash, until a flush of the new life has completed.
- * 3. A sync that fails ends the life. What it did not write looks written to the next one, and goes with a
- *    crash or when the kernel needs its memory.
+ * 1. After a restart the log has the state of the last completed flush, or of a later flush. No acknowledged
+ *    change is lost.
+ * 2. Data that a kill left unsynced may be lost in the next power loss, until a flush of the new lifetime
+ *    completes.
+ * 3. A failed sync ends the lifetime. The next lifetime still reads the unwritten data, which is lost on a
+ *    power loss or a page cache eviction.
  */
 import { assert, Fault, randomBelow, type Random } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
@@ -26,7 +27,7 @@ const SEGMENT_BYTES = 8 * 1024;
 const GROUPS = 6;
 const STEPS_MAX = 160;
 
-/** How often things happened, over all runs that are given the same record. */
+/** Event counts, accumulated over all runs that share the record. */
 export type Tally = Record<string, number>;
 
 export class WalRun {
@@ -35,22 +36,22 @@ export class WalRun {
   readonly #disk: LogDisk;
   readonly #tally: Tally;
   readonly #limits: OperationLimits;
-  /** Ends of syncs that wait. */
+  /** Pending sync completions. */
   #ends: (() => void)[] = [];
-  /** What a reopened log may hold: the last acknowledged state, then those of later flushes. */
+  /** The valid states of a reopened log: the last acknowledged state, then the states of later flushes. */
   #possible: { model: WalModel }[] = [{ model: new WalModel() }];
   #model = new WalModel();
-  /** Bytes written when the flush under way began: until they grow its frame takes in what is staged. */
+  /** `bytesWritten` at the start of the current flush. Until it grows, new changes still join that flush. */
   #writtenBefore = -1;
   #difference: string | undefined;
-  /** A sync was made to fail in this life. */
+  /** Whether a sync failure is injected in this lifetime. */
   #syncFails = false;
   #isBroken = false;
 
-  /** `wrap` puts another disk in front of the simulated one. */
+  /** `wrap` decorates the simulated disk, for example to inject a bug. */
   constructor(seed: number, tally: Tally, wrap: (disk: SimulatedLogDisk) => LogDisk = (disk) => disk) {
     this.random = new SeededRandom(seed);
-    // Small entries make many runs and remains that can be moved, large ones many segments.
+    // Small entries produce many runs and movable remnants, and large entries produce many segments.
     this.#limits = { groups: GROUPS, dataBytesMax: [30, 150, 700][seed % 3] as number };
     this.#tally = tally;
     const schedule = (end: () => void): void => void this.#ends.push(end);
@@ -58,7 +59,7 @@ export class WalRun {
     this.#disk = wrap(this.simulated);
   }
 
-  /** Runs one life; returns what was wrong in it. */
+  /** Runs one lifetime. Returns a description of any violation. */
   live(): string | undefined {
     this.#ends = [];
     this.#isBroken = false;
@@ -93,7 +94,7 @@ export class WalRun {
     return this.#difference;
   }
 
-  /** A log on this disk as it is now. */
+  /** Opens a log on the disk's current contents. */
   open(): Wal {
     return Wal.open({
       disk: this.#disk,
@@ -110,13 +111,13 @@ export class WalRun {
     });
   }
 
-  /** Flushes what is staged in a log that is not part of a life, and lets that end. */
+  /** Flushes a log that was opened outside a lifetime, and waits for the flush to complete. */
   flush(wal: Wal): void {
     wal.flush((fault) => assert(fault === undefined, `a flush failed: ${fault?.message}`));
     this.endSyncs();
   }
 
-  /** Lets all syncs end, those included that begin meanwhile. */
+  /** Completes all pending syncs, including any that start meanwhile. */
   endSyncs(): void {
     for (let end = this.#ends.shift(); end !== undefined; end = this.#ends.shift()) end();
   }
@@ -166,7 +167,7 @@ export class WalRun {
     this.#tally.segmentsMax = Math.max(this.#tally.segmentsMax ?? 0, wal.stats.segments);
   }
 
-  /** Ends one of the syncs, perhaps. */
+  /** Completes one random pending sync, or none. */
   #endSync(): void {
     const at = randomBelow(this.random, this.#ends.length + 1);
     for (const end of this.#ends.splice(at, 1)) end();

@@ -1,16 +1,16 @@
 /**
- * What the sections of a frame say. Drawn in docs/internals/formats/wal.md.
+ * Encoding of the sections of a frame, specified in docs/internals/formats/wal.md.
  *
  *     segments  per segment in use besides this one: u64 number | u64 bytes used
- *     dropped   u64 number of each segment that nothing needs any more
+ *     dropped   u64 number of each segment that is no longer needed
  *     removed   no body: the group is gone
  *     snapshot  u64 index | u64 term | u32 flags | u32 0 | 4 × (u32 count | u32 0 | u64 node ids)
  *     state     u64 term | u64 vote | u64 commit | u64 start index | u64 start term | u64 last index
- *     moved     as entries, of a section that stood in an older segment
+ *     moved     like entries, but rewritten from an older segment
  *     entries   u64 first index | u64 term | u32 count | u32 0 | per entry: u32 bytes and type | data
  *
- * Within a frame they stand in this order, so that reading them forward gives the state: what is gone goes
- * first, entries come last.
+ * Sections appear in this order within a frame, so that replaying them in sequence gives the correct state:
+ * removals come first, and entries last.
  */
 import { assert, Fault } from '@ringwatch/kernel';
 import type { ConfState, Entry, EntryType, HardState, Snapshot } from '@ringwatch/raft';
@@ -26,16 +26,16 @@ export const SECTION = {
   entries: 7,
 } as const;
 
-/** Entries are cut into sections of about this size: the least that is read back for one entry. */
+/** Approximate maximum size of an entries section, which is the unit that is read to get one entry. */
 export const SECTION_BYTES_MAX = 64 * 1024;
-/** Sections about the log itself carry this group. */
+/** The group id of sections that describe the log itself. */
 export const NO_GROUP = 0;
-/** What an entry takes in a section besides its data. */
+/** Bytes that an entry takes in a section in addition to its data. */
 export const ENTRY_HEADER_BYTES = 4;
 const ENTRIES_HEADER_BYTES = 24;
 const AUTO_LEAVE = 1;
 
-/** A snapshot without its data, which lies in a file of its own. */
+/** A snapshot without its data, which is stored in a separate file. */
 export type SnapshotMeta = Omit<Snapshot, 'data'>;
 
 /** The position before the first entry of a log. */
@@ -44,7 +44,7 @@ export interface LogStart {
   readonly term: number;
 }
 
-/** A group's numbers. */
+/** A group's hard state and log bounds. */
 export interface GroupState {
   readonly hardState: HardState;
   readonly start: LogStart;
@@ -52,20 +52,20 @@ export interface GroupState {
   readonly lastIndex: number;
 }
 
-/** A segment in use and how far it is written. */
+/** A segment in use and its written length. */
 export interface SegmentUse {
   readonly number: number;
   readonly usedBytes: number;
 }
 
-/** What is known of entries without reading them one by one. */
+/** The header of an entries section. */
 export interface EntriesHeader {
   readonly first: number;
   readonly term: number;
   readonly count: number;
 }
 
-// The type of an entry takes the two highest bits beside its length.
+// An entry's type is stored in the two highest bits of its length word.
 const TYPES: readonly EntryType[] = ['EntryNormal', 'EntryConfChange', 'EntryConfChangeV2'];
 const TYPE_CODES: Readonly<Record<EntryType, number>> = {
   EntryNormal: 0,
@@ -73,7 +73,7 @@ const TYPE_CODES: Readonly<Record<EntryType, number>> = {
   EntryConfChangeV2: 2,
 };
 const LENGTH_BITS = 30;
-/** Longest data of an entry, bytes. */
+/** Maximum size of an entry's data. */
 export const ENTRY_DATA_BYTES_MAX = 2 ** LENGTH_BITS - 1;
 
 export function writeSegments(frame: FrameWriter, segments: readonly SegmentUse[]): void {
@@ -164,8 +164,8 @@ export function readState(bytes: Buffer, { bodyAt: at }: Section): GroupState {
 }
 
 /**
- * Writes one section: as many of `entries` from `from` on as share a term and fit {@link SECTION_BYTES_MAX},
- * at least one. Returns the position after the last one written.
+ * Writes one section with the entries from position `from` that share a term and fit into
+ * {@link SECTION_BYTES_MAX}, but at least one. Returns the position after the last entry written.
  */
 export function writeEntries(
   frame: FrameWriter,
@@ -190,7 +190,7 @@ export function writeEntries(
   frame.u32(0);
   for (let i = from; i < to; i++) {
     const { type, data } = entries[i] as Entry;
-    assert(data.length <= ENTRY_DATA_BYTES_MAX, 'the data of an entry fits its length field');
+    assert(data.length <= ENTRY_DATA_BYTES_MAX, 'the entry data is too large for its length field');
     frame.u32(((TYPE_CODES[type] << LENGTH_BITS) | data.length) >>> 0);
     frame.data(data);
   }
@@ -205,7 +205,7 @@ export function readEntriesHeader(bytes: Buffer, { bodyAt }: Section): EntriesHe
   };
 }
 
-/** The entries of a section with indices in [from, to); their data shares memory with `bytes`. */
+/** Returns a section's entries with indexes in [from, to). Their data shares memory with `bytes`. */
 export function readEntries(bytes: Buffer, section: Section, from: number, to: number): Entry[] {
   const { first, term, count } = readEntriesHeader(bytes, section);
   const entries: Entry[] = [];

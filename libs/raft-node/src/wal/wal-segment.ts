@@ -1,6 +1,6 @@
 /**
- * One file of the write-ahead log: a header, then frames. Its name says its number, and is given only when
- * the header is durable: a file that is named as a segment has a valid header, or it is damaged.
+ * A segment is one file of the write-ahead log: a header followed by frames. The file gets its numbered name
+ * only after the header is durable, so a segment with an invalid header is corrupt.
  *
  *     header   "RWWL" | u16 version = 1 | u16 0 | 16 B log id | u64 number | u32 salt | u32 crc of all before
  *              | twice: u64 frames | u32 crc of them                                                64 bytes
@@ -13,21 +13,21 @@ export const SEGMENT_HEADER_BYTES = 64;
 const MAGIC = 0x4c575752; // "RWWL"
 const VERSION = 1;
 const SUMMED_BYTES = 36;
-/** Two places for the count of frames, written by turns: a torn write leaves the other one. */
+/** Offsets of two frame count slots. They are written alternately, so a torn write leaves one intact. */
 const FRAMES_AT = [40, 52] as const;
 const FRAMES_SUM_AT = 8;
 const FRAMES_BYTES = 12;
 const NAME = /^(\d{12})\.wal$/;
 const SPARE_NAME = /^spare-\d{12}\.wal$/;
 
-/** What a segment says of itself. */
+/** The decoded header of a segment. */
 export interface SegmentHeader {
   /** 32 hex digits. */
   readonly walId: string;
   readonly number: number;
   /** Seed of the checksums of its frames. */
   readonly salt: number;
-  /** Frames that the whole log had when this was written, all durable: with fewer it has lost its end. */
+  /** The log's durable frame count when this was written. A log with fewer frames has lost its tail. */
   readonly frames: number;
 }
 
@@ -36,11 +36,11 @@ export class WalSegment {
   readonly salt: number;
   readonly path: string;
   readonly file: LogFile;
-  /** Where the next frame goes. */
+  /** Offset of the next frame. */
   usedBytes = SEGMENT_HEADER_BYTES;
-  /** Where the last frame that replay found begins. */
+  /** Offset of the last frame that replay found. */
   lastFrameAt = SEGMENT_HEADER_BYTES;
-  /** Bytes of sections that each group needs; the segment is free when it is empty. */
+  /** Live section bytes per group. The segment is free when this map is empty. */
   readonly #live = new Map<number, number>();
   #liveBytes = 0;
 
@@ -56,7 +56,7 @@ export class WalSegment {
     return this.usedBytes === SEGMENT_HEADER_BYTES;
   }
 
-  /** True when no group needs anything in it. */
+  /** True if no group needs any of its data. */
   get isFree(): boolean {
     return this.#live.size === 0;
   }
@@ -65,7 +65,7 @@ export class WalSegment {
     return this.#liveBytes;
   }
 
-  /** Groups that need something in it. */
+  /** The groups that need some of its data. */
   get groups(): readonly number[] {
     return [...this.#live.keys()];
   }
@@ -74,37 +74,35 @@ export class WalSegment {
     return this.#live.has(group);
   }
 
-  /** A group needs `sizeBytes` more of it. */
+  /** Adds `sizeBytes` to a group's live bytes. */
   hold(group: number, sizeBytes: number): void {
     this.#live.set(group, (this.#live.get(group) ?? 0) + sizeBytes);
     this.#liveBytes += sizeBytes;
   }
 
-  /** A group needs `sizeBytes` less of it. */
+  /** Subtracts `sizeBytes` from a group's live bytes. */
   release(group: number, sizeBytes: number): void {
     const left = (this.#live.get(group) ?? 0) - sizeBytes;
-    assert(left >= 0, `group ${group} gives back more of segment ${this.number} than it held`);
+    assert(left >= 0, `group ${group} released more of segment ${this.number} than it held`);
     if (left === 0) this.#live.delete(group);
     else this.#live.set(group, left);
     this.#liveBytes -= sizeBytes;
   }
 
-  /**
-   * Bytes as they are on disk, in memory of their own. @throws {Fault} `data_loss` when the file is short.
-   */
+  /** Reads bytes from the file into a new buffer. @throws {Fault} `data_loss` if the file is too short. */
   read(at: number, sizeBytes: number): Buffer {
     const bytes = Buffer.allocUnsafeSlow(sizeBytes);
     if (this.file.read(bytes, at) !== sizeBytes) throw this.corrupt(at, 'the file is too short');
     return bytes;
   }
 
-  corrupt(at: number, what: string): Fault {
-    return corruptAt(this.path, at, what);
+  corrupt(at: number, detail: string): Fault {
+    return corruptAt(this.path, at, detail);
   }
 }
 
-export function corruptAt(path: string, at: number, what: string): Fault {
-  return new Fault('data_loss', `${path} is corrupt at byte ${at}: ${what}`, { reason: 'log_corrupt' });
+export function corruptAt(path: string, at: number, detail: string): Fault {
+  return new Fault('data_loss', `${path} is corrupt at byte ${at}: ${detail}`, { reason: 'log_corrupt' });
 }
 
 export function encodeSegmentHeader({ walId, number, salt, frames }: SegmentHeader): Buffer {
@@ -120,8 +118,8 @@ export function encodeSegmentHeader({ walId, number, salt, frames }: SegmentHead
 }
 
 /**
- * Writes a later count of frames into the header of a segment. It has to be synced before the next one is
- * written; `turn` counts them from 1.
+ * Writes a newer frame count into a segment's header. Each update must be synced before the next. `turn`
+ * numbers the updates from 1.
  */
 export function writeFrames({ file, salt }: WalSegment, frames: number, turn: number): void {
   file.write(encodeFrames(frames, salt), FRAMES_AT[turn % 2] as number);
@@ -134,49 +132,54 @@ function encodeFrames(frames: number, salt: number): Buffer {
   return bytes;
 }
 
-/** The greatest count of frames in a header; undefined when none is whole. */
+/** Returns the highest intact frame count in a header, or undefined if both slots are corrupt. */
 function readFrames(header: Buffer, salt: number): number | undefined {
   const counts = FRAMES_AT.map((at) => header.subarray(at, at + FRAMES_BYTES));
-  const whole = counts.filter(
+  const intact = counts.filter(
     (bytes) => crc32(bytes.subarray(0, FRAMES_SUM_AT), salt) === bytes.readUInt32LE(FRAMES_SUM_AT),
   );
-  return whole.length === 0 ? undefined : Math.max(...whole.map((bytes) => Number(bytes.readBigUInt64LE(0))));
+  return intact.length === 0
+    ? undefined
+    : Math.max(...intact.map((bytes) => Number(bytes.readBigUInt64LE(0))));
 }
 
 /**
- * The header of the file at `path`.
- * @throws {Fault} `data_loss` when it is damaged, `unimplemented` when it is of another version.
+ * Reads the header of the file at `path`.
+ * @throws {Fault} `data_loss` if it is corrupt, `unimplemented` for another format version.
  */
 export function readSegmentHeader(path: string, file: LogFile): SegmentHeader {
   const header = Buffer.alloc(SEGMENT_HEADER_BYTES);
   const read = file.read(header, 0);
   const version = header.readUInt16LE(4);
   if (header.readUInt32LE(0) !== MAGIC || read < SEGMENT_HEADER_BYTES)
-    throw corruptAt(path, 0, 'no header of a segment');
+    throw corruptAt(path, 0, 'missing segment header');
   if (crc32(header.subarray(0, SUMMED_BYTES)) !== header.readUInt32LE(SUMMED_BYTES))
-    throw corruptAt(path, 0, 'a damaged header');
+    throw corruptAt(path, 0, 'header checksum mismatch');
   if (version !== VERSION)
-    throw new Fault('unimplemented', `${path} is of version ${version}, not ${VERSION}`);
+    throw new Fault(
+      'unimplemented',
+      `${path} has format version ${version}, but this release supports only ${VERSION}`,
+    );
   const [walId, number] = [header.toString('hex', 8, 24), Number(header.readBigUInt64LE(24))];
   if (`${number}` !== `${segmentNumber(path)}`)
-    throw corruptAt(path, 24, `segment ${number} by another name`);
+    throw corruptAt(path, 24, `the header of segment ${number} does not match the file name`);
   const salt = header.readUInt32LE(32);
   const frames = readFrames(header, salt);
-  if (frames === undefined) throw corruptAt(path, FRAMES_AT[0], 'a damaged count of frames');
+  if (frames === undefined) throw corruptAt(path, FRAMES_AT[0], 'frame count checksum mismatch');
   return { walId, number, salt, frames };
 }
 
-/** Name of a segment; names sort as numbers do. */
+/** Returns a segment's file name, which is zero-padded so that names sort numerically. */
 export function segmentName(number: number): string {
   return `${String(number).padStart(12, '0')}.wal`;
 }
 
-/** Name under which the file of segment `number` is kept or made until it is one. */
+/** Returns the temporary name of the file that is being prepared as segment `number`. */
 export function spareName(number: number): string {
   return `spare-${segmentName(number)}`;
 }
 
-/** Number of the segment that a path names; undefined when it names none. */
+/** Returns the segment number in a path, or undefined if the path is not a segment. */
 export function segmentNumber(path: string): number | undefined {
   const name = NAME.exec(path.slice(path.lastIndexOf('/') + 1));
   return name === null ? undefined : Number(name[1]);
@@ -186,7 +189,7 @@ export function isSpareName(name: string): boolean {
   return SPARE_NAME.test(name);
 }
 
-/** A salt: 32 bits, never all zero, or zeros would look like the beginning of a frame. */
+/** Returns a non-zero 32-bit salt. With a zero salt, zero fill would look like the start of a frame. */
 export function newSalt(random: Random): number {
   return (randomBelow(random, 2 ** 31) * 2 + 1) >>> 0;
 }

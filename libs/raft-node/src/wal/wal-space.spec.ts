@@ -29,12 +29,12 @@ function open(options: Partial<WalOptions> = {}): Wal {
   });
 }
 
-/** Makes durable what is staged; returns the fault if there was one. */
+/** Flushes the log and returns the fault, if any. */
 function flush(wal: Wal): Fault | undefined {
-  const answers: (Fault | undefined)[] = [];
-  wal.flush((fault) => void answers.push(fault));
-  expect(answers).toHaveLength(1);
-  return answers[0];
+  const results: (Fault | undefined)[] = [];
+  wal.flush((fault) => void results.push(fault));
+  expect(results).toHaveLength(1);
+  return results[0];
 }
 
 const entry = (index: number, data = `entry ${index}`): Entry => ({
@@ -53,13 +53,13 @@ function write(wal: Wal, id: number, count: number, bytes = 100): void {
   }
 }
 
-/** Sizes of all entries of a group. */
+/** Returns the sizes of all entries of a group. */
 function sizesOf(wal: Wal, id: number): number[] {
   const { firstIndex, lastIndex } = wal.group(id);
   return (wal.group(id).entries(firstIndex, lastIndex + 1, Infinity) ?? []).map(({ data }) => data.length);
 }
 
-/** Appends to group 1 until that is refused; returns the refusal. */
+/** Appends to group 1 until an append is rejected, and returns that error. */
 function fill(wal: Wal): unknown {
   try {
     for (let i = 0; i < 1_000; i++) write(wal, 1, 1);
@@ -69,8 +69,8 @@ function fill(wal: Wal): unknown {
   return undefined;
 }
 
-describe('space of the log', () => {
-  test('of compacted entries is used again, and old frames do not come back with the file', () => {
+describe('log space', () => {
+  test('of compacted entries is reused, and old frames in a recycled file are not replayed', () => {
     const wal = open();
     for (let round = 0; round < 40; round++) {
       write(wal, 1, 20);
@@ -84,7 +84,7 @@ describe('space of the log', () => {
     expect([lastIndex, sizesOf(open(), 1).length]).toEqual([800, 801 - firstIndex]);
   });
 
-  test('is not held by a group that writes nothing', () => {
+  test('is not pinned by an idle group', () => {
     const wal = open();
     wal.group(2).append([entry(1, 'idle')]);
     wal.group(2).setHardState({ term: 3, vote: 2, commit: 1 }, true);
@@ -99,7 +99,7 @@ describe('space of the log', () => {
     expect([sizesOf(open(), 2), open().group(2).hardState.vote]).toEqual([[4], 2]);
   });
 
-  test('at the limit is refused to the groups that hold the oldest segments, and to no others', () => {
+  test('at the limit is denied only to the groups that pin the oldest segments', () => {
     const wal = open();
     write(wal, 1, 60);
     for (let round = 0; wal.sizeBytes <= 8 * SEGMENT_BYTES && round < 1_000; round++) write(wal, 2, 1);
@@ -116,7 +116,7 @@ describe('space of the log', () => {
     expect(wal.group(1).pinsOldest).toBe(false);
   });
 
-  test('is never refused to groups that keep half of it together, whatever their rates', () => {
+  test('is never denied to groups that together retain half of the limit, whatever their rates', () => {
     const limitBytes = 32 * SEGMENT_BYTES;
     const wal = open({ limitBytes });
     const turnsPerEntry = [1, 3, 10, 30, 100];
@@ -139,7 +139,7 @@ describe('space of the log', () => {
     const wal = open(sizes);
     for (let turn = 0; turn < 1_000; turn++) {
       const group = wal.group(1);
-      // Two such flushes make up more than a section, and less than three.
+      // The entries of two such flushes exceed one section.
       const data = 'x'.repeat(15_000);
       group.append([1, 2, 3].map((i) => entry(group.lastIndex + i, data)));
       write(wal, 2, 1, 60_000);
@@ -152,7 +152,7 @@ describe('space of the log', () => {
     expect(sizesOf(open(sizes), 1).length).toBeGreaterThan(900);
   });
 
-  test('beyond twice the limit is refused to all', () => {
+  test('beyond twice the limit is denied to all groups', () => {
     const wal = open();
     const writeToNew = (): void => {
       for (let id = 1; id < 1_000; id++) write(wal, id, 1, 2_000);
@@ -162,7 +162,7 @@ describe('space of the log', () => {
     expect(wal.sizeBytes).toBeLessThan(18 * SEGMENT_BYTES);
   });
 
-  test('of groups that were removed is free', () => {
+  test('of removed groups is freed', () => {
     const wal = open();
     for (const id of [1, 2, 3]) write(wal, id, 100);
     for (const id of wal.groupIds()) wal.removeGroup(id);
@@ -173,7 +173,7 @@ describe('space of the log', () => {
     expect([wal.stats.segments, wal.needsFlush]).toEqual([1, false]);
   });
 
-  test('for the next segment is made in idle turns, 1 MiB each, and costs the flush nothing', () => {
+  test('for the next segment is preallocated in idle turns, 1 MiB each, at no cost to the flush', () => {
     const wal = open({ segmentBytes: 3 * MIB, limitBytes: 64 * MIB });
     write(wal, 1, 1);
     const spareBytes = Array.from({ length: 6 }, () => {
@@ -188,13 +188,13 @@ describe('space of the log', () => {
     expect([wal.stats.segments, disk.counters.syncs - syncs]).toEqual([2, 1]);
   });
 
-  test('for the next segment is made without idle turns as fast as the active one fills', () => {
+  test('for the next segment is preallocated as fast as the active segment fills, without idle turns', () => {
     const wal = open({ segmentBytes: 4 * MIB, limitBytes: 64 * MIB });
     write(wal, 1, 60, 65_000);
     expect(disk.paths()).toEqual(['log/000000000001.wal', 'log/000000000002.wal']);
   });
 
-  test('for a frame larger than a segment is found', () => {
+  test('is available for a frame larger than a segment', () => {
     const wal = open({ limitBytes: 64 * SEGMENT_BYTES });
     write(wal, 1, 3);
     wal.group(1).append([4, 5, 6].map((index) => entry(index, 'z'.repeat(5 * SEGMENT_BYTES))));
@@ -216,13 +216,13 @@ describe('space of the log', () => {
     { segmentBytes: 8_196, limitBytes: 1_000_000 },
     { segmentBytes: 8_192, limitBytes: 8_192 },
     { segmentBytes: 2 ** 31, limitBytes: 2 ** 40 },
-  ])('cannot be $segmentBytes a segment and $limitBytes in all', (sizes) => {
+  ])('cannot have segmentBytes $segmentBytes with limitBytes $limitBytes', (sizes) => {
     expect(() => open(sizes)).toThrow(expect.objectContaining({ code: 'invalid_argument' }));
   });
 });
 
-describe('a disk that fails', () => {
-  test('breaks the log for good at a sync: nothing is acknowledged, and that is told once', () => {
+describe('a failing disk', () => {
+  test('breaks the log on a failed sync: nothing is acknowledged, and onBroken is called once', () => {
     const wal = open();
     write(wal, 1, 2);
     disk.failSyncs(1);
@@ -233,7 +233,7 @@ describe('a disk that fails', () => {
     expect([broken.length, wal.stats.isBroken]).toEqual([1, true]);
   });
 
-  test('breaks the log also when no flush is under way: while the next segment is made', () => {
+  test('also breaks the log outside a flush, while the next segment is preallocated', () => {
     const wal = open();
     write(wal, 1, 1);
     disk.failSyncs(1);
@@ -241,7 +241,7 @@ describe('a disk that fails', () => {
     expect([broken.length, flush(wal)]).toEqual([1, expect.objectContaining({ code: 'data_loss' })]);
   });
 
-  test('breaks the log when remains that it would move are damaged', () => {
+  test('breaks the log if the entries to be moved are corrupt', () => {
     const wal = open({ cacheBytes: 0 });
     wal.group(2).append([entry(1, 'idle remains')]);
     flush(wal);
@@ -255,20 +255,20 @@ describe('a disk that fails', () => {
     expect([broken.length, flush(wal)]).toEqual([1, expect.objectContaining({ code: 'data_loss' })]);
   });
 
-  test('when it is full lets everything wait, refuses appends, and goes on when there is space', () => {
+  test('that is full keeps changes staged, rejects appends, and recovers when there is space', () => {
     const clock = new FakeClock();
     disk = new SimulatedLogDisk({ random: new SeededRandom(1), capacityBytes: 3 * SEGMENT_BYTES + 100 });
     const wal = open({ clock });
     expect(fill(wal)).toMatchObject({ code: 'unavailable', reason: 'log_full' });
     const { lastIndex } = wal.group(1);
-    let answer: Fault | undefined;
+    let result: Fault | undefined;
     let term = 0;
-    while (answer === undefined && term < 1_000) {
+    while (result === undefined && term < 1_000) {
       wal.group(1).setHardState({ term: ++term, vote: 1, commit: 0 }, true);
-      answer = flush(wal);
+      result = flush(wal);
     }
-    // The reserve took some terms and votes that appends were not given.
-    expect([answer?.reason, answer?.code, term > 5]).toEqual(['disk_full', 'unavailable', true]);
+    // The reserved space accepted some terms and votes after appends were already rejected.
+    expect([result?.reason, result?.code, term > 5]).toEqual(['disk_full', 'unavailable', true]);
     expect([wal.group(1).pinsOldest, wal.group(2).pinsOldest]).toEqual([true, true]);
     disk.capacityBytes = Infinity;
     expect([flush(wal), broken]).toEqual([undefined, []]);

@@ -7,23 +7,23 @@ import { WAL_FOLDER, WalRun, type Tally } from './wal-run.suite.ts';
 
 const SEEDS = 200;
 const LIVES = 8;
-/** A group that random changes leave alone. */
+/** A group that the random changes never touch. */
 const MARKED = 77;
 
-/** Lives until something is wrong; returns that with the seed. */
+/** Runs the lifetimes of one seed. Returns the first violation, with its seed. */
 function runSeed(seed: number, tally: Tally, wrap?: (disk: SimulatedLogDisk) => LogDisk): string | undefined {
   const run = new WalRun(seed, tally, wrap);
   for (let life = 0; life < LIVES; life++) {
-    const wrong = wrongOf(() => run.live());
-    if (wrong !== undefined) return `seed ${seed}, life ${life}: ${wrong.slice(0, 2_000)}`;
+    const violation = violationOf(() => run.live());
+    if (violation !== undefined) return `seed ${seed}, life ${life}: ${violation.slice(0, 2_000)}`;
   }
   for (const [what, times] of Object.entries(run.simulated.counters))
     tally[what] = (tally[what] ?? 0) + times;
   return undefined;
 }
 
-/** A log that refuses to open, or finds itself in a state that cannot be, is as wrong as one that forgot. */
-function wrongOf(live: () => string | undefined): string | undefined {
+/** Treats an exception, such as a failed open or assertion, as a violation, like lost data. */
+function violationOf(live: () => string | undefined): string | undefined {
   try {
     return live();
   } catch (error) {
@@ -31,7 +31,7 @@ function wrongOf(live: () => string | undefined): string | undefined {
   }
 }
 
-/** A disk whose syncs do nothing: what a build without fdatasync would be. */
+/** A disk whose syncs do nothing, which models a build without fdatasync. */
 function withoutSync(disk: SimulatedLogDisk): LogDisk {
   const muted = (file: LogFile): LogFile => ({
     sizeBytes: () => file.sizeBytes(),
@@ -51,7 +51,7 @@ function withoutSync(disk: SimulatedLogDisk): LogDisk {
   };
 }
 
-/** A run after some lives, with a log that is open and has nothing staged. */
+/** Returns a run after three lifetimes, with an open log that has nothing staged. */
 function settled(seed: number): { run: WalRun; wal: Wal } {
   const run = new WalRun(seed, {});
   for (let life = 0; life < 3; life++) expect(run.live()).toBeUndefined();
@@ -60,7 +60,7 @@ function settled(seed: number): { run: WalRun; wal: Wal } {
   return { run, wal };
 }
 
-/** The newest frame on a disk: the only one that may be void without being damaged. */
+/** Locates the newest frame, the only frame that may be discarded without counting as corruption. */
 function lastFrame(disk: SimulatedLogDisk): { path: string; from: number; to: number } {
   const files = disk.paths().map((path) => ({ path, bytes: disk.contentOf(path) }));
   const isActive = ({ path, bytes }: (typeof files)[number]): boolean =>
@@ -72,7 +72,7 @@ function lastFrame(disk: SimulatedLogDisk): { path: string; from: number; to: nu
   return { path, from, to };
 }
 
-/** State of the log on a disk, or that it is reported as damaged. */
+/** Returns the state of the log on the disk, or `reported` if opening it reports corruption. */
 function foundIn(run: WalRun): string {
   try {
     const wal = run.open();
@@ -85,7 +85,7 @@ function foundIn(run: WalRun): string {
   }
 }
 
-describe('write-ahead log on a disk that may do anything', () => {
+describe('write-ahead log on a disk with power loss and sync failures', () => {
   test(`${SEEDS} seeds of ${LIVES} crashes or kills lose nothing acknowledged and invent nothing`, () => {
     const tally: Tally = {};
     for (let seed = 1; seed <= SEEDS; seed++) expect(runSeed(seed, tally)).toBeUndefined();
@@ -102,7 +102,7 @@ describe('write-ahead log on a disk that may do anything', () => {
     expect(caught).toBeGreaterThanOrEqual(18);
   });
 
-  test('a flipped bit is reported, changes nothing, or voids the last frame when it is in that', () => {
+  test('a flipped bit is reported, has no effect, or discards the last frame if it is in that frame', () => {
     const outcomes = { reported: 0, unchanged: 0, voided: 0 };
     for (let seed = 1; seed <= 60; seed++) {
       const { run, wal } = settled(seed);
@@ -127,7 +127,7 @@ describe('write-ahead log on a disk that may do anything', () => {
         const outcome = found === newest ? 'unchanged' : found === older && isInLast ? 'voided' : found;
         expect([seed, path, at, Object.hasOwn(outcomes, outcome) || outcome]).toEqual([seed, path, at, true]);
         outcomes[outcome as keyof typeof outcomes]++;
-        // A void frame is cut off for good.
+        // A discarded frame is removed permanently.
         if (outcome === 'voided') break;
         run.simulated.flipBit(path, at, bit);
       }
@@ -135,18 +135,18 @@ describe('write-ahead log on a disk that may do anything', () => {
     for (const times of Object.values(outcomes)) expect(times).toBeGreaterThan(20);
   });
 
-  test('nothing is acknowledged after a sync failed, and what was acknowledged before is found again', () => {
+  test('nothing is acknowledged after a failed sync, and previously acknowledged changes survive', () => {
     for (let seed = 1; seed <= 60; seed++) {
       const { run, wal } = settled(seed);
       wal.group(MARKED).setHardState({ term: 900, vote: 1, commit: 0 }, true);
       run.flush(wal);
       const acknowledged = stateOf(wal);
       run.simulated.failSyncs(1);
-      let answers = 0;
+      let completions = 0;
       for (const term of [901, 902, 903]) {
         wal.group(MARKED).setHardState({ term, vote: 1, commit: 0 }, true);
         wal.flush((fault) => {
-          answers++;
+          completions++;
           expect(fault).toMatchObject({ code: 'data_loss', reason: 'log_broken' });
         });
         run.endSyncs();
@@ -154,11 +154,11 @@ describe('write-ahead log on a disk that may do anything', () => {
       run.simulated.crash();
       // The frame that failed to sync may have reached the disk nevertheless.
       const possible = [acknowledged, acknowledged.replace('"term":900', '"term":901')];
-      expect([seed, answers, possible.includes(stateOf(run.open()))]).toEqual([seed, 3, true]);
+      expect([seed, completions, possible.includes(stateOf(run.open()))]).toEqual([seed, 3, true]);
     }
   });
 
-  test('what is acknowledged after a restart on pages that failed to sync survives a power loss', () => {
+  test('changes acknowledged after a restart on pages that failed to sync survive a power loss', () => {
     let accepted = 0;
     for (let seed = 1; seed <= 40; seed++) {
       const { run, wal } = settled(seed);
@@ -168,7 +168,7 @@ describe('write-ahead log on a disk that may do anything', () => {
       run.endSyncs();
       run.simulated.restart();
       const again = run.open();
-      // Not where it was the sync of the next segment that failed.
+      // The term is absent if the failed sync was that of the next segment.
       if (again.group(MARKED).hardState.term === 900) accepted++;
       for (const term of [901, 902]) {
         again.group(MARKED).setHardState({ term, vote: 1, commit: 0 }, true);
@@ -191,7 +191,7 @@ describe('write-ahead log on a disk that may do anything', () => {
     }
   });
 
-  test('a file that was being made for the next segment changes nothing, whatever is in it', () => {
+  test('a partly prepared spare file has no effect, whatever it contains', () => {
     for (let seed = 1; seed <= 10; seed++) {
       const { run, wal } = settled(seed);
       const state = stateOf(wal);

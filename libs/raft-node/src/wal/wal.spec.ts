@@ -42,12 +42,12 @@ function open(options: Partial<WalOptions> = {}): Wal {
   return wal;
 }
 
-/** Makes durable what is staged; returns the fault if there was one. */
+/** Flushes the log and returns the fault, if any. */
 function flush(wal: Wal): Fault | undefined {
-  const answers: (Fault | undefined)[] = [];
-  wal.flush((fault) => void answers.push(fault));
-  expect(answers).toHaveLength(1);
-  return answers[0];
+  const results: (Fault | undefined)[] = [];
+  wal.flush((fault) => void results.push(fault));
+  expect(results).toHaveLength(1);
+  return results[0];
 }
 
 function reopen(wal: Wal, options: Partial<WalOptions> = {}): Wal {
@@ -71,7 +71,7 @@ function write(wal: Wal, id: number, count: number, bytes = 100): void {
   }
 }
 
-/** All entries of a group as texts. */
+/** Returns all entries of a group as strings. */
 function textsOf(wal: Wal, id: number): string[] {
   const { firstIndex, lastIndex } = wal.group(id);
   const entries = wal.group(id).entries(firstIndex, lastIndex + 1, Infinity) ?? [];
@@ -111,7 +111,7 @@ function framesOf(path: string): number[] {
   return offsets;
 }
 
-/** The machine's disk, with some calls of its files replaced. */
+/** Returns the real disk with some file methods overridden. */
 function diskWith(replace: (file: LogFile, path: string) => Partial<LogFile>): LogDisk {
   const wrapped = (file: LogFile, path: string): LogFile => ({
     sizeBytes: () => file.sizeBytes(),
@@ -189,7 +189,7 @@ describe('write-ahead log', () => {
     }
   });
 
-  test('sees what is staged at once, and asks for a flush only when something must be durable', () => {
+  test('reads staged changes immediately, and needs a flush only if a change must be durable', () => {
     const wal = open();
     flush(wal);
     wal.group(1).setHardState({ term: 1, vote: 1, commit: 3 }, false);
@@ -206,7 +206,7 @@ describe('write-ahead log', () => {
     expect(reopen(wal).group(1).hardState.commit).toBe(3);
   });
 
-  test('forgets a removed group for good, also under its old id', () => {
+  test('permanently deletes a removed group, even if its id is reused', () => {
     const wal = open();
     write(wal, 1, 5);
     wal.removeGroup(1);
@@ -216,7 +216,7 @@ describe('write-ahead log', () => {
     expect(textsOf(reopen(wal), 1)).toEqual(['1:anew']);
   });
 
-  test('cuts entries to a number of bytes, after at least one', () => {
+  test('limits entries by bytes, but returns at least one', () => {
     const wal = open({ cacheBytes: 0 });
     write(wal, 1, 10, 100);
     const indices = (bytesMax: number): number[] | undefined =>
@@ -230,9 +230,9 @@ describe('write-ahead log', () => {
   });
 });
 
-describe('a torn or damaged log', () => {
+describe('a torn or corrupt log', () => {
   test.each([1, 9, 30, 100])(
-    'drops a frame torn %i bytes before its end and goes on in its place',
+    'drops a frame torn %i bytes before its end, and appends at its offset',
     (torn) => {
       const wal = open();
       write(wal, 1, 3);
@@ -249,7 +249,7 @@ describe('a torn or damaged log', () => {
     },
   );
 
-  test('has dropped a torn frame on disk before it appends', () => {
+  test('erases a torn frame on disk before it appends', () => {
     const wal = open();
     write(wal, 1, 3);
     const path = activePath();
@@ -276,7 +276,7 @@ describe('a torn or damaged log', () => {
     expect(events.slice(0, 4)).toEqual([`write ${intact}`, 'sync', `write ${last}`, 'sync']);
   });
 
-  test('is refused with file and byte when a frame in the middle is damaged', () => {
+  test('is rejected with file and offset if a frame in the middle is corrupt', () => {
     const wal = open();
     write(wal, 1, 5);
     wal.close();
@@ -290,7 +290,7 @@ describe('a torn or damaged log', () => {
     expect(open().group(1).lastIndex).toBe(5);
   });
 
-  test('is refused when the last frame of an older segment is damaged', () => {
+  test('is rejected if the last frame of an older segment is corrupt', () => {
     const wal = open();
     write(wal, 1, 70);
     wal.close();
@@ -299,7 +299,7 @@ describe('a torn or damaged log', () => {
     expect(() => open()).toThrow(`${oldest} is corrupt at byte ${framesOf(oldest).at(-1)}`);
   });
 
-  test('is refused when a segment is missing, damaged in its header, renamed, or of another log', () => {
+  test('is rejected if a segment is missing, renamed, from another log, or has a corrupt header', () => {
     const wal = open();
     write(wal, 1, 150);
     wal.close();
@@ -308,7 +308,7 @@ describe('a torn or damaged log', () => {
     rmSync(first);
     expect(() => open()).toThrow('segment 1 of the log is missing');
     writeFileSync(first, readFileSync(second));
-    expect(() => open()).toThrow('segment 2 by another name');
+    expect(() => open()).toThrow('the header of segment 2 does not match the file name');
     writeFileSync(first, bytes);
     flip(first, 10);
     expect(() => open()).toThrow(`${first} is corrupt at byte 0`);
@@ -316,7 +316,7 @@ describe('a torn or damaged log', () => {
     expect(open().group(1).lastIndex).toBe(150);
   });
 
-  test('is refused when its end is missing, as far as that can be known', () => {
+  test('is rejected if its tail is missing, as far as the frame count reveals that', () => {
     const wal = open();
     write(wal, 1, 150);
     for (let i = 0; i < 10; i++) wal.prepare();
@@ -326,15 +326,15 @@ describe('a torn or damaged log', () => {
     writeFileSync(path, '');
     expect(() => open()).toThrow(`${path} is corrupt at byte 0`);
     rmSync(path);
-    expect(() => open()).toThrow(/the log ends at frame \d+ and had 150/);
+    expect(() => open()).toThrow(/the log ends at frame \d+, but it had 150 frames/);
     const last = framesOf(writtenAgain(path, bytes)).at(-1) as number;
     writeFileSync(path, Buffer.concat([bytes.subarray(0, last), Buffer.alloc(bytes.length - last)]));
-    expect(() => open()).toThrow('the log ends at frame 149 and had 150');
+    expect(() => open()).toThrow('the log ends at frame 149, but it had 150 frames');
     writeFileSync(path, bytes);
     expect(open().group(1).lastIndex).toBe(150);
   });
 
-  test('is refused when its end is missing although no segment was made since', () => {
+  test('is rejected if its tail is missing, even though no segment was created since', () => {
     const options = { segmentBytes: 8 * SEGMENT_BYTES, limitBytes: 64 * SEGMENT_BYTES };
     const wal = open(options);
     write(wal, 1, 200);
@@ -342,14 +342,14 @@ describe('a torn or damaged log', () => {
     const [path, next] = segments() as [string, string];
     const bytes = readFileSync(path);
     truncateSync(path, framesOf(path)[100]);
-    expect(() => open(options)).toThrow(/the log ends at frame 100 and had 1\d\d/);
+    expect(() => open(options)).toThrow(/the log ends at frame 100, but it had 1\d\d/);
     writeFileSync(path, bytes);
-    // What a crash leaves of a count that was being written.
+    // Simulate a torn write of the frame count.
     flip(next, 52);
     expect(open(options).group(1).lastIndex).toBe(200);
   });
 
-  test('is refused when it is of another version', () => {
+  test('is rejected if it has another format version', () => {
     const wal = open();
     write(wal, 1, 1);
     wal.close();
@@ -361,17 +361,17 @@ describe('a torn or damaged log', () => {
     expect(() => open()).toThrow(expect.objectContaining({ code: 'unimplemented' }));
   });
 
-  test('says so when entries that are read back are damaged', () => {
+  test('reports corruption when entries are read back', () => {
     const wal = open({ cacheBytes: 0 });
     write(wal, 1, 3);
     const [path, second] = [activePath(), framesOf(activePath())[1] as number];
     flip(path, second + 100);
     const read = (): unknown => wal.group(1).entries(1, 4, Infinity);
-    expect(read).toThrow(`${path} is corrupt at byte ${second + 32}: damaged entries`);
+    expect(read).toThrow(`${path} is corrupt at byte ${second + 32}: invalid entries section`);
     expect(wal.group(1).entries(3, 4, Infinity)).toHaveLength(1);
   });
 
-  test('is not made of entries that spell frames', () => {
+  test('does not mistake entry data for frames', () => {
     const wal = open();
     const writer = new FrameWriter();
     for (let shift = 0; shift < 8; shift++) {

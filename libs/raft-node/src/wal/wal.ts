@@ -1,19 +1,16 @@
 /**
- * The write-ahead log that all Raft groups of a process share: one frame, one write and one sync per flush,
- * whatever the number of groups (docs/internals/formats/wal.md draws the bytes).
+ * The write-ahead log shared by all Raft groups of a process. A flush is one frame, one write and one sync,
+ * regardless of the number of groups. docs/internals/formats/wal.md specifies the format.
  *
- * 1. A flush is atomic: term, vote and entries of all groups become durable together, or none does.
- * 2. One flush is in flight at a time; what is staged meanwhile waits for the next, unless the frame itself
- *    has to wait for a segment to be made.
- * 3. After a sync that failed nothing is acknowledged any more, for the kernel may have dropped the pages
- *    that it could not write (Rebello et al., USENIX ATC 2020). A full disk breaks nothing: what is staged
- *    waits.
- * 4. A segment is freed when nothing in it is needed, which a durable frame must say before its file is used
- *    again.
- * 5. What replay found may be in the kernel's memory only, so the first flush writes the last frame again and
- *    syncs it before anything is appended or a file is used again, and nothing must be said to other nodes
- *    before that. Until then the disk is only read. A sync alone would not do: after one that failed the
- *    kernel takes its pages for written.
+ * 1. A flush is atomic: the term, vote and entries of all groups become durable together or not at all.
+ * 2. One flush is in flight at a time. Changes staged meanwhile wait for the next flush, unless the current
+ *    flush is still waiting for a new segment.
+ * 3. After a failed sync nothing is acknowledged any more, because the kernel may have dropped the unwritten
+ *    pages (Rebello et al., USENIX ATC 2020). A full disk is not fatal: staged changes wait for space.
+ * 4. A segment is freed once it has no live data. A durable frame must record that before the file is reused.
+ * 5. Replayed data may exist only in the page cache, so the first flush rewrites and syncs the last frame
+ *    before it appends or reuses a file. Until then the disk is only read, and no message may be sent to
+ *    peers. A sync alone is not enough, because the kernel marks pages as clean after a failed sync.
  */
 import { dirname } from 'node:path';
 import { assert, Fault, randomBelow, type Random } from '@ringwatch/kernel';
@@ -32,43 +29,43 @@ import {
   type WalOptions,
   type WalStats,
 } from './wal-options.ts';
-import { replayWal, type Replayed, type Unsure } from './wal-replay.ts';
+import { replayWal, type Replayed, type UnsyncedTail } from './wal-replay.ts';
 import type { WalSegment } from './wal-segment.ts';
 
-/** How long a full disk is left alone before a segment is prepared again. */
+/** Delay before preallocation is retried on a full disk. */
 const FULL_DISK_PAUSE_MS = 1_000;
-/** On a full disk this part of the last segment is left to terms and votes. */
+/** On a full disk, this fraction of the last segment is reserved for terms and votes. */
 const RESERVED_SHARE = 1 / 8;
-/** Half of what fits into a message to a peer; and this part of a small log, so that it can go on. */
+/** An entry is limited to half of a peer frame, and to ENTRY_SHARE of the log so that it cannot fill it. */
 const ENTRY_BYTES_MAX = 32 * 1024 * 1024;
 const ENTRY_SHARE = 1 / 8;
 
 type Done = (fault?: Fault) => void;
 
 export class Wal {
-  /** 32 hex digits, chosen when the log is made; durable after the first flush. */
+  /** Random id of 32 hex digits, chosen when the log is created and durable after the first flush. */
   readonly walId: string;
   readonly #options: Required<WalOptions>;
   readonly #host: GroupHost;
   readonly #supply: SegmentSupply;
   readonly #writer = new FrameWriter();
   readonly #groups = new Map<number, GroupLog>();
-  /** Groups with something staged. */
+  /** Groups with staged changes. */
   readonly #dirty = new Set<GroupLog>();
   #removed: GroupLog[] = [];
   #moves: Move[] = [];
   readonly #chain: SegmentChain;
   #frames: number;
-  /** Of these, those that are synced. */
+  /** Number of frames that are synced. */
   #durableFrames = 0;
   #stagedBytes = 0;
-  /** Flushes at the last call of {@link Wal.prepare}. */
+  /** The flush count at the last call of {@link Wal.prepare}. */
   #flushesSeen = 0;
   #isSynced = false;
-  /** What the first flush writes again. */
-  #unsure: Unsure | undefined;
+  /** The replayed tail that the first flush rewrites. */
+  #unsyncedTail: UnsyncedTail | undefined;
   #isFlushing = false;
-  #reclaimWaits = false;
+  #isReclaimDue = false;
   #broken: Fault | undefined;
   #isClosed = false;
   #retryAtMs = 0;
@@ -80,7 +77,7 @@ export class Wal {
     this.walId = replayed.walId ?? newWalId(random);
     this.#chain = new SegmentChain(replayed.chain, segmentBytes);
     this.#frames = replayed.frames;
-    this.#unsure = replayed.unsure;
+    this.#unsyncedTail = replayed.tail;
     this.#host = {
       cache: new EntryCache(options.cacheBytes),
       staged: (group, bytes) => this.#staged(group, bytes),
@@ -103,13 +100,13 @@ export class Wal {
       frames,
       onFault,
     });
-    // Not touched before the first flush, like all that replay found.
+    // Like everything that replay found, these files are not modified before the first flush.
     for (const path of replayed.free) this.#supply.offer(path);
   }
 
   /**
-   * Opens or creates the log in a folder; reads all of it.
-   * @throws {Fault} `data_loss` when it is damaged, `unimplemented` when it is of another version.
+   * Opens or creates the log in a folder, and replays all of it.
+   * @throws {Fault} `data_loss` if it is corrupt, `unimplemented` for another format version.
    */
   static open(options: WalOptions): Wal {
     const complete = withDefaults(options);
@@ -119,21 +116,21 @@ export class Wal {
     return new Wal(complete, replayWal(complete));
   }
 
-  /** Ids of the groups that have something in the log or staged, ascending. */
+  /** Returns the ids of the groups with durable or staged state, in ascending order. */
   groupIds(): number[] {
-    const there = [...this.#groups.values()].filter((group) => group.exists);
-    return there.map(({ id }) => id).toSorted((a, b) => a - b);
+    const existing = [...this.#groups.values()].filter((group) => group.exists);
+    return existing.map(({ id }) => id).toSorted((a, b) => a - b);
   }
 
-  /** The log of a group; an empty one when nothing was staged for it yet. */
+  /** Returns the log of a group, which is empty if the group has no state yet. */
   group(id: number): GroupLog {
-    assert(Number.isInteger(id) && id > 0 && id <= GROUP_MAX, `no id of a group: ${id}`);
+    assert(Number.isInteger(id) && id > 0 && id <= GROUP_MAX, `invalid group id ${id}`);
     let group = this.#groups.get(id);
     if (group === undefined) this.#groups.set(id, (group = new GroupLog(id, this.#host)));
     return group;
   }
 
-  /** Forgets a group, with the next flush. Its {@link GroupLog} must not be used any more. */
+  /** Deletes a group with the next flush. Its {@link GroupLog} must not be used afterwards. */
   removeGroup(id: number): void {
     const group = this.#groups.get(id);
     if (group === undefined) return;
@@ -147,20 +144,20 @@ export class Wal {
     return this.#isFlushing;
   }
 
-  /** True when a flush is due: something must become durable, or space can be freed by it. */
+  /** True if a flush is due, to make changes durable or to free space. */
   get needsFlush(): boolean {
-    if (!this.#isSynced || this.#reclaimWaits || this.#removed.length > 0) return true;
+    if (!this.#isSynced || this.#isReclaimDue || this.#removed.length > 0) return true;
     for (const group of this.#dirty) if (group.needsFlush) return true;
     return false;
   }
 
-  /** True while the disk is full, and what is left in the log is kept for terms and votes. */
+  /** True while the disk is full and the log's remaining space is reserved for terms and votes. */
   get isDiskFull(): boolean {
-    const roomBytes = this.#chain.roomBytes - this.#stagedBytes;
-    return this.#supply.isStarved && roomBytes < this.#options.segmentBytes * RESERVED_SHARE;
+    const remainingBytes = this.#chain.remainingBytes - this.#stagedBytes;
+    return this.#supply.isStarved && remainingBytes < this.#options.segmentBytes * RESERVED_SHARE;
   }
 
-  /** Bytes that the log takes, and will with what is staged. */
+  /** Size of the log in bytes, including the staged entries. */
   get sizeBytes(): number {
     return this.#chain.sizeBytes + this.#stagedBytes;
   }
@@ -176,12 +173,12 @@ export class Wal {
   }
 
   /**
-   * Makes durable what is staged, of all groups, by one write and one sync. `done` gets a fault when that did
-   * not happen: `data_loss` when the log is broken, now or before; `unavailable`, reason `disk_full`, when
-   * everything still waits and may be flushed again.
+   * Makes the staged changes of all groups durable with one write and one sync. On failure `done` gets a
+   * fault: `data_loss` if the log is broken, or `unavailable`, reason `disk_full`, if the changes are still
+   * staged and the flush may be retried.
    */
   flush(done: Done): void {
-    assert(!this.#isFlushing && !this.#isClosed, 'one flush at a time, of an open log');
+    assert(!this.#isFlushing && !this.#isClosed, 'the log is closed or already flushing');
     if (this.#broken !== undefined) return done(this.#broken);
     this.#isFlushing = true;
     this.#syncReplayed(done, () => {
@@ -191,8 +188,8 @@ export class Wal {
   }
 
   /**
-   * To be called every turn: one step, of up to 1 MiB, towards the next segment, unless there was a flush
-   * since the last call. Nothing before the first flush.
+   * Call on every turn. Preallocates up to 1 MiB of the next segment, unless there was a flush since the last
+   * call. Does nothing before the first flush.
    */
   prepare(): void {
     const isIdle = this.#stats.flushes === this.#flushesSeen;
@@ -201,9 +198,8 @@ export class Wal {
   }
 
   /**
-   * To be called now and then: takes remains of an old segment along, up to 1 MiB, and lets
-   * {@link needsFlush} ask for the flush that frees what can be freed. Remains that turn out to be damaged
-   * break the log.
+   * Call periodically. Stages up to 1 MiB of an old segment's live entries for rewriting, and sets
+   * {@link needsFlush} if a flush would free space. Corrupt live entries break the log.
    */
   reclaim(): void {
     if (this.#broken !== undefined || this.#isClosed) return;
@@ -217,8 +213,8 @@ export class Wal {
       if (!(error instanceof Fault)) throw error;
       return this.#break(error);
     }
-    const isDying = [...this.#dirty].some((group) => group.hasDeaths);
-    this.#reclaimWaits = isDying || this.#moves.length > 0 || this.#chain.free.length > 0;
+    const hasFreedRuns = [...this.#dirty].some((group) => group.hasDeaths);
+    this.#isReclaimDue = hasFreedRuns || this.#moves.length > 0 || this.#chain.free.length > 0;
   }
 
   close(): void {
@@ -228,7 +224,9 @@ export class Wal {
     this.#chain.close();
   }
 
-  /** Must a group not append now? Looks at what stands, so that one turn's check holds for its appends. */
+  /**
+   * Returns true if the group must not append now. It ignores the append's size, so a check holds all turn.
+   */
   #refuses(group: number, beyond = 0): boolean {
     const { limitBytes } = this.#options;
     const excessBytes = this.sizeBytes - limitBytes;
@@ -247,27 +245,27 @@ export class Wal {
 
   #isAnythingStaged(): boolean {
     const isStaged = this.#dirty.size > 0 || this.#removed.length > 0 || this.#moves.length > 0;
-    // A new log begins with its first flush, whatever is in it: from then on its id is durable.
+    // A new log always writes a first frame, even an empty one, because that makes its id durable.
     return isStaged || this.#chain.free.length > 0 || this.#chain.active === undefined;
   }
 
-  /** What replay accepted is made durable before the first frame of this run. */
+  /** Makes the replayed state durable before the first frame of this run. */
   #syncReplayed(done: Done, then: () => void): void {
     if (this.#isSynced) return then();
     const synced = (fault?: Fault): void => {
-      if (this.#isOver(done, fault)) return;
+      if (this.#isAborted(done, fault)) return;
       this.#isSynced = true;
       this.#durableFrames = this.#frames;
-      this.#unsure = undefined;
+      this.#unsyncedTail = undefined;
       then();
     };
-    const [{ active }, unsure] = [this.#chain, this.#unsure];
-    if (active === undefined || unsure === undefined) return synced();
-    if (this.#written(active, unsure.bytes, unsure.at, done)) active.file.sync(synced);
+    const [{ active }, tail] = [this.#chain, this.#unsyncedTail];
+    if (active === undefined || tail === undefined) return synced();
+    if (this.#tryWrite(active, tail.bytes, tail.at, done)) active.file.sync(synced);
   }
 
-  /** False when the write failed, and `done` was told. */
-  #written({ file }: WalSegment, bytes: Uint8Array, at: number, done: Done): boolean {
+  /** Writes to a segment. Returns false if the write failed, after passing the fault to `done`. */
+  #tryWrite({ file }: WalSegment, bytes: Uint8Array, at: number, done: Done): boolean {
     try {
       file.write(bytes, at);
       return true;
@@ -288,7 +286,7 @@ export class Wal {
     }
     this.#supply.take((segment, fault) => {
       if (segment === undefined) return this.#failed(fault as Fault, done);
-      if (this.#isOver(done)) return;
+      if (this.#isAborted(done)) return;
       this.#chain.push(segment);
       then(this.#encode(segment));
     });
@@ -305,7 +303,7 @@ export class Wal {
   }
 
   #writeFrame(done: Done, { segment, bytes, groups, dropped, movedBytes }: FlushFrame): void {
-    if (!this.#written(segment, bytes, segment.usedBytes, done)) return;
+    if (!this.#tryWrite(segment, bytes, segment.usedBytes, done)) return;
     const freed = this.#place(segment, groups);
     segment.usedBytes += bytes.length;
     this.#frames++;
@@ -313,7 +311,7 @@ export class Wal {
     this.#stats.movedBytes += movedBytes;
     const startMs = this.#options.clock.monotonicMs();
     segment.file.sync((fault) => {
-      if (this.#isOver(done, fault)) return;
+      if (this.#isAborted(done, fault)) return;
       const tookMs = this.#options.clock.monotonicMs() - startMs;
       this.#durableFrames = this.#frames;
       this.#stats.flushes++;
@@ -325,7 +323,7 @@ export class Wal {
     });
   }
 
-  /** Gives the written entries their places; returns what is freed once the frame is durable. */
+  /** Records the locations of the written entries. Returns the bytes freed once the frame is durable. */
   #place(segment: WalSegment, groups: ReadonlySet<GroupLog>): [GroupLog, FreedBytes[]][] {
     const freed: [GroupLog, FreedBytes[]][] = [];
     for (const group of groups) {
@@ -336,7 +334,7 @@ export class Wal {
     this.#dirty.clear();
     this.#removed = [];
     this.#moves = [];
-    this.#reclaimWaits = false;
+    this.#isReclaimDue = false;
     return freed;
   }
 
@@ -348,8 +346,8 @@ export class Wal {
     for (const { path } of dropped) this.#supply.offer(path);
   }
 
-  /** Did the log break or close while this flush was under way? */
-  #isOver(done: Done, fault = this.#broken): boolean {
+  /** Returns true if the log broke or was closed during this flush. */
+  #isAborted(done: Done, fault = this.#broken): boolean {
     if (!this.#isClosed && fault !== undefined) this.#break(fault, done);
     return this.#isClosed || fault !== undefined;
   }
@@ -359,12 +357,12 @@ export class Wal {
     done(fault);
   }
 
-  /** Without idle turns: the next segment is never less ready, or told less, than the active one is full. */
+  /** Keeps preallocation level with the active segment, and the frame count fresh, without idle turns. */
   #keepPace(): void {
     const { active } = this.#chain;
     if (active === undefined || this.#isClosed) return;
     const isBehind = this.#supply.progress < active.usedBytes / this.#options.segmentBytes;
-    if (isBehind || this.#supply.isTellingDue) this.#prepareStep();
+    if (isBehind || this.#supply.isFrameCountDue) this.#prepareStep();
   }
 
   #prepareStep(): void {
@@ -373,12 +371,12 @@ export class Wal {
     this.#supply.prepare();
   }
 
-  /** A frame did not get to the disk. */
+  /** Handles a frame that could not be written. */
   #failed(fault: Fault, done: Done): void {
     if (fault.reason !== 'disk_full') return this.#break(fault, done);
     this.#retryAtMs = this.#options.clock.monotonicMs() + FULL_DISK_PAUSE_MS;
     const options = { cause: fault, reason: 'disk_full', retryAfterMs: FULL_DISK_PAUSE_MS };
-    this.#end(done, new Fault('unavailable', 'the disk of the log is full; what is staged waits', options));
+    this.#end(done, new Fault('unavailable', 'cannot flush the log: the disk is full; free space', options));
   }
 
   #onSupplyFault(fault: Fault): void {
@@ -388,7 +386,7 @@ export class Wal {
 
   #break(cause: Fault, done?: Done): void {
     const isFirst = this.#broken === undefined;
-    const detail = 'the log could not be written or read back; nothing is acknowledged any more';
+    const detail = 'the log failed on a write or read, so nothing is acknowledged any more; check the disk';
     this.#broken ??= new Fault('data_loss', detail, { cause, reason: 'log_broken' });
     if (done !== undefined) this.#end(done, this.#broken);
     if (isFirst) this.#options.onBroken(this.#broken);

@@ -29,11 +29,11 @@ export const DRIVER_BUGS: readonly PlantedBug[] = [
       },
       {
         file: 'libs/raft-node/src/group/group-writer.ts',
-        find: 'if (responses.length > 0) afterDurable(() => this.#answer(responses));',
+        find: 'if (responses.length > 0) afterDurable(() => this.#respond(responses));',
         replace: `afterDurable(() => {
           if (snapshot !== undefined) this.#restore(snapshot);
           if (entries.length > 0) log.append(entries);
-          if (responses.length > 0) afterDurable(() => this.#answer(responses));
+          if (responses.length > 0) afterDurable(() => this.#respond(responses));
         });`,
       },
     ],
@@ -83,7 +83,7 @@ export const DRIVER_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: 'libs/raft-node/src/wal/wal-replay.ts',
-        find: `if (hasFrameAfter(bytes, end, active.salt)) throw active.corrupt(end, 'a damaged frame');`,
+        find: `if (hasFrameAfter(bytes, end, active.salt)) throw active.corrupt(end, 'invalid frame');`,
         replace: '',
       },
     ],
@@ -95,7 +95,7 @@ export const DRIVER_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: 'libs/raft-node/src/wal/wal.ts',
-        find: 'if (this.#written(active, unsure.bytes, unsure.at, done)) active.file.sync(synced);',
+        find: 'if (this.#tryWrite(active, tail.bytes, tail.at, done)) active.file.sync(synced);',
         replace: 'active.file.sync(synced);',
       },
     ],

@@ -1,6 +1,4 @@
-/**
- * Frames as docs/internals/formats/peer-frames.md draws them, made without the code that they are to test.
- */
+/** Builds frames from docs/internals/formats/peer-frames.md, independently of the code under test. */
 import { connect, type Socket } from 'node:net';
 
 export const HEADER_BYTES = 6;
@@ -22,7 +20,7 @@ export function frame(kind: number, body: readonly number[], version = 1): Buffe
   return Buffer.concat([header, Buffer.from(body)]);
 }
 
-/** For ids below 128 and a short cluster id; each byte of the log's id is `log`. */
+/** Builds a hello for ids below 128 and a short cluster id. Every byte of the log id is `log`. */
 export function hello(
   from: number,
   to: number,
@@ -40,12 +38,12 @@ export function dial(address: string): Socket {
   return socket;
 }
 
-/** All that comes until the other end closes. */
+/** Returns all bytes received until the other end closes. */
 export async function received(socket: Socket): Promise<Buffer> {
   return Buffer.concat(await socket.toArray());
 }
 
-/** Kinds of the frames that come up to the end of a snapshot. */
+/** Returns the kinds of the received frames, up to the end of a snapshot. */
 export async function kindsUntilEnd(socket: Socket): Promise<number[]> {
   const kinds: number[] = [];
   let rest = Buffer.alloc(0);

@@ -8,8 +8,8 @@ type GroupCommand = Exclude<
   { readonly kind: 'stop' | 'remove' }
 >;
 
-/** Does what the main thread wants of a group that is open. */
-export function obeyGroup(group: RaftGroup, command: GroupCommand): unknown {
+/** Executes a command from the main thread on an open group. */
+export function runGroupCommand(group: RaftGroup, command: GroupCommand): unknown {
   switch (command.kind) {
     case 'snapshot':
       return group.takeSnapshot();

@@ -13,11 +13,11 @@ let foreign: Certificates;
 const networks: TcpNetwork[] = [];
 
 beforeAll(async () => {
-  const authority = await newAuthority();
+  const ca = await newAuthority();
   [one, two, gateway] = await Promise.all([
-    memberOf(authority, 'broker', 'one'),
-    memberOf(authority, 'broker', 'two'),
-    memberOf(authority, 'gateway', 'two'),
+    memberOf(ca, 'broker', 'one'),
+    memberOf(ca, 'broker', 'two'),
+    memberOf(ca, 'gateway', 'two'),
   ]);
   foreign = await memberOf(await newAuthority(), 'broker', 'two');
 });
@@ -28,8 +28,8 @@ afterEach(async () => {
 
 afterAll(closeMembers);
 
-/** Node 2 has the certificate `given`, and node 1 expects that of `known`. @returns what becomes of it. */
-async function met(given: Certificates, known = 'two') {
+/** Connects two nodes. Node 2 presents the certificate `given`, and node 1 expects the name `known`. */
+async function connectNodes(given: Certificates, known = 'two') {
   const members = new Map([
     [1, one],
     [2, given],
@@ -38,42 +38,42 @@ async function met(given: Certificates, known = 'two') {
   networks.push(network);
   const nodes = await network.open([1, 2]);
   const [first, second] = [nodes.get(1), nodes.get(2)];
-  if (first === undefined || second === undefined) throw new Error('they were opened');
+  if (first === undefined || second === undefined) throw new Error('both nodes must be open');
   first.transport.setPeers(new Map([[2, `${known}@${network.wire(1, 2).address}`]]));
   sendAlone(second, newMessage('MsgVote', 2, 1, 9), 1);
   sendAlone(first, appendAt(1));
   return { first, second };
 }
 
-test('peers that know each other by their certificates talk', async () => {
-  const { second } = await met(two);
+test('peers with the expected certificates exchange messages', async () => {
+  const { second } = await connectNodes(two);
   await second.recorder.until(() => second.recorder.messages.length > 0);
   expect(one.refusals).toBe(0);
 });
 
-test('a broker of the cluster cannot speak as another node', async () => {
-  const { first, second } = await met(two, 'three');
+test('a broker of the cluster cannot impersonate another node', async () => {
+  const { first, second } = await connectNodes(two, 'three');
   await expect
     .poll(() => second.warnings, { timeout: 5_000 })
-    .toContain('a peer refuses the connection of this node');
+    .toContain('a peer rejected the connection from this node');
   await polls();
   expect([first.recorder.messages, second.recorder.messages]).toEqual([[], []]);
-  expect(first.warnings).toContain('refused a connection');
+  expect(first.warnings).toContain('rejected a peer connection');
 });
 
 test.each([
   ['of another cluster', () => foreign],
   ['of a gateway', () => gateway],
-])('a certificate %s lets none in; it is counted', async (_what, certificates) => {
+])('a certificate %s is rejected and counted', async (_what, certificates) => {
   const before = one.refusals;
-  const { first, second } = await met(certificates());
+  const { first, second } = await connectNodes(certificates());
   await expect.poll(() => one.refusals, { timeout: 5_000 }).toBeGreaterThan(before);
   await polls();
   expect([first.recorder.messages, second.recorder.messages]).toEqual([[], []]);
 });
 
-test('a connection that speaks no TLS is refused', async () => {
-  const { first } = await met(two);
+test('a connection without TLS is rejected', async () => {
+  const { first } = await connectNodes(two);
   const before = one.refusals;
   const [host, port] = first.transport.address.split(':');
   const socket = connect({ host, port: Number(port) }, () => socket.write(Buffer.alloc(100)));

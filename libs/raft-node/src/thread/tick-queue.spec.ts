@@ -1,22 +1,22 @@
 import { expect, test } from 'vitest';
-import { OneATurn } from './one-a-turn.ts';
+import { TickQueue } from './tick-queue.ts';
 
-test('one piece of work a turn, in order, also those that come meanwhile', async () => {
-  const turns = new OneATurn();
+test('runs one task per event-loop tick in order, including tasks added meanwhile', async () => {
+  const queue = new TickQueue();
   const done: string[] = [];
   const counts: number[] = [];
-  turns.add(() => {
+  queue.add(() => {
     done.push('a');
-    turns.add(() => done.push('c'));
+    queue.add(() => done.push('c'));
   });
-  turns.add(() => done.push('b'));
+  queue.add(() => done.push('b'));
   for (let turn = 0; turn < 5; turn++) {
     await new Promise((resolve) => setImmediate(resolve));
     counts.push(done.length);
   }
   expect(done).toEqual(['a', 'b', 'c']);
   expect(counts).toEqual([1, 2, 3, 3, 3]);
-  turns.add(() => done.push('d'));
+  queue.add(() => done.push('d'));
   await new Promise((resolve) => setImmediate(resolve));
   expect(done).toHaveLength(4);
 });

@@ -1,8 +1,8 @@
-/** Runs one piece of work in a turn of the event loop, however many wait: each turn stays short. */
-export class OneATurn {
+/** Runs one queued task per event-loop tick, which keeps each tick short. */
+export class TickQueue {
   readonly #waiting: (() => void)[] = [];
 
-  /** Runs `work` in a later turn, after what was added before. */
+  /** Runs `work` in a later tick, after all previously added tasks. */
   add(work: () => void): void {
     if (this.#waiting.push(work) === 1) setImmediate(() => this.#next());
   }
