@@ -127,7 +127,7 @@ test('an hour is made after its windows, also after those without reports', asyn
   expect(scene.hours).toEqual([scene.start, scene.start - 3_600]);
 });
 
-test('stored hours are summarised after a restart, however old and far apart, those that expire first', async () => {
+test('a restart summarises stored hours of any age, those that expire soon first', async () => {
   const scene = new Scene();
   const hours = [1, 2, 5 * 24, 14 * 24 + 12, 15 * 24].map((age) => scene.start - age * HOUR);
   scene.stored.push(...hours.map((hour) => hour + 1_799.5));
@@ -180,7 +180,7 @@ test('the window summaries of an hour that is expiring live long enough for its 
   expect(Math.min(...expiries)).toBeGreaterThanOrEqual(scene.clock.nowMs() + 600_000);
 });
 
-test('a summary covers hosts that were created while it waited, up to the first unflushed deletion', async () => {
+test('a summary covers hosts created while it waited, up to the first unflushed deletion', async () => {
   const scene = new Scene();
   scene.log();
   scene.stored.push(scene.start - DAY);

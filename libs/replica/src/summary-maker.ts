@@ -35,6 +35,16 @@ export interface WrittenPlace {
   readonly flushed: number;
 }
 
+/** A place whose `flushed` follows the flusher: a pass may outlast several writes. */
+export function writtenPlace(target: StorageTarget, flusher: Pick<WrittenPlace, 'flushed'>): WrittenPlace {
+  return {
+    target,
+    get flushed() {
+      return flusher.flushed;
+    },
+  };
+}
+
 export interface SummaryMakerOptions {
   readonly clock: Clock;
   readonly logger: Logger;

@@ -1,6 +1,6 @@
 /**
- * Finds the hours of a storage target that still need summaries. The scan reads only the target, so its result
- * does not depend on which process wrote the reports or on what that process remembered.
+ * Finds the hours of a storage target that still need summaries. The scan reads only the target, so its
+ * result does not depend on which process wrote the reports or on what that process remembered.
  *
  * Tested by summary-maker.spec.ts.
  */
@@ -11,7 +11,7 @@ export const HOUR_SECONDS = 3_600;
 const DAY_SECONDS = 86_400;
 /** Windows or hours in one request to the store. */
 const BATCH_MAX = 720;
-/** The newest windows are checked one by one: 30 days of the default width. Older ones count by their hour. */
+/** Windows that are checked one by one: 30 days of the default width. Older ones count by their hour. */
 const WINDOWS_MAX = 4_320;
 
 export interface SummaryScan {

@@ -26,7 +26,7 @@ import { PlaceBytes } from './place-bytes.ts';
 import { logNameOf, type FlushMark, type LogPosition, type StorageTarget } from './ports.ts';
 import type { RefusedReports } from './refused-reports.ts';
 import type { RetainedLog } from './retained-log.ts';
-import type { WrittenPlace } from './summary-maker.ts';
+import { writtenPlace, type WrittenPlace } from './summary-maker.ts';
 
 export interface TargetsOptions {
   readonly clock: Clock;
@@ -104,7 +104,6 @@ export class Targets {
     return this.#options.main.scope === 'shared';
   }
 
-  /** Of the main cluster. */
   get main(): Flusher {
     return this.#flushers.get(MAIN_CLUSTER) as Flusher;
   }
@@ -117,12 +116,7 @@ export class Targets {
   /** The targets that this replica writes and whose position in the log is known. */
   get written(): WrittenPlace[] {
     const begun = [...this.#flushers].filter(([, { mark }]) => mark !== undefined);
-    return begun.map(([place, flusher]) => ({
-      target: this.#targetOf(place),
-      get flushed() {
-        return flusher.flushed;
-      },
-    }));
+    return begun.map(([place, flusher]) => writtenPlace(this.#targetOf(place), flusher));
   }
 
   /** Clusters that do not take their reports, with a flusher that says why. */
