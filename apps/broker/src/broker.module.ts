@@ -1,6 +1,7 @@
 import { Module, type DynamicModule } from '@nestjs/common';
 import type { Clock } from '@ringwatch/kernel';
 import { Clients, Lifecycle, publishLimitUses, Readiness, type ServiceProcess } from '@ringwatch/service';
+import { BackupController, CONFIG_SYNC_FINDER, type ConfigSyncFinder } from './backup.controller.ts';
 import { ClusterView } from './cluster-view.ts';
 import { ClusterController } from './cluster.controller.ts';
 import { ControlGroup } from './control-group.ts';
@@ -21,12 +22,13 @@ import { Partitions } from './partitions.ts';
 import { PeerController } from './peer.controller.ts';
 import { RecoveryController } from './recovery.controller.ts';
 import { Recovery } from './recovery.ts';
-import type { SettingsHolder } from './settings.ts';
+import { RestoreMode } from './restore-mode.ts';
+import { SettingsHolder } from './settings.ts';
 import { SnapshotsController } from './snapshots.controller.ts';
 import { Snapshots } from './snapshots.ts';
 
 export interface BrokerParts {
-  readonly process: Pick<ServiceProcess, 'lifecycle' | 'metrics' | 'readiness' | 'access'>;
+  readonly process: Pick<ServiceProcess, 'lifecycle' | 'metrics' | 'readiness' | 'access' | 'logger'>;
   readonly partitions: Partitions;
   readonly control: ControlGroup;
   readonly view: ClusterView;
@@ -36,6 +38,7 @@ export interface BrokerParts {
   readonly status: BrokerStatus;
   readonly clients: Clients;
   readonly reporters: Reporters;
+  readonly findConfigSync: ConfigSyncFinder;
   readonly clock: Clock;
   /** Port of the HTTP listener; 0 before it listens. */
   readonly httpPort: () => number;
@@ -54,6 +57,8 @@ export class BrokerModule {
     const fair = new FairIngest({ ingest, clock, limits });
     metrics.publishHeldBack(() => fair.heldBack);
     publishLimitUses(process.metrics, () => limits.uses());
+    const restoreMode = new RestoreMode(settings, clock, process.logger);
+    process.lifecycle.on('close', 'restore mode', () => restoreMode.end());
     return {
       module: BrokerModule,
       controllers: [
@@ -67,6 +72,7 @@ export class BrokerModule {
         ClusterController,
         RecoveryController,
         SnapshotsController,
+        BackupController,
       ],
       providers: [
         { provide: Readiness, useValue: process.readiness },
@@ -79,6 +85,9 @@ export class BrokerModule {
         { provide: ClusterView, useValue: view },
         { provide: Recovery, useValue: recovery },
         { provide: Snapshots, useValue: snapshots },
+        { provide: SettingsHolder, useValue: settings },
+        { provide: RestoreMode, useValue: restoreMode },
+        { provide: CONFIG_SYNC_FINDER, useValue: parts.findConfigSync },
         { provide: BrokerStatus, useValue: status },
         { provide: FairIngest, useValue: fair },
         { provide: ReporterLimits, useValue: limits },

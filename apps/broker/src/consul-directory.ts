@@ -20,7 +20,9 @@ import {
 } from '@ringwatch/consul-client';
 import { Fault, sleep, toFault, type Logger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
+import { authorityOf } from '@ringwatch/service';
 
+const CONFIG_SYNC_SERVICE = 'ringwatch-config-sync';
 const RESTORE_EVERY_MS = 1_000;
 
 export interface DirectoryOptions {
@@ -100,6 +102,20 @@ export class ConsulDirectory {
       else if (isOf(founding, value)) this.#register();
       else await this.#leave(founding);
     }
+  }
+
+  /**
+   * The `host:port` of a registered config-sync. Without one it is that of Consul itself, which is right when
+   * config-sync embeds it.
+   */
+  async findConfigSync(): Promise<string | undefined> {
+    const found = await this.#consul.discovery
+      .find(CONFIG_SYNC_SERVICE, { health: 'any' })
+      .catch(() => undefined);
+    const instance = found?.instances.find(({ status }) => status !== 'critical');
+    if (instance !== undefined) return authorityOf(instance.address, instance.port);
+    const [url = ''] = this.options.consul.url.split(',');
+    return URL.canParse(url) ? new URL(url).host : undefined;
   }
 
   async close(): Promise<void> {

@@ -1,5 +1,12 @@
 import { ChannelCredentials, Server, ServerCredentials } from '@grpc/grpc-js';
-import { MonitorServiceService, type GetMetricsReply, type GetMetricsRequest } from '@ringwatch/contracts';
+import {
+  MonitorServiceService,
+  PeerServiceService,
+  type GetRollupsReply,
+  type GetRollupsRequest,
+  type GetMetricsReply,
+  type GetMetricsRequest,
+} from '@ringwatch/contracts';
 import { FakeClock, MemoryLogger, settle } from '@ringwatch/kernel/fake';
 import { packAnswer, packValues, schemaOf, type Report } from '@ringwatch/metrics';
 import type { Replica } from '@ringwatch/replica';
@@ -32,7 +39,11 @@ const reportAt = (hostId: string, timestamp: number): Report => {
 type Change = (reply: GetMetricsReply, calls: number) => GetMetricsReply;
 
 /** A broker that has `timestamps` of each host, and answers one at a time. */
-async function brokerWith(timestamps: readonly number[], change: Change = (reply) => reply): Promise<string> {
+async function brokerWith(
+  timestamps: readonly number[],
+  change: Change = (reply) => reply,
+  rollupDays?: readonly number[],
+): Promise<string> {
   const server = new Server();
   let calls = 0;
   const answer = ({ hostId, when }: GetMetricsRequest): GetMetricsReply => {
@@ -52,6 +63,16 @@ async function brokerWith(timestamps: readonly number[], change: Change = (reply
       reply: (error: null, value: GetMetricsReply) => void,
     ) => reply(null, change(answer(request), ++calls)),
   });
+  if (rollupDays !== undefined)
+    server.addService(PeerServiceService, {
+      getRollups: (
+        { request }: { readonly request: GetRollupsRequest },
+        reply: (error: null, value: GetRollupsReply) => void,
+      ) => {
+        const [day = 0, next] = rollupDays.filter((one) => one >= request.start);
+        reply(null, { records: [{ day, schemas: [], data: Buffer.of() }], next });
+      },
+    });
   const port = await new Promise<number>((resolve) => {
     server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (_, bound) => resolve(bound));
   });
@@ -80,7 +101,13 @@ async function copyFrom(
   { hosts = ['a'], bytesPerSecond = (): number => 0, forMsMax = Infinity } = {},
 ) {
   const given: number[] = [];
+  const merged: string[] = [];
   const replica = {
+    rollups: {
+      merge: async (hostId: string, records: readonly { day: number }[]) => {
+        merged.push(...records.map(({ day }) => `${hostId} ${day}`));
+      },
+    },
     lostUntil: LOST_UNTIL as number | undefined,
     state: { hosts: new Map(hosts.map((hostId) => [hostId, { hostId, sinceIndex: 1 }])) },
     retentionMsOf: () => 3 * DAY_SECONDS * 1_000,
@@ -109,7 +136,7 @@ async function copyFrom(
     await clock.advance(100);
   }
   const { lostUntil, stillUntil } = replica;
-  return { given, forMs: clock.monotonicMs() - begunMs, lostUntil, stillUntil };
+  return { given, merged, forMs: clock.monotonicMs() - begunMs, lostUntil, stillUntil };
 }
 
 test('a store gets what it lacks from the first broker that lacks nothing', async () => {
@@ -179,4 +206,10 @@ test('the operator says how fast, and may think better of it', async () => {
   const untilMs = clock.monotonicMs() + 2_000;
   const bytesPerSecond = (): number => (clock.monotonicMs() < untilMs ? bytes / 86_400 : 0);
   expect((await copyFrom([await brokerWith(KEPT)], { bytesPerSecond })).forMs).toBeLessThan(10_000);
+});
+
+test('the rollups of every host are copied before the store counts as complete', async () => {
+  const other = await brokerWith(KEPT, undefined, [0, DAY_SECONDS]);
+  const { merged, lostUntil } = await copyFrom([other], { hosts: ['a', 'b'] });
+  expect([merged, lostUntil]).toEqual([['a 0', 'a 86400', 'b 0', 'b 86400'], undefined]);
 });

@@ -11,14 +11,21 @@
  *    asked.
  * 6. If all others lack something, too, what each of them has is taken. Whether that is everything is not
  *    known: answers go on telling that something may be missing.
+ * 7. Hourly rollups follow the reports, which they outlive.
  *
  * Tested by history-copy.spec.ts.
  */
 import { crc32 } from 'node:zlib';
-import type { ChannelCredentials } from '@grpc/grpc-js';
-import { BrokerQueries } from '@ringwatch/broker-client';
+import { Metadata, status, type ChannelCredentials } from '@grpc/grpc-js';
+import { BrokerQueries, CHANNEL_OPTIONS, faultOfGrpc } from '@ringwatch/broker-client';
 import { Fault, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
-import type { GetMetricsReply } from '@ringwatch/contracts';
+import { systemClock } from '@ringwatch/kernel/system';
+import {
+  PeerServiceClient,
+  type GetMetricsReply,
+  type GetRollupsReply,
+  type GetRollupsRequest,
+} from '@ringwatch/contracts';
 import { encodeBlock, unpackAnswer, type Report } from '@ringwatch/metrics';
 import type { HostRecord } from '@ringwatch/partition';
 import type { Replica } from '@ringwatch/replica';
@@ -42,6 +49,8 @@ interface Lack {
   since: number;
   /** Hosts whose reports of the day before are there, too. */
   readonly done: Set<string>;
+  /** Hosts whose rollups are copied. */
+  readonly rolledUp: Set<HostRecord>;
   /** The broker that is asked had no room for what is dated up to this, Unix seconds. */
   droppedUntil?: number;
   /** Nor had the others that were asked. */
@@ -153,6 +162,7 @@ export class HistoryCopy {
     const broker = new BrokerQueries({ brokers: [address], credentials, deadlineMs: ANSWER_MS });
     try {
       await this.#copyDays(broker, replica, lack);
+      await this.#copyRollups(address, replica, lack);
       return undefined;
     } catch (error) {
       const fault = toFault(error);
@@ -216,6 +226,33 @@ export class HistoryCopy {
     }
   }
 
+  /** Invariant 7. A broker of a release without `GetRollups` is passed over with a warning. */
+  async #copyRollups(address: string, replica: Replica, { rolledUp }: Lack): Promise<void> {
+    const { clock, credentials, logger } = this.options;
+    const { hosts } = replica.state;
+    const peer = new PeerServiceClient(address, credentials, CHANNEL_OPTIONS);
+    try {
+      for (const host of Array.from(hosts.values()).filter((one) => !rolledUp.has(one))) {
+        const { hostId, sinceIndex } = host;
+        for (let start: number | undefined = 0; start !== undefined;) {
+          if (this.#over.signal.aborted) return;
+          const begunMs = clock.monotonicMs();
+          const page = await getRollups(peer, address, { hostId, start });
+          if (page === undefined)
+            return logger.warn({ from: address }, 'hourly rollups are not copied: upgrade that broker');
+          if (hosts.get(hostId)?.sinceIndex !== sinceIndex) break;
+          await replica.rollups.merge(hostId, page.records);
+          start = page.next;
+          const bytes = page.records.reduce((sum, { data }) => sum + data.length, 0);
+          await this.#rest(bytes, begunMs);
+        }
+        rolledUp.add(host);
+      }
+    } finally {
+      peer.close();
+    }
+  }
+
   /** For as long as a page has taken, or until the rate allows the next one. */
   async #rest(bytes: number, begunMs: number): Promise<void> {
     const { clock, bytesPerSecond } = this.options;
@@ -230,11 +267,33 @@ export class HistoryCopy {
   }
 }
 
+/** @returns undefined when the peer does not implement the call. */
+function getRollups(
+  peer: PeerServiceClient,
+  address: string,
+  request: GetRollupsRequest,
+): Promise<GetRollupsReply | undefined> {
+  return new Promise((resolve, reject) => {
+    const deadline = systemClock.nowMs() + ANSWER_MS;
+    peer.getRollups(request, new Metadata(), { deadline }, (error, reply) => {
+      if (error === null) resolve(reply);
+      else if (error.code === status.UNIMPLEMENTED) resolve(undefined);
+      else reject(faultOfGrpc(error, address));
+    });
+  });
+}
+
 /** @param noRoomUntil see {@link Lack}. */
 function lackUntil(until: number, noRoomUntil?: number): Lack {
   // Its end is not in a range.
   const since = (noRoomUntil ?? until) + 1;
-  return { until, since, done: new Set<string>(), ...(noRoomUntil !== undefined && { noRoomUntil }) };
+  return {
+    until,
+    since,
+    done: new Set(),
+    rolledUp: new Set(),
+    ...(noRoomUntil !== undefined && { noRoomUntil }),
+  };
 }
 
 /** What the next broker is asked for after one that may have had no room for all, and may have broken off. */

@@ -6,6 +6,7 @@
  * 2. Nothing is counted as accepted before it is durable.
  * 3. A clock of this machine that leaps refuses no report that was right before: see {@link Ingest.#limits}.
  * 4. What is accepted is stored: a report is refused when its host's store would not keep it any more.
+ *    Restore mode is the exception, since a host may have no newer report to create it.
  *
  * Tested by broker-services.spec.ts (1 to 3) and ingest.spec.ts (4).
  */

@@ -2,6 +2,7 @@ import 'reflect-metadata';
 import { DEFAULT_LIMITS, JsonReportDecoder, SchemaTable } from '@ringwatch/metrics';
 import { Fault } from '@ringwatch/kernel';
 import { expect, test } from 'vitest';
+import { BackupController } from './backup.controller.ts';
 import { ClusterController } from './cluster.controller.ts';
 import { HostsController } from './hosts.controller.ts';
 import { openApiDocument } from './openapi.ts';
@@ -12,6 +13,7 @@ import { StatusController } from './status.controller.ts';
 import { report } from './rest-schemas.ts';
 
 const CONTROLLERS = [
+  BackupController,
   ClusterController,
   HostsController,
   RecoveryController,

@@ -2,6 +2,13 @@
 import { z } from 'zod';
 import { createDocument, type ZodOpenApiOperationObject, type ZodOpenApiPathsObject } from 'zod-openapi';
 import {
+  backupAnswer,
+  restoreModeAnswer,
+  rollupsAnswer,
+  rollupsBody,
+  rollupsQuery,
+} from './backup-schemas.ts';
+import {
   changesAnswer,
   clusterAnswer,
   hostStorageAnswer,
@@ -64,6 +71,7 @@ export function openApiDocument(): object {
       },
       ...clusterPaths(),
       ...recoveryPaths(),
+      ...backupPaths(),
       '/api/v1/status': { get: operation('getStatus', 'How log, store and settings stand', statusAnswer) },
     },
   });
@@ -149,6 +157,29 @@ function recoveryPaths(): ZodOpenApiPathsObject {
         ),
         requestParams: { path: z.object({ name: z.string() }) },
       },
+    },
+  };
+}
+
+/** The routes of `ringwatch store backup` and `store restore`. */
+function backupPaths(): ZodOpenApiPathsObject {
+  return {
+    '/api/v1/backup': {
+      get: operation('describeBackup', 'Retention, the kind of store and where config-sync is', backupAnswer),
+    },
+    '/api/v1/backup/rollups': {
+      get: {
+        ...operation('getRollups', 'One page of the hourly rollups of a host, about 512 KiB', rollupsAnswer),
+        requestParams: { query: rollupsQuery },
+      },
+      post: {
+        ...operation('mergeRollups', "Adds hourly rollups to this broker's store; idempotent"),
+        requestBody: { required: true, content: { 'application/json': { schema: rollupsBody } } },
+      },
+    },
+    '/api/v1/backup/restore-mode': {
+      put: operation('renewRestoreMode', "Lifts this broker's ingest limits for 60 s", restoreModeAnswer),
+      delete: operation('endRestoreMode', 'Puts the ingest limits back in force'),
     },
   };
 }

@@ -1,7 +1,14 @@
 import { Controller, Inject } from '@nestjs/common';
 import { GrpcMethod, GrpcStreamCall } from '@nestjs/microservices';
 import type { ServerDuplexStream } from '@grpc/grpc-js';
-import type { DeleteHostReply, DeleteHostRequest, Part, PartOutcome } from '@ringwatch/contracts';
+import type {
+  DeleteHostReply,
+  DeleteHostRequest,
+  GetRollupsReply,
+  GetRollupsRequest,
+  Part,
+  PartOutcome,
+} from '@ringwatch/contracts';
 import { Fault, toFault } from '@ringwatch/kernel';
 import { Block, LIMITS_CEILING, resolveSchemas, SchemaTable, type Schema } from '@ringwatch/metrics';
 import { Lifecycle } from '@ringwatch/service';
@@ -27,6 +34,12 @@ export class PeerController {
   @GrpcMethod('PeerService', 'DeleteHost')
   deleteHost({ hostId, by = '' }: DeleteHostRequest): Promise<DeleteHostReply> {
     return this.partitions.deleteHostHere(hostId, by);
+  }
+
+  @GrpcMethod('PeerService', 'GetRollups')
+  async getRollups({ hostId, start }: GetRollupsRequest): Promise<GetRollupsReply> {
+    const { records, next } = await this.partitions.replicaOf(hostId).rollups.read(hostId, start);
+    return { records: records.map((record) => ({ ...record, schemas: [...record.schemas] })), next };
   }
 
   async #store({ sequence, partition, block: bytes }: Part, table: SchemaTable): Promise<PartOutcome> {

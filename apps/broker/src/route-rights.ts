@@ -19,6 +19,11 @@ export const ROUTE_RIGHTS: RouteRights = {
   'POST /api/v1/recovery': 'operate',
   'POST /api/v1/snapshots': 'operate',
   'GET /api/v1/snapshots/:name': 'operate',
+  'GET /api/v1/backup': 'operate',
+  'GET /api/v1/backup/rollups': 'operate',
+  'POST /api/v1/backup/rollups': 'operate',
+  'PUT /api/v1/backup/restore-mode': 'operate',
+  'DELETE /api/v1/backup/restore-mode': 'operate',
   'CALL /ringwatch.v1.IngestService/*': 'report',
   // A gateway answers those who may read some hosts.
   'CALL /ringwatch.v1.MonitorService/*': 'read:*',

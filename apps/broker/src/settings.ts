@@ -12,7 +12,7 @@ import {
   type StorageCluster,
 } from '@ringwatch/config-store';
 import { compileGlob } from '@ringwatch/kernel';
-import { DEFAULT_LIMITS, type Limits } from '@ringwatch/metrics';
+import { DEFAULT_LIMITS, LIMITS_CEILING, type Limits } from '@ringwatch/metrics';
 import { MAIN_CLUSTER, type StorageRouting } from '@ringwatch/partition';
 import { DEFAULT_RETENTION } from '@ringwatch/redis-keyspace';
 import type { Check } from '@ringwatch/service';
@@ -37,12 +37,13 @@ export class SettingsHolder {
   #keptMsMin = DEFAULT_RETENTION.historyMs;
   /** Of those that match a host the first counts. */
   #routes: readonly (Route & { readonly matches: (hostId: string) => boolean })[] = [];
+  #areLimitsLifted = false;
   readonly #listeners: (() => void)[] = [];
 
   /** @param isShared whether reports go to Redis; a broker's own store keeps all hosts as long. */
   constructor(
     private readonly reader: ConfigReader,
-    private readonly isShared = true,
+    readonly isShared = true,
   ) {
     this.#read();
     reader.onChange(() => this.#read());
@@ -97,9 +98,32 @@ export class SettingsHolder {
     return this.#keptMsBy(this.#routeOf(hostId));
   }
 
-  /** What {@link keptMsOf} is at least, for any host. */
+  /** Reports up to this age need no check against {@link keptMsOf}: its minimum, unless limits are lifted. */
   get keptMsMin(): number {
-    return this.#keptMsMin;
+    return this.#areLimitsLifted ? Infinity : this.#keptMsMin;
+  }
+
+  /** {@link keptMsOf} by glob of host ids; the first match applies. */
+  get retention(): { hosts: string; keptMs: number }[] {
+    const routes = [...this.#routes, undefined];
+    return routes.map((route) => ({ hosts: route?.hosts ?? '*', keptMs: this.#keptMsBy(route) }));
+  }
+
+  /** True when settings come from Consul, config-sync or a Redis copy. */
+  get hasSource(): boolean {
+    return this.reader.sources.length > 0;
+  }
+
+  /** The settings and route documents in force, as `family/key`. */
+  get documents(): string[] {
+    const families = ['brokers', 'routes'] as const;
+    return families.flatMap((family) => this.reader.list(family).map(({ key }) => `${family}/${key}`));
+  }
+
+  /** While lifted, ingest accepts any report that a broker may once have stored, however old. */
+  liftLimits(areLifted: boolean): void {
+    this.#areLimitsLifted = areLifted;
+    this.#read();
   }
 
   /** How reports of a host are written to Redis, if its route says so. */
@@ -145,7 +169,7 @@ export class SettingsHolder {
       .list('routes')
       .flatMap(({ key, value }) => (value && [{ key, ...value, matches: compileGlob(value.hosts) }]) ?? [])
       .sort((a, b) => (b.priority ?? 0) - (a.priority ?? 0) || (a.key < b.key ? -1 : 1));
-    this.#current = settings;
+    this.#current = this.#areLimitsLifted ? { ...settings, limits: lifted(settings.limits) } : settings;
     this.#keptMsMin = Math.min(...[undefined, ...this.#routes].map((route) => this.#keptMsBy(route)));
     for (const listener of this.#listeners) listener();
   }
@@ -157,4 +181,15 @@ function withDefaults(document: BrokerSettings): Settings {
   const given = Object.entries(document.limits ?? {}).filter(([, limit]) => limit !== undefined);
   const limits: Limits = { ...DEFAULT_LIMITS, ...Object.fromEntries(given) };
   return { rawRetentionMs, historyRetentionMs, intervalMs, limits };
+}
+
+/** The limits on parsing and on future timestamps stay: no restore needs more of them. */
+function lifted({ jsonDepthMax, inflatedBytesMax, futureMaxMs }: Limits): Limits {
+  return {
+    ...LIMITS_CEILING,
+    pastMaxMs: Number.MAX_SAFE_INTEGER,
+    jsonDepthMax,
+    inflatedBytesMax,
+    futureMaxMs,
+  };
 }

@@ -98,7 +98,8 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const snapshots = new Snapshots({ dataDir, partitions, raft, store });
   const clients = new Clients(service.access, new TrustedProxies(config.trustedProxies));
   const reporters = new Reporters(clients, certificates !== undefined);
-  const parts = { partitions, control, view, recovery, snapshots, clients, reporters };
+  const findConfigSync = async (): Promise<string | undefined> => directory?.findConfigSync();
+  const parts = { partitions, control, view, recovery, snapshots, clients, reporters, findConfigSync };
   const running = await bootstrap({
     module: BrokerModule.of({ process: service, ...parts, settings, status, clock, httpPort }),
     config,

@@ -65,6 +65,8 @@ function summarised(
       makeHour: (made) => summarySlots.run(() => summaries().makeHour(made)),
       read: (windows, select) => summaries().read(windows, select),
       hours: (...asked) => summaries().hours(...asked),
+      readRollups: (...asked) => summaries().readRollups(...asked),
+      mergeRollups: (...asked) => summaries().mergeRollups(...asked),
     },
   };
 }

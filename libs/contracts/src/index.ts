@@ -59,6 +59,8 @@ export {
   type ConfigServiceServer,
 } from './gen/ringwatch/v1/config.ts';
 export {
+  GetRollupsReply,
+  GetRollupsRequest,
   Part,
   PartOutcome,
   PeerServiceClient,

@@ -1,14 +1,15 @@
-/** Takes the hourly rollups of a host to another store: they outlive the reports that they were made of. */
+/** Copies hourly rollups between stores: they outlive the reports that they were computed from. */
+import { Fault } from '@ringwatch/kernel';
 import { decodeDay, encodeDay, hoursOf, type Hours, type Schema } from '@ringwatch/metrics';
 import { DEFAULT_RETENTION, lifetimeMsOf, rollupPeriodStart } from '@ringwatch/redis-keyspace';
 import type { SummaryValues } from './summary-values.ts';
 
 const DAY_MS = 86_400_000;
 const ROLLUP_MS = lifetimeMsOf('rollup', DEFAULT_RETENTION) as number;
-/** Another one may write the same day. */
-const TRIES = 8;
+/** Attempts of a compare-and-swap; a summary maker may write the same day. */
+const ATTEMPTS_MAX = 8;
 
-/** What is there already stays. */
+/** Copies all rollups of a host; see {@link mergeRollups}. */
 export async function copyRollups(
   hostId: string,
   from: SummaryValues,
@@ -22,21 +23,61 @@ export async function copyRollups(
   const days = await from.read(places.map((place) => ({ place })));
   for (const [i, place] of places.entries()) {
     const bytes = days[i];
-    if (bytes === undefined) continue;
-    const hours = await hoursIn(bytes, from);
-    await to.keepSchemas(new Set(Array.from(hours.values(), ({ schema }) => schema)), ROLLUP_MS);
-    for (let tries = 0; tries < TRIES; tries++) {
-      const [there] = await to.read([{ place }]);
-      const all = new Map([...hours, ...(there === undefined ? [] : await hoursIn(there, to))]);
-      const leftMs = place.day * 1_000 + DAY_MS + ROLLUP_MS - nowMs;
-      const value = { place, bytes: encodeDay(all), leftMs, known: { value: there } };
-      if ((await to.write([value]))[0] === true) break;
-    }
+    if (bytes !== undefined) await mergeRollups(to, place, await hoursIn(bytes, from), nowMs);
+  }
+}
+
+/** The rollups of a host on those of `days` that have any, by day; undefined for a corrupt day. */
+export async function readRollups(
+  values: SummaryValues,
+  hostId: string,
+  days: readonly number[],
+): Promise<ReadonlyMap<number, Hours | undefined>> {
+  const stored = await values.read(days.map((day) => ({ place: { hostId, day } })));
+  const found = new Map<number, Hours | undefined>();
+  for (const [i, bytes] of stored.entries())
+    if (bytes !== undefined) found.set(days[i] as number, await readableHoursIn(bytes, values));
+  return found;
+}
+
+/**
+ * Adds rollups to a day of a host. Of two for the same hour, the one that covers more reports stays, and the
+ * stored one on a tie. A corrupt day is replaced.
+ * @throws {Fault} `aborted` / `write_contended`.
+ */
+export async function mergeRollups(
+  values: SummaryValues,
+  place: { readonly hostId: string; readonly day: number },
+  hours: Hours,
+  nowMs: number,
+): Promise<void> {
+  await values.keepSchemas(new Set(Array.from(hours.values(), ({ schema }) => schema)), ROLLUP_MS);
+  const leftMs = place.day * 1_000 + DAY_MS + ROLLUP_MS - nowMs;
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    const [stored] = await values.read([{ place }]);
+    const known: Hours = (stored && (await readableHoursIn(stored, values))) ?? new Map();
+    const fuller = [...hours].filter(([hour, { reports }]) => reports > (known.get(hour)?.reports ?? 0));
+    if (fuller.length === 0) return;
+    const bytes = encodeDay(new Map([...known, ...fuller]));
+    const [isWritten] = await values.write([{ place, bytes, leftMs, known: { value: stored } }]);
+    if (isWritten === true) return;
+  }
+  const detail = `the rollups of ${JSON.stringify(place.hostId)} changed in ${ATTEMPTS_MAX} writes; retry`;
+  throw new Fault('aborted', detail, { reason: 'write_contended' });
+}
+
+/** As {@link hoursIn}; undefined when the day is corrupt. */
+export async function readableHoursIn(bytes: Uint8Array, values: SummaryValues): Promise<Hours | undefined> {
+  try {
+    return await hoursIn(bytes, values);
+  } catch (error) {
+    if (error instanceof Fault && !error.retryable) return undefined;
+    throw error;
   }
 }
 
 /** What a day has. @throws {Fault} `data_loss` when it cannot be read. */
-export async function hoursIn(bytes: Uint8Array, values: Pick<SummaryValues, 'schema'>): Promise<Hours> {
+async function hoursIn(bytes: Uint8Array, values: Pick<SummaryValues, 'schema'>): Promise<Hours> {
   const tables = decodeDay(bytes);
   const schemas = new Map<string, Schema>();
   for (const { head } of tables) schemas.set(head.schemaHash, await values.schema(head.schemaHash));

@@ -44,7 +44,7 @@ import {
   rollupPeriodStart,
   type SummaryPart,
 } from '@ringwatch/redis-keyspace';
-import { hoursIn } from './copy-rollups.ts';
+import { mergeRollups, readableHoursIn, readRollups } from './copy-rollups.ts';
 import type { MetricsStore } from './metrics-store.ts';
 import { readHosts } from './read-hosts.ts';
 import type { PlacedValue, SummaryPlace, SummaryValues } from './summary-values.ts';
@@ -248,6 +248,16 @@ export class Summaries {
     return hours.sort((a, b) => a.start - b.start);
   }
 
+  /** See {@link readRollups}. */
+  readRollups(hostId: string, days: readonly number[]): Promise<ReadonlyMap<number, Hours | undefined>> {
+    return readRollups(this.options.values, hostId, days);
+  }
+
+  /** See {@link mergeRollups}. */
+  mergeRollups(hostId: string, day: number, hours: Hours): Promise<void> {
+    return mergeRollups(this.options.values, { hostId, day }, hours, this.options.clock.nowMs());
+  }
+
   async #directories(windows: readonly number[]): Promise<(Directory | undefined)[]> {
     const stored = await this.options.values.read(
       windows.map((window) => ({ place: this.#placeOf(window) })),
@@ -339,7 +349,8 @@ export class Summaries {
     const slices = new TimeSlices(clock);
     for (const [i, place] of places.entries()) {
       const before = known[i];
-      const hours = new Map(before === undefined ? [] : await this.#hoursIn(before));
+      // A corrupt day is replaced.
+      const hours = new Map(before && (await readableHoursIn(before, values)));
       const row = rows.get(place.hostId) as Summary;
       // What has expired meanwhile is in what was written before.
       if ((hours.get(hour)?.reports ?? 0) <= row.reports) hours.set(hour, row);
@@ -347,16 +358,6 @@ export class Summaries {
       await slices.pause();
     }
     return (await values.write(written)).every(Boolean);
-  }
-
-  /** What cannot be read is written anew. */
-  async #hoursIn(bytes: Uint8Array): Promise<Hours> {
-    try {
-      return await hoursIn(bytes, this.options.values);
-    } catch (error) {
-      if (error instanceof Fault && !error.retryable) return new Map();
-      throw error;
-    }
   }
 }
 

@@ -1,2 +1,10 @@
 /** For ringwatch's own packages. This entry point carries no compatibility promise. */
 export { reportOf } from './report-of.ts';
+export {
+  decodeRollupRecord,
+  encodeRollupRecord,
+  rollupRecordFromJson,
+  rollupRecordToJson,
+  type JsonRollupRecord,
+  type RollupRecord,
+} from './summary/rollup-record.ts';

@@ -2,7 +2,7 @@
  * What a replica needs of the world. Structural: a Raft group and the stores of libs/metrics-store satisfy
  * them.
  */
-import type { MetricSelection, Report, SummarisedHosts, SummarisedHour } from '@ringwatch/metrics';
+import type { Hours, MetricSelection, Report, SummarisedHosts, SummarisedHour } from '@ringwatch/metrics';
 import type { StoreIdentity } from '@ringwatch/partition';
 
 /** An entry of the log, as it is read back. */
@@ -127,6 +127,10 @@ export interface WindowSummaries {
   ): Promise<(readonly SummarisedHosts[] | undefined)[]>;
   /** Of the hours that begin from `start` on and before `end`; see {@link missingHours}. */
   hours(hostId: string, start: number, end: number, select: MetricSelection): Promise<SummarisedHour[]>;
+  /** The rollups of a host on those of `days` that have any, by day; undefined for a corrupt day. */
+  readRollups?(hostId: string, days: readonly number[]): Promise<ReadonlyMap<number, Hours | undefined>>;
+  /** Adds rollups to a day of a host. Of two for the same hour, the one that covers more reports stays. */
+  mergeRollups?(hostId: string, day: number, hours: Hours): Promise<void>;
 }
 
 /** A place that reports are flushed to and history is read from. */

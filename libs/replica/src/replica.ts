@@ -25,6 +25,7 @@ import type { EntryCache } from './entry-cache.ts';
 import { Feed } from './feed.ts';
 import { FleetQuery } from './fleet-query.ts';
 import type { Flusher } from './flusher.ts';
+import { HostRollups } from './host-rollups.ts';
 import { HourQuery } from './hour-query.ts';
 import { LateReports } from './late-reports.ts';
 import { Leader } from './leader.ts';
@@ -70,6 +71,7 @@ export class Replica {
   readonly query: RecentQuery;
   readonly fleet: FleetQuery;
   readonly hours: HourQuery;
+  readonly rollups: HostRollups;
   readonly #options: ReplicaOptions;
   readonly #retained: RetainedLog;
   readonly #late = new LateReports();
@@ -122,6 +124,11 @@ export class Replica {
     };
     this.fleet = new FleetQuery({ ...summarised, query: this.query, defer: options.defer });
     this.hours = new HourQuery({ ...summarised, forgotten: state.forgotten });
+    this.rollups = new HostRollups({
+      historiesOf: (hostId) => this.targets.historiesOf(hostId),
+      forgotten: state.forgotten,
+      nowMs: () => this.nowMs,
+    });
   }
 
   get state(): PartitionState {

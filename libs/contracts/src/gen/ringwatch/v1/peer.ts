@@ -41,6 +41,27 @@ export interface PartOutcome {
   readonly fault?: ItemFault | undefined;
 }
 
+export interface GetRollupsRequest {
+  readonly hostId: string;
+  /** The first hour, Unix seconds. */
+  readonly start: number;
+}
+
+export interface GetRollupsReply {
+  readonly records: readonly RollupRecord[];
+  /** The start of the next page; absent on the last page. */
+  readonly next?: number | undefined;
+}
+
+/** Some or all hours of one day (docs/internals/formats/summary.md). */
+export interface RollupRecord {
+  /** Start of the UTC day, Unix seconds. */
+  readonly day: number;
+  /** The keys of each schema, joined by newlines. */
+  readonly schemas: readonly string[];
+  readonly data: Buffer;
+}
+
 function createBasePart(): Part {
   return { sequence: 0, partition: 0, block: Buffer.alloc(0) };
 }
@@ -188,6 +209,188 @@ export const PartOutcome: MessageFns<PartOutcome> = {
   },
 };
 
+function createBaseGetRollupsRequest(): GetRollupsRequest {
+  return { hostId: "", start: 0 };
+}
+
+export const GetRollupsRequest: MessageFns<GetRollupsRequest> = {
+  encode(message: GetRollupsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.hostId !== "") {
+      writer.uint32(10).string(message.hostId);
+    }
+    if (message.start !== 0) {
+      writer.uint32(17).double(message.start);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetRollupsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetRollupsRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.hostId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.start = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseGetRollupsReply(): GetRollupsReply {
+  return { records: [], next: undefined };
+}
+
+export const GetRollupsReply: MessageFns<GetRollupsReply> = {
+  encode(message: GetRollupsReply, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.records) {
+      RollupRecord.encode(v!, writer.uint32(10).fork()).join();
+    }
+    if (message.next !== undefined) {
+      writer.uint32(17).double(message.next);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetRollupsReply {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetRollupsReply() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.records.push(RollupRecord.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.next = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseRollupRecord(): RollupRecord {
+  return { day: 0, schemas: [], data: Buffer.alloc(0) };
+}
+
+export const RollupRecord: MessageFns<RollupRecord> = {
+  encode(message: RollupRecord, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.day !== 0) {
+      writer.uint32(9).double(message.day);
+    }
+    for (const v of message.schemas) {
+      writer.uint32(18).string(v!);
+    }
+    if (message.data.length !== 0) {
+      writer.uint32(26).bytes(message.data);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RollupRecord {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRollupRecord() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 9) {
+              break;
+            }
+
+            message.day = reader.double();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.schemas.push(reader.string());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.data = Buffer.from(reader.bytes());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
 /** Internal requests from a broker to a partition's leader. The receiver never forwards a request again. */
 export type PeerServiceService = typeof PeerServiceService;
 export const PeerServiceService = {
@@ -210,12 +413,24 @@ export const PeerServiceService = {
     responseSerialize: (value: DeleteHostReply): Buffer => Buffer.from(DeleteHostReply.encode(value).finish()),
     responseDeserialize: (value: Buffer): DeleteHostReply => DeleteHostReply.decode(value),
   },
+  /** One page of the hourly rollups of a host, from the called broker's store. Any member answers. */
+  getRollups: {
+    path: "/ringwatch.v1.PeerService/GetRollups" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: GetRollupsRequest): Buffer => Buffer.from(GetRollupsRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): GetRollupsRequest => GetRollupsRequest.decode(value),
+    responseSerialize: (value: GetRollupsReply): Buffer => Buffer.from(GetRollupsReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): GetRollupsReply => GetRollupsReply.decode(value),
+  },
 } as const;
 
 export interface PeerServiceServer extends UntypedServiceImplementation {
   /** Forwards reports. Each part holds reports of one partition and receives one outcome, in any order. */
   forward: handleBidiStreamingCall<Part, PartOutcome>;
   deleteHost: handleUnaryCall<DeleteHostRequest, DeleteHostReply>;
+  /** One page of the hourly rollups of a host, from the called broker's store. Any member answers. */
+  getRollups: handleUnaryCall<GetRollupsRequest, GetRollupsReply>;
 }
 
 export interface PeerServiceClient extends Client {
@@ -237,6 +452,22 @@ export interface PeerServiceClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: DeleteHostReply) => void,
+  ): ClientUnaryCall;
+  /** One page of the hourly rollups of a host, from the called broker's store. Any member answers. */
+  getRollups(
+    request: GetRollupsRequest,
+    callback: (error: ServiceError | null, response: GetRollupsReply) => void,
+  ): ClientUnaryCall;
+  getRollups(
+    request: GetRollupsRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: GetRollupsReply) => void,
+  ): ClientUnaryCall;
+  getRollups(
+    request: GetRollupsRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: GetRollupsReply) => void,
   ): ClientUnaryCall;
 }
 

@@ -1,0 +1,86 @@
+import { Body, Controller, Delete, Get, HttpCode, Inject, Post, Put, Query } from '@nestjs/common';
+import { Fault } from '@ringwatch/kernel';
+import { checkHostId, LIMITS_CEILING } from '@ringwatch/metrics';
+import { rollupRecordFromJson, rollupRecordToJson } from '@ringwatch/metrics/internal';
+import type { z } from 'zod';
+import {
+  rollupsBody,
+  rollupsQuery,
+  type BackupAnswer,
+  type RestoreModeAnswer,
+  type RollupsAnswer,
+} from './backup-schemas.ts';
+import { partOf, Partitions } from './partitions.ts';
+import { RestoreMode } from './restore-mode.ts';
+import { SettingsHolder } from './settings.ts';
+
+/** Token of the {@link ConfigSyncFinder}. */
+export const CONFIG_SYNC_FINDER = Symbol('ConfigSyncFinder');
+
+/** Resolves with the likely `host:port` of config-sync; undefined when this broker has no Consul. */
+export type ConfigSyncFinder = () => Promise<string | undefined>;
+
+/** The parts of a backup and a restore that the report APIs do not cover. */
+@Controller('api/v1/backup')
+export class BackupController {
+  constructor(
+    @Inject(Partitions) private readonly partitions: Partitions,
+    @Inject(SettingsHolder) private readonly settings: SettingsHolder,
+    @Inject(RestoreMode) private readonly restoreMode: RestoreMode,
+    @Inject(CONFIG_SYNC_FINDER) private readonly findConfigSync: ConfigSyncFinder,
+  ) {}
+
+  @Get()
+  async describe(): Promise<BackupAnswer> {
+    const { isShared, retention, hasSource: hasConfiguration } = this.settings;
+    return { isShared, retention, hasConfiguration, configSync: await this.findConfigSync() };
+  }
+
+  @Get('rollups')
+  async readRollups(@Query() query: unknown): Promise<RollupsAnswer> {
+    const { hostId, start } = parse(rollupsQuery, query);
+    const { records, corruptDays, next } = await this.partitions
+      .replicaOf(hostId)
+      .rollups.read(hostId, start);
+    const encoded = records.map(rollupRecordToJson).map((one) => ({ ...one, schemas: [...one.schemas] }));
+    return { records: encoded, corruptDays: [...corruptDays], next };
+  }
+
+  @Post('rollups')
+  @HttpCode(204)
+  async mergeRollups(@Body() body: unknown): Promise<void> {
+    const { hostId, records } = parse(rollupsBody, body);
+    await this.partitions.replicaOf(hostId).rollups.merge(hostId, records.map(rollupRecordFromJson));
+  }
+
+  @Put('restore-mode')
+  renewRestoreMode(): RestoreModeAnswer {
+    this.restoreMode.renew();
+    const { isShared, retention, documents, current } = this.settings;
+    const wanted = partOf(current.limits, this.partitions.count);
+    const isReady = this.partitions.replicas.every(({ state: { settings } }) => {
+      const { newHostsPerHourMax: hosts, newSchemasPerHostHourMax: schemas } = settings;
+      return hosts === wanted.newHostsPerHourMax && schemas === wanted.newSchemasPerHostHourMax;
+    });
+    return { isShared, retention, isReady, documents };
+  }
+
+  @Delete('restore-mode')
+  @HttpCode(204)
+  endRestoreMode(): void {
+    this.restoreMode.end();
+  }
+}
+
+/** @throws {Fault} `invalid_argument`: `request_invalid`, `host_id_invalid`. */
+function parse<T extends { readonly hostId: string }>(schema: z.ZodType<T>, value: unknown): T {
+  const { data, error } = schema.safeParse(value);
+  if (data === undefined) {
+    const [issue] = error?.issues ?? [];
+    const detail = `invalid request: ${issue?.path.join('.') || 'body'}: ${issue?.message.slice(0, 200)}`;
+    throw new Fault('invalid_argument', detail, { reason: 'request_invalid' });
+  }
+  const fault = checkHostId(data.hostId, LIMITS_CEILING);
+  if (fault !== undefined) throw fault;
+  return data;
+}
