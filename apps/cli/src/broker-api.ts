@@ -130,6 +130,25 @@ export class BrokerApi {
     return new BrokerApi(`${new URL(this.#url).protocol}//${address}`, this.#keys);
   }
 
+  /** A member of the cluster. One that listens on all addresses is reached at this broker's host name. */
+  member({ addresses }: Cluster['members'][number]): BrokerApi {
+    return this.at(addresses['http']?.replace(/^(0\.0\.0\.0|\[::\]):/, `${this.hostname}:`));
+  }
+
+  get hostname(): string {
+    return new URL(this.#url).hostname;
+  }
+
+  /** The same server, for a request that must not reveal the token. */
+  get withoutToken(): BrokerApi {
+    return new BrokerApi(this.#url, { certificates: this.#keys.certificates });
+  }
+
+  /** A request to `/api/v1/PATH`. @returns the parsed response. @throws {Failure} */
+  request(method: string, path: string, content?: Content): Promise<unknown> {
+    return this.#ask(method, path, TIMEOUT_MS, content);
+  }
+
   async cluster(): Promise<Cluster> {
     return (await this.#ask('GET', 'cluster')) as Cluster;
   }

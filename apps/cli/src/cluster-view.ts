@@ -27,7 +27,7 @@ export function memberOf({ members }: Cluster, given: string): ClusterMember {
 }
 
 /** True for a member that is down and whose address belongs to a member that joined later. */
-function isReplaced(member: ClusterMember, members: readonly ClusterMember[]): boolean {
+export function isReplaced(member: ClusterMember, members: readonly ClusterMember[]): boolean {
   const later = members.slice(members.indexOf(member) + 1);
   return (
     member.state === 'down' && later.some(({ addresses }) => addresses['http'] === member.addresses['http'])

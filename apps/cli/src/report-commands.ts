@@ -6,7 +6,7 @@ import type { ReadOptions } from './report-files/text-file.ts';
 import type { ExportOptions } from './report-transfer.ts';
 import type { Imported } from './store-import.ts';
 
-interface Surroundings {
+export interface Surroundings {
   readonly api: () => BrokerApi;
   /** Prints an answer, as JSON or as text. */
   readonly print: (answer: object, text: string) => void;
@@ -17,7 +17,7 @@ interface SendOptions {
   readonly rate?: string;
 }
 
-/** Adds what `store` does by way of the brokers: `export`, `import`, `backup` and `restore`. */
+/** Adds what `store` does by way of the brokers: `export` and `import`. */
 export function addReportCommands(store: Command, { api, print }: Surroundings): void {
   const printImported = (imported: Imported): void => {
     print(imported, importedText(imported));
@@ -55,30 +55,10 @@ export function addReportCommands(store: Command, { api, print }: Surroundings):
       const { importFile } = await import('./report-transfer.ts');
       printImported(await inWords(importFile(api(), file, rateOf(rate), options)));
     });
-
-  store
-    .command('backup <folder>')
-    .description('writes everything that the brokers have to an empty folder')
-    .option('--hosts <glob>', 'only these', '*')
-    .action(async (folder: string, { hosts }: { readonly hosts: string }) => {
-      const { backUp } = await import('./report-transfer.ts');
-      const backup = await inWords(backUp(api(), folder, hosts));
-      print(backup, `${backup.reports} reports in ${backup.files.length} files\n`);
-      if (backup.lacks.length > 0) process.exitCode = EXIT.failed;
-    });
-
-  store
-    .command('restore <folder>')
-    .description('checks a backup, and sends its reports to the brokers; it can be begun again')
-    .option('--rate <reports>', 'how many a second at most')
-    .action(async (folder: string, { rate }: SendOptions) => {
-      const { restore } = await import('./report-transfer.ts');
-      printImported(await inWords(restore(api(), folder, rateOf(rate))));
-    });
 }
 
 /** @throws {Failure} for every fault: the operator needs no stack. */
-async function inWords<R>(work: Promise<R>): Promise<R> {
+export async function inWords<R>(work: Promise<R>): Promise<R> {
   try {
     return await work;
   } catch (error) {
@@ -86,12 +66,12 @@ async function inWords<R>(work: Promise<R>): Promise<R> {
   }
 }
 
-function rateOf(text: string | undefined): number | undefined {
+export function rateOf(text: string | undefined): number | undefined {
   if (text === undefined || Number(text) > 0) return text === undefined ? undefined : Number(text);
   throw new Failure('--rate is a number above 0', EXIT.usage);
 }
 
-function importedText({ accepted, duplicates, late, refused, reasons }: Imported): string {
+export function importedText({ accepted, duplicates, late, refused, reasons }: Imported): string {
   const counts = [
     `${accepted} reports were accepted`,
     `${duplicates} were there already`,

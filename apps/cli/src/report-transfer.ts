@@ -8,7 +8,6 @@ import { silentLogger } from '@ringwatch/kernel';
 import { EXIT, Failure, type BrokerApi } from './broker-api.ts';
 import { formatOf, readReports } from './report-files/report-format.ts';
 import type { ReadOptions } from './report-files/text-file.ts';
-import { backupPages, openBackup, writeBackup, type Backup } from './store-backup.ts';
 import { importReports, type Imported } from './store-import.ts';
 import { StoredReports, type Wanted } from './stored-reports.ts';
 import { dataForOutput } from './terminal.ts';
@@ -63,20 +62,7 @@ export async function importFile(
   return send(broker, readReports(file, { ...options, warn: tell }), rate);
 }
 
-export async function backUp(broker: BrokerApi, folder: string, hosts: string): Promise<Backup> {
-  const wanted = { hosts, from: 0, to: END_OF_TIME, metrics: [] };
-  return withStored(broker, wanted, (stored) => writeBackup(folder, stored, hosts));
-}
-
-export async function restore(
-  broker: BrokerApi,
-  folder: string,
-  rate: number | undefined,
-): Promise<Imported> {
-  return send(broker, backupPages(folder, await openBackup(folder)), rate);
-}
-
-function tell(line: string): void {
+export function tell(line: string): void {
   process.stderr.write(`${line}\n`);
 }
 
@@ -93,7 +79,7 @@ async function withStored<R>(
   }
 }
 
-async function send(
+export async function send(
   broker: BrokerApi,
   pages: AsyncIterable<readonly unknown[]>,
   rate: number | undefined,

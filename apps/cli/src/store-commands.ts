@@ -5,6 +5,7 @@ import { Failure } from './broker-api.ts';
 import { table } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
 import { EXIT } from './exit-codes.ts';
+import { addBackupCommands } from './backup/backup-commands.ts';
 import { addReportCommands } from './report-commands.ts';
 import type { MoveOptions } from './store-move.ts';
 
@@ -42,6 +43,7 @@ export function addStoreCommands(program: Command, context: CommandContext): voi
 
   const store = program.command('store').description('what is kept: reports of the brokers, keys in Redis');
   addReportCommands(store, context);
+  addBackupCommands(store, context);
   addAuditCommands(store, context);
   addMoveAndPlanCommands(store, context);
 }

@@ -1,11 +1,7 @@
-import { mkdtempSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import type { GetMetricsReply, GetMetricsRequest, Host, Missing } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import { packValues, schemaOf, toWire, type Report } from '@ringwatch/metrics';
 import { expect, test } from 'vitest';
-import { backupPages, openBackup, writeBackup } from './store-backup.ts';
 import { StoredReports } from './stored-reports.ts';
 
 const REPORTS = 5;
@@ -80,14 +76,4 @@ test('a fault that does not pass ends the reading', async () => {
   const stored = new StoredReports(queriesOf(['a', 'b', 'c'], answer), ALL, () => undefined);
   await expect(read(stored)).rejects.toThrow('no');
   expect(stored.reports).toBe(2 * REPORTS);
-});
-
-test('a backup of several files has every report once, in order', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'backup-'));
-  const stored = new StoredReports(queriesOf(['a', 'b']), ALL, () => undefined);
-  const { files, reports } = await writeBackup(folder, stored, '*', 100);
-  expect([reports, files.map((file) => file.reports)]).toEqual([10, [2, 2, 3, 2, 1]]);
-  const restored: unknown[] = [];
-  for await (const page of backupPages(folder, await openBackup(folder))) restored.push(...page);
-  expect(restored).toMatchObject([0, 1, 2, 3, 4, 0, 1, 2, 3, 4].map((timestamp) => ({ timestamp })));
 });

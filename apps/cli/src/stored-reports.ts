@@ -154,7 +154,7 @@ function lackText({ what, from, to, why }: Missing): string {
 }
 
 /** Brokers may restart, or elect a leader. */
-async function patiently<R>(ask: () => Promise<R>): Promise<R> {
+export async function patiently<R>(ask: () => Promise<R>): Promise<R> {
   for (let attempt = 0; ; attempt++) {
     try {
       return await ask();

@@ -1,0 +1,74 @@
+import process from 'node:process';
+import { Option, type Command } from 'commander';
+import { EXIT } from '../broker-api.ts';
+import { importedText, inWords, rateOf, type Surroundings } from '../report-commands.ts';
+import type { Backup } from './backup-folder.ts';
+import type { ConfigurationFlags } from './configuration-copy.ts';
+import type { Restored } from './restore-backup.ts';
+
+interface BackupFlags extends ConfigurationFlags {
+  readonly hosts: string;
+}
+
+interface RestoreFlags extends ConfigurationFlags {
+  readonly rate?: string;
+  readonly sameRedis?: boolean;
+}
+
+/** Adds `store backup` and `store restore`. */
+export function addBackupCommands(store: Command, { api, print }: Surroundings): void {
+  store
+    .command('backup <folder>')
+    .description('writes reports, hourly rollups, hosts and configuration to an empty folder')
+    .option('--hosts <glob>', 'only these hosts', '*')
+    .addOption(configSyncOption())
+    .option('--no-configuration', 'leave the configuration out')
+    .action(async (folder: string, flags: BackupFlags) => {
+      const { tell } = await import('../report-transfer.ts');
+      const { takeBackup } = await import('./take-backup.ts');
+      const backup = await inWords(takeBackup(api(), folder, { ...flags, tell }));
+      print(backup, backupText(backup));
+      if (backup.lacks.length > 0) process.exitCode = EXIT.failed;
+    });
+
+  store
+    .command('restore <folder>')
+    .description('verifies a backup and restores it; an interrupted restore can be repeated')
+    .option('--rate <reports>', 'the most reports to send per second')
+    .addOption(configSyncOption())
+    .option('--no-configuration', 'do not restore the configuration')
+    .option('--same-redis', 'also restore storage clusters into a system that uses Redis')
+    .action(async (folder: string, flags: RestoreFlags) => {
+      const { send, tell } = await import('../report-transfer.ts');
+      const { restoreBackup } = await import('./restore-backup.ts');
+      const [broker, rate] = [api(), rateOf(flags.rate)];
+      const restored = await inWords(
+        restoreBackup(broker, folder, { ...flags, tell, send: (pages) => send(broker, pages, rate) }),
+      );
+      print(restored, restoredText(restored));
+      if (restored.refused > 0 || restored.lacks.length > 0) process.exitCode = EXIT.failed;
+    });
+}
+
+function configSyncOption(): Option {
+  return new Option('--config-sync <address>', 'host:port of config-sync; default: the one the broker names');
+}
+
+function backupText({ reports, files, parts, lacks }: Backup): string {
+  const count = (part: 'hosts' | 'configuration'): number =>
+    (parts?.[part] ?? []).reduce((sum, { lines }) => sum + lines, 0);
+  const others = `${count('hosts')} hosts, ${count('configuration')} configuration documents`;
+  const verdict = lacks.length === 0 ? '' : 'the backup is incomplete: see "lacks" in backup.json\n';
+  return `${reports} reports in ${files.length} files, ${others}\n${verdict}`;
+}
+
+function restoredText(restored: Restored): string {
+  const { expired, configuration, lacks } = restored;
+  const lines = [
+    ...(expired > 0 ? [`${expired} reports have expired and remain as hourly rollups`] : []),
+    `${configuration.restored.length} configuration documents were restored`,
+    ...configuration.kept.map((id) => `${id} exists with another value, which was kept`),
+    ...lacks,
+  ];
+  return `${importedText(restored)}${lines.join('\n')}\n`;
+}

@@ -1,0 +1,122 @@
+/** Reads and writes the configuration documents of a backup through config-sync, their only writer. */
+import { isDeepStrictEqual } from 'node:util';
+import { FAMILIES } from '@ringwatch/config-store';
+import { EXIT, Failure, type BrokerApi } from '../broker-api.ts';
+import type { SystemDescription } from './backup-routes.ts';
+
+/** A line of the part `configuration`. */
+export interface ConfigDocument {
+  readonly family: string;
+  readonly key: string;
+  readonly value: unknown;
+}
+
+export interface ConfigurationFlags {
+  /** False with `--no-configuration`. */
+  readonly configuration: boolean;
+  /** The address of config-sync; by default the broker names it. */
+  readonly configSync?: string;
+}
+
+export interface RestoredConfiguration {
+  /** Documents as `family/key`: those that now have the value of the backup. */
+  readonly restored: readonly string[];
+  /** Documents that exist with another value, which was not replaced. */
+  readonly kept: readonly string[];
+}
+
+interface Listing {
+  readonly documents: readonly ConfigDocument[];
+  readonly unreadable: readonly string[];
+}
+
+const LOCAL_HOST = /^(127\.0\.0\.1|localhost|\[::1\]|0\.0\.0\.0|\[::\]):/;
+const REMEDY = 'name config-sync with --config-sync, or pass --no-configuration';
+
+/** @throws {Failure} when the broker names no config-sync, or another kind of server answers there. */
+export async function findConfigSync(
+  broker: BrokerApi,
+  system: SystemDescription | undefined,
+  { configSync: given }: ConfigurationFlags,
+): Promise<BrokerApi> {
+  if (given !== undefined) {
+    const url = given.includes('://') ? given : `http://${given}`;
+    if (!URL.canParse(url)) throw new Failure(`--config-sync ${given} is not host:port or a URL`, EXIT.usage);
+    return broker.at(given.replace(/^\w+:\/\//, ''));
+  }
+  if (system?.configSync === undefined) throw new Failure(`the broker knows no config-sync; ${REMEDY}`);
+  const address = system.configSync.replace(LOCAL_HOST, `${broker.hostname}:`);
+  const configSync = broker.at(address);
+  // The address may be that of a real Consul, which must not be given the operator's token.
+  await configSync.withoutToken.request('GET', 'status').catch((error: Failure) => {
+    if (error.reason !== 'token_missing') throw new Failure(`${error.message}; ${REMEDY}`, error.exitCode);
+  });
+  return configSync;
+}
+
+/** The documents of all families. `onGap` is called for each family or document that cannot be read. */
+export async function readConfiguration(
+  configSync: BrokerApi,
+  onGap: (gap: string) => void,
+): Promise<ConfigDocument[]> {
+  const all: ConfigDocument[] = [];
+  for (const family of FAMILIES) {
+    try {
+      const { documents, unreadable } = (await configSync.request('GET', `config/${family}`)) as Listing;
+      all.push(...documents.map(({ key, value }) => ({ family, key, value })));
+      for (const cause of unreadable) onGap(`the current value of a configuration document: ${cause}`);
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      onGap(`the configuration family ${family}: ${error.message}`);
+    }
+  }
+  // Without its source of truth, config-sync lists the documents that it remembers.
+  const { authority } = (await configSync.request('GET', 'status')) as {
+    authority: { fault?: string | null };
+  };
+  if (typeof authority.fault === 'string') onGap(`recent changes of the configuration: ${authority.fault}`);
+  return all;
+}
+
+/**
+ * Creates the documents that do not exist yet. An existing document stays: it may name this system's own
+ * Redis, or revoke a token that the backup still allows.
+ * @param mayRedirect false when creating a storage cluster would point live brokers at the original's Redis.
+ * @throws {Failure} before any write when `mayRedirect` is false and a storage cluster is missing.
+ */
+export async function restoreConfiguration(
+  configSync: BrokerApi,
+  documents: readonly ConfigDocument[],
+  mayRedirect: boolean,
+): Promise<RestoredConfiguration> {
+  const existing = new Map<string, unknown>();
+  for (const family of new Set(documents.map((document) => document.family))) {
+    const listing = (await configSync.request('GET', `config/${encodeURIComponent(family)}`)) as Listing;
+    for (const document of listing.documents) existing.set(idOf(document), document.value);
+  }
+  const missing = documents.filter((document) => !existing.has(idOf(document)));
+  const clusters = missing.filter(({ family }) => family === 'storage-clusters');
+  if (clusters.length > 0 && !mayRedirect) {
+    const remedy = 'create those documents first, or pass --same-redis to use the addresses in the backup';
+    const names = clusters.map(idOf).join(', ');
+    throw new Failure(`restoring ${names} would send reports to the original's Redis; ${remedy}`, EXIT.usage);
+  }
+  // A route needs its storage cluster.
+  for (const document of [...clusters, ...missing.filter((one) => !clusters.includes(one))]) {
+    const path = `config/${encodeURIComponent(document.family)}/${encodeURIComponent(document.key)}`;
+    const content = { headers: { 'if-none-match': '*' }, value: document.value };
+    await configSync.request('PUT', path, content).catch(({ message, exitCode }: Failure) => {
+      throw new Failure(`restoring ${idOf(document)} failed: ${message}`, exitCode);
+    });
+    existing.set(idOf(document), document.value);
+  }
+  const isEqual = (one: ConfigDocument): boolean => isDeepStrictEqual(existing.get(idOf(one)), one.value);
+  return {
+    restored: documents.filter(isEqual).map(idOf),
+    kept: documents.filter((one) => !isEqual(one)).map(idOf),
+  };
+}
+
+function idOf({ family, key }: ConfigDocument): string {
+  return `${family}/${key}`;
+}

@@ -1,0 +1,118 @@
+/**
+ * `ringwatch store restore`. Configuration goes first, since it sets retention and routes; then rollups; then
+ * reports. Every step is idempotent, so an interrupted restore can be repeated.
+ */
+import type { PlainReport } from '@ringwatch/metrics';
+import { EXIT, Failure, type BrokerApi } from '../broker-api.ts';
+import type { Imported } from '../store-import.ts';
+import { openBackup, readPart, type Backup } from './backup-folder.ts';
+import { BackupRoutes, retentionOf, type HostRollups, type SystemDescription } from './backup-routes.ts';
+import {
+  findConfigSync,
+  restoreConfiguration,
+  type ConfigDocument,
+  type ConfigurationFlags,
+  type RestoredConfiguration,
+} from './configuration-copy.ts';
+import { ReportReplay } from './report-replay.ts';
+import { RestoreSession } from './restore-session.ts';
+
+export interface RestoreOptions extends ConfigurationFlags {
+  /** Restores storage clusters even though the brokers use Redis. */
+  readonly sameRedis?: boolean;
+  /** Sends reports to the brokers. */
+  readonly send: (pages: AsyncIterable<readonly PlainReport[]>) => Promise<Imported>;
+  /** Receives notes for the operator. */
+  readonly tell: (line: string) => void;
+}
+
+export interface Restored extends Imported {
+  /** Reports older than the retention. Their hourly rollups are restored. */
+  readonly expired: number;
+  readonly configuration: RestoredConfiguration;
+  /** One sentence for each part of the backup that was not restored. */
+  readonly lacks: readonly string[];
+}
+
+const NO_CONFIGURATION: RestoredConfiguration = { restored: [], kept: [] };
+
+/** @throws {Failure} before any write when the backup is corrupt or its configuration has nowhere to go. */
+export async function restoreBackup(
+  broker: BrokerApi,
+  folder: string,
+  options: RestoreOptions,
+): Promise<Restored> {
+  const backup = await openBackup(folder);
+  if (backup.parts === undefined)
+    options.tell('this backup has version 1: it has no configuration and no rollups older than its reports');
+  for (const gap of backup.lacks) options.tell(gap);
+  const system = await new BackupRoutes(broker).describe().catch((error: unknown) => {
+    if (!(error instanceof Failure) || error.exitCode === EXIT.unavailable) throw error;
+    return error;
+  });
+  if (system instanceof Failure) return restoreReportsOnly(folder, backup, system, options);
+  const documents = options.configuration
+    ? await readAll<ConfigDocument>(folder, backup.parts?.configuration)
+    : [];
+  const configuration = await restoreDocuments(broker, system, documents, options);
+  const session = await RestoreSession.open(broker, system.isShared);
+  try {
+    const keptMs = retentionOf(await session.ready(system.hasConfiguration ? configuration.restored : []));
+    for await (const page of readPart<HostRollups>(folder, backup.parts?.rollups))
+      for (const rollups of page) await session.mergeRollups(rollups);
+    const hosts = await readAll<PlainReport>(folder, backup.parts?.hosts);
+    const replay = new ReportReplay({
+      hosts: new Map(hosts.map((host) => [host.hostId, host])),
+      keptMs,
+      // Version 1 does not record the retention, so any of its expired reports may have been wanted.
+      originalKeptMs: retentionOf(backup.retention ?? []),
+      nowMs: () => Date.now(),
+      mergeRollups: (rollups) => session.mergeRollups(rollups),
+    });
+    const imported = await options.send(replay.pages(readPart(folder, backup.files)));
+    const { expired, cutShort } = replay;
+    const remedy = 'to keep them, raise historyRetentionMs and restore again';
+    const note = `${cutShort} reports are older than the retention of this system; ${remedy}`;
+    if (cutShort > 0 && backup.retention === undefined) options.tell(note);
+    else if (cutShort > 0) session.gaps.add(note);
+    return { ...imported, expired, configuration, lacks: [...session.gaps] };
+  } finally {
+    await session.close();
+  }
+}
+
+async function restoreDocuments(
+  broker: BrokerApi,
+  system: SystemDescription,
+  documents: readonly ConfigDocument[],
+  options: RestoreOptions,
+): Promise<RestoredConfiguration> {
+  if (documents.length === 0) return NO_CONFIGURATION;
+  const configSync = await findConfigSync(broker, system, options);
+  return restoreConfiguration(configSync, documents, !system.isShared || options.sameRedis === true);
+}
+
+/** For a broker of an older release, or a token without the right `operate`: the usual limits apply. */
+async function restoreReportsOnly(
+  folder: string,
+  { files, parts }: Backup,
+  cause: Failure,
+  { send, tell }: RestoreOptions,
+): Promise<Restored> {
+  const needs = 'a full restore needs a current broker and the right "operate"';
+  const gap = `only reports within the ingest limits are restored; ${needs}: ${cause.message}`;
+  if (parts === undefined) tell(gap);
+  const imported = await send(readPart(folder, files));
+  return {
+    ...imported,
+    expired: 0,
+    configuration: NO_CONFIGURATION,
+    lacks: parts === undefined ? [] : [gap],
+  };
+}
+
+async function readAll<Line>(folder: string, files: Parameters<typeof readPart>[1]): Promise<Line[]> {
+  const lines: Line[] = [];
+  for await (const page of readPart<Line>(folder, files)) lines.push(...page);
+  return lines;
+}
