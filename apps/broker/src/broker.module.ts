@@ -12,7 +12,7 @@ import { Ingest, type IngestResult } from './ingest.ts';
 import { IngestMetrics } from './ingest-metrics.ts';
 import { MonitorController, SUBSCRIPTION_SOURCE } from './monitor.controller.ts';
 import { Monitor } from './monitor.ts';
-import { ReporterLimits } from './reporter-limits.ts';
+import { countLive, ReporterLimits } from './reporter-limits.ts';
 import { Reporters } from './reporters.ts';
 import { ReportsController } from './reports.controller.ts';
 import { StatusController } from './status.controller.ts';
@@ -53,7 +53,7 @@ export class BrokerModule {
     const metrics = new IngestMetrics(process.metrics);
     const onResult = (result: IngestResult): void => metrics.count(result);
     const ingest = new Ingest({ partitions, settings, clock, onResult });
-    const limits = new ReporterLimits({ clock, brokers: () => control.state.members.size });
+    const limits = new ReporterLimits({ clock, brokers: () => countLive(control.state.members.values()) });
     const fair = new FairIngest({ ingest, clock, limits });
     metrics.publishHeldBack(() => fair.heldBack);
     publishLimitUses(process.metrics, () => limits.uses());

@@ -1,7 +1,7 @@
 import { HostScope } from '@ringwatch/access';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
-import { ReporterLimits, type Reporter } from './reporter-limits.ts';
+import { countLive, ReporterLimits, type Reporter } from './reporter-limits.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -60,4 +60,8 @@ test('changed limits hold at once', async () => {
   expect(limits.take(reporter({ reportsPerSecond: 100 }), amounts, 0)).toBeGreaterThan(0);
   expect(limits.take(reporter({ reportsPerSecond: 9_999 }), amounts, 0)).toBe(0);
   expect(limits.uses()).toMatchObject([{ max: 9_999 }]);
+});
+
+test('a broker that is down has no share of a limit', () => {
+  expect(countLive(['down', 'active', 'down', 'leaving'].map((state) => ({ state })))).toBe(2);
 });

@@ -28,7 +28,7 @@ export interface Amounts {
 
 export interface ReporterLimitsOptions {
   readonly clock: Clock;
-  /** Brokers of the cluster. */
+  /** The brokers that share each limit: see {@link countLive}. */
   readonly brokers: () => number;
 }
 
@@ -131,4 +131,11 @@ export class ReporterLimits {
   #partOf(limit: number): number {
     return Math.ceil((SPARE * limit) / Math.max(1, this.#options.brokers()));
   }
+}
+
+/** Members that are not down. A replaced broker stays a member for a day, and must not hold a share. */
+export function countLive(members: Iterable<{ readonly state: string }>): number {
+  let count = 0;
+  for (const { state } of members) if (state !== 'down') count++;
+  return count;
 }
