@@ -1,7 +1,7 @@
 /**
  * The three texts that a process needs for TLS, checked as a whole: what does not fit together is not used.
  *
- * 1. The key is that of the certificate, and the certificate leads to one of the authorities.
+ * 1. The key is that of the certificate, and the certificate chains to a root CA in `ca`.
  * 2. All of them are valid now, and will do for both ends of a connection. The certificate names a member.
  * 3. What TLS itself does not take is not taken here.
  *
@@ -9,7 +9,8 @@
  */
 import { constants, createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
-import { Fault, toFault } from '@ringwatch/kernel';
+import { toFault } from '@ringwatch/kernel';
+import { unusable, verifyChain } from './certificate-chain.ts';
 import { addressesIn, memberIn, type TlsMember } from './tls-member.ts';
 
 /** PEM. */
@@ -26,7 +27,7 @@ export interface CertificateSet {
   readonly member: TlsMember;
   /** Names and addresses for clients of HTTPS. */
   readonly addresses: readonly string[];
-  /** When it ends, or an authority that it needs: Unix milliseconds. */
+  /** The earliest expiry in the chain, root included: Unix milliseconds. */
   readonly expiresAtMs: number;
   /** For `tls.createSecureContext`. */
   readonly context: {
@@ -40,9 +41,6 @@ export interface CertificateSet {
 }
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
-const CHAIN_MAX = 8;
-/** What a certificate may be used for, if it says so: servers and clients. */
-const PURPOSES = ['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2'];
 const CURVES = new Set(['prime256v1', 'secp384r1', 'secp521r1']);
 const RSA_BITS_MIN = 2_048;
 
@@ -53,14 +51,8 @@ export function checkCertificates({ ca, certificate, key }: CertificateTexts, no
   const member = memberIn(own.subjectAltName);
   if (member === undefined) throw unusable('the certificate names no member of a cluster');
   if (!isKeyOf(key, own)) throw unusable('the key is not that of the certificate');
-  checkUse(own);
-  const chain = chainOf(authorities, own, between);
-  if (chain === undefined) throw unusable('the certificate is not of this authority');
-  for (const [i, { validFrom, validTo }] of chain.entries()) {
-    const what = i === 0 ? 'the certificate' : 'its authority';
-    if (nowMs < Date.parse(validFrom)) throw unusable(`${what} is valid from ${validFrom}`);
-    if (nowMs >= Date.parse(validTo)) throw unusable(`${what} expired on ${validTo}`);
-  }
+  checkKeyType(own);
+  const chain = verifyChain(own, between, authorities, nowMs);
   const secureOptions = constants.SSL_OP_NO_TICKET;
   const context = { ca, cert: certificate, key, minVersion: 'TLSv1.3', secureOptions } as const;
   try {
@@ -77,12 +69,8 @@ export function checkCertificates({ ca, certificate, key }: CertificateTexts, no
   };
 }
 
-/** Others would refuse it without a word. */
-function checkUse({ keyUsage, publicKey }: X509Certificate): void {
-  // Node calls so what X.509 calls extended key usage; its types know of it only for newer ones.
-  const purposes = keyUsage as unknown as readonly string[] | undefined;
-  if (purposes !== undefined && !PURPOSES.every((purpose) => purposes.includes(purpose)))
-    throw unusable('the certificate is not for both servers and clients');
+/** Peers would reject an unsupported key without giving a reason. */
+function checkKeyType({ publicKey }: X509Certificate): void {
   const { asymmetricKeyType: type, asymmetricKeyDetails: details = {} } = publicKey;
   const isStrong =
     type === 'ed25519' ||
@@ -112,28 +100,4 @@ function isKeyOf(key: string, certificate: X509Certificate): boolean {
   } catch (error) {
     throw unusable(`the key cannot be read: ${toFault(error).detail}`);
   }
-}
-
-/** From a certificate to an authority that is trusted; undefined where it leads to none. */
-function chainOf(
-  authorities: readonly X509Certificate[],
-  own: X509Certificate,
-  between: readonly X509Certificate[],
-): readonly X509Certificate[] | undefined {
-  const chain: X509Certificate[] = [];
-  let at: X509Certificate | undefined = own;
-  for (let step = 0; at !== undefined && step < CHAIN_MAX; step++) {
-    const issued = at;
-    chain.push(issued);
-    const isIssuer = (other: X509Certificate): boolean =>
-      issued.checkIssued(other) && issued.verify(other.publicKey);
-    const authority = authorities.find(isIssuer);
-    if (authority !== undefined) return [...chain, authority];
-    at = between.find(isIssuer);
-  }
-  return undefined;
-}
-
-function unusable(detail: string): Fault {
-  return new Fault('failed_precondition', detail, { reason: 'certificate_unusable' });
 }

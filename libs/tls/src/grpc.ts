@@ -121,7 +121,11 @@ export function guestCredentials({ tokenFile, authority, ...options }: GuestOpti
     const { ca } = files.current;
     // An address is no name that TLS could ask for.
     const server = isIP(host) === 0 ? { host, servername: host } : { host };
-    return { ...server, minVersion: 'TLSv1.3', ...(ca !== undefined && { ca }) };
+    return {
+      ...server,
+      minVersion: 'TLSv1.3',
+      ...(ca !== undefined && { ca, allowPartialTrustChain: true }),
+    };
   }, calls);
 }
 
