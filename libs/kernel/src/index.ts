@@ -10,3 +10,4 @@ export { SingleFlight } from './single-flight.ts';
 export { Semaphore } from './semaphore.ts';
 export { TimeSlices } from './time-slices.ts';
 export { Slots, SharedReads } from './deprecated.ts';
+export { startWatchdog } from './watchdog.ts';

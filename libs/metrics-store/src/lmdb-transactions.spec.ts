@@ -72,3 +72,32 @@ test.each([
   await clock.advance(1);
   await next;
 });
+
+test.each([
+  { title: 'finishes after the resume does not break the database', finishes: true },
+  { title: 'still hangs after the resume breaks the database', finishes: false },
+])('a transaction that spans a 20 s pause of the process and $title', async ({ finishes }) => {
+  const clock = new FakeClock();
+  const broken: string[] = [];
+  let finish = (): void => undefined;
+  // Nothing runs during the pause, and the timers that became due fire when it ends.
+  const resumeAtMs = 20_000;
+  const transactions = new LmdbTransactions({
+    root: {
+      transaction: <T>(work: () => T) => new Promise<T>((resolve) => (finish = () => resolve(work()))),
+    },
+    isFull: async () => false,
+    clock: {
+      nowMs: () => clock.nowMs(),
+      monotonicMs: () => clock.monotonicMs(),
+      after: (delayMs, fire) => clock.after(Math.max(delayMs, resumeAtMs - clock.monotonicMs()), fire),
+    },
+    onBroken: ({ detail }) => broken.push(detail),
+  });
+  const outcome = transactions.run(() => 'committed').catch(() => 'failed');
+  await clock.advance(resumeAtMs + 100);
+  expect(broken).toEqual([]);
+  if (finishes) finish();
+  await clock.advance(15_000);
+  expect([await outcome, broken.length]).toEqual(finishes ? ['committed', 0] : ['failed', 1]);
+});

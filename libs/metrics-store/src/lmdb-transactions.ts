@@ -5,7 +5,7 @@
  * A transaction that does not end in time, or whose disk fails, breaks the database for good: lmdb may wait
  * or write anywhere then. `onBroken` is called once; the process should end, without closing the database.
  */
-import { Fault, sleep, toFault, type Clock } from '@ringwatch/kernel';
+import { Fault, sleep, startWatchdog, toFault, type Clock } from '@ringwatch/kernel';
 import type { RootDatabase } from 'lmdb';
 import { isDiskError, isLost, reasonOf } from './lmdb-failure.ts';
 
@@ -13,7 +13,7 @@ import { isDiskError, isLost, reasonOf } from './lmdb-failure.ts';
 const URGENT_SLICE_MS = 20;
 /** After this much any other one: what comes in meanwhile waits for several of them. */
 const SLICE_MS = 5;
-/** A transaction that takes longer never ends. */
+/** A transaction that takes longer is considered hung. A pause of the whole process does not count. */
 const TRANSACTION_MAX_MS = 15_000;
 /** What failed on a full disk may be told when there is room again. */
 const FULL_SINCE_MS = 10_000;
@@ -78,7 +78,7 @@ export class LmdbTransactions {
     let cancel = (): void => undefined;
     const late = new Promise<never>((_, reject) => {
       const message = `a transaction of the embedded store did not end in ${TRANSACTION_MAX_MS} ms`;
-      cancel = clock.after(TRANSACTION_MAX_MS, () => reject(new Fault('unavailable', message)));
+      cancel = startWatchdog(clock, TRANSACTION_MAX_MS, () => reject(new Fault('unavailable', message)));
     });
     try {
       return await Promise.race([root.transaction(work), late]);

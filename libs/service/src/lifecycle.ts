@@ -12,7 +12,14 @@
  * 4. Later signals are ignored: a terminal and a parent often deliver the same Ctrl-C twice.
  * 5. An uncaught exception or unhandled rejection is our bug: logged once, exit 1, no drain on broken state.
  */
-import { checkIntegers, sleep, TIMER_MAX_MS, type Clock, type Logger } from '@ringwatch/kernel';
+import {
+  checkIntegers,
+  sleep,
+  startWatchdog,
+  TIMER_MAX_MS,
+  type Clock,
+  type Logger,
+} from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { endByForce } from './end-by-force.ts';
 import type { Readiness } from './readiness.ts';
@@ -107,7 +114,7 @@ export class Lifecycle {
     readiness.startDraining();
     logger.info({ reason }, 'shutting down');
     this.#stopping.abort();
-    const cancelDeadline = this.#clock.after(deadlineMs, () => {
+    const cancelDeadline = startWatchdog(this.#clock, deadlineMs, () => {
       logger.error({ running: [...this.#running], deadlineMs }, 'shutdown deadline passed');
       this.#exit(1);
     });
