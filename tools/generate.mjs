@@ -5,7 +5,7 @@ import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, wri
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { configurationPage, readConfiguration } from './configuration.ts';
+import { configurationPage, readConfiguration, variablesModule } from './configuration.ts';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const check = process.argv.includes('--check');
@@ -64,12 +64,17 @@ function differences(generated, committed) {
     .map((name) => join(committed, name));
 }
 
-/** Writes the configuration reference, or compares it. */
+/** Writes the configuration reference and the list of known variables, or compares them. */
 async function configuration() {
-  const path = join(root, 'docs/reference/flags.md');
-  const page = configurationPage(await readConfiguration());
-  if (!check) writeFileSync(path, page);
-  return existsSync(path) && readFileSync(path, 'utf8') === page ? [] : [path];
+  const read = await readConfiguration();
+  const files = [
+    [join(root, 'docs/reference/flags.md'), configurationPage(read)],
+    [join(root, 'libs/service/src/config/app-variables.ts'), variablesModule(read)],
+  ];
+  if (!check) for (const [path, text] of files) writeFileSync(path, text);
+  return files
+    .filter(([path, text]) => !existsSync(path) || readFileSync(path, 'utf8') !== text)
+    .map(([path]) => path);
 }
 
 const stale = [...protocol(), ...(await configuration())];

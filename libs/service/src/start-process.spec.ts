@@ -51,6 +51,18 @@ test('a process prints its configuration and ports, and ends with 0 on SIGTERM',
   expect(code).toBe(0);
 });
 
+test('an unknown RINGWATCH_ variable is named in the log, and in the report of an invalid configuration', async () => {
+  const env = { RINGWATCH_ACESS: 'rules.json', RINGWATCH_DATADIR: '/d', RINGWATCH_PEERS: 'a:1' };
+  const { lines } = await run(['--http-port', '0', '--data-dir', '/d'], env, (line, kill) => {
+    if (line.msg === 'listening') kill();
+  });
+  expect(lines.filter(({ level }) => level === 'warn').map(({ msg }) => msg)).toEqual([
+    expect.stringMatching(/RINGWATCH_ACESS .* RINGWATCH_ACCESS\?/),
+    expect.stringMatching(/RINGWATCH_DATADIR .* RINGWATCH_DATA_DIR\?/),
+  ]);
+  expect((await run([], env, () => undefined)).errors).toContain('did you mean RINGWATCH_DATA_DIR?');
+});
+
 test('a faulty configuration prints to stderr only and ends with 78', async () => {
   const { code, errors, lines } = await run(['--bogus'], { RINGWATCH_HTTP_PORT: 'abc' }, () => undefined);
   expect([code, lines]).toEqual([78, []]);

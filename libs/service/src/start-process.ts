@@ -8,8 +8,9 @@ import { toFault, type Clock } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { Access, type AccessOptions } from './access.ts';
 import { BUILD } from './build.ts';
-import type { ConfigSchema } from './config/config-field.ts';
+import { describeConfig, type ConfigSchema } from './config/config-field.ts';
 import { EXIT_CONFIG, loadConfig, redactConfig, type LoadConfigOptions } from './config/load-config.ts';
+import { unknownVariableWarnings } from './config/unknown-variables.ts';
 import { prepareDataFolder } from './data-folder.ts';
 import { createLogger, type ProcessLogger } from './create-logger.ts';
 import { Lifecycle } from './lifecycle.ts';
@@ -48,6 +49,9 @@ export function startProcess<S extends ConfigSchema>(
   const { logLevel, access: rules } = network;
   const logger = createLogger(logLevel === undefined ? { name } : { name, level: logLevel });
   logger.info({ build: BUILD, config: redactConfig(schema, config) }, 'configuration');
+  const variables = describeConfig(schema).map(({ env }) => env);
+  for (const warning of unknownVariableWarnings(options.env ?? process.env, variables))
+    logger.warn({}, warning);
   checkListener(network, logger);
   const readiness = new Readiness();
   const lifecycle = new Lifecycle({

@@ -9,6 +9,7 @@ import { z } from 'zod';
 import { describeBuild } from '../build.ts';
 import { describeConfig, type ConfigField, type ConfigSchema } from './config-field.ts';
 import { readSources } from './config-source.ts';
+import { unknownVariableWarnings } from './unknown-variables.ts';
 
 /** `sysexits.h` EX_CONFIG. */
 export const EXIT_CONFIG = 78;
@@ -35,11 +36,11 @@ export function parseConfig<S extends ConfigSchema>(
   options: LoadConfigOptions<S>,
 ): ConfigOutcome<z.output<S>> {
   const fields = describeConfig(options.schema);
-  const argv = options.argv ?? process.argv.slice(2);
+  const { argv = process.argv.slice(2), env = process.env } = options;
   // A program's own `--version` flag takes precedence.
   if (argv.includes('--version') && !fields.some(({ flag }) => flag === '--version'))
     return { kind: 'exit', code: 0, text: describeBuild(options.name) };
-  const raw = readSources(fields, argv, options.env ?? process.env);
+  const raw = readSources(fields, argv, env);
   if (raw.help) return { kind: 'exit', code: 0, text: helpText(options.name, fields) };
   const parsed = options.schema.safeParse(raw.values);
   const faults = [
@@ -47,7 +48,8 @@ export function parseConfig<S extends ConfigSchema>(
     ...(parsed.success ? [] : parsed.error.issues.map((issue) => faultText(issue, fields, raw.values))),
   ];
   if (parsed.success && faults.length === 0) return { kind: 'config', config: Object.freeze(parsed.data) };
-  const lines = faults.map((fault) => `✖ ${fault}`);
+  const own = fields.map((field) => field.env);
+  const lines = [...faults.map((fault) => `✖ ${fault}`), ...unknownVariableWarnings(env, own)];
   return {
     kind: 'exit',
     code: EXIT_CONFIG,
