@@ -82,7 +82,7 @@ export async function startRedisCluster({
       const roles = await Promise.all(started.map(({ port }) => ask(port, 'info', 'replication')));
       const following = roles.filter((text) => text.includes('master_link_status:up')).length;
       // Every node has to know the replicas, and these to have what their primary has.
-      const isKnown = known.every((text) => text.match(/\bslave\b/g)?.length === primaries * replicas);
+      const isKnown = known.every((text) => (text.match(/\bslave\b/g) ?? []).length === primaries * replicas);
       return isKnown && following === primaries * replicas;
     });
     return { url: `redis-cluster://${places.slice(0, primaries).join(',')}`, servers: [...started] };

@@ -1,4 +1,5 @@
 /** The copy of the configuration on Redis servers as operators set them up, and edit them by hand. */
+import { readFileSync } from 'node:fs';
 import { ConfigStore, COPY_APPLIED, RedisCopy, type ConfigDocument } from './index.ts';
 import { EmbeddedConsul } from '@ringwatch/consul-client';
 import { Fault } from '@ringwatch/kernel';
@@ -9,9 +10,12 @@ import { testServer } from '../../../tools/services/index.mjs';
 
 const server = testServer('redis');
 const HEALED_MS = 12_000;
-/** What `docs/operations/redis.md` lists for the copy, beside INFO. */
-const COMMANDS =
-  'auth hello select ping client multi exec eval hget hgetall hexists hset hdel xadd publish subscribe';
+const docs = readFileSync(new URL('../../../docs/operations/redis.md', import.meta.url), 'utf8');
+/** The commands of the documented ACL line, except INFO. */
+const COMMANDS = (/ACL SETUSER ringwatch-config [^+]*(.*)/.exec(docs)?.[1] ?? '').replaceAll(
+  /\+info |\+/g,
+  '',
+);
 
 let users = 0;
 const url = server.available ? server.url : '';
@@ -51,6 +55,23 @@ describe.skipIf(!server.available)(
     }
     const outcome = (copy: RedisCopy): Promise<unknown> =>
       copy.apply(document).catch((error: unknown) => (error as Fault).detail);
+
+    test('a subscription that Redis revokes resumes when it is allowed again', async () => {
+      const { copy, name, prefix } = await copyOf(COMMANDS.split(' '));
+      const [onMessage, onSubscribed] = [vi.fn(), vi.fn()];
+      copy.subscribe({ onMessage, onSubscribed });
+      await expect.poll(() => onSubscribed.mock.calls.length, { timeout: HEALED_MS }).toBe(1);
+      await admin.call('acl', 'setuser', name, 'resetchannels');
+      const denials = async (): Promise<string> => String(await admin.call('acl', 'log'));
+      await expect.poll(denials, { timeout: HEALED_MS }).toContain(name);
+      await admin.call('acl', 'setuser', name, `&${prefix}:*`);
+      await expect.poll(() => onSubscribed.mock.calls.length, { timeout: HEALED_MS }).toBe(2);
+      const message = { family: 'routes', key: 'a', version: { epoch: 1, index: 1 } };
+      // Malformed messages are dropped: the listener would throw on them.
+      for (const sent of [null, { ...message, version: undefined }, { ...message, version: null }, message])
+        await admin.publish(new Keyspace({ prefix }).configChannel(), JSON.stringify(sent));
+      await expect.poll(() => onMessage.mock.calls, { timeout: HEALED_MS }).toEqual([[message]]);
+    });
 
     test.each([true, false])(
       'a user with the listed commands suffices, INFO among them: %s',

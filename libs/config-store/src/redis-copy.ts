@@ -16,7 +16,6 @@ import {
   openRedis,
   RedisCheck,
   redisFault,
-  SUBSCRIBER_OPTIONS,
   type Redis,
   type RedisCommand,
   type RedisConnection,
@@ -36,6 +35,7 @@ import { hashOf } from './canonical-json.ts';
 import type { ConfigDocument } from './document.ts';
 import type { CopyListener, FastCopy } from './fast-copy.ts';
 import type { Family } from './families.ts';
+import { subscribeChannel } from './subscribe-channel.ts';
 import { NO_VERSION, parseVersion } from './version.ts';
 
 export interface RedisCopyOptions {
@@ -50,15 +50,15 @@ export interface RedisCopyOptions {
 /** All documents in a Redis. `close` ends its connections. */
 export class RedisCopy implements FastCopy {
   readonly #keys: Keyspace;
-  readonly #url: string;
+  readonly #connection: Required<Omit<RedisCopyOptions, 'prefix'>>;
   readonly #commands: Redis;
   readonly #reasonOf: RedisConnection['reasonOf'];
   readonly #check: RedisCheck;
-  readonly #subscribers = new Set<Redis>();
+  readonly #unsubscribes = new Set<() => void>();
 
   constructor({ url, prefix, logger = silentLogger, clock = systemClock }: RedisCopyOptions) {
     this.#keys = new Keyspace(prefix === undefined ? {} : { prefix });
-    this.#url = url;
+    this.#connection = { url, clock, logger };
     const { redis, reasonOf } = openRedis(url, COMMAND_OPTIONS, logger);
     this.#commands = redis;
     this.#reasonOf = reasonOf;
@@ -105,27 +105,25 @@ export class RedisCopy implements FastCopy {
   }
 
   subscribe({ onMessage, onSubscribed }: CopyListener): () => void {
-    const { redis } = openRedis(this.#url, SUBSCRIBER_OPTIONS); // The other connection says what is wrong.
-    this.#subscribers.add(redis);
-    redis.on('message', (_channel, text: string) => {
-      const message = parseMessage(text);
-      if (message !== undefined) onMessage(message);
+    const unsubscribe = subscribeChannel({
+      ...this.#connection,
+      channel: this.#keys.configChannel(),
+      onSubscribed,
+      onMessage: (text) => {
+        const message = parseMessage(text);
+        if (message !== undefined) onMessage(message);
+      },
     });
-    // 'ready' comes after each reconnect; the second SUBSCRIBE is harmless and tells when the subscription
-    // stands.
-    redis.on(
-      'ready',
-      () => void redis.subscribe(this.#keys.configChannel()).then(onSubscribed, () => undefined),
-    );
+    this.#unsubscribes.add(unsubscribe);
     return () => {
-      this.#subscribers.delete(redis);
-      redis.disconnect();
+      this.#unsubscribes.delete(unsubscribe);
+      unsubscribe();
     };
   }
 
   close(): void {
     this.#commands.disconnect();
-    for (const redis of this.#subscribers) redis.disconnect();
+    for (const unsubscribe of this.#unsubscribes) unsubscribe();
   }
 
   async #ask<T>(command: (redis: Redis) => Promise<T>): Promise<T> {
@@ -159,7 +157,9 @@ function commandsOf(keys: Keyspace): readonly RedisCommand[] {
 function parseMessage(text: string): ConfigMessage | undefined {
   try {
     const message = JSON.parse(text) as ConfigMessage;
-    return typeof message.family === 'string' && typeof message.key === 'string' ? message : undefined;
+    const { family, key, version } = message;
+    const hasVersion = typeof version.epoch === 'number' && typeof version.index === 'number';
+    return typeof family === 'string' && typeof key === 'string' && hasVersion ? message : undefined;
   } catch {
     return undefined; // A message of another program on our channel: only a hint is lost.
   }

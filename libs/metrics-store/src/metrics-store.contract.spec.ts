@@ -325,7 +325,7 @@ describe.runIf(redis.available)(`redis${why}`, () => {
 
   test('the commands that redis.md lists suffice, with or without INFO', async () => {
     const client = new Redis(url);
-    const [, list = ''] = /ACL SETUSER ringwatch-broker [^+]*(\+[^`]*)/.exec(operations) ?? [];
+    const [, list = ''] = /ACL SETUSER ringwatch-broker [^+]*(\+.*)/.exec(operations) ?? [];
     const allowed = list
       .trim()
       .split(/\s+/)

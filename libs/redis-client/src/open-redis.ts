@@ -7,7 +7,8 @@
 import { readFileSync } from 'node:fs';
 import { Fault, silentLogger, type Logger } from '@ringwatch/kernel';
 import { decodeText } from '@ringwatch/kernel/internal/text';
-import { Cluster, Redis, type RedisOptions } from 'ioredis';
+import { Cluster, type Redis, type RedisOptions } from 'ioredis';
+import { createRedis } from './guard-connection.ts';
 import { isClosed, isReconnectReply, isReply } from './redis-fault.ts';
 import { tlsOptionsOf } from './redis-tls.ts';
 import { parseRedisUrl, type RedisAddress } from './redis-url.ts';
@@ -87,7 +88,7 @@ export function openRedis(
   logger: Logger = silentLogger,
 ): RedisConnection {
   const address = parsePrimaryUrl(url);
-  const redis = new Redis({ ...optionsOf(address, options), ...options });
+  const redis = createRedis({ ...optionsOf(address, options), ...options });
   renewPassword(redis, address);
   revive(redis);
   return { redis, reasonOf: reasonsOf(redis, logger) };

@@ -7,7 +7,8 @@
  */
 import type { Clock } from '@ringwatch/kernel';
 import { slotOf } from '@ringwatch/redis-keyspace';
-import { Cluster, Redis } from 'ioredis';
+import { Cluster, type Redis } from 'ioredis';
+import { createRedis } from './guard-connection.ts';
 import { COMMAND_OPTIONS, optionsOf, renewPassword } from './open-redis.ts';
 import type { RedisAddress } from './redis-url.ts';
 
@@ -130,8 +131,7 @@ export class ReadServers {
 
   #connect(node: { readonly host: string; readonly port: number }): Redis {
     const address: RedisAddress = { ...this.address, mode: 'standalone', nodes: [node] };
-    const replica = new Redis({ ...optionsOf(address), ...COMMAND_OPTIONS });
-    replica.on('error', () => undefined);
+    const replica = createRedis({ ...optionsOf(address), ...COMMAND_OPTIONS });
     renewPassword(replica, address);
     return replica;
   }

@@ -4,14 +4,16 @@
  */
 import { silentLogger, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
-import { Redis } from 'ioredis';
 import { checkCommands, type RedisCommand } from './check-commands.ts';
+import { createRedis } from './guard-connection.ts';
 import { optionsOf, PROBE_OPTIONS, reasonsOf, type RedisConnection } from './open-redis.ts';
 import { isCut } from './redis-fault.ts';
 import { parseRedisUrl, type RedisAddress } from './redis-url.ts';
 import { checkServerInfo, readServerInfo } from './server-info.ts';
 
 const CHECK_EVERY_MS = 5_000;
+/** ioredis sends these to find the node of a key, also while its slot is migrated. */
+const CLUSTER_COMMANDS: readonly RedisCommand[] = [['cluster', 'slots'], ['asking']];
 
 export interface RedisCheckOptions {
   /** See {@link parseRedisUrl}. */
@@ -35,7 +37,7 @@ export class RedisCheck {
 
   constructor({ url, commands, clock = systemClock, logger = silentLogger }: RedisCheckOptions) {
     this.#address = parseRedisUrl(url);
-    this.#commands = commands;
+    this.#commands = this.#address.mode === 'cluster' ? [...commands, ...CLUSTER_COMMANDS] : commands;
     this.#clock = clock;
     this.#logger = logger;
   }
@@ -114,7 +116,7 @@ export class RedisCheck {
     const candidates = mode === 'cluster' ? nodes.map((node) => ({ ...login, ...node })) : [login];
     let reason: unknown;
     for (const candidate of candidates) {
-      const redis = new Redis({ ...candidate, ...PROBE_OPTIONS });
+      const redis = createRedis({ ...candidate, ...PROBE_OPTIONS });
       const reasonOf = reasonsOf(redis, silentLogger);
       try {
         await redis.connect();

@@ -17,6 +17,7 @@ import { systemClock } from '@ringwatch/kernel/system';
 import { slotOf, type Script, type ScriptCall } from '@ringwatch/redis-keyspace';
 import { Cluster, Redis, type ClusterOptions } from 'ioredis';
 import { BulkCommand } from './bulk-command.ts';
+import { createRedis, guardConnection } from './guard-connection.ts';
 import {
   COMMAND_OPTIONS,
   optionsOf,
@@ -94,7 +95,7 @@ export class RedisClient {
   constructor({ url, reads = 'primary', clock = systemClock, logger = silentLogger }: RedisClientOptions) {
     const address = parseRedisUrl(url);
     const options = { ...optionsOf(address, COMMAND_OPTIONS), ...COMMAND_OPTIONS };
-    this.#client = address.mode === 'cluster' ? openCluster(address) : new Redis(options);
+    this.#client = address.mode === 'cluster' ? openCluster(address) : createRedis(options);
     renewPassword(this.#client, address);
     if (this.#client instanceof Redis) revive(this.#client);
     if (reads !== 'primary') this.#readers = new ReadServers(this.#client, address, reads, clock);
@@ -272,11 +273,12 @@ function openCluster(address: RedisAddress): Cluster {
   const dnsLookup = {
     dnsLookup: (host: string, done: (error: null, host: string) => void) => done(null, host),
   };
-  return new Cluster([...address.nodes], {
+  const cluster = new Cluster([...address.nodes], {
     ...CLUSTER_OPTIONS,
     redisOptions,
     ...(address.isTls && dnsLookup),
   });
+  return cluster.on('+node', guardConnection);
 }
 
 /** Finds the server that has a key. */

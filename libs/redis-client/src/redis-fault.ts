@@ -78,6 +78,11 @@ export function isDenied(error: unknown): error is Error {
   return error instanceof Error && error.message.startsWith('NOPERM');
 }
 
+/** True when the server does not have the command, for example because it was renamed. */
+export function isUnknownCommand(error: unknown): boolean {
+  return isReply(error) && error.message.startsWith('ERR unknown command');
+}
+
 /** True when a server of a cluster did nothing, because the key is not, or not yet, with it. */
 export function isElsewhere(error: unknown): boolean {
   return isReply(error) && ELSEWHERE.test(error.message);

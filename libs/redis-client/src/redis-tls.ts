@@ -33,7 +33,9 @@ function contextOf(tls: RedisTls): SecureContext {
   const name = JSON.stringify(tls);
   try {
     const [ca, cert, key] = [caFile, certFile, keyFile].map(readPem);
-    lastGood.set(name, createSecureContext({ ca, cert, key, minVersion: `TLSv${minVersion}` }));
+    // An intermediate CA in `ca-file` is a trust anchor, too.
+    const trust = { ca, allowPartialTrustChain: ca !== undefined };
+    lastGood.set(name, createSecureContext({ ...trust, cert, key, minVersion: `TLSv${minVersion}` }));
   } catch (cause) {
     const detail = `the files for TLS with Redis cannot be used: ${(cause as Error).message}`;
     if (!lastGood.has(name))

@@ -3,7 +3,7 @@
  * send INFO is not held up: what is unknown then counts as good, and only canaries tell an emptied server.
  */
 import { Fault } from '@ringwatch/kernel';
-import { isDenied } from './redis-fault.ts';
+import { isDenied, isUnknownCommand } from './redis-fault.ts';
 
 /** The oldest server whose commands suffice: `ZADD … GT` came in Redis 6.2. */
 export const REDIS_VERSION_MIN = '6.2.0';
@@ -30,7 +30,7 @@ export interface ServerInfo {
 /** @throws what `redis` throws while the server cannot be reached. */
 export async function readServerInfo(redis: RedisCaller): Promise<ServerInfo> {
   const text = await redis.call('info').catch((error: unknown) => {
-    if (isDenied(error)) return '';
+    if (isDenied(error) || isUnknownCommand(error)) return '';
     throw error;
   });
   const fields = new Map(Array.from(String(text).matchAll(FIELD), ([, name, value]) => [name, value]));

@@ -1,0 +1,94 @@
+/**
+ * Keeps the commands and connections that ioredis creates by itself from crashing the process or writing to
+ * the wrong database. Every ioredis connection of this package goes through {@link guardConnection}.
+ *
+ * The table lists all such commands in ioredis 6.0.0. Repeat the audit when you upgrade it.
+ *
+ * | sent | commands | on failure, ioredis |
+ * |---|---|---|
+ * | in the handshake | HELLO, AUTH | reconnects |
+ * | in the handshake | CLIENT SETINFO, CLIENT SETNAME, READONLY | ignores it |
+ * | in the handshake | SELECT | **continues on database 0** |
+ * | after a reconnect | SELECT, SUBSCRIBE, PSUBSCRIBE, SSUBSCRIBE | **leaves the rejection unhandled** |
+ * | after an ASK redirect | ASKING | **leaves the rejection unhandled** |
+ * | on a change of role | READONLY, READWRITE | ignores it |
+ * | on a duplicate connection | CLUSTER SLOTS | tries the next node |
+ * | to a Sentinel | SENTINEL GET-MASTER-ADDR-BY-NAME, SENTINEL SENTINELS | tries the next Sentinel |
+ * | to a Sentinel | SUBSCRIBE | ignores it at first; **unhandled after a reconnect** |
+ *
+ * INFO, CLUSTER INFO, MONITOR and HIMPORT are sent only with options that this package does not set.
+ *
+ * Tested by guard-connection.contract.spec.ts.
+ */
+import { Fault } from '@ringwatch/kernel';
+import { Redis, type RedisOptions } from 'ioredis';
+
+const UNHANDLED_COMMANDS = new Set(['select', 'subscribe', 'psubscribe', 'ssubscribe', 'asking']);
+
+/** The private part of ioredis that opens connections to Sentinels. */
+interface Connector {
+  connectToSentinel?: (...args: unknown[]) => Redis;
+}
+
+const ignore = (): void => undefined;
+
+/** As `new Redis(options)`, guarded before the first connection attempt. */
+export function createRedis(options: RedisOptions): Redis {
+  const { lazyConnect = false } = options;
+  const redis = guardConnection(new Redis({ ...options, lazyConnect: true }));
+  redis.options.lazyConnect = lazyConnect;
+  if (!lazyConnect) redis.connect().catch(ignore); // The error event reports the cause.
+  return redis;
+}
+
+/** Guards `redis` and the connections that it opens. Changes this instance only, never the prototype. */
+export function guardConnection(redis: Redis): Redis {
+  // An unsolicited reply is emitted as an error, which throws without a listener.
+  redis.on('error', ignore);
+  // ioredis listens for one socket error only; a TLS socket can emit an alert and then a reset.
+  redis.on('connect', () => redis.stream.on('error', ignore));
+  handleRejections(redis);
+  requireDatabase(redis);
+  const duplicate = redis.duplicate.bind(redis) as (override?: RedisOptions) => Redis;
+  redis.duplicate = ((override?: RedisOptions) => guardConnection(duplicate(override))) as Redis['duplicate'];
+  const { connector } = redis as unknown as { readonly connector: Connector };
+  const connect = connector.connectToSentinel?.bind(connector);
+  if (connect !== undefined) connector.connectToSentinel = (...args) => guardConnection(connect(...args));
+  return redis;
+}
+
+/** A caller that awaits one of these commands still receives its rejection. */
+function handleRejections(redis: Redis): void {
+  const send = redis.sendCommand.bind(redis);
+  redis.sendCommand = (command, stream) => {
+    const reply = send(command, stream);
+    if (UNHANDLED_COMMANDS.has(command.name)) (reply as Promise<unknown>).catch(ignore);
+    return reply;
+  };
+}
+
+/**
+ * Fails the handshake when its SELECT fails. ioredis passes that error to `silentEmit`; when the call throws,
+ * it drops the connection before any other command is sent, emits the error and reconnects with backoff.
+ */
+function requireDatabase(redis: Redis): void {
+  const refusals = new WeakSet<object>();
+  const select = redis.select.bind(redis);
+  redis.select = (...args) => {
+    const reply = select(...args);
+    if (redis.status !== 'connect') return reply;
+    return reply.catch((cause: unknown) => {
+      const why = (cause as Error).message;
+      const remedy = 'check the database number in the URL and that the user may run SELECT';
+      const detail = `cannot select Redis database ${args[0]}: ${why}; ${remedy}`;
+      const refusal = new Fault('unavailable', detail, { cause, reason: 'redis_database_refused' });
+      refusals.add(refusal);
+      throw refusal;
+    });
+  };
+  const emit = redis.silentEmit.bind(redis);
+  redis.silentEmit = (event, error) => {
+    if (error instanceof Fault && refusals.delete(error)) throw error;
+    return emit(event, error);
+  };
+}
