@@ -39,6 +39,30 @@ export async function startConsulServers({ size = 3 } = {}) {
 }
 
 /**
+ * Starts one Consul whose default ACL policy is `deny`.
+ * @returns as startConsul, with `token`, which may do everything, and `createToken(rules)`, which resolves to
+ *   `{ token, setRules(rules) }`
+ */
+export async function startConsulWithAcls() {
+  const token = randomUUID();
+  const acl = `acl { enabled = true, default_policy = "deny", tokens { master = "${token}", agent = "${token}" } }`;
+  const server = await startConsul({ token, args: [`-hcl=${acl}`] });
+  if (server.reason !== undefined) return server;
+  const put = async (path, body) => {
+    const request = { method: 'PUT', headers: { 'x-consul-token': token }, body: JSON.stringify(body) };
+    const response = await fetch(`${server.url}/v1/acl/${path}`, request);
+    if (!response.ok) throw new Error(`PUT /v1/acl/${path} failed: ${await response.text()}`);
+    return response.json();
+  };
+  const createToken = async (rules) => {
+    const { ID, Name } = await put('policy', { Name: randomUUID(), Rules: rules });
+    const { SecretID } = await put('token', { Policies: [{ ID }] });
+    return { token: SecretID, setRules: async (Rules) => void (await put(`policy/${ID}`, { Name, Rules })) };
+  };
+  return { ...server, token, createToken };
+}
+
+/**
  * Starts two agents, each a data center of its own (`dc1`, `dc2`) that knows the other one.
  * @returns as {@link startConsulServers}, `url` being that of the first
  */

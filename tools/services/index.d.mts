@@ -100,6 +100,16 @@ export function askRedis(port: number, ...command: readonly string[]): Promise<s
 export function startConsul(options?: ServerOptions): Promise<Server | Missing>;
 /** Three servers that allow nothing without the token. */
 export function startConsulServers(): Promise<(ServerGroup & { readonly token: string }) | Missing>;
+/** A Consul whose default ACL policy is `deny`. */
+export interface ConsulWithAcls extends Server {
+  /** May do everything. */
+  readonly token: string;
+  /** Creates a token with its own policy; `setRules` replaces the rules of that policy. */
+  createToken(
+    rules: string,
+  ): Promise<{ readonly token: string; readonly setRules: (rules: string) => Promise<void> }>;
+}
+export function startConsulWithAcls(): Promise<ConsulWithAcls | Missing>;
 /** Two agents, each a data center of its own: `dc1` and `dc2`. */
 export function startConsulDataCenters(): Promise<ServerGroup | Missing>;
 export function startEtcd(options?: EtcdOptions): Promise<EtcdCluster | Missing>;

@@ -3,7 +3,7 @@ import { startConsul } from './consul.mjs';
 import { startRedis } from './redis.mjs';
 
 export { startConsul } from './consul.mjs';
-export { startConsulDataCenters, startConsulServers } from './consul-groups.mjs';
+export { startConsulDataCenters, startConsulServers, startConsulWithAcls } from './consul-groups.mjs';
 export { startEtcd } from './etcd.mjs';
 export { ensureChromium, ensureConsul, ensureEtcd, ensureRedis, ensureStrace } from './programs.mjs';
 export { startPrometheus } from './prometheus.mjs';

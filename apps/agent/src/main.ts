@@ -40,6 +40,7 @@ await runService(service, async () => {
     consul: consulLoginOf(config, certificates),
     service: BROKER_SERVICE,
     fallback: BROKERS_DEFAULT,
+    readiness,
   });
   if (!addresses.areKnown) logger.warn({ brokers: BROKERS_DEFAULT }, NO_BROKERS);
   lifecycle.on('close', 'addresses', () => addresses.close());

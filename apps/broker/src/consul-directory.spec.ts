@@ -1,9 +1,13 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import type { Founding } from '@ringwatch/cluster';
 import { FOUNDING_KEY } from '@ringwatch/config-store';
 import { profileOf } from '@ringwatch/cluster/fake';
 import { Consul, EmbeddedConsul, serveConsul } from '@ringwatch/consul-client';
 import { MemoryLogger } from '@ringwatch/kernel/fake';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { Readiness } from '@ringwatch/service';
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { ConsulDirectory } from './consul-directory.ts';
 
 let embedded: EmbeddedConsul;
@@ -84,3 +88,35 @@ test.each(['hello', 'null', '{}', '"x"'])('a key that has %s is said to be no cl
   await embedded.put(FOUNDING_KEY, value);
   await expect(open().founding()).rejects.toMatchObject({ reason: 'founding_damaged' });
 });
+
+test.each([400, 403, 501])(
+  'watches that get status %i are reported in readiness and retried',
+  async (status) => {
+    let isRefusing = true;
+    const server = createServer((request, response) => {
+      const body = request.url?.includes('/health/') ? '[]' : 'true';
+      response.writeHead(isRefusing ? status : 200, {
+        'content-type': 'application/json',
+        'x-consul-index': '1',
+      });
+      response.end(body);
+    }).listen(0, '127.0.0.1');
+    onTestFinished(() => void server.close());
+    await once(server, 'listening');
+    const consul = { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
+    const [readiness, logger] = [new Readiness(), new MemoryLogger()];
+    const directory = new ConsulDirectory({
+      consul,
+      health: () => ({ status: 'passing' }),
+      logger,
+      readiness,
+    });
+    directories.push(directory);
+    directory.enter(profileOf('a'), false);
+    void directory.keep(foundingOf('ours'));
+    const checks = (): string[] => Object.keys(readiness.report().checks).sort();
+    await expect.poll(checks, { timeout: 10_000 }).toEqual(['bootstrap', 'discovery']);
+    isRefusing = false;
+    await expect.poll(checks, { timeout: 10_000 }).toEqual([]);
+  },
+);

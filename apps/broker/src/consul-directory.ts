@@ -17,18 +17,21 @@ import {
   type Health,
   type KvEntry,
   type ServiceRegistration,
+  type WatchStatesOptions,
 } from '@ringwatch/consul-client';
 import { Fault, sleep, toFault, type Logger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
-import { authorityOf } from '@ringwatch/service';
+import { authorityOf, type Readiness } from '@ringwatch/service';
 
 const CONFIG_SYNC_SERVICE = 'ringwatch-config-sync';
-const RESTORE_EVERY_MS = 1_000;
+const RETRY_MS = 1_000;
 
 export interface DirectoryOptions {
   readonly consul: ConsulOptions;
   readonly health: () => Health;
   readonly logger: Logger;
+  /** Gets a degraded check for each watch that Consul refuses. */
+  readonly readiness?: Pick<Readiness, 'set' | 'clear'>;
 }
 
 export class ConsulDirectory {
@@ -96,8 +99,8 @@ export class ConsulDirectory {
    * this broker is not to be found there.
    */
   async keep(founding: Founding): Promise<void> {
-    const { signal } = this.#end;
-    for await (const { value } of this.#consul.watches.key(FOUNDING_KEY, { signal })) {
+    const states = this.#watch('bootstrap', (options) => this.#consul.watches.key(FOUNDING_KEY, options));
+    for await (const { value } of states) {
       if (value === undefined) await this.#restore(founding);
       else if (isOf(founding, value)) this.#register();
       else await this.#leave(founding);
@@ -130,7 +133,7 @@ export class ConsulDirectory {
       try {
         return await this.found(founding);
       } catch {
-        await sleep(systemClock, RESTORE_EVERY_MS, signal);
+        await sleep(systemClock, RETRY_MS, signal);
       }
     }
   }
@@ -143,9 +146,27 @@ export class ConsulDirectory {
     await registered?.deregister();
   }
 
-  async #follow(ownId: string): Promise<void> {
+  /** Yields the states of a watch until `close`, and reopens the watch when Consul rejects its query. */
+  async *#watch<T>(check: string, open: (options: WatchStatesOptions) => AsyncIterable<T>): AsyncIterable<T> {
     const { signal } = this.#end;
-    const states = this.#consul.watches.service(BROKER_SERVICE, { health: 'any' }, { signal });
+    const { readiness } = this.options;
+    const onFault = ({ retryable, detail }: Fault): void => {
+      if (!retryable) readiness?.set(check, 'degraded', detail);
+    };
+    while (!signal.aborted) {
+      try {
+        return yield* open({ signal, onFault, onContact: () => readiness?.clear(check) });
+      } catch {
+        await sleep(systemClock, RETRY_MS, signal); // `onFault` has reported the cause.
+      }
+    }
+  }
+
+  async #follow(ownId: string): Promise<void> {
+    const { watches } = this.#consul;
+    const states = this.#watch('discovery', (options) =>
+      watches.service(BROKER_SERVICE, { health: 'any' }, options),
+    );
     for await (const { value } of states) {
       const others = value.filter(({ meta }) => meta['broker'] !== ownId);
       this.#others = new Map(others.map(({ meta }) => [meta['broker'] ?? '', meta['cluster'] ?? '']));

@@ -137,7 +137,7 @@ function openDirectory(
     throw new Fault('failed_precondition', detail, { reason: 'bootstrap_without_consul' });
   }
   if (consul === undefined) return undefined;
-  return new ConsulDirectory({ consul, health: () => healthOf(readiness), logger });
+  return new ConsulDirectory({ consul, health: () => healthOf(readiness), logger, readiness });
 }
 
 /** Answers those who ask how it is while the other listeners are closed, for that may take long. */

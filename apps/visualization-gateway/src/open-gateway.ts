@@ -112,7 +112,7 @@ async function linksOf(service: ServiceProcess<GatewayConfig>) {
   const certificates = processCertificates(config.certificates, 'gateway', service, systemClock);
   const consul = consulLoginOf(config, certificates);
   const places = { given: config.brokers, consul, service: BROKER_SERVICE, fallback: BROKERS_DEFAULT };
-  const addresses = await ServiceAddresses.open(places);
+  const addresses = await ServiceAddresses.open({ ...places, readiness: service.readiness });
   const link = { brokers: addresses.list, credentials: channelCredentials(certificates) };
   return { consul, addresses, link, https: httpsOf(config.https, certificates) };
 }

@@ -9,6 +9,7 @@
  */
 import type { KvEntry, KvStore } from '@ringwatch/consul-client';
 import { Fault, toFault } from '@ringwatch/kernel';
+import { verifiedListing } from './config-listing.ts';
 import {
   CONFIG_PREFIX,
   decodeEntry,
@@ -56,7 +57,7 @@ export class Authority {
 
   /** Everything at this moment. @throws {Fault} `unavailable` while the store cannot be reached. */
   async list(): Promise<AuthorityState> {
-    return decodeListing(await this.#kv.list(CONFIG_PREFIX));
+    return decodeListing(await verifiedListing(this.#kv).list(CONFIG_PREFIX));
   }
 
   /**

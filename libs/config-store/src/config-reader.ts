@@ -13,6 +13,7 @@
 import { watchPrefix, type KvListing, type KvStore } from '@ringwatch/consul-client';
 import { silentLogger, sleep, toFault, type Clock, type Logger, type Random } from '@ringwatch/kernel';
 import { systemClock, systemRandom } from '@ringwatch/kernel/system';
+import { verifiedListing } from './config-listing.ts';
 import { CONFIG_PREFIX, decodeListing, idOf, type AuthorityState, type ConfigDocument } from './document.ts';
 import { DocumentTable, type Source } from './document-table.ts';
 import type { FastCopy } from './fast-copy.ts';
@@ -180,7 +181,8 @@ export class ConfigReader {
       },
       onFault: ({ detail }: { readonly detail: string }): void => this.#lost('authority', detail),
     };
-    await watchPrefix(kv, CONFIG_PREFIX, listener, { signal: this.#end.signal, clock: this.#clock, random });
+    const options = { signal: this.#end.signal, clock: this.#clock, random };
+    await watchPrefix(verifiedListing(kv), CONFIG_PREFIX, listener, options);
   }
 
   async #followCopy(copy: FastCopy): Promise<void> {

@@ -27,6 +27,7 @@ import {
 } from '@ringwatch/kernel';
 import { systemClock, systemRandom } from '@ringwatch/kernel/system';
 import { Authority } from './authority.ts';
+import { verifiedListing } from './config-listing.ts';
 import { driftOf, DriftLog, type Drift } from './drift.ts';
 import {
   CONFIG_PREFIX,
@@ -132,7 +133,7 @@ export class ConfigRelay {
         this.#wakeup.wake();
       },
     };
-    const watching = watchPrefix(this.#kv, CONFIG_PREFIX, listener, {
+    const watching = watchPrefix(verifiedListing(this.#kv), CONFIG_PREFIX, listener, {
       signal,
       clock: this.#clock,
       random: this.#random,

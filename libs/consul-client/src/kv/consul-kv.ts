@@ -2,11 +2,12 @@
  * Consul's KV store.
  *
  * 1. A refused CAS resolves to undefined or false, so success is `=== true` and nothing else.
- * 2. A missing key or prefix is an answer.
+ * 2. A missing key or prefix is a valid result. A listing that ACLs filtered is a fault.
  *
  * Tested by consul-kv.spec.ts and libs/consul-client/src/kv/kv-store.contract.spec.ts.
  */
 import type { Fault } from '@ringwatch/kernel';
+import { checkKeyListing } from '../link/acl-filter.ts';
 import { linkOf, type ConsulLink, type LinkOptions } from '../link/consul-link.ts';
 import { byPath } from '../link/npm-consul.ts';
 import { encodeOperations } from './kv-operations.ts';
@@ -40,10 +41,12 @@ export class ConsulKv implements KvStore {
 
   async list(prefix: string, options: KvListOptions = {}): Promise<KvListing> {
     checkKvOptions(options);
-    const { body, index } = await this.#link.read(
+    const listing = await this.#link.read(
       ({ kv }, common) => kv.get({ key: prefix, recurse: true, buffer: true, ...common }),
       options,
     );
+    await checkKeyListing(this.#link, prefix, listing, options.signal);
+    const { body, index } = listing;
     return { entries: ((body ?? []) as unknown[]).map(entryOf), index };
   }
 
@@ -54,8 +57,9 @@ export class ConsulKv implements KvStore {
    */
   async keys(prefix: string, separator?: string): Promise<readonly string[]> {
     const path = `/kv/${prefix.split('/').map(encodeURIComponent).join('/')}`;
-    const { body } = await this.#link.read(byPath({ path, query: { keys: '', separator } }));
-    return (body ?? []) as readonly string[];
+    const listing = await this.#link.read(byPath({ path, query: { keys: '', separator } }));
+    await checkKeyListing(this.#link, prefix, listing);
+    return (listing.body ?? []) as readonly string[];
   }
 
   async put(key: string, value: string | Buffer, options: KvPutOptions = {}): Promise<boolean> {

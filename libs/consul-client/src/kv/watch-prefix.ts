@@ -35,7 +35,7 @@ export interface WatchOptions {
  * @throws {Fault} `invalid_argument` for a wait that is no time.
  */
 export async function watchPrefix(
-  kv: KvStore,
+  kv: Pick<KvStore, 'list'>,
   prefix: string,
   { onListing, onContact, onFault }: KvListener,
   options: WatchOptions,
@@ -55,7 +55,7 @@ export async function watchPrefix(
 
 /** One query under its watchdog. */
 async function listWithin(
-  kv: KvStore,
+  kv: Pick<KvStore, 'list'>,
   prefix: string,
   index: number | undefined,
   waitMs: number,

@@ -271,7 +271,9 @@ function indexOf(headers: ConsulHeaders): number {
       reason: 'consul_unexpected_answer',
     });
   }
-  if (headers['x-consul-knownleader'] === 'false')
+  // The streaming backend (Consul 1.10 and later) does not track the leader and always reports false.
+  const isStreaming = headers['x-consul-query-backend'] === 'streaming';
+  if (headers['x-consul-knownleader'] === 'false' && !isStreaming)
     throw new Fault('unavailable', 'the answer comes from a server without a leader', { reason: NO_LEADER });
   return index;
 }

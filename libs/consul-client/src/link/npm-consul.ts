@@ -19,7 +19,7 @@ export interface NpmConsul {
     readonly create: (operations: readonly object[], options: object) => Promise<ConsulAnswer>;
   };
   /** The request of its base class, for what the package has no call for, or drops fields of. */
-  _request(options: object, respond: Respond): Promise<ConsulAnswer>;
+  _request(options: object, ...steps: Respond[]): Promise<ConsulAnswer>;
   destroy(): void;
 }
 
@@ -75,7 +75,22 @@ export function openConsul(url: string, maxSockets: number, tls: ConsulOptions['
   const agent = url.startsWith('https:')
     ? tlsAgent({ ...sockets, minVersion: 'TLSv1.3' }, tls)
     : new Agent(sockets);
-  return new Consul({ baseUrl: `${url}/v1`, agent } as object) as unknown as NpmConsul;
+  const client = new Consul({ baseUrl: `${url}/v1`, agent } as object) as unknown as NpmConsul;
+  const request = client._request.bind(client);
+  client._request = (options, ...steps) => request(options, ...steps.map(catching));
+  return client;
+}
+
+/** The package decodes a response inside a socket event, where an exception would crash the process. */
+function catching(respond: Respond): Respond {
+  return (exchange, next) => {
+    try {
+      respond(exchange, next);
+    } catch (cause) {
+      const detail = `cannot decode the response of Consul: ${String(cause)}`;
+      next(false, new Fault('unavailable', detail, { cause, reason: 'consul_unexpected_answer' }));
+    }
+  };
 }
 
 /** Node pools connections and sessions by their certificate, so none of a former one is used again. */

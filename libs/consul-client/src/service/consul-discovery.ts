@@ -8,8 +8,8 @@
  */
 import { Fault, SharedReads, toFault } from '@ringwatch/kernel';
 import type { BalancerOptions } from '../balance/balancer.ts';
+import { readServiceListing } from '../link/acl-filter.ts';
 import { linkOf, type ConsulLink, type LinkOptions } from '../link/consul-link.ts';
-import { byPath } from '../link/npm-consul.ts';
 import { ConsulWatches } from '../watch/consul-watches.ts';
 import { instancesOf, instancesRequest, type InstanceSelection, type ServiceInstance } from './instance.ts';
 import { ServiceGroup, type ServiceGroupOptions } from './service-group.ts';
@@ -75,7 +75,9 @@ export class ConsulDiscovery {
    */
   async follow(
     service: string,
-    options: Omit<FindOptions, 'maxAgeSeconds'> & BalancerOptions & Pick<ServiceGroupOptions, 'onFault'> = {},
+    options: Omit<FindOptions, 'maxAgeSeconds'> &
+      BalancerOptions &
+      Pick<ServiceGroupOptions, 'onFault' | 'onContact'> = {},
   ): Promise<ServiceGroup> {
     const { clock, random } = this.#link;
     checkDataCenters(options);
@@ -105,12 +107,13 @@ export class ConsulDiscovery {
   ): Promise<FoundInstances> {
     const request = instancesRequest(service, selection);
     const cached = { cached: '', ...request.query };
-    const send = byPath(
+    const { body, headers } = await readServiceListing(
+      this.#link,
+      service,
       maxAgeSeconds === undefined
         ? request
         : { ...request, query: cached, headers: { 'cache-control': `max-age=${maxAgeSeconds}` } },
     );
-    const { body, headers } = await this.#link.read(send);
     return { instances: instancesOf(body, selection), ageSeconds: Number(headers['age'] ?? 0) };
   }
 }

@@ -1,5 +1,5 @@
 /** Where a service is reached, for clients that choose among addresses by themselves. */
-import { sleep } from '@ringwatch/kernel';
+import { sleep, type Fault } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { Consul } from '../consul.ts';
 import type { ConsulOptions } from '../link/consul-options.ts';
@@ -13,12 +13,20 @@ export interface ServiceAddressesOptions {
   readonly service: string;
   /** What is used until Consul has named any. */
   readonly fallback: readonly string[];
+  /** Gets the check `discovery`, degraded, while Consul denies the listing. */
+  readonly readiness?: {
+    set(name: string, state: 'degraded', detail: string): void;
+    clear(name: string): void;
+  };
 }
 
 /** A process starts without Consul, too. */
 const WAIT_MS = 5_000;
+const RETRY_MS = 1_000;
+const CHECK = 'discovery';
 
 export class ServiceAddresses {
+  readonly #end = new AbortController();
   #group: ServiceGroup | undefined;
 
   private constructor(
@@ -32,10 +40,7 @@ export class ServiceAddresses {
     const consul = given === undefined && where !== undefined ? new Consul(where) : undefined;
     const addresses = new ServiceAddresses(options, consul);
     if (consul === undefined) return addresses;
-    const following = consul.discovery.follow(options.service).then(
-      (group) => void (addresses.#group = group),
-      () => undefined, // It was closed before, or may not ask.
-    );
+    const following = new Promise<void>((resolve) => void addresses.#follow(consul, resolve));
     const answered = new AbortController();
     await Promise.race([following, sleep(systemClock, WAIT_MS, answered.signal)]);
     answered.abort();
@@ -59,8 +64,25 @@ export class ServiceAddresses {
   }
 
   async close(): Promise<void> {
+    this.#end.abort();
     this.#group?.close();
     await this.consul?.close();
+  }
+
+  /** Retries a refused query until it succeeds, because an operator can grant the access at any time. */
+  async #follow({ discovery }: Consul, onAttempt: () => void): Promise<void> {
+    const { service, readiness } = this.options;
+    const { signal } = this.#end;
+    const onFault = ({ code, detail }: Fault): void => {
+      if (code === 'permission_denied') readiness?.set(CHECK, 'degraded', detail);
+    };
+    const onContact = (): void => readiness?.clear(CHECK);
+    while (!signal.aborted) {
+      this.#group = await discovery.follow(service, { onFault, onContact }).catch(() => undefined);
+      onAttempt();
+      if (this.#group !== undefined) return;
+      await sleep(systemClock, RETRY_MS, signal);
+    }
   }
 }
 

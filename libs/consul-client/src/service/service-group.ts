@@ -17,6 +17,8 @@ export interface ServiceGroupOptions extends Omit<InstanceSelection, 'dataCenter
   readonly dataCenters?: readonly string[];
   /** Consul did not answer, or not what was asked; it is asked again. */
   readonly onFault?: (fault: Fault) => void;
+  /** Consul responded to a query, with or without changes. */
+  readonly onContact?: () => void;
 }
 
 /** A data center that did not answer so often in a row is passed over. */
@@ -36,6 +38,7 @@ export class ServiceGroup {
   readonly #places: readonly Place[];
   readonly #end = new AbortController();
   readonly #onFault: ServiceGroupOptions['onFault'];
+  readonly #onContact: ServiceGroupOptions['onContact'];
   #instances: readonly ServiceInstance[] = [];
   #isStale = false;
   #settle!: { readonly isReady: () => void; readonly failed: (fault: Fault) => void };
@@ -51,6 +54,7 @@ export class ServiceGroup {
     this.ready = new Promise((isReady, failed) => (this.#settle = { isReady, failed }));
     this.ready.catch(() => undefined); // It may be that no one waits for it.
     this.#onFault = options.onFault;
+    this.#onContact = options.onContact;
     const selection = Object.fromEntries(
       Object.entries({ tags, meta, filter, health, near }).filter(([, value]) => value !== undefined),
     ) as InstanceSelection;
@@ -103,6 +107,7 @@ export class ServiceGroup {
       const wasLost = place.failures >= FAILURES_MAX;
       place.failures = 0;
       if (wasLost) this.#choose();
+      this.#onContact?.();
     };
     try {
       for await (const { value } of watches.service(service, selection, { signal, onFault, onContact })) {

@@ -3,12 +3,15 @@
  *
  * 1. They go on while Consul is unreachable, restarts or loses its state, and end at what it has then.
  * 2. Equal watches share a query, and so do those of many keys in one folder.
+ * 3. A listing of keys or of one service that ACLs filtered is a fault. Catalog-wide listings contain what
+ *    the token may read.
  *
  * Tested by libs/consul-client/src/watch/watches.suite.ts.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { KvEntry } from '../kv/kv-store.ts';
 import { sameEntries, sameEntry } from '../kv/watch-prefix.ts';
+import { readServiceListing } from '../link/acl-filter.ts';
 import { linkOf, type ConsulLink, type LinkOptions } from '../link/consul-link.ts';
 import { byPath, type PathRequest } from '../link/npm-consul.ts';
 import {
@@ -94,7 +97,12 @@ export class ConsulWatches {
     options: WatchStatesOptions = {},
   ): States<readonly ServiceInstance[]> {
     const read = (body: unknown): readonly ServiceInstance[] => instancesOf(body, selection);
-    return this.#states(instancesRequest(name, selection), read, options, JSON.stringify(selection));
+    return this.#states(
+      { ...instancesRequest(name, selection), service: name },
+      read,
+      options,
+      JSON.stringify(selection),
+    );
   }
 
   nodes(options: WatchStatesOptions = {}): States<readonly ConsulNode[]> {
@@ -110,7 +118,7 @@ export class ConsulWatches {
     const of = service === undefined ? `state/${status}` : `checks/${encodeURIComponent(service)}`;
     const read = (body: unknown): readonly ServiceCheck[] =>
       checksOf(body).filter((check) => status === 'any' || check.status === status);
-    return this.#states({ path: `/health/${of}` }, read, options, status);
+    return this.#states({ path: `/health/${of}`, service }, read, options, status);
   }
 
   /**
@@ -146,13 +154,16 @@ export class ConsulWatches {
   }
 
   #states<T>(
-    request: PathRequest,
+    { service, ...request }: PathRequest & { readonly service?: string | undefined },
     read: (body: unknown) => T,
     options: WatchStatesOptions,
     variant = '',
   ): States<T> {
     const ask = async (index: number | undefined, signal: AbortSignal): Promise<Answer<T>> => {
-      const { body, index: now } = await this.#link.read(byPath(request), { index, waitMs: WAIT_MS, signal });
+      const call = { index, waitMs: WAIT_MS, signal };
+      const { body, index: now } = await (service === undefined
+        ? this.#link.read(byPath(request), call)
+        : readServiceListing(this.#link, service, request, call));
       return { value: read(body), index: now };
     };
     const view = { select: (answer: Answer<T>) => answer, isSame: isDeepStrictEqual };

@@ -1,4 +1,5 @@
 /** What watches of keys ask Consul. */
+import { toFault } from '@ringwatch/kernel';
 import { ConsulKv, entryOf } from '../kv/consul-kv.ts';
 import type { KvEntry } from '../kv/kv-store.ts';
 import { sameEntries } from '../kv/watch-prefix.ts';
@@ -27,9 +28,15 @@ export function keyQuery(link: ConsulLink, key: string): Query<readonly KvEntry[
   let isThere = true;
   const ask = async (index: number | undefined, signal: AbortSignal): Promise<Entries> => {
     if (!isThere && index !== undefined) {
-      const answer = await askAll(index, signal);
-      isThere = answer.value.some((entry) => entry.key === key);
-      return answer;
+      try {
+        const answer = await askAll(index, signal);
+        isThere = answer.value.some((entry) => entry.key === key);
+        return answer;
+      } catch (error) {
+        // The hidden keys may be other keys with this prefix; the direct read below decides.
+        if (toFault(error).reason !== 'consul_filtered') throw error;
+        index = undefined;
+      }
     }
     const { body, index: now } = await link.read(
       ({ kv }, common) => kv.get({ key, buffer: true, ...common }),

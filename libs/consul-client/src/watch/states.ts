@@ -154,7 +154,8 @@ export class SharedQuery<T> {
       for (const reader of this.#asking) reader.take(answer);
     };
     const onFault = (fault: Fault): void => {
-      const isHopeless = HOPELESS.includes(fault.code);
+      // A query that has succeeded before is valid, so its failure comes from a proxy or the server.
+      const isHopeless = this.#latest === undefined && HOPELESS.includes(fault.code);
       for (const reader of this.#readers) {
         tell(() => reader.options.onFault?.(fault));
         if (isHopeless) reader.fail(fault);

@@ -1,0 +1,54 @@
+/**
+ * Lists the configuration, and refuses a listing from which Consul's ACLs removed documents. `ConsulKv`
+ * detects a listing that is marked as filtered or is empty. This module covers a policy that denies only a
+ * part of the prefix, on a Consul that does not mark it: a direct read of a hidden key is refused with 403.
+ *
+ * Tested by config-listing.contract.spec.ts.
+ */
+import type { KvListing, KvStore } from '@ringwatch/consul-client';
+import { Fault, toFault } from '@ringwatch/kernel';
+import { CONFIG_PREFIX, kvKeyOf, META_KEY } from './document.ts';
+import { ACCESS_KEY, FAMILIES, SETTINGS_KEY } from './families.ts';
+
+/** Limit of direct reads per listing for keys that the previous listing had. */
+const VANISHED_PROBES_MAX = 8;
+
+/** Returns a `list` for {@link CONFIG_PREFIX} that throws `permission_denied` when a key is hidden. */
+export function verifiedListing(kv: KvStore): Pick<KvStore, 'list'> {
+  let previous: readonly string[] = [];
+  return {
+    list: async (prefix, options) => {
+      const listing = await kv.list(prefix, options);
+      const probes = keysToProbe(listing, previous);
+      await Promise.all(probes.map((key) => checkReadable(kv, key, options?.signal)));
+      previous = listing.entries.map(({ key }) => key);
+      return listing;
+    },
+  };
+}
+
+/** The absent ones of: the keys with fixed names, one key per family, and the previous listing's keys. */
+function keysToProbe({ entries }: KvListing, previous: readonly string[]): readonly string[] {
+  const listed = new Set(entries.map(({ key }) => key));
+  const fixed = [META_KEY, kvKeyOf('access', ACCESS_KEY), kvKeyOf('brokers', SETTINGS_KEY)];
+  const covered = [...listed, ...fixed];
+  const folders = FAMILIES.map((family) => kvKeyOf(family, '')).filter(
+    (folder) => !covered.some((key) => key.startsWith(folder)),
+  );
+  const isAbsent = (key: string): boolean => !listed.has(key);
+  const vanished = previous.filter(isAbsent).slice(0, VANISHED_PROBES_MAX);
+  return [...new Set([...fixed.filter(isAbsent), ...folders, ...vanished])];
+}
+
+async function checkReadable(kv: KvStore, key: string, signal: AbortSignal | undefined): Promise<void> {
+  try {
+    await kv.get(key, signal);
+  } catch (cause) {
+    if (toFault(cause).code !== 'permission_denied') throw cause;
+    const remedy = `use a token whose policy grants read on all of key_prefix "${CONFIG_PREFIX}"`;
+    throw new Fault('permission_denied', `Consul ACLs hide "${key}": ${remedy}`, {
+      cause,
+      reason: 'consul_filtered',
+    });
+  }
+}
