@@ -25,7 +25,7 @@ export async function checkKeyListing(
 ): Promise<void> {
   const denied = (): Fault => filtered(`keys under "${prefix}"`, `key_prefix "${prefix}"`);
   if (isMarked(headers)) throw denied();
-  if (prefix === '' || !needsProbe(body, headers)) return;
+  if (prefix === '' || !isEmpty(body)) return;
   const probe = link.read(({ kv }, common) => kv.get({ key: prefix, ...common }), { signal });
   if (await isForbidden(probe)) throw denied();
 }
@@ -44,7 +44,7 @@ export async function readServiceListing(
   const listing = await link.read(byPath(request), options);
   const denied = (rules: string): Fault => filtered(`instances of service "${service}"`, rules);
   if (isMarked(listing.headers)) throw denied(`service "${service}" and node_prefix ""`);
-  if (!needsProbe(listing.body, listing.headers)) return listing;
+  if (!isEmpty(listing.body) || !isFromConsul(listing.headers)) return listing;
   const query = { dc: request.query?.['dc'] };
   const { signal } = options;
   // This endpoint needs `service:read`, whether or not the entry exists.
@@ -63,10 +63,9 @@ function isMarked(headers: ConsulHeaders): boolean {
   return headers['x-consul-results-filtered-by-acls'] === 'true';
 }
 
-/** The embedded store sends neither header, and never filters. */
-function needsProbe(body: unknown, headers: ConsulHeaders): boolean {
-  const isConsul = 'x-consul-effective-consistency' in headers || 'x-consul-default-acl-policy' in headers;
-  return isConsul && isEmpty(body);
+/** The embedded store sends neither header. It never filters, and denies the probes to an agent. */
+function isFromConsul(headers: ConsulHeaders): boolean {
+  return 'x-consul-effective-consistency' in headers || 'x-consul-default-acl-policy' in headers;
 }
 
 function isEmpty(body: unknown): boolean {

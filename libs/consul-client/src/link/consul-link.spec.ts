@@ -29,7 +29,7 @@ function clientOf(...urls: readonly string[]): ConsulKv {
 }
 
 const good: RequestListener = (request, response) =>
-  void response.writeHead(200, consul).end(request.method === 'GET' ? '[]' : 'true');
+  void response.writeHead(200, consul).end(request.method === 'GET' ? '[{"Key":"p/a"}]' : 'true');
 const says =
   (status: number, text: string): RequestListener =>
   (_, response) =>
