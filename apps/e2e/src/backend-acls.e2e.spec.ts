@@ -6,6 +6,7 @@ import { ChildApp, stopAll } from '@ringwatch/testing';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import {
   askRedis,
+  freePort,
   startConsulWithAcls,
   startRedis,
   type ConsulWithAcls,
@@ -57,7 +58,9 @@ beforeAll(async () => {
   for (const line of page('redis.md').match(/^ACL SETUSER \S+ on .*/gm) ?? [])
     expect(await askRedis(redis.port, ...line.split(' '))).toBe('OK\n');
   sync = await startWithPolicy('config-sync', '--grpc-port', '0', '--redis-url', redisAs('config'));
-  broker = await startWithPolicy('broker', '--grpc-port', '0', '--redis-url', redisAs('broker'));
+  // The broker registers this port in Consul.
+  const grpcPort = String(await freePort());
+  broker = await startWithPolicy('broker', '--grpc-port', grpcPort, '--redis-url', redisAs('broker'));
   gateway = await startWithPolicy('visualization-gateway', '--config-redis-url', redisAs('config'));
   agent = await startWithPolicy('agent', '--host-id', 'web-1');
 }, 120_000);

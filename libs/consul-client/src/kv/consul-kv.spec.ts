@@ -131,7 +131,7 @@ test.each(['false', '', 'null', '"true"', '1'])('a write answered by %j did not 
 
 test('a blocking list may take its wait beyond the timeout of a request', async () => {
   const kv = await clientOf((_, response) => {
-    setTimeout(() => response.writeHead(200, consul).end('[]'), 150);
+    setTimeout(() => response.writeHead(200, consul).end(JSON.stringify([ITEM])), 150);
   });
   expect((await kv.list('p/', { index: 4, waitMs: 200 })).index).toBe(4);
 });
