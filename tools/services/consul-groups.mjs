@@ -45,7 +45,8 @@ export async function startConsulServers({ size = 3 } = {}) {
  */
 export async function startConsulWithAcls() {
   const token = randomUUID();
-  const acl = `acl { enabled = true, default_policy = "deny", tokens { master = "${token}", agent = "${token}" } }`;
+  const tokens = `tokens { master = "${token}", agent = "${token}" }`;
+  const acl = `acl { enabled = true, default_policy = "deny", ${tokens} }`;
   const server = await startConsul({ token, args: [`-hcl=${acl}`] });
   if (server.reason !== undefined) return server;
   const put = async (path, body) => {

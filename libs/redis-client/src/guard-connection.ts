@@ -25,9 +25,10 @@ import { Redis, type RedisOptions } from 'ioredis';
 
 const UNHANDLED_COMMANDS = new Set(['select', 'subscribe', 'psubscribe', 'ssubscribe', 'asking']);
 
-/** The private part of ioredis that opens connections to Sentinels. */
-interface Connector {
-  connectToSentinel?: (...args: unknown[]) => Redis;
+/** The parts of ioredis that open further connections. */
+interface Internals {
+  duplicate: (...args: unknown[]) => Redis;
+  readonly connector: { connectToSentinel?: (...args: unknown[]) => Redis };
 }
 
 const ignore = (): void => undefined;
@@ -49,9 +50,10 @@ export function guardConnection(redis: Redis): Redis {
   redis.on('connect', () => redis.stream.on('error', ignore));
   handleRejections(redis);
   requireDatabase(redis);
-  const duplicate = redis.duplicate.bind(redis) as (override?: RedisOptions) => Redis;
-  redis.duplicate = ((override?: RedisOptions) => guardConnection(duplicate(override))) as Redis['duplicate'];
-  const { connector } = redis as unknown as { readonly connector: Connector };
+  const internals = redis as unknown as Internals;
+  const duplicate = internals.duplicate.bind(redis);
+  internals.duplicate = (...args) => guardConnection(duplicate(...args));
+  const { connector } = internals;
   const connect = connector.connectToSentinel?.bind(connector);
   if (connect !== undefined) connector.connectToSentinel = (...args) => guardConnection(connect(...args));
   return redis;

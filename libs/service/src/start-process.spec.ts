@@ -51,7 +51,7 @@ test('a process prints its configuration and ports, and ends with 0 on SIGTERM',
   expect(code).toBe(0);
 });
 
-test('an unknown RINGWATCH_ variable is named in the log, and in the report of an invalid configuration', async () => {
+test('an unknown RINGWATCH_ variable is named in the log and in a configuration error', async () => {
   const env = { RINGWATCH_ACESS: 'rules.json', RINGWATCH_DATADIR: '/d', RINGWATCH_PEERS: 'a:1' };
   const { lines } = await run(['--http-port', '0', '--data-dir', '/d'], env, (line, kill) => {
     if (line.msg === 'listening') kill();

@@ -17,7 +17,7 @@ test.each([
   ]);
 });
 
-test('variables of the caller, other ringwatch programs, tests and unrelated programs cause no warning', () => {
+test('variables of the caller, of tests and of other programs cause no warning', () => {
   const names = ['OWN', 'PEERS', 'SESSION_KEYS', 'HOST_ID', 'BROKER', 'INSTALL_MS', 'TEST_REDIS_URL'];
   const env = Object.fromEntries(names.map((name) => [`RINGWATCH_${name}`, '1']));
   const others = { PATH: '/bin', RINGWATCH_SWITCHED_OFF: '' };
