@@ -14,15 +14,19 @@ function textWith(rule: object, sections: object = {}): string {
   return JSON.stringify({ version: 1, roles: { viewer: ['read'] }, tokens, ...sections });
 }
 
-test.each(['José', "o'brien", '運用チーム', 'ci (staging)'])('a token may be named %s', (name) => {
-  expect(AccessRules.parse(textWith({ name })).identify(token, NOW).name).toBe(name);
-});
+test.each(['José', "o'brien", '運用チーム', 'ci (staging)', '👨\u200D💻'])(
+  'a token may be named %s',
+  (name) => {
+    expect(AccessRules.parse(textWith({ name })).identify(token, NOW).name).toBe(name);
+  },
+);
 
 test.each([
   ['a quoted version', textWith({}, { version: '1' })],
   ['an upper-case hash', textWith({ hash: hash.toUpperCase() })],
   ['an upper-case id', textWith({}).replace(id, id.toUpperCase())],
   ['null for absent fields', textWith({ expires: null, revoked: null }, { issuers: null })],
+  ['a padded right in another case', textWith({}, { roles: { viewer: [' Read '] } })],
   ['one right without a list', textWith({}, { roles: { viewer: 'read' } })],
 ])('%s gives the same rules as the clean file', (_, text) => {
   expect(readAccess(text)).toEqual(readAccess(textWith({})));

@@ -28,8 +28,8 @@ const SECTIONS = ['version', 'roles', 'tokens', 'issuers', 'limits'];
 const TOKEN_FIELDS = ['name', 'role', 'hash', 'expires', 'revoked', 'generation'];
 const ISSUER_FIELDS = ['audience', 'keys', 'claim', 'roles', 'after'];
 const LIMIT_FIELDS = ['reportsPerSecond', 'samplesPerSecond', 'newHostsPerHour', 'queries', 'viewers'];
-/** Names appear in logs and terminals, so control and formatting characters are excluded. */
-const NAME = /^(?! )[\p{L}\p{M}\p{N}\p{P}\p{S} ]{1,64}$/u;
+/** Names appear in logs and terminals, so controls and formatting other than joiners are excluded. */
+const NAME = /^(?! )[\p{L}\p{M}\p{N}\p{P}\p{S}\p{Join_Control} ]{1,64}$/u;
 /** Shorter than a secret, which has 43 characters. */
 const SHOWN_FIELD = /^[ -~]{0,32}$/;
 /** Admits 200,000 tokens. */

@@ -6,7 +6,14 @@ type Convert = (value: unknown) => unknown;
 const toInteger: Convert = (value) =>
   typeof value === 'string' && /^\d+$/.test(value) ? Number(value) : value;
 const toHex: Convert = (value) => (typeof value === 'string' ? value.trim().toLowerCase() : value);
-const toList: Convert = (value) => (typeof value === 'string' ? [value] : value);
+
+/** The scope after a colon is case-sensitive and stays as it is. */
+const toRight: Convert = (value) =>
+  typeof value === 'string' ? value.replace(/^[^:]*/, (right) => right.trim().toLowerCase()) : value;
+const toRights: Convert = (value) => {
+  const rights = typeof value === 'string' ? [value] : value;
+  return Array.isArray(rights) ? rights.map(toRight) : rights;
+};
 
 /** Rewrites the ISO 8601 forms that `Date.parse` does not read, such as the offset `+01`. */
 const toDate: Convert = (value) => {
@@ -20,7 +27,7 @@ const toToken = fields({ hash: toHex, generation: toInteger, expires: toDate, re
 /** Returns the canonical form of a parsed document. Invalid parts are unchanged, for validation to report. */
 export const normalizeAccess: Convert = fields({
   version: toInteger,
-  roles: values(toList),
+  roles: values(toRights),
   tokens: (tokens) => values(toToken)(withLowerCaseIds(tokens)),
   issuers: values(fields({ after: toDate })),
   limits: values(values(toInteger)),
