@@ -1,4 +1,4 @@
-/** CSV with one row per value. Export follows RFC 4180, with line feeds. Import also reads spreadsheet dialects. */
+/** CSV with one row per value. Export follows RFC 4180, with line feeds. Import also reads other dialects. */
 import { valueAt, type Report, type Schema } from '@ringwatch/metrics';
 import { hostAndTimeCells, textCell, valueCell } from './csv-cells.ts';
 import { findHeader, HEADER, HEADER_SEARCH_CHARS } from './csv-header.ts';
@@ -44,7 +44,6 @@ async function* rowsOf(
   const { head, all } = await peek(text, HEADER_SEARCH_CHARS);
   const header = findHeader(head.join('').slice(0, HEADER_SEARCH_CHARS), file.source);
   const rows = new CsvRows(header, file, options);
-  for await (const records of csvRecords(all, header, file.source))
-    yield records.flatMap((record) => rows.parse(record) ?? []);
+  for await (const records of csvRecords(all, header, file.source)) yield rows.parse(records);
   rows.finish();
 }

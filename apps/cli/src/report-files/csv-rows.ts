@@ -1,7 +1,7 @@
 /** Converts the records of a CSV file to typed rows. Each error names the line, the column and the cell. */
 import { ISO_TIME_EXAMPLE, parseIsoTime } from '@ringwatch/kernel/internal/text';
 import { Failure } from '../broker-api.ts';
-import { literalRow, unescapeHost } from './csv-cells.ts';
+import { literalRow, textCell, unescapeHost } from './csv-cells.ts';
 import { HEADER, type CsvHeader } from './csv-header.ts';
 import { CsvNumbers, type Refuse } from './csv-numbers.ts';
 import { MISPLACED_QUOTE, type CsvRecord } from './csv-records.ts';
@@ -17,7 +17,7 @@ export class CsvRows {
   readonly #numbers: CsvNumbers;
   readonly #warn: ReadOptions['warn'];
   readonly #warned = new Set<string>();
-  /** True if the file starts with the exact header of an export. */
+  /** True if the start of the file has the form of an export without escaping. */
   #mayBeExport = false;
 
   constructor(header: CsvHeader, file: RowSource, { decimalSeparator, warn }: ReadOptions) {
@@ -31,11 +31,15 @@ export class CsvRows {
     if (ignored.length > 0) this.#warnOnce(header.line, `ignoring the columns ${ignored.join(', ')}`);
   }
 
-  /** Returns undefined for an empty row or a header. @throws {Failure} for an invalid row. */
-  parse(record: CsvRecord): MetricRow | undefined {
+  /** Skips empty rows and headers. @throws {Failure} for an invalid row. */
+  parse(records: readonly CsvRecord[]): readonly MetricRow[] {
+    if (records[0]?.line === 1) this.#mayBeExport = looksExported(records);
+    return records.map((record) => this.#row(record)).filter((row) => row !== undefined);
+  }
+
+  #row(record: CsvRecord): MetricRow | undefined {
     const { cells, raw, line } = record;
     const { names } = this.#header;
-    if (line === 1) this.#mayBeExport = raw === `${HEADER}\n`;
     // Concatenated files repeat the header.
     if (cells.every((cell) => cell === '') || names.every((name, i) => name === cells[i]?.trim()))
       return undefined;
@@ -64,7 +68,8 @@ export class CsvRows {
   #cell({ cells, raw, line }: CsvRecord, column: Column): string {
     const cell = cells[this.#header.indexes[column]];
     if (cell === undefined) {
-      const expected = `expected ${this.#header.names.length} cells separated by ${JSON.stringify(this.#header.delimiter)}`;
+      const { names, delimiter } = this.#header;
+      const expected = `expected ${names.length} cells separated by ${JSON.stringify(delimiter)}`;
       throw cellFailure(this.#file, line, column, `the cell is missing; ${expected}, found ${cells.length}`);
     }
     // The host id is validated later, because an exported one may consist of spaces.
@@ -116,4 +121,15 @@ export class CsvRows {
     if (!this.#warned.has(notice)) this.#warn?.(`${this.#file.source}, line ${line}: ${notice}`);
     this.#warned.add(notice);
   }
+}
+
+/** An export has the exact header, no padding or needless quotes, and sorted keys within each report. */
+function looksExported([header, ...rows]: readonly CsvRecord[]): boolean {
+  const isExported = ({ cells: [, time, key = '', value], raw }: CsvRecord, i: number): boolean => {
+    const tail = `,${time},${textCell(key)},${value}\n`;
+    const previous = rows[i - 1];
+    const isSameReport = previous?.raw.startsWith(`${raw.slice(0, -tail.length)},${time},`) === true;
+    return raw.endsWith(tail) && !(isSameReport && key < (previous.cells[2] ?? ''));
+  };
+  return header?.raw === `${HEADER}\n` && rows.every(isExported);
 }

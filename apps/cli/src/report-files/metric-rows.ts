@@ -1,4 +1,4 @@
-/** Assembles reports from formats with one row per value. Such formats have no intervals and no host labels. */
+/** Assembles reports from formats with one row per value. They have no intervals or host labels. */
 import { toFault } from '@ringwatch/kernel';
 import {
   canonicalSeriesKey,
@@ -31,7 +31,7 @@ export interface RowSource {
   readonly unit: 'line' | 'row';
 }
 
-/** Adjacent rows of one report. Sorting these instead of rows is cheaper for files that are already grouped. */
+/** Adjacent rows of one report. A file that is already grouped has far fewer of these than rows. */
 interface Fragment {
   readonly hostId: string;
   readonly timestamp: number;

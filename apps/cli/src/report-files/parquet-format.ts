@@ -110,7 +110,7 @@ async function* rowsOf(path: string, rowSource: RowSource): AsyncGenerator<reado
   }
 }
 
-/** Other writers store numbers as INT64 and times as TIMESTAMP, which hyparquet returns as bigint and Date. */
+/** Other writers use INT64 and TIMESTAMP columns, which hyparquet returns as bigint and Date. */
 function toRow(record: Readonly<Record<string, unknown>>, position: number, file: RowSource): MetricRow {
   const text = (column: Column): string => {
     const cell = record[column];

@@ -62,6 +62,7 @@ test.each([
   ['trailing delimiters', HEADER + ROWS.replaceAll('\n', ',,\n')],
   ['a repeated header', HEADER + ROWS.replace('\n', `\n\uFEFF${HEADER}`)],
   ['spaces around cells', HEADER + ROWS.replaceAll(',', ' , ')],
+  ['a padded host id in a file that was not exported', `${HEADER} ${ROWS.replace(',2', ', 2')}`],
   ['ISO times', CSV.replace(`${T}`, '2023-11-14T23:13:20+01:00').replace(`${T + 1}`, '2023-11-14 22:13:21')],
   ['a time with all its digits in scientific notation', CSV.replace(`${T + 1}`, '1.700000001E+09')],
 ])('CSV with %s gives the result of the clean file', async (_, text) => {

@@ -54,13 +54,13 @@ export async function* linesOf(file: string, options: ReadOptions): AsyncGenerat
   let rest = '';
   for await (const chunk of textOf(file, options)) {
     // A final CR stays in `rest`, because an LF may follow in the next chunk.
-    const lines = (rest + chunk).split(/\r?\n|\r(?!$)/);
+    const lines = /[\r\n]/.test(chunk) ? (rest + chunk).split(/\r?\n|\r(?!$)/) : [rest + chunk];
     rest = lines.pop() as string;
     if (rest.length > LINE_CHARS_MAX)
       throw new Failure(`${sourceOf(file)} has a line of more than ${LINE_CHARS_MAX} characters`);
     if (lines.length > 0) yield lines;
   }
-  if (rest !== '') yield [rest];
+  if (rest !== '') yield rest.split('\r');
 }
 
 /**

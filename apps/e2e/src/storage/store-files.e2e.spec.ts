@@ -140,3 +140,21 @@ test('reports that are too old are refused, with the setting that allows them', 
   expect([code, JSON.parse(stdout)]).toMatchObject([1, { accepted: 1, refused: 3, reasons }]);
   expect(stderr.split('pastMaxMs')).toHaveLength(2);
 });
+
+test('a Windows-1252 file is imported with --encoding, and errors escape control characters', async () => {
+  const file = join(folder, 'SHEET.CSV');
+  const rows = [`münchen-1;${NOW - 1};a;1,5`, `münchen-1;${NOW};a;2`, `münchen-1;${NOW - 1};b;3`];
+  await appendFile(file, `Host ID;Timestamp;Metric;Value\r\n${rows.join('\r\n')}\r\n`, 'latin1');
+  expect(await store(source, 'import', file)).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('line 2'),
+  });
+  expect(await store(source, 'import', file, '--encoding', 'windows-1252')).toMatchObject({ code: 0 });
+  expect((await reportsOf(source)).filter(({ hostId }) => hostId === 'münchen-1')).toMatchObject([
+    { metrics: { a: 1.5, b: 3 } },
+    { metrics: { a: 2 } },
+  ]);
+  await appendFile(file, `h;${NOW};up{job="\u001B[2J"};1\n`.repeat(2));
+  const { stderr } = await store(source, 'import', file, '--encoding', 'windows-1252');
+  expect(stderr).toContain('up{job="\\u001b[2J"}');
+});
