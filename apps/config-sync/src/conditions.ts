@@ -33,7 +33,7 @@ export function conditionOf(ifMatch: string | undefined, ifNoneMatch: string | u
 
 /**
  * Parses the `dryRun` query parameter. A bare `?dryRun` means true.
- * @throws {Fault} `invalid_argument`, reason `parameter_invalid`, for any other value or a repeated parameter.
+ * @throws {Fault} `invalid_argument`, reason `parameter_invalid`, for another value or a repetition.
  */
 export function isDryRun(parameter: unknown = 'false'): boolean {
   if (typeof parameter === 'string' && /^(true|1|)$/i.test(parameter)) return true;

@@ -1,5 +1,5 @@
 /**
- * Decodes JSON reports: the body of `POST /api/v1/reports`, and the default encoding of the raw tier in Redis.
+ * Decodes JSON reports: the body of `POST /api/v1/reports`, and the raw tier's default encoding in Redis.
  *
  * The decoder checks every type and never merges the client's objects. Each fault concerns one report, so the
  * other reports of a request are still accepted.
@@ -134,8 +134,8 @@ export function reportOf(plain: PlainReport): Report {
 }
 
 /**
- * Returns a fault if a parsed JSON value is nested deeper than `depthMax` or has the key `__proto__`. The walk
- * is breadth-first, so no depth overflows the stack.
+ * Returns a fault if a parsed JSON value is nested deeper than `depthMax` or has the key `__proto__`. The
+ * walk is breadth-first, so no depth overflows the stack.
  */
 export function jsonShapeFault(value: unknown, depthMax: number): Fault | undefined {
   let level: object[] = isContainer(value) ? [value] : [];

@@ -1,4 +1,4 @@
-/** Readers for untrusted text, shared by the ringwatch packages. This subpath has no compatibility promise. */
+/** Readers for untrusted text, for ringwatch's own packages. This subpath has no compatibility promise. */
 export { decodeText, TextStreamDecoder, type DecodeOptions } from './decode-text.ts';
 export { ISO_TIME_EXAMPLE, parseIsoTime, type IsoTime } from './iso-time.ts';
 export { DEFAULT_JSON_LIMITS, type JsonLimits } from './json-limits.ts';

@@ -10,9 +10,8 @@ export interface JsonSyntaxError {
 
 const WHITESPACE = /[ \t\r\n]*/y;
 const SCALAR = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
-/** Characters that a string may hold without an escape. */
-const UNESCAPED = /[ !#-[\]-\uFFFF]*/y;
-const ESCAPE = /\\(?:["\\/bfnrt]|u[\da-fA-F]{4})/y;
+/** Unescaped characters and valid escapes. The bounded repetition keeps the regex stack small. */
+const STRING_CONTENT = /(?:[ !#-[\]-\uFFFF]+|\\["\\/bfnrt]|\\u[\da-fA-F]{4}){1,1000}/y;
 
 /** Frequent mistakes, recognised by the text at the error. */
 const MISTAKES = [
@@ -85,8 +84,7 @@ class SyntaxScanner {
 
   #string(): JsonSyntaxError | undefined {
     this.#offset++;
-    do this.#skip(UNESCAPED);
-    while (this.#skip(ESCAPE));
+    while (this.#skip(STRING_CONTENT));
     const char = this.#text[this.#offset];
     if (char === undefined) return this.#expected('a closing quote');
     if (char === '\\') return this.#error('invalid escape sequence; write a backslash as \\\\');

@@ -23,6 +23,9 @@ export interface JsonOptions {
   readonly allowsProtoKey?: boolean;
 }
 
+/** Each character of the key is either literal or written as an escape. */
+const MAY_HAVE_PROTO_KEY = /__proto__|\\u00[5-7]/;
+
 const LIMIT_UNITS = {
   depthMax: 'levels of nesting',
   itemsMax: 'items',
@@ -78,8 +81,7 @@ function parseRange(text: string, start: number, end: number, options: JsonOptio
     throw refusal('malformed_json', `is not valid JSON at ${position}: ${syntax.problem}`, options);
   }
   if (options.allowsProtoKey === true) return value;
-  // Each character of the key is either literal or written as \u00XX.
-  if ((json.includes('__proto__') || json.includes('\\u00')) && hasProtoKey(value))
+  if (MAY_HAVE_PROTO_KEY.test(json) && hasProtoKey(value))
     throw refusal('reserved_key', 'has the reserved key __proto__; rename it', options);
   return value;
 }

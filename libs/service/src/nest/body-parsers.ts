@@ -20,8 +20,8 @@ export function refuseForms(app: NestFastifyApplication): void {
 }
 
 /**
- * Replaces Fastify's JSON parser, which accepts invalid UTF-8 and does not limit depth or item count. A parser
- * that the app has already registered stays.
+ * Replaces Fastify's JSON parser, which accepts invalid UTF-8 and does not limit depth or item count. A
+ * parser that the app has already registered stays.
  */
 export function useJsonParser(app: NestFastifyApplication): void {
   try {

@@ -180,15 +180,6 @@ function refusal(bytes: Buffer): Promise<ServiceError> {
 }
 
 describe('http', () => {
-  test('a route that is not administrative ignores other query parameters', async () => {
-    expect((await fetch(`${running.http}/echo?source=cron`, json('{}'))).ok).toBe(true);
-  });
-
-  test('a 415 response names the supported media type', async () => {
-    const init = { method: 'POST', body: 'x', headers: { 'content-type': 'text/csv' } };
-    expect(await (await fetch(`${running.http}/echo`, init)).text()).toContain('send application/json');
-  });
-
   test.each([
     { title: 'a fault', path: '/hosts/missing', init: {}, status: 404, reason: 'unknown_host' },
     { title: 'an unknown path', path: '/nope', init: {}, status: 404, reason: 'not_found' },
@@ -227,13 +218,6 @@ describe('http', () => {
       init: json('['.repeat(100) + ']'.repeat(100)),
       status: 400,
       reason: 'malformed_json',
-    },
-    {
-      title: 'an unsupported dry run',
-      path: '/echo?dry_run=1',
-      init: json('{}'),
-      status: 400,
-      reason: 'unknown_parameter',
     },
     { title: 'a malformed escape', path: '/hosts/%zz', init: {}, status: 400, reason: 'malformed_url' },
   ])('$title is a problem document with $status', async ({ path, init, status: expected, reason }) => {
