@@ -58,6 +58,14 @@ describe('ingest', () => {
     expect(results).toMatchObject([{ accepted: 1, duplicates: 1 }]);
   });
 
+  test('returns a rising log index in the deprecated fields, and 0 when nothing was applied', async () => {
+    const { index } = await done(ingest.storeBatch(batchOf(1, { hostId: 'a', timestamp: now() })));
+    expect(index).toBe(replica.state.appliedIndex);
+    const { logIndex } = await done(ingest.storeJson({ hostId: 'b', timestamp: now(), metrics: { x: 1 } }));
+    expect(logIndex).toBeGreaterThan(index as number);
+    expect((await done(ingest.storeBatch(batchOf(2, { hostId: '', timestamp: now() })))).index).toBe(0);
+  });
+
   test('a report may be sent back as an answer has it, although that says it was late', async () => {
     const item = { hostId: 'a', timestamp: now(), metrics: { x: 1 } };
     await done(ingest.storeJson({ ...item, late: true }));
@@ -221,6 +229,7 @@ describe('monitor', () => {
     expect((await monitor.listHosts(list)).completeness).toMatchObject(partial);
     const latest = await monitor.getLatest({ hostIds: [], metrics: [], after: '', limit: 0 });
     expect(latest.completeness).toMatchObject(partial);
+    expect(latest.completeness?.missingText).toBe('recent: partition 3 has stopped: it is not whole');
   });
 
   test('gives the latest of the hosts asked for, each once, with the metrics asked for', async () => {

@@ -43,6 +43,9 @@ export class BrokerStatus {
       hosts: this.#sum(({ state }) => state.hosts.size),
       log: {
         id: clusterId,
+        firstIndex: this.#sum(({ state }) => state.firstIndex),
+        appliedIndex: this.#sum(({ state }) => state.appliedIndex),
+        flushedIndex: this.#sum(({ flushed }) => flushed),
         sizeBytes: logBytes,
         retainedBytes: this.#sum(({ retainedBytes }) => retainedBytes),
         unflushedBytes: this.#sum(({ unflushedBytes }) => unflushedBytes),
@@ -96,6 +99,16 @@ export class BrokerStatus {
       'ringwatch_store_refused_reports',
       'Late reports of which the store has another already, and reports that it cannot hold',
       sum(({ refused }) => refused.count),
+    );
+    gauge(
+      'ringwatch_log_applied_index',
+      'Deprecated: sum of the applied log indexes of all partitions',
+      sum(({ state }) => state.appliedIndex),
+    );
+    gauge(
+      'ringwatch_log_flushed_index',
+      'Deprecated: sum of the flushed log indexes of all partitions',
+      sum(({ flushed }) => flushed),
     );
     readiness.watch('settings', () => this.settings.check());
     readiness.watch('partitions', () => this.#partitionsCheck());

@@ -99,8 +99,9 @@ export class FairIngest {
 }
 
 /** Places in the log tell how much others report: who may do so for some hosts only is not told of them. */
-function told<T extends Pick<IngestResult, 'applied'>>(result: T, { scope }: Reporter): T {
-  return scope.isAll ? result : { ...result, applied: [] };
+function told<T extends IngestResult | BatchAck>(result: T, { scope }: Reporter): T {
+  if (scope.isAll) return result;
+  return { ...result, applied: [], ...('logIndex' in result ? { logIndex: 0 } : { index: 0 }) };
 }
 
 /** What a block says of itself is checked later: it has no more reports than there is room for. */

@@ -28,11 +28,10 @@ import {
   type Report,
   type Schema,
 } from '@ringwatch/metrics';
-import { ReportStatus, type PartitionState } from '@ringwatch/partition';
+import { ReportStatus, statusFault, type PartitionState } from '@ringwatch/partition';
 import { LEAP_MS, LeaderClock, type Replica } from '@ringwatch/replica';
 import { toItemFault, type ItemRefusal } from './item-fault.ts';
 import type { Partitions } from './partitions.ts';
-import { statusFault } from './status-fault.ts';
 import type { SettingsHolder } from './settings.ts';
 
 export interface IngestResult {
@@ -46,6 +45,8 @@ export interface IngestResult {
   readonly refusals: readonly ItemRefusal[];
   /** Where in the logs the reports were applied. */
   readonly applied: readonly LogPosition[];
+  /** For the deprecated fields: the sum of all partitions' applied indexes; 0 if `applied` is empty. */
+  readonly logIndex: number;
 }
 
 export interface IngestOptions {
@@ -102,8 +103,14 @@ export class Ingest {
 
   /** A batch of the protocol; every item has its own answer. @throws {Fault} for a block that is damaged. */
   async storeBatch(batch: Batch, hostFault?: HostFault): Promise<BatchAck> {
-    const { refusals, applied, ...counts } = await this.#storeMessages(batch, hostFault);
-    return { sequence: batch.sequence, ...counts, faults: refusals.map(toItemFault), applied: [...applied] };
+    const { refusals, applied, logIndex: index, ...counts } = await this.#storeMessages(batch, hostFault);
+    return {
+      sequence: batch.sequence,
+      ...counts,
+      faults: refusals.map(toItemFault),
+      applied: [...applied],
+      index,
+    };
   }
 
   /**
@@ -202,7 +209,7 @@ export class Ingest {
           if (status === ReportStatus.duplicate) counts.duplicates++;
           else if (status === ReportStatus.late) counts.late++;
           else if (status !== ReportStatus.accepted)
-            outcomes[itemOf(selection.positions[i] as number)] = statusFault(status as ReportStatus);
+            outcomes[itemOf(selection.positions[i] as number)] = statusFault(status);
         });
       } catch (error) {
         const fault = refusalOf(toFault(error));
@@ -216,7 +223,7 @@ export class Ingest {
     const refusals: ItemRefusal[] = [];
     outcomes.forEach((fault, index) => fault !== undefined && refusals.push({ index, fault }));
     const accepted = outcomes.length - refusals.length - counts.duplicates - counts.late;
-    const result = { accepted, ...counts, refusals, applied };
+    const result = { accepted, ...counts, refusals, applied, logIndex: summedIndex(partitions, applied) };
     onResult(result);
     return result;
   }
@@ -272,4 +279,12 @@ export function surplusFault(reportsMax: number): Fault {
 function schemasFullFault(): Fault {
   const message = 'the series of too many different kinds of reports are at hand already';
   return new Fault('resource_exhausted', message, { reason: 'schemas_full', retryAfterMs: 60_000 });
+}
+
+/** The sum of all partitions' applied indexes. It includes `applied`, even if a local replica lags behind. */
+function summedIndex({ replicas }: Partitions, applied: readonly LogPosition[]): number {
+  if (applied.length === 0) return 0;
+  const indexes = replicas.map(({ state }) => state.appliedIndex);
+  for (const { partition, index } of applied) indexes[partition] = Math.max(indexes[partition] ?? 0, index);
+  return indexes.reduce((sum, index) => sum + index, 0);
 }

@@ -4,6 +4,7 @@
  */
 import { crc32 } from 'node:zlib';
 import type { HostScope } from '@ringwatch/access';
+import { describeMissing } from '@ringwatch/broker-client';
 import { Fault } from '@ringwatch/kernel';
 import {
   HostStatus as WireStatus,
@@ -331,5 +332,6 @@ function wholeHosts(page: readonly Report[], all: readonly Report[]): readonly R
 
 /** What could not be read is named; only a replica of the store may be behind. */
 function completeness(missing: readonly Missing[], stalenessMs = 0): Completeness {
-  return { partial: missing.length > 0, missing, stalenessMs };
+  if (missing.length === 0) return { partial: false, missing, stalenessMs };
+  return { partial: true, missing, stalenessMs, missingText: missing.map(describeMissing).join('; ') };
 }

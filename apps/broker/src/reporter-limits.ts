@@ -8,7 +8,7 @@
 import { Meter, type HostScope, type RoleLimits } from '@ringwatch/access';
 import type { ClientUse } from '@ringwatch/contracts';
 import { Fault, type Clock } from '@ringwatch/kernel';
-import { QUOTA_RETRY_MS } from './status-fault.ts';
+import { QUOTA_RETRY_MS } from '@ringwatch/partition';
 
 /** Who reports, as far as it matters here. */
 export interface Reporter {

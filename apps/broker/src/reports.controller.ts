@@ -20,7 +20,7 @@ export class ReportsController {
   }
 }
 
-function answerOf({ accepted, duplicates, late, applied, refusals }: IngestResult): ReportsAnswer {
+function answerOf({ accepted, duplicates, late, applied, logIndex, refusals }: IngestResult): ReportsAnswer {
   const items = refusals.map(({ index, fault: { code, reason, detail, retryAfterMs } }) => ({
     index,
     code,
@@ -28,5 +28,5 @@ function answerOf({ accepted, duplicates, late, applied, refusals }: IngestResul
     detail,
     retryAfterMs,
   }));
-  return { accepted, duplicates, late, applied: [...applied], items };
+  return { accepted, duplicates, late, applied: [...applied], logIndex, items };
 }

@@ -54,6 +54,10 @@ export const reportsAnswer = z
     applied: z
       .array(z.object({ partition, index: logIndex }))
       .meta({ description: 'Where in the logs the reports were applied' }),
+    logIndex: logIndex.meta({
+      description: 'Use applied. The sum of the applied indexes of all partitions; 0 when applied is empty',
+      deprecated: true,
+    }),
     items: z
       .array(
         z.object({
@@ -93,14 +97,17 @@ export const hostStorageAnswer = z
   .meta({ id: 'HostStorage' });
 export type HostStorageAnswer = z.output<typeof hostStorageAnswer>;
 
+/** A report in a response always has its time, in Unix seconds. */
+const storedReport = report.extend({ timestamp: z.number().min(0).meta({ description: 'Unix seconds' }) });
+
 export const refusedAnswer = z
   .object({
     count: count.meta({ description: 'Acknowledged reports of the host that the store did not take' }),
     last: z
       .array(
         z.object({
-          refused: report,
-          kept: report.optional().meta({
+          refused: storedReport,
+          kept: storedReport.optional().meta({
             description: 'What the store has of that time instead; absent when it has nothing readable',
           }),
         }),
@@ -127,6 +134,11 @@ const settings = z.object({
 });
 export type SettingsAnswer = z.output<typeof settings>;
 
+const summedIndex = logIndex.meta({
+  description: 'Use partitions. The sum over all partitions',
+  deprecated: true,
+});
+
 export const statusAnswer = z
   .object({
     store: z.enum(['redis', 'embedded', 'memory']),
@@ -137,6 +149,9 @@ export const statusAnswer = z
     hosts: count,
     log: z.object({
       id: z.string(),
+      firstIndex: summedIndex,
+      appliedIndex: summedIndex,
+      flushedIndex: summedIndex,
       sizeBytes: bytes,
       retainedBytes: bytes,
       unflushedBytes: bytes,

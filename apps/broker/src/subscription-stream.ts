@@ -25,6 +25,7 @@ import {
   type Replica,
   type RetainedEntry,
 } from '@ringwatch/replica';
+import { FROM_RESET, readMergedFeed } from './merged-feed.ts';
 import type { Partitions } from './partitions.ts';
 
 /** Readers at a time; each may hold a message or two that it does not take. */
@@ -101,12 +102,21 @@ export async function serveSubscription(
       }
     }
   };
-  await Promise.all(Array.from({ length: partitions.count }, (_, partition) => serve(partition)));
+  const serveMerged = async (): Promise<void> => {
+    const place = { partition: 0, partitions: 1, httpPort: httpPort() };
+    for await (const event of readMergedFeed(partitions, signal)) {
+      const idle = { $case: 'idle', value: { index: event.index } } as const;
+      if (event.kind !== 'idle') await write(messagesOf(event, sent, place, blocks));
+      else if (performance.now() - lastMs >= IDLE_MS) await write([{ event: idle }].values());
+    }
+  };
+  // Clients of release 529322a send this request, and expect every reset to cover all hosts.
+  if (cursors.length === 0 && !blocks) await serveMerged();
+  else await Promise.all(Array.from({ length: partitions.count }, (_, partition) => serve(partition)));
   if (draining.aborted)
     throw new Fault('unavailable', 'this broker is stopping', { reason: 'draining', retryAfterMs: 100 });
 }
 
-const FROM_RESET = { logId: '', fromIndex: 0 };
 const IDLE: SubscribeEvent = { event: { $case: 'idle', value: {} } };
 const noop = (): void => undefined;
 

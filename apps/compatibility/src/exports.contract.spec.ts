@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
+import { ACCEPTED_BREAKS, findUnexpected } from './accepted-breaks.ts';
 import type { Break } from './break.ts';
 import { checkExports } from './check-exports.ts';
 import { checkProtobuf, PROTO_FOLDER } from './protobuf.ts';
@@ -18,10 +19,12 @@ beforeAll(() => {
 
 describe.each(releases)('release $name', (release) => {
   test('every export keeps a compatible signature', () => {
-    expect(breaks[releases.indexOf(release)]).toEqual([]);
+    const found = breaks[releases.indexOf(release)] as Break[];
+    expect(findUnexpected(found, 'exports', ACCEPTED_BREAKS[release.name])).toEqual([]);
   });
 
   test('the protobuf definitions have no breaking change', () => {
-    expect(checkProtobuf(release.protoFolder, join(CHECKOUT, PROTO_FOLDER))).toEqual([]);
+    const found = checkProtobuf(release.protoFolder, join(CHECKOUT, PROTO_FOLDER));
+    expect(findUnexpected(found, 'protobuf', ACCEPTED_BREAKS[release.name])).toEqual([]);
   });
 });

@@ -66,6 +66,7 @@ const HTTP_CASES: readonly Case[] = [
   ['a removed parameter', 'force', 'hard', `${ROUTE} query.force`],
   ['a removed field', 'seen', 'heard', `${ROUTE} 200.seen`],
   ['another type of a field', 'number', 'string', `${ROUTE} 200.seen can be number`],
+  ['a second type in a response', '"number"', '["number","string"]', `${ROUTE} 200.seen can be string`],
   ['a response field made optional', '["seen"]', '[]', `${ROUTE} 200.seen is always present`],
   ['a request field made required', '[]', '["zone"]', `${ROUTE} request: zone is required`],
 ];

@@ -1,4 +1,5 @@
 import { beforeAll, describe, expect, test } from 'vitest';
+import { ACCEPTED_BREAKS, findUnexpected } from './accepted-breaks.ts';
 import { readCommandFacts } from './command-facts.ts';
 import { compareFacts } from './facts.ts';
 import { CHECKOUT, readReleases } from './release.ts';
@@ -18,6 +19,7 @@ beforeAll(async () => {
 
 describe.each(releases)('release $name', (release) => {
   test.each(['commands', 'http', 'metrics'] as const)('every fact of %s.txt still holds', (kind) => {
-    expect(compareFacts(release[kind], current[kind])).toEqual([]);
+    const found = compareFacts(release[kind], current[kind]);
+    expect(findUnexpected(found, kind, ACCEPTED_BREAKS[release.name])).toEqual([]);
   });
 });

@@ -24,14 +24,19 @@ export function bundleOf(checkout: string, app: App | 'cli'): string {
 }
 
 /** Starts an app on free ports, with its data below `folder`, and waits until it listens. */
-export async function startApp(checkout: string, app: App, folder: string, broker = ''): Promise<RunningApp> {
+export async function startApp(
+  checkout: string,
+  app: App,
+  folder: string,
+  extra: readonly string[] = [],
+): Promise<RunningApp> {
   const flags = {
     broker: ['--grpc-port', '0', '--log-bytes-max', String(LOG_BYTES_MAX)],
     'config-sync': ['--grpc-port', '0'],
-    'visualization-gateway': ['--brokers', broker],
-    agent: ['--brokers', broker],
+    'visualization-gateway': [],
+    agent: [],
   }[app];
-  const child = spawn(process.execPath, [bundleOf(checkout, app), '--http-port', '0', ...flags], {
+  const child = spawn(process.execPath, [bundleOf(checkout, app), '--http-port', '0', ...flags, ...extra], {
     cwd: folder,
     // Releases without these listeners ignore the variables, but would refuse the flags.
     env: app === 'broker' ? { RINGWATCH_CLUSTER_PORT: '0', RINGWATCH_RAFT_PORT: '0' } : {},

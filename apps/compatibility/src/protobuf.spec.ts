@@ -12,9 +12,9 @@ function writeMessage(fields: string): string {
 
 test.each([
   ['a new field', 'uint64 index = 1; bool late = 2;', []],
-  ['a deleted field', 'reserved 1;', ['FIELD_NO_DELETE']],
-  ['another type of a field', 'string index = 1;', ['FIELD_SAME_TYPE']],
-])('%s (%s) breaks the rules %j', (_change, fields, problems) => {
+  ['a deleted field', 'reserved 1;', ['Ack 1 FIELD_NO_DELETE']],
+  ['another type of a field', 'string index = 1;', ['Ack 1 FIELD_SAME_TYPE']],
+])('%s (%s) breaks %j', (_change, fields, items) => {
   const breaks = checkProtobuf(writeMessage('uint64 index = 1;'), writeMessage(fields));
-  expect(breaks.map(({ problem }) => problem)).toEqual(problems);
+  expect(breaks.map(({ item }) => item)).toEqual(items);
 });

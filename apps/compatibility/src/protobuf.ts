@@ -7,8 +7,14 @@ import type { Break } from './break.ts';
 
 export const PROTO_FOLDER = 'libs/contracts/proto';
 const BUF = createRequire(import.meta.url).resolve('@bufbuild/buf/bin/buf');
-/** FILE is the strictest category: it protects generated code as well as the wire format. */
-const CONFIG = JSON.stringify({ version: 'v2', breaking: { use: ['FILE'] } });
+/**
+ * FILE is the strictest category: it protects generated code as well as the wire format. A reserved number
+ * may return, because the record of the release that used it checks its type.
+ */
+const CONFIG = JSON.stringify({
+  version: 'v2',
+  breaking: { use: ['FILE'], except: ['RESERVED_MESSAGE_NO_DELETE'] },
+});
 const EXIT_BREAKING = 100;
 
 /** The `.proto` files below `folder` without their comments, by relative path. */
@@ -31,6 +37,7 @@ export function checkProtobuf(recordedFolder: string, currentFolder: string): Br
   const lines = stdout.split('\n').filter((line) => line !== '');
   return lines.map((line) => {
     const { type, message } = JSON.parse(line) as { type: string; message: string };
-    return { item: message, problem: type };
+    const [, field, owner] = /field "(\d+)".*? on message "([\w.]+)"/i.exec(message) ?? [];
+    return { item: field === undefined ? message : `${owner} ${field} ${type}`, problem: message };
   });
 }

@@ -1,5 +1,7 @@
 /** Starts each app of a checkout once, and reads its HTTP API and its metrics. */
+import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -17,9 +19,15 @@ export async function readServerFacts(checkout: string): Promise<{ http: string[
   const running = new Map<App, RunningApp>();
   const http: string[] = [];
   const metrics = declaredMetricFacts(checkout);
+  // config-sync has some metrics only with Redis. A server that closes every connection is enough for them.
+  const redis = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
+  await once(redis, 'listening');
+  const redisFlags = ['--redis-url', `redis://127.0.0.1:${(redis.address() as AddressInfo).port}`];
   try {
     for (const app of APPS) {
-      const server = await startApp(checkout, app, folder, running.get('broker')?.grpc);
+      const broker = running.get('broker')?.grpc;
+      const brokerFlags = broker === undefined ? [] : ['--brokers', broker];
+      const server = await startApp(checkout, app, folder, app === 'config-sync' ? redisFlags : brokerFlags);
       running.set(app, server);
       await waitUntilReady(app, server.http);
       if (app === 'broker') http.push(...(await ingestFacts(server.http)));
@@ -35,6 +43,7 @@ export async function readServerFacts(checkout: string): Promise<{ http: string[
     return { http, metrics };
   } finally {
     await Promise.all(Array.from(running.values(), (server) => server.stop()));
+    redis.close();
     rmSync(folder, { recursive: true, force: true });
   }
 }

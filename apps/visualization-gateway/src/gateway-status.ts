@@ -34,6 +34,7 @@ export class GatewayStatus {
       brokers: {
         state,
         sinceMs,
+        since: sinceMs / 1_000,
         missing: [...missing],
         httpAddress: feed.httpAddress ?? null,
         queries: Object.fromEntries(

@@ -5,7 +5,7 @@
  * answer says so. The past is the brokers' alone.
  */
 import type { HostScope } from '@ringwatch/access';
-import type { BrokerQueries, ClientUses } from '@ringwatch/broker-client';
+import { describeMissing, type BrokerQueries, type ClientUses } from '@ringwatch/broker-client';
 import {
   HostStatus,
   type Aggregation,
@@ -16,7 +16,6 @@ import {
   type Host,
   type HostPatterns,
   type ListHostsReply,
-  type Missing,
 } from '@ringwatch/contracts';
 import { Fault, toFault } from '@ringwatch/kernel';
 import type { LatestTable, LiveReport } from '@ringwatch/live';
@@ -275,15 +274,7 @@ function completenessOf(given: Completeness | undefined): {
   readonly stalenessMs: number;
 } {
   const { partial, missing, stalenessMs } = given ?? { partial: false, missing: [], stalenessMs: 0 };
-  return { partial, missing: missing.map(missingText), stalenessMs };
-}
-
-/** `history from … to …: why`, as far as it is known. */
-function missingText({ what, from, to, why }: Missing): string {
-  const time = (seconds: number): string => new Date(seconds * 1_000).toISOString();
-  const since = from === undefined ? '' : ` from ${time(from)}`;
-  const until = to === undefined ? '' : ` to ${time(to)}`;
-  return `${what}${since}${until}: ${why}`;
+  return { partial, missing: missing.map(describeMissing), stalenessMs };
 }
 
 function lastKnownReport(

@@ -339,6 +339,7 @@ export const statusAnswer = z
     brokers: z.object({
       state: z.enum(['connecting', 'live', 'stale', 'unavailable']),
       sinceMs: z.number().meta({ description: 'When the state began, Unix milliseconds' }),
+      since: z.number().meta({ description: 'Use sinceMs. The same time in Unix seconds', deprecated: true }),
       missing: z.array(z.string()),
       httpAddress: z.string().nullable().meta({
         description: 'Where the broker that is followed takes reports over HTTP; null until it said so',

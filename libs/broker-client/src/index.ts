@@ -31,3 +31,4 @@ export {
   type BrokerList,
 } from './channel.ts';
 export { faultCodeOf, faultOfGrpc } from './grpc-fault.ts';
+export { describeMissing } from './describe-missing.ts';

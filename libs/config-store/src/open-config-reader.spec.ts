@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { EmbeddedConsul } from '@ringwatch/consul-client';
+import { EmbeddedConsul, serveConsul } from '@ringwatch/consul-client';
 import { silentLogger } from '@ringwatch/kernel';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { ConfigReader, ConfigStore, openConfigReader } from './index.ts';
@@ -33,4 +33,23 @@ test('with its sources unreachable it starts from the snapshot in its folder, an
   const reader = await openConfigReader({ ...unreachable, folder, logger: silentLogger });
   expect(reader.get('brokers', 'settings')).toMatchObject({ value: { intervalMs: 500 }, source: 'snapshot' });
   await reader.close();
+});
+
+test('the deprecated consulUrl is followed', async () => {
+  const kv = await EmbeddedConsul.open();
+  const server = await serveConsul(kv);
+  const store = new ConfigStore({ kv });
+  await store.start();
+  await store.put('brokers', 'settings', { intervalMs: 500 });
+  const reader = await openConfigReader({
+    consulUrl: server.url,
+    folder: await freshFolder(),
+    logger: silentLogger,
+  });
+  await vi.waitFor(
+    () => expect(reader.get('brokers', 'settings').value).toEqual({ intervalMs: 500 }),
+    10_000,
+  );
+  await Promise.all([reader.close(), store.close()]);
+  await server.close();
 });

@@ -8,6 +8,8 @@ import { RedisCopy } from './redis-copy.ts';
 export interface OpenConfigReaderOptions {
   /** The authority, or a config-sync with the embedded one. Absent: not followed. */
   readonly consul?: ConsulOptions | undefined;
+  /** @deprecated Use `consul: { url }`, which takes precedence. */
+  readonly consulUrl?: string | undefined;
   /** Redis that holds the fast copy. Absent: not followed. */
   readonly redisUrl?: string | undefined;
   /** Folder of the snapshot; created when missing. */
@@ -21,7 +23,8 @@ export interface OpenConfigReaderOptions {
  * known, at the latest after 5 s; never rejects because a source is unavailable.
  */
 export async function openConfigReader(options: OpenConfigReaderOptions): Promise<ConfigReader> {
-  const { consul, redisUrl, folder, logger } = options;
+  const { consulUrl, redisUrl, folder, logger } = options;
+  const consul = options.consul ?? (consulUrl === undefined ? undefined : { url: consulUrl });
   await mkdir(folder, { recursive: true });
   const kv = consul === undefined ? undefined : new ConsulKv(consul);
   const copy = redisUrl === undefined ? undefined : new RedisCopy({ url: redisUrl, logger });

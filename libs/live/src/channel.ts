@@ -96,6 +96,11 @@ export class LiveChannel {
     return this.settled;
   }
 
+  /** @deprecated Use {@link LiveChannel.match}. */
+  judge(): Generator<void> {
+    return this.match();
+  }
+
   /** Matches the queued reports. Yields after every host and every key, so that the caller can pause. */
   *match(): Generator<void> {
     for (const [hostId, { report }] of this.#unmatched) {

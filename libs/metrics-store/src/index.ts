@@ -27,3 +27,4 @@ export {
 export type { CodecName } from './report-codec.ts';
 export { Summaries, type MadeHour, type MadeWindow, type SummariesOptions } from './summaries.ts';
 export type { AskedValue, PlacedValue, SummaryPlace, SummaryValues } from './summary-values.ts';
+export { REDIS_OPTIONS } from './deprecated.ts';

@@ -120,9 +120,12 @@ export function latestOf(host: HostRecord): Report | undefined {
   return { hostId, timestamp, intervalMs, labels: labelsOf(host), schema, values, late: false };
 }
 
-/** A host is online up to 1.5 intervals after its last report, then late, and offline from 3 intervals on. */
-export function statusOf(host: HostRecord, nowMs: number): HostStatus {
-  const intervals = (nowMs - host.lastSeenMs) / intervalOf(host);
+/**
+ * A host is online up to 1.5 intervals after its last report, then late, and offline from 3 intervals on.
+ * `unstatedMs` is the interval of a host that does not state one.
+ */
+export function statusOf(host: HostRecord, nowMs: number, unstatedMs = UNSTATED_INTERVAL_MS): HostStatus {
+  const intervals = (nowMs - host.lastSeenMs) / (host.intervalMs || unstatedMs);
   if (intervals >= OFFLINE_AFTER_INTERVALS) return 'offline';
   return intervals > LATE_AFTER_INTERVALS ? 'late' : 'online';
 }

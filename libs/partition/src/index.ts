@@ -33,9 +33,19 @@ export {
 } from './entry.ts';
 export { intervalOf, labelsOf, latestOf, statusOf, type HostRecord, type HostStatus } from './host.ts';
 export { recordFingerprint } from './fingerprint.ts';
+export { QUOTA_RETRY_MS, statusFault } from './status-fault.ts';
 export { roundReports } from './rounding.ts';
 export type { HostTable } from './host-table.ts';
 export { SnapshotReader, writeSnapshot } from './snapshot.ts';
 export type { KnownSchema, LoggedSchemas } from './schema-table.ts';
 export { Timeline, type ReportLocation } from './timeline.ts';
-export { ForgetStatus, packedPlaceOf, type ForgetHosts, type Place } from './deprecated.ts';
+export {
+  ForgetStatus,
+  packedPlaceOf,
+  type ForgetHosts,
+  type Place,
+  decodeSnapshot,
+  encodeReports,
+  encodeSnapshot,
+  recordBytes,
+} from './deprecated.ts';

@@ -6,6 +6,7 @@ export {
   REPORT_FIELDS,
   type KeyKind,
   type KeyRef,
+  type RollupResolution,
   type SummaryPart,
 } from './key-ref.ts';
 export {
@@ -73,4 +74,10 @@ export {
   forgetConfigCall,
   MEND_INDEX,
   mendIndexCall,
+  ADVANCE_WATERMARK,
+  advanceWatermarkCall,
+  trimBelow,
+  ttlMsOf,
+  type Watermark,
+  type WriteOutcome,
 } from './deprecated.ts';

@@ -74,3 +74,4 @@ export {
   type Problem,
   type ProblemAnswer,
 } from './fault-mapping.ts';
+export { urlField } from './deprecated.ts';

@@ -51,6 +51,12 @@ export interface BatchAck {
   readonly faults: readonly ItemFault[];
   /** The log positions at which the reports were applied. Empty if no report was accepted. */
   readonly applied: readonly LogPosition[];
+  /**
+   * Use `applied`. The sum of the applied indexes of all partitions; 0 when `applied` is empty.
+   *
+   * @deprecated
+   */
+  readonly index?: number | undefined;
 }
 
 /** An index in the log of a partition. */
@@ -144,7 +150,7 @@ export const Batch: MessageFns<Batch> = {
 };
 
 function createBaseBatchAck(): BatchAck {
-  return { sequence: 0, accepted: 0, duplicates: 0, late: 0, faults: [], applied: [] };
+  return { sequence: 0, accepted: 0, duplicates: 0, late: 0, faults: [], applied: [], index: undefined };
 }
 
 export const BatchAck: MessageFns<BatchAck> = {
@@ -166,6 +172,9 @@ export const BatchAck: MessageFns<BatchAck> = {
     }
     for (const v of message.applied) {
       LogPosition.encode(v!, writer.uint32(58).fork()).join();
+    }
+    if (message.index !== undefined) {
+      writer.uint32(40).uint64(message.index);
     }
     return writer;
   },
@@ -229,6 +238,14 @@ export const BatchAck: MessageFns<BatchAck> = {
             }
 
             message.applied.push(LogPosition.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
             continue;
           }
         }

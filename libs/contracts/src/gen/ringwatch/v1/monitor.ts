@@ -47,6 +47,12 @@ export interface Completeness {
   readonly missing: readonly Missing[];
   /** Age of the newest applied log entry that the response reflects, in milliseconds. */
   readonly stalenessMs: number;
+  /**
+   * Use `missing`. The same gaps as one text, for clients that read field 2 as a list of strings.
+   *
+   * @deprecated
+   */
+  readonly missingText?: string | undefined;
 }
 
 /** A gap: data that is missing from a response. */
@@ -377,7 +383,10 @@ export interface ClientUse {
   readonly max: number;
 }
 
-/** Subscribes to all partitions of the broker in one stream. */
+/**
+ * All partitions of the broker in one stream. A request with neither cursors nor `blocks` gets a merged stream,
+ * which presents all partitions as partition 0 of 1. To get them separately, name any cursor, even an empty one.
+ */
 export interface SubscribeRequest {
   /** The positions to resume from. A partition without a cursor starts with a reset. */
   readonly cursors: readonly Cursor[];
@@ -442,6 +451,8 @@ export interface Applied {
 }
 
 export interface Idle {
+  /** Set only in a merged stream: the index that the stream has reached. */
+  readonly index?: number | undefined;
 }
 
 /**
@@ -455,7 +466,7 @@ export interface Forgotten {
 }
 
 function createBaseCompleteness(): Completeness {
-  return { partial: false, missing: [], stalenessMs: 0 };
+  return { partial: false, missing: [], stalenessMs: 0, missingText: undefined };
 }
 
 export const Completeness: MessageFns<Completeness> = {
@@ -468,6 +479,9 @@ export const Completeness: MessageFns<Completeness> = {
     }
     if (message.stalenessMs !== 0) {
       writer.uint32(25).double(message.stalenessMs);
+    }
+    if (message.missingText !== undefined) {
+      writer.uint32(18).string(message.missingText);
     }
     return writer;
   },
@@ -507,6 +521,14 @@ export const Completeness: MessageFns<Completeness> = {
             }
 
             message.stalenessMs = reader.double();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.missingText = reader.string();
             continue;
           }
         }
@@ -3295,11 +3317,14 @@ export const Applied: MessageFns<Applied> = {
 };
 
 function createBaseIdle(): Idle {
-  return {};
+  return { index: undefined };
 }
 
 export const Idle: MessageFns<Idle> = {
-  encode(_: Idle, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+  encode(message: Idle, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.index !== undefined) {
+      writer.uint32(8).uint64(message.index);
+    }
     return writer;
   },
 
@@ -3316,6 +3341,14 @@ export const Idle: MessageFns<Idle> = {
       while (reader.pos < end) {
         const tag = reader.uint32();
         switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;

@@ -1,13 +1,13 @@
 import { Fault } from '@ringwatch/kernel';
-import { ReportStatus } from '@ringwatch/partition';
+import { ReportStatus } from './partition-state.ts';
 
-/** Quotas count by the hour; a client that comes back each minute meets the next hour soon enough. */
+/** Quotas reset every hour. A client that retries every minute notices the reset soon enough. */
 export const QUOTA_RETRY_MS = 60_000;
 const BEHIND_RETRY_MS = 10_000;
 
-/** What the sender of a report is told that was applied with `status`; undefined when it was taken. */
-export function statusFault(status: ReportStatus): Fault | undefined {
-  switch (status) {
+/** The fault that the sender of a report gets for a {@link ReportStatus}. Undefined if it was stored. */
+export function statusFault(status: number): Fault | undefined {
+  switch (status as ReportStatus) {
     case ReportStatus.accepted:
     case ReportStatus.late:
     case ReportStatus.duplicate:

@@ -1,0 +1,45 @@
+/** The breaks that the project has decided to keep, and the table in the upgrade guide that lists them. */
+import { readFileSync } from 'node:fs';
+import type { Break } from './break.ts';
+
+export type Surface = 'exports' | 'protobuf' | 'commands' | 'http' | 'metrics';
+
+export interface AcceptedBreak {
+  readonly surface: Surface;
+  /** The common start of the items: a package, a route or a message. */
+  readonly scope?: string;
+  /** An item covers its members and parameters too. */
+  readonly items: readonly string[];
+  readonly replacement: string;
+}
+
+/** The accepted breaks by release. */
+export const ACCEPTED_BREAKS = JSON.parse(
+  readFileSync(new URL('../accepted-breaks.json', import.meta.url), 'utf8'),
+) as Readonly<Record<string, readonly AcceptedBreak[]>>;
+
+/** The breaks that are not accepted, and the accepted items that no longer break. */
+export function findUnexpected(
+  breaks: readonly Break[],
+  surface: Surface,
+  accepted: readonly AcceptedBreak[] = [],
+): Break[] {
+  const items = accepted
+    .filter((entry) => entry.surface === surface)
+    .flatMap(({ scope, items }) => items.map((item) => (scope === undefined ? item : `${scope} ${item}`)));
+  const covers = (item: string, found: Break): boolean =>
+    found.item === item || found.item.startsWith(`${item}.`) || found.item.startsWith(`${item}(`);
+  const stale = items.filter((item) => !breaks.some((found) => covers(item, found)));
+  return [
+    ...breaks.filter((found) => !items.some((item) => covers(item, found))),
+    ...stale.map((item) => ({ item, problem: 'works again: remove it from accepted-breaks.json' })),
+  ];
+}
+
+export function breaksTable(accepted: readonly AcceptedBreak[]): string {
+  const rows = accepted.map(({ surface, scope, items, replacement }) => {
+    const where = scope === undefined ? surface : `\`${scope}\``;
+    return `| ${where} | ${items.map((item) => `\`${item}\``).join(', ')} | ${replacement} |`;
+  });
+  return ['| where | removed or changed | replacement |', '|---|---|---|', ...rows].join('\n');
+}

@@ -1,0 +1,12 @@
+/** Exports of earlier releases that have a replacement. */
+import { z } from 'zod';
+
+/**
+ * An optional setting that holds one URL with one of `schemes`, for example `redis`.
+ * @deprecated Use `urlsField`, which also accepts a comma-separated list.
+ */
+export function urlField(schemes: readonly string[], description: string): z.ZodOptional<z.ZodURL> {
+  const protocol = new RegExp(`^(${schemes.join('|')})$`);
+  const error = `expected a URL with ${schemes.map((scheme) => `${scheme}://`).join(' or ')}`;
+  return z.url({ protocol, error }).optional().describe(description);
+}
