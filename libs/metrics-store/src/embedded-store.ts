@@ -24,6 +24,7 @@
 import { randomUUID } from 'node:crypto';
 import { type Clock, Fault, silentLogger, type Logger } from '@ringwatch/kernel';
 import type { MetricSelection, Report, Schema } from '@ringwatch/metrics';
+import { upgradeReport } from '@ringwatch/metrics/internal';
 import { CHUNK_WINDOW_SECONDS, chunkWindowStart, DEFAULT_RETENTION } from '@ringwatch/redis-keyspace';
 import { open, type Database, type RootDatabase } from 'lmdb';
 import { ChunkTree } from './chunk-tree.ts';
@@ -217,7 +218,7 @@ export class EmbeddedStore implements MetricsStore {
       throw new Fault('data_loss', window.unreadable[0]);
     if (found === undefined && timestamp < this.#keptSince)
       throw new Fault('data_loss', 'the store had no room for what is so old');
-    return found;
+    return found && upgradeReport(found);
   }
 
   async range(
@@ -237,7 +238,11 @@ export class EmbeddedStore implements MetricsStore {
       for (const report of window.reports(start, end, nowMs, select)) reports.push(report);
     }
     const keptSince = this.#keptSince;
-    return { reports: reports.slice(0, limit), unreadable, ...(start < keptSince && { keptSince }) };
+    return {
+      reports: reports.slice(0, limit).map(upgradeReport),
+      unreadable,
+      ...(start < keptSince && { keptSince }),
+    };
   }
 
   async host(hostId: string): Promise<StoredHost | undefined> {

@@ -10,8 +10,10 @@ import {
   encodeColumns,
   encodeJsonReport,
   JsonReportDecoder,
+  type PlainReport,
   type Report,
 } from '@ringwatch/metrics';
+import { upgradeMetrics, upgradeReport } from '@ringwatch/metrics/internal';
 import type { KeyedCommand } from '@ringwatch/redis-client';
 import type { StoredReport } from '@ringwatch/redis-keyspace';
 import type { RedisSchemas } from './redis-schemas.ts';
@@ -40,11 +42,22 @@ export class ReportCodec {
   async decode(hostId: string, codec: string, data: Buffer): Promise<Report> {
     switch (codec) {
       case 'json':
-        return this.#json.decode(JSON.parse(data.toString()));
+        return this.#decodeJson(JSON.parse(data.toString()));
       case 'columns':
-        return decodeColumns(hostId, data, await this.schemas.get(columnsSchemaHash(data)));
+        return upgradeReport(decodeColumns(hostId, data, await this.schemas.get(columnsSchemaHash(data))));
     }
     throw new Fault('unimplemented', `codec ${codec} is unknown`);
+  }
+
+  /** A report of release 529322a may have keys that the decoder refuses: they are upgraded first. */
+  #decodeJson(stored: unknown): Report {
+    try {
+      return this.#json.decode(stored);
+    } catch (error) {
+      if (!(error instanceof Fault && error.reason.startsWith('series_key_'))) throw error;
+      const report = stored as PlainReport;
+      return this.#json.decode({ ...report, metrics: upgradeMetrics(report.metrics) });
+    }
   }
 
   /** As {@link decode}; instead of a fault that no later try cures it resolves with one that names `key`. */

@@ -1,6 +1,7 @@
 /** The schemas of reports in the embedded store: those that were seen are in memory. */
 import { Fault } from '@ringwatch/kernel';
 import { columnsSchemaHash, decodeColumns, SchemaTable, type Report, type Schema } from '@ringwatch/metrics';
+import { upgradeReport } from '@ringwatch/metrics/internal';
 import type { Database } from 'lmdb';
 
 export class StoredSchemas {
@@ -41,6 +42,6 @@ export class StoredSchemas {
 
   /** @throws {Fault} `data_loss` when it cannot be read. */
   decode(hostId: string, columns: Buffer): Report {
-    return decodeColumns(hostId, columns, this.get(columnsSchemaHash(columns)));
+    return upgradeReport(decodeColumns(hostId, columns, this.get(columnsSchemaHash(columns))));
   }
 }

@@ -8,3 +8,4 @@ export {
   type JsonRollupRecord,
   type RollupRecord,
 } from './summary/rollup-record.ts';
+export { upgradeMetrics, upgradeReport } from './legacy-keys.ts';

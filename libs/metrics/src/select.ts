@@ -1,3 +1,4 @@
+import { upgradeSeriesKey } from './legacy-keys.ts';
 import { queriedSeriesKey, metricName } from './series-key.ts';
 import { schemaOf, type Schema } from './schema.ts';
 import type { Report } from './report.ts';
@@ -44,7 +45,8 @@ export class MetricSelection {
   #project(full: Schema): SelectedColumns {
     const columns: number[] = [];
     full.keys.forEach((key, column) => {
-      if (this.#names.has(key) || this.#names.has(metricName(key))) columns.push(column);
+      const names = [key, metricName(key), upgradeSeriesKey(key)];
+      if (names.some((name) => this.#names.has(name))) columns.push(column);
     });
     const selected = { schema: schemaOf(columns.map((column) => full.keys[column] as string)), columns };
     if (this.#bySchema.size >= SELECTIONS_MAX) this.#bySchema.clear();
