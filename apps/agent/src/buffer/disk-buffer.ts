@@ -24,11 +24,14 @@ import {
 import { join } from 'node:path';
 import { Fault, type Clock } from '@ringwatch/kernel';
 import { decodeBlock, encodeBlock, LIMITS_CEILING, SchemaTable, type Report } from '@ringwatch/metrics';
+import { decodeBatchPayload } from './batch-payload.ts';
 import {
+  BATCH_VERSION,
   encodeRecord,
   placeRecord,
   scanSegment,
   SEGMENT_HEADER,
+  SEGMENT_VERSION,
   type SegmentRecord,
 } from './segment-format.ts';
 
@@ -55,6 +58,7 @@ interface Entry {
 interface Segment {
   readonly path: string;
   readonly fd: number;
+  readonly version: number;
   bytes: number;
   readonly entries: Entry[];
   /** Schemas met while reading; records refer back to those before them. */
@@ -164,8 +168,8 @@ export class DiskBuffer {
   }
 
   #recover(path: string): void {
-    const { records, end } = scanSegment(readFileSync(path));
-    const segment = newSegment(path, openSync(path, 'r'), end);
+    const { version, records, end } = scanSegment(readFileSync(path), path);
+    const segment = newSegment(path, openSync(path, 'r'), end, version);
     for (const record of records) segment.entries.push({ record, state: 'waiting' });
     this.#segments.push(segment);
     if (records.length === 0) this.#remove(segment);
@@ -203,8 +207,8 @@ export class DiskBuffer {
   }
 }
 
-function newSegment(path: string, fd: number, bytes: number): Segment {
-  return { path, fd, bytes, entries: [], schemas: new SchemaTable(), written: new Set() };
+function newSegment(path: string, fd: number, bytes: number, version = SEGMENT_VERSION): Segment {
+  return { path, fd, version, bytes, entries: [], schemas: new SchemaTable(), written: new Set() };
 }
 
 function reportsLeft(segment: Segment): number {
@@ -215,6 +219,7 @@ function read(segment: Segment, record: SegmentRecord): Report[] {
   const payload = Buffer.allocUnsafe(record.length);
   const length = readSync(segment.fd, payload, 0, record.length, record.offset);
   if (length !== record.length) throw new Fault('data_loss', `${segment.path} became shorter`);
+  if (segment.version === BATCH_VERSION) return decodeBatchPayload(payload, segment.schemas);
   return decodeBlock(payload, segment.schemas, LIMITS_CEILING);
 }
 

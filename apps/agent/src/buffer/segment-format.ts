@@ -7,18 +7,22 @@
  * ```
  * All little-endian. `crc32` covers time, reports and payload; `time` is when the record was written, in
  * milliseconds. The payload is a block (docs/internals/formats/block.md), with the keys of a schema in the
- * first record of the segment that uses it.
+ * first record of the segment that uses it. In version 1, which release 529322a wrote, the payload is
+ * a protobuf `Batch`.
  *
  * 1. A record is whole or it is not there: the first bad length or checksum ends the segment (a torn write).
- * 2. A segment of another version is refused, never guessed at.
+ * 2. Version 1 is read but never written. A segment of any other version is refused.
  *
  * Tested by disk-buffer.spec.ts.
  */
 import { crc32 } from 'node:zlib';
 import { Fault } from '@ringwatch/kernel';
 
-const VERSION = 2;
-export const SEGMENT_HEADER = Buffer.from([...Buffer.from('RWBUF\0\0'), VERSION]);
+export const SEGMENT_VERSION = 2;
+/** The version whose payload is a protobuf `Batch`. */
+export const BATCH_VERSION = 1;
+const MAGIC = Buffer.from('RWBUF\0\0');
+export const SEGMENT_HEADER = Buffer.from([...MAGIC, SEGMENT_VERSION]);
 const RECORD_HEADER_BYTES = 20;
 const CHECKED_FROM = 8;
 /** A record holds what was measured at one instant; nothing honest comes near this. */
@@ -57,13 +61,24 @@ export function placeRecord(record: Buffer, at: number): SegmentRecord {
  * The whole records of a segment and where they end; what lies behind `end` is torn.
  * @throws {Fault} `failed_precondition` / `buffer_version` for another format.
  */
-export function scanSegment(bytes: Buffer): {
+export function scanSegment(
+  bytes: Buffer,
+  path: string,
+): {
+  readonly version: number;
   readonly records: readonly SegmentRecord[];
   readonly end: number;
 } {
-  if (bytes.length < SEGMENT_HEADER.length) return { records: [], end: 0 };
-  if (!bytes.subarray(0, SEGMENT_HEADER.length).equals(SEGMENT_HEADER)) {
-    throw new Fault('failed_precondition', 'not a buffer segment of this version', {
+  if (bytes.length < SEGMENT_HEADER.length) return { version: SEGMENT_VERSION, records: [], end: 0 };
+  const version = bytes[MAGIC.length] as number;
+  if (
+    !bytes.subarray(0, MAGIC.length).equals(MAGIC) ||
+    version < BATCH_VERSION ||
+    version > SEGMENT_VERSION
+  ) {
+    const problem = `it is not a buffer segment of version ${BATCH_VERSION} to ${SEGMENT_VERSION}`;
+    const remedy = 'run the agent that wrote it, or move the file away to start without its reports';
+    throw new Fault('failed_precondition', `cannot read ${path}: ${problem}; ${remedy}`, {
       reason: 'buffer_version',
     });
   }
@@ -77,5 +92,5 @@ export function scanSegment(bytes: Buffer): {
     records.push(record);
     at = end;
   }
-  return { records, end: at };
+  return { version, records, end: at };
 }
