@@ -45,16 +45,6 @@ test('an empty disk of its own for the log is none', async () => {
   expect(await openClusterFile(folder)).toMatchObject({ version: 1 });
 });
 
-test.each(['log', 'snapshot'])('a folder with the %s of an older version says how to go on', async (name) => {
-  const folder = newFolder();
-  mkdirSync(join(folder, name));
-  await expect(openClusterFile(folder)).rejects.toMatchObject({
-    code: 'failed_precondition',
-    reason: 'data_folder_version',
-    detail: expect.stringContaining('stays usable') as string,
-  });
-});
-
 test('a log without the file that says whose it is founds no other cluster', async () => {
   const folder = newFolder();
   mkdirSync(join(folder, 'raft', 'wal'), { recursive: true });

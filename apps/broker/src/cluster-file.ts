@@ -47,10 +47,6 @@ export function nameIn(brokerId: string): string {
 export async function openClusterFile(folder: string, name?: string): Promise<ClusterFile> {
   const path = join(folder, 'cluster.json');
   const isThere = (name: string): boolean => existsSync(join(folder, name));
-  if (isThere('log') || isThere('snapshot')) {
-    const how = 'move its folders log and snapshot aside: what was flushed is in the store and stays usable';
-    throw otherVersion(`${folder} is of an older version of ringwatch; ${how}`);
-  }
   // Not raft/ itself, which may be the mount point of a disk of its own.
   const hasLog = isThere('raft/wal');
   if (hasLog && !isThere('cluster.json'))

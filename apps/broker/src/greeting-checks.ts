@@ -22,6 +22,7 @@ const member = z.looseObject({
   zone: z.string().max(64),
   weight: z.number(),
   version: count,
+  isMigrating: z.boolean().optional(),
 }) satisfies z.ZodType<MemberProfile>;
 
 const asker = z.looseObject({

@@ -18,6 +18,7 @@ import {
   type MemberProfile,
 } from '@ringwatch/cluster';
 import { Fault, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
+import type { LegacyFolder } from '@ringwatch/migration';
 import type { NodeId } from '@ringwatch/raft';
 import { authorityOf, reachableAddress } from '@ringwatch/service';
 import type { Certificates } from '@ringwatch/tls';
@@ -65,6 +66,8 @@ export interface MembershipOptions {
   readonly logger: Logger;
   /** Where Consul is: this broker is registered there, and others are found. */
   readonly directory?: ConsulDirectory | undefined;
+  /** Present if this broker migrates a folder; its profile then announces that. */
+  readonly legacyFolder?: LegacyFolder | undefined;
 }
 
 const ASK_EVERY_MS = 250;
@@ -83,7 +86,7 @@ export async function openMembership(options: MembershipOptions): Promise<Member
   const { config, certificates, clock, directory } = options;
   const { dataDir, peers, partitions = PARTITIONS, listen, clusterPort, bootstrapExpect } = config;
   const file = await openClusterFile(dataDir, certificates?.current.member.name);
-  const member = profileOf(config, file.brokerId);
+  const member = profileOf(options, file.brokerId);
   directory?.enter(member, bootstrapExpect !== undefined);
   const size = bootstrapExpect ?? peers.length + 1;
   const addresses = addressesFor(options, file);
@@ -309,7 +312,7 @@ function otherCluster(clusterId: string, named: string): Fault {
   return new Fault('failed_precondition', detail, { reason: 'other_cluster' });
 }
 
-function profileOf(config: BrokerConfig, id: string): MemberProfile {
+function profileOf({ config, legacyFolder }: MembershipOptions, id: string): MemberProfile {
   const {
     listen,
     advertise = reachableAddress(listen),
@@ -321,7 +324,14 @@ function profileOf(config: BrokerConfig, id: string): MemberProfile {
   } = config;
   const at = (port: number): string => authorityOf(advertise, port);
   const addresses = { cluster: at(clusterPort), raft: at(raftPort), grpc: at(grpcPort), http: at(httpPort) };
-  return { id, addresses, zone, weight: 1, version: CLUSTER_VERSION };
+  return {
+    id,
+    addresses,
+    zone,
+    weight: 1,
+    version: CLUSTER_VERSION,
+    ...(legacyFolder && { isMigrating: true }),
+  };
 }
 
 function ownPeer(): Fault {

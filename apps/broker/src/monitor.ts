@@ -32,6 +32,7 @@ import {
   wirePages,
   type Report,
 } from '@ringwatch/metrics';
+import { upgradeReport } from '@ringwatch/metrics/internal';
 import {
   intervalOf,
   labelsOf,
@@ -67,8 +68,7 @@ export class Monitor {
    */
   async getMetrics(request: GetMetricsRequest): Promise<GetMetricsReply> {
     const { hostId } = request;
-    const bad = checkHostId(hostId, LIMITS_CEILING);
-    if (bad !== undefined) throw bad;
+    this.#checkHostId(hostId);
     const select = selectionOf(request.metrics);
     const behind = await this.partitions.catchUp(this.partitions.partitionOf(hostId));
     const read = await this.#read(request, select);
@@ -127,17 +127,17 @@ export class Monitor {
    *   cannot say.
    */
   async getHost({ hostId }: GetHostRequest): Promise<Host> {
-    const bad = checkHostId(hostId, LIMITS_CEILING);
-    if (bad !== undefined) throw bad;
+    this.#checkHostId(hostId);
     const [behind] = await this.partitions.catchUp(this.partitions.partitionOf(hostId));
-    if (behind !== undefined) throw new Fault('unavailable', behind.why, { reason: 'behind' });
+    // A gap in the history affects only hosts that are not known yet.
+    if (behind !== undefined && (behind.what === 'recent' || !this.#isKnown(hostId)))
+      throw new Fault('unavailable', behind.why, { reason: 'behind' });
     return this.#toWire(this.#hostOf(hostId));
   }
 
   /** @throws {Fault} `invalid_argument` for no host id, `not_found` for a host that did not report. */
   async deleteHost({ hostId, by = '' }: DeleteHostRequest): Promise<DeleteHostReply> {
-    const bad = checkHostId(hostId, LIMITS_CEILING);
-    if (bad !== undefined) throw bad;
+    this.#checkHostId(hostId);
     return this.partitions.deleteHost(hostId, by.slice(0, NAME_MAX));
   }
 
@@ -203,6 +203,18 @@ export class Monitor {
   /** Which storage clusters have what a host reported. */
   placesOf(hostId: string): HostPlaces {
     return this.partitions.replicaOf(hostId).targets.placesOf(hostId);
+  }
+
+  /** A known host passes even if ingest refuses its id: release 529322a allowed more characters. */
+  #checkHostId(hostId: string): void {
+    const bad = checkHostId(hostId, LIMITS_CEILING);
+    if (bad !== undefined && !this.#isKnown(hostId)) throw bad;
+  }
+
+  #isKnown(hostId: string): boolean {
+    return (
+      this.partitions.replicas[this.partitions.partitionOf(hostId)]?.state.hosts.get(hostId) !== undefined
+    );
   }
 
   #toWire(host: HostRecord): Host {
@@ -316,7 +328,7 @@ function limitOf(asked: number, most: number): number {
 
 /** The first reports that fit into one message; at least one when there is any. */
 function firstPage(reports: readonly Report[]): readonly Report[] {
-  const first = wirePages(reports).next();
+  const first = wirePages(reports.map(upgradeReport)).next();
   return first.done === true ? [] : first.value;
 }
 

@@ -11,8 +11,10 @@ import {
 import { MAIN_STORAGE_KEY } from '@ringwatch/config-store';
 import { Slots, toFault, type Clock, type Fault, type Logger } from '@ringwatch/kernel';
 import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
+import { migrationGap, migrationSettings, type LegacyFolder, type Migration } from '@ringwatch/migration';
 import type { PartitionSettings } from '@ringwatch/partition';
 import type { RaftThread } from '@ringwatch/raft-node';
+import type { Missing } from '@ringwatch/replica';
 import type { Certificates } from '@ringwatch/tls';
 import { channelCredentials } from '@ringwatch/tls/grpc';
 import { foldersOf, hasOthers, type BrokerConfig } from './config.ts';
@@ -24,10 +26,10 @@ import { openRaft } from './open-raft.ts';
 import { Partitions } from './partitions.ts';
 import { Peers } from './peers.ts';
 import type { SettingsHolder } from './settings.ts';
+import { startMigration } from './start-migration.ts';
 import { StorageClusters } from './storage-clusters.ts';
 import { adoptMarks, targetOf, WRITES_MAX, type TargetScope } from './store-target.ts';
 
-const PROGRESS_EVERY_MS = 2_000;
 const WORK_EVERY_MS = 500;
 /** The Raft worker lies beside a bundled broker; else the library finds its own. */
 const WORKER = new URL('./raft-worker.js', import.meta.url);
@@ -38,6 +40,8 @@ export interface OpenedPartitions {
   readonly control: ControlGroup;
   readonly store: MetricsStore;
   readonly raft: RaftThread;
+  /** Present if the data folder is of release 529322a. */
+  readonly migration: Migration | undefined;
   /** Flushes for a while, closes log and store. */
   close(): Promise<void>;
 }
@@ -46,6 +50,7 @@ export interface OpenPartitionsOptions {
   readonly config: BrokerConfig;
   readonly certificates: Certificates | undefined;
   readonly membership: Membership;
+  readonly legacyFolder: LegacyFolder | undefined;
   readonly settings: SettingsHolder;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -54,11 +59,10 @@ export interface OpenPartitionsOptions {
 }
 
 /**
- * @throws {Fault} `data_loss` when the log is damaged, `unavailable` when the embedded store does not open,
- *   `failed_precondition` for a data folder of an older version.
+ * @throws {Fault} `data_loss` when the log is damaged, `unavailable` when the embedded store does not open.
  */
 export async function openPartitions(options: OpenPartitionsOptions): Promise<OpenedPartitions> {
-  const { config, membership, settings, clock, logger } = options;
+  const { config, membership, legacyFolder, settings, clock, logger } = options;
   const { logBytesMax, cacheBytesMax, retainedMs, hostRetentionMs } = config;
   const { founding, nodeId, keepLog, others, before } = membership;
   const clusters = openClusters(options);
@@ -79,10 +83,10 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
   });
   const credentials = channelCredentials(options.certificates);
   const peers = new Peers({ clock, addressOf: (node) => others.addressOf(node, 'grpc'), credentials });
-  const stopTelling = tellProgress(clock, logger);
   try {
     const raft = await openLog(options);
     const control = await openControl(raft, options);
+    const clusterGap = (): Missing | undefined => migrationGap(control.state.members.values());
     const partitions = await Partitions.open({
       raft,
       logBytesMax,
@@ -96,27 +100,34 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       peers,
       target: (partition) => targetOf(main, scopeOf(partition)),
       otherTarget: (partition, place) => targetOf(clusters?.get(place) ?? main, scopeOf(partition)),
-      settings: () => partitionSettings(settings, clusters !== undefined, control.state.clusterVersion),
+      settings: () =>
+        migrationSettings(
+          partitionSettings(settings, clusters !== undefined, control.state.clusterVersion),
+          control.state.members.values(),
+        ),
+      clusterGap,
     });
     await keepLog();
-    const stopWork = workForCluster(control, partitions, options);
+    const migration = legacyFolder && (await startMigration(legacyFolder, { ...options, partitions, store }));
+    const stopWork = workForCluster(control, partitions, migration, options);
     others.tellLack(() => partitions.lacksUntil);
     const history = copyHistory(control, partitions, credentials, options);
-    const finder = new HostFinder({ partitions, stores: () => clusters?.stores ?? [store], clock, logger });
+    // A migration adds the hosts itself, with their reports in order.
+    const stores = (): readonly MetricsStore[] => (clusterGap() ? [] : (clusters?.stores ?? [store]));
+    const finder = new HostFinder({ partitions, stores, clock, logger });
     const close = async (): Promise<void> => {
       stopWork();
+      await migration?.stop();
       await finder.stop();
       await history.stop();
       peers.close();
       await partitions.close(config.drainMs);
       await closeStores();
     };
-    return { partitions, control, store, raft, close };
+    return { partitions, control, store, raft, migration, close };
   } catch (error) {
     await closeStores();
     throw error;
-  } finally {
-    stopTelling();
   }
 }
 
@@ -183,11 +194,14 @@ async function openControl(raft: RaftThread, options: OpenPartitionsOptions): Pr
 function workForCluster(
   control: ControlGroup,
   partitions: Partitions,
+  migration: Migration | undefined,
   { config, membership, clock, logger }: OpenPartitionsOptions,
 ): () => void {
   const { member, others } = membership;
   const work = new ClusterWork({
-    member,
+    get member() {
+      return migration?.isFinished === true ? { ...member, isMigrating: undefined } : member;
+    },
     control,
     clock,
     partitions: partitions.hosted.map(({ group }) => group),
@@ -212,18 +226,6 @@ function workForCluster(
     isOver = true;
     cancel();
   };
-}
-
-/** A full log takes a while to read. */
-function tellProgress(clock: Clock, logger: Logger): () => void {
-  let cancel = (): void => undefined;
-  const startedMs = clock.monotonicMs();
-  const tell = (): void => {
-    logger.info({ forMs: Math.round(clock.monotonicMs() - startedMs) }, 'reading the log');
-    cancel = clock.after(PROGRESS_EVERY_MS, tell);
-  };
-  cancel = clock.after(PROGRESS_EVERY_MS, tell);
-  return () => cancel();
 }
 
 /** Undefined: reports go to the embedded store. */

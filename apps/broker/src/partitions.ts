@@ -37,6 +37,8 @@ export interface PartitionsOptions {
   readonly otherTarget?: (partition: number, cluster: string) => StorageTarget;
   /** Of all partitions together. */
   readonly settings: () => PartitionSettings;
+  /** The history that every partition lacks for now, if any. */
+  readonly clusterGap?: () => Missing | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -216,8 +218,10 @@ export class Partitions {
    */
   async catchUp(partition?: number): Promise<readonly Missing[]> {
     const asked = partition === undefined ? this.#hosted : [this.#hosted[partition] as HostedPartition];
+    // Checked first: once the gap is closed, the wait below covers the reports that closed it.
+    const gap = this.#options.clusterGap?.();
     const behind = await Promise.all(asked.map((hosted) => hosted.catchUp()));
-    return behind.filter((missing) => missing !== undefined);
+    return [...behind, gap].filter((missing) => missing !== undefined);
   }
 
   /** Undefined when this broker leads, or none does as far as is known. */

@@ -6,9 +6,11 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { followAccess, openConfigReader } from '@ringwatch/config-store';
 import { PACKAGE, packageDefinition } from '@ringwatch/contracts';
-import { Fault } from '@ringwatch/kernel';
+import { Fault, sleep } from '@ringwatch/kernel';
 import { acquireFileLock, systemClock } from '@ringwatch/kernel/system';
 import { LIMITS_CEILING } from '@ringwatch/metrics';
+import { hasRawReports } from '@ringwatch/metrics-store/internal';
+import { inspectLegacyFolder, migrationGap, type LegacyFolder, type Migration } from '@ringwatch/migration';
 import { parseRedisUrl } from '@ringwatch/redis-client';
 import {
   Clients,
@@ -30,9 +32,11 @@ import { publishCluster } from './cluster-metrics.ts';
 import { ClusterView } from './cluster-view.ts';
 import { foldersOf, type BrokerConfig } from './config.ts';
 import { ConsulDirectory } from './consul-directory.ts';
+import type { ControlGroup } from './control-group.ts';
 import { useReportBodyParsers } from './json-body.ts';
 import { openMembership } from './membership.ts';
 import { openPartitions } from './open-partitions.ts';
+import { withProgress } from './progress-log.ts';
 import { Recovery } from './recovery.ts';
 import { Reporters } from './reporters.ts';
 import { QUERY_PARAMETERS, ROUTE_RIGHTS } from './route-rights.ts';
@@ -47,6 +51,9 @@ function rolesOf(path: string): readonly Role[] {
 
 /** What `/readyz` says before a broker takes reports. */
 const STARTING = 'start';
+/** How long the listeners wait for a migration. A longer one continues in the background. */
+const MIGRATION_WAIT_MS = 10_000;
+const MIGRATION_POLL_MS = 50;
 
 /**
  * Resolves when all listeners are open. While store or configuration are unavailable it takes reports, and
@@ -60,12 +67,12 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const isCluster = redisUrl !== undefined && parseRedisUrl(redisUrl).mode === 'cluster';
   const { configRedisUrl = isCluster ? undefined : redisUrl } = config;
   const clock = systemClock;
-  await mkdir(dataDir, { recursive: true });
-  lifecycle.on('close', 'lock', acquireFileLock(join(dataDir, 'lock')));
+  const legacyFolder = await lockFolder(service);
   const certificates = processCertificates(config.certificates, 'broker', service, clock);
   readiness.set(STARTING, 'failed', 'waiting for the other brokers');
   const stopProbes = await answerProbes(service, httpsOf(config.https, certificates));
-  if (restore !== undefined) await restoreSnapshot(restore, dataDir, certificates?.current.member.name);
+  if (legacyFolder !== undefined) await legacyFolder.begin();
+  else if (restore !== undefined) await restoreSnapshot(restore, dataDir, certificates?.current.member.name);
   const folder = foldersOf(dataDir).config;
   const consul = consulLoginOf(config, certificates);
   const reader = await openConfigReader({ consul, redisUrl: configRedisUrl, folder, logger });
@@ -75,11 +82,12 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const onBroken = (fault: Fault): void => endAtOnce(logger, fault);
   const directory = openDirectory(service, consul);
   if (directory !== undefined) lifecycle.on('close', 'directory', () => directory.close());
-  const membership = await openMembership({ config, certificates, clock, logger, directory });
+  const membership = await openMembership({ config, certificates, clock, logger, directory, legacyFolder });
   lifecycle.on('close', 'membership', membership.close);
   readiness.set(STARTING, 'failed', 'reading the log');
-  const opening = { config, certificates, membership, settings, clock, logger, onBroken };
-  const { partitions, control, store, raft, close } = await openPartitions(opening);
+  const opening = { config, certificates, membership, legacyFolder, settings, clock, logger, onBroken };
+  const opened = await withProgress(service, () => openPartitions(opening));
+  const { partitions, control, store, raft, migration, close } = opened;
   lifecycle.on('close', 'partitions', close);
   lifecycle.on('stop-accepting', 'leaders', () => partitions.handOver());
   const status = new BrokerStatus(partitions, store, settings);
@@ -95,6 +103,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
     await recovery.goOnAlone();
     await forgetBefore();
   }
+  await watchMigration(service, control, migration);
   const snapshots = new Snapshots({ dataDir, partitions, raft, store });
   const clients = new Clients(service.access, new TrustedProxies(config.trustedProxies));
   const reporters = new Reporters(clients, certificates !== undefined);
@@ -120,6 +129,35 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   });
   port = Number(new URL(running.http).port);
   return running;
+}
+
+/** Takes the data folder's lock. A folder to migrate is verified first, so that a refusal changes nothing. */
+async function lockFolder(service: ServiceProcess<BrokerConfig>): Promise<LegacyFolder | undefined> {
+  const { dataDir } = service.config;
+  const legacyFolder = await withProgress(service, () => inspectLegacyFolder(dataDir, hasRawReports));
+  await mkdir(dataDir, { recursive: true });
+  service.lifecycle.on('close', 'lock', acquireFileLock(join(dataDir, 'lock')));
+  return legacyFolder;
+}
+
+/** Reports any broker's migration on `/readyz`, and waits a limited time for this broker's own. */
+async function watchMigration(
+  service: ServiceProcess,
+  control: ControlGroup,
+  migration: Migration | undefined,
+): Promise<void> {
+  const gap = (): string | undefined => migrationGap(control.state.members.values())?.why;
+  if (gap() !== undefined)
+    service.readiness.watch('migration', () => {
+      const detail = gap();
+      return detail === undefined ? { state: 'ok' } : { state: 'degraded', detail };
+    });
+  if (migration === undefined) return;
+  const untilMs = systemClock.monotonicMs() + MIGRATION_WAIT_MS;
+  await withProgress(service, async () => {
+    while ((!migration.isFinished || gap() !== undefined) && systemClock.monotonicMs() < untilMs)
+      await sleep(systemClock, MIGRATION_POLL_MS);
+  });
 }
 
 function grpcOf({ access }: ServiceProcess, certificates: Certificates | undefined) {

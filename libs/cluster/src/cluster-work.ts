@@ -64,7 +64,8 @@ export class ClusterWork {
     if (known === undefined || control.group.lead === 0) return;
     const isSame = JSON.stringify(known.addresses) === JSON.stringify(member.addresses);
     const isKnown = known.zone === member.zone && known.version === member.version;
-    if (known.state !== 'down' && isSame && isKnown) return;
+    const isMigrationKnown = (known.isMigrating ?? false) === (member.isMigrating ?? false);
+    if (known.state !== 'down' && isSame && isKnown && isMigrationKnown) return;
     await control.propose({ kind: 'join', member });
   }
 

@@ -24,6 +24,11 @@ export interface MemberProfile {
   readonly weight: number;
   /** Newest {@link CLUSTER_VERSION} whose entries it reads. */
   readonly version: number;
+  /**
+   * The broker is importing a data folder of release 529322a, so the cluster's history is incomplete. Older
+   * brokers keep the field and ignore it.
+   */
+  readonly isMigrating?: boolean | undefined;
 }
 
 export type ControlEntry = ControlChange & {

@@ -4,13 +4,33 @@
  *     reports   [hostId, timestamp]  → f64 expiry, Unix ms | codec columns
  *     expiries  of no use any more
  */
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Report } from '@ringwatch/metrics';
-import type { RootDatabase } from 'lmdb';
+import { open, type RootDatabase } from 'lmdb';
+import { checkLmdbFile } from './lmdb-file.ts';
 
 const NAME = 'reports';
 const EXPIRIES = 'expiries';
 const EXPIRY_BYTES = 8;
 const PAGE = 10_000;
+
+/** True when the database in `folder` still has raw reports. @throws {Fault} `data_loss` if it is corrupt. */
+export async function hasRawReports(folder: string): Promise<boolean> {
+  if (!statSync(join(folder, 'data.mdb'), { throwIfNoEntry: false })?.size) return false;
+  checkLmdbFile(folder);
+  const root = open<string, string>({ path: folder, noSubdir: false, encoding: 'string', readOnly: true });
+  try {
+    return hasRawTable(root);
+  } finally {
+    await root.close();
+  }
+}
+
+function hasRawTable(root: RootDatabase<string, string>): boolean {
+  const [first] = root.getKeys({ start: NAME, limit: 1 });
+  return first === NAME;
+}
 
 /**
  * Hands them to `pack` in pages, and removes them when all are packed.
@@ -21,8 +41,7 @@ export async function packRawReports(
   decode: (hostId: string, columns: Buffer) => Report,
   pack: (reports: readonly Report[]) => Promise<unknown>,
 ): Promise<number> {
-  const [first] = root.getKeys({ start: NAME, limit: 1 });
-  if (first !== NAME) return 0;
+  if (!hasRawTable(root)) return 0;
   const raw = root.openDB<Buffer, [string, number]>({ name: NAME, encoding: 'binary' });
   let reports: Report[] = [];
   let packed = 0;

@@ -1,6 +1,8 @@
 /** The folder of all data and logs. It is created and tested before any app starts. */
 import { existsSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { toFault } from '@ringwatch/kernel';
+import { inspectLegacyFolder } from '@ringwatch/migration';
 import { brokerNames } from './ports.ts';
 
 const CAUSES: Readonly<Record<string, string>> = {
@@ -25,6 +27,19 @@ export function folderRefusal(folder: string): string | undefined {
     const { code = '', message } = error as NodeJS.ErrnoException;
     return CAUSES[code] ?? message;
   }
+}
+
+/**
+ * Verifies the data of release 529322a, which ran one broker. The broker would refuse it too, but only after
+ * the other apps have written to `folder`. @returns the cause of a refusal, or undefined.
+ */
+export async function migrationRefusal(folder: string): Promise<string | undefined> {
+  const broker = join(folder, 'broker');
+  if (!['log', 'snapshot'].some((name) => existsSync(join(broker, name)))) return undefined;
+  return inspectLegacyFolder(broker).then(
+    () => undefined,
+    (error: unknown) => toFault(error).detail,
+  );
 }
 
 /** Counts the brokers that have data in `folder`. A majority of them must run. */

@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { describeBuild } from '@ringwatch/service/internal';
 import { EXIT } from '../exit-codes.ts';
 import { mainOf } from './app-bundles.ts';
-import { folderRefusal } from './data-folder.ts';
+import { folderRefusal, migrationRefusal } from './data-folder.ts';
 import { choosePorts } from './ports.ts';
 import { serverRefusal } from './server-probe.ts';
 import { withoutSecrets } from './server-urls.ts';
@@ -38,6 +38,8 @@ export async function launch(invocation: Invocation): Promise<void> {
   const refusal = folderRefusal(options.data);
   if (refusal !== undefined)
     fail(EXIT.unavailable, `the data folder ${options.data} cannot be used: ${refusal}`);
+  const unreadable = await migrationRefusal(options.data);
+  if (unreadable !== undefined) fail(EXIT.unavailable, unreadable);
   await requireServers(options);
   const ports = await choosePorts(options.portBase, options.brokers).catch((error: Error) =>
     fail(EXIT.unavailable, error.message),

@@ -1,0 +1,42 @@
+/** Connects the migration of a folder of release 529322a to this broker's stores and partitions. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Clock, Logger } from '@ringwatch/kernel';
+import { EmbeddedStore, RedisStore, type MetricsStore } from '@ringwatch/metrics-store';
+import { Migration, type ImportTarget, type LegacyFolder } from '@ringwatch/migration';
+import { foldersOf, type BrokerConfig } from './config.ts';
+import type { Partitions } from './partitions.ts';
+
+export interface StartMigrationOptions {
+  readonly config: BrokerConfig;
+  readonly partitions: Partitions;
+  /** The broker's main store. */
+  readonly store: MetricsStore;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+export async function startMigration(
+  folder: LegacyFolder,
+  options: StartMigrationOptions,
+): Promise<Migration> {
+  const { config, partitions, store, clock, logger } = options;
+  const { redisUrl: url } = config;
+  const opened: MetricsStore[] = [];
+  if (url !== undefined) {
+    const { store: embedded } = foldersOf(config.dataDir);
+    if (existsSync(join(embedded, 'data.mdb')))
+      opened.push(await EmbeddedStore.open({ folder: embedded, logger }));
+    // Release 529322a wrote to --redis-url, whatever the configuration said about storage clusters.
+    opened.push(new RedisStore({ url, logger }));
+  }
+  const target: ImportTarget = {
+    partitionOf: (hostId) => partitions.partitionOf(hostId),
+    submit: (partition, selection) => partitions.submit(partition, selection),
+    isDeleted: (hostId) => partitions.replicaOf(hostId).state.forgotten.has(hostId),
+  };
+  const stores = url === undefined ? [store] : opened;
+  const migration = new Migration({ folder, stores, target, clock, logger });
+  void migration.ended.then(() => Promise.allSettled(opened.map((source) => source.close())));
+  return migration;
+}
