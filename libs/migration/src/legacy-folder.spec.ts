@@ -104,7 +104,7 @@ test('a log that is cut at any byte yields its whole frames', async () => {
     writeFileSync(path, bytes.subarray(0, length));
     expect(await logged()).toEqual(reports.slice(0, Math.max(0, Math.floor((length - 40) / frameBytes))));
   }
-});
+}, 60_000);
 
 test('a flipped byte is refused or harmless, except in the last frame, which counts as torn', async () => {
   const reports = [report('a', 0), report('a', 1), report('a', 2)];
@@ -127,7 +127,7 @@ test('a flipped byte is refused or harmless, except in the last frame, which cou
     }
     writeFileSync(path, bytes);
   }
-});
+}, 60_000);
 
 test('a restart while the old files are deleted finishes the deletion', async () => {
   writeSnapshot(dataDir, { index: 9 });

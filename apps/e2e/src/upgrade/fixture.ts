@@ -1,0 +1,75 @@
+/**
+ * A data fixture is a Brotli-compressed tar archive of:
+ *
+ *     data/          the data folder, as `npm start` lays it out
+ *     fixture.json   what the release acknowledged, and the content of Redis
+ */
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
+import type { PlainReport } from '@ringwatch/metrics';
+import type { RedisKey } from './redis-dump.ts';
+
+export interface FixtureId {
+  /** The commit of the release. */
+  readonly release: string;
+  readonly store: 'embedded' | 'redis';
+  readonly stop: 'clean' | 'killed';
+}
+
+export interface Manifest {
+  /** The release's wall clock when it stopped. */
+  readonly stoppedAtMs: number;
+  /** The acknowledged reports, as they must read back. */
+  readonly acknowledged: readonly PlainReport[];
+  /** The reports in the agent's buffer, as they must read back. */
+  readonly buffered: readonly PlainReport[];
+  /** Hosts that were deleted, or whose reports were all refused. */
+  readonly absentHosts: readonly string[];
+  /** Configuration documents as config-sync returned them, by `family/key`. */
+  readonly documents: Readonly<Record<string, unknown>>;
+  readonly redis: readonly RedisKey[];
+}
+
+export interface Fixture extends Manifest {
+  /** A fresh folder that holds the unpacked archive. */
+  readonly folder: string;
+  readonly data: string;
+}
+
+const MANIFEST = 'fixture.json';
+const ARCHIVE_BYTES_MAX = 512 * 1024 * 1024;
+
+function pathOf({ release, store, stop }: FixtureId): string {
+  return join(import.meta.dirname, 'testdata', `${release}-${store}-${stop}.tar.br`);
+}
+
+/** Archives `folder/data` with the manifest. */
+export function saveFixture(id: FixtureId, folder: string, manifest: Manifest): void {
+  writeFileSync(join(folder, MANIFEST), JSON.stringify(manifest));
+  const anonymous = ['--owner=0', '--group=0', '--numeric-owner', '--mtime=@0', '--sort=name'];
+  const tar = execFileSync('tar', ['-c', ...anonymous, '-C', folder, 'data', MANIFEST], {
+    maxBuffer: ARCHIVE_BYTES_MAX,
+  });
+  const params = { [constants.BROTLI_PARAM_QUALITY]: 9, [constants.BROTLI_PARAM_LGWIN]: 24 };
+  writeFileSync(pathOf(id), brotliCompressSync(tar, { params }));
+}
+
+export function unpackFixture(id: FixtureId): Fixture {
+  const folder = mkdtempSync(join(tmpdir(), 'ringwatch-fixture-'));
+  execFileSync('tar', ['-x', '-f', '-', '-C', folder], {
+    input: brotliDecompressSync(readFileSync(pathOf(id))),
+  });
+  const manifest = JSON.parse(readFileSync(join(folder, MANIFEST), 'utf8')) as Manifest;
+  return { ...manifest, folder, data: join(folder, 'data') };
+}
+
+/** Environment variables under which the wall clock of a Node process shows `timeMs` now. */
+export function shiftedClockEnv(timeMs: number): Record<string, string> {
+  return {
+    NODE_OPTIONS: `--import=${new URL('./shifted-clock.ts', import.meta.url).href}`,
+    FIXTURE_CLOCK_OFFSET_MS: String(timeMs - Date.now()),
+  };
+}

@@ -1,0 +1,136 @@
+/**
+ * Writes the data fixtures of a release: for each store, one after a clean stop and one after SIGKILL.
+ *
+ * usage: node src/upgrade/main.ts CHECKOUT
+ *
+ * CHECKOUT is a Git checkout of the release in which the libraries are built and the apps are bundled.
+ */
+import { execFileSync } from 'node:child_process';
+import { appendFileSync, cpSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
+import { packValues, schemaOf, type PlainReport, type Report } from '@ringwatch/metrics';
+import { stopAll } from '@ringwatch/testing';
+import { startRedis } from '../../../../tools/services/index.mjs';
+import { saveFixture, shiftedClockEnv, type FixtureId } from './fixture.ts';
+import * as samples from './fixture-reports.ts';
+import { dumpRedis, type RedisKey } from './redis-dump.ts';
+import { ReleaseSystem } from './release-system.ts';
+
+interface ReleaseBuffer {
+  append(reports: readonly Report[]): void;
+  close(): void;
+}
+
+if (process.argv[2] === undefined) throw new Error('usage: node src/upgrade/main.ts CHECKOUT');
+const checkout = resolve(process.argv[2]);
+const release = execFileSync('git', ['-C', checkout, 'rev-parse', 'HEAD']).toString().slice(0, 7);
+const isSingleBroker = release === samples.SINGLE_BROKER_RELEASE;
+const startedMs = Date.now();
+const nowMs = (): number => samples.NOW * 1_000 + Date.now() - startedMs;
+Object.assign(process.env, shiftedClockEnv(nowMs()));
+
+/** Uses the release's own buffer class: a running agent would record the metrics of this machine. */
+async function writeAgentBuffer(data: string, stop: FixtureId['stop']): Promise<void> {
+  const source = pathToFileURL(join(checkout, 'apps/agent/src/buffer/disk-buffer.ts')).href;
+  const { DiskBuffer } = (await import(source)) as { DiskBuffer: new (options: object) => ReleaseBuffer };
+  const folder = join(data, 'agent', 'buffer');
+  const buffer = new DiskBuffer({
+    folder,
+    bytesMax: 1e6,
+    ageMaxMs: 1e9,
+    clock: { nowMs },
+    segmentBytes: 600,
+  });
+  for (const { sent } of samples.buffered(release)) buffer.append([columnsOf(sent)]);
+  buffer.close();
+  if (stop === 'killed')
+    appendFileSync(join(folder, readdirSync(folder).sort().at(-1) as string), 'torn record');
+}
+
+/** Keeps the series keys as they are written. */
+function columnsOf({ hostId, timestamp, intervalMs = 0, labels, metrics }: PlainReport): Report {
+  const schema = schemaOf(Object.keys(metrics));
+  const values = packValues(schema.keys.map((key) => metrics[key] as number));
+  return { hostId, timestamp, intervalMs, labels, schema, values, late: false };
+}
+
+/** Writes the history that only the store keeps, with both Redis codecs. Returns the deleted hosts. */
+async function writeHistory(system: ReleaseSystem): Promise<string[]> {
+  for (const hour of [0, 1] as const) {
+    if (hour === 1) await system.stop('clean');
+    await system.start(hour === 0 ? 'json' : 'columns');
+    await system.send([
+      ...samples.legacyReports(release, `stored-${hour}`, samples.NOW - 60),
+      ...samples.controlCharacters(release, samples.NOW - 60 + hour),
+    ]);
+    // A broker summarizes only the windows that it flushes while it runs.
+    if (isSingleBroker) await system.send(samples.history(hour).map(samples.withLateFlag));
+  }
+  if (isSingleBroker) {
+    await system.truncateLog();
+    return [];
+  }
+  await system.send([...samples.history(0), ...samples.history(1)]);
+  await system.post([{ hostId: 'deleted', timestamp: samples.NOW - 60, metrics: { up: 1 } }], 1);
+  await system.deleteHost('deleted');
+  await system.truncateLog();
+  await system.waitForSummaries();
+  return ['deleted'];
+}
+
+async function writeFixtures(store: FixtureId['store'], redisUrl?: string): Promise<void> {
+  const folder = mkdtempSync(join(tmpdir(), 'ringwatch-fixture-'));
+  const [data, staged] = [join(folder, 'live'), join(folder, 'data')];
+  const system = new ReleaseSystem({ checkout, isSingleBroker, data, redisUrl });
+  const absentHosts = await writeHistory(system);
+  const dump = async (): Promise<RedisKey[]> => (redisUrl === undefined ? [] : dumpRedis(redisUrl));
+  for (const [round, stop] of (['clean', 'killed'] as const).entries()) {
+    if (round > 0) await system.start('json');
+    const documents = await system.documents();
+    // Release 529322a flushes within milliseconds. Its store is captured before the last reports, so that
+    // the fixture is that of a broker killed between the acknowledgement and the flush.
+    const isUnflushed = isSingleBroker && stop === 'killed';
+    await sleep(1_000);
+    const earlyDump = isUnflushed ? await dump() : undefined;
+    const [liveStore, earlyStore] = [join(data, 'broker', 'store'), join(folder, 'store')];
+    if (isUnflushed && store === 'embedded') cpSync(liveStore, earlyStore, { recursive: true });
+    const { accepted, refused } = samples.refusals(round);
+    await system.send([
+      ...samples.tail(round),
+      ...accepted,
+      ...samples.legacyReports(release, `logged-${round}`, samples.NOW),
+    ]);
+    await system.post(refused, 0);
+    await system.stop(stop);
+    rmSync(staged, { recursive: true, force: true });
+    cpSync(data, staged, { recursive: true });
+    if (isUnflushed && store === 'embedded')
+      cpSync(earlyStore, join(staged, 'broker', 'store'), { recursive: true });
+    await writeAgentBuffer(staged, stop);
+    const buffered = samples.buffered(release).map(({ expected }) => expected);
+    const { acknowledged } = system;
+    const redis = earlyDump ?? (await dump());
+    saveFixture({ release, store, stop }, folder, {
+      stoppedAtMs: nowMs(),
+      acknowledged,
+      buffered,
+      absentHosts,
+      documents,
+      redis,
+    });
+    console.log(`${release} ${store} ${stop}: ${acknowledged.length} reports, ${redis.length} Redis keys`);
+  }
+  rmSync(folder, { recursive: true });
+}
+
+const redis = await startRedis();
+if (redis.reason !== undefined) throw new Error(redis.reason);
+try {
+  await Promise.all([writeFixtures('embedded'), writeFixtures('redis', redis.url)]);
+} finally {
+  await stopAll();
+  await redis.stop();
+}
