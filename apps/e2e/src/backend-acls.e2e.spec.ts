@@ -1,0 +1,108 @@
+/** All four apps on a Redis and a Consul that allow only what the operations manual lists. */
+import { mkdtempSync, readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { ChildApp, stopAll } from '@ringwatch/testing';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import {
+  askRedis,
+  freePort,
+  startConsulWithAcls,
+  startRedis,
+  type ConsulWithAcls,
+  type Server,
+} from '../../../tools/services/index.mjs';
+import { appMain, ROOT } from './system.ts';
+
+const SOON = { timeout: 30_000 };
+const page = (name: string): string => readFileSync(join(ROOT, 'docs/operations', name), 'utf8');
+const policyOf = (app: string): string => new RegExp(`# ${app}\n([^\`]+)`).exec(page('consul.md'))?.[1] ?? '';
+const setRulesOf = new Map<string, (rules: string) => Promise<void>>();
+let redis: Server;
+let consul: ConsulWithAcls;
+let sync: ChildApp;
+let broker: ChildApp;
+let gateway: ChildApp;
+let agent: ChildApp;
+
+function start(app: string, ...flags: string[]): Promise<ChildApp> {
+  const folder = mkdtempSync(join(tmpdir(), 'ringwatch-acls-'));
+  const args = ['--http-port', '0', '--data-dir', folder, '--consul-url', consul.url, ...flags];
+  return ChildApp.start({ main: appMain(app), args, startTimeoutMs: 60_000 });
+}
+
+async function startWithPolicy(app: string, ...flags: string[]): Promise<ChildApp> {
+  const { token, setRules } = await consul.createToken(policyOf(app));
+  setRulesOf.set(app, setRules);
+  return start(app, '--consul-token', token, ...flags);
+}
+
+const redisAs = (user: string): string => redis.url.replace('//', `//ringwatch-${user}:PASSWORD@`);
+const get = async (url: string): Promise<string> => (await fetch(url)).text();
+const readyz = (app: ChildApp) => (): Promise<string> => get(`${app.http}/readyz`);
+
+async function expectReady(...apps: readonly ChildApp[]): Promise<void> {
+  for (const app of apps) await expect.poll(readyz(app), SOON).toContain('"status":"ready"');
+}
+
+async function putInterval(intervalMs: number): Promise<void> {
+  const headers = { 'content-type': 'application/json' };
+  const request = { method: 'PUT', headers, body: JSON.stringify({ intervalMs }) };
+  expect((await fetch(`${sync.http}/api/v1/config/brokers/settings`, request)).ok).toBe(true);
+}
+
+beforeAll(async () => {
+  const servers = await Promise.all([startRedis(), startConsulWithAcls()]);
+  for (const { reason } of servers) if (reason !== undefined) throw new Error(reason);
+  [redis, consul] = servers as [Server, ConsulWithAcls];
+  for (const line of page('redis.md').match(/^ACL SETUSER \S+ on .*/gm) ?? [])
+    expect(await askRedis(redis.port, ...line.split(' '))).toBe('OK\n');
+  sync = await startWithPolicy('config-sync', '--grpc-port', '0', '--redis-url', redisAs('config'));
+  // The broker registers this port in Consul.
+  const grpcPort = String(await freePort());
+  broker = await startWithPolicy('broker', '--grpc-port', grpcPort, '--redis-url', redisAs('broker'));
+  gateway = await startWithPolicy('visualization-gateway', '--config-redis-url', redisAs('config'));
+  agent = await startWithPolicy('agent', '--host-id', 'web-1');
+}, 120_000);
+
+afterAll(async () => {
+  await stopAll();
+  await Promise.all([redis.stop(), consul.stop()]);
+});
+
+test('the documented ACL lines and policies suffice', async () => {
+  await putInterval(1_000);
+  await expect.poll(() => askRedis(redis.port, 'keys', 'monitor:*'), SOON).toContain('web-1');
+  await expectReady(sync, broker, gateway, agent);
+  const services = () => get(`${consul.url}/v1/catalog/services?token=${consul.token}`);
+  for (const name of ['broker', 'gateway', 'config-sync'])
+    await expect.poll(services, SOON).toContain(`ringwatch-${name}`);
+  expect((await askRedis(redis.port, 'acl', 'log')).trim()).toBe('');
+});
+
+test('processes that lose their Redis channels report it, and recover', async () => {
+  const setChannels = async (rule: string): Promise<void> => {
+    for (const user of ['config', 'broker'])
+      await askRedis(redis.port, 'acl', 'setuser', `ringwatch-${user}`, rule);
+  };
+  await setChannels('resetchannels');
+  for (const app of [sync, broker, gateway]) await expect.poll(readyz(app), SOON).toContain('channels');
+  await setChannels('&ringwatch:*');
+  await expectReady(sync, broker, gateway);
+  await expect.poll(() => askRedis(redis.port, 'client', 'list', 'type', 'pubsub'), SOON).toContain('broker');
+});
+
+test('a broker whose Consul policy loses the configuration reports it, and recovers', async () => {
+  await setRulesOf.get('broker')?.(policyOf('broker').replace(/^key_prefix.*/, ''));
+  await putInterval(2_000);
+  await expect.poll(readyz(broker), SOON).toMatch(/"degraded".*Consul ACLs hide .*ringwatch\/config\//);
+  await setRulesOf.get('broker')?.(policyOf('broker'));
+  await expectReady(broker);
+});
+
+test('a broker without a Consul token, on a database that Redis lacks, names both causes', async () => {
+  const lost = await start('broker', '--grpc-port', '0', '--redis-url', `${redisAs('broker')}/16`);
+  await expect.poll(readyz(lost), SOON).toMatch(/Consul ACLs hide keys/);
+  await expect.poll(readyz(lost), SOON).toMatch(/Consul ACLs hide instances/);
+  await expect.poll(readyz(lost), SOON).toMatch(/"store":[^}]*database 16: ERR DB index is out of range/);
+}, 120_000);
