@@ -1,5 +1,5 @@
-// Sends a report to a broker, reads it back and waits until a subscription shows the next one: with
-// `@grpc/grpc-js`, `@grpc/proto-loader` and the .proto files, and nothing else of ringwatch.
+// Sends a report to a broker, reads it back, and receives the next report through a subscription. It uses
+// only `@grpc/grpc-js`, `@grpc/proto-loader` and the .proto files, and no ringwatch code.
 //
 // usage: node example.mjs HOST:PORT
 import { createHash } from 'node:crypto';
@@ -17,21 +17,21 @@ const address = process.argv[2] ?? '127.0.0.1:7102';
 const ingest = new IngestService(address, credentials.createInsecure());
 const monitor = new MonitorService(address, credentials.createInsecure());
 
-// Metrics are columns of float64, named once by a schema: sorted keys, and a hash of them.
+// A report's values are float64 columns. A schema names them with sorted keys and is identified by a hash.
 const keys = ['load1', 'memory_available'];
 const hash = createHash('sha256').update(keys.join('\n')).digest().subarray(0, 16);
 
-/** A report of this host, now; `values` in the order of the keys. */
+/** Builds a report of this host with the current time. `values` are in the order of the keys. */
 function reportOf(...values) {
   const bytes = Buffer.alloc(8 * values.length);
   for (const [i, value] of values.entries()) bytes.writeDoubleLE(value, 8 * i);
   return { hostId: HOST_ID, timestamp: Date.now() / 1_000, intervalMs: 1_000, schema: 0, values: bytes };
 }
 
-/** Keys by the hash of their schema: a stream tells them once. */
+/** Keys by schema hash. A stream sends the keys of each schema only once. */
 const known = new Map();
 
-/** The newest metrics of this host in a reply or event, `{ load1: 0.5, … }`; undefined when it has none. */
+/** Returns this host's newest metrics in a response or event as `{ load1: 0.5, … }`, or undefined. */
 function newestOf({ schemas, reports }) {
   for (const schema of schemas)
     if (schema.keys.length > 0) known.set(schema.hash.toString('hex'), schema.keys);
@@ -41,7 +41,7 @@ function newestOf({ schemas, reports }) {
   return Object.fromEntries(names.map((name, i) => [name, report.values.readDoubleLE(8 * i)]));
 }
 
-/** Sends reports and resolves with the acknowledgement: from then on they are on disk. */
+/** Sends reports and resolves with the acknowledgement, which means that they are durable. */
 function send(...reports) {
   return new Promise((resolve, reject) => {
     const call = ingest.upload((error, reply) => (error === null ? resolve(reply.acks[0]) : reject(error)));
@@ -56,13 +56,13 @@ console.log(`accepted ${ack.accepted}`, ...ack.faults.map(({ detail }) => detail
 const now = Date.now() / 1_000;
 const range = { start: now - 60, end: now + 1 };
 const reply = await new Promise((resolve, reject) => {
-  monitor.getMetrics({ hostId: HOST_ID, range }, (error, answer) =>
-    error === null ? resolve(answer) : reject(error),
+  monitor.getMetrics({ hostId: HOST_ID, range }, (error, response) =>
+    error === null ? resolve(response) : reject(error),
   );
 });
 console.log('stored', JSON.stringify(newestOf(reply)));
 
-// A subscription begins with the newest report of every host, partition by partition. What comes follows.
+// A subscription starts with the latest report of every host, partition by partition, then streams updates.
 const events = monitor.subscribe({ cursors: [] });
 let partitions = 0;
 for await (const { reset, applied } of events) {

@@ -10,9 +10,8 @@ export const PACKAGE = protobufPackage;
 type AnyMethod = MethodDefinition<unknown, unknown>;
 
 /**
- * All services in the shape that `@grpc/proto-loader` would produce, for servers that take a
- * `packageDefinition` instead of a `.proto` path. Keys are `ringwatch.v1.IngestService` → `Push` →
- * definition.
+ * All services in the format of `@grpc/proto-loader`, for servers that take a `packageDefinition` instead of
+ * a `.proto` path. It is keyed by service (`ringwatch.v1.IngestService`), then by method (`Push`).
  */
 export const packageDefinition: Record<string, Record<string, AnyMethod>> = {
   [`${PACKAGE}.IngestService`]: definitionOf(IngestServiceService),
