@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { FakeClock, MemoryLogger } from './fake.ts';
 import { FollowedFiles } from './followed-files.ts';
 
-/** Two files that have to say the same. */
+/** Follows two files that are valid only if their contents are equal. */
 function followed() {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-followed-'));
   const paths = ['a', 'b'].map((name) => join(folder, name)) as [string, string];
@@ -26,7 +26,7 @@ function followed() {
   return { files, paths, write, look, logger, clock };
 }
 
-test('files are taken together, once all of them fit', async () => {
+test('files are reloaded together, once they are consistent', async () => {
   const { files, write, look, logger } = followed();
   const taken: string[] = [];
   files.onChanged((text) => taken.push(text));
@@ -44,7 +44,7 @@ test('files are taken together, once all of them fit', async () => {
   files.close();
 });
 
-test('what cannot be used is no problem any more when it is taken back', async () => {
+test('the problem clears when an invalid change is reverted', async () => {
   const { files, write, look } = followed();
   write('1', '2');
   await look();
@@ -55,7 +55,7 @@ test('what cannot be used is no problem any more when it is taken back', async (
   files.close();
 });
 
-test('a file that is gone is named, and what it said stays', async () => {
+test('a missing file is reported, and the previous value stays in force', async () => {
   const { files, paths, look, clock } = followed();
   rmSync(paths[1]);
   await look();

@@ -100,6 +100,6 @@ export class FollowedFiles<T> {
 
 /** @throws for a pipe or device, because reading it may block forever. */
 async function readText(path: string): Promise<string> {
-  if (!(await stat(path)).isFile()) throw new Error(`${path} is no file`);
+  if (!(await stat(path)).isFile()) throw new Error(`${path} is not a regular file`);
   return decodeText(await readFile(path), { source: path });
 }

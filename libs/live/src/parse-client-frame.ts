@@ -38,7 +38,8 @@ export const CLIENT_FRAME_TYPES = Object.keys(PARSERS) as readonly ClientFrame['
  * `frame_unknown_type`, `frame_unknown_field`, `too_many_patterns` or `pattern_too_long`.
  */
 export function parseClientFrame(text: string): ClientFrame {
-  if (text.length > FRAME_SIZE_MAX) throw refuse('frame_too_large', `more than ${FRAME_SIZE_MAX} bytes`);
+  if (text.length > FRAME_SIZE_MAX)
+    throw refuse('frame_too_large', `the frame exceeds ${FRAME_SIZE_MAX} bytes`);
   const frame = objectOf(parseJson(text, JSON_OPTIONS), 'frame');
   if (frame['v'] !== LIVE_VERSION) throw refuse('frame_version', `v must be ${LIVE_VERSION}`);
   const type = CLIENT_FRAME_TYPES.find((known) => known === frame['type']);
@@ -62,7 +63,10 @@ function hostsOf(filter: Json): HostFilter {
   if (filter['labels'] === undefined) return patterns;
   const labels = Object.entries(objectOf(filter['labels'], 'hosts.labels'));
   if (labels.length > FILTER_LABELS_MAX) {
-    throw refuse('too_many_patterns', `hosts.labels: at most ${FILTER_LABELS_MAX}`);
+    throw refuse(
+      'too_many_patterns',
+      `hosts.labels has ${labels.length} labels (limit ${FILTER_LABELS_MAX})`,
+    );
   }
   for (const [name, value] of labels) {
     patternOf(name, 'hosts.labels');
@@ -76,31 +80,32 @@ function metricsOf(filter: Json): MetricFilter {
   return listsOf(filter, 'metrics', ['names', 'globs', 'series']);
 }
 
-/** The lists of a filter, each a list of patterns, counted together. */
+/** Parses the pattern lists of a filter. PATTERNS_MAX applies to their total length. */
 function listsOf(filter: Json, where: string, fields: readonly string[]): Record<string, readonly string[]> {
   const lists: Record<string, readonly string[]> = {};
   let count = 0;
   for (const field of fields) {
     const list = filter[field];
     if (list === undefined) continue;
-    if (!Array.isArray(list)) throw refuse('frame_malformed', `${where}.${field} must be a list of texts`);
+    if (!Array.isArray(list)) throw refuse('frame_malformed', `${where}.${field} must be a list of strings`);
     count += list.length;
-    if (count > PATTERNS_MAX) throw refuse('too_many_patterns', `${where}: at most ${PATTERNS_MAX} patterns`);
+    if (count > PATTERNS_MAX)
+      throw refuse('too_many_patterns', `${where} has more than ${PATTERNS_MAX} patterns`);
     lists[field] = list.map((pattern: unknown) => patternOf(pattern, `${where}.${field}`));
   }
   return lists;
 }
 
 function patternOf(value: unknown, where: string): string {
-  if (typeof value !== 'string') throw refuse('frame_malformed', `${where}: a pattern must be a text`);
+  if (typeof value !== 'string') throw refuse('frame_malformed', `${where}: a pattern must be a string`);
   if (value.length <= PATTERN_LENGTH_MAX) return value;
-  throw refuse('pattern_too_long', `${where}: a pattern has at most ${PATTERN_LENGTH_MAX} characters`);
+  throw refuse('pattern_too_long', `${where}: a pattern exceeds ${PATTERN_LENGTH_MAX} characters`);
 }
 
 function idOf(frame: Json): string {
   const id = frame['id'];
   if (typeof id === 'string' && id.length > 0 && id.length <= SUBSCRIPTION_ID_LENGTH_MAX) return id;
-  throw refuse('frame_malformed', `id must be a text of 1 to ${SUBSCRIPTION_ID_LENGTH_MAX} characters`);
+  throw refuse('frame_malformed', `id must be a string of 1 to ${SUBSCRIPTION_ID_LENGTH_MAX} characters`);
 }
 
 function nonceOf(value: unknown): number {

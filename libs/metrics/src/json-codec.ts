@@ -61,7 +61,7 @@ export class JsonReportDecoder {
    *   `metric_not_number`.
    */
   decode(value: unknown, nowSeconds?: number): Report {
-    if (!isObject(value)) throw invalid('report_not_object', 'a report is a JSON object');
+    if (!isObject(value)) throw invalid('report_not_object', 'a report must be a JSON object');
     for (const field of Object.keys(value)) {
       if (!REPORT_FIELDS.has(field))
         throw invalid('unknown_field', `unknown field ${JSON.stringify(field.slice(0, 40))}`);
@@ -103,9 +103,9 @@ export class JsonReportDecoder {
     keys.forEach((key, position) => {
       checkKeyLength(key, this.limits());
       const canonical = canonicalSeriesKey(key);
-      checkKeyLength(canonical, this.limits()); // Quotes and escapes add to it.
+      checkKeyLength(canonical, this.limits()); // Quoting can make it longer.
       if (positions.has(canonical))
-        throw invalid('series_key_duplicate', `series ${preview(canonical)} twice in a report`);
+        throw invalid('series_key_duplicate', `series ${preview(canonical)} occurs twice in the report`);
       positions.set(canonical, position);
     });
     checkKeysTogether([...positions.keys()]);
@@ -140,7 +140,7 @@ export function reportOf(plain: PlainReport): Report {
 export function jsonShapeFault(value: unknown, depthMax: number): Fault | undefined {
   let level: object[] = isContainer(value) ? [value] : [];
   for (let depth = 1; level.length > 0; depth++) {
-    if (depth > depthMax) return invalid('too_deep', `nested deeper than ${depthMax} levels`);
+    if (depth > depthMax) return invalid('too_deep', `the JSON is nested deeper than ${depthMax} levels`);
     if (level.some((item) => Object.hasOwn(item, '__proto__'))) {
       return invalid('reserved_key', 'the key __proto__ is reserved');
     }

@@ -9,14 +9,14 @@ test.each([
   ['microseconds', now * 1e6],
   ['nanoseconds', now * 1e9],
   ['milliseconds', -now * 1e3],
-])('%s are named', (unit, time) => {
+])('%s are detected', (unit, time) => {
   const fault = timeUnitFault(time);
   expect(fault).toMatchObject({ code: 'invalid_argument', reason: 'time_unit' });
   expect(fault?.detail).toContain(unit);
   expect(fault?.detail).toContain(`as ${time < 0 ? -now : now}`);
 });
 
-test('times of 1990 to 2100 are taken in seconds, and named in every other unit', () => {
+test('times from 1990 to 2100 are accepted in seconds and detected in every other unit', () => {
   const seconds = fc.double({ min: 631_152_000, max: 4_102_444_800, noNaN: true });
   fc.assert(
     fc.property(seconds, (time) => {
@@ -28,6 +28,9 @@ test('times of 1990 to 2100 are taken in seconds, and named in every other unit'
   );
 });
 
-test.each([0, 1, 1e11, Number.NaN, Number.POSITIVE_INFINITY])('%d is in no other unit', (time) => {
-  expect(timeUnitFault(time)).toBeUndefined();
-});
+test.each([0, 1, 1e11, Number.NaN, Number.POSITIVE_INFINITY])(
+  '%d is not mistaken for another unit',
+  (time) => {
+    expect(timeUnitFault(time)).toBeUndefined();
+  },
+);

@@ -1,7 +1,7 @@
 /** Detects times that are not in Unix seconds. Read as seconds, they lie thousands of years ahead. */
 import { Fault } from '@ringwatch/kernel';
 
-/** The year 5138 in seconds; in milliseconds, 1973. */
+/** The largest plausible time: the year 5138 as seconds, but only 1973 as milliseconds. */
 const SECONDS_MAX = 1e11;
 
 /** Smaller units, in the order in which they are tried. */

@@ -21,14 +21,14 @@ const labels = (count: number): Record<string, string> =>
 describe('a report', () => {
   test.each([
     ['as agents send it', {}],
-    ['from the edge of the past', { timestamp: NOW - 86_400 }],
-    ['from the edge of the future', { timestamp: NOW + 300 }],
+    ['at the maximum age', { timestamp: NOW - 86_400 }],
+    ['at the maximum time in the future', { timestamp: NOW + 300 }],
     ['with a host id of 255 bytes', { hostId: 'x'.repeat(255) }],
     ['with a host id in any script', { hostId: 'größe-主机-🖥' }],
     ['with 32 labels', { labels: labels(32) }],
     ['with a NaN of another pattern', { values: Buffer.from('010000000000f07f000000000000f8ff', 'hex') }],
     ['with no metrics at all', { schema: schemaOf([]), values: Buffer.alloc(0) }],
-  ])('%s is fine', (_title, change) => {
+  ])('%s is valid', (_title, change) => {
     expect(validateReport({ ...good, ...change }, DEFAULT_LIMITS, NOW_MS)).toBeUndefined();
   });
 
@@ -59,15 +59,15 @@ describe('a report', () => {
     ['values_length', { values: Buffer.alloc(15) }],
     ['value_not_finite', { values: packValues([1, Number.POSITIVE_INFINITY]) }],
     ['value_not_finite', { values: packValues([Number.NEGATIVE_INFINITY, 1]) }],
-  ])('is refused as %s: %j', (reason, change) => {
+  ])('is rejected as %s: %j', (reason, change) => {
     expect(validateReport({ ...good, ...change }, DEFAULT_LIMITS, NOW_MS)).toMatchObject({ reason });
   });
-  test('is refused with the name of the metric that is infinite', () => {
+  test('is rejected with the name of the metric that is infinite', () => {
     const values = packValues([1, Number.POSITIVE_INFINITY]);
     expect(validateReport({ ...good, values }, DEFAULT_LIMITS, NOW_MS)?.message).toContain('"mem"');
   });
 
-  test('is refused for exactly the controls and line ends of Unicode in its host id', () => {
+  test('is rejected for exactly the Unicode control and line break characters in its host id', () => {
     for (let code = 0; code <= 0xd7ff; code++) {
       const char = String.fromCharCode(code);
       const refused = validateReport({ ...good, hostId: `a${char}b` }, DEFAULT_LIMITS, NOW_MS) !== undefined;

@@ -27,7 +27,7 @@ export function validateReport(report: Report, limits: Limits, nowMs: number): F
   );
 }
 
-/** A host id is 1 to `hostIdBytesMax` bytes of well-formed UTF-8 without control characters or line ends. */
+/** A host id is 1 to `hostIdBytesMax` bytes of well-formed UTF-8 without control characters or newlines. */
 export function checkHostId(hostId: string, limits: Limits): Fault | undefined {
   const length = hostId.length;
   if (length === 0) return invalid('host_id_invalid', 'the host id is empty');
@@ -38,7 +38,7 @@ export function checkHostId(hostId: string, limits: Limits): Fault | undefined {
     return invalid('host_id_invalid', `the host id is longer than ${limits.hostIdBytesMax} bytes`);
   }
   if (hasControls(hostId)) {
-    return invalid('host_id_invalid', 'the host id has a control character or a line end');
+    return invalid('host_id_invalid', 'the host id has a control character or a line break');
   }
   if (!hostId.isWellFormed()) return invalid('host_id_invalid', 'the host id is not well-formed Unicode');
   return undefined;
@@ -64,14 +64,17 @@ export const INTERVAL_MAX_MS = 86_400_000;
 
 export function checkInterval(intervalMs: number): Fault | undefined {
   if (Number.isInteger(intervalMs) && intervalMs >= 0 && intervalMs <= INTERVAL_MAX_MS) return undefined;
-  return invalid('interval_invalid', `the interval is not a whole number of 0 to ${INTERVAL_MAX_MS} ms`);
+  return invalid('interval_invalid', `the interval must be an integer from 0 to ${INTERVAL_MAX_MS} ms`);
 }
 
 /** A label has a legacy Prometheus name, and one line of well-formed Unicode as its value. */
 export function checkLabels(labels: Labels, limits: Limits): Fault | undefined {
   const names = Object.keys(labels);
   if (names.length > limits.labelsPerReportMax) {
-    return invalid('labels_invalid', `${names.length} labels, at most ${limits.labelsPerReportMax}`);
+    return invalid(
+      'labels_invalid',
+      `the report has ${names.length} labels (limit ${limits.labelsPerReportMax})`,
+    );
   }
   let bytes = 0;
   for (const name of names) {
@@ -90,18 +93,18 @@ export function checkLabels(labels: Labels, limits: Limits): Fault | undefined {
       return invalid('labels_invalid', `label ${name} is not well-formed Unicode`);
     }
     if (hasControls(value)) {
-      return invalid('labels_invalid', `label ${name} has a control character or a line end in its value`);
+      return invalid('labels_invalid', `label ${name} has a control character or a line break in its value`);
     }
     bytes += labelBytes;
   }
   if (bytes > LABELS_BYTES_MAX)
-    return invalid('labels_invalid', `labels of more than ${LABELS_BYTES_MAX} bytes`);
+    return invalid('labels_invalid', `the labels exceed ${LABELS_BYTES_MAX} bytes in total`);
   return undefined;
 }
 
 function checkValues(values: Buffer, keys: readonly string[]): Fault | undefined {
   if (values.length !== keys.length * 8) {
-    return invalid('values_length', `${values.length} bytes of values for ${keys.length} columns of 8 bytes`);
+    return invalid('values_length', `expected ${keys.length * 8} bytes of values, got ${values.length}`);
   }
   for (let at = 0; at < values.length; at += 8) {
     if (!isInfinite(values, at)) continue;
@@ -111,8 +114,8 @@ function checkValues(values: Buffer, keys: readonly string[]): Fault | undefined
 }
 
 /**
- * Bits of an infinity: exponent all ones, mantissa zero. Read from bytes because a slice of a request is not
- * aligned.
+ * Tests for an infinity: exponent all ones, mantissa zero. It reads bytes, because a slice of a request is
+ * not aligned.
  */
 function isInfinite(values: Buffer, at: number): boolean {
   if (((values[at + 7] as number) & 0x7f) !== 0x7f || values[at + 6] !== 0xf0) return false;
