@@ -1,18 +1,18 @@
 import { defaultClientConditions, defineConfig } from 'vite';
 import { initialJsGate } from './initial-js-gate.ts';
 
-/** What a browser must load before the first pixel, gzipped. */
+/** Size limit for the gzipped JavaScript that a browser must load before the first paint. */
 const INITIAL_JS_BYTES_MAX = 80 * 1024;
 
 export default defineConfig({
   resolve: { conditions: ['@ringwatch/source', ...defaultClientConditions] },
-  // Without this JSX becomes calls of React's runtime, and Preact renders nothing without saying so.
+  // Without this, JSX compiles to calls of React's runtime, and Preact silently renders nothing.
   oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
   build: {
     outDir: 'bundle',
     emptyOutDir: true,
     target: 'es2022',
-    assetsInlineLimit: 0, // No data: URLs in scripts or styles: the page's policy names its sources.
+    assetsInlineLimit: 0, // The page's Content Security Policy does not allow inlined data: URLs.
     modulePreload: { polyfill: false },
   },
   server: {

@@ -5,7 +5,7 @@ import { FleetView } from './fleet/fleet-view.tsx';
 import { HostView } from './host/host-view.tsx';
 import { live } from './live/live-state.ts';
 import { isSignedOut } from './live/rest.ts';
-import { askWhoLooks } from './live/viewer.ts';
+import { refreshViewer } from './live/viewer.ts';
 import { route, type Route } from './route.ts';
 import { ConnectionBanner } from './shell/connection-banner.tsx';
 import { Header } from './shell/header.tsx';
@@ -13,14 +13,14 @@ import { SignIn } from './shell/sign-in.tsx';
 import { ShortcutsDialog } from './shell/shortcuts-dialog.tsx';
 import { shownName } from './shell/shown-name.ts';
 
-/** The page: header, what is wrong, and one view. */
+/** The root component: the header, the connection banner and the current view. */
 export function App(): JSX.Element {
   const here = route.value;
   const { phase, quietSinceMs } = live.state.value;
   const title = titleOf(here);
   useEffect(() => void (document.title = title), [title]);
-  // A socket that does not open, or is closed, does not say whether it is for lack of a session.
-  useEffect(askWhoLooks, [phase]);
+  // A failed or closed socket does not reveal whether the session expired, so check on each phase change.
+  useEffect(refreshViewer, [phase]);
   if (isSignedOut.value) return <SignIn />;
   return (
     <div class="app" data-phase={quietSinceMs === undefined ? phase : 'reconnecting'}>

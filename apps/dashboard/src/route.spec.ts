@@ -29,12 +29,12 @@ test.each([
   '/hosts/%C3%BC%2F1',
   '/hosts/?id=..',
   '/cluster',
-])('%s survives being read and written', (address) => {
+])('%s round-trips through parsing and formatting', (address) => {
   const url = new URL(address, 'http://x');
   expect(formatRoute(parseRoute(url.pathname, url.search))).toBe(address);
 });
 
-test('whatever can be seen comes back from its address', () => {
+test('every route round-trips through its URL', () => {
   const text = fc.string({ unit: 'binary-ascii', minLength: 1 }).map((each) => each.trim() || 'x');
   const span = fc
     .tuple(fc.integer({ min: 0, max: 2e12 }), fc.integer({ min: 1, max: 1e9 }))
@@ -80,7 +80,7 @@ test.each([
 });
 
 test.each(['status=broken', 'sort=toString', 'hosts=some', 'page=-1', 'page=x', 'group='])(
-  'what an address cannot mean is left at its default: %s',
+  'an invalid parameter falls back to its default: %s',
   (search) => {
     expect(parseRoute('/', `?${search}`)).toEqual(FLEET);
   },
@@ -98,14 +98,14 @@ test.each([
   ['from=5&to=5', 'from is not before to'],
   ['from=1', 'to is missing'],
   ['to=1', 'from is missing'],
-])('a time that cannot be shown is refused with its reason: %s', (search, reason) => {
+])('an invalid time range is rejected with a reason: %s', (search, reason) => {
   for (const path of ['/', '/hosts/a']) {
     const { frozen, refusedTime } = parseRoute(path, `?${search}`);
     expect([frozen, refusedTime]).toEqual([undefined, expect.stringContaining(reason)]);
   }
 });
 
-test('a host that is opened from the past shows the same time', () => {
+test('a host opened from a historical view keeps the time range', () => {
   expect(formatRoute(hostRoute('a', { start: 1_764_398_000, end: 1_764_398_300 }))).toBe(
     '/hosts/a?from=1764398000&to=1764398300',
   );

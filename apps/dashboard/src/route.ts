@@ -1,7 +1,7 @@
 /**
- * All that one can see is in the address: `/?metric=memory&group=rack&sort=value`, `/hosts/web-1?range=15m`,
- * `/cluster`, and the past: `/?from=1764398000&to=1764398300`.
- * Copying the address copies the view, a reload keeps it, and every change of it is a step back with Back.
+ * The URL holds the entire view state: `/?metric=memory&group=rack&sort=value`, `/hosts/web-1?range=15m`,
+ * `/cluster`, or `/?from=1764398000&to=1764398300` for history. Views can therefore be shared and reloaded,
+ * and the Back button undoes each change.
  */
 import { signal } from '@preact/signals';
 import { timeUnitFault } from '@ringwatch/metrics';
@@ -16,16 +16,16 @@ export interface TimeSpan {
   readonly end: number;
 }
 
-/** What the charts of a page show. */
+/** The chart state that all pages share. */
 interface ChartsRoute {
   /**
-   * What they are stopped at; undefined while they follow the newest data. The map and the table of the fleet
-   * show its end.
+   * The paused range, or undefined while the charts follow live data. The fleet's map and table show the
+   * state at its end.
    */
   readonly frozen: TimeSpan | undefined;
-  /** Why the time in the address cannot be shown; undefined when it can, or when there is none. */
+  /** Why the time range in the URL is invalid. Undefined if it is valid or absent. */
   readonly refusedTime: string | undefined;
-  /** Ids of those that are shown as tables. */
+  /** Ids of the charts that are shown as tables. */
   readonly tables: readonly string[];
 }
 
@@ -39,9 +39,9 @@ export interface FleetRoute extends ChartsRoute {
   /** Labels that hosts are grouped by, at most two. */
   readonly groups: readonly string[];
   readonly sort: FleetOrder;
-  /** All hosts, or only those that have the metric; undefined for what suits the metric. */
+  /** Shows all hosts, or only hosts with the metric. Undefined uses the metric's default. */
   readonly hosts: 'all' | 'with' | undefined;
-  /** Page of the table, the first is 1. */
+  /** The table's page number, starting at 1. */
   readonly tablePage: number;
 }
 
@@ -53,7 +53,7 @@ export interface HostRoute extends ChartsRoute {
   readonly details: boolean;
 }
 
-/** The brokers: there is nothing to choose, and no chart yet. */
+/** The brokers page, which has no options or charts. */
 export interface ClusterRoute extends ChartsRoute {
   readonly page: 'cluster';
 }
@@ -61,7 +61,7 @@ export interface ClusterRoute extends ChartsRoute {
 /** How far back a host's charts reach. */
 export type Range = keyof typeof RANGES;
 
-/** Seconds of each; the longest is as long as history is kept. */
+/** The length of each range in seconds. The longest equals the default history retention. */
 export const RANGES = {
   '1m': 60,
   '5m': 300,
@@ -83,14 +83,14 @@ const CLUSTER_PATH = '/cluster';
 const DEFAULT_RANGE: Range = '5m';
 const DEFAULT_METRIC = 'cpu';
 const DEFAULT_ORDER: FleetOrder = 'name';
-/** A browser takes these for steps in the path, escaped or not. */
+/** Browsers resolve these as dot segments in a path, even when they are escaped. */
 const DOTS = /^\.{1,2}$/;
 const GROUPS_MAX = 2;
 const TABLES_MAX = 100;
-/** Characters of a wrong parameter that its refusal repeats. */
+/** Maximum characters of an invalid parameter that its error message repeats. */
 const GIVEN_SHOWN = 40;
 
-/** The route of an address; anything unknown is the fleet. */
+/** Parses a URL into a route. Unknown paths lead to the fleet. */
 export function parseRoute(path: string, search: string): Route {
   if (path === CLUSTER_PATH) return CLUSTER;
   const query = new URLSearchParams(search);
@@ -122,7 +122,7 @@ export function parseRoute(path: string, search: string): Route {
   };
 }
 
-/** The address of a route; what is default is left out. */
+/** Formats a route as a URL, omitting defaults. */
 export function formatRoute(route: Route): string {
   if (route.page === 'cluster') return CLUSTER_PATH;
   const query = new URLSearchParams();
@@ -148,7 +148,7 @@ export function formatRoute(route: Route): string {
   return withQuery('/', query);
 }
 
-/** The route of a fresh fleet page. */
+/** The default route of the fleet page. */
 export const FLEET = parseRoute('/', '') as FleetRoute;
 
 /** The route of a host's page, whose charts show a span or follow the newest data. */
@@ -164,10 +164,10 @@ export function hostRoute(hostId: string, frozen?: TimeSpan): HostRoute {
   };
 }
 
-/** Where the page is. Written by {@link navigate} and the browser's Back only. */
+/** The current route. Only {@link navigate} and browser history navigation change it. */
 export const route = signal<Route>(FLEET);
 
-/** Reads the address and follows the browser's Back and Forward. Called once at the start. */
+/** Reads the URL and follows the browser's Back and Forward. Call it once at startup. */
 export function followAddress(): void {
   const read = (): void => arrive(parseRoute(location.pathname, location.search));
   addEventListener('popstate', read);
@@ -175,8 +175,8 @@ export function followAddress(): void {
 }
 
 /**
- * Goes to `next`, which is a step for Back. With `replace` it is none: for what goes on from the last step,
- * as the next letter of a word that is being typed.
+ * Navigates to `next` and adds a history entry. Use `replace` to continue the previous entry instead, such as
+ * for each further letter of a search.
  */
 export function navigate(next: Route, how: 'push' | 'replace' = 'push'): void {
   const address = formatRoute(next);
@@ -184,7 +184,7 @@ export function navigate(next: Route, how: 'push' | 'replace' = 'push'): void {
   if (how === 'push' && !same) history.pushState(null, '', address);
   else history.replaceState(null, '', address);
   if (next.page !== route.value.page) scrollTo(0, 0);
-  arrive({ ...next, refusedTime: undefined }); // The address does not hold it any more.
+  arrive({ ...next, refusedTime: undefined }); // The URL no longer has the invalid range.
 }
 
 let leftHostId: string | undefined;
@@ -195,7 +195,9 @@ function arrive(next: Route): void {
   route.value = next;
 }
 
-/** The host whose page was left for this one, so that the fleet can put the focus back on it. Told once. */
+/**
+ * Returns the host whose page the user just left, so that the fleet can restore the focus. Returns it once.
+ */
 export function takeLeftHost(): string | undefined {
   const hostId = leftHostId;
   leftHostId = undefined;
@@ -219,15 +221,15 @@ function keyOf<K extends string>(record: Readonly<Record<K, unknown>>, key: stri
 function timeOf(query: URLSearchParams): Pick<Route, 'frozen' | 'refusedTime'> {
   const [from, to] = [query.get('from'), query.get('to')];
   if (from === null && to === null) return { frozen: undefined, refusedTime: undefined };
-  const refusedTime = refusalOf('from', from) ?? refusalOf('to', to);
+  const refusedTime = timeErrorOf('from', from) ?? timeErrorOf('to', to);
   if (refusedTime !== undefined) return { frozen: undefined, refusedTime };
   const [start, end] = [Number(from), Number(to)];
   if (start < end) return { frozen: { start, end }, refusedTime: undefined };
   return { frozen: undefined, refusedTime: 'from is not before to' };
 }
 
-/** Why a parameter is no time: people write addresses too, and give milliseconds. */
-function refusalOf(name: string, text: string | null): string | undefined {
+/** Explains why a parameter is not a valid time. Handwritten URLs often use milliseconds by mistake. */
+function timeErrorOf(name: string, text: string | null): string | undefined {
   if (text === null) return `${name} is missing`;
   const seconds = text.trim() === '' ? Number.NaN : Number(text);
   const unit = timeUnitFault(seconds);
@@ -244,7 +246,7 @@ function addTables(query: URLSearchParams, tables: readonly string[]): void {
   for (const table of tables) query.append('table', table);
 }
 
-/** To the millisecond: pixels are no finer. */
+/** Writes the range with millisecond precision, which is finer than a pixel. */
 function addFrozen(query: URLSearchParams, frozen: TimeSpan | undefined): void {
   if (frozen === undefined) return;
   query.set('from', String(Number(frozen.start.toFixed(3))));

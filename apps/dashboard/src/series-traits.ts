@@ -1,13 +1,13 @@
 /**
- * What a fleet-wide sum must know of a series. Remembered by key, because it is asked for every series of
- * every host each second.
+ * Classifies series for fleet-wide sums. Results are cached by key, because they are needed for every series
+ * of every host each second.
  */
 import { parseSeriesKey } from '@ringwatch/metrics';
 
 export interface SeriesTraits {
-  /** Counts time in which nothing was done. */
+  /** True for idle CPU time. */
   readonly idle: boolean;
-  /** A host talking to itself. */
+  /** True for loopback traffic. */
   readonly loopback: boolean;
 }
 
@@ -16,7 +16,7 @@ const LOOPBACK_DEVICES: ReadonlySet<string | undefined> = new Set(['lo', 'lo0'])
 const KEYS_MAX = 10_000;
 const known = new Map<string, SeriesTraits>();
 
-/** The traits of a series by its labels, as they were parsed already. */
+/** Returns the traits of a series from its parsed labels. */
 export function traitsOf(labels: Readonly<Record<string, string>>): SeriesTraits {
   return { idle: IDLE_MODES.has(labels['mode']), loopback: LOOPBACK_DEVICES.has(labels['device']) };
 }

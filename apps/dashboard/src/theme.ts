@@ -1,6 +1,6 @@
 /**
- * Light, dark, or as the system has it. Colours live in CSS custom properties; canvases read them from there,
- * so that one file (theme.css) decides how everything looks.
+ * The light, dark or system theme. Colours are CSS custom properties, which canvases also read, so theme.css
+ * alone defines the appearance.
  */
 import { computed, effect, signal } from '@preact/signals';
 
@@ -8,7 +8,7 @@ export type ThemeChoice = 'system' | 'light' | 'dark';
 
 const STORAGE_KEY = 'ringwatch-theme';
 
-/** What the viewer chose; kept in this browser. */
+/** The viewer's choice, stored in this browser. */
 export const themeChoice = signal<ThemeChoice>('system');
 const systemDark = signal(true);
 const theme = computed(() => {
@@ -16,7 +16,7 @@ const theme = computed(() => {
   return systemDark.value ? 'dark' : 'light';
 });
 
-/** What canvases paint with. A new object whenever the theme changes. */
+/** The colours for canvases. It is a new object whenever the theme changes. */
 export interface Palette {
   readonly theme: 'light' | 'dark';
   readonly text: string;
@@ -26,10 +26,10 @@ export interface Palette {
   readonly accent: string;
   readonly hatch: string;
   readonly noValue: string;
-  /** What is offline: its line and its ground. */
+  /** The outline and background colours for offline hosts. */
   readonly bad: string;
   readonly badGround: string;
-  /** Colours of lines, apart for colour-blind viewers (Okabe and Ito, adjusted to the background). */
+  /** Series colours that colour-blind viewers can distinguish (Okabe and Ito, adjusted to the background). */
   readonly series: readonly string[];
 }
 

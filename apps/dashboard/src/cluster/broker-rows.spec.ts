@@ -39,24 +39,24 @@ const clusterOf = (members: ClusterMember[], partitions: ClusterPartition[]): Cl
 const allOf = <K extends keyof BrokerRow>(key: K, cluster: Cluster): BrokerRow[K][] =>
   brokerRows(cluster).map((row) => row[key]);
 
-test('a broker takes the share of the hosts whose partitions it leads', () => {
+test('the share of a broker is the fraction of hosts in the partitions that it leads', () => {
   const partitions = [partition({ hosts: 6 }), partition({ hosts: 3, leader: 'b' }), partition({ hosts: 3 })];
   const cluster = clusterOf([member('a'), member('b'), member('c')], partitions);
   expect(allOf('share', cluster)).toEqual([0.75, 0.25, 0]);
 });
 
-test('no broker has a share of no hosts', () => {
+test('the share is undefined when there are no hosts', () => {
   expect(allOf('share', clusterOf([member('a')], [partition({})]))).toEqual([undefined]);
 });
 
-test('a broker should take the share of its weight among the active ones', () => {
+test('the target share of a broker is its fraction of the weights of the active brokers', () => {
   const heavy = member('b', { weight: 3, silentMs: 5_000 });
   const others = [member('c', { state: 'down' }), member('d', { state: 'leaving' })];
-  expect(allOf('dueShare', clusterOf([member('a'), heavy, ...others], []))).toEqual([0.25, 0.75, 0, 0]);
-  expect(allOf('dueShare', clusterOf([member('a', { weight: 0 })], []))).toEqual([0]);
+  expect(allOf('targetShare', clusterOf([member('a'), heavy, ...others], []))).toEqual([0.25, 0.75, 0, 0]);
+  expect(allOf('targetShare', clusterOf([member('a', { weight: 0 })], []))).toEqual([0]);
 });
 
-test('an active broker is silent after three seconds; one that leaves or is down is told as that', () => {
+test('an active broker is silent after three seconds, and leaving and down take precedence', () => {
   const members = [
     member('a', { silentMs: 3_000 }),
     member('b', { silentMs: 3_001 }),
@@ -78,12 +78,12 @@ test.each([
   expect(row?.duties).toEqual([duty]);
 });
 
-test('a partition without leader is told by its number', () => {
+test('partitions without a leader are listed by number', () => {
   const partitions = [partition({}), partition({ leader: undefined }), partition({})];
   expect(leaderless(clusterOf([member('a')], partitions))).toEqual([1]);
 });
 
-test('brokers stand in the order of their addresses', () => {
+test('brokers are sorted by address', () => {
   const members = ['10', '9', '2'].map((port) => member(port, { addresses: { http: `h:${port}` } }));
   expect(allOf('id', clusterOf(members, []))).toEqual(['2', '9', '10']);
 });

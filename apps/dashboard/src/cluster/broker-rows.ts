@@ -1,39 +1,40 @@
-/** The brokers of a cluster as the page shows them, a row each: pure. */
+/** Converts the cluster status into one table row per broker. */
 import type { Cluster, ClusterMember, ClusterPartition } from '@ringwatch/contracts';
 import { naturalOrder } from '../format/natural-order.ts';
 
-/** `silent`: not heard of for a while, but the others still count on it. */
+/** `silent`: the broker has missed heartbeats but is not yet declared down. */
 export type BrokerState = 'active' | 'maintenance' | 'silent' | 'leaving' | 'down';
 
 /**
- * What a broker does for a partition. `leads`: takes its reports. `votes`: is one of those whose majority
- * acknowledges them. `follows`: only has a copy. `arrives` and `leaves`: will vote, and will no more.
+ * A broker's role for a partition. `leads`: the leader, which accepts its reports. `votes`: a voter.
+ * `follows`: a learner, which only replicates. `arrives`: about to become a voter. `leaves`: a voter that is
+ * about to be demoted.
  */
 export const DUTIES = ['leads', 'votes', 'follows', 'arrives', 'leaves'] as const;
 export type Duty = (typeof DUTIES)[number];
 
 export interface BrokerRow {
   readonly id: string;
-  /** The beginning of the id, as the `ringwatch` command prints it and takes it. */
+  /** The id prefix that the `ringwatch` command prints and accepts. */
   readonly name: string;
   readonly address: string;
   readonly state: BrokerState;
   readonly silentMs: number;
-  /** Empty when it has none. */
+  /** Empty if the broker has no zone. */
   readonly zone: string;
-  /** Of all hosts, from 0 to 1: whose reports it takes, undefined while there are none, and should take. */
+  /** The fraction of hosts that it leads (undefined if there are no hosts), and its target fraction. */
   readonly share: number | undefined;
-  readonly dueShare: number;
-  readonly looksAfterCluster: boolean;
-  /** By partition. */
+  readonly targetShare: number;
+  readonly isClusterLeader: boolean;
+  /** Indexed by partition number. */
   readonly duties: readonly Duty[];
 }
 
 const NAME_CHARS = 8;
-/** Brokers hear of each other each second. */
+/** Brokers exchange heartbeats every second. */
 const SILENT_AFTER_MS = 3_000;
 
-/** In the order of their addresses, which stays when they restart. */
+/** Returns the rows sorted by address, which is stable across restarts. */
 export function brokerRows({ members, partitions, leader }: Cluster): readonly BrokerRow[] {
   const hosts = hostsOf(partitions);
   const weights = members.reduce((sum, member) => sum + weightOf(member), 0);
@@ -48,25 +49,25 @@ export function brokerRows({ members, partitions, leader }: Cluster): readonly B
       silentMs,
       zone,
       share: hosts === 0 ? undefined : ledHosts / hosts,
-      dueShare: weights === 0 ? 0 : weightOf(member) / weights,
-      looksAfterCluster: id === leader,
+      targetShare: weights === 0 ? 0 : weightOf(member) / weights,
+      isClusterLeader: id === leader,
       duties: partitions.map((partition) => dutyOf(partition, id)),
     };
   });
   return rows.toSorted((a, b) => naturalOrder(a.address, b.address));
 }
 
-/** Numbers of the partitions that no broker leads: they take no reports. */
+/** Returns the numbers of the partitions without a leader. They accept no reports. */
 export function leaderless({ partitions }: Cluster): readonly number[] {
   return partitions.flatMap(({ leader }, number) => (leader === undefined ? [number] : []));
 }
 
-/** Hosts that report to any of `partitions`. */
+/** Returns the total number of hosts in `partitions`. */
 export function hostsOf(partitions: readonly ClusterPartition[]): number {
   return partitions.reduce((sum, { hosts }) => sum + hosts, 0);
 }
 
-/** What it does now counts more than what it will do: a leader is shown as one until another leads. */
+/** The current role takes precedence over the planned role: a leader stays a leader until it is replaced. */
 function dutyOf({ leader, replicas, wanted }: ClusterPartition, id: string): Duty {
   if (leader === id) return 'leads';
   const [votes, should] = [replicas.includes(id), wanted.includes(id)];

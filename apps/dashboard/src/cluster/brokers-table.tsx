@@ -3,7 +3,7 @@ import { formatAge, formatValue } from '../format/units.ts';
 import type { HostStatus } from '../fleet/host-status.ts';
 import type { BrokerRow, BrokerState, Duty } from './broker-rows.ts';
 
-/** A broker's state has the colour of the status of a host that is as well. */
+/** Each broker state uses the colour of the corresponding host status. */
 const LOOKS: Readonly<Record<BrokerState, HostStatus>> = {
   active: 'online',
   silent: 'late',
@@ -12,7 +12,7 @@ const LOOKS: Readonly<Record<BrokerState, HostStatus>> = {
   down: 'offline',
 };
 
-/** The brokers in words and numbers. */
+/** The table of brokers. */
 export function BrokersTable({ rows }: { readonly rows: readonly BrokerRow[] }): JSX.Element {
   const hasZones = rows.some(({ zone }) => zone !== '');
   return (
@@ -40,7 +40,7 @@ export function BrokersTable({ rows }: { readonly rows: readonly BrokerRow[] }):
 }
 
 function Row({ row, hasZones }: { readonly row: BrokerRow; readonly hasZones: boolean }): JSX.Element {
-  const { name, address, state, silentMs, zone, share, dueShare, looksAfterCluster, duties } = row;
+  const { name, address, state, silentMs, zone, share, targetShare, isClusterLeader, duties } = row;
   const count = (...counted: readonly Duty[]): number =>
     duties.filter((duty) => counted.includes(duty)).length;
   const silence = `silent for ${formatAge(silentMs)}`;
@@ -49,7 +49,7 @@ function Row({ row, hasZones }: { readonly row: BrokerRow; readonly hasZones: bo
       <th scope="row">
         <span class="broker-name">{name}</span>
         <small>{address}</small>
-        {looksAfterCluster && <small>looks after the cluster</small>}
+        {isClusterLeader && <small>cluster leader</small>}
       </th>
       <td>
         <span class={`status-text status-${LOOKS[state]}`}>{state === 'silent' ? silence : state}</span>
@@ -58,7 +58,7 @@ function Row({ row, hasZones }: { readonly row: BrokerRow; readonly hasZones: bo
       {hasZones && <td>{zone || '–'}</td>}
       <td class="number">
         {formatValue(share, 'percent')}
-        <small>should be {formatValue(dueShare, 'percent')}</small>
+        <small>target {formatValue(targetShare, 'percent')}</small>
       </td>
       <td class="number">{count('leads')}</td>
       <td class="number">{count('leads', 'votes', 'leaves')}</td>

@@ -1,4 +1,4 @@
-/** The brokers, and which of them takes and keeps what. */
+/** The brokers page: the members of the cluster and their roles for each partition. */
 import type { Cluster } from '@ringwatch/contracts';
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
@@ -11,9 +11,9 @@ import { brokerRows, hostsOf, leaderless } from './broker-rows.ts';
 import { BrokersTable } from './brokers-table.tsx';
 import { LimitsTable } from './limits-table.tsx';
 import { PartitionMatrix } from './partition-matrix.tsx';
-import { useCluster, type ClusterAnswer } from './use-cluster.ts';
+import { useCluster, type ClusterPoll } from './use-cluster.ts';
 
-/** The cluster is asked for each second. */
+/** The cluster is polled every second, so a response of this age is outdated. */
 const OLD_AFTER_MS = 3_000;
 
 export function ClusterView(): JSX.Element {
@@ -29,9 +29,9 @@ export function ClusterView(): JSX.Element {
         <h1>Brokers</h1>
         <span class="muted">{sizeText(cluster)}</span>
       </div>
-      <OldAnswer answer={answer} />
+      <OutdatedNote answer={answer} />
       <Leaderless cluster={cluster} />
-      {isAlone && <Alone />}
+      {isAlone && <SingleBrokerNote />}
       <div class="cluster-cards">
         <BrokersTable rows={rows} />
         {!isAlone && <PartitionMatrix rows={rows} partitions={cluster.partitions} />}
@@ -41,7 +41,7 @@ export function ClusterView(): JSX.Element {
   );
 }
 
-/** Whether hosts report is in the header of every view: this one follows them as a fresh fleet page does. */
+/** Subscribes like a default fleet page, because the header of every view shows whether hosts report. */
 function useReports(): void {
   useEffect(() => {
     const { names } = fleetMetric(FLEET.metric);
@@ -51,13 +51,13 @@ function useReports(): void {
   }, []);
 }
 
-/** One question without answer is not worth a word: the next one mostly has it. */
-function OldAnswer({ answer: { atMs, problem } }: { readonly answer: ClusterAnswer }): JSX.Element | null {
+/** Warns that the status is outdated. A single failed poll is ignored, because the next usually succeeds. */
+function OutdatedNote({ answer: { atMs, problem } }: { readonly answer: ClusterPoll }): JSX.Element | null {
   if (problem === undefined || nowMs.value - atMs < OLD_AFTER_MS) return null;
   return (
     <p class="note note-warn" role="status">
       <span>
-        <b>This is as of {formatTime(atMs / 1000)}:</b> {problem}.
+        <b>Last updated at {formatTime(atMs / 1000)}:</b> {problem}.
       </span>
     </p>
   );
@@ -78,12 +78,13 @@ function Leaderless({ cluster }: { readonly cluster: Cluster }): JSX.Element | n
   );
 }
 
-function Alone(): JSX.Element {
+function SingleBrokerNote(): JSX.Element {
   return (
     <p class="note note-info">
       <span>
-        This broker is alone: while it is down, no reports are taken. <code>npm start</code> runs three, which
-        replicate every report; <code>docs/operations/cluster.md</code> says how others join this one.
+        This is the only broker, so no reports are accepted while it is down. <code>npm start</code> runs
+        three brokers, which replicate every report. See <code>docs/operations/cluster.md</code> to add
+        brokers.
       </span>
     </p>
   );

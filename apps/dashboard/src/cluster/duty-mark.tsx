@@ -9,7 +9,7 @@ const WORDS: Readonly<Record<Duty, string>> = {
   leaves: 'is leaving',
 };
 
-/** What a broker does for a partition, as a shape; those who do not see it get the word. */
+/** A broker's role for a partition as a shape, with a text alternative for screen readers. */
 export function DutyMark({ duty }: { readonly duty: Duty }): JSX.Element {
   return (
     <>
@@ -19,7 +19,7 @@ export function DutyMark({ duty }: { readonly duty: Duty }): JSX.Element {
   );
 }
 
-/** What the shapes mean. */
+/** The legend for the role shapes. */
 export function DutyLegend(): JSX.Element {
   return (
     <ul class="duty-legend" aria-label="Marks">

@@ -3,16 +3,16 @@ import type { JSX } from 'preact';
 import { formatValue } from '../format/units.ts';
 
 const LIMITS: Readonly<Record<string, string>> = {
-  reportsPerSecond: 'reports a second',
-  samplesPerSecond: 'values a second',
-  newHostsPerHour: 'new hosts an hour',
-  queries: 'questions at a time',
+  reportsPerSecond: 'reports per second',
+  samplesPerSecond: 'samples per second',
+  newHostsPerHour: 'new hosts per hour',
+  queries: 'concurrent queries',
   viewers: 'open pages',
 };
-/** From this part on a client is near its limit. */
-const NEAR_PART = 0.8;
+/** Usage above this fraction of a limit is highlighted. */
+const WARN_FRACTION = 0.8;
 
-/** How much clients use of their limits. */
+/** Shows each client's usage of its limits. */
 export function LimitsTable({ limits }: { readonly limits: readonly ClientUse[] }): JSX.Element {
   return (
     <div class="card table-card" role="region" aria-label="Limits" tabIndex={0}>
@@ -22,7 +22,7 @@ export function LimitsTable({ limits }: { readonly limits: readonly ClientUse[] 
           <tr>
             <th scope="col">Client</th>
             <th scope="col">Limit</th>
-            <th scope="col">Uses</th>
+            <th scope="col">Usage</th>
           </tr>
         </thead>
         <tbody>
@@ -36,7 +36,7 @@ export function LimitsTable({ limits }: { readonly limits: readonly ClientUse[] 
                 {max.toLocaleString('en')} {LIMITS[limit] ?? limit}
               </td>
               <td class="number">
-                <span class={used > max * NEAR_PART ? 'status-text status-late' : undefined}>
+                <span class={used > max * WARN_FRACTION ? 'status-text status-late' : undefined}>
                   {formatValue(used / max, 'percent')}
                 </span>
                 <small>{formatValue(used, 'number')}</small>

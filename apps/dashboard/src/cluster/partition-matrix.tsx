@@ -9,7 +9,7 @@ interface PartitionMatrixProps {
   readonly partitions: readonly ClusterPartition[];
 }
 
-/** Which broker does what for which partition, and how many hosts report to it. */
+/** A matrix of each broker's role for each partition, with the partition's host count. */
 export function PartitionMatrix({ rows, partitions }: PartitionMatrixProps): JSX.Element {
   const looks = partitions.map(({ leader }) => (leader === undefined ? 'lost' : undefined));
   return (

@@ -2,49 +2,49 @@ import type { ClientUse, Cluster } from '@ringwatch/contracts';
 import { useEffect, useState } from 'preact/hooks';
 import { getCluster, getLimits, Problem } from '../live/rest.ts';
 
-/** The last answer, and why there is none after it. */
-export interface ClusterAnswer {
+/** The last successful response, and the error of any later poll. */
+export interface ClusterPoll {
   readonly cluster: Cluster | undefined;
   readonly limits: readonly ClientUse[];
-  /** When it came, in the page's wall time. */
+  /** When the response arrived, in the page's wall time. */
   readonly atMs: number;
-  /** The end of a sentence; undefined while the gateway answers. */
+  /** The error of the last poll as a sentence fragment, or undefined if it succeeded. */
   readonly problem: string | undefined;
 }
 
-const ASK_EVERY_MS = 1_000;
-/** The gateway itself gives up on the brokers after 3 s. */
-const ANSWER_MS = 4_000;
+const POLL_INTERVAL_MS = 1_000;
+/** Request timeout. The gateway's own timeout for the brokers is 3 s. */
+const TIMEOUT_MS = 4_000;
 
-const NOTHING: ClusterAnswer = { cluster: undefined, limits: [], atMs: 0, problem: undefined };
+const NOTHING: ClusterPoll = { cluster: undefined, limits: [], atMs: 0, problem: undefined };
 
-/** The cluster, asked for each second while the tab is visible. */
-export function useCluster(): ClusterAnswer {
-  const [answer, setAnswer] = useState<ClusterAnswer>(NOTHING);
+/** Polls the cluster status every second while the tab is visible. */
+export function useCluster(): ClusterPoll {
+  const [answer, setAnswer] = useState<ClusterPoll>(NOTHING);
   useEffect(() => {
     const left = new AbortController();
     let timer: ReturnType<typeof setTimeout> | undefined;
-    let asking = false;
-    const ask = async (): Promise<void> => {
+    let isPolling = false;
+    const poll = async (): Promise<void> => {
       clearTimeout(timer);
-      if (asking || document.hidden) return;
-      asking = true;
+      if (isPolling || document.hidden) return;
+      isPolling = true;
       try {
-        const signal = AbortSignal.any([left.signal, AbortSignal.timeout(ANSWER_MS)]);
+        const signal = AbortSignal.any([left.signal, AbortSignal.timeout(TIMEOUT_MS)]);
         const [cluster, limits] = await Promise.all([getCluster(signal), getLimits(signal)]);
         setAnswer({ cluster, limits, atMs: Date.now(), problem: undefined });
       } catch (error) {
         if (left.signal.aborted) return;
-        const isAnswer = error instanceof Problem && error.status > 0;
-        const problem = isAnswer ? error.detail : 'the gateway does not answer';
+        const isHttpError = error instanceof Problem && error.status > 0;
+        const problem = isHttpError ? error.detail : 'the gateway is not responding';
         setAnswer((last) => ({ ...last, problem }));
       }
-      asking = false;
-      timer = setTimeout(() => void ask(), ASK_EVERY_MS);
+      isPolling = false;
+      timer = setTimeout(() => void poll(), POLL_INTERVAL_MS);
     };
-    const onVisible = (): void => void ask();
+    const onVisible = (): void => void poll();
     document.addEventListener('visibilitychange', onVisible);
-    void ask();
+    void poll();
     return () => {
       document.removeEventListener('visibilitychange', onVisible);
       clearTimeout(timer);

@@ -7,13 +7,13 @@ const context = {
   measureText: (text: string) => ({ width: Array.from(text).length * 10 }) as TextMetrics,
 };
 
-test('a text that does not fit loses its middle, never its ends', () => {
+test('text that does not fit is shortened in the middle', () => {
   expect(shortened(context, 'web-frontend-0042', 90)).toBe('web-…0042');
   expect(shortened(context, 'web-1', 90)).toBe('web-1');
   expect(shortened(context, 'abcdef', 5)).toBe('a…f');
 });
 
-test('a character of several units stays whole', () => {
+test('grapheme clusters are never split', () => {
   expect(shortened(context, '🇩🇪🇫🇷🇮🇹🇪🇸', 50)).toBe('🇩🇪…🇪🇸');
   expect(shortened(context, '😀😀😀😀😀😀', 50)).toBe('😀😀…😀😀');
 });

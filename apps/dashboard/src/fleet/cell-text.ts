@@ -1,4 +1,4 @@
-/** Text that fits into a cell. Widths are measured once: the same few texts come again each second. */
+/** Shortens text to fit a cell. Widths are cached, because the same few strings recur every second. */
 import { charactersOf } from '../shell/shown-name.ts';
 
 const WIDTHS_MAX = 5_000;
@@ -6,7 +6,9 @@ const widths = new Map<string, number>();
 
 type Measure = Pick<CanvasRenderingContext2D, 'font' | 'measureText'>;
 
-/** `text`, or its beginning and its end around `…`: names differ at both ends. At least two characters. */
+/**
+ * Elides the middle of `text` if needed, because names differ at both ends. Keeps at least two characters.
+ */
 export function shortened(context: Measure, text: string, width: number): string {
   const fits = (candidate: string): boolean => widthOf(context, candidate) <= width;
   if (fits(text)) return text;

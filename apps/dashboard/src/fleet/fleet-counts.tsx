@@ -4,13 +4,13 @@ import { HOST_STATUSES, type HostStatus } from './host-status.ts';
 export interface FleetCountsProps {
   /** Statuses of the hosts that the search found. */
   readonly statuses: readonly HostStatus[];
-  /** How many hosts there are in all. */
+  /** The total number of hosts. */
   readonly total: number;
   readonly chosen: HostStatus | undefined;
   choose(status: HostStatus | undefined): void;
 }
 
-/** How many hosts there are of each status; each count shows only those. */
+/** The host count per status. Each count is a button that filters by that status. */
 export function FleetCounts({ statuses, total, chosen, choose }: FleetCountsProps): JSX.Element {
   const found = statuses.length;
   const shown = HOST_STATUSES.filter((status) => status === chosen || statuses.includes(status));

@@ -1,4 +1,4 @@
-/** A grid of equal cells that fills a box: as many columns as make the cells come out best. */
+/** Fills a box with a grid of equal cells, choosing the column count that gives the best aspect ratio. */
 
 export interface Box {
   readonly x: number;
@@ -7,7 +7,7 @@ export interface Box {
   readonly height: number;
 }
 
-/** What there is room for in a cell. */
+/** How much detail fits into a cell. */
 export type CellDetail = 'card' | 'value' | 'colour';
 
 export interface FleetGrid {
@@ -22,7 +22,7 @@ export interface FleetGrid {
 /** The gap between cells grows with them. */
 const GAP_SHARE = 1 / 14;
 const GAP_MAX = 7;
-/** Cells with words look best when wider than high. */
+/** Cells with text look best when they are wider than tall. */
 const ASPECTS = [
   { side: 70, aspect: 1.9 },
   { side: 30, aspect: 1.5 },
@@ -30,31 +30,31 @@ const ASPECTS = [
 ] as const;
 const CARD = { width: 84, height: 42 };
 const VALUE = { width: 38, height: 16 };
-/** How much an empty place weighs against cells of another shape. */
+/** The penalty for empty grid positions, relative to the penalty for a poor aspect ratio. */
 const EMPTY_WEIGHT = 1.5;
 
 export function fleetGrid(cells: number, box: Box): FleetGrid {
-  // A box that is too small has cells that are too small, which is the layout's to see.
+  // A box that is too small yields tiny cells. The caller detects that and enlarges the layout.
   const side = Math.sqrt((Math.max(1, box.width) * Math.max(1, box.height)) / Math.max(1, cells));
   const gap = Math.min(GAP_MAX, Math.max(1, Math.round(side * GAP_SHARE)));
   const { aspect } = ASPECTS.find((shape) => side >= shape.side) ?? ASPECTS[2];
   const guess = Math.sqrt((cells * Math.max(1, box.width)) / Math.max(1, box.height) / aspect);
-  let best = { columns: 1, badness: Infinity };
+  let best = { columns: 1, penalty: Infinity };
   const last = Math.min(cells, Math.ceil(guess * 2) + 1);
   for (let columns = Math.max(1, Math.floor(guess / 2)); columns <= last; columns++) {
     const rows = Math.ceil(cells / columns);
     const { width, height } = cellSize(box, columns, rows, gap);
     if (width <= 0 || height <= 0) continue;
     const empty = (columns * rows - cells) / (columns * rows);
-    const badness = Math.abs(Math.log(width / height / aspect)) + EMPTY_WEIGHT * empty;
-    if (badness < best.badness) best = { columns, badness };
+    const penalty = Math.abs(Math.log(width / height / aspect)) + EMPTY_WEIGHT * empty;
+    if (penalty < best.penalty) best = { columns, penalty };
   }
   const rows = Math.ceil(cells / best.columns);
   const size = cellSize(box, best.columns, rows, gap);
   return { box, cells, columns: best.columns, rows, gap, detail: detailOf(size) };
 }
 
-/** The box of a cell, on whole pixels, so that cells are sharp and touch nothing of their neighbours. */
+/** Returns the box of a cell, snapped to whole pixels so that cells are sharp and do not overlap. */
 export function cellBox({ box, columns, rows, gap }: FleetGrid, index: number): Box {
   const { width, height } = cellSize(box, columns, rows, gap);
   const left = box.x + (index % columns) * (width + gap);

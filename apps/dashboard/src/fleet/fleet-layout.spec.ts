@@ -26,7 +26,7 @@ const width = fc.integer({ min: 320, max: 2_600 });
 const height = fc.integer({ min: 240, max: 1_400 });
 
 describe('the map', () => {
-  test('has a cell for every host, inside and apart from all others, grouped or not', () => {
+  test('has a cell for every host, within bounds and without overlap, with or without groups', () => {
     fc.assert(
       fc.property(count, racks, racks, width, height, (n, outer, inner, w, h) => {
         const all = hosts(n, (i) => ({ rack: String(i % outer), row: String(i % inner) }));
@@ -85,7 +85,7 @@ describe('the map', () => {
     expect(cellAt(layout, -1, 0)).toBeUndefined();
   });
 
-  test('the focus moves by rows and columns, over the borders of groups, and stops at the edges', () => {
+  test('the focus moves by rows and columns, across groups, and stops at the edges', () => {
     const all = hosts(8, (i) => ({ rack: i < 4 ? 'a' : 'b' }));
     const layout = layoutFleet(groupHosts(all, ['rack']), 300, 900);
     const last = layout.cells - 1;
@@ -103,7 +103,7 @@ describe('the map', () => {
 });
 
 describe('groups', () => {
-  test('are in the order people count in, those without the label last, and hosts keep their order', () => {
+  test('are in natural order with unlabelled hosts last, and hosts keep their order', () => {
     const all = hosts(5, (i): Record<string, string> =>
       i === 2 ? {} : { rack: ['r10', 'r9', '', 'r9', 'r10'][i] as string },
     );

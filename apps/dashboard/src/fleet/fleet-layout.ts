@@ -1,10 +1,11 @@
 /**
- * Where every host's cell lies. The map fills the window: groups are strips of boxes in their order, each as
- * large as its share of the hosts (the strip treemap of Bederson, Shneiderman and Wattenberg, 2002), and the
- * cells of a group fill its box.
+ * Computes the position of every host's cell. Groups are laid out in order as a strip treemap (Bederson,
+ * Shneiderman and Wattenberg, 2002), with areas proportional to their host counts. The cells of a group fill
+ * its box.
  *
- * 1. Cell `i` is that of the `i`th host of the groups in order; cells do not overlap.
- * 2. The layout is as wide as asked for. It is higher only when cells would become smaller than SIDE_MIN.
+ * 1. Cell `i` belongs to host `i` in group order. Cells do not overlap.
+ * 2. The layout has the requested width. It exceeds the requested height only if cells would otherwise be
+ *    smaller than SIDE_MIN.
  */
 import { cellBox, fleetGrid, sideOf, type Box, type FleetGrid } from './fleet-grid.ts';
 import type { HostGroup } from './group-hosts.ts';
@@ -30,24 +31,26 @@ const NOWHERE: Box = { x: 0, y: 0, width: 0, height: 0 };
 const SIDE_MIN = 7;
 const GROW = 1.2;
 const GROWS_MAX = 60;
-/** By level: the height of a title and the room between two groups. */
+/** Per nesting level: the height of a title and the gap between groups. */
 const TITLE_HEIGHTS = [19, 17] as const;
 const GROUP_GAPS = [10, 6] as const;
-/** A small group gets room for its title: so many hosts are added to each, as a share of the average. */
+/**
+ * Each group's weight is increased by this fraction of the average, so that small groups fit their titles.
+ */
 const EVENING_SHARE = 0.15;
-/** Boxes look best when so much wider than high. */
+/** The preferred width-to-height ratio of a group's box. */
 const BOX_ASPECT = 1.6;
 const CELL_GROWTH_MAX = 2;
 const ROW_HEIGHT_MIN = 48;
-/** Gaps take no more of a row than this. */
+/** Maximum fraction of a row's width that gaps may use. */
 const GAPS_SHARE_MAX = 0.2;
 
 /** The layout of `root` in `width` × `height` CSS pixels. */
 export function layoutFleet(root: HostGroup, width: number, height: number): FleetLayout {
-  let tried = place(root, width, height);
+  let tried = layoutAtSize(root, width, height);
   for (let i = 0, high = height; i < GROWS_MAX && smallestSide(tried) < SIDE_MIN; i++) {
     high *= GROW;
-    tried = place(root, width, high);
+    tried = layoutAtSize(root, width, high);
   }
   return tried;
 }
@@ -73,7 +76,7 @@ export function cellAt({ grids }: FleetLayout, x: number, y: number): number | u
 
 export type Step = 'left' | 'right' | 'up' | 'down' | 'home' | 'end';
 
-/** Where the focus goes from `index`; it stops at the edges. Up and down cross the borders of groups. */
+/** Returns the cell that the focus moves to from `index`. It stops at the edges and crosses group borders. */
 export function stepCell(layout: FleetLayout, index: number, step: Step): number {
   const last = layout.cells - 1;
   switch (step) {
@@ -92,7 +95,7 @@ export function stepCell(layout: FleetLayout, index: number, step: Step): number
   }
 }
 
-/** Sideways distance counts more: one expects the cell straight above or below. */
+/** Horizontal distance is weighted more, because users expect the cell directly above or below. */
 const SIDEWAYS_WEIGHT = 3;
 
 function nearest(layout: FleetLayout, index: number, direction: 1 | -1): number {
@@ -111,7 +114,7 @@ function nearest(layout: FleetLayout, index: number, direction: 1 | -1): number 
   return best.index;
 }
 
-function place(root: HostGroup, width: number, height: number): FleetLayout {
+function layoutAtSize(root: HostGroup, width: number, height: number): FleetLayout {
   const titles: GroupTitle[] = [];
   const grids: { first: number; grid: FleetGrid }[] = [];
   let cells = 0;
@@ -139,11 +142,11 @@ function place(root: HostGroup, width: number, height: number): FleetLayout {
     });
   };
   fill(root, { x: 0, y: 0, width, height }, 0);
-  return { width, height, cells, titles, grids: evened(grids) };
+  return { width, height, cells, titles, grids: capCellSizes(grids) };
 }
 
-/** Cells of a small group grow no larger than about twice the others. */
-function evened(grids: FleetLayout['grids']): FleetLayout['grids'] {
+/** Limits the cells of small groups to about twice the size of the largest group's cells. */
+function capCellSizes(grids: FleetLayout['grids']): FleetLayout['grids'] {
   if (grids.length < 2) return grids;
   const typical = grids.reduce((most, each) => (each.grid.cells > most.grid.cells ? each : most)).grid;
   const { width, height } = cellBox(typical, 0);
@@ -167,7 +170,7 @@ function smallestSide({ grids }: FleetLayout): number {
   return grids.reduce((side, { grid }) => Math.min(side, sideOf(grid)), Infinity);
 }
 
-/** Boxes for `counts` in order: row by row, each row as long as makes its boxes come out best. */
+/** Lays out one box per count, row by row. A row ends when another box would worsen its aspect ratios. */
 function strips(counts: readonly number[], box: Box, gap: number): readonly Box[] {
   const average = sumOf(counts) / counts.length;
   const weights = counts.map((count) => count + EVENING_SHARE * average);
@@ -176,7 +179,7 @@ function strips(counts: readonly number[], box: Box, gap: number): readonly Box[
   let row: number[] = [];
   for (const weight of weights) {
     const longer = [...row, weight];
-    if (row.length > 0 && badness(longer, total, box) > badness(row, total, box)) {
+    if (row.length > 0 && aspectPenalty(longer, total, box) > aspectPenalty(row, total, box)) {
       rows.push(row);
       row = [weight];
     } else row = longer;
@@ -185,7 +188,7 @@ function strips(counts: readonly number[], box: Box, gap: number): readonly Box[
   return boxesOf(withoutFlatRows(rows, total, box), total, box, gap);
 }
 
-/** Rows of few hosts would be too flat for a title and cells: they join a neighbour. */
+/** Merges rows that are too flat for a title and cells into a neighbouring row. */
 function withoutFlatRows(rows: readonly number[][], total: number, box: Box): readonly number[][] {
   const joined: number[][] = [];
   for (const row of rows) {
@@ -197,8 +200,8 @@ function withoutFlatRows(rows: readonly number[][], total: number, box: Box): re
   return joined;
 }
 
-/** How far the boxes of a row are from the aspect they look best with, on average. */
-function badness(row: readonly number[], total: number, box: Box): number {
+/** Returns the mean deviation of a row's boxes from the preferred aspect ratio. */
+function aspectPenalty(row: readonly number[], total: number, box: Box): number {
   const sum = sumOf(row);
   const height = (box.height * sum) / total;
   const off = row.map((weight) => Math.abs(Math.log((box.width * weight) / sum / height / BOX_ASPECT)));

@@ -1,6 +1,6 @@
 /**
- * One cell per host on a canvas, by pointer and by keyboard. It paints on the next animation frame after
- * something changed, and only the cells that did.
+ * The fleet map: one cell per host on a canvas, operated by pointer or keyboard. After a change, it repaints
+ * only the changed cells on the next animation frame.
  */
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import type { JSX } from 'preact';
@@ -28,7 +28,7 @@ const STEPS: Readonly<Record<string, Step>> = {
   End: 'end',
 };
 
-/** Cards of few hosts grow no wider. */
+/** Maximum card width in a small fleet. */
 const CARD_WIDTH_MAX = 320;
 
 const STATUS_CODES: Readonly<Record<HostStatus, number>> = { online: 1, late: 2, offline: 3, unknown: 4 };
@@ -37,11 +37,11 @@ export interface FleetMapProps {
   readonly store: FleetStore;
   readonly root: HostGroup;
   readonly scale: Ends;
-  /** Grows with the data. */
+  /** Increases whenever the data changes. */
   readonly version: number;
-  /** Few hosts: the map takes a strip of this height, not the whole window. */
+  /** For a small fleet, the map is a strip of this height instead of filling the window. */
   readonly stripHeight: number | undefined;
-  /** The time that a host's page shows when it is opened from here. */
+  /** The time range to show when a host's page is opened from the map. */
   readonly frozen: TimeSpan | undefined;
 }
 
@@ -111,7 +111,7 @@ export function FleetMap(props: FleetMapProps): JSX.Element {
   );
 }
 
-/** The marked host in words: who, how it is, and its value. */
+/** Describes the marked host for screen readers: name, status and value. */
 function spoken(store: FleetStore, host: FleetHost): string {
   const { title, unit } = store.metric;
   const status = store.statusOf(host, store.time.nowMs.value);
@@ -135,7 +135,7 @@ function usePainting(
   const ages = cards && all.includes('offline') ? now : 0;
   useEffect(() => {
     const request = requestAnimationFrame(() => {
-      const context = sized(canvas.current, layout, () => painter.forget());
+      const context = sized(canvas.current, layout, () => painter.invalidate());
       if (context === undefined) return;
       const statusOf = (host: FleetHost) => store.statusOf(host, now);
       painter.paint(context, {
@@ -153,14 +153,14 @@ function usePainting(
   }, [store, layout, hosts, scale.low, scale.high, marked, colours, statuses, ages, version]);
 }
 
-/** Changes when any host's status does; time alone paints nothing. */
+/** Hashes all statuses, so that a clock tick causes a repaint only if a status changed. */
 function fingerprint(statuses: readonly HostStatus[]): number {
   let hash = 0;
   for (const status of statuses) hash = (Math.imul(hash, 31) + STATUS_CODES[status]) | 0;
   return hash;
 }
 
-/** The canvas at the screen's resolution with its context in CSS pixels. */
+/** Resizes the canvas to device pixels and returns its context, scaled to CSS pixels. */
 function sized(
   canvas: HTMLCanvasElement | null,
   { width, height }: FleetLayout,

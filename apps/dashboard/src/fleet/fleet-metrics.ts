@@ -1,6 +1,6 @@
 /**
- * What the fleet can be coloured by: measures of whole hosts that combine several series, and any metric by
- * its own name.
+ * The metrics that can colour the fleet: built-in measures that combine several series of a host, and any
+ * reported metric by name.
  */
 import { counterLevel, isCounter, metricName } from '@ringwatch/metrics';
 import type { DecodedReport } from '@ringwatch/live';
@@ -16,11 +16,11 @@ export interface FleetMetric {
   readonly id: string;
   readonly title: string;
   readonly unit: Unit;
-  /** Metric names that the page must subscribe to for it. */
+  /** The metric names that the page must subscribe to. */
   readonly names: readonly string[];
   /** The value that gets the strongest colour; undefined when it follows the fleet's maximum. */
   readonly full: number | undefined;
-  /** One number for a host; undefined when its readings do not say. */
+  /** Reduces a host's readings to one number, or undefined if they are insufficient. */
   measure(now: Reading, before: Reading | undefined): number | undefined;
 }
 
@@ -49,23 +49,23 @@ export const FLEET_METRICS: readonly FleetMetric[] = [
   traffic('disk', 'Disk I/O', ['disk_read_bytes_total', 'disk_written_bytes_total']),
 ];
 
-/** The measure with this id, or the metric that {@link idOfMetric} gave it. */
+/** Returns the built-in measure with this id, or the custom metric whose {@link idOfMetric} it is. */
 export function fleetMetric(id: string): FleetMetric {
   const namesake = FLEET_METRICS.find((metric) => idOfMetric(metric.id) === id);
   return FLEET_METRICS.find((metric) => metric.id === id) ?? customMetric(id, namesake?.id ?? id);
 }
 
-/** The id of a metric by its own name: in quotes when a measure is called so. */
+/** Returns the id of a custom metric: its name, quoted if it collides with a built-in measure's id. */
 export function idOfMetric(name: string): string {
   return FLEET_METRICS.some(({ id }) => id === name) ? `"${name}"` : name;
 }
 
-/** Those of `names` that say something of a host by themselves; CPU time does only as a share. */
+/** Filters the metric names for the menu. Raw CPU time is omitted, because only its busy share is useful. */
 export function offeredNames<T extends { readonly name: string }>(names: readonly T[]): readonly T[] {
   return names.filter(({ name }) => name !== CPU);
 }
 
-/** A metric by its own name: a gauge's largest series, a counter's rates added up. */
+/** A custom metric: the maximum over a gauge's series, or the sum of a counter's rates. */
 function customMetric(id: string, name: string): FleetMetric {
   const measure = isCounter(name) ? sumOfRates([name]) : maxOf(name);
   return { id, title: name, unit: unitOf(name), names: [name], full: undefined, measure };
@@ -75,7 +75,7 @@ function traffic(id: string, title: string, names: readonly string[]): FleetMetr
   return { id, title, unit: 'bytes-per-second', names, full: undefined, measure: sumOfRates(names) };
 }
 
-/** How full: of several, as of file systems, the fullest. */
+/** A utilization measure. With several series, such as file systems, it is the highest utilization. */
 function share(
   id: string,
   title: string,
@@ -86,19 +86,19 @@ function share(
 }
 
 /**
- * The share of all cores' time that was not idle since the reading before; of a host that does not tell idle
- * time nothing is known.
+ * Returns the non-idle fraction of all cores' time since the previous reading, or undefined if the host does
+ * not report idle time.
  */
 function cpuBusy(now: Reading, before: Reading | undefined): number | undefined {
   let busy = 0;
   let all = 0;
-  let tellsIdle = false;
+  let reportsIdle = false;
   for (const { key, rate } of rates(now, before, [CPU])) {
     all += rate;
-    if (traitsOfKey(key).idle) tellsIdle = true;
+    if (traitsOfKey(key).idle) reportsIdle = true;
     else busy += rate;
   }
-  return tellsIdle && all > 0 ? busy / all : undefined;
+  return reportsIdle && all > 0 ? busy / all : undefined;
 }
 
 function fullestOf(now: Reading, size: string, available: string, free = available): number | undefined {
@@ -121,7 +121,7 @@ function maxOf(name: string): (now: Reading) => number | undefined {
   };
 }
 
-/** The series of a metric: what follows its name in the key, and the value. */
+/** Yields each series of a metric as its label suffix and its value. */
 function* seriesOf({ keys, values }: Reading, name: string): Generator<[labels: string, value: number]> {
   for (let i = 0; i < keys.length; i++) {
     const key = keys[i] as string;
@@ -130,7 +130,7 @@ function* seriesOf({ keys, values }: Reading, name: string): Generator<[labels: 
   }
 }
 
-/** What a host does in all: idling is no work, and talking to itself is no traffic. */
+/** Sums the rates of a host's series, excluding idle CPU time and loopback traffic. */
 function sumOfRates(names: readonly string[]): FleetMetric['measure'] {
   return (now, before) => {
     let sum: number | undefined;
@@ -160,9 +160,7 @@ function* rates(
   }
 }
 
-/**
- * `now` as the next reading counts from it: a counter that fell without a restart stands at the level it had.
- */
+/** Returns `now` as the baseline for the next reading: a counter that dipped keeps its previous level. */
 export function atLevel(now: Reading, before: Reading | undefined): Reading {
   if (before === undefined) return now;
   const sameKeys = now.keys === before.keys;

@@ -17,11 +17,11 @@ test.each<[FleetOrder, string[]]>([
   ['value', ['web-2', 'vm', 'web-10']],
   ['status', ['web-2', 'web-10', 'vm']],
   ['age', ['web-2', 'vm', 'web-10']],
-])('by %s, and by name where that is equal', (order, ids) => {
+])('sorts by %s, with the name as tie-breaker', (order, ids) => {
   expect(orderHosts(HOSTS, order, ({ id }) => STATUSES[id] ?? 'unknown').map(({ id }) => id)).toEqual(ids);
 });
 
-test('by name a demo is nothing special', () => {
+test('sorting by name treats demo hosts like any other', () => {
   const hosts = [host('b', 0, 1), host('a', 0, 1, true)];
   expect(orderHosts(hosts, 'name', () => 'online').map(({ id }) => id)).toEqual(['a', 'b']);
 });

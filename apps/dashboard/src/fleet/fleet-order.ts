@@ -1,11 +1,11 @@
-/** Puts hosts into one of the orders of the fleet. */
+/** Sorts the hosts of the fleet. */
 import type { FleetOrder } from './fleet-orders.ts';
 import { byName, type FleetHost } from './fleet-store.ts';
 import { HOST_STATUSES, type HostStatus } from './host-status.ts';
 
 type Compare = (a: FleetHost, b: FleetHost) => number;
 
-/** `hosts` in an order; those that are equal by it are in the order of their names. */
+/** Returns `hosts` sorted by `order`, with the name as tie-breaker. */
 export function orderHosts(
   hosts: readonly FleetHost[],
   order: FleetOrder,
@@ -35,7 +35,7 @@ function byValue({ value: a }: FleetHost, { value: b }: FleetHost): number {
   return b === undefined || a > b ? -1 : 1;
 }
 
-/** To the second, as it is shown, so that rows do not dance. */
+/** Compares at the displayed precision of one second, so that rows do not keep swapping. */
 function wholeSeconds({ seenAtMs }: FleetHost): number {
   return Math.floor(seenAtMs / 1000);
 }

@@ -1,4 +1,4 @@
-/** Names rise, values fall, the worst status comes first, and so does who was silent longest. */
+/** The direction of each sort: names ascending; highest value, worst status and oldest report first. */
 export const FLEET_ORDERS = {
   name: 'ascending',
   value: 'descending',
@@ -6,5 +6,5 @@ export const FLEET_ORDERS = {
   age: 'descending',
 } as const;
 
-/** An order of the fleet. Each has the one direction in which people look. */
+/** A sort order of the fleet. Each has one fixed direction. */
 export type FleetOrder = keyof typeof FLEET_ORDERS;

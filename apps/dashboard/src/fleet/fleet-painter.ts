@@ -21,14 +21,14 @@ export interface FleetPicture {
   /** The cell under the pointer or the focus, if any. */
   readonly marked: number | undefined;
   statusOf(host: FleetHost): HostStatus;
-  /** The time that ages count to. */
+  /** The reference time for ages. */
   readonly nowMs: number;
 }
 
-/** What the colours of a cell say, in the map and in its legend alike. */
+/** The inputs for a cell's colours, shared by the map and its legend. */
 export interface CellLook {
   readonly status: HostStatus;
-  /** Value as a share of the strongest; undefined when there is none. */
+  /** The value's position on the colour scale (0 to 1), or undefined if there is no value. */
   readonly ratio: number | undefined;
   readonly demo: boolean;
 }
@@ -37,22 +37,22 @@ const FONT = 'system-ui, sans-serif';
 const RADIUS_MAX = 8;
 const HATCH_STEP = 7;
 const FADED = 0.45;
-/** Hatching of what is offline: less than its text, more than its ground. */
+/** Opacity of the hatching on offline cells, low enough to keep the text readable. */
 const BAD_HATCH_ALPHA = 0.22;
 const CORNER_MAX = 12;
-/** By colour; the themes have two. */
+/** Cached hatch patterns by colour. */
 const hatches = new Map<string, CanvasPattern | string>();
-/** How much of a card's height its trail may take, and how faint it is. */
+/** The height (as a fraction of the card) and the opacity of the sparkline. */
 const TRAIL_SHARE = 0.62;
 const TRAIL_ALPHA = 0.13;
 
 /**
- * Paints cells onto `context`, whose unit is the CSS pixel: only those that look other than at the last call,
- * unless the whole picture does.
+ * Paints cells onto `context`, in CSS pixels. It repaints only the cells that changed since the last call,
+ * unless the layout, scale or theme changed.
  */
 export class FleetPainter {
   #last: FleetPicture | undefined;
-  /** What each cell shows, as far as it changes by itself. */
+  /** A key for the last painted content of each cell. */
   #shown: string[] = [];
 
   paint(context: CanvasRenderingContext2D, picture: FleetPicture): void {
@@ -76,13 +76,13 @@ export class FleetPainter {
     }
   }
 
-  /** The next call paints everything: the canvas was emptied. */
-  forget(): void {
+  /** Forces a full repaint on the next call, after the canvas was cleared. */
+  invalidate(): void {
     this.#last = undefined;
   }
 }
 
-/** True when only cells can differ. */
+/** Returns true if the two pictures can differ only in individual cells. */
 function sameFrame(a: FleetPicture, b: FleetPicture): boolean {
   const sameScale = a.scale.low === b.scale.low && a.scale.high === b.scale.high;
   return (
@@ -129,7 +129,7 @@ function paintCell(
   if (marked) outline(context, palette.text, box);
 }
 
-/** A cell without its words. */
+/** Paints a cell without its text. */
 export function paintLook(
   context: CanvasRenderingContext2D,
   palette: Palette,
@@ -161,13 +161,13 @@ function inkOn(palette: Palette, { status, ratio }: CellLook): string {
   return plain ? palette.text : textOnHeat(palette.theme, ratio);
 }
 
-/** The mark of invented hosts: a small triangle in the upper right corner. */
+/** Marks a demo host with a small triangle in the upper right corner. */
 function paintCorner(context: CanvasRenderingContext2D, ink: string, { x, y, width, height }: Box): void {
   const size = Math.min(CORNER_MAX, height / 3.5);
   const right = x + width;
   context.beginPath();
   context.moveTo(right - size, y);
-  context.arcTo(right, y, right, y + size, Math.min(size, radiusOf(height))); // As round as the cell.
+  context.arcTo(right, y, right, y + size, Math.min(size, radiusOf(height))); // Rounded like the cell.
   context.lineTo(right, y + size);
   context.fillStyle = ink;
   context.globalAlpha = FADED;
@@ -184,20 +184,20 @@ function writeCard(
 ): void {
   const { x, y, width, height } = box;
   const large = height >= 76;
-  const pad = Math.round(between(6, height * 0.13, 18));
+  const pad = Math.round(clamp(6, height * 0.13, 18));
   const offline = status === 'offline';
   if (large && !offline) drawTrail(context, host.trail, scale, box);
   const inner = width - 2 * pad;
   context.textAlign = 'left';
   context.textBaseline = 'top';
-  context.font = `500 ${Math.round(between(11, Math.min(height * 0.12, width * 0.1), 16))}px ${FONT}`;
+  context.font = `500 ${Math.round(clamp(11, Math.min(height * 0.12, width * 0.1), 16))}px ${FONT}`;
   context.fillText(shortened(context, shownName(host.id), inner), x + pad, y + pad);
   context.textBaseline = 'alphabetic';
-  context.font = `600 ${Math.round(between(14, Math.min(height * 0.22, width * 0.2), 40))}px ${FONT}`;
+  context.font = `600 ${Math.round(clamp(14, Math.min(height * 0.22, width * 0.2), 40))}px ${FONT}`;
   const { fillStyle: ink } = context;
   if (offline) context.fillStyle = palette.bad;
-  const said = offline ? 'offline' : formatValue(host.value, metric.unit);
-  context.fillText(shortened(context, said, inner), x + pad, y + height - pad);
+  const text = offline ? 'offline' : formatValue(host.value, metric.unit);
+  context.fillText(shortened(context, text, inner), x + pad, y + height - pad);
   if (!large) return;
   context.fillStyle = ink;
   const note = offline ? ageText(host, nowMs) : status === 'online' ? '' : status;
@@ -222,17 +222,17 @@ function writeValue(
   context.font = `500 11px ${FONT}`;
   const offline = status === 'offline';
   if (offline) context.fillStyle = palette.bad;
-  const said = offline ? 'off' : formatValue(host.value, metric.unit);
-  context.fillText(shortened(context, said, width - 4), x + width / 2, y + height / 2 + 0.5);
+  const text = offline ? 'off' : formatValue(host.value, metric.unit);
+  context.fillText(shortened(context, text, width - 4), x + width / 2, y + height / 2 + 0.5);
 }
 
-/** The host's last values as a faint area along the bottom of its card. */
+/** Draws the host's recent values as a faint sparkline along the bottom of its card. */
 function drawTrail(context: CanvasRenderingContext2D, trail: readonly number[], scale: Ends, box: Box): void {
   if (trail.length < 2) return;
   const step = box.width / (TRAIL_MAX - 1);
   const bottom = box.y + box.height;
   const heightOf = (value: number): number =>
-    between(0, shareOfScale(value, scale), 1) * box.height * TRAIL_SHARE;
+    clamp(0, shareOfScale(value, scale), 1) * box.height * TRAIL_SHARE;
   const start = box.x + box.width - (trail.length - 1) * step;
   context.save();
   traceBox(context, box);
@@ -246,7 +246,7 @@ function drawTrail(context: CanvasRenderingContext2D, trail: readonly number[], 
   context.restore();
 }
 
-/** The pattern of old data: diagonal lines that tile without a seam. Made once for each colour. */
+/** Returns the seamless diagonal pattern that marks outdated data. It is cached per colour. */
 function hatchPattern(context: CanvasRenderingContext2D, colour: string): CanvasPattern | string {
   const known = hatches.get(colour);
   if (known !== undefined) return known;
@@ -266,7 +266,7 @@ function hatchPattern(context: CanvasRenderingContext2D, colour: string): Canvas
   return pattern;
 }
 
-/** A line just inside `box`, so that no edge of the canvas cuts it. */
+/** Strokes a line just inside `box`, so that the canvas edge does not clip it. */
 function outline(context: CanvasRenderingContext2D, colour: string, { x, y, width, height }: Box): void {
   traceBox(context, { x: x + 1, y: y + 1, width: width - 2, height: height - 2 });
   context.lineWidth = 2;
@@ -283,6 +283,6 @@ function radiusOf(height: number): number {
   return Math.min(RADIUS_MAX, height / 5);
 }
 
-function between(least: number, value: number, most: number): number {
+function clamp(least: number, value: number, most: number): number {
   return Math.min(most, Math.max(least, value));
 }

@@ -1,8 +1,8 @@
 /**
- * Every host that the page knows, with its last two readings of the chosen metric.
+ * Holds every host that the page knows, with its latest reading of the selected metric.
  *
- * Hot path: hosts are mutated in place and `changed` is bumped once per frame; painting looks at them on the
- * next animation frame.
+ * Hot path: hosts are mutated in place, and `changed` is incremented once per protocol frame. The map reads
+ * them on the next animation frame.
  */
 import { signal, type ReadonlySignal } from '@preact/signals';
 import type { WireHost } from '@ringwatch/live';
@@ -12,15 +12,15 @@ import type { SeenReport, SubscriptionSink } from '../live/subscription.ts';
 import { atLevel, type FleetMetric, type Reading } from './fleet-metrics.ts';
 import { UNSTATED_INTERVAL_MS, type HostStatus } from './host-status.ts';
 
-/** What the page knows of its own connection. */
+/** The state of the page's own connection, which host statuses depend on. */
 export interface FleetContext {
-  /** Until when the page would have heard of a host, in its wall time; undefined while it hears. */
-  readonly deafSinceMs: number | undefined;
+  /** When the page stopped receiving reports, in its wall time. Undefined while it is receiving. */
+  readonly cutOffSinceMs: number | undefined;
   /** When the page last received a frame, in its wall time. */
   readonly heardAtMs: number;
 }
 
-/** The time that statuses and ages count to: the page's, or a moment of the past. */
+/** The reference time for statuses and ages: the present, or a time in the past. */
 export interface FleetTime {
   /** Unix milliseconds. */
   readonly nowMs: ReadonlySignal<number>;
@@ -29,24 +29,24 @@ export interface FleetTime {
 
 const LATE_AFTER_INTERVALS = 1.5;
 const OFFLINE_AFTER_INTERVALS = 3;
-/** Reports take a moment to arrive; a host is not late for that. */
+/** Allowance for delivery latency before a host counts as late. */
 const ARRIVAL_SLACK_MS = 250;
-/** An idle gateway says something this often; what is older than its last word is not the hosts' fault. */
+/** A healthy connection delivers a frame at least this often. Longer silence is not blamed on hosts. */
 const HEARING_SLACK_MS = 1_500;
 
 export interface FleetHost {
   readonly id: string;
   labels: Readonly<Record<string, string>>;
   intervalMs: number;
-  /** When its newest report was news, in the page's wall time; 0 when there is none. */
+  /** When the newest report arrived, in the page's wall time, or 0 if there is none. */
   seenAtMs: number;
   now: Reading | undefined;
   value: number | undefined;
-  /** Its last values, oldest first, for a line in the cell. */
+  /** Recent values for the sparkline, oldest first. */
   readonly trail: number[];
 }
 
-/** Values that a trail keeps. */
+/** Maximum number of values in a sparkline. */
 export const TRAIL_MAX = 60;
 
 export class FleetStore implements SubscriptionSink {
@@ -67,10 +67,10 @@ export class FleetStore implements SubscriptionSink {
   }
 
   receive(hosts: readonly WireHost[], reports: readonly SeenReport[]): void {
-    if (hosts.length > 0) this.#sorted = undefined; // Labels decide on the order too.
+    if (hosts.length > 0) this.#sorted = undefined; // Labels affect the order too.
     for (const { host, labels, intervalMs } of hosts) Object.assign(this.#host(host), { labels, intervalMs });
     for (const report of reports) {
-      if (report.older) continue; // Only the newest is shown here.
+      if (report.older) continue; // Only the newest report is shown.
       const host = this.#host(report.host);
       const before = host.now;
       host.now = atLevel(report, before);
@@ -89,23 +89,23 @@ export class FleetStore implements SubscriptionSink {
     this.changed.value++;
   }
 
-  /** All hosts: real ones first, then as people count. The same array until a host is new. */
+  /** Returns all hosts in natural order, demo hosts last. The array is reused until the hosts change. */
   hosts(): readonly FleetHost[] {
-    this.#sorted ??= [...this.#hosts.values()].sort(byRealityAndName);
+    this.#sorted ??= [...this.#hosts.values()].sort(byDemoThenName);
     return this.#sorted;
   }
 
   statusOf(host: FleetHost, nowMs: number): HostStatus {
-    const { deafSinceMs, heardAtMs } = this.context();
+    const { cutOffSinceMs, heardAtMs } = this.context();
     const intervalMs = host.intervalMs || UNSTATED_INTERVAL_MS;
-    const heardUntilMs = deafSinceMs ?? Math.min(nowMs, heardAtMs + HEARING_SLACK_MS);
+    const heardUntilMs = cutOffSinceMs ?? Math.min(nowMs, heardAtMs + HEARING_SLACK_MS);
     const missed = (heardUntilMs - host.seenAtMs - ARRIVAL_SLACK_MS) / intervalMs;
     if (missed >= OFFLINE_AFTER_INTERVALS) return 'offline';
-    if (deafSinceMs !== undefined) return 'unknown';
+    if (cutOffSinceMs !== undefined) return 'unknown';
     return missed > LATE_AFTER_INTERVALS ? 'late' : 'online';
   }
 
-  /** How long its newest report was over: `3 s ago`, or `3 s before` a moment of the past. */
+  /** Formats the age of the newest report: `3 s ago`, or `3 s before` when viewing the past. */
   ageOf({ seenAtMs }: FleetHost): string {
     const { nowMs, isPast } = this.time;
     if (seenAtMs === 0) return '–';
@@ -123,7 +123,7 @@ export class FleetStore implements SubscriptionSink {
   }
 }
 
-function byRealityAndName(a: FleetHost, b: FleetHost): number {
+function byDemoThenName(a: FleetHost, b: FleetHost): number {
   return Number(isDemo(a.labels)) - Number(isDemo(b.labels)) || byName(a, b);
 }
 
@@ -131,7 +131,7 @@ export function byName(a: FleetHost, b: FleetHost): number {
   return naturalOrder(a.id, b.id);
 }
 
-/** True for the invented hosts of a demo. */
+/** Returns true for the synthetic hosts of a demo. */
 export function isDemo(labels: Readonly<Record<string, string>>): boolean {
   return labels['synthetic'] === 'true';
 }

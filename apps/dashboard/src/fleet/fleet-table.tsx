@@ -1,4 +1,4 @@
-/** The map as a table of words and numbers, for screen readers, for sorting and for copying. */
+/** The fleet as a table, for screen readers, sorting and copying. */
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { formatValue } from '../format/units.ts';
@@ -28,7 +28,7 @@ export function FleetTable({ store, hosts, route, change }: FleetTableProps): JS
     const index = sorted.findIndex(({ id }) => id === leftHost);
     if (index < 0) return;
     change({ tablePage: Math.floor(index / PAGE_ROWS) + 1 }, 'replace');
-    // By then the page that has its row is drawn.
+    // Wait until the table page with the host's row has rendered.
     requestAnimationFrame(() => body.current?.rows[index % PAGE_ROWS]?.querySelector('a')?.focus());
   }, []);
   const header = (of: FleetOrder, title: string): JSX.Element => (

@@ -22,7 +22,7 @@ const ORDERS: Readonly<Record<FleetOrder, string>> = {
   age: 'Last report',
 };
 
-/** What the fleet is coloured by, which hosts are shown, and how. */
+/** The controls for the fleet's metric, filter, grouping, sorting and view. */
 export function FleetToolbar({ route, metric, hosts, change }: FleetToolbarProps): JSX.Element {
   const typing = useRef(false);
   return (
@@ -36,7 +36,7 @@ export function FleetToolbar({ route, metric, hosts, change }: FleetToolbarProps
           spellcheck={false}
           value={route.find}
           onInput={(event) => {
-            // A word is one step back, not each of its letters.
+            // Typing creates one history entry per edit, not one per letter.
             change({ find: event.currentTarget.value }, typing.current ? 'replace' : undefined);
             typing.current = true;
           }}
@@ -82,7 +82,7 @@ function ColourBy({ metric, change }: Pick<FleetToolbarProps, 'metric' | 'change
     <label class="field">
       <span>Colour by</span>
       <select value={metric.id} onChange={(event) => change({ metric: event.currentTarget.value })}>
-        <optgroup label="Of the whole host">
+        <optgroup label="Host overview">
           {FLEET_METRICS.map(({ id, title }) => (
             <option key={id} value={id} selected={id === metric.id}>
               {title}
@@ -103,7 +103,7 @@ function ColourBy({ metric, change }: Pick<FleetToolbarProps, 'metric' | 'change
   );
 }
 
-/** One label, and a second one within the groups of the first. */
+/** Selects a label to group by, and optionally a second label for subgroups. */
 function GroupBy({ route, hosts, change }: Omit<FleetToolbarProps, 'metric'>): JSX.Element | null {
   const names = useMemo(() => labelNames(hosts), [hosts]);
   const [outer = '', inner = ''] = route.groups;

@@ -7,7 +7,7 @@ const seen = (host: string, timestamp: number, load1: number) => {
 };
 const about = (host: string) => ({ host, intervalMs: 1_000, labels: {} });
 
-test('each measure that any host has gets a chart with a line per host, past and present', () => {
+test('each available measure gets a chart with a line per host, from queried and live data', () => {
   const snapshots: number[] = [];
   const trend = new FleetTrend((newest) => snapshots.push(newest));
   trend.reset();
@@ -24,6 +24,6 @@ test('each measure that any host has gets a chart with a line per host, past and
   ]);
 });
 
-test('a host that reports less often than others has a line all the same, but none over its gaps', () => {
+test('the line of a slower host is interpolated between its points, but not across its gaps', () => {
   expect(bridged([0, 1, 2, 3, 9], [0, null, 4, null, 8], 3)).toEqual([0, 2, 4, null, 8]);
 });

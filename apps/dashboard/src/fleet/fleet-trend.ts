@@ -1,6 +1,6 @@
 /**
- * The recent past of a few hosts side by side: for each measure a chart with a line per host. What is drawn
- * are the measures that cells show, so the readings of a host become one value each.
+ * The recent history of a small fleet: one chart per measure, with one line per host. It uses the same
+ * measures as the cells, so each reading of a host becomes one value per chart.
  */
 import type { WireHost } from '@ringwatch/live';
 import type { SeenReport, SubscriptionSink } from '../live/subscription.ts';
@@ -19,10 +19,7 @@ export class FleetTrend implements SubscriptionSink {
   readonly #intervals = new Map<string, number>();
   #awaitsSnapshot = false;
 
-  /**
-   * @param onSnapshot called with the newest timestamp when a snapshot arrived: what lies before may be
-   * missing.
-   */
+  /** @param onSnapshot called with the newest timestamp after a snapshot, so that the caller can backfill. */
   constructor(private readonly onSnapshot: (newest: number) => void) {}
 
   reset(): void {
@@ -51,7 +48,7 @@ export class FleetTrend implements SubscriptionSink {
     this.window.changed.value++;
   }
 
-  /** Adds a host's past, oldest first. */
+  /** Adds a host's queried reports, oldest first. */
   merge(
     hostId: string,
     past: readonly { timestamp: number; metrics: Readonly<Record<string, number>> }[],
@@ -69,7 +66,7 @@ export class FleetTrend implements SubscriptionSink {
     for (const hostId of hostIds) this.#before.delete(hostId);
   }
 
-  /** Hosts report at different parts of a second; points of the same second share their time. */
+  /** Hosts report at different offsets within a second, so timestamps are truncated to the second. */
   #put(hostId: string, now: Reading, before: Reading | undefined): void {
     for (const { id, measure } of FLEET_METRICS) {
       const value = measure(now, before);
@@ -78,7 +75,7 @@ export class FleetTrend implements SubscriptionSink {
   }
 }
 
-/** Charts for those measures that any of `hostIds` has, with a line for each host. */
+/** Returns a chart for each measure that any of `hostIds` has, with one line per host. */
 export function trendPanels(hostIds: readonly string[], keys: ReadonlySet<string>): readonly Panel[] {
   return FLEET_METRICS.flatMap(({ id, title, unit, full }): Panel[] => {
     const series = hostIds.flatMap((hostId, colour) => {
@@ -99,8 +96,8 @@ export function trendPanels(hostIds: readonly string[], keys: ReadonlySet<string
 }
 
 /**
- * A column with the points between a host's own filled in: other hosts' points fall there, which are no gap
- * of this host.
+ * Interpolates a column at the timestamps of other hosts' points, which are not gaps of this host. Intervals
+ * longer than `gapSeconds` stay empty.
  */
 export function bridged(times: readonly number[], column: Column, gapSeconds: number): Column {
   const filled = [...column];

@@ -1,4 +1,4 @@
-/** All hosts at one glance. */
+/** The fleet page: an overview of all hosts. */
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { scaleEnds, type Ends } from '../format/axis.ts';
@@ -15,12 +15,12 @@ import type { FleetHost } from './fleet-store.ts';
 import { FleetTable } from './fleet-table.tsx';
 import { FleetToolbar } from './fleet-toolbar.tsx';
 import { HeatLegend } from './heat-legend.tsx';
-import { NothingThen, PastBar } from './past-bar.tsx';
+import { NoHistory, PastBar } from './past-bar.tsx';
 import { TrendCharts } from './trend-charts.tsx';
 import { useFleet } from './use-fleet.ts';
 import { onlyWithMetric, useShownHosts } from './use-shown-hosts.ts';
 
-/** With so few hosts the page shows their charts at once. */
+/** Up to this many hosts, the page also shows their charts. */
 const FEW_HOSTS = 12;
 /** Cards of a small fleet, in CSS pixels. */
 const CARD = { width: 230, height: 96 };
@@ -53,14 +53,14 @@ export function FleetView({ route }: { route: FleetRoute }): JSX.Element {
           chosen={route.status}
           choose={(status) => change({ status })}
         />
-        <Lacking route={route} metric={store.metric} lacking={lacking} change={change} />
+        <MissingMetricToggle route={route} metric={store.metric} lacking={lacking} change={change} />
         {route.view === 'map' && <HeatLegend metric={store.metric} scale={scale} />}
       </div>
       <FleetToolbar route={route} metric={metric} hosts={all} change={change} />
       <RefusedTime />
       {frozen && <PastBar frozen={frozen} />}
       <PastNote past={past} />
-      {all.length === 0 && <NothingThen past={past} />}
+      {all.length === 0 && <NoHistory past={past} />}
       {all.length > 0 && hosts.length === 0 && <NoneFound route={route} metric={store.metric} />}
       {route.view === 'map' && hosts.length > 0 && (
         <FleetMap
@@ -89,8 +89,8 @@ interface LackingProps {
   change(part: Partial<FleetRoute>): void;
 }
 
-/** Whether hosts without the metric are shown, where there are any. */
-function Lacking({ route, metric, lacking, change }: LackingProps): JSX.Element | null {
+/** Toggles whether hosts without the metric are shown. Hidden if there are no such hosts. */
+function MissingMetricToggle({ route, metric, lacking, change }: LackingProps): JSX.Element | null {
   const only = onlyWithMetric(route, metric);
   if (only && lacking === 0 && route.hosts === undefined) return null;
   if (!only && route.hosts === undefined) return null;
@@ -103,19 +103,19 @@ function Lacking({ route, metric, lacking, change }: LackingProps): JSX.Element 
 
 function NoneFound({ route, metric }: { route: FleetRoute; metric: FleetMetric }): JSX.Element {
   const { find, status } = route;
-  const said = [
+  const conditions = [
     status !== undefined && `is ${status}`,
     find !== '' && `matches “${find}”`,
     onlyWithMetric(route, metric) && `has ${metric.title}`,
   ].filter((part) => part !== false);
   return (
     <p class="muted" role="status">
-      No host {said.join(' and ')}.
+      No host {conditions.join(' and ')}.
     </p>
   );
 }
 
-/** From the weakest to the strongest colour. */
+/** Returns the value range of the colour scale. */
 function scaleOf({ full, unit }: FleetMetric, hosts: readonly FleetHost[]): Ends {
   if (full !== undefined) return { low: 0, high: full };
   let least = Infinity;
@@ -128,7 +128,7 @@ function scaleOf({ full, unit }: FleetMetric, hosts: readonly FleetHost[]): Ends
   return most < least ? scaleEnds(0, 0, unit) : scaleEnds(least, most, unit);
 }
 
-/** As high as the rows that a few cards take. */
+/** Returns the height of the rows of cards for a small fleet. */
 function stripHeight(hosts: number): number {
   const columns = Math.max(2, Math.floor(innerWidth / CARD.width));
   return Math.ceil(hosts / columns) * CARD.height;

@@ -24,13 +24,13 @@ describe('measures', () => {
     expect(measure(reading(2, cpu(10.75, 5.25)), reading(1, cpu(10, 5)))).toBe(0.25);
   });
 
-  test('CPU of a single reading, or without idle time, is not known', () => {
+  test('CPU is undefined for a single reading or without idle time', () => {
     expect(fleetMetric('cpu').measure(reading(1, cpu(1, 1)), undefined)).toBeUndefined();
     const total = (value: number) => ({ cpu_seconds_total: value });
     expect(fleetMetric('cpu').measure(reading(2, total(2)), reading(1, total(1)))).toBeUndefined();
   });
 
-  test('memory is what is not available', () => {
+  test('used memory is the total minus the available memory', () => {
     const now = reading(1, { memory_total_bytes: 8, memory_available_bytes: 2 });
     expect(fleetMetric('memory').measure(now, undefined)).toBe(0.75);
   });
@@ -42,14 +42,14 @@ describe('measures', () => {
     expect(fleetMetric('network').measure(now, before)).toBe(110);
   });
 
-  test('what a host sends to itself is no traffic', () => {
+  test('loopback traffic is excluded', () => {
     const key = (device: string): string => `network_transmit_bytes_total{device="${device}"}`;
     const now = reading(2, { [key('lo')]: 900, [key('eth0')]: 30 });
     const before = reading(1, { [key('lo')]: 0, [key('eth0')]: 10 });
     expect(fleetMetric('network').measure(now, before)).toBe(20);
   });
 
-  test('disk space is that of the fullest file system whose rest is known', () => {
+  test('disk space is the usage of the fullest file system that reports its available space', () => {
     const size = (mount: string): string => `filesystem_size_bytes{mountpoint="${mount}"}`;
     const rest = (mount: string): string => `filesystem_available_bytes{mountpoint="${mount}"}`;
     const now = reading(1, {
@@ -62,7 +62,7 @@ describe('measures', () => {
     expect(fleetMetric('space').measure(now, undefined)).toBeCloseTo(0.6);
   });
 
-  test('what only root may use of a file system is neither used nor available, as df has it', () => {
+  test('space reserved for root counts as neither used nor available, as in df', () => {
     const now = reading(1, {
       'filesystem_size_bytes{mountpoint="/"}': 1000,
       'filesystem_free_bytes{mountpoint="/"}': 990,
@@ -73,12 +73,12 @@ describe('measures', () => {
     expect(space.measure(now, undefined)).toBeCloseTo(10 / 950, 12);
   });
 
-  test('more available memory than there is means that none is used', () => {
+  test('available memory above the total means that none is used', () => {
     const now = reading(1, { memory_total_bytes: 1000, memory_available_bytes: 1270 });
     expect(fleetMetric('memory').measure(now, undefined)).toBe(0);
   });
 
-  test('raw CPU time does not count idling, and is not offered beside the busy share', () => {
+  test('raw CPU time excludes idle time and is not offered in the menu', () => {
     const { measure } = fleetMetric('cpu_seconds_total');
     expect(measure(reading(2, cpu(10.75, 5.25)), reading(1, cpu(10, 5)))).toBe(0.25);
     expect(offeredNames([{ name: 'cpu_seconds_total' }, { name: 'load1' }])).toEqual([{ name: 'load1' }]);
@@ -91,7 +91,7 @@ describe('measures', () => {
     expect(fleetMetric('nothing').measure(now, undefined)).toBeUndefined();
   });
 
-  test('a metric named as a measure can be chosen beside it', () => {
+  test('a metric with the name of a built-in measure can also be selected', () => {
     const now = reading(2, { load: 3, load1: 7 });
     const chosen = ['load', idOfMetric('load'), idOfMetric('queue')].map(fleetMetric);
     expect(chosen.map(({ title }) => title)).toEqual(['Load (1 min)', 'load', 'queue']);
@@ -100,15 +100,15 @@ describe('measures', () => {
 });
 
 describe('hosts', () => {
-  let deafSinceMs: number | undefined;
+  let cutOffSinceMs: number | undefined;
   let heardAtMs: number;
   beforeEach(() => {
-    deafSinceMs = undefined;
+    cutOffSinceMs = undefined;
     heardAtMs = Infinity;
   });
   const time = { nowMs: signal(0), isPast: false };
   const store = (): FleetStore =>
-    new FleetStore(fleetMetric('load'), () => ({ heardAtMs, deafSinceMs }), time);
+    new FleetStore(fleetMetric('load'), () => ({ heardAtMs, cutOffSinceMs }), time);
   const host = (id: string, intervalMs = 1_000): { host: string; intervalMs: number; labels: {} } => {
     return { host: id, intervalMs, labels: {} };
   };
@@ -123,8 +123,8 @@ describe('hosts', () => {
     };
   };
 
-  test('whose idle time falls by a tick are as busy as they were, then and one report later', () => {
-    const fleet = new FleetStore(fleetMetric('cpu'), () => ({ heardAtMs, deafSinceMs }), time);
+  test('keep their CPU usage when an idle counter dips, in that report and the next', () => {
+    const fleet = new FleetStore(fleetMetric('cpu'), () => ({ heardAtMs, cutOffSinceMs }), time);
     const keys = ['user', 'idle', 'iowait'].map((mode) => `cpu_seconds_total{cpu="0",mode="${mode}"}`);
     const values = [
       [10, 10, 500],
@@ -137,7 +137,7 @@ describe('hosts', () => {
     expect(fleet.hosts()[0]?.trail).toEqual([0.5, 0.5, 0.5]);
   });
 
-  test('are sorted as people count', () => {
+  test('are sorted in natural order', () => {
     const fleet = store();
     fleet.receive(
       ['web-10', 'web-2', 'db-1'].map((id) => host(id)),
@@ -156,36 +156,36 @@ describe('hosts', () => {
     const fleet = store();
     fleet.receive([host('a', 10_000)], [report('a', 0)]);
     const [a] = fleet.hosts();
-    if (a === undefined) throw new Error('the host is known');
+    if (a === undefined) throw new Error('the host is missing');
     expect([1_000, 16_000, 31_000].map((at) => fleet.statusOf(a, at))).toEqual(['online', 'late', 'offline']);
   });
 
-  test('are unknown while the page hears nothing, unless they were offline before', () => {
+  test('are unknown while the page is disconnected, unless they were already offline', () => {
     const fleet = store();
     fleet.receive([host('a'), host('gone')], [report('a', 100), report('gone', 10)]);
-    deafSinceMs = 100_500;
+    cutOffSinceMs = 100_500;
     expect(fleet.hosts().map((each) => fleet.statusOf(each, 200_000))).toEqual(['unknown', 'offline']);
   });
 
-  test('are not offline for a silence of the connection, even before it is called so', () => {
+  test('do not go offline because the connection is silent, even before that is detected', () => {
     const fleet = store();
     fleet.receive([host('a')], [report('a', 100)]);
     heardAtMs = 100_000;
     const [a] = fleet.hosts();
-    if (a === undefined) throw new Error('the host is known');
+    if (a === undefined) throw new Error('the host is missing');
     expect([101_000, 104_000, 200_000].map((at) => fleet.statusOf(a, at))).not.toContain('offline');
   });
 
-  test('that state no interval have a minute: late after 90 s, offline after 180 s', () => {
+  test('without a stated interval default to a minute: late after 90 s, offline after 180 s', () => {
     const fleet = store();
     fleet.receive([host('a', 0)], [report('a', 0)]);
     const [a] = fleet.hosts();
-    if (a === undefined) throw new Error('the host is known');
+    if (a === undefined) throw new Error('the host is missing');
     const statuses = [4_000, 89_000, 91_000, 179_000, 181_000].map((at) => fleet.statusOf(a, at));
     expect(statuses).toEqual(['online', 'online', 'late', 'late', 'offline']);
   });
 
-  test('that are forgotten are gone, and reports of the past change nothing', () => {
+  test('disappear when deleted, and ignore out-of-order reports', () => {
     const fleet = store();
     fleet.receive([host('a'), host('b')], [report('a', 5), report('b', 5)]);
     fleet.forget(['a']);
@@ -193,7 +193,7 @@ describe('hosts', () => {
     expect(fleet.hosts().map(({ id, value }) => [id, value])).toEqual([['b', 5]]);
   });
 
-  test('a new snapshot forgets the hosts of the old one', () => {
+  test('are replaced by a new snapshot', () => {
     const fleet = store();
     fleet.receive([host('gone')], [report('gone', 1)]);
     fleet.reset();

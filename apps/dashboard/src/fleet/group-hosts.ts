@@ -1,19 +1,17 @@
-/** Hosts by the values of one or two labels, as the map shows them. */
+/** Groups hosts by the values of one or two labels for the map. */
 import { naturalOrder } from '../format/natural-order.ts';
 import type { FleetHost } from './fleet-store.ts';
 
 export interface HostGroup {
-  /** What the group has in common: `rack r7`, or `no rack`; empty where nothing is grouped. */
+  /** The group's title, such as `rack r7` or `no rack`. Empty for the root. */
   readonly title: string;
   /** Its hosts, in order. */
   readonly hosts: readonly FleetHost[];
-  /** Its parts by the next label; empty for the innermost groups. */
+  /** Subgroups by the next label. Empty for the innermost groups. */
   readonly parts: readonly HostGroup[];
 }
 
-/**
- * `hosts` as one group, split by `labels`, outermost first. Values rise; hosts without the label come last.
- */
+/** Groups `hosts` by `labels`, outermost first. Values are in natural order; unlabelled hosts come last. */
 export function groupHosts(hosts: readonly FleetHost[], labels: readonly string[], title = ''): HostGroup {
   const [label, ...inner] = labels;
   if (label === undefined) return { title, hosts, parts: [] };
@@ -31,7 +29,7 @@ export function groupHosts(hosts: readonly FleetHost[], labels: readonly string[
   return { title, hosts: parts.flatMap((part) => part.hosts), parts };
 }
 
-/** Names of labels that could group `hosts`, sorted: those that any host has. */
+/** Returns the sorted names of all labels that any of the hosts has. */
 export function labelNames(hosts: readonly FleetHost[]): readonly string[] {
   const names = new Set<string>();
   for (const { labels } of hosts) for (const name in labels) names.add(name);

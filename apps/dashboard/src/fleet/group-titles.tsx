@@ -24,7 +24,7 @@ export function GroupTitles({ titles }: { readonly titles: readonly GroupTitle[]
   );
 }
 
-/** Without room the label's name gives way, for all groups have it; their values tell them apart. */
+/** When space is short, the label name is clipped first, because only the value distinguishes the groups. */
 function Name({ text, hosts }: { readonly text: string; readonly hosts: number }): JSX.Element {
   const end = text.startsWith('no ') ? 0 : text.indexOf(' ') + 1;
   return (

@@ -9,11 +9,11 @@ import { heatColour } from './heat-scale.ts';
 
 const SCALE = { width: 160, height: 10 };
 const SWATCH = { x: 0, y: 0, width: 26, height: 16 };
-/** How strongly the swatches that stand for any value are coloured. */
+/** The position on the colour scale that the sample swatches use. */
 const SOME_RATIO = 0.4;
 
-/** The marks of a cell besides its colour, painted as the map paints them. */
-const MARKS: readonly (readonly [says: string, look: CellLook])[] = [
+/** The cell markings other than colour, painted exactly as on the map. */
+const MARKS: readonly (readonly [label: string, look: CellLook])[] = [
   ['offline', { status: 'offline', ratio: undefined, demo: false }],
   ['late', { status: 'late', ratio: SOME_RATIO, demo: false }],
   ['demo', { status: 'online', ratio: SOME_RATIO, demo: true }],
@@ -24,7 +24,7 @@ export interface HeatLegendProps {
   readonly scale: Ends;
 }
 
-/** What the colours and marks of the map mean. */
+/** The legend for the map's colours and markings. */
 export function HeatLegend({ metric, scale }: HeatLegendProps): JSX.Element {
   const [low, high] = formatTicks([scale.low, scale.high], metric.unit);
   return (
@@ -32,9 +32,9 @@ export function HeatLegend({ metric, scale }: HeatLegendProps): JSX.Element {
       <span>{low}</span>
       <Scale />
       <span>{high}</span>
-      {MARKS.map(([says, look]) => (
-        <span key={says} class="mark">
-          <Swatch look={look} /> {says}
+      {MARKS.map(([label, look]) => (
+        <span key={label} class="mark">
+          <Swatch look={look} /> {label}
         </span>
       ))}
     </p>
@@ -70,7 +70,7 @@ interface PaintingProps {
   paint(context: CanvasRenderingContext2D): void;
 }
 
-/** A small canvas at the screen's resolution, painted anew with each theme. */
+/** A small canvas at device resolution that is repainted when the theme changes. */
 function Painting({ width, height, paint }: PaintingProps): JSX.Element {
   const canvas = useRef<HTMLCanvasElement>(null);
   const colours = palette.value;

@@ -1,7 +1,7 @@
 /**
- * From value to colour. One hue path whose lightness only rises (dark theme) or only falls (light theme), so
- * that order is read right with any colour vision and in print; anchors follow cividis (Nuñez, Anderton and
- * Renslow 2018) at the dark end and a blue ramp in the light theme, both with the weakest colour near the
+ * Maps values to colours. Lightness is monotonic (rising in the dark theme, falling in the light theme), so
+ * the order is readable with any colour vision and in print. The dark anchors follow cividis (Nuñez, Anderton
+ * and Renslow 2018), and the light anchors are a blue ramp. In both, the lowest value is closest to the
  * background.
  */
 
@@ -38,7 +38,7 @@ export function textOnHeat(theme: 'light' | 'dark', ratio: number): string {
 
 const DARK_TEXT: Rgb = [0, 0, 0];
 const LIGHT_TEXT: Rgb = [255, 255, 255];
-/** More steps than an eye tells apart; each is computed once. */
+/** More steps than the eye can distinguish. Each is computed once. */
 const STEPS = 256;
 
 interface Swatch {

@@ -1,11 +1,11 @@
-/** The worst first, as people look for them. */
+/** Host statuses, worst first. */
 export const HOST_STATUSES = ['offline', 'late', 'unknown', 'online'] as const;
 
 /**
- * By how much a host missed its interval; the same rule as the brokers'. `unknown` while the page itself
- * hears nothing: a lost connection says nothing about hosts.
+ * A host's status by missed intervals, using the same rule as the brokers. It is `unknown` while the page is
+ * disconnected, because a lost connection says nothing about the hosts.
  */
 export type HostStatus = (typeof HOST_STATUSES)[number];
 
-/** The interval of a host that states none, as brokers have it. */
+/** The interval assumed for a host that does not state one, as in the brokers. */
 export const UNSTATED_INTERVAL_MS = 60_000;

@@ -6,7 +6,7 @@ import type { FleetHost, FleetStore } from './fleet-store.ts';
 import type { Size } from './use-size.ts';
 
 const CARD_WIDTH = 248;
-/** About what a card with a few labels takes. */
+/** Approximate height of a card with a few labels. */
 const CARD_HEIGHT = 190;
 const CARD_GAP = 6;
 
@@ -16,17 +16,17 @@ export interface HoverCardProps {
   readonly cell: Box;
   /** How far the map is scrolled, in pixels. */
   readonly scrolled: number;
-  /** The frame of the map, which the card stays in. */
+  /** The size of the map's frame, which the card must stay within. */
   readonly room: Size;
 }
 
-/** What is known of the host under the pointer or the focus. */
+/** Shows details of the hovered or focused host. */
 export function HoverCard(props: HoverCardProps): JSX.Element {
   const { store, host } = props;
   const status = store.statusOf(host, store.time.nowMs.value);
   const labels = Object.entries(host.labels);
   return (
-    <div class="hover-card" aria-hidden="true" style={placeOf(props)}>
+    <div class="hover-card" aria-hidden="true" style={positionOf(props)}>
       <strong dir="auto">{shownName(host.id)}</strong>
       <dl>
         <dt>{store.metric.title}</dt>
@@ -49,12 +49,12 @@ export function HoverCard(props: HoverCardProps): JSX.Element {
   );
 }
 
-/** Below its cell, or above it in the lower half of a tall map; never beyond the right edge. */
-function placeOf({ cell, scrolled, room }: HoverCardProps): Readonly<Record<string, string>> {
+/** Positions the card below its cell, or above it in the lower half of a tall map, within the right edge. */
+function positionOf({ cell, scrolled, room }: HoverCardProps): Readonly<Record<string, string>> {
   const y = cell.y - scrolled;
   const left = `${Math.max(0, Math.min(cell.x, room.width - CARD_WIDTH))}px`;
   const above = y > room.height / 2 && y > CARD_HEIGHT;
-  const place = { left, width: `${Math.min(CARD_WIDTH, room.width)}px` };
-  if (above) return { ...place, bottom: `${room.height - y + CARD_GAP}px` };
-  return { ...place, top: `${y + cell.height + CARD_GAP}px` };
+  const position = { left, width: `${Math.min(CARD_WIDTH, room.width)}px` };
+  if (above) return { ...position, bottom: `${room.height - y + CARD_GAP}px` };
+  return { ...position, top: `${y + cell.height + CARD_GAP}px` };
 }

@@ -1,4 +1,4 @@
-/** Says that the fleet is shown as it was, and moves through the past. */
+/** The bar that indicates a historical view of the fleet and steps through time. */
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { formatInstant } from '../format/instant.ts';
@@ -15,16 +15,16 @@ const STEPS = [
   { text: '+10 min', says: 'Ten minutes later', seconds: 600 },
   { text: '+1 h', says: 'An hour later', seconds: 3_600 },
 ] as const;
-/** The part of a date that was typed counts once no more follows for so long. */
+/** Debounce delay for a typed date. */
 const TYPED_AFTER_MS = 600;
 const FIRST_STEP_SECONDS = 600;
 
-/** From the newest data to the past: ten minutes ago. */
+/** Switches from live data to ten minutes ago. */
 export function showPast(): void {
   freeze(spanUntil(Math.floor(Date.now() / 1_000) - FIRST_STEP_SECONDS));
 }
 
-/** What the charts below the map show of a moment. */
+/** Returns the range that the charts below the map show for a point in time. */
 function spanUntil(end: number): TimeSpan {
   return { start: end - RANGES['5m'], end };
 }
@@ -47,7 +47,7 @@ export function PastBar({ frozen }: { readonly frozen: TimeSpan }): JSX.Element 
   return (
     <section class="past-bar" aria-label="The past">
       <p>
-        <b role="status">This is the past</b>
+        <b role="status">Historical view</b>
         <span class="muted">{formatAge((nowSeconds - end) * 1_000)} ago</span>
       </p>
       <div class="past-steps">
@@ -62,26 +62,26 @@ export function PastBar({ frozen }: { readonly frozen: TimeSpan }): JSX.Element 
   );
 }
 
-/** In place of hosts, at a moment of which none is known. */
-export function NothingThen({ past }: { readonly past: PastState }): JSX.Element | null {
-  const isTold = past.state === 'failed' || (past.state === 'ready' && past.missing.length > 0);
-  if (isTold) return null; // By a note above.
+/** Shown instead of the hosts when there is no data for the selected time. */
+export function NoHistory({ past }: { readonly past: PastState }): JSX.Element | null {
+  const isExplained = past.state === 'failed' || (past.state === 'ready' && past.missing.length > 0);
+  if (isExplained) return null; // A note above already explains it.
   return (
     <p class="muted" role="status">
-      {past.state === 'loading' ? 'Reading the past …' : 'No host reported then.'}
+      {past.state === 'loading' ? 'Loading history …' : 'No host reported at that time.'}
     </p>
   );
 }
 
-/** The field with the moment. While one types in it, it keeps what was typed. */
+/** The input for the selected time. It keeps the user's text while they are typing. */
 function Moment({ seconds }: { readonly seconds: number }): JSX.Element {
   const [typed, setTyped] = useState<string | undefined>(undefined);
   const timer = useRef<ReturnType<typeof setTimeout> | undefined>(undefined);
   useEffect(() => () => clearTimeout(timer.current), []);
   const show = (text: string): void => {
     clearTimeout(timer.current);
-    const asked = new Date(text).getTime() / 1_000;
-    if (text !== '' && Number.isFinite(asked)) freeze(spanUntil(Math.min(asked, Date.now() / 1_000)));
+    const entered = new Date(text).getTime() / 1_000;
+    if (text !== '' && Number.isFinite(entered)) freeze(spanUntil(Math.min(entered, Date.now() / 1_000)));
     setTyped(undefined);
   };
   return (
@@ -100,7 +100,7 @@ function Moment({ seconds }: { readonly seconds: number }): JSX.Element {
   );
 }
 
-/** As browsers write the field's value: without seconds when there are none. */
+/** Formats a time as browsers do for this input: without the seconds if they are zero. */
 function fieldText(seconds: number): string {
   return formatInstant(seconds).replace(' ', 'T').replace(/:00$/, '');
 }

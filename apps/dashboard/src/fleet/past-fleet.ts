@@ -1,9 +1,9 @@
 /**
- * The fleet at a moment of the past, in the same store that live reports come into.
+ * Builds the fleet as of a time in the past, in the same kind of store that holds live reports.
  *
- * 1. The last two reports of a host are received one after the other, so that all measures are as they were.
- * 2. A host without a report was offline, if it had reported before the moment and the answer lacks nothing.
- *    If it lacks something, whether the host reported is not known: it is left out, and counted.
+ * 1. Each host's last two reports are replayed in order, so that rates can be computed.
+ * 2. A host without a report was offline if it had reported earlier and the response is complete. If the
+ *    response is partial, its status is unknown, so it is omitted and counted.
  */
 import { signal } from '@preact/signals';
 import type { KnownHost, PastReport } from '../live/rest.ts';
@@ -11,8 +11,8 @@ import type { SeenReport } from '../live/subscription.ts';
 import type { FleetMetric } from './fleet-metrics.ts';
 import { FleetStore } from './fleet-store.ts';
 
-export interface PastAnswers {
-  /** Of one host the newest first. */
+export interface PastResponses {
+  /** Newest first within each host. */
   readonly reports: readonly PastReport[];
   readonly missing: readonly string[];
   readonly known: readonly KnownHost[];
@@ -20,15 +20,15 @@ export interface PastAnswers {
 
 export interface PastFleet {
   readonly store: FleetStore;
-  /** What the answers lack, in the gateway's words, and how many hosts may be missing for it. */
+  /** The gaps that the gateway reported, plus the number of hosts omitted because of them. */
   readonly missing: readonly string[];
 }
 
 /** @param at Unix seconds. */
-export function pastFleet(metric: FleetMetric, at: number, answers: PastAnswers): PastFleet {
+export function pastFleet(metric: FleetMetric, at: number, answers: PastResponses): PastFleet {
   const { reports, missing, known } = answers;
   const time = { nowMs: signal(at * 1_000), isPast: true };
-  const store = new FleetStore(metric, () => ({ deafSinceMs: undefined, heardAtMs: Infinity }), time);
+  const store = new FleetStore(metric, () => ({ cutOffSinceMs: undefined, heardAtMs: Infinity }), time);
   const reported = new Set(reports.map(({ hostId }) => hostId));
   const silent = known.filter(({ hostId, firstSeen }) => firstSeen <= at && !reported.has(hostId));
   const shown = [...reports, ...(missing.length === 0 ? silent : [])];
@@ -40,10 +40,10 @@ export function pastFleet(metric: FleetMetric, at: number, answers: PastAnswers)
   store.receive(hosts.toReversed(), seen(reports).toReversed());
   if (missing.length === 0 || silent.length === 0) return { store, missing };
   const count = silent.length === 1 ? 'one host is' : `${silent.length} hosts are`;
-  return { store, missing: [...missing, `${count} not shown, whose reports may be among it`] };
+  return { store, missing: [...missing, `${count} not shown because data is missing`] };
 }
 
-/** Reports with the same keys share one list of them, as those of a subscription do. */
+/** Converts the reports. Equal key lists share one array, as they do in a subscription. */
 function seen(reports: readonly PastReport[]): SeenReport[] {
   const lists = new Map<string, readonly string[]>();
   return reports.map(({ hostId, timestamp, metrics }) => {

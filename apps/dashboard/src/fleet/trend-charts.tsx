@@ -64,9 +64,9 @@ function trendOf(hostIds: readonly string[]) {
   return { trend, reader: new ColumnReader(trend.window), span, start };
 }
 
-/** Brings what lies before the pushes, and what the charts are stopped at. */
+/** Backfills the history before the live updates, and loads the range at which the charts are paused. */
 class TrendPast {
-  /** What was asked for; without an end where pushes go on. */
+  /** The range already requested. Its end is Infinity if live updates continue it. */
   #loaded: TimeSpan | undefined;
 
   constructor(
@@ -75,19 +75,19 @@ class TrendPast {
     private readonly signal: AbortSignal,
   ) {}
 
-  /** Pushes begin at `newest`, Unix seconds: what came before may be missing. */
+  /** Called when live updates start at `newest` (Unix seconds). Earlier data may be missing. */
   connected(newest: number): void {
     const stopped = frozen.peek();
     const isOld = this.#loaded !== undefined && this.#loaded.end < Infinity;
     if (stopped === undefined || !isOld || !this.#has(stopped)) this.#load(stopped ?? until(newest), newest);
   }
 
-  /** The charts are stopped at another time, or follow the newest data again. */
+  /** Called when the charts are paused at another range or return to live. */
   moved(stopped: TimeSpan | undefined): void {
     const now = Date.now() / 1_000;
     const wanted = stopped ?? until(now);
     const isFirst = stopped === undefined && this.#loaded === undefined;
-    if (isFirst || this.#has(wanted)) return; // The first snapshot brings the newest.
+    if (isFirst || this.#has(wanted)) return; // The first snapshot triggers the initial load.
     this.trend.window.keepWithin(wanted);
     this.#load(wanted, now);
   }
@@ -102,13 +102,13 @@ class TrendPast {
     for (const hostId of this.hostIds) {
       const pages = pagesUntil(hostId, end, { names: TREND_NAMES });
       void backfill(pages, from, this.signal, (reports) => this.trend.merge(hostId, reports)).catch(
-        () => undefined, // A chart without its past says so itself; the host's own page tells why.
+        () => undefined, // An empty chart has its own note, and the host's page shows the error.
       );
     }
   }
 }
 
-/** The newest that charts show at `end`, Unix seconds. */
+/** Returns the chart range that ends at `end` (Unix seconds). */
 function until(end: number): TimeSpan {
   return { start: end - SECONDS, end };
 }

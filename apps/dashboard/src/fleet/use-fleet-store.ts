@@ -1,16 +1,18 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { isDeaf, type ConnectionState } from '../live/live-connection.ts';
+import { isCutOff, type ConnectionState } from '../live/live-connection.ts';
 import { live, nowMs } from '../live/live-state.ts';
 import type { FleetMetric } from './fleet-metrics.ts';
 import { FleetStore, type FleetContext } from './fleet-store.ts';
 
-/** Reports come many times a second; the page follows them this often … */
+/** Reports arrive many times per second, so rendering is throttled to this interval. */
 const FOLLOW_EVERY_MS = 200;
-/** … and a large fleet once in the time in which each host reports: to paint it costs more. */
+/** A large fleet is more expensive to paint, so it renders once per default reporting interval. */
 const FOLLOW_MANY_EVERY_MS = 1_000;
 const MANY_HOSTS = 200;
 
-/** The hosts by `metric`; until they are there, those by the metric before: the page does not blink. */
+/**
+ * Subscribes to `metric`. It returns the previous metric's hosts until new data arrives, to avoid flicker.
+ */
 export function useFleetStore(metric: FleetMetric): { readonly store: FleetStore; readonly version: number } {
   const store = useMemo(() => {
     const context = (): FleetContext => contextOf(live.state.value, live.heardAtMs);
@@ -44,5 +46,5 @@ export function useFleetStore(metric: FleetMetric): { readonly store: FleetStore
 }
 
 function contextOf(state: ConnectionState, heardAtMs: number): FleetContext {
-  return { heardAtMs, deafSinceMs: isDeaf(state) ? (state.dataAtMs ?? 0) : undefined };
+  return { heardAtMs, cutOffSinceMs: isCutOff(state) ? (state.dataAtMs ?? 0) : undefined };
 }

@@ -1,17 +1,17 @@
-/** Which host of the map is marked: by the pointer, by keys, or because one comes back from its page. */
+/** Tracks the marked host on the map: set by pointer, by keyboard, or on return from the host's page. */
 import type { RefObject } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { takeLeftHost } from '../route.ts';
 import { boxOfCell, type FleetLayout } from './fleet-layout.ts';
 import type { FleetHost } from './fleet-store.ts';
 
-/** Room that a cell keeps to the screen's edges; the header takes about as much. */
+/** Minimum distance of a marked cell from the viewport's edges, about the height of the header. */
 const SCROLL_MARGIN = 72;
 
 export interface Mark {
-  /** The marked cell. It stays with its host when others come and go. */
+  /** The marked cell. It follows its host when other hosts are added or removed. */
   readonly at: number | undefined;
-  /** Marks a cell, or none. A cell marked by a key is brought into sight. */
+  /** Marks a cell or clears the mark. A cell marked by keyboard is scrolled into view. */
   set(at: number | undefined, by: 'key' | 'pointer'): void;
 }
 

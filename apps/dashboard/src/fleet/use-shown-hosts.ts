@@ -1,4 +1,4 @@
-/** Which hosts the fleet's page shows, and in which order. */
+/** Filters, sorts and groups the hosts of the fleet page. */
 import { useMemo, useRef } from 'preact/hooks';
 import type { FleetRoute } from '../route.ts';
 import { compileFind } from './find-hosts.ts';
@@ -8,15 +8,15 @@ import type { FleetHost, FleetStore } from './fleet-store.ts';
 import { groupHosts, type HostGroup } from './group-hosts.ts';
 import type { HostStatus } from './host-status.ts';
 
-/** What moves on the map does so this often, not with every report. */
+/** The map is re-sorted at this interval, not on every report. */
 const REORDER_EVERY_MS = 5_000;
 
 export interface ShownHosts {
-  /** Statuses of all hosts that were found, whatever their status. */
+  /** The statuses of all hosts that match the search, before the status filter. */
   readonly statuses: readonly HostStatus[];
-  /** How many hosts lack the metric; 0 when they are shown. */
+  /** Number of hosts hidden because they lack the metric. */
   readonly lacking: number;
-  /** Those of the wanted status, in groups and in order. The same object while nothing changes. */
+  /** The hosts that pass all filters, grouped and sorted. The object is reused while nothing changes. */
   readonly root: HostGroup;
 }
 
@@ -38,17 +38,17 @@ export function useShownHosts(store: FleetStore, route: FleetRoute): ShownHosts 
   return { statuses, lacking: named.length - having.length, root };
 }
 
-/** True when hosts without the metric are left out: by default where few hosts may have it. */
+/** Returns true if hosts without the metric are hidden, which is the default for custom metrics. */
 export function onlyWithMetric({ hosts }: FleetRoute, metric: FleetMetric): boolean {
   return hosts === undefined ? !FLEET_METRICS.includes(metric) : hosts === 'with';
 }
 
-/** The page asks for the metric's series only, so a host that reports any of them has it. */
+/** The page subscribes only to the metric's series, so any value means that the host has the metric. */
 function hasMetric({ now }: FleetHost): boolean {
   return now !== undefined && now.values.some((value) => value !== null);
 }
 
-/** `next`, or the array before while it holds the same hosts. */
+/** Returns the previous array if `next` has the same hosts, so that its identity is stable. */
 function useSame(next: readonly FleetHost[]): readonly FleetHost[] {
   const kept = useRef(next);
   const same = next.length === kept.current.length && next.every((host, i) => host === kept.current[i]);

@@ -16,7 +16,7 @@ const UNITS = [
 const MAX = Number.MAX_VALUE;
 
 const anyUnit = fc.constantFrom<Unit[]>(...UNITS);
-/** Doubles of every magnitude, and the whole numbers, dates and extremes that people really send. */
+/** Doubles of every magnitude, plus realistic integers, dates and extreme values. */
 const anyValue = fc.oneof(
   fc.double({ noNaN: true, noDefaultInfinity: true }),
   fc.double({ noNaN: true, min: -1e6, max: 1e6 }),
@@ -54,7 +54,7 @@ describe('an axis', () => {
     );
   });
 
-  test('has a few ticks inside, rising, whose labels all differ', () => {
+  test('has a few ascending ticks within its ends, with distinct labels', () => {
     fc.assert(
       fc.property(anyData, anyUnit, fc.integer({ min: 1, max: 30 }), (data, unit, room) => {
         const ends = axisEnds(Math.min(...data), Math.max(...data), unit);
@@ -69,7 +69,7 @@ describe('an axis', () => {
     );
   });
 
-  test('without data is that of nothing', () => {
+  test('defaults to 0..1 without data', () => {
     expect(axisEnds(null, null, 'number')).toEqual({ low: 0, high: 1 });
   });
 
@@ -77,12 +77,12 @@ describe('an axis', () => {
     ['the smallest 64-bit integer', -(2 ** 63), -(2 ** 63)],
     ['values below zero', -100, -50],
     ['values around zero', -3, 5],
-  ])('of %s holds zero too, so that sizes can be compared', (_what, min, max) => {
+  ])('of %s includes zero, so that sizes can be compared', (_what, min, max) => {
     const { low, high } = axisEnds(min, max, 'number');
     expect([low < min, high >= 0, high > max]).toEqual([true, true, true]);
   });
 
-  test('of instants lies around them, and its ticks are dates or times of day', () => {
+  test('of timestamps surrounds them, and its ticks are dates or times of day', () => {
     const ends = axisEnds(1.7e9, 1.7e9, 'instant');
     expect(ends).toEqual({ low: 1.7e9 - 30, high: 1.7e9 + 30 });
     expect(formatTicks(ticksOf(ends, 'instant', 4), 'instant')[0]).toMatch(/^\d\d:\d\d:\d\d$/);
@@ -90,14 +90,14 @@ describe('an axis', () => {
     expect(formatTicks(ticksOf(days, 'instant', 4), 'instant')[0]).toMatch(/^2023-1\d-\d\d$/);
   });
 
-  test.each([1e8, 253_402_300_799])('of the first and the last instant has dates only: %s', (at) => {
+  test.each([1e8, 253_402_300_799])('at the minimum or maximum timestamp has only date labels: %s', (at) => {
     for (const ends of [axisEnds(at, at, 'instant'), scaleEnds(at, at, 'instant')]) {
       const labels = formatTicks(ticksOf(ends, 'instant', 4), 'instant');
       expect(labels.every((label) => /^[\d: -]+$/.test(label))).toBe(true);
     }
   });
 
-  test('has ticks where people expect them', () => {
+  test('has ticks at round values', () => {
     const labels = (high: number, unit: Unit): readonly string[] =>
       formatTicks(ticksOf({ low: 0, high }, unit, 4), unit);
     expect(labels(1, 'percent')).toEqual(['0 %', '50 %', '100 %']);
@@ -130,7 +130,7 @@ describe('a scale', () => {
     expect(scaleEnds(-100, -50, 'number')).toEqual({ low: -100, high: 0 });
   });
 
-  test('shows no zeros at the end of its labels', () => {
+  test('has no trailing zeros in its labels', () => {
     const ticks = [
       formatTick(8 * 1024 ** 3, 'bytes'),
       formatTick(0.05, 'percent'),

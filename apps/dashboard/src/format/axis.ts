@@ -13,41 +13,45 @@ export interface Ends {
   readonly high: number;
 }
 
-/** Room beyond the highest and the lowest point. */
+/** Headroom beyond the highest and the lowest point, as a factor. */
 const HEADROOM = 1.12;
-/** No axis is shorter: below this a double has no digits left to tell its points apart. */
+/** Minimum axis length. Below it, doubles lack the precision to distinguish points. */
 const SPAN_MIN = 1e-300;
-/** An axis of instants does not begin in 1970; it is at least a minute long. */
+/** A timestamp axis does not start at zero (1970), and it is at least a minute long. */
 const INSTANT_SPAN_MIN = 60;
 export const TICKS_MAX = 12;
-/** A step of a third of an axis, made round, still fits into it wherever the axis begins. */
+/** With at least three ticks, a rounded step always fits into the axis, wherever the axis starts. */
 const TICKS_WANTED_MIN = 3;
 
-/** The axis of a chart whose points lie between `min` and `max`, which are absent when there are none. */
+/** Returns the axis for points between `min` and `max`, which are null if there are no points. */
 export function axisEnds(min: number | null, max: number | null, unit: Unit, full?: number): Ends {
   const least = finite(min ?? max ?? 0);
   const most = finite(max ?? min ?? 0);
   if (unit === 'instant' && isInstant(least) && isInstant(most)) return around(least, most);
   const low = least < 0 ? finite(least * HEADROOM) : 0;
   if (full !== undefined) return { low, high: Math.max(full, most) };
-  return apart({ low, high: most > 0 ? finite(most * HEADROOM) : 0 });
+  return withMinimumSpan({ low, high: most > 0 ? finite(most * HEADROOM) : 0 });
 }
 
 /**
- * The ends of a scale that holds `min` to `max`: powers of two for bytes, else 1, 2 or 5 times a power of
- * ten, and zero. They change seldom, so the scale does not jump each second.
+ * Returns the ends of a colour scale that covers `min` to `max`. Each end is zero or a round number: a power
+ * of two for bytes, otherwise 1, 2 or 5 times a power of ten. Round ends rarely change, which keeps the scale
+ * stable.
  */
 export function scaleEnds(min: number, max: number, unit: Unit): Ends {
   if (unit === 'instant' && isInstant(min) && isInstant(max)) return around(min, max);
-  return apart({ low: min < 0 ? -roundEnd(-finite(min), unit) : 0, high: max > 0 ? roundEnd(max, unit) : 0 });
+  return withMinimumSpan({
+    low: min < 0 ? -roundEnd(-finite(min), unit) : 0,
+    high: max > 0 ? roundEnd(max, unit) : 0,
+  });
 }
 
 /** Where `value` lies between the ends: 0 at `low`, 1 at `high`. */
 export function shareOfScale(value: number, { low, high }: Ends): number {
-  return (value / 4 - low / 4) / (high / 4 - low / 4); // The length of an axis may exceed every double.
+  return (value / 4 - low / 4) / (high / 4 - low / 4); // Divide by 4 to avoid overflow.
 }
 
-/** Ticks of an axis that has room for `room` of them, at round numbers. */
+/** Returns round tick values for an axis with space for `room` ticks. */
 export function ticksOf({ low, high }: Ends, unit: Unit, room: number): readonly number[] {
   const wanted = Math.min(TICKS_MAX - 1, Math.max(TICKS_WANTED_MIN, Math.floor(room)));
   const step = stepAbove(high / wanted - low / wanted, unit);
@@ -61,7 +65,7 @@ export function ticksOf({ low, high }: Ends, unit: Unit, room: number): readonly
   return ticks;
 }
 
-/** A minute around instants, or as much as they take; all of it has dates. */
+/** Pads a range of timestamps to at least a minute, within the range of valid dates. */
 function around(least: number, most: number): Ends {
   const spare = Math.max((INSTANT_SPAN_MIN - (most - least)) / 2, ((most - least) * (HEADROOM - 1)) / 2);
   return {
@@ -70,8 +74,8 @@ function around(least: number, most: number): Ends {
   };
 }
 
-/** An axis that would be a point reaches to 1; one too short to draw is as long as it must be. */
-function apart({ low, high }: Ends): Ends {
+/** Widens an empty axis to 0..1, and an axis that is too short to draw to the minimum length. */
+function withMinimumSpan({ low, high }: Ends): Ends {
   if (low === 0 && high === 0) return { low, high: 1 };
   if (high / 4 - low / 4 >= SPAN_MIN) return { low, high };
   return { low: low < 0 ? -4 * SPAN_MIN : 0, high: high > 0 ? 4 * SPAN_MIN : 0 };
@@ -85,7 +89,7 @@ function roundEnd(size: number, unit: Unit): number {
   return finite(Math.max(SPAN_MIN * 4, stepAbove(size, unit), size));
 }
 
-/** The smallest round number from `size` on; `size` itself where doubles end. */
+/** Returns the smallest round number of at least `size`, or `size` itself if that would overflow. */
 function stepAbove(size: number, unit: Unit): number {
   const step = roundStep(size, unit);
   return step >= size && Number.isFinite(step) ? step : size;
@@ -99,11 +103,11 @@ function roundStep(size: number, unit: Unit): number {
   return [1, 2, 5, 10].map((factor) => decimal(factor, exponent)).find((step) => step >= size) ?? size;
 }
 
-/** Beyond these, labels have exponents, and only powers of ten are round. */
+/** Above these limits, labels use exponents, so only powers of ten count as round. */
 const BINARY_MAX = 2 ** 69;
 const TIME_MAX = 86_400e6;
 
-/** Round lengths of time from a minute on. */
+/** Round durations of a minute or more, in seconds. */
 const TIME_STEPS = [60, 120, 300, 600, 1_200, 1_800, 3_600, 7_200, 10_800, 21_600, 43_200, 86_400, 172_800];
 
 function timeStep(size: number): number | undefined {
@@ -112,12 +116,12 @@ function timeStep(size: number): number | undefined {
   return TIME_STEPS.find((step) => step >= size) ?? day * stepAbove(size / day, 'number');
 }
 
-/** `factor` × 10^`exponent` as it is written, without the error of a power that was computed. */
+/** Parses `factor` × 10^`exponent` from text, which avoids the rounding error of computing the power. */
 function decimal(factor: number, exponent: number): number {
   return Number(`${factor}e${exponent}`);
 }
 
-/** The `count`th multiple of `step`: 3 × 0.1 is 0.3. */
+/** Returns `count` × `step` without floating-point noise: 3 × 0.1 is 0.3. */
 function tickAt(count: number, step: number): number {
   const exact = count * step;
   const near = Number(exact.toPrecision(15));

@@ -4,7 +4,7 @@ import { formatTimeAmong, formatTimeTick } from './instant.ts';
 const at = (text: string): number => new Date(text).getTime() / 1000;
 const now = at('2026-11-29T14:05:00');
 
-test('a time has its day among times that do not all lie within today', () => {
+test('a time includes its date unless all times are from today', () => {
   expect(formatTimeAmong(now, at('2026-11-29T00:00:00'), now)).toBe('14:05:00');
   expect(formatTimeAmong(now, at('2026-11-28T23:59:59'), now)).toBe('11-29 14:05:00');
 });

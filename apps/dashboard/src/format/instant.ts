@@ -1,13 +1,13 @@
 /**
- * Instants given as Unix seconds (`process_start_time_seconds`) as dates of the viewer's clock. Names that
- * end in `_time_seconds` may also mean a length of time; a value before 1973 is read as one.
+ * Formats Unix timestamps (such as `process_start_time_seconds`) in the viewer's time zone. A metric named
+ * `*_time_seconds` may also be a duration, so values before 1973 are treated as durations.
  */
 
 export const INSTANT_MIN_SECONDS = 1e8;
 /** The last second of the year 9999. */
 export const INSTANT_MAX_SECONDS = 253_402_300_799;
 
-/** True for Unix seconds that a date can stand for. */
+/** Returns true if `seconds` is a plausible Unix timestamp. */
 export function isInstant(seconds: number): boolean {
   return seconds >= INSTANT_MIN_SECONDS && seconds <= INSTANT_MAX_SECONDS;
 }
@@ -17,19 +17,19 @@ export function formatInstant(seconds: number): string {
   return `${dateOf(seconds)} ${clockOf(seconds)}`;
 }
 
-/** `06:32:08`, or `11-29 06:32:08` among times that do not all lie within today, from `first` on. */
+/** Formats `06:32:08`, or `11-29 06:32:08` if the `first` of the displayed times is not from today. */
 export function formatTimeAmong(seconds: number, first: number, nowSeconds: number): string {
   return dateOf(first) === dateOf(nowSeconds) ? clockOf(seconds) : `${dayOf(seconds)} ${clockOf(seconds)}`;
 }
 
-/** A tick of an axis of time: `06:32`, `06:32:08` for steps below a minute, `11-29` where a day begins. */
+/** Formats a time axis tick: `06:32`, `06:32:08` for steps below a minute, or `11-29` at midnight. */
 export function formatTimeTick(seconds: number, stepSeconds: number): string {
   const clock = clockOf(seconds);
   if (clock === '00:00:00') return dayOf(seconds);
   return stepSeconds < 60 ? clock : clock.slice(0, '06:32'.length);
 }
 
-/** From the coarsest to the finest way to label an axis of instants. */
+/** Label formats for a timestamp axis, from coarsest to finest. */
 const LEVELS: readonly ((seconds: number) => string)[] = [
   dateOf,
   (seconds) => `${dayOf(seconds)} ${clockOf(seconds).slice(0, '06:32'.length)}`,
@@ -37,7 +37,7 @@ const LEVELS: readonly ((seconds: number) => string)[] = [
   (seconds) => `${clockOf(seconds)}.${pad(new Date(seconds * 1000).getMilliseconds(), 3)}`,
 ];
 
-/** The shortest labels that tell `ticks` apart; undefined when dates cannot. */
+/** Returns the shortest labels that distinguish `ticks`, or undefined if no date format does. */
 export function instantTicks(ticks: readonly number[]): readonly string[] | undefined {
   if (!ticks.every(isInstant)) return undefined;
   const different = new Set(ticks).size;

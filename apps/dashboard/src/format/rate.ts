@@ -1,7 +1,7 @@
-/** Counters as rates per second, by the rule of `@ringwatch/metrics` for counters that fall. */
+/** Converts counters to per-second rates, using the counter reset rule of `@ringwatch/metrics`. */
 import { counterIncrease, counterLevel } from '@ringwatch/metrics';
 
-/** The rate since a counter was at the level `before`; undefined when time did not go on. */
+/** Returns the rate since the counter was at level `before`, or undefined if no time has elapsed. */
 export function rateBetween(
   before: number,
   beforeSeconds: number,
@@ -14,8 +14,8 @@ export function rateBetween(
 }
 
 /**
- * A counter's column as rates, one for each time; null at the first reading, at absent ones and after a gap
- * longer than `gapSeconds`, for a rate over a gap would be a guess.
+ * Converts a counter column to one rate per timestamp. The rate is null for the first reading, for absent
+ * readings, and after a gap longer than `gapSeconds`, where it would be a guess.
  */
 export function ratesOf(
   times: readonly number[],

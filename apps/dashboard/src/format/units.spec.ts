@@ -72,18 +72,18 @@ test.each<[string, Unit]>([
   expect(unitOf(name)).toBe(unit);
 });
 
-test('an age is said in its largest unit', () => {
+test('an age is formatted in its largest unit', () => {
   expect([4_900, 90_000, 7_300_000, 200_000_000].map(formatAge)).toEqual(['4 s', '1 min', '2 h', '2 d']);
 });
 
-test('an instant is a date of the viewer’s clock; a small value of such a name is a length of time', () => {
+test('a timestamp is formatted in local time, and a small value as a duration', () => {
   const at = new Date(2026, 10, 29, 6, 32, 8);
   expect(formatValue(at.getTime() / 1000, 'instant')).toBe('2026-11-29 06:32:08');
   expect(formatValue(0.25, 'instant')).toBe('250 ms');
   expect(formatValue(1.7e15, 'instant')).toBe('1.7e15 s');
 });
 
-test('a value that is not zero never reads as zero, and no unit reaches the next one', () => {
+test('a non-zero value never shows as zero, and units roll over in time', () => {
   const units = [
     'percent',
     'bytes',
@@ -108,12 +108,12 @@ test('a value that is not zero never reads as zero, and no unit reaches the next
   );
 });
 
-test('labels of instants are dates, or none of them is one', () => {
+test('the labels of a timestamp axis are either all dates or all durations', () => {
   expect(formatTicks([0, 1.5e11, 3e11], 'instant')).toEqual(['0 s', '1.5e11 s', '3e11 s']);
   expect(formatTicks([-86_400, 1.7e9], 'instant')).toEqual(['-24 h', '19676 d']);
 });
 
-test('labels that lie close together get as many digits as tell them apart', () => {
+test('close ticks get enough digits to be distinct', () => {
   expect(formatTicks([1_000_000, 1_000_001], 'number')).toEqual(['1 M', '1.000001 M']);
 });
 
@@ -131,11 +131,11 @@ describe('rates', () => {
     expect(ratesOf([1, 2, 3], [1, null, 5], 3)).toEqual([null, null, 2]);
   });
 
-  test('a counter that rises by more than a double holds in a second runs at the largest', () => {
+  test('a rate that would overflow is clamped to the largest double', () => {
     expect(rateBetween(0, 1, 1.7e308, 1.5)).toBe(Number.MAX_VALUE);
   });
 
-  test('time that does not go on gives no rate', () => {
+  test('there is no rate without elapsed time', () => {
     expect(rateBetween(1, 5, 2, 5)).toBeUndefined();
   });
 });

@@ -1,10 +1,10 @@
 /**
- * Numbers as people read them. Every unit has one formatter, for axes, legends, cards and tables alike.
+ * Formats numbers for display. Axes, legends, cards and tables share one formatter per unit.
  *
- * 1. A value keeps its significant digits, however small or large: below and beyond the units it gets an
- *    exponent (`5.90e-8`), never `0.00`.
+ * 1. A value keeps its significant digits at any magnitude. Outside the range of the unit prefixes it gets an
+ *    exponent (`5.90e-8`), and it never shows as `0.00`.
  * 2. Units roll over after rounding: 1,048,575 bytes are `1.00 MiB`, not `1024 KiB`.
- * 3. Ticks that differ have labels that differ ({@link formatTicks}).
+ * 3. Distinct ticks have distinct labels ({@link formatTicks}).
  */
 import { formatInstant, instantTicks, isInstant } from './instant.ts';
 
@@ -19,16 +19,16 @@ export type Unit =
   | 'number';
 
 const ABSENT = '–';
-/** Digits that a double can have at most; with so many any two doubles differ. */
+/** 17 significant digits distinguish any two doubles. */
 const DIGITS_MAX = 17;
-/** `toFixed` takes no more. */
+/** The maximum that `toFixed` accepts. */
 const DECIMALS_MAX = 100;
-/** A smaller number without a smaller unit is written with an exponent. */
+/** Smaller numbers use an exponent if there is no smaller unit. */
 const PLAIN_MIN = 0.001;
-/** The same for percentages, which have no larger unit either. */
+/** Larger percentages use an exponent. */
 const PERCENT_MAX = 1_000_000;
 
-/** One step of a unit: `size` base units, used from `from` base units on. */
+/** One multiple of a unit. It equals `size` base units and is used for values of at least `from`. */
 interface Step {
   readonly name: string;
   readonly size: number;
@@ -37,7 +37,7 @@ interface Step {
 
 interface Ladder {
   readonly steps: readonly Step[];
-  /** From here on an exponent says more than the largest step. */
+  /** Values of at least this size use an exponent instead of the largest multiple. */
   readonly end: number;
 }
 
@@ -58,31 +58,32 @@ const SECONDS: Ladder = {
 
 /** How a number is written. */
 interface Style {
-  /** Zeros at the end are kept, so that a reading that moves does not jump. */
+  /** Keeps trailing zeros, so that a changing value keeps its width. */
   readonly steady: boolean;
-  /** Digits beyond the usual ones. */
+  /** Additional significant digits. */
   readonly extra: number;
 }
 
 const READING: Style = { steady: true, extra: 0 };
 
 /**
- * `value` with its unit; percentages come as ratios (0.25 is 25 %). An absent value is a dash. A reading that
- * moves keeps its decimals (`1.10`), so that it does not jump; whole numbers and zero have none.
+ * Formats `value` with its unit. Percentages are given as ratios (0.25 is 25 %), and an absent value is a
+ * dash. Trailing zeros are kept (`1.10`) so that a changing value keeps its width, except for integers and
+ * zero.
  */
 export function formatValue(value: number | null | undefined, unit: Unit): string {
   return format(value, unit, READING);
 }
 
-/** `value` as a scale shows it: without zeros at the end. */
+/** Formats `value` for a scale, without trailing zeros. */
 export function formatTick(value: number, unit: Unit): string {
   return format(value, unit, { steady: false, extra: 0 });
 }
 
-/** The labels of an axis, with as many digits as it takes that different ticks read differently. */
+/** Formats axis labels with enough digits to make distinct ticks distinct. */
 export function formatTicks(ticks: readonly number[], unit: Unit): readonly string[] {
   if (unit === 'instant') {
-    return instantTicks(ticks) ?? formatTicks(ticks, 'seconds'); // Never some of them dates, others not.
+    return instantTicks(ticks) ?? formatTicks(ticks, 'seconds'); // Never mix dates and durations.
   }
   const different = new Set(ticks).size;
   let labels: readonly string[] = [];
@@ -115,12 +116,12 @@ function format(value: number | null | undefined, unit: Unit, style: Style): str
   }
 }
 
-/** True where people count in powers of two. */
+/** Returns true for units with binary (1024-based) prefixes. */
 export function isBinary(unit: Unit): boolean {
   return unit === 'bytes' || unit === 'bytes-per-second';
 }
 
-/** What a metric is measured in, read from its name by Prometheus' naming rules. */
+/** Infers a metric's unit from its name, following the Prometheus naming conventions. */
 export function unitOf(metricName: string): Unit {
   const counter = metricName.endsWith('_total');
   const name = counter ? metricName.slice(0, -'_total'.length) : metricName;
@@ -133,7 +134,7 @@ export function unitOf(metricName: string): Unit {
   return counter ? 'per-second' : 'number';
 }
 
-/** A length of time: `4 s`, `12 min`, `3 h`, `5 d`. */
+/** Formats a duration: `4 s`, `12 min`, `3 h`, `5 d`. */
 export function formatAge(ms: number): string {
   const s = Math.max(0, ms) / 1000;
   if (s < 60) return `${Math.floor(s)} s`;
@@ -142,7 +143,7 @@ export function formatAge(ms: number): string {
   return `${Math.floor(s / 86_400)} d`;
 }
 
-/** A point in time as the viewer's clock shows it. */
+/** Formats a time of day in the viewer's time zone. */
 export function formatTime(unixSeconds: number): string {
   return new Date(unixSeconds * 1000).toLocaleTimeString([], { hour12: false });
 }
@@ -152,7 +153,7 @@ function ladder(base: number, names: readonly string[]): Ladder {
   return { steps, end: base ** names.length };
 }
 
-/** `value` in the largest step that its rounded size reaches; with an exponent when it is beyond all. */
+/** Formats `value` in the largest multiple that it reaches after rounding, or with an exponent beyond it. */
 function onLadder(value: number, { steps, end }: Ladder, style: Style): string {
   const size = Math.abs(value);
   let at = steps.findLastIndex(({ from }) => size >= from);
@@ -175,13 +176,13 @@ function withName(number: string, { name }: Step): string {
 
 function percent(ratio: number, style: Style): string {
   if (Math.abs(ratio) * 100 < PERCENT_MAX) return plain(ratio * 100, 2, style);
-  // A hundred times the largest ratios is no double any more.
+  // Add 2 to the exponent instead of multiplying by 100, which could overflow.
   return exponent(ratio, style).replace(/\d+$/, (power) => String(Number(power) + 2));
 }
 
 /**
- * So many significant digits, one less below 1 (`1.23`, `0.12`), whole digits always; an exponent where only
- * zeros would be seen. Nothing is just `0`.
+ * Formats `digits` significant digits, or at most two below 1 (`1.23`, `0.12`). Integer digits are never
+ * dropped, and very small values use an exponent.
  */
 function plain(value: number, digits: number, style: Style): string {
   const size = Math.abs(value);
@@ -195,7 +196,7 @@ function rounded(value: number, digits: number, style: Style): number {
   return Number(value.toFixed(decimalsOf(value, digits, style)));
 }
 
-/** Decimals for `digits` significant ones of `value` as it is after rounding: 9.996 has one, as 10.0 has. */
+/** Returns the decimals for `digits` significant digits after rounding: 9.996 becomes 10.0, so it has one. */
 function decimalsOf(value: number, digits: number, { extra }: Style): number {
   const size = Math.abs(value);
   const wanted = Math.min(DIGITS_MAX, Math.max(1, (size < 1 ? Math.min(digits, 2) : digits) + extra));
@@ -209,7 +210,7 @@ function exponent(value: number, { steady, extra }: Style): string {
   return (steady ? text : text.replace(/\.?0+e/, 'e')).replace('e+', 'e');
 }
 
-/** Most numbers without a unit count things. */
+/** Most unitless values are counts, which need no decimals. */
 function isSmallWhole(value: number): boolean {
   return Number.isInteger(value) && Math.abs(value) < 1000;
 }

@@ -1,8 +1,8 @@
 /**
- * How full a memory or a file system is, from 0 to 1, as `df` reckons it: what only root may use is neither
- * used nor to be had. Undefined when there is nothing to fill.
- * @param available what may still be used; a kernel that says more than `size` has all of it.
- * @param free what is not in use, root's part included; where it is not known, what is available.
+ * Returns the utilization (0 to 1) of memory or a file system, as `df` computes it: space reserved for root
+ * counts as neither used nor available. Undefined if the capacity is zero.
+ * @param available the space still usable. A value above `size` means that nothing is used.
+ * @param free the unused space including the reserve for root. Defaults to `available`.
  */
 export function usedShare(size: number, available: number, free = available): number | undefined {
   const used = Math.max(0, size - free);

@@ -1,19 +1,19 @@
-/** Brings a host's recent past by query, page after page, into its window. */
+/** Loads a host's recent history with a paginated query. */
 import { getMetrics, type MetricsPage, type MetricsQuery } from '../live/rest.ts';
 
-/** Pages asked for at most; a gateway that never comes to an end is not followed for ever. */
+/** Page limit, so that a gateway that never returns a last page is not followed forever. */
 const PAGES_MAX = 20;
 
 export interface Backfill {
-  /** What the answers lack, in the gateway's words. */
+  /** The gaps that the gateway reported. */
   readonly missing: readonly string[];
 }
 
 export type FetchPage = (start: number, signal: AbortSignal) => Promise<MetricsPage>;
 
 /**
- * Reports of [start, end) of a host, handed to `take` page by page.
- * @throws {Problem} when the gateway refuses; what came before it was taken.
+ * Fetches reports from `start` on and passes each page to `take`.
+ * @throws {Problem} if a request fails. Earlier pages have been passed on by then.
  */
 export async function backfill(
   fetchPage: FetchPage,
@@ -33,7 +33,7 @@ export async function backfill(
   return { missing: [...missing] };
 }
 
-/** Asks the gateway for what lies before `end` (inclusive; the report that the push began with). */
+/** Returns a page fetcher for reports up to and including `end`, where the live updates began. */
 export function pagesUntil(
   hostId: string,
   end: number,

@@ -1,6 +1,6 @@
 /**
- * What the charts of a host are drawn from: its newest reports, or those of a span that the viewer stopped
- * at. Both are filled by a query after every snapshot, so after a lost connection too.
+ * The data source of a host's charts: its newest reports, or the range at which the viewer paused. Both are
+ * backfilled by a query after every snapshot, which also covers reconnects.
  */
 import { effect, signal, type ReadonlySignal } from '@preact/signals';
 import { live as connection, view } from '../live/live-state.ts';
@@ -12,7 +12,7 @@ import { frozen } from './chart-time.ts';
 import { ColumnReader, pointsWithin, statedInterval, usualInterval } from './column-reader.ts';
 import { HostWindow } from './host-window.ts';
 
-/** How the query for the past went. */
+/** The state of the historical query. */
 export type PastState =
   | { readonly state: 'loading' }
   | { readonly state: 'ready'; readonly missing: readonly string[] }
@@ -22,11 +22,11 @@ export interface ChartData {
   /** Reads the window that is drawn. */
   readonly reader: ColumnReader;
   readonly past: ReadonlySignal<PastState>;
-  /** The window that is subscribed: the same, or the one that goes on while the charts are stopped. */
+  /** The subscribed window. It is the drawn window, or continues in the background while paused. */
   readonly live: HostWindow;
-  /** What the charts show: what the viewer stopped at, once there is something of it. */
+  /** The range that the charts show. It is the paused range once that range has data. */
   span(): TimeSpan;
-  /** Begins to fill the window, and returns what ends it. */
+  /** Starts filling the window. Returns a function that stops it. */
   start(): () => void;
 }
 
@@ -52,7 +52,7 @@ export function newestData(hostId: string, seconds: number): ChartData {
   return { ...data, start };
 }
 
-/** The reports of a span, however old: addresses are shared. `live` goes on meanwhile. */
+/** The reports of a fixed range of any age, as in a shared URL. `live` continues meanwhile. */
 export function stoppedData(hostId: string, span: TimeSpan, live: HostWindow): ChartData {
   const window = new HostWindow(stepFor(span));
   const interval = (): number => Math.max(statedInterval(live), usualInterval(window.times));
@@ -75,7 +75,7 @@ function dataOf(hostId: string, reader: ColumnReader, live: HostWindow, span: ()
       pagesUntil(hostId, end + margin, { stepSeconds }),
       Math.max(0, start - margin),
       abort.signal,
-      // The step that goes on is the push's: its counters have not come to their last value.
+      // Leave the current step to the live updates, because its counters are not final yet.
       (reports) => window.merge(reports.filter(({ timestamp }) => timestamp + stepSeconds <= newest)),
     ).then(
       ({ missing }) => settle({ state: 'ready', missing }),
@@ -103,5 +103,5 @@ function hasPoints({ times }: HostWindow, span: TimeSpan): boolean {
 export function problemOf(error: unknown): Problem {
   return error instanceof Problem
     ? error
-    : new Problem(0, 'The past could not be read', String(error), undefined);
+    : new Problem(0, 'Could not load the history', String(error), undefined);
 }

@@ -10,7 +10,7 @@ import type { Palette } from '../theme.ts';
 import { lonePoints } from './column-reader.ts';
 import type { Panel, PanelSeries } from './panel.ts';
 
-/** Charts are at least so high, and higher where they are very wide. */
+/** Minimum chart height. Very wide charts are taller. */
 const HEIGHT_MIN = 190;
 const HEIGHT_SHARE = 0.36;
 /** Charts with this key share their crosshair. */
@@ -19,25 +19,25 @@ const FONT = '11px system-ui, sans-serif';
 const AXIS_WIDTH = 66;
 const DRAG_MIN_PIXELS = 8;
 const DOT_SIZE = 6;
-/** Stacks are read by their areas; outlines would bury thin ones. */
+/** Opacity of stacked areas. They have no outlines, which would hide thin layers. */
 const STACK_ALPHA = 0.8;
-/** Steps of the axis of time: so many seconds or minutes, and beyond them hours. */
+/** Tick steps of the time axis: these numbers of seconds or minutes, then hours. */
 const ROUND = [1, 2, 5, 10, 15, 30];
 const HOURS = [1, 2, 3, 6, 12, 24, 48, 120];
 const STEPS_SECONDS = [...ROUND, ...ROUND.map((n) => n * 60), ...HOURS.map((n) => n * 3_600)];
-/** What `14:05` and `14:05:30` take on the axis of time. */
+/** Widths of the labels `14:05` and `14:05:30`, in pixels. */
 const MINUTES_WIDTH = 46;
 const SECONDS_WIDTH = 64;
-/** Between two ticks of the axis of values. */
+/** Distance between ticks of the value axis. */
 const TICK_PIXELS = 36;
-/** About what a character of a label takes. */
+/** Approximate width of a label character. */
 const CHARACTER_WIDTH = 6.4;
-/** uPlot must think that it found a step; the ticks are ours. */
+/** uPlot requires a step, although the ticks are computed here. */
 const ANY_STEP = [8];
 
 export interface ChartHooks {
   span(): TimeSpan;
-  /** What a drawn 1 stands for; see `drawn-data.ts`. */
+  /** The factor by which drawn values were scaled down; see `drawn-data.ts`. */
   magnitude(): number;
   onCursor(time: number | undefined): void;
   onSelect(span: TimeSpan): void;
@@ -95,7 +95,7 @@ export function chartOptions(
   };
 }
 
-/** The height of a plot that is so wide, in CSS pixels. */
+/** Returns the height of a plot with this width, in CSS pixels. */
 export function chartHeight(width: number): number {
   return Math.max(HEIGHT_MIN, Math.round(width * HEIGHT_SHARE));
 }
@@ -130,12 +130,12 @@ function stackBands(panel: Panel, colours: Palette): uPlot.Band[] {
   }));
 }
 
-/** Room for a label: one with seconds is wider, and is needed where steps are below a minute. */
+/** Returns the space per time label. Steps below a minute need the wider format with seconds. */
 function timeSpace(secondsPerPixel: number): number {
   return secondsPerPixel * SECONDS_WIDTH < 60 ? SECONDS_WIDTH : MINUTES_WIDTH;
 }
 
-/** Ends of the axis as drawn, for the drawn values that uPlot found. */
+/** Returns the axis range in scaled units, given the scaled minimum and maximum that uPlot found. */
 function valueRange(
   panel: Panel,
   magnitude: number,
@@ -147,7 +147,7 @@ function valueRange(
   return [low / magnitude, high / magnitude];
 }
 
-/** Ticks and labels by our own rules: uPlot's steps end where doubles still go on. */
+/** Computes ticks and labels here, because uPlot's steps do not cover the full range of doubles. */
 function valueAxis(panel: Panel, { magnitude }: ChartHooks): Partial<uPlot.Axis> {
   return {
     gap: 6,

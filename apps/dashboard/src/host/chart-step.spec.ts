@@ -3,12 +3,12 @@ import { expect, test } from 'vitest';
 import { RANGES } from '../route.ts';
 import { stepFor } from './chart-step.ts';
 
-test('short ranges show reports as they are, long ones about as many points as a chart can show', () => {
+test('short ranges are not downsampled, and long ranges are reduced to a drawable number of points', () => {
   const steps = Object.values(RANGES).map((end) => stepFor({ start: 0, end }));
   expect(steps).toEqual([0, 0, 0, 5, 30, 120, 900, 1_800]);
 });
 
-test('whatever the span, its steps are few enough for a chart, and enough for a line', () => {
+test('any long range has between 350 and 901 points', () => {
   const seconds = fc.double({ min: 901, max: 4e9, noNaN: true });
   fc.assert(
     fc.property(seconds, (end) => {
@@ -19,6 +19,6 @@ test('whatever the span, its steps are few enough for a chart, and enough for a 
   );
 });
 
-test('a pause of 15 minutes is as fine as they were, though its ends are no whole seconds', () => {
+test('a paused 15-minute range is not downsampled, even with fractional ends', () => {
   expect(stepFor({ start: 0.1, end: 900.1 + 1e-6 })).toBe(0);
 });

@@ -14,7 +14,7 @@ export interface ChartTableProps {
   readonly shown: ReturnType<typeof pointsWithin>;
 }
 
-/** The newest points that a chart shows in numbers, newest first. */
+/** A table of the newest points of a chart, newest first. */
 export function ChartTable({ panel, times, columns, shown: { first, after } }: ChartTableProps): JSX.Element {
   const rows = Math.min(ROWS_MAX, after - first);
   const timeOf = (i: number): string =>

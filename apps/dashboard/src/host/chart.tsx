@@ -1,6 +1,6 @@
 /**
- * One panel: title, plot, legend with the values under the pointer, and the same as a table. The plot is
- * updated past Preact: each second it gets new data, not a new tree.
+ * One chart panel: title, plot, a legend with the values at the cursor, and a table view. The plot is updated
+ * outside Preact, so new data does not rebuild its DOM.
  */
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
@@ -9,7 +9,7 @@ import uPlot from 'uplot';
 import { useSize } from '../fleet/use-size.ts';
 import { formatTimeAmong } from '../format/instant.ts';
 import { formatValue } from '../format/units.ts';
-import { isDeaf } from '../live/live-connection.ts';
+import { isCutOff } from '../live/live-connection.ts';
 import { live, nowMs } from '../live/live-state.ts';
 import { route, type TimeSpan } from '../route.ts';
 import { palette } from '../theme.ts';
@@ -26,7 +26,7 @@ export interface ChartProps {
   readonly panel: Panel;
   readonly reader: ColumnReader;
   readonly span: () => TimeSpan;
-  /** True while better data is on its way. */
+  /** True while more data is loading. */
   readonly loading?: boolean;
 }
 
@@ -100,14 +100,14 @@ function CursorTime({ from }: { readonly from: number }): JSX.Element | null {
   return <time class="cursor-time">{formatTimeAmong(time, from, nowMs.value / 1000)}</time>;
 }
 
-/** Why a chart of a host that reports is empty; undefined when it is not, or when the banner says why. */
+/** Explains why a chart is empty. Undefined if it has data, or if the connection banner explains it. */
 function nothingDrawn(
   panel: Panel,
   columns: readonly Column[],
   reader: ColumnReader,
   { first, after }: ReturnType<typeof pointsWithin>,
 ): string | undefined {
-  if (isDeaf(live.state.value)) return undefined;
+  if (isCutOff(live.state.value)) return undefined;
   if (columns.some((column) => column.slice(first, after).some((value) => value !== null))) return undefined;
   return panel.rates && after > first
     ? `A rate needs a second report within ${formatValue(reader.gapSeconds, 'seconds')}.`
@@ -115,7 +115,7 @@ function nothingDrawn(
 }
 
 /**
- * Keeps one uPlot in `element`: a new one for new series, colours or width, new data whenever there is some.
+ * Manages a uPlot in `element`. It is recreated when series, colours or width change, and otherwise updated.
  */
 function usePlot(
   element: { readonly current: HTMLDivElement | null },
@@ -138,7 +138,7 @@ function usePlot(
     };
     const chart = new uPlot(chartOptions(panel, colours, width, hooks), [[]], element.current);
     const stop = effect(() => {
-      void reader.window.changed.value; // With span() what decides when the plot is drawn again.
+      void reader.window.changed.value; // This signal and span() trigger a redraw.
       span();
       const { kind } = current.current;
       const drawn = drawnData(reader.times, columnsOf(current.current, reader), kind, reader.gapSeconds);
@@ -156,11 +156,11 @@ function usePlot(
 /** The panel's columns, shared between its plot, its legend and its table. */
 function columnsOf(panel: Panel, reader: ColumnReader): Column[] {
   return panel.series.map(({ label, read }, i) => {
-    return reader.once(`${panel.id} / ${i} ${label}`, () => read(reader)); // Two may have one label.
+    return reader.once(`${panel.id} / ${i} ${label}`, () => read(reader)); // Labels may repeat.
   });
 }
 
-/** The chart in one sentence, renewed only now and then: a screen reader need not repeat it every second. */
+/** A one-sentence summary for screen readers, throttled so that it is not announced every second. */
 function useSummary(panel: Panel, columns: readonly Column[]): string {
   const turn = Math.floor(nowMs.value / SUMMARY_EVERY_MS);
   return useMemo(() => summaryOf(panel, columns), [panel, turn, (columns[0]?.length ?? 0) > 1]);

@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { formatInstant } from '../format/instant.ts';
 import type { HostWindow } from './host-window.ts';
 
-/** Says that the host's clock went back: what it dated later is not drawn. Else nothing. */
+/** Warns that the host's clock went back, in which case its reports with later timestamps are not drawn. */
 export function ClockNote({ window }: { readonly window: HostWindow }): JSX.Element | null {
   const from = window.about.value?.clockWentBackFrom;
   if (from === undefined) return null;

@@ -1,7 +1,6 @@
 /**
- * Columns of a host's window as charts want them: gauges as they are, counters as rates, and a break in the
- * line where the host was silent. Rates are computed once per change of the window, whatever the number of
- * charts.
+ * Reads the columns of a host's window for charts: gauges unchanged, counters as rates, and gaps where the
+ * host did not report. Rates are cached until the window changes, so charts can share them.
  */
 import { isCounter } from '@ringwatch/metrics';
 import { UNSTATED_INTERVAL_MS } from '../fleet/host-status.ts';
@@ -18,7 +17,7 @@ export class ColumnReader {
   readonly #made = new Map<string, Column>();
   #version = -1;
 
-  /** @param intervalSeconds between two reports; what the host states by default. */
+  /** @param intervalSeconds the time between reports. Defaults to the host's stated interval. */
   constructor(
     readonly window: HostWindow,
     private readonly intervalSeconds = () => statedInterval(window),
@@ -33,12 +32,12 @@ export class ColumnReader {
     return GAP_INTERVALS * Math.max(this.intervalSeconds(), this.window.stepSeconds);
   }
 
-  /** A series as it is drawn. */
+  /** Returns a series for drawing: rates for a counter, values for a gauge. */
   read(key: string): Column {
     return isCounter(key) ? this.rate(key) : this.window.column(key);
   }
 
-  /** The values under `key` as they are, whatever its name says. */
+  /** Returns the raw values of `key`, even for a counter. */
   values(key: string): Column {
     return this.window.column(key);
   }
@@ -50,7 +49,7 @@ export class ColumnReader {
     );
   }
 
-  /** Counters are read at the end of a step. The newest goes on, so it was read that much earlier. */
+  /** Counters are sampled at the end of a step. The last step is incomplete, so its time is moved earlier. */
   #countedTimes(): readonly number[] {
     const remainder = this.window.remainder(this.intervalSeconds());
     return remainder === 0
@@ -58,7 +57,7 @@ export class ColumnReader {
       : [...this.times.slice(0, -1), (this.times.at(-1) as number) - remainder];
   }
 
-  /** What `make` makes, once per change of the window for each `id`. */
+  /** Memoizes `make` under `id` until the window changes. */
   once(id: string, make: () => Column): Column {
     const version = this.window.changed.peek();
     if (version !== this.#version) {
@@ -73,18 +72,18 @@ export class ColumnReader {
   }
 }
 
-/** Seconds between two reports, as the host says. */
+/** Returns the host's stated reporting interval, in seconds. */
 export function statedInterval({ about }: Pick<HostWindow, 'about'>): number {
   return (about.peek()?.intervalMs || UNSTATED_INTERVAL_MS) / 1000;
 }
 
-/** Seconds between most points: a host may have reported less often in the past. */
+/** Returns the median interval between points, because a host may have reported less often in the past. */
 export function usualInterval(times: readonly number[]): number {
   const intervals = times.slice(1).map((time, i) => time - (times[i] as number));
   return intervals.sort((a, b) => a - b)[intervals.length >> 1] ?? 0;
 }
 
-/** Adds up columns; absent where all of them are. */
+/** Sums columns. A point is absent only if it is absent in all of them. */
 export function sumOf(columns: readonly Column[]): Column {
   const [first = []] = columns;
   return first.map((_, i) => {
@@ -107,7 +106,7 @@ export function shareOf(part: Column, whole: Column): Column {
   });
 }
 
-/** The points of `times`, which rise, that lie in a span: the first, and the one after the last. */
+/** Returns the index range of the ascending `times` within a span. `after` is exclusive. */
 export function pointsWithin(
   times: readonly number[],
   { start, end }: TimeSpan,
@@ -117,7 +116,7 @@ export function pointsWithin(
   return { first: first < 0 ? after : Math.min(first, after), after };
 }
 
-/** Where points stand without a neighbour on either side: no line leads to them, so they need a dot. */
+/** Returns the indexes of points without neighbours. No line reaches them, so they need a dot. */
 export function lonePoints(column: ArrayLike<number | null | undefined>): number[] {
   const at = (i: number): boolean => typeof column[i] === 'number';
   const lone: number[] = [];
@@ -125,7 +124,7 @@ export function lonePoints(column: ArrayLike<number | null | undefined>): number
   return lone;
 }
 
-/** What is drawn: times and columns with an empty point in every gap, so that no line crosses it. */
+/** Inserts a null point into every gap, so that no line is drawn across it. */
 export function withGaps(
   times: readonly number[],
   columns: readonly Column[],

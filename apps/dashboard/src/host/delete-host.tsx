@@ -5,7 +5,7 @@ import { viewer } from '../live/viewer.ts';
 import { FLEET, navigate } from '../route.ts';
 import { shownName } from '../shell/shown-name.ts';
 
-/** A button that deletes the host with all its reports, after a question; for those who may. */
+/** A button that deletes the host and its reports after a confirmation. It requires the `operate` right. */
 export function DeleteHost({ hostId }: { readonly hostId: string }): JSX.Element | null {
   const dialog = useRef<HTMLDialogElement>(null);
   const [state, setState] = useState<'asking' | 'deleting' | Problem>('asking');
@@ -33,8 +33,8 @@ export function DeleteHost({ hostId }: { readonly hostId: string }): JSX.Element
       >
         <h2 id="delete-title">Delete this host?</h2>
         <p class="dialog-text">
-          <b dir="auto">{shownName(hostId)}</b> disappears from every page with all its reports. If it reports
-          again, it comes back without its past.
+          <b dir="auto">{shownName(hostId)}</b> and all its reports will be deleted. If it reports again, it
+          reappears without its history.
         </p>
         {state instanceof Problem && (
           <p class="note note-error" role="alert">

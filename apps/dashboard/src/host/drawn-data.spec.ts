@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { drawnData } from './drawn-data.ts';
 
-test('values of every magnitude are drawn near one, and come back as they were', () => {
+test('values of any magnitude are scaled into a drawable range without loss', () => {
   const value = fc.double({ noNaN: true, noDefaultInfinity: true });
   fc.assert(
     fc.property(fc.array(value, { minLength: 1 }), (column) => {

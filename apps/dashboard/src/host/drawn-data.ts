@@ -1,7 +1,7 @@
 /**
- * What a chart draws: gaps marked, the layers of a stack added up, and values brought to a magnitude that
- * uPlot can place. It computes `max - min`, which overflows for the largest doubles, and has no steps for
- * axes beyond about 1e16; a division by a power of two loses nothing.
+ * Prepares data for uPlot: marks gaps, accumulates stacked layers, and scales extreme values. uPlot computes
+ * `max - min`, which overflows for the largest doubles, and has no axis steps beyond about 1e16. Scaling by a
+ * power of two is lossless.
  */
 import type uPlot from 'uplot';
 import { withGaps, type Column } from './column-reader.ts';
@@ -9,11 +9,11 @@ import type { Panel } from './panel.ts';
 
 export interface DrawnData {
   readonly data: uPlot.AlignedData;
-  /** What a drawn 1 stands for: 1 for all ordinary values. */
+  /** The factor by which the values were divided. It is 1 for ordinary values. */
   readonly magnitude: number;
 }
 
-/** Values of these sizes are drawn as they are. */
+/** Values in this range are not scaled. */
 const ORDINARY = { least: 1e-6, most: 1e12 };
 
 export function drawnData(

@@ -9,20 +9,20 @@ import { shownName } from '../shell/shown-name.ts';
 import { follow, togglePause } from './chart-time.ts';
 import { DeleteHost } from './delete-host.tsx';
 import type { HostWindow } from './host-window.ts';
-import { OwnRange } from './own-range.tsx';
+import { CustomRange } from './custom-range.tsx';
 
 export interface HostHeaderProps {
   readonly route: HostRoute;
   readonly window: HostWindow;
-  /** What a point of the charts stands for; 0: for a report. */
+  /** The step of the charts in seconds, or 0 for raw reports. */
   readonly stepSeconds: number;
   readonly span: () => TimeSpan;
 }
 
-/** Who the host is, how fresh its data is, and what the charts show. */
+/** The host's name, labels and data freshness, and the time range controls. */
 export function HostHeader({ route, window, stepSeconds, span }: HostHeaderProps): JSX.Element {
   useKeys(span);
-  const own = isOwn(route);
+  const own = isCustomRange(route);
   const labels = window.about.value?.labels ?? {};
   const names = Object.entries(labels).filter(([name]) => name !== 'synthetic');
   return (
@@ -31,7 +31,7 @@ export function HostHeader({ route, window, stepSeconds, span }: HostHeaderProps
         <h1 dir="auto">{shownName(route.hostId)}</h1>
         {isDemo(labels) && <span class="badge">demo</span>}
         <Freshness window={window} />
-        {stepSeconds > 0 && <span class="muted">Each point stands for {formatAge(stepSeconds * 1000)}.</span>}
+        {stepSeconds > 0 && <span class="muted">Each point covers {formatAge(stepSeconds * 1000)}.</span>}
       </div>
       <div class="toolbar" role="toolbar" aria-label="Time shown">
         <div class="segments" role="group" aria-label="Range">
@@ -46,7 +46,7 @@ export function HostHeader({ route, window, stepSeconds, span }: HostHeaderProps
             </button>
           ))}
         </div>
-        <OwnRange chosen={own} span={span} />
+        <CustomRange chosen={own} span={span} />
         <button
           type="button"
           class="button"
@@ -71,12 +71,12 @@ export function HostHeader({ route, window, stepSeconds, span }: HostHeaderProps
   );
 }
 
-/** True for a span of none of the ranges' lengths: a pause shows the range that it began with. */
-function isOwn({ range, frozen }: HostRoute): boolean {
+/** Returns true for a custom range. A pause keeps the length of its preset range, so it does not count. */
+function isCustomRange({ range, frozen }: HostRoute): boolean {
   return frozen !== undefined && Math.round(frozen.end - frozen.start) !== RANGES[range];
 }
 
-/** When the host was heard of last; old news is said, not only shown. */
+/** Shows the host's interval, or the age of its last report if the data is not live. */
 function Freshness({ window }: { readonly window: HostWindow }): JSX.Element {
   void window.changed.value; // Read so that it follows the data.
   const { phase, quietSinceMs } = live.state.value;
@@ -92,11 +92,11 @@ function Freshness({ window }: { readonly window: HostWindow }): JSX.Element {
 }
 
 function intervalText(intervalMs: number): string {
-  if (intervalMs === 0) return 'states no interval';
+  if (intervalMs === 0) return 'interval unknown';
   return intervalMs === 1_000 ? 'reports every second' : `reports every ${intervalMs / 1_000} s`;
 }
 
-/** Space stops and goes on, L goes back to live. */
+/** Space pauses and resumes, and L returns to live data. */
 function useKeys(span: () => TimeSpan): void {
   useEffect(() => {
     const onKeyDown = (event: KeyboardEvent): void => {

@@ -1,4 +1,4 @@
-/** One host: its charts, live. */
+/** The page of one host, with its live charts. */
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { navigate, type HostRoute } from '../route.ts';
@@ -9,7 +9,7 @@ import { ClockNote } from './clock-note.tsx';
 import { HostHeader } from './host-header.tsx';
 import type { HostWindow } from './host-window.ts';
 import { MissingHost } from './missing-host.tsx';
-import { ownPanels } from './own-panels.ts';
+import { metricPanels } from './metric-panels.ts';
 import type { Panel } from './panel.ts';
 import { PastNote } from './past-note.tsx';
 import { PausedBar } from './paused-bar.tsx';
@@ -55,17 +55,17 @@ export function HostView({ route }: { route: HostRoute }): JSX.Element {
 interface Panels {
   readonly system: readonly Panel[];
   readonly custom: readonly Panel[];
-  /** What else the agent reads from the system. */
+  /** Charts for the remaining system metrics of the agent. */
   readonly details: readonly Panel[];
 }
 
-/** The charts for the series that the host has or had; made anew only when a series is new. */
+/** Returns the charts for the host's current and past series. They are rebuilt only for a new series. */
 function usePanels(live: HostWindow, shown: HostWindow): Panels {
   const version = live.keysChanged.value + shown.keysChanged.value;
   return useMemo(() => {
     const index = new SeriesIndex([...new Set([...live.keys(), ...shown.keys()])]);
     const system = systemPanels(index);
-    const { custom, system: details } = ownPanels(index);
+    const { custom, system: details } = metricPanels(index);
     return { system, custom, details };
   }, [live, shown, version]);
 }
@@ -76,11 +76,11 @@ interface DetailsProps {
   chart(panel: Panel): JSX.Element;
 }
 
-/** Charts that few look at; drawn only while they are open. */
+/** Rarely needed charts, rendered only while the section is open. */
 function Details({ route, panels, chart }: DetailsProps): JSX.Element {
   const { details: open } = route;
   const toggle = (event: MouseEvent): void => {
-    event.preventDefault(); // The address decides what is open.
+    event.preventDefault(); // The URL determines whether the section is open.
     navigate({ ...route, details: !open });
   };
   return (

@@ -29,7 +29,7 @@ describe('window', () => {
   test.each([
     ['some points', { start: 2, end: 3 }, [2, 3]],
     ['none', { start: 7, end: 9 }, []],
-  ])('keeps its series with the points of a span, which are %s', (_title, span, kept) => {
+  ])('keepWithin keeps the series and the points in the span: %s', (_title, span, kept) => {
     window.receive(
       [],
       [1, 2, 3, 4].map((time) => seen(time, { load1: time })),
@@ -38,7 +38,7 @@ describe('window', () => {
     expect([window.times, window.column('load1'), window.keys()]).toEqual([kept, kept, ['load1']]);
   });
 
-  test('whatever way a report comes in and how often, it is there once and in its place', () => {
+  test('pushed and queried reports are deduplicated and sorted', () => {
     const times = fc.uniqueArray(fc.integer({ min: 1, max: 50 }), { maxLength: 20 });
     fc.assert(
       fc.property(times, times, (pushed, queried) => {
@@ -57,7 +57,7 @@ describe('window', () => {
     );
   });
 
-  test('says when a snapshot came, so that what lies before can be asked for', () => {
+  test('signals each snapshot, so that earlier data can be backfilled', () => {
     window.reset();
     window.receive([], [seen(7, { load1: 1 })]);
     window.receive([], [seen(8, { load1: 1 })]);
@@ -67,7 +67,7 @@ describe('window', () => {
     expect(window.times).toEqual([7, 8, 20]);
   });
 
-  test('ends with the newest report when the host’s clock went back; older reports find their place', () => {
+  test('drops later points when the clock of the host went back, and inserts older reports in order', () => {
     window.receive([], [seen(1, { load1: 1 }), seen(900, { load1: 2 })]);
     const about = { host: 'a', intervalMs: 1_000, labels: {}, clockWentBackFrom: 900 };
     window.receive([about], [seen(3, { load1: 3 })]);
@@ -78,13 +78,13 @@ describe('window', () => {
     ]);
   });
 
-  test('of a forgotten host is empty', () => {
+  test('is empty after its host is deleted', () => {
     window.receive([], [seen(1, { load1: 1 })]);
     window.forget();
     expect([window.newest, window.keys()]).toEqual([undefined, []]);
   });
 
-  test('is bounded: the oldest points go first', () => {
+  test('is bounded and drops the oldest points first', () => {
     const reports = Array.from({ length: POINTS_MAX + 5 }, (_, i) => seen(i, { load1: i }));
     window.receive([], reports);
     expect([window.times.length, window.times[0], window.column('load1')[0]]).toEqual([POINTS_MAX, 5, 5]);
@@ -102,14 +102,14 @@ describe('window with steps', () => {
     ]);
   });
 
-  test('a newer report takes the place of the last point until a step is over; older ones do not', () => {
+  test('a newer report replaces the last point within a step, but an older report does not', () => {
     window.receive([], [seen(180, { load1: 3 }), seen(239, { load1: 4 }), seen(200, { load1: 5 }, true)]);
     expect([window.times, window.column('load1'), window.newest]).toEqual([[60, 120, 180], [1, 2, 4], 239]);
     window.receive([], [seen(240, { load1: 6 })]);
     expect(window.column('load1')).toEqual([1, 2, 4, 6]);
   });
 
-  test('the answer of a query takes the place of what was pushed', () => {
+  test('a query result replaces a pushed point', () => {
     window.receive([], [seen(180, { load1: 3 })]);
     window.merge([{ timestamp: 180, metrics: { load1: 7 } }]);
     expect(window.column('load1')).toEqual([1, 2, 7]);
@@ -126,7 +126,7 @@ describe('window with steps', () => {
 });
 
 describe('reader', () => {
-  test('gauges are read as they are and counters as rates, anew after each change', () => {
+  test('gauges are read unchanged and counters as rates, recomputed after each change', () => {
     const reader = new ColumnReader(window);
     window.receive([], [seen(1, { load1: 3, jobs_total: 10 }), seen(2, { load1: 4, jobs_total: 15 })]);
     expect([reader.read('load1'), reader.read('jobs_total')]).toEqual([
@@ -137,7 +137,7 @@ describe('reader', () => {
     expect(reader.read('jobs_total')).toEqual([null, 5, 2]);
   });
 
-  test('a point without neighbours is known, for no line would show it', () => {
+  test('isolated points are detected, because no line would show them', () => {
     expect([lonePoints([1]), lonePoints([1, null, 2, 3, null, 4]), lonePoints([null, 1, 2])]).toEqual([
       [0],
       [0, 5],
@@ -145,7 +145,7 @@ describe('reader', () => {
     ]);
   });
 
-  test('the usual interval is that of most points, whatever silence lies between them', () => {
+  test('the usual interval is the median, regardless of gaps', () => {
     expect([usualInterval([0, 60, 120, 9_000, 9_060]), usualInterval([5]), usualInterval([])]).toEqual([
       60, 0, 0,
     ]);
@@ -166,7 +166,7 @@ describe('backfill', () => {
   };
   const { signal } = new AbortController();
 
-  test('follows the pages to their end and says once what is missing', async () => {
+  test('follows all pages and reports each gap once', async () => {
     const asked: number[] = [];
     let taken = 0;
     const fetchPage = (start: number) =>
@@ -175,7 +175,7 @@ describe('backfill', () => {
     expect([asked, taken, outcome.missing]).toEqual([[5, 15, 25], 3, ['history']]);
   });
 
-  test('ends when a gateway sends it in circles or on without end', async () => {
+  test('stops if the gateway repeats a page or never ends', async () => {
     let pages = 0;
     await backfill(
       () => Promise.resolve(page(pages++)),
@@ -200,7 +200,7 @@ test.each([
   ['none between two', { start: 2.5, end: 3 }, []],
   ['none before', { start: 0, end: 0.5 }, []],
   ['none after', { start: 5, end: 9 }, []],
-])('of the points a span may show %s', (_title, span, shown) => {
+])('pointsWithin selects %s', (_title, span, shown) => {
   const times = [1, 2, 4];
   const { first, after } = pointsWithin(times, span);
   expect(times.slice(first, after)).toEqual(shown);

@@ -1,23 +1,22 @@
 /**
- * The recent past of one host in columns: what charts are drawn from. Filled from behind by queries and at
- * its end by pushes, in any order.
+ * A columnar buffer of one host's recent points for charts. Queries and live updates fill it in any order.
  *
- * 1. `times` rises strictly; a timestamp that is there already is not added again, so query and push may
- *    overlap.
- * 2. Every column is as long as `times`; null means absent.
- * 3. At most POINTS_MAX points; the oldest go first.
- * 4. When the host's clock went back, its newest report is the last point: what it dated later is dropped.
- * 5. With steps a point stands for all reports of its step, so that new ones do not push out a long past. A
- *    newer report takes the place of the last point, and the answer of a query the place of any point.
+ * 1. `times` is strictly increasing. An existing timestamp is not added again, so queries and live updates
+ *    may overlap.
+ * 2. Every column is as long as `times`, and null means absent.
+ * 3. It holds at most POINTS_MAX points and drops the oldest first.
+ * 4. If the host's clock went back, points after its newest report are dropped.
+ * 5. With a step, each point represents all reports of that step, so live updates do not push out a long
+ *    history. A newer report replaces the last point, and a query result replaces any point.
  *
- * Hot path: columns are mutated in place and `changed` is bumped.
+ * Hot path: columns are mutated in place and `changed` is incremented.
  */
 import { signal } from '@preact/signals';
 import type { WireHost } from '@ringwatch/live';
 import type { SeenReport, SubscriptionSink } from '../live/subscription.ts';
 import type { TimeSpan } from '../route.ts';
 
-/** An hour at one second: the charts of a fleet keep what they are paused at for that long. */
+/** One hour at one point per second. The fleet's charts keep a paused range for that long. */
 export const POINTS_MAX = 3_600;
 
 type Column = (number | null)[];
@@ -27,18 +26,18 @@ export class HostWindow implements SubscriptionSink {
   readonly #columns = new Map<string, Column>();
   /** Bumped when points were added. */
   readonly changed = signal(0);
-  /** Bumped when a snapshot arrived: what lies before its reports may be missing. */
+  /** Bumped when a snapshot arrives. Data before its reports may be missing. */
   readonly snapshots = signal(0);
   /** Bumped when a series key appeared for the first time. */
   readonly keysChanged = signal(0);
-  /** What the host says of itself, once it did. */
+  /** The host's metadata, once received. */
   readonly about = signal<WireHost | undefined>(undefined);
-  /** When the newest report was news, in the page's wall time. */
+  /** When the newest report arrived, in the page's wall time. */
   seenAtMs: number | undefined;
   /** Timestamp of the newest report that was pushed. */
   #pushed: number | undefined;
 
-  /** @param stepSeconds what a point stands for, from its time on; 0: for a report. */
+  /** @param stepSeconds the duration that each point covers from its timestamp on, or 0 for raw reports. */
   constructor(readonly stepSeconds = 0) {}
 
   get times(): readonly number[] {
@@ -51,7 +50,7 @@ export class HostWindow implements SubscriptionSink {
     return last === undefined ? undefined : Math.max(last, this.#pushed ?? last);
   }
 
-  /** Seconds of the last step that are still to come, for a host that reports every `intervalSeconds`. */
+  /** Returns the seconds remaining in the last step, for a host that reports every `intervalSeconds`. */
   remainder(intervalSeconds: number): number {
     const last = this.#times.at(-1);
     if (last === undefined || this.#pushed === undefined) return 0;
@@ -70,7 +69,7 @@ export class HostWindow implements SubscriptionSink {
   #awaitsSnapshot = false;
 
   reset(): void {
-    this.#awaitsSnapshot = true; // The past stays: it is still true.
+    this.#awaitsSnapshot = true; // Existing points stay valid.
   }
 
   forget(): void {
@@ -110,42 +109,42 @@ export class HostWindow implements SubscriptionSink {
   ): void {
     const step = this.stepSeconds;
     const time = step > 0 ? Math.floor(timestamp / step) * step : timestamp;
-    const at = this.#place(time) ?? (step > 0 && replaces ? this.#times.lastIndexOf(time) : undefined);
+    const at = this.#insertPoint(time) ?? (step > 0 && replaces ? this.#times.lastIndexOf(time) : undefined);
     if (at === undefined) return;
     for (let i = 0; i < keys.length; i++) this.#columnOf(keys[i] as string)[at] = values[i] ?? null;
     if (this.#times.length > POINTS_MAX) this.#drop(this.#times.length - POINTS_MAX);
   }
 
-  /** Adds what a query found. */
+  /** Adds the reports of a query. */
   merge(reports: readonly { timestamp: number; metrics: Readonly<Record<string, number>> }[]): void {
     for (const { timestamp, metrics } of reports)
       this.add(timestamp, Object.keys(metrics), Object.values(metrics), true);
     this.changed.value++;
   }
 
-  /** Adds values to the point at `timestamp`, which may be there already; what it has stays. */
+  /** Sets a value of the point at `timestamp`, unless that point already has a value for `key`. */
   put(timestamp: number, key: string, value: number): void {
-    const at = this.#place(timestamp) ?? this.#times.lastIndexOf(timestamp);
+    const at = this.#insertPoint(timestamp) ?? this.#times.lastIndexOf(timestamp);
     const column = this.#columnOf(key);
     column[at] ??= value;
     if (this.#times.length > POINTS_MAX) this.#drop(this.#times.length - POINTS_MAX);
   }
 
-  /** Forgets points outside of a span, but not which series there are. */
+  /** Drops the points outside a span, but keeps the series. */
   keepWithin({ start, end }: TimeSpan): void {
     this.#dropAfter(end);
     const first = this.#times.findIndex((time) => time >= start);
     this.#drop(first < 0 ? this.#times.length : first);
   }
 
-  /** Forgets points older than `timestamp`. */
+  /** Drops the points older than `timestamp`. */
   trim(timestamp: number): void {
     const first = this.#times.findIndex((time) => time >= timestamp);
     if (first > 0) this.#drop(first);
   }
 
-  /** Makes room for `timestamp` in all columns; undefined when it is there already. */
-  #place(timestamp: number): number | undefined {
+  /** Inserts an empty point for `timestamp` and returns its index, or undefined if it already exists. */
+  #insertPoint(timestamp: number): number | undefined {
     const times = this.#times;
     let at = times.length;
     while (at > 0 && (times[at - 1] as number) > timestamp) at--;
@@ -164,7 +163,7 @@ export class HostWindow implements SubscriptionSink {
     return column;
   }
 
-  /** The host's clock went back: what it dated later would stand before its newest report for ever. */
+  /** Drops the points after `timestamp`. After a clock went back, they would stay ahead of newer reports. */
   #dropAfter(timestamp: number): void {
     let kept = this.#times.length;
     while (kept > 0 && (this.#times[kept - 1] as number) > timestamp) kept--;

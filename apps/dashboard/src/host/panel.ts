@@ -4,7 +4,7 @@ import type { Column, ColumnReader } from './column-reader.ts';
 /** One line of a chart. */
 export interface PanelSeries {
   readonly label: string;
-  /** Which of the palette's colours; the same thing has the same colour on every host. */
+  /** Index into the palette. A given series has the same colour on every host. */
   readonly colour: number;
   /** Filled down to zero. */
   readonly area?: boolean;
@@ -18,21 +18,21 @@ export interface Panel {
   /** A few words beside the title. */
   readonly note?: string;
   readonly unit: Unit;
-  /** Stacked areas share one whole; lines stand for themselves. */
+  /** `stack` draws the series as stacked areas, and `lines` draws them independently. */
   readonly kind: 'lines' | 'stack';
-  /** The top of the axis where it is known; else the data decides. */
+  /** A fixed maximum for the axis. If absent, the data determines it. */
   readonly full?: number;
-  /** Drawn from counters: a single report says nothing. */
+  /** True if the chart shows rates, which need at least two reports. */
   readonly rates?: boolean;
   /** One number for the whole chart, beside its title. */
   readonly headline?: { readonly word: string; read(reader: ColumnReader): Column };
   readonly series: readonly PanelSeries[];
 }
 
-/** Lines that one chart can hold and still be read. */
+/** Maximum number of lines that stay readable in one chart. */
 export const SERIES_MAX = 12;
 
-/** The first of `found` that one chart can hold, and a note when there are more. */
+/** Truncates `found` to {@link SERIES_MAX}, with a note if series were omitted. */
 export function readable<T>(found: readonly T[]): { readonly shown: readonly T[]; readonly note?: string } {
   const left = found.length - SERIES_MAX;
   return { shown: found.slice(0, SERIES_MAX), ...(left > 0 && { note: `${left} more series not drawn` }) };

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { ColumnReader } from './column-reader.ts';
 import { HostWindow } from './host-window.ts';
-import { ownPanels } from './own-panels.ts';
+import { metricPanels } from './metric-panels.ts';
 import { SERIES_MAX, type Panel } from './panel.ts';
 import { SeriesIndex } from './series-index.ts';
 import { systemPanels } from './system-panels.ts';
@@ -36,7 +36,7 @@ const cpu = (core: number, idle: number, user: number, system: number): Metrics 
 });
 
 describe('system charts', () => {
-  test('CPU modes are shares of all cores, cores are busy by their own', () => {
+  test('CPU modes are fractions of all cores, and each core has its own busy fraction', () => {
     const before = { ...cpu(0, 10, 10, 10), ...cpu(1, 20, 20, 20) };
     const now = { ...cpu(0, 10, 10.75, 10.25), ...cpu(1, 21, 20, 20) };
     const panels = panelsOf(now);
@@ -46,18 +46,18 @@ describe('system charts', () => {
     expect(drawn(panels['cores'], before, now)).toEqual({ 'core 0': 1, 'core 1': 0 });
   });
 
-  test('CPU time without modes is no share of anything: it is drawn by itself', () => {
+  test('CPU time without a mode label gets a separate chart', () => {
     const index = new SeriesIndex(['cpu_seconds_total']);
     expect(systemPanels(index)).toEqual([]);
-    expect(ownPanels(index).system.map(({ title }) => title)).toEqual(['cpu_seconds_total']);
+    expect(metricPanels(index).system.map(({ title }) => title)).toEqual(['cpu_seconds_total']);
   });
 
-  test('used memory is what is not available', () => {
+  test('used memory is the total minus the available memory', () => {
     const now = { memory_total_bytes: 8, memory_available_bytes: 3, memory_cached_bytes: 2 };
     expect(drawn(panelsOf(now)['memory'], now, now)).toEqual({ used: 5, cached: 2, total: 8 });
   });
 
-  test('memory that no kernel says is available is estimated, and said to be', () => {
+  test('used memory is estimated and labelled so if the kernel does not report available memory', () => {
     const old = {
       memory_total_bytes: 1000,
       memory_free_bytes: 200,
@@ -76,7 +76,7 @@ describe('system charts', () => {
     expect(drawn(panelsOf(now)['memory'], now, now)).toEqual({ used: 0, total: 1000 });
   });
 
-  test('a mode whose time falls by a tick takes nothing from the others', () => {
+  test('a dip in the counter of one mode does not affect the other modes', () => {
     const of = (user: number, idle: number, iowait: number): Metrics => ({
       ...cpu(0, idle, user, 0),
       'cpu_seconds_total{cpu="0",mode="iowait"}': iowait,
@@ -95,13 +95,13 @@ describe('system charts', () => {
     expect(drawn(panelsOf(now)['network'], before, now)).toEqual({ 'eth0 receive': 20, 'eth0 transmit': 2 });
   });
 
-  test('a device is told apart by whatever label its sender gives it', () => {
+  test('devices are distinguished by any label that the sender uses', () => {
     const keys = ['eth0', 'eth1'].map((name) => `network_receive_bytes_total{interface="${name}"}`);
     const { network } = panelsOf(Object.fromEntries(keys.map((key) => [key, 0])));
     expect(network?.series.map(({ label }) => label)).toEqual(['eth0 receive', 'eth1 receive']);
   });
 
-  test('a file system is measured by its own rest, whatever label tells it apart', () => {
+  test('each file system is paired with its own available space, whatever its labels', () => {
     const now = {
       'filesystem_size_bytes{path="/"}': 10,
       'filesystem_size_bytes{path="/data"}': 10,
@@ -111,7 +111,7 @@ describe('system charts', () => {
     expect(drawn(panelsOf(now)['filesystems'], now, now)).toEqual({ '/': 0.1, '/data': 0.9 });
   });
 
-  test('more devices, cores or file systems than a chart can hold are cut off, and that is said', () => {
+  test('excess devices, cores and file systems are omitted with a note', () => {
     const many = Array.from({ length: SERIES_MAX + 3 }, (_, i) => i);
     const panels = panelsOf({
       ...Object.assign({}, ...many.map((core) => cpu(core, 0, 0, 0))),
@@ -127,20 +127,20 @@ describe('system charts', () => {
     const notes = ['cores', 'filesystems', 'disk'].map((id) => panels[id]?.note);
     expect(notes).toEqual(['3 more series not drawn', '3 more series not drawn', '18 more series not drawn']);
     expect(panels['disk']?.series.slice(0, 4).map(({ label }) => label)).toEqual(
-      ['sd0 read', 'sd0 write', 'sd1 read', 'sd1 write'], // Not all that is read, and nothing written.
+      ['sd0 read', 'sd0 write', 'sd1 read', 'sd1 write'], // Both directions of each device are kept.
     );
     expect(panels['cores']?.series.slice(0, 3).map(({ label }) => label)).toEqual(
-      ['core 0', 'core 1', 'core 2'], // As people count: core 10 comes after core 9.
+      ['core 0', 'core 1', 'core 2'], // Natural order: core 10 comes after core 9.
     );
   });
 
-  test('what a host sends to itself is left to the details', () => {
+  test('loopback traffic is moved to the details', () => {
     const index = new SeriesIndex(
       ['lo', 'eth0'].map((device) => `network_receive_bytes_total{device="${device}"}`),
     );
     const [network] = systemPanels(index);
     expect(network?.series.map(({ label }) => label)).toEqual(['eth0 receive']);
-    expect(ownPanels(index).system.map(({ series }) => series[0]?.label)).toEqual(['device="lo"']);
+    expect(metricPanels(index).system.map(({ series }) => series[0]?.label)).toEqual(['device="lo"']);
   });
 
   test('a file system is used by the share that is not available', () => {
@@ -151,7 +151,7 @@ describe('system charts', () => {
     expect(drawn(panelsOf(now)['filesystems'], now, now)).toEqual({ '/': 0.6 });
   });
 
-  test('what only root may use of a file system is neither used nor available, as df has it', () => {
+  test('space reserved for root counts as neither used nor available, as in df', () => {
     const now = {
       'filesystem_size_bytes{fstype="ext4",mountpoint="/"}': 1000,
       'filesystem_free_bytes{fstype="ext4",mountpoint="/"}': 990,
@@ -160,7 +160,7 @@ describe('system charts', () => {
     expect(drawn(panelsOf(now)['filesystems'], now, now)['/']).toBeCloseTo(10 / 950, 12);
   });
 
-  test('a host without any of it has none of the charts', () => {
+  test('a host without system metrics has no system charts', () => {
     expect(systemPanels(new SeriesIndex(['own_metric']))).toEqual([]);
   });
 });
@@ -169,9 +169,9 @@ describe('own charts', () => {
   const keys = ['orders{shop="a"}', 'orders{shop="b"}', 'jobs_total', 'swap_total_bytes', 'load1'];
   const index = new SeriesIndex(keys);
   systemPanels(index);
-  const { custom, system } = ownPanels(index);
+  const { custom, system } = metricPanels(index);
 
-  test('every series that no system chart took has one, custom metrics apart from the system’s', () => {
+  test('every remaining series gets a chart, with custom and system metrics separated', () => {
     expect(custom.map(({ title, unit }) => [title, unit])).toEqual([
       ['jobs_total', 'per-second'],
       ['orders', 'number'],
@@ -186,9 +186,9 @@ describe('own charts', () => {
     ]);
   });
 
-  test('too many series are cut off, and that is said', () => {
+  test('excess series are omitted with a note', () => {
     const many = Array.from({ length: SERIES_MAX + 3 }, (_, i) => `queue{q="${i}"}`);
-    const [panel] = ownPanels(new SeriesIndex(many)).custom;
+    const [panel] = metricPanels(new SeriesIndex(many)).custom;
     expect([panel?.series.length, panel?.note]).toEqual([SERIES_MAX, '3 more series not drawn']);
   });
 });

@@ -3,7 +3,7 @@ import { formatInstant } from '../format/instant.ts';
 import { viewing } from '../live/live-state.ts';
 import { follow, frozen } from './chart-time.ts';
 
-/** The way back to live while the charts are stopped; it stays on screen however far one scrolls. */
+/** A sticky bar with the button that returns to live data while the charts are paused. */
 export function PausedBar(): JSX.Element | null {
   const state = viewing.value;
   const { value: span } = frozen;

@@ -1,13 +1,13 @@
 import type { JSX } from 'preact';
 import { route } from '../route.ts';
 
-/** Says why the charts do not show the time that the address asks for. */
+/** Explains why the time range in the URL is invalid. */
 export function RefusedTime(): JSX.Element | null {
   const { refusedTime } = route.value;
   if (refusedTime === undefined) return null;
   return (
     <p class="note note-error" role="alert">
-      <b>The time in the address cannot be shown.</b> {refusedTime}.
+      <b>The time range in the URL is invalid.</b> {refusedTime}.
     </p>
   );
 }

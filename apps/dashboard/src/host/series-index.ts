@@ -6,7 +6,7 @@ export interface IndexedSeries {
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** Series keys by metric name, in the order people count in, until a panel takes them. */
+/** Series keys by metric name, in natural order. Panels remove the series that they draw. */
 export class SeriesIndex {
   readonly #byName = new Map<string, IndexedSeries[]>();
 
@@ -20,7 +20,7 @@ export class SeriesIndex {
     }
   }
 
-  /** The series of a metric, those that are `wanted`, which are then gone; none when there are none. */
+  /** Removes and returns the series of a metric that satisfy `wanted`. */
   take(name: string, wanted: (series: IndexedSeries) => boolean = () => true): readonly IndexedSeries[] {
     const series = this.#byName.get(name) ?? [];
     const left = series.filter((each) => !wanted(each));
@@ -29,7 +29,7 @@ export class SeriesIndex {
     return series.filter(wanted);
   }
 
-  /** Names that no panel took yet, sorted. */
+  /** Returns the sorted names of the metrics that no panel has taken. */
   names(): readonly string[] {
     return [...this.#byName.keys()].sort();
   }

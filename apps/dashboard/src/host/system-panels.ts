@@ -1,6 +1,6 @@
 /**
- * The charts that every host has: what they need is known by name, so series that belong together are drawn
- * together. Whatever they do not use is left to own-panels.ts.
+ * The standard charts of a host. They find their metrics by name and draw related series together.
+ * metric-panels.ts draws the remaining series.
  */
 import { naturalOrder } from '../format/natural-order.ts';
 import { usedShare } from '../format/used-share.ts';
@@ -9,12 +9,12 @@ import { sumOf, shareOf, type Column, type ColumnReader } from './column-reader.
 import { readable, type Panel, type PanelSeries } from './panel.ts';
 import type { SeriesIndex } from './series-index.ts';
 
-/** CPU modes from the bottom of the stack to its top; idle time is what is left. */
+/** CPU modes from the bottom of the stack to the top. Idle time is the remainder. */
 const CPU_MODES = ['user', 'system', 'nice', 'iowait', 'irq', 'softirq', 'steal'] as const;
 
-/** Charts for the series in `index`, in the order of the page. Takes what it uses out of the index. */
+/** Returns the standard charts in page order, and removes their series from `index`. */
 export function systemPanels(index: SeriesIndex): Panel[] {
-  // Without modes it is some other program's CPU time, and no share of anything.
+  // Without a mode label, this is another program's CPU time and cannot be shown as a fraction.
   const cpu = index.take('cpu_seconds_total', ({ labels }) => labels['mode'] !== undefined);
   const panels = [
     cpuModes(cpu),
@@ -81,7 +81,7 @@ function memory(index: SeriesIndex): Panel | undefined {
   const drawn = [...parts, { label: 'total', colour: 7, key: total.key }].map(({ label, colour, key }) => {
     return { label, colour, read: (reader: ColumnReader) => reader.read(key) };
   });
-  // Kernels before 3.14 do not say what is available; what is free or can be made so comes close.
+  // Kernels before 3.14 do not report available memory. Free plus reclaimable memory approximates it.
   const rests = available === undefined ? parts.map(({ key }) => key) : [available.key];
   const used: PanelSeries = {
     label: available === undefined || guessed ? 'used (estimate)' : 'used',
@@ -94,7 +94,7 @@ function memory(index: SeriesIndex): Panel | undefined {
   return { id: 'memory', title: 'Memory', unit: 'bytes', kind: 'lines', series };
 }
 
-/** What is not available; a kernel that says more than there is has all of it. */
+/** Returns the total minus the available memory, clamped at zero. */
 function usedOf(total: Column, available: Column): Column {
   return total.map((all, i) => {
     const rest = available[i];
@@ -126,7 +126,7 @@ function traffic(
       .map(({ key, labels }) => ({ key, label: `${named(labels, 'device')} ${direction}`.trim() })),
   );
   if (found.length === 0) return undefined;
-  found.sort((a, b) => naturalOrder(a.label, b.label)); // A device that is drawn has both its directions.
+  found.sort((a, b) => naturalOrder(a.label, b.label)); // Keep each device's directions together.
   const { shown, ...note } = readable(found);
   const series = shown.map(({ key, label }, colour): PanelSeries => {
     return { label, colour, read: (reader) => reader.rate(key) };
@@ -159,7 +159,7 @@ function filesystems(index: SeriesIndex): Panel | undefined {
   return { id: 'filesystems', title: 'Disk space used', ...note, ...shared, series: shown };
 }
 
-/** What the agent's `label` says; other senders have labels of their own. */
+/** Returns the value of the agent's `label`, or all label values for senders that use other labels. */
 function named(labels: Readonly<Record<string, string>>, label: string): string {
   return labels[label] ?? Object.values(labels).join(' ');
 }

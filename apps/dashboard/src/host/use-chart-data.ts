@@ -3,9 +3,9 @@ import { RANGES, type HostRoute } from '../route.ts';
 import { newestData, stoppedData, type ChartData } from './chart-data.ts';
 
 export interface HostCharts {
-  /** What is drawn. It stays until what the address asks for is there, so that no chart becomes empty. */
+  /** The data being drawn. It stays until the requested data has loaded, so that charts do not go blank. */
   readonly shown: ChartData;
-  /** What the address asks for. */
+  /** The data that the URL requests. */
   readonly asked: ChartData;
 }
 

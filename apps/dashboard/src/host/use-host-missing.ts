@@ -2,10 +2,10 @@ import { useEffect, useState } from 'preact/hooks';
 import { live } from '../live/live-state.ts';
 import { isKnownHost } from '../live/rest.ts';
 
-/** A host that just started has this long to report before the gateway is asked whether it knows it. */
+/** How long a newly started host has to report before the page asks the gateway whether it exists. */
 const ASK_AFTER_MS = 1_500;
 
-/** True once the gateway said that no host of this name has ever reported. */
+/** Returns true once the gateway has confirmed that no host with this name has reported. */
 export function useHostMissing(hostId: string, waiting: boolean): boolean {
   const [missing, setMissing] = useState(false);
   const { phase } = live.state.value;
@@ -15,7 +15,7 @@ export function useHostMissing(hostId: string, waiting: boolean): boolean {
     const ask = (): void =>
       void isKnownHost(hostId, abort.signal).then(
         (known) => setMissing(!known),
-        () => undefined, // Who cannot answer does not say that the host is missing.
+        () => undefined, // A failed request does not mean that the host is missing.
       );
     const timer = setTimeout(ask, ASK_AFTER_MS);
     return () => {

@@ -12,7 +12,7 @@ export const browserClock: Clock = {
 
 export const browserRandom: Random = { next: () => Math.random() };
 
-/** The gateway's WebSocket endpoint, beside the page. */
+/** Returns the URL of the gateway's WebSocket endpoint, on the page's own origin. */
 export function liveUrl(page: Pick<Location, 'protocol' | 'host'>): string {
   return `${page.protocol === 'https:' ? 'wss' : 'ws'}://${page.host}/live`;
 }

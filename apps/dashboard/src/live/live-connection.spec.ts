@@ -1,7 +1,7 @@
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { encodeFrame, type ServerFrame } from '@ringwatch/live';
 import { beforeEach, expect, test } from 'vitest';
-import { isDeaf, LiveConnection, type Socket } from './live-connection.ts';
+import { isCutOff, LiveConnection, type Socket } from './live-connection.ts';
 import type { SeenReport } from './subscription.ts';
 
 class FakeSocket implements Socket {
@@ -12,7 +12,7 @@ class FakeSocket implements Socket {
   onclose: Socket['onclose'] = null;
   send = (text: string): void => void this.sent.push(text);
   close = (): void => void (this.closed = true);
-  say = (frame: ServerFrame): void => this.onmessage?.({ data: encodeFrame(frame) });
+  emit = (frame: ServerFrame): void => this.onmessage?.({ data: encodeFrame(frame) });
 }
 
 let clock: FakeClock;
@@ -73,35 +73,35 @@ beforeEach(() => {
   );
   connection.connect();
   newest().onopen?.();
-  newest().say(welcome());
+  newest().emit(welcome());
 });
 
-test('subscribes as soon as the socket is open and hands on what it decodes', () => {
+test('subscribes as soon as the socket is open and passes on the decoded reports', () => {
   expect(newest().sent).toEqual([encodeFrame({ type: 'subscribe', id: 'fleet' })]);
-  newest().say(snapshot(['web-1']));
+  newest().emit(snapshot(['web-1']));
   expect(received).toMatchObject([{ host: 'web-1', keys: ['load1'], values: [1] }]);
   expect(phase()).toBe('live');
   expect(connection.state.value.backends).toEqual({ store: 'redis' });
 });
 
-test('a subscription that is refused for now is asked for again, once, when the gateway says', async () => {
+test('a rate-limited subscription is retried once, after the delay that the gateway gives', async () => {
   const refusal = { type: 'error', code: 'resource_exhausted', reason: 'too_many_subscribes' } as const;
   newest().sent.length = 0;
-  newest().say({ ...refusal, detail: 'later', id: 'fleet', retryAfterMs: 400 });
-  newest().say({ ...refusal, detail: 'later', id: 'fleet', retryAfterMs: 500 });
+  newest().emit({ ...refusal, detail: 'later', id: 'fleet', retryAfterMs: 400 });
+  newest().emit({ ...refusal, detail: 'later', id: 'fleet', retryAfterMs: 500 });
   await clock.advance(499);
   expect(newest().sent).toEqual([]);
   await clock.advance(1_000);
   expect(newest().sent).toEqual([encodeFrame({ type: 'subscribe', id: 'fleet' })]);
 });
 
-test('a subscription that is over is not asked for again', async () => {
+test('a cancelled subscription is not retried', async () => {
   const unsubscribe = connection.subscribe(
     { type: 'subscribe', id: 'host' },
     { reset: () => undefined, receive: () => undefined, forget: () => undefined },
   );
   const code = 'resource_exhausted';
-  newest().say({ type: 'error', code, reason: code, detail: 'later', id: 'host', retryAfterMs: 400 });
+  newest().emit({ type: 'error', code, reason: code, detail: 'later', id: 'host', retryAfterMs: 400 });
   unsubscribe();
   newest().sent.length = 0;
   await clock.advance(1_000);
@@ -109,29 +109,29 @@ test('a subscription that is over is not asked for again', async () => {
 });
 
 test('a fleet without hosts is empty', () => {
-  newest().say(snapshot([]));
+  newest().emit(snapshot([]));
   expect(phase()).toBe('empty');
 });
 
 test('three intervals without a report make it stale, the next report live again', async () => {
-  newest().say(snapshot(['web-1']));
+  newest().emit(snapshot(['web-1']));
   await clock.advance(2_999);
   expect(phase()).toBe('live');
   await clock.advance(1);
   expect(phase()).toBe('stale');
-  newest().say(update('web-1'));
+  newest().emit(update('web-1'));
   expect(phase()).toBe('live');
 });
 
 test('a snapshot of old reports is stale, not live', () => {
-  newest().say(snapshot(['web-1'], 60_000));
+  newest().emit(snapshot(['web-1'], 60_000));
   expect(phase()).toBe('stale');
   expect(received[0]?.seenAtMs).toBe(clock.nowMs() - 60_000);
 });
 
 test('a gateway that lost its brokers makes the page stale', () => {
-  newest().say(snapshot(['web-1']));
-  newest().say({
+  newest().emit(snapshot(['web-1']));
+  newest().emit({
     type: 'status',
     status: { state: 'unavailable', partial: true, missing: ['broker'], sinceMs: 0 },
   });
@@ -139,8 +139,8 @@ test('a gateway that lost its brokers makes the page stale', () => {
   expect(connection.state.value.source?.missing).toEqual(['broker']);
 });
 
-test('a lost socket is opened again with a countdown, and its subscriptions are made again', async () => {
-  newest().say(snapshot(['web-1']));
+test('a lost socket reconnects after a countdown and resubscribes', async () => {
+  newest().emit(snapshot(['web-1']));
   newest().onclose?.({ code: 1006, reason: '' });
   expect(phase()).toBe('reconnecting');
   expect(connection.state.value.retryAtMs).toBeGreaterThan(clock.nowMs());
@@ -148,13 +148,13 @@ test('a lost socket is opened again with a countdown, and its subscriptions are 
   expect(sockets).toHaveLength(2);
   newest().onopen?.();
   expect(newest().sent).toHaveLength(1);
-  newest().say(welcome());
+  newest().emit(welcome());
   expect(phase()).toBe('reconnecting');
-  newest().say(snapshot(['web-1']));
+  newest().emit(snapshot(['web-1']));
   expect([phase(), resets]).toEqual(['live', 2]);
 });
 
-test('waits longer from try to try, but never longer than its cap', async () => {
+test('the reconnect backoff grows up to its cap', async () => {
   const waits: number[] = [];
   for (let attempt = 0; attempt < 30; attempt++) {
     newest().onclose?.({ code: 1006, reason: '' });
@@ -165,14 +165,14 @@ test('waits longer from try to try, but never longer than its cap', async () => 
   expect(Math.max(...waits)).toBeLessThanOrEqual(15_500);
 });
 
-test('what the server left out is counted, with its time', () => {
-  newest().say(snapshot(['web-1']));
-  newest().say({ ...update('web-1'), skipped: 3 } as ServerFrame);
-  newest().say({ ...update('web-1'), skipped: 2 } as ServerFrame);
+test('skipped reports are counted, with the time of the last skip', () => {
+  newest().emit(snapshot(['web-1']));
+  newest().emit({ ...update('web-1'), skipped: 3 } as ServerFrame);
+  newest().emit({ ...update('web-1'), skipped: 2 } as ServerFrame);
   expect(connection.state.value).toMatchObject({ skipped: 5, skippedAtMs: clock.nowMs() });
 });
 
-test('a refusal is an error and is not tried again by itself', async () => {
+test('a rejection is an error and is not retried automatically', async () => {
   newest().onclose?.({ code: 1008, reason: 'origin' });
   await clock.advance(60_000);
   expect([phase(), sockets.length]).toEqual(['error', 1]);
@@ -186,24 +186,24 @@ test('a gateway of another version is an error that says to reload', () => {
   expect(connection.state.value.fault?.title).toContain('reload');
 });
 
-test('a frame of a type that only newer pages know is ignored', () => {
-  newest().say(snapshot(['web-1']));
+test('a frame of an unknown type is ignored', () => {
+  newest().emit(snapshot(['web-1']));
   newest().onmessage?.({ data: '{"v":1,"type":"of-tomorrow"}' });
   expect([phase(), sockets[0]?.closed]).toEqual(['live', false]);
 });
 
-test('a frame that cannot be decoded ends the socket instead of showing half of it', () => {
-  newest().say(snapshot(['web-1']));
+test('a frame that cannot be decoded closes the socket', () => {
+  newest().emit(snapshot(['web-1']));
   const reports = [{ host: 'web-1', timestamp: 1, schema: 9, values: [1] }];
-  newest().say({ type: 'update', id: 'fleet', serverTimeMs: 0, reports });
+  newest().emit({ type: 'update', id: 'fleet', serverTimeMs: 0, reports });
   expect([phase(), sockets[0]?.closed]).toEqual(['reconnecting', true]);
 });
 
-test('a socket that says nothing at all is given up, one that answers pings is kept', async () => {
-  newest().say(snapshot(['web-1']));
+test('an unresponsive socket is closed, and a socket that answers pings is kept', async () => {
+  newest().emit(snapshot(['web-1']));
   for (let i = 0; i < 6; i++) {
     await clock.advance(10_000);
-    newest().say({ type: 'pong', serverTimeMs: 0 });
+    newest().emit({ type: 'pong', serverTimeMs: 0 });
   }
   expect([phase(), sockets.length]).toEqual(['stale', 1]);
   await clock.advance(40_000);
@@ -211,28 +211,28 @@ test('a socket that says nothing at all is given up, one that answers pings is k
 });
 
 test('hosts that are silent on a socket that answers pings are stale', async () => {
-  newest().say(snapshot(['web-1']));
+  newest().emit(snapshot(['web-1']));
   for (let i = 0; i < 6; i++) {
     await clock.advance(1_500);
     expect(newest().sent.at(-1)).toBe(encodeFrame({ type: 'ping' }));
-    newest().say({ type: 'pong', serverTimeMs: 0 });
+    newest().emit({ type: 'pong', serverTimeMs: 0 });
   }
   expect([phase(), quiet(), sockets.length]).toEqual(['stale', false, 1]);
 });
 
-test('three seconds without a frame are the connection’s fault: what hosts do is unknown then', async () => {
-  newest().say(snapshot(['web-1']));
-  expect([isDeaf(connection.state.value), quiet()]).toEqual([false, false]);
+test('three seconds without a frame mark the connection as quiet, and host statuses as unknown', async () => {
+  newest().emit(snapshot(['web-1']));
+  expect([isCutOff(connection.state.value), quiet()]).toEqual([false, false]);
   await clock.advance(3_000);
-  expect([quiet(), isDeaf(connection.state.value)]).toEqual([true, true]);
+  expect([quiet(), isCutOff(connection.state.value)]).toEqual([true, true]);
   expect(connection.state.value.quietSinceMs).toBe(clock.nowMs() - 3_000);
 });
 
-test('a quiet socket that speaks again is as good as before', async () => {
-  newest().say(snapshot(['web-1']));
+test('a quiet socket recovers when a frame arrives', async () => {
+  newest().emit(snapshot(['web-1']));
   await clock.advance(5_000);
-  newest().say(update('web-1'));
-  expect([phase(), quiet(), isDeaf(connection.state.value), sockets.length]).toEqual([
+  newest().emit(update('web-1'));
+  expect([phase(), quiet(), isCutOff(connection.state.value), sockets.length]).toEqual([
     'live',
     false,
     false,
@@ -240,8 +240,8 @@ test('a quiet socket that speaks again is as good as before', async () => {
   ]);
 });
 
-test('a socket that stays quiet is given up and opened again, as is one that never opens', async () => {
-  newest().say(snapshot(['web-1']));
+test('a socket that stays quiet or never opens is replaced', async () => {
+  newest().emit(snapshot(['web-1']));
   await clock.advance(10_500);
   expect([phase(), quiet(), sockets[0]?.closed]).toEqual(['reconnecting', false, true]);
   await clock.advance(1_100);
@@ -253,35 +253,35 @@ test('a socket that stays quiet is given up and opened again, as is one that nev
 test('hosts that state no interval may be silent for three minutes', async () => {
   const frame = snapshot(['web-1']);
   if (frame.type === 'snapshot')
-    newest().say({ ...frame, hosts: [{ host: 'web-1', intervalMs: 0, labels: {} }] });
+    newest().emit({ ...frame, hosts: [{ host: 'web-1', intervalMs: 0, labels: {} }] });
   for (let second = 0; second < 179; second++) {
     await clock.advance(1_000);
-    newest().say({ type: 'pong', serverTimeMs: 0 });
+    newest().emit({ type: 'pong', serverTimeMs: 0 });
   }
   expect(phase()).toBe('live');
   await clock.advance(1_000);
-  newest().say({ type: 'pong', serverTimeMs: 0 });
+  newest().emit({ type: 'pong', serverTimeMs: 0 });
   expect(phase()).toBe('stale');
 });
 
-test('when the last host is forgotten there is nothing, and no host is late', async () => {
-  newest().say(welcome());
-  newest().say(snapshot(['web-1', 'web-2']));
+test('deleting the last host makes the page empty, not stale', async () => {
+  newest().emit(welcome());
+  newest().emit(snapshot(['web-1', 'web-2']));
   const gone = (host: string): ServerFrame => {
     return { type: 'update', id: 'fleet', serverTimeMs: clock.nowMs(), forgotten: [host], reports: [] };
   };
-  newest().say(gone('web-1'));
+  newest().emit(gone('web-1'));
   expect(phase()).toBe('live');
-  newest().say(gone('web-2'));
+  newest().emit(gone('web-2'));
   expect(phase()).toBe('empty');
   await clock.advance(2_000);
   expect(phase()).toBe('empty');
 });
 
-test('forgotten hosts and reports of the past are told as such', () => {
-  newest().say(snapshot(['web-1', 'web-2']));
+test('deleted hosts and out-of-order reports are passed to the sink', () => {
+  newest().emit(snapshot(['web-1', 'web-2']));
   const [report] = (update('web-1') as Extract<ServerFrame, { type: 'update' }>).reports;
-  newest().say({
+  newest().emit({
     type: 'update',
     id: 'fleet',
     serverTimeMs: clock.nowMs(),

@@ -1,15 +1,15 @@
 /**
- * The page's one socket: opens it, keeps it, and says what the page must show of it.
+ * Manages the page's single WebSocket and exposes its connection state.
  *
- * 1. What follows from what is `nextPhase`'s; here are only its times: silence after three intervals, tries
- *    with full jitter.
- * 2. All subscriptions share the socket and are made again on every new one; a new snapshot voids what they
- *    knew. One that the gateway refuses for now is asked for again when it says.
- * 3. A frame that cannot be read ends the socket, for the page would no longer know what it lacks. One of a
- *    type that only newer pages know is ignored: it says nothing that this page could show.
- * 4. A gateway without news is pinged, so QUIET_AFTER_MS without any frame are the connection's fault, not
- *    the hosts': the state says so (`quietSinceMs`), whatever the phase. After GIVE_UP_AFTER_MS the socket is
- *    given up and a new one is opened.
+ * 1. `nextPhase` defines the state transitions. This class adds the timing: data is stale after three
+ *    intervals, and reconnects use exponential backoff with full jitter.
+ * 2. All subscriptions share the socket and are renewed after each reconnect, where a new snapshot resets
+ *    their state. A rate-limited subscription is retried after the delay that the gateway gives.
+ * 3. An undecodable frame closes the socket, because the page could no longer tell what it has missed. A
+ *    frame of an unknown type is ignored.
+ * 4. An idle gateway is pinged, so QUIET_AFTER_MS without any frame indicates a connection problem rather
+ *    than silent hosts. `quietSinceMs` records that in any phase. After GIVE_UP_AFTER_MS, the socket is
+ *    replaced.
  */
 import { signal, type ReadonlySignal } from '@preact/signals';
 import { backoffMs, toFault, type Fault, type Clock, type Random } from '@ringwatch/kernel';
@@ -29,34 +29,34 @@ import {
 } from '@ringwatch/live';
 import { Subscription, type SubscriptionSink } from './subscription.ts';
 
-/** What went wrong, for people. */
+/** A connection error to display. */
 export interface ConnectionFault {
   readonly title: string;
   readonly detail: string;
 }
 
-/** What the page shows of its connection. */
+/** The connection state that the page displays. */
 export interface ConnectionState {
   readonly phase: Phase;
-  /** When the next try starts, in the page's wall time; only while it waits for it. */
+  /** When the next attempt starts, in the page's wall time. Set only while waiting to reconnect. */
   readonly retryAtMs: number | undefined;
-  /** The gateway's own connection; undefined before its first word. */
+  /** The state of the gateway's connection to the brokers. Undefined before the first frame. */
   readonly source: SourceStatus | undefined;
   readonly intervalMs: number;
   readonly backends: Readonly<Record<string, string>>;
   /** When the newest report arrived, in the page's wall time. */
   readonly dataAtMs: number | undefined;
-  /** Reports that the server left out because this page read too slowly. */
+  /** Number of reports that the server skipped because this page read too slowly. */
   readonly skipped: number;
-  /** When it did so last, in the page's wall time. */
+  /** When the server last skipped reports, in the page's wall time. */
   readonly skippedAtMs: number | undefined;
   readonly fault: ConnectionFault | undefined;
-  /** When the last frame came, in the page's wall time; only while the open socket says nothing any more. */
+  /** When the last frame arrived, in the page's wall time. Set only while the open socket is unresponsive. */
   readonly quietSinceMs: number | undefined;
 }
 
-/** True while the page would not hear of a report: no socket, a quiet one, or a gateway without brokers. */
-export function isDeaf({ phase, source, quietSinceMs }: ConnectionState): boolean {
+/** Returns true if reports cannot reach the page: the socket is closed or quiet, or the brokers are down. */
+export function isCutOff({ phase, source, quietSinceMs }: ConnectionState): boolean {
   const cut = phase === 'reconnecting' || phase === 'error' || quietSinceMs !== undefined;
   return cut || (source !== undefined && source.state !== 'live');
 }
@@ -70,11 +70,11 @@ export interface Socket {
   onclose: ((event: { readonly code: number; readonly reason: string }) => void) | null;
 }
 
-/** A socket that says nothing is pinged this often … */
+/** An idle socket is pinged at this interval. */
 const PING_AFTER_MS = 1_500;
-/** … is told to be quiet after this long without an answer … */
+/** The socket counts as quiet after this long without a frame. */
 const QUIET_AFTER_MS = 2 * PING_AFTER_MS;
-/** … and given up after this long. */
+/** The socket is replaced after this long without a frame. */
 const GIVE_UP_AFTER_MS = 7 * PING_AFTER_MS;
 const DEFAULT_INTERVAL_MS = 1_000;
 
@@ -100,7 +100,7 @@ export interface LiveConnectionOptions {
 export class LiveConnection {
   readonly #state = signal<ConnectionState>(INITIAL);
   readonly #subscriptions = new Map<string, Subscription>();
-  /** Cancel, by id, to ask again for a subscription that was refused. */
+  /** Cancels the pending retry of each rate-limited subscription, by id. */
   readonly #postponed = new Map<string, () => void>();
   #socket: Socket | undefined;
   #open = false;
@@ -122,7 +122,7 @@ export class LiveConnection {
     return this.#heardAtWallMs;
   }
 
-  /** Tries now: at the start, and when the user does not want to wait. */
+  /** Connects immediately: at startup, and when the user skips the backoff. */
   connect(): void {
     this.#cancelRetry();
     this.#dispose();
@@ -131,12 +131,12 @@ export class LiveConnection {
     this.#socket = socket;
     this.#noteHeard();
     socket.onopen = () => this.#opened();
-    socket.onmessage = ({ data }) => this.#heard(String(data));
+    socket.onmessage = ({ data }) => this.#onMessage(String(data));
     socket.onclose = ({ code, reason }) => this.#lost(code, reason);
     this.#watch();
   }
 
-  /** Ends everything; the state stays as it is. */
+  /** Closes the socket and cancels all timers. The state is unchanged. */
   stop(): void {
     this.#cancelRetry();
     this.#cancelSilence();
@@ -162,18 +162,18 @@ export class LiveConnection {
     this.#expectData();
   }
 
-  #heard(text: string): void {
+  #onMessage(text: string): void {
     this.#noteHeard();
     if (this.#state.value.quietSinceMs !== undefined) this.#set({ quietSinceMs: undefined });
     try {
-      this.#take(parseServerFrame(text));
+      this.#handleFrame(parseServerFrame(text));
     } catch (error) {
       const fault = toFault(error);
       if (fault.reason !== 'frame_unknown_type') this.#refuseOrRetry(fault);
     }
   }
 
-  #take(frame: ServerFrame): void {
+  #handleFrame(frame: ServerFrame): void {
     switch (frame.type) {
       case 'welcome': {
         this.#attempt = 0;
@@ -187,7 +187,7 @@ export class LiveConnection {
         return this.#step('silence', { source: frame.status });
       case 'snapshot':
       case 'update':
-        return this.#takeReports(frame);
+        return this.#handleReports(frame);
       case 'error':
         if (frame.code === 'resource_exhausted') return this.#postpone(frame);
         return this.#set({ fault: { title: frame.reason, detail: frame.detail } });
@@ -197,9 +197,9 @@ export class LiveConnection {
     }
   }
 
-  #takeReports(frame: Extract<ServerFrame, { type: 'snapshot' | 'update' }>): void {
+  #handleReports(frame: Extract<ServerFrame, { type: 'snapshot' | 'update' }>): void {
     const subscription = this.#subscriptions.get(frame.id);
-    if (subscription === undefined) return; // Sent before the server heard that it is over.
+    if (subscription === undefined) return; // Sent before the server saw the unsubscribe.
     const newestMs = subscription.take(frame, this.options.clock.nowMs());
     if (frame.type === 'update' && frame.skipped !== undefined) this.#noteSkipped(frame.skipped);
     if (newestMs === undefined) {
@@ -214,21 +214,21 @@ export class LiveConnection {
     if (fresh) this.#expectData();
   }
 
-  /** True when all hosts that the page was about are gone. */
+  /** Returns true if no subscription has any hosts left. */
   #knowsNoHost(): boolean {
     return [...this.#subscriptions.values()].every(({ empty }) => empty);
   }
 
-  /** The user changed views faster than the gateway lets a page subscribe. */
+  /** Retries a rate-limited subscription, which happens when the user switches views quickly. */
   #postpone({ id, retryAfterMs }: Extract<ServerFrame, { type: 'error' }>): void {
     if (id === undefined || retryAfterMs === undefined) return;
     this.#postponed.get(id)?.();
-    const askAgain = (): void => {
+    const resubscribe = (): void => {
       this.#postponed.delete(id);
       const subscription = this.#subscriptions.get(id);
       if (subscription !== undefined) this.#send(encodeFrame(subscription.frame));
     };
-    this.#postponed.set(id, this.options.clock.after(retryAfterMs, askAgain));
+    this.#postponed.set(id, this.options.clock.after(retryAfterMs, resubscribe));
   }
 
   #noteSkipped(count: number): void {
@@ -236,7 +236,7 @@ export class LiveConnection {
     this.#set({ skipped, skippedAtMs: this.options.clock.nowMs() });
   }
 
-  /** Starts the wait after which the page is stale. */
+  /** Restarts the timer after which the page is stale. */
   #expectData(): void {
     this.#cancelSilence();
     if (!this.#open) return;
@@ -251,7 +251,9 @@ export class LiveConnection {
   #lost(code: number, reason: string): void {
     this.#dispose();
     if (code === CLOSE_POLICY) {
-      return this.#step('refused', { fault: { title: 'The gateway refused this page', detail: reason } });
+      return this.#step('refused', {
+        fault: { title: 'The gateway rejected the connection', detail: reason },
+      });
     }
     const { clock, random } = this.options;
     const delayMs =
@@ -263,19 +265,19 @@ export class LiveConnection {
   #refuseOrRetry(fault: Fault): void {
     this.#dispose();
     if (fault.reason !== 'frame_version') return this.#lost(0, fault.detail);
-    const title = 'The gateway speaks another version: reload the page';
+    const title = 'The gateway uses a different protocol version: reload the page';
     this.#step('refused', { fault: { title, detail: fault.detail } });
   }
 
-  /** Looks at the socket again when it has said nothing for the next while. */
+  /** Schedules the next liveness check of the socket. */
   #watch(): void {
     this.#cancelWatch();
-    const untilNextMs = PING_AFTER_MS - (this.#unheardMs() % PING_AFTER_MS);
+    const untilNextMs = PING_AFTER_MS - (this.#idleMs() % PING_AFTER_MS);
     this.#cancelWatch = this.options.clock.after(untilNextMs, () => {
-      const unheardMs = this.#unheardMs();
-      if (unheardMs >= GIVE_UP_AFTER_MS) return this.#lost(0, 'silent');
-      if (unheardMs >= QUIET_AFTER_MS) this.#noteQuiet();
-      if (unheardMs >= PING_AFTER_MS) this.#send(encodeFrame({ type: 'ping' }));
+      const idleMs = this.#idleMs();
+      if (idleMs >= GIVE_UP_AFTER_MS) return this.#lost(0, 'silent');
+      if (idleMs >= QUIET_AFTER_MS) this.#noteQuiet();
+      if (idleMs >= PING_AFTER_MS) this.#send(encodeFrame({ type: 'ping' }));
       this.#watch();
     });
   }
@@ -292,7 +294,7 @@ export class LiveConnection {
     }
   }
 
-  #unheardMs(): number {
+  #idleMs(): number {
     return this.options.clock.monotonicMs() - this.#heardAtMs;
   }
 

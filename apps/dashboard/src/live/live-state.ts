@@ -1,4 +1,4 @@
-/** The page's one connection and how it views it. */
+/** The page's global state: its connection, viewing mode and clock. */
 import { signal } from '@preact/signals';
 import { nextViewing, type Viewing, type ViewingEvent } from '@ringwatch/live';
 import { browserClock, browserRandom, liveUrl } from './browser-ports.ts';
@@ -17,7 +17,7 @@ export function view(event: ViewingEvent): void {
   viewing.value = nextViewing(viewing.value, event);
 }
 
-/** The page's wall time, moved every second, for ages and countdowns. */
+/** The page's wall time, updated every second, for ages and countdowns. */
 export const nowMs = signal(Date.now());
 
 const NOW_EVERY_MS = 1_000;

@@ -1,8 +1,8 @@
-/** What the page asks of the gateway's REST endpoints, besides the push. */
+/** The client for the gateway's REST API. */
 import { signal } from '@preact/signals';
 import type { ClientUse, Cluster } from '@ringwatch/contracts';
 
-/** A refusal as the gateway words it (RFC 9457), or what stands in for one when there was no answer. */
+/** An error response from the gateway (RFC 9457). Status 0 means that there was no response. */
 export class Problem extends Error {
   override readonly name = 'Problem';
   constructor(
@@ -15,7 +15,7 @@ export class Problem extends Error {
   }
 }
 
-/** Reports as the gateway answers them. */
+/** One page of a metrics query. */
 export interface MetricsPage {
   readonly reports: readonly {
     readonly timestamp: number;
@@ -31,7 +31,7 @@ const UNAUTHENTICATED = 401;
 const SESSION = '/api/v1/session';
 const SIGN_IN_MS = 10_000;
 
-/** Whether any host of this name has reported. @throws {Problem} when the gateway cannot say */
+/** Returns true if a host with this name has reported. @throws {Problem} if the request fails. */
 export async function isKnownHost(hostId: string, signal: AbortSignal): Promise<boolean> {
   try {
     await getJson<unknown>(`/api/v1/hosts/${encodeURIComponent(hostId)}`, signal);
@@ -42,13 +42,13 @@ export async function isKnownHost(hostId: string, signal: AbortSignal): Promise<
   }
 }
 
-/** Which reports of a host: those of [start, end), Unix seconds. */
+/** Selects a host's reports in [start, end), in Unix seconds. */
 export interface MetricsQuery {
   readonly start: number;
   readonly end: number;
-  /** Only these metrics; none: all. */
+  /** The metrics to return. Empty means all. */
   readonly names: readonly string[];
-  /** One report for each step of so many seconds, dated at its begin; 0: reports as they are. */
+  /** Downsamples to one report per step, timestamped at the step's start. 0 returns raw reports. */
   readonly stepSeconds: number;
 }
 
@@ -64,7 +64,7 @@ export function getMetrics(
   return getJson<MetricsPage>(`/api/v1/metrics?${query.toString()}`, signal);
 }
 
-/** A metric that hosts report, and how many do. */
+/** A metric name and the number of hosts that report it. */
 export interface KnownName {
   readonly name: string;
   readonly hosts: number;
@@ -75,9 +75,9 @@ interface NamesPage {
   readonly nextAfter?: string;
 }
 
-/** Items of a page at most; large ones have fewer. */
+/** Requested page size. Pages with large items are shorter. */
 const PAGE_ITEMS = 1_000;
-/** A list with more pages has no end. */
+/** Page limit, as a guard against endless pagination. */
 const PAGES_MAX = 2_000;
 
 /** All metrics that hosts report, by name. @throws {Problem} */
@@ -88,7 +88,7 @@ export async function knownMetricNames(signal: AbortSignal): Promise<readonly Kn
   return names;
 }
 
-/** A report of a fleet at a moment of the past. */
+/** A host's report as of a time in the past. */
 export interface PastReport {
   readonly hostId: string;
   readonly timestamp: number;
@@ -104,7 +104,7 @@ interface LatestPage {
 }
 
 /**
- * The last two reports of each host at `at`, Unix seconds, of one host the newest first; and what is missing.
+ * Returns each host's last two reports as of `at` (Unix seconds), newest first, and any gaps.
  * @throws {Problem}
  */
 export async function latestAt(
@@ -132,7 +132,7 @@ export interface KnownHost {
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** All hosts that ever reported and are not forgotten. @throws {Problem} */
+/** Returns all hosts that have reported and were not deleted. @throws {Problem} */
 export async function knownHosts(signal: AbortSignal): Promise<readonly KnownHost[]> {
   const hosts: KnownHost[] = [];
   const pages = pagesOf<{ hosts: readonly KnownHost[]; nextAfter?: string }>(
@@ -144,13 +144,13 @@ export async function knownHosts(signal: AbortSignal): Promise<readonly KnownHos
   return hosts;
 }
 
-/** Where a broker takes reports, `host:port` each. */
+/** A broker's ingest addresses, each as `host:port`. */
 export interface BrokerAddresses {
   readonly grpc: string | undefined;
   readonly http: string | undefined;
 }
 
-/** The broker that the gateway asks, as far as it knows. @throws {Problem} */
+/** Returns the addresses of the broker that the gateway queries, where known. @throws {Problem} */
 export async function brokerAddresses(signal: AbortSignal): Promise<BrokerAddresses> {
   const { brokers } = await getJson<{
     brokers: { queries: Readonly<Record<string, string>>; httpAddress: string | null };
@@ -158,19 +158,19 @@ export async function brokerAddresses(signal: AbortSignal): Promise<BrokerAddres
   return { grpc: Object.keys(brokers.queries)[0], http: brokers.httpAddress ?? undefined };
 }
 
-/** The brokers and their partitions, as one of them knows them. @throws {Problem} */
+/** Returns the brokers and their partitions, as known to one broker. @throws {Problem} */
 export function getCluster(signal: AbortSignal): Promise<Cluster> {
   return getJson<Cluster>('/api/v1/cluster', signal);
 }
 
-/** The nearest to its limit first; of others only for who may operate. @throws {Problem} */
+/** Returns limit usage, highest first. Other clients' usage requires `operate`. @throws {Problem} */
 export async function getLimits(signal: AbortSignal): Promise<readonly ClientUse[]> {
   return (await getJson<{ readonly uses: readonly ClientUse[] }>('/api/v1/limits', signal)).uses;
 }
 
-/** Who looks, and what that one may do: `operate`, `read:*`, … */
+/** The authenticated client and its rights, such as `operate` or `read:*`. */
 export interface Viewer {
-  /** Null where the gateway does not ask. */
+  /** Null if authentication is off. */
   readonly client: { readonly name: string; readonly hasSession: boolean } | null;
   readonly rights: readonly string[];
 }
@@ -180,10 +180,10 @@ export function getViewer(signal: AbortSignal): Promise<Viewer> {
   return getJson<Viewer>('/api/v1/status', signal);
 }
 
-/** True once the gateway wanted to know who looks, and the page could not tell. */
+/** True once a request has failed with 401. */
 export const isSignedOut = signal(false);
 
-/** A cookie takes the place of the token. @throws {Problem} */
+/** Exchanges the token for a session cookie. @throws {Problem} */
 export async function signIn(token: string): Promise<void> {
   const headers = { accept: 'application/json', 'content-type': 'application/json' };
   const init = { method: 'POST', headers, body: JSON.stringify({ token }) };
@@ -200,7 +200,7 @@ export async function deleteHost(hostId: string, signal: AbortSignal): Promise<v
   await request(`/api/v1/hosts/${encodeURIComponent(hostId)}`, { method: 'DELETE', signal });
 }
 
-/** The pages of a list, one after the other. */
+/** Yields all pages of a list. */
 async function* pagesOf<Page extends { readonly nextAfter?: string }>(
   path: string,
   query: URLSearchParams,
@@ -226,7 +226,7 @@ async function request(path: string, init: RequestInit & { signal: AbortSignal }
     response = await fetch(path, { headers: { accept: 'application/json' }, ...init });
   } catch (error) {
     if (init.signal.aborted) throw error;
-    throw new Problem(0, 'The gateway does not answer', String(error), undefined);
+    throw new Problem(0, 'The gateway is not responding', String(error), undefined);
   }
   if (response.ok) return response;
   if (response.status === UNAUTHENTICATED) isSignedOut.value = true;

@@ -7,24 +7,24 @@ import {
 } from '@ringwatch/live';
 import { UNSTATED_INTERVAL_MS } from '../fleet/host-status.ts';
 
-/** Where a subscription's data goes. */
+/** Receives the data of a subscription. */
 export interface SubscriptionSink {
-  /** A snapshot begins: what was known is void. */
+  /** A snapshot starts and replaces all previous state. */
   reset(): void;
-  /** `seenAtMs` is when the newest of `reports` was new, in the page's wall time. */
+  /** Delivers new or changed host metadata, and reports. */
   receive(hosts: readonly WireHost[], reports: readonly SeenReport[]): void;
-  /** These hosts are gone, with all their reports. */
+  /** These hosts were deleted, with all their reports. */
   forget(hostIds: readonly string[]): void;
 }
 
-/** A report and when it was news, in the page's own wall time: hosts' clocks need not be right. */
+/** A report with its arrival time on the page's clock, because host clocks may be wrong. */
 export interface SeenReport extends DecodedReport {
   readonly seenAtMs: number;
-  /** True when its host has reported something newer. */
+  /** True if the report arrived out of order: the host already has a newer report. */
   readonly older: boolean;
 }
 
-/** One subscription of the page over all its sockets. */
+/** One subscription of the page. It persists across reconnects. */
 export class Subscription {
   readonly #book = new SchemaBook();
   #intervalMs = 0;
@@ -35,7 +35,7 @@ export class Subscription {
     private readonly sink: SubscriptionSink,
   ) {}
 
-  /** The shortest interval of its hosts, of those that state none a minute; 0 while unknown. */
+  /** The shortest interval of its hosts (a minute if a host states none), or 0 while unknown. */
   get intervalMs(): number {
     return this.#intervalMs;
   }

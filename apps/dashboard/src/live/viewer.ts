@@ -1,15 +1,15 @@
 import { signal } from '@preact/signals';
 import { getViewer, type Viewer } from './rest.ts';
 
-const ASK_MS = 4_000;
+const TIMEOUT_MS = 4_000;
 
-/** Who looks, and what that one may do: nothing until the gateway has said so. */
+/** The authenticated client and its rights. It has no rights until the gateway has responded. */
 export const viewer = signal<Viewer>({ client: null, rights: [] });
 
-/** Asks again: the gateway may be another one, or its rules. */
-export function askWhoLooks(): void {
-  getViewer(AbortSignal.timeout(ASK_MS)).then(
-    (said) => (viewer.value = said),
-    () => undefined, // What was said last stays.
+/** Reloads the viewer's rights, because the gateway or its rules may have changed. */
+export function refreshViewer(): void {
+  getViewer(AbortSignal.timeout(TIMEOUT_MS)).then(
+    (current) => (viewer.value = current),
+    () => undefined, // Keep the previous value.
   );
 }

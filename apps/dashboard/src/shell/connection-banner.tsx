@@ -1,7 +1,7 @@
-/** What is wrong, since when, and what the page does about it. Nothing while all is well. */
+/** The banner for connection problems: the cause, the age of the data and the next retry. */
 import type { JSX } from 'preact';
 import { formatAge } from '../format/units.ts';
-import { isDeaf, type ConnectionState } from '../live/live-connection.ts';
+import { isCutOff, type ConnectionState } from '../live/live-connection.ts';
 import { live, nowMs } from '../live/live-state.ts';
 import { route } from '../route.ts';
 
@@ -9,16 +9,16 @@ export function ConnectionBanner(): JSX.Element | null {
   const state = live.state.value;
   if (state.quietSinceMs !== undefined) {
     return (
-      <Banner kind="warn" title="The connection to the gateway is silent." retry>
-        {ageText(state)} Whether hosts report is not known.
+      <Banner kind="warn" title="The gateway is not responding." retry>
+        {ageText(state)} The status of the hosts is unknown.
       </Banner>
     );
   }
   switch (state.phase) {
     case 'connecting':
-      return null; // The page itself says so, for it has nothing else to show.
+      return null; // The waiting page already shows this.
     case 'empty':
-      return isDeaf(state) ? <StaleBanner state={state} /> : <LiveNotes state={state} />;
+      return isCutOff(state) ? <StaleBanner state={state} /> : <LiveNotes state={state} />;
     case 'live':
       return <LiveNotes state={state} />;
     case 'stale':
@@ -31,7 +31,7 @@ export function ConnectionBanner(): JSX.Element | null {
       );
     case 'error':
       return (
-        <Banner kind="error" title={state.fault?.title ?? 'The gateway refused this page.'} retry>
+        <Banner kind="error" title={state.fault?.title ?? 'The gateway rejected the connection.'} retry>
           {state.fault?.detail}
         </Banner>
       );
@@ -39,7 +39,7 @@ export function ConnectionBanner(): JSX.Element | null {
 }
 
 function StaleBanner({ state }: { state: ConnectionState }): JSX.Element {
-  // Of a gateway that hears nothing the title is the cause; what it misses says that again.
+  // For a stale gateway, the title states the cause, and `missing` would only repeat it.
   const causes = state.source?.state === 'stale' ? [] : (state.source?.missing ?? []);
   return (
     <Banner kind="warn" title={staleTitle(state)}>
@@ -48,10 +48,10 @@ function StaleBanner({ state }: { state: ConnectionState }): JSX.Element {
   );
 }
 
-/** How long a page that was too slow says so. */
+/** How long the notice about skipped reports stays visible. */
 const SKIPPED_SHOWN_MS = 10_000;
 
-/** What a live page may still lack. */
+/** Notices about missing data while the page is live. */
 function LiveNotes({ state }: { state: ConnectionState }): JSX.Element | null {
   const { source, skipped, skippedAtMs, fault } = state;
   if (fault) {
@@ -70,8 +70,8 @@ function LiveNotes({ state }: { state: ConnectionState }): JSX.Element | null {
   }
   if (skippedAtMs === undefined || nowMs.value - skippedAtMs > SKIPPED_SHOWN_MS) return null;
   return (
-    <Banner kind="info" title="This page reads slower than hosts report.">
-      The server left out {skipped} values so far; the newest are always shown.
+    <Banner kind="info" title="This page cannot keep up with the updates.">
+      The server has skipped {skipped} reports so far; the newest are always shown.
     </Banner>
   );
 }
@@ -100,17 +100,17 @@ function Banner({ kind, title, retry = false, children }: BannerProps): JSX.Elem
 
 function staleTitle({ source }: ConnectionState): string {
   if (source?.state === 'connecting') return 'The gateway is still connecting to its brokers.';
-  if (source?.state === 'unavailable') return 'The gateway does not reach its brokers.';
-  if (source?.state === 'stale') return 'The gateway hears nothing from its brokers.';
-  return route.value.page === 'host' ? 'This host does not report.' : 'No host reports any more.';
+  if (source?.state === 'unavailable') return 'The gateway cannot reach its brokers.';
+  if (source?.state === 'stale') return 'The gateway is receiving no data from its brokers.';
+  return route.value.page === 'host' ? 'This host is not reporting.' : 'No hosts are reporting.';
 }
 
 function ageText({ dataAtMs }: ConnectionState): string {
-  if (dataAtMs === undefined) return 'Nothing was received yet.';
-  return `What you see is ${formatAge(nowMs.value - dataAtMs)} old.`;
+  if (dataAtMs === undefined) return 'No data has been received yet.';
+  return `The data shown is ${formatAge(nowMs.value - dataAtMs)} old.`;
 }
 
-/** What the gateway says in parts of sentences. */
+/** Joins the gateway's sentence fragments into one sentence. */
 function sentenceOf(parts: readonly string[]): string {
   const text = parts.join('; ');
   return text === '' ? '' : `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;

@@ -11,7 +11,7 @@ const WORDS: Readonly<Record<Phase, string>> = {
   error: 'Disconnected',
 };
 
-/** The connection in one word, always in sight. */
+/** The connection status indicator in the header. */
 export function ConnectionPill(): JSX.Element {
   const { phase, retryAtMs, quietSinceMs } = live.state.value;
   const quiet = quietSinceMs !== undefined;

@@ -4,7 +4,7 @@ import { brokerAddresses, type BrokerAddresses } from '../live/rest.ts';
 import { agentCommand, reportCommand } from './first-report.ts';
 import { RingMark } from './ring-mark.tsx';
 
-/** No host has ever reported: how to change that. */
+/** Shown when no host has reported yet. It explains how to send the first report. */
 export function EmptyFleet(): JSX.Element {
   const { grpc, http } = useBroker();
   return (
@@ -13,27 +13,27 @@ export function EmptyFleet(): JSX.Element {
         <RingMark size={56} />
         <h1>No host reports yet</h1>
         <p>Start an agent on a host, and it appears here within a second.</p>
-        <Snippet title="The agent, in the folder of its bundle" text={agentCommand(grpc)} />
+        <Snippet title="Start the agent from the folder of its bundle" text={agentCommand(grpc)} />
         <Snippet title="Or send a report yourself" text={reportCommand(http)} />
         <p class="muted">
           {grpc === undefined
-            ? 'The addresses are those of a broker by default: the gateway does not say which one it asks.'
-            : `This gateway asks the broker at ${grpc}. Other machines need an address that reaches it.`}
+            ? 'These are the default broker addresses, because the gateway did not report its broker.'
+            : `This gateway uses the broker at ${grpc}. Other machines need an address that reaches it.`}
         </p>
-        <p class="muted">This page updates by itself.</p>
+        <p class="muted">This page updates automatically.</p>
       </section>
     </main>
   );
 }
 
-/** Addresses of the broker that the gateway asks. */
+/** Returns the addresses of the broker that the gateway queries. */
 function useBroker(): BrokerAddresses {
   const [broker, setBroker] = useState<BrokerAddresses>({ grpc: undefined, http: undefined });
   useEffect(() => {
     const abort = new AbortController();
     brokerAddresses(abort.signal).then(
       setBroker,
-      () => undefined, // The page says that it does not know.
+      () => undefined, // The page falls back to the default addresses and says so.
     );
     return () => abort.abort();
   }, []);

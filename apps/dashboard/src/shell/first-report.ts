@@ -1,4 +1,4 @@
-/** Commands that bring a first report, for users of a checkout and of the bundles alike. */
+/** The commands for sending a first report. They work with both a checkout and the bundles. */
 
 const DEFAULT_BROKER = '127.0.0.1:7102';
 const DEFAULT_BROKER_HTTP = '127.0.0.1:7101';

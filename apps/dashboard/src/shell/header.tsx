@@ -10,7 +10,7 @@ import { openShortcuts } from './shortcuts-dialog.tsx';
 import { SignOut } from './sign-out.tsx';
 import { ThemeSwitch } from './theme-switch.tsx';
 
-/** Where you are, how the connection stands, and what runs on which back end. */
+/** The page header: navigation, connection status and the backends in use. */
 export function Header(): JSX.Element {
   const here = route.value;
   const { client, rights } = viewer.value;
@@ -57,7 +57,7 @@ function ViewLink({ to, title }: { readonly to: Route; readonly title: string })
 
 const BACKENDS_ID = 'backends';
 
-/** What runs on what: `store embedded`, `config embedded`. On a narrow screen a button shows it. */
+/** Lists the backends, such as `store embedded`. On a narrow screen they are behind a button. */
 function Backends(): JSX.Element | null {
   const backends = Object.entries(live.state.value.backends);
   if (backends.length === 0) return null;

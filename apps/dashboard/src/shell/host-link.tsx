@@ -5,17 +5,17 @@ import { shownName } from './shown-name.ts';
 
 export interface HostLinkProps {
   readonly hostId: string;
-  /** The time that its charts show; undefined for the newest data. */
+  /** The time range for the host's charts, or undefined for live data. */
   readonly frozen: TimeSpan | undefined;
 }
 
-/** A link to a host's page that the page follows itself; opening it in a new tab works as with any link. */
+/** A link to a host's page with client-side navigation. Opening it in a new tab works as usual. */
 export function HostLink({ hostId, frozen }: HostLinkProps): JSX.Element {
   const route = hostRoute(hostId, frozen);
   return (
     <a
       class="host-link"
-      aria-label={shownName(hostId)} // The parts of a long name would be read as two words.
+      aria-label={shownName(hostId)} // Screen readers would read a split name as two words.
       href={formatRoute(route)}
       onClick={(event) => followLink(event, () => navigate(route))}
     >
@@ -24,7 +24,7 @@ export function HostLink({ hostId, frozen }: HostLinkProps): JSX.Element {
   );
 }
 
-/** Runs `go` for a plain click; anything else is the browser's. */
+/** Runs `go` for a plain click, and leaves modified clicks to the browser. */
 export function followLink(event: MouseEvent, go: () => void): void {
   if (event.button !== 0 || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
   event.preventDefault();

@@ -1,14 +1,14 @@
 import type { JSX } from 'preact';
 import { charactersOf, shownName } from './shown-name.ts';
 
-/** What stays of the end of a name. */
+/** Number of trailing characters that always stay visible. */
 const TAIL = 10;
 /** Names up to this long are never cut. */
 const SHORT = TAIL + 2;
 
 /**
- * A host's name on one line. Where there is no room it loses its middle (names differ at both ends); the
- * whole of it is shown on hover and, in a link, on focus.
+ * A host's name on one line. If it does not fit, the middle is elided, because names differ at both ends. The
+ * full name appears on hover and, in a link, on focus.
  */
 export function HostName({ hostId }: { readonly hostId: string }): JSX.Element {
   const characters = charactersOf(shownName(hostId));

@@ -13,9 +13,9 @@ const SHORTCUTS: readonly Shortcuts[] = [
   {
     where: 'Everywhere',
     keys: [
-      ['F', 'to the fleet'],
-      ['B', 'to the brokers'],
-      ['?', 'this list'],
+      ['F', 'go to the fleet'],
+      ['B', 'go to the brokers'],
+      ['?', 'show this list'],
     ],
   },
   {
@@ -24,15 +24,15 @@ const SHORTCUTS: readonly Shortcuts[] = [
       ['← ↑ ↓ →', 'move between hosts'],
       ['Enter', 'open the marked host'],
       ['Esc', 'unmark it'],
-      ['L', 'from the past back to live'],
+      ['L', 'back to live'],
     ],
   },
   {
     where: 'On the page of a host',
     keys: [
-      ['Space', 'stop all charts, and go on'],
+      ['Space', 'pause or resume all charts'],
       ['L', 'back to live'],
-      ['Drag on a chart', 'zoom into a time, in all charts'],
+      ['Drag on a chart', 'zoom all charts to a time range'],
       ['Double click', 'back to live'],
     ],
   },

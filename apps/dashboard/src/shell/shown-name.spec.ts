@@ -17,18 +17,18 @@ test.each([
   ['web\u200d-1', 'web⟨U+200D⟩-1'],
   ['line\u2028end', 'line⟨U+2028⟩end'],
   ['tab\tnul\u0000', 'tab⟨U+0009⟩nul⟨U+0000⟩'],
-])('what is not seen in %j is shown by a sign', (name, shown) => {
+])('invisible characters in %j are made visible', (name, shown) => {
   expect(shownName(name)).toBe(shown);
 });
 
 const SCRIPTS = ['خادم-الويب', 'می\u200cخواهم', '東京', 'e\u0301'];
 const EMOJI = ['👩\u200d👩\u200d👧', '🏴\u{e0067}\u{e0062}\u{e007f}'];
 
-test.each(['web-1', 'web server 1', '<b>x</b>', ...SCRIPTS, ...EMOJI])('%s is as it is', (name) => {
+test.each(['web-1', 'web server 1', '<b>x</b>', ...SCRIPTS, ...EMOJI])('%s is unchanged', (name) => {
   expect(shownName(name)).toBe(name);
 });
 
-test('letters with their accents, flags and families are one character each', () => {
+test('accented letters, flags and family emoji each count as one character', () => {
   expect(charactersOf('e\u0301🇩🇪👩‍👩‍👧‍👦x')).toEqual(['e\u0301', '🇩🇪', '👩‍👩‍👧‍👦', 'x']);
   expect(charactersOf('web-1')).toHaveLength(5);
 });

@@ -1,32 +1,32 @@
 /**
- * Names as they can be read. A name may hold what is not seen (spaces at its ends, characters without width)
- * or what turns the text around; shown as it is, it would be blank, or look like another host's.
+ * Makes host names safe to display. A name may contain invisible characters (outer spaces, zero-width
+ * characters) or bidirectional overrides, which would make it look blank or like another host's name.
  */
 
 /**
- * Characters of control and format, letters without a shape, and spaces but the plain one. After a letter
- * that is not ASCII, joiners belong to its script or emoji, and the marks of tags to a flag.
+ * Matches control and format characters, invisible letters, and all spaces except U+0020. Joiners and tag
+ * characters after a non-ASCII character are exempt, because they belong to a script, emoji or flag.
  */
-const UNSEEN =
+const INVISIBLE =
   /(?!(?<=[^\0-~])(?:\u200c|\u200d|[\u{e0020}-\u{e007f}]))[\p{Cc}\p{Cf}\u115f\u1160\u3164]|(?! )\p{Z}/gu;
-/** Spaces that a browser would leave out. */
+/** Spaces that a browser would collapse. */
 const LOST_SPACES = /^ +| +$| {2,}/g;
 const PLAIN = /^[!-~]+$/;
 
 let segmenter: Intl.Segmenter | undefined;
 
-/** `name` with a sign for each character that is not seen: `⟨U+00A0⟩`, and `␣` for a space. */
+/** Replaces invisible characters in `name` with visible signs: `⟨U+00A0⟩`, and `␣` for a space. */
 export function shownName(name: string): string {
   if (PLAIN.test(name)) return name;
   return name
     .replace(
-      UNSEEN,
-      (unseen) => `⟨U+${(unseen.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')}⟩`,
+      INVISIBLE,
+      (char) => `⟨U+${(char.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')}⟩`,
     )
     .replace(LOST_SPACES, (spaces) => '␣'.repeat(spaces.length));
 }
 
-/** What readers take for one character each: a flag, a letter with its accents. */
+/** Splits `text` into grapheme clusters, such as a flag or a letter with its accents. */
 export function charactersOf(text: string): readonly string[] {
   if (PLAIN.test(text)) return Array.from(text);
   segmenter ??= new Intl.Segmenter('en', { granularity: 'grapheme' });

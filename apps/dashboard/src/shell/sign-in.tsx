@@ -3,7 +3,7 @@ import { useRef, useState } from 'preact/hooks';
 import { Problem, signIn } from '../live/rest.ts';
 import { RingMark } from './ring-mark.tsx';
 
-/** Asks who looks, in the place of the page. */
+/** The sign-in form, shown instead of the page. */
 export function SignIn(): JSX.Element {
   const [isChecking, setChecking] = useState(false);
   const [refusal, setRefusal] = useState<string>();
@@ -36,7 +36,7 @@ export function SignIn(): JSX.Element {
         <button type="submit" class="button primary" disabled={isChecking}>
           Sign in
         </button>
-        <p class="muted">Who runs ringwatch makes one: ringwatch access token NAME --role viewer</p>
+        <p class="muted">An operator can create a token with: ringwatch access token NAME --role viewer</p>
       </form>
     </main>
   );

@@ -1,12 +1,12 @@
 import type { JSX } from 'preact';
 import { signOut } from '../live/rest.ts';
 
-/** Ends the session; the page then asks who looks. */
+/** Ends the session and reloads, which shows the sign-in form. */
 export function SignOut({ name }: { readonly name: string }): JSX.Element {
   const run = (): void => {
     signOut().then(
       () => location.reload(),
-      () => undefined, // It can be pressed again.
+      () => undefined, // The user can try again.
     );
   };
   return (

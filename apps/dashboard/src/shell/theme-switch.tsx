@@ -3,12 +3,12 @@ import { chooseTheme, themeChoice, type ThemeChoice } from '../theme.ts';
 
 const NEXT: Readonly<Record<ThemeChoice, ThemeChoice>> = { system: 'light', light: 'dark', dark: 'system' };
 const WORDS: Readonly<Record<ThemeChoice, string>> = {
-  system: 'as the system',
+  system: 'system',
   light: 'light',
   dark: 'dark',
 };
 
-/** Steps through: as the system, light, dark. */
+/** Cycles through the themes: system, light, dark. */
 export function ThemeSwitch(): JSX.Element {
   const choice = themeChoice.value;
   const label = `Theme: ${WORDS[choice]}. Switch to ${WORDS[NEXT[choice]]}.`;

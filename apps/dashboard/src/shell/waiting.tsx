@@ -2,7 +2,7 @@ import type { JSX } from 'preact';
 import { live } from '../live/live-state.ts';
 import { RingMark } from './ring-mark.tsx';
 
-/** In place of charts that have nothing to show yet: never a blank page. */
+/** A placeholder while there is no data yet, so that the page is never blank. */
 export function Waiting({ what }: { readonly what: string }): JSX.Element {
   const connecting = live.state.value.phase === 'connecting';
   return (

@@ -18,13 +18,14 @@ let browser: BrowserContext;
 let page: Page;
 const problems: string[] = [];
 
-/** Ten reports of each host up to `end`, whose CPUs were busy for this share of the time. */
-async function report(end: number, busy: number): Promise<void> {
-  const reports = Array.from({ length: 10 * HOSTS }, (_, i) => {
-    const age = (9 - Math.floor(i / HOSTS)) * INTERVAL_SECONDS;
+/** Sends `count` reports per host up to `end`, with CPUs that are busy for this fraction of the time. */
+async function report(end: number, busy: number, count = 10): Promise<void> {
+  const reports = Array.from({ length: count * HOSTS }, (_, i) => {
+    const age = (count - 1 - Math.floor(i / HOSTS)) * INTERVAL_SECONDS;
+    const elapsed = end - age - THEN;
     const metrics = {
-      'cpu_seconds_total{mode="idle"}': 1_000 - age * (1 - busy),
-      'cpu_seconds_total{mode="user"}': 1_000 - age * busy,
+      'cpu_seconds_total{mode="idle"}': 1_000 + elapsed * (1 - busy),
+      'cpu_seconds_total{mode="user"}': 1_000 + elapsed * busy,
       load1: 10 * busy,
     };
     const intervalMs = INTERVAL_SECONDS * 1_000;
@@ -69,7 +70,7 @@ test('the map shows what was, its address shows the same elsewhere, and one clic
     .getByLabel('Time shown')
     .fill(fieldText(THEN + 3_600));
   await expect.poll(search, WAIT).toBe(`?metric=load&find=web&from=${THEN + 3_300}&to=${THEN + 3_600}`);
-  await page.getByText('No host reported then.').waitFor(WAIT);
+  await page.getByText('No host reported at that time.').waitFor(WAIT);
   await page.getByRole('button', { name: '−1 h' }).click();
   await expect.poll(() => firstCell(), WAIT).toBe('web-10, online: Load (1 min) 9');
   expect(
@@ -81,10 +82,12 @@ test('the map shows what was, its address shows the same elsewhere, and one clic
     await shared.goto(page.url());
     await shared.waitForSelector('.fleet-map canvas', WAIT);
     expect(await firstCell(shared)).toBe('web-10, online: Load (1 min) 9');
-    expect(await pastBar(shared).textContent()).toContain('This is the past');
+    expect(await pastBar(shared).textContent()).toContain('Historical view');
   } finally {
     await other.close();
   }
+  // On a slow machine the steps above take longer than the hosts' interval, so they report again.
+  await report(Date.now() / 1_000, 0.2, 1);
   await page.getByRole('button', { name: 'Back to live' }).click();
   expect(search()).toBe('?metric=load&find=web');
   await expect.poll(() => firstCell(), WAIT).toBe('web-10, online: Load (1 min) 2');
@@ -106,7 +109,7 @@ test('the table and the search show the same moment, and a host’s page opens a
 
 test('the charts of a small fleet go along', async () => {
   await page.goto(`${system.url}?find=web-1*&from=${THEN - 3_900}&to=${THEN - 3_600}`);
-  await page.getByText('No host reported then.').waitFor(WAIT);
+  await page.getByText('No host reported at that time.').waitFor(WAIT);
   await page.getByRole('button', { name: '+1 h' }).click();
   const values = page.locator('section.chart').first().locator('.legend data');
   await expect.poll(async () => new Set(await values.allTextContents()), WAIT).toEqual(new Set(['90 %']));

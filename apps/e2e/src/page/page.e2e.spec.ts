@@ -150,7 +150,7 @@ test('a day fills its range; a zoom has finer points, and its address shows the 
     const [newest = '', before = ''] = (await times()).slice(1); // The newest step may have just begun.
     return secondsBetween(before, newest);
   };
-  await page.getByText('Each point stands for 2 min.').waitFor(WAIT);
+  await page.getByText('Each point covers 2 min.').waitFor(WAIT);
   await expect.poll(step, WAIT).toBe(120);
   const plot = await page.locator('.plot-frame:not([hidden]) .u-over').boundingBox();
   if (plot === null) throw new Error('no plot');
@@ -165,7 +165,7 @@ test('a day fills its range; a zoom has finer points, and its address shows the 
   await page.mouse.down();
   await pointAt(0.5);
   await page.mouse.up();
-  await page.getByText('Each point stands for 10 s.').waitFor(WAIT);
+  await page.getByText('Each point covers 10 s.').waitFor(WAIT);
   expect(await step()).toBe(60);
   expect(await page.locator('.legend data').allTextContents()).not.toContain('–');
   const other = await openBrowser();
@@ -242,7 +242,7 @@ test('a silent host says so within the width of a phone, however long its name',
   await report(silent, { load1: 1 }, Date.now() / 1000 - 1, 1_000);
   await page.setViewportSize({ width: 390, height: 844 });
   await open(`hosts/${silent}`, '.banner');
-  await page.getByText('This host does not report.').waitFor(WAIT);
+  await page.getByText('This host is not reporting.').waitFor(WAIT);
   expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(390);
   expect(await page.locator('.crumb').isVisible()).toBe(false); // There is room for a few letters of it.
   await fetch(`${system.url}api/v1/hosts/${silent}`, { method: 'DELETE' });
@@ -312,7 +312,9 @@ test('a deleted host is gone, after a question', async () => {
 
 test('a broker that is alone says what that means', async () => {
   await open('cluster', '.brokers');
-  expect(await page.locator('.note').allTextContents()).toEqual([expect.stringContaining('is alone')]);
+  expect(await page.locator('.note').allTextContents()).toEqual([
+    expect.stringContaining('is the only broker'),
+  ]);
   expect(await page.locator('.brokers tbody tr').count()).toBe(1);
 });
 
@@ -331,9 +333,9 @@ test('a network that goes silent is the connection’s fault: no host is offline
   await page.goto(`http://127.0.0.1:${proxy.port}/`);
   await page.getByRole('button', { name: /online/ }).waitFor(WAIT);
   proxy.hold();
-  await page.getByText('The connection to the gateway is silent.').waitFor({ timeout: 6_000 });
+  await page.getByText('The gateway is not responding.').waitFor({ timeout: 6_000 });
   await page.getByRole('button', { name: /unknown/ }).waitFor(WAIT);
-  expect(await page.locator('body').textContent()).not.toContain('No host reports any more');
+  expect(await page.locator('body').textContent()).not.toContain('No hosts are reporting');
   const offline = await page.getByRole('button', { name: /\d+ offline/ }).count();
   expect(offline).toBe(0);
   proxy.release();
@@ -347,7 +349,7 @@ test('a broker that stops is named once, on every page; nothing is offline, and 
   try {
     const said = page.locator('.banner', { hasText: /Broker 127.0.0.1:\d+ does not answer: [\w ]+\./ });
     await said.waitFor({ timeout: 15_000 });
-    expect(await page.locator('body').textContent()).not.toMatch(/Last error|No host reports any more/);
+    expect(await page.locator('body').textContent()).not.toMatch(/Last error|No hosts are reporting/);
     expect(await page.getByRole('button', { name: /\d+ unknown/ }).count()).toBe(1);
     await page.goto(`${system.url}hosts/demo-web-0005`);
     await said.waitFor(WAIT);

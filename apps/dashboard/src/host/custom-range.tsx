@@ -4,14 +4,14 @@ import { formatInstant } from '../format/instant.ts';
 import type { TimeSpan } from '../route.ts';
 import { freeze } from './chart-time.ts';
 
-export interface OwnRangeProps {
-  /** True while the charts show a time that is none of the ranges. */
+export interface CustomRangeProps {
+  /** True while the charts show a custom range. */
   readonly chosen: boolean;
   readonly span: () => TimeSpan;
 }
 
-/** A button that asks for two times and stops the charts between them. */
-export function OwnRange({ chosen, span }: OwnRangeProps): JSX.Element {
+/** A button that opens a dialog for a custom time range and pauses the charts at it. */
+export function CustomRange({ chosen, span }: CustomRangeProps): JSX.Element {
   const dialog = useRef<HTMLDialogElement>(null);
   const form = useRef<HTMLFormElement>(null);
   const fields = (): HTMLInputElement[] => [...(form.current?.querySelectorAll('input') ?? [])];
@@ -22,7 +22,7 @@ export function OwnRange({ chosen, span }: OwnRangeProps): JSX.Element {
   };
   const check = (): void => {
     const [from, to] = fields();
-    to?.setCustomValidity(from && from.value < to.value ? '' : 'This is not after the first time.');
+    to?.setCustomValidity(from && from.value < to.value ? '' : 'The end must be after the start.');
   };
   const show = (event: Event): void => {
     event.preventDefault();
@@ -36,7 +36,7 @@ export function OwnRange({ chosen, span }: OwnRangeProps): JSX.Element {
         Other …
       </button>
       <dialog ref={dialog} class="card" aria-labelledby="range-title">
-        <h2 id="range-title">Show another time</h2>
+        <h2 id="range-title">Custom time range</h2>
         <form ref={form} onInput={check} onSubmit={show}>
           <div class="dialog-fields">
             {['From', 'To'].map((name) => (
@@ -60,7 +60,7 @@ export function OwnRange({ chosen, span }: OwnRangeProps): JSX.Element {
   );
 }
 
-/** A time as the field takes it: `2026-11-29T06:32:08`, in the viewer's time zone. */
+/** Formats a time for a datetime-local input (`2026-11-29T06:32:08`), in the viewer's time zone. */
 function fieldText(seconds: number): string {
   return formatInstant(seconds).replace(' ', 'T');
 }

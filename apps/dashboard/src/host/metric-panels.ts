@@ -1,13 +1,10 @@
-/**
- * A chart for each metric that no other chart has drawn: custom metrics first, details of the system after
- * them.
- */
+/** Creates a chart for each metric that no standard chart uses: custom metrics and system details. */
 import { isCounter } from '@ringwatch/metrics';
 import { unitOf } from '../format/units.ts';
 import { readable, type Panel, type PanelSeries } from './panel.ts';
 import type { IndexedSeries, SeriesIndex } from './series-index.ts';
 
-/** How the agent names what it reads from the system; all else is a user's own. */
+/** Name prefixes of the agent's system metrics. All other metrics are custom. */
 const SYSTEM_PREFIXES = [
   'agent_',
   'context_switches_',
@@ -23,13 +20,13 @@ const SYSTEM_PREFIXES = [
   'uptime_',
 ];
 
-export interface OwnPanels {
+export interface MetricPanels {
   readonly custom: readonly Panel[];
   readonly system: readonly Panel[];
 }
 
-/** Charts for all that is left in `index`, by metric name. */
-export function ownPanels(index: SeriesIndex): OwnPanels {
+/** Returns one chart per metric name that remains in `index`. */
+export function metricPanels(index: SeriesIndex): MetricPanels {
   const custom: Panel[] = [];
   const system: Panel[] = [];
   for (const name of index.names()) {
@@ -55,7 +52,7 @@ function panelOf(name: string, found: readonly IndexedSeries[]): Panel {
   };
 }
 
-/** As a query would name it: `code="200" method="get"`. */
+/** Formats labels as in a query: `code="200" method="get"`. */
 function labelOf(labels: Readonly<Record<string, string>>): string {
   return Object.entries(labels)
     .map(([name, value]) => `${name}=${JSON.stringify(value)}`)
