@@ -1,16 +1,12 @@
 /**
- * The configuration of every process, read from the schemas that validate it, and the page made of it.
- *
- * 1. Sources are bundled into one scratch module and imported, because Node cannot strip what they use
- *    (parameter properties). The module lies inside the checkout, so that it finds the installed packages.
- * 2. The modules are named by path and not imported, because tools stand apart from what they look at.
- * 3. What a setting means is said once, in the comment of its field; it is taken from there.
+ * Generates the flags reference from the schemas that validate each process's configuration. The description
+ * of an ingest limit comes from the comment on its field.
  */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
-import { rolldown } from 'rolldown';
+import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
+import { importSources } from './import-sources.ts';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
@@ -74,7 +70,9 @@ interface Sources {
 
 /** Reads the configuration of all apps and the settings document. */
 export async function readConfiguration(): Promise<Configuration> {
-  const { describeConfig, schemas, settingsSchema, defaults } = await loadSources();
+  const { describeConfig, schemas, settingsSchema, defaults } = (await importSources(
+    entrySource(),
+  )) as Sources;
   const apps = Object.entries(schemas).map(([app, schema]) => [app, describeConfig(schema)] as const);
   return { apps: new Map(apps), settings: settingsOf(settingsSchema, defaults) };
 }
@@ -99,34 +97,6 @@ function settingsOf(schema: NumbersSchema, defaults: Sources['defaults']): Setti
   };
   add(schema.properties, defaults, '');
   return settings;
-}
-
-/** Imports the sources through one bundled module. */
-async function loadSources(): Promise<Sources> {
-  const entry = 'configuration-sources';
-  const bundle = await rolldown({
-    input: entry,
-    platform: 'node',
-    external: (id) =>
-      !id.startsWith('.') && !id.startsWith('/') && !id.startsWith('@ringwatch/') && id !== entry,
-    resolve: { conditionNames: ['@ringwatch/source', 'node'] },
-    plugins: [
-      {
-        name: 'configuration-sources',
-        resolveId: (id) => (id === entry ? join(root, entry) : undefined),
-        load: (id) => (id === join(root, entry) ? entrySource() : undefined),
-      },
-    ],
-  });
-  mkdirSync(join(root, '.tmp'), { recursive: true });
-  const folder = mkdtempSync(join(root, '.tmp', 'configuration-'));
-  try {
-    await bundle.write({ dir: folder, format: 'esm', entryFileNames: 'sources.mjs' });
-    return (await import(pathToFileURL(join(folder, 'sources.mjs')).href)) as Sources;
-  } finally {
-    await bundle.close();
-    rmSync(folder, { recursive: true, force: true });
-  }
 }
 
 function entrySource(): string {

@@ -1,10 +1,11 @@
-// Writes everything in the tree that a program writes: the protocol's code and the configuration reference.
+// Generates the protocol's code, the flags and CLI references, and the list of known variables.
 // `--check` writes nothing and fails when a file differs.
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { cliPage } from './cli-reference.ts';
 import { configurationPage, readConfiguration, variablesModule } from './configuration.ts';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -64,11 +65,12 @@ function differences(generated, committed) {
     .map((name) => join(committed, name));
 }
 
-/** Writes the configuration reference and the list of known variables, or compares them. */
+/** Writes the flags and CLI references and the list of known variables, or compares them. */
 async function configuration() {
   const read = await readConfiguration();
   const files = [
     [join(root, 'docs/reference/flags.md'), configurationPage(read)],
+    [join(root, 'docs/reference/cli.md'), await cliPage()],
     [join(root, 'libs/service/src/config/app-variables.ts'), variablesModule(read)],
   ];
   if (!check) for (const [path, text] of files) writeFileSync(path, text);

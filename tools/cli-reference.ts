@@ -1,0 +1,60 @@
+/** Generates the CLI reference from the help texts of `ringwatch`. */
+import { readFileSync } from 'node:fs';
+import { importSources } from './import-sources.ts';
+
+const HELP_WIDTH = 110;
+const START_USAGE = new URL('../apps/cli/src/launcher/start-usage.txt', import.meta.url);
+
+/** The part of a commander `Command` that the page needs. */
+interface Command {
+  readonly commands: readonly Command[];
+  name(): string;
+  configureHelp(options: { readonly helpWidth: number }): Command;
+  helpInformation(): string;
+}
+
+interface Sources {
+  readonly createProgram: () => Command;
+  readonly PROCESS_COMMANDS: ReadonlyMap<string, unknown>;
+}
+
+export async function cliPage(): Promise<string> {
+  const entry = `
+    export { createProgram } from './apps/cli/src/program.ts';
+    export { PROCESS_COMMANDS } from './apps/cli/src/process-commands.ts';
+  `;
+  const { createProgram, PROCESS_COMMANDS } = (await importSources(entry, ['commander'])) as Sources;
+  const program = createProgram();
+  const commands = program.commands.filter((command) => !PROCESS_COMMANDS.has(command.name()));
+  return [
+    INTRODUCTION,
+    section(['ringwatch'], helpOf(program)),
+    section(['ringwatch', 'start'], readFileSync(START_USAGE, 'utf8').replace('COMMAND', 'ringwatch start')),
+    ...commands.flatMap((command) => sectionsOf(command, ['ringwatch'])),
+  ].join('\n');
+}
+
+function sectionsOf(command: Command, parents: readonly string[]): string[] {
+  const words = [...parents, command.name()];
+  if (command.commands.length === 0) return [section(words, helpOf(command))];
+  return command.commands.flatMap((child) => sectionsOf(child, words));
+}
+
+/** Omits `--help`, which every command has. */
+function helpOf(command: Command): string {
+  const help = command.configureHelp({ helpWidth: HELP_WIDTH }).helpInformation();
+  return help.replace(/^ {2}-h, --help .*\n/m, '').replace(/\nOptions:\n$/, '');
+}
+
+function section(words: readonly string[], help: string): string {
+  return `## ${words.join(' ')}\n\n\`\`\`text\n${help.trimEnd()}\n\`\`\`\n`;
+}
+
+const INTRODUCTION = `# CLI
+
+\`node tools/generate.mjs\` generates this page from the output of \`--help\`. Do not edit it.
+
+Run the command as \`npx ringwatch\` in a clone, or in the directory where you
+[installed](../operations/install.md) the package. The flags of \`broker\`, \`gateway\`, \`config-sync\` and \`agent\`
+are in the [flags reference](flags.md). See also the [exit codes](../operations/deploy.md#exit-codes).
+`;
