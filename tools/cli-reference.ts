@@ -55,6 +55,6 @@ const INTRODUCTION = `# CLI
 \`node tools/generate.mjs\` generates this page from the output of \`--help\`. Do not edit it.
 
 Run the command as \`npx ringwatch\` in a clone, or in the directory where you
-[installed](../operations/install.md) the package. The flags of \`broker\`, \`gateway\`, \`config-sync\` and \`agent\`
-are in the [flags reference](flags.md). See also the [exit codes](../operations/deploy.md#exit-codes).
+[installed](../operations/install.md) the package. The flags of the server commands and the agent are in the
+[flags reference](flags.md). See also the [exit codes](../operations/deploy.md#exit-codes).
 `;

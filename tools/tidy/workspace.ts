@@ -15,6 +15,8 @@ export interface Finding {
 
 const EXTENSION = /\.(ts|tsx|mjs|js|json|md|css|html|proto|yaml|yml)$/;
 const NAME = /(^|\/)([^/]*Dockerfile|\.dockerignore|LICENSE|run)$/;
+/** Images are listed without their content, so that links to them can be checked. */
+const IMAGE = /\.png$/;
 
 export class Workspace {
   /** Text by path, relative to the root, with forward slashes. */
@@ -31,9 +33,10 @@ export class Workspace {
       cwd: root,
       encoding: 'utf8',
     });
-    const paths = listed.split('\n').filter((path) => isText(path) && path !== 'package-lock.json');
+    const paths = listed.split('\n').filter((path) => isListed(path) && path !== 'package-lock.json');
     const present = paths.filter((path) => existsSync(join(root, path)));
-    return new Workspace(new Map(present.map((path) => [path, readFileSync(join(root, path), 'utf8')])));
+    const read = (path: string): string => (IMAGE.test(path) ? '' : readFileSync(join(root, path), 'utf8'));
+    return new Workspace(new Map(present.map((path) => [path, read(path)])));
   }
 
   /** Paths of hand-written code. */
@@ -57,8 +60,8 @@ export class Workspace {
   }
 }
 
-function isText(path: string): boolean {
-  return EXTENSION.test(path) || NAME.test(path);
+function isListed(path: string): boolean {
+  return EXTENSION.test(path) || NAME.test(path) || IMAGE.test(path);
 }
 
 export function isGenerated(path: string): boolean {

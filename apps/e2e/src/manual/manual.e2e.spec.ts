@@ -36,6 +36,7 @@ describe('on a system that the launcher started', () => {
     ['guides/agent.md', 1],
     ['guides/live-updates.md', 0],
     ['guides/configuration.md', 4],
+    ['operations/backup-and-restore.md', 0],
     ['getting-started.md', 3],
   ])(
     'the examples of %s succeed and print the documented output',

@@ -50,7 +50,7 @@ export async function runPage(page: string, { localise, env }: PageOptions): Pro
       const expected = blocks[i + 1]?.info === 'json output' ? blocks[i + 1]?.code : undefined;
       const attempt = async (): Promise<void> => {
         const lastLine = (await shell.run(code)).trim().split('\n').at(-1) ?? '';
-        if (expected !== undefined) expect(JSON.parse(lastLine), code).toMatchObject(JSON.parse(expected));
+        if (expected !== undefined) expect(JSON.parse(lastLine)).toMatchObject(JSON.parse(expected));
       };
       await shell.serversListening();
       await (READ_ONLY.test(code) ? vi.waitFor(attempt, WAIT) : attempt());
