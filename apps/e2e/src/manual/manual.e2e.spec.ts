@@ -20,10 +20,12 @@ describe('on a system that the launcher started', () => {
     };
     options = {
       localise: (text) =>
-        text.replaceAll(
-          /127\.0\.0\.1:(\d+)/g,
-          (_, port: string) => addresses[port] ?? `unmapped-port:${port}x`,
-        ),
+        text
+          .replaceAll(' /backups/', ' ./')
+          .replaceAll(
+            /127\.0\.0\.1:(\d+)/g,
+            (_, port: string) => addresses[port] ?? `unmapped-port:${port}x`,
+          ),
       env: { RINGWATCH_BROKER: system.broker, PID: printed(/broker-2 .* process (\d+)/) },
     };
   }, PAGE_TIMEOUT_MS);
