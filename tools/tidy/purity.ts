@@ -5,7 +5,9 @@
 import ts from 'typescript';
 import { isSpec, lineOf, projectOf, walk, type Finding, type Workspace } from './workspace.ts';
 
-const CORES = 'kernel metrics hash-ring redis-keyspace raft partition cluster live access top-k'.split(' ');
+const CORES = 'kernel metrics hash-ring redis-keyspace raft partition cluster live access promql top-k'.split(
+  ' ',
+);
 export const CORE_PACKAGES: ReadonlySet<string> = new Set(CORES.map((name) => `libs/${name}`));
 
 /** Built-in modules that compute and touch nothing. */

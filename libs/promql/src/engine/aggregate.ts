@@ -1,0 +1,203 @@
+/** Evaluates the aggregation operators. */
+import { EvaluationError } from '../errors.ts';
+import { checkQuantiles, compareValues } from '../functions/call.ts';
+import { isValidLabelName } from '../functions/label-functions.ts';
+import { quantileOf } from '../functions/statistics.ts';
+import { Grouper, sortByLabels, withLabels } from '../labels.ts';
+import {
+  unwrap,
+  type Aggregation,
+  type Expression,
+  type Grouping,
+  type Reduction,
+  type StringLiteral,
+} from '../syntax/ast.ts';
+import { formatDecimal, formatSampleValue, quote } from '../text.ts';
+import { SERIES_WORK, type Evaluation, type Grid, type StepSeries, type VectorStream } from './evaluation.ts';
+import { REDUCERS, TOTALS_BYTES_PER_STEP, type Totals } from './reductions.ts';
+
+const ONE_GROUP: Grouping = { keeps: true, labels: [] };
+/** Up to this k, insertion into a short sorted list is faster than sorting the group. */
+const INSERTION_K_MAX = 64;
+
+export function aggregate(evaluation: Evaluation, node: Aggregation, grid: Grid): VectorStream {
+  switch (node.operator) {
+    case 'topk':
+    case 'bottomk':
+      return selectExtremes(evaluation, node, grid);
+    case 'quantile':
+      return quantiles(evaluation, node, grid);
+    case 'count_values':
+      return countValues(evaluation, node, grid);
+    default:
+      return reduce(evaluation, node, node.operator, grid);
+  }
+}
+
+async function* reduce(
+  evaluation: Evaluation,
+  { operand, grouping = ONE_GROUP }: Aggregation,
+  operator: Reduction,
+  grid: Grid,
+): VectorStream {
+  const { add, finish } = REDUCERS[operator];
+  const { count } = grid;
+  const grouper = new Grouper(grouping);
+  const groups = new Map<string, { readonly result: StepSeries; readonly totals: Totals }>();
+  for await (const batch of evaluation.vector(operand, grid)) {
+    for (const series of batch) {
+      const key = grouper.keyOf(series.labels);
+      let group = groups.get(key);
+      if (group === undefined) {
+        evaluation.hold(count * TOTALS_BYTES_PER_STEP);
+        const result = evaluation.newSeries(grouper.labelsOf(series.labels), grid);
+        // `present` is not needed before the end.
+        const totals = {
+          counts: new Float64Array(count),
+          values: result.values,
+          errors: new Float64Array(count),
+          isScaled: result.present,
+        };
+        groups.set(key, (group = { result, totals }));
+      }
+      group.result.dropsName ||= series.dropsName;
+      add(group.totals, series);
+    }
+    await evaluation.work(batch.length * (SERIES_WORK + count));
+  }
+  for (const { result, totals } of groups.values()) {
+    for (let step = 0; step < count; step++) {
+      result.values[step] = finish(totals, step);
+      result.present[step] = totals.counts[step] === 0 ? 0 : 1;
+    }
+    evaluation.hold(-count * TOTALS_BYTES_PER_STEP);
+    const pause = evaluation.work(count);
+    if (pause !== undefined) await pause;
+  }
+  yield* evaluation.emit(Array.from(groups.values(), ({ result }) => result));
+}
+
+/** The held series of each group, in the order of their labels, so that ties do not depend on the source. */
+async function collectGroups(
+  evaluation: Evaluation,
+  operand: Expression,
+  grouper: Grouper,
+  grid: Grid,
+): Promise<StepSeries[][]> {
+  const groups = new Map<string, StepSeries[]>();
+  const all = await evaluation.collect(evaluation.vector(operand, grid));
+  for (const series of sortByLabels(all, ({ labels }) => labels)) {
+    const key = grouper.keyOf(series.labels);
+    if (groups.get(key)?.push(series) === undefined) groups.set(key, [series]);
+    const pause = evaluation.work(SERIES_WORK);
+    if (pause !== undefined) await pause;
+  }
+  return [...groups.values()];
+}
+
+async function* selectExtremes(evaluation: Evaluation, node: Aggregation, grid: Grid): VectorStream {
+  const ks = await evaluation.scalar(node.parameter as Expression, grid);
+  if (ks.some(Number.isNaN)) throw new EvaluationError('Parameter value is NaN');
+  const huge = ks.find((k) => k >= 2 ** 63);
+  if (huge !== undefined)
+    throw new EvaluationError(`Scalar value ${formatSampleValue(huge)} overflows int64`);
+  const sign = node.operator === 'topk' ? -1 : 1;
+  const results: StepSeries[] = [];
+  for (const group of await collectGroups(
+    evaluation,
+    node.operand,
+    new Grouper(node.grouping ?? ONE_GROUP),
+    grid,
+  )) {
+    // Winners come first, in the order of the first step at which they win.
+    const ordered = new Set<StepSeries>();
+    for (let step = 0; step < grid.count; step++) {
+      const compare = (a: StepSeries, b: StepSeries): number =>
+        compareValues(sign * (a.values[step] as number), sign * (b.values[step] as number));
+      const candidates = group.filter(({ present }) => present[step] === 1);
+      for (const { present } of candidates) present[step] = 0;
+      for (const winner of lowest(candidates, Math.max(0, Math.trunc(ks[step] as number)), compare)) {
+        winner.present[step] = 1;
+        ordered.add(winner);
+      }
+      const pause = evaluation.work(5 * group.length);
+      if (pause !== undefined) await pause;
+    }
+    for (const series of new Set([...ordered, ...group])) results.push(series);
+  }
+  yield* evaluation.emit(results);
+}
+
+/** The `k` lowest items, ascending. Of equal items the earlier wins. */
+function lowest<T>(items: T[], k: number, compare: (a: T, b: T) => number): T[] {
+  if (k > INSERTION_K_MAX) return items.sort(compare).slice(0, k);
+  const best: T[] = [];
+  for (const item of items) {
+    let at = best.length;
+    while (at > 0 && compare(item, best[at - 1] as T) < 0) at--;
+    if (at >= k) continue;
+    best.splice(at, 0, item);
+    if (best.length > k) best.pop();
+  }
+  return best;
+}
+
+async function* quantiles(evaluation: Evaluation, node: Aggregation, grid: Grid): VectorStream {
+  const qs = await evaluation.scalar(node.parameter as Expression, grid);
+  checkQuantiles(evaluation, qs, node.parameter as Expression);
+  const grouper = new Grouper(node.grouping ?? ONE_GROUP);
+  const results: StepSeries[] = [];
+  for (const group of await collectGroups(evaluation, node.operand, grouper, grid)) {
+    const labels = grouper.labelsOf((group[0] as StepSeries).labels);
+    const result = evaluation.newSeries(
+      labels,
+      grid,
+      group.some(({ dropsName }) => dropsName),
+    );
+    const sample = new Float64Array(group.length);
+    for (let step = 0; step < grid.count; step++) {
+      let size = 0;
+      for (const { values, present } of group)
+        if (present[step] === 1) sample[size++] = values[step] as number;
+      result.values[step] = quantileOf(qs[step] as number, sample.subarray(0, size));
+      result.present[step] = size === 0 ? 0 : 1;
+      const pause = evaluation.work(20 + 10 * group.length);
+      if (pause !== undefined) await pause;
+    }
+    evaluation.release(group);
+    results.push(result);
+  }
+  yield* evaluation.emit(results);
+}
+
+async function* countValues(
+  evaluation: Evaluation,
+  { parameter, operand, grouping = ONE_GROUP }: Aggregation,
+  grid: Grid,
+): VectorStream {
+  const label = (unwrap(parameter as Expression) as StringLiteral).value;
+  if (!isValidLabelName(label)) throw new EvaluationError(`invalid label name ${quote(label)}`);
+  const grouper = new Grouper(
+    grouping.keeps ? { keeps: true, labels: [...grouping.labels, label] } : grouping,
+  );
+  const results = new Map<string, StepSeries>();
+  for await (const batch of evaluation.vector(operand, grid)) {
+    for (const { labels, values, present } of batch) {
+      let [result, known] = [undefined as StepSeries | undefined, Number.NaN];
+      for (let step = 0; step < grid.count; step++) {
+        if (present[step] === 0) continue;
+        if (result === undefined || !Object.is(values[step], known)) {
+          known = values[step] as number;
+          const labelled = withLabels(labels, [[label, formatDecimal(known)]]);
+          const key = grouper.keyOf(labelled);
+          result = results.get(key) ?? evaluation.newSeries(grouper.labelsOf(labelled), grid);
+          results.set(key, result);
+          await evaluation.work(SERIES_WORK);
+        }
+        (result.values[step] as number)++;
+        result.present[step] = 1;
+      }
+    }
+  }
+  yield* evaluation.emit(results.values());
+}

@@ -1,0 +1,205 @@
+/** Binary operators whose result is an instant vector. */
+import { EvaluationError } from '../errors.ts';
+import { filterLabels, formatLabels, Grouper, sortByLabels, withLabels, withoutName } from '../labels.ts';
+import type { Labels } from '../series-source.ts';
+import { isComparison, isSetOperator, typeOf, type Binary, type Grouping } from '../syntax/ast.ts';
+import {
+  emptySeries,
+  SAME_LABELS,
+  SERIES_BYTES,
+  SERIES_WORK,
+  type Evaluation,
+  type Grid,
+  type StepSeries,
+  type VectorStream,
+} from './evaluation.ts';
+import { OPERATIONS, type FloatOperator } from './operators.ts';
+import { withoutNames } from './select.ts';
+
+const ALL_LABELS: Grouping = { keeps: false, labels: [] };
+
+export function binary(evaluation: Evaluation, node: Binary, grid: Grid): VectorStream {
+  if (node.operator === 'or') return evaluation.merged(union(evaluation, node, grid));
+  if (isSetOperator(node.operator)) return intersect(evaluation, node, grid);
+  if (typeOf(node.left) === 'scalar' || typeOf(node.right) === 'scalar')
+    return withScalar(evaluation, node, grid);
+  const conflict =
+    node.group === undefined
+      ? SAME_LABELS
+      : 'multiple matches for labels: grouping labels must ensure unique matches';
+  return evaluation.merged(join(evaluation, node, grid), conflict);
+}
+
+/** A comparison without `bool` removes samples, and leaves values and names as they are. */
+function isFilter({ operator, returnsBool }: Binary): boolean {
+  return isComparison(operator) && !returnsBool;
+}
+
+async function* withScalar(evaluation: Evaluation, node: Binary, grid: Grid): VectorStream {
+  const isScalarLeft = typeOf(node.left) === 'scalar';
+  const [scalarNode, vectorNode] = isScalarLeft ? [node.left, node.right] : [node.right, node.left];
+  const scalars = await evaluation.scalar(scalarNode, grid);
+  const [apply, filters] = [OPERATIONS[node.operator as FloatOperator], isFilter(node)];
+  const stream = evaluation.map(evaluation.vector(vectorNode, grid), ({ values, present }) => {
+    const [lefts, rights] = isScalarLeft ? [scalars, values] : [values, scalars];
+    for (let step = 0; step < grid.count; step++) {
+      const result = apply(lefts[step] as number, rights[step] as number);
+      if (filters) (present[step] as number) &= result;
+      else values[step] = result;
+    }
+  });
+  yield* filters ? stream : withoutNames(evaluation, stream, vectorNode);
+}
+
+/** The steps at which each match group has a series. */
+class Presence {
+  readonly #byGroup = new Map<string, Uint8Array>();
+  readonly #grouper: Grouper;
+
+  constructor(
+    private readonly evaluation: Evaluation,
+    { matching = ALL_LABELS }: Binary,
+    private readonly grid: Grid,
+  ) {
+    this.#grouper = new Grouper(matching);
+  }
+
+  /** @returns true if the series' group already had a value at one of its steps. */
+  add({ labels, present }: StepSeries): boolean {
+    const key = this.#grouper.keyOf(labels);
+    const known = this.#byGroup.get(key);
+    if (known === undefined) {
+      this.evaluation.hold(SERIES_BYTES + this.grid.count);
+      this.#byGroup.set(key, present.slice());
+      return false;
+    }
+    let overlap = 0;
+    for (let step = 0; step < known.length; step++) {
+      overlap |= (known[step] as number) & (present[step] as number);
+      (known[step] as number) |= present[step] as number;
+    }
+    return overlap === 1;
+  }
+
+  /** Keeps the steps of a series at which its group is present (`wanted` = 1) or absent (0). */
+  filter({ labels, present }: StepSeries, wanted: 0 | 1): void {
+    const known = this.#byGroup.get(this.#grouper.keyOf(labels));
+    for (let step = 0; step < present.length; step++) if ((known?.[step] ?? 0) !== wanted) present[step] = 0;
+  }
+
+  release(): void {
+    this.evaluation.hold(-this.#byGroup.size * (SERIES_BYTES + this.grid.count));
+  }
+}
+
+async function* union(evaluation: Evaluation, node: Binary, grid: Grid): VectorStream {
+  const left = new Presence(evaluation, node, grid);
+  yield* evaluation.map(evaluation.vector(node.left, grid), (series) => left.add(series));
+  yield* evaluation.map(evaluation.vector(node.right, grid), (series) => left.filter(series, 0));
+  left.release();
+}
+
+/** `and` and `unless`. */
+async function* intersect(evaluation: Evaluation, node: Binary, grid: Grid): VectorStream {
+  const right = new Presence(evaluation, node, grid);
+  for await (const batch of evaluation.vector(node.right, grid))
+    for (const series of batch) right.add(series);
+  yield* evaluation.map(evaluation.vector(node.left, grid), (series) =>
+    right.filter(series, node.operator === 'and' ? 1 : 0),
+  );
+  right.release();
+}
+
+/** Holds the "one" side in memory, and streams the "many" side past it. Results may have equal labels. */
+async function* join(evaluation: Evaluation, node: Binary, grid: Grid): VectorStream {
+  const isManyRight = node.group?.side === 'right';
+  const grouper = new Grouper(node.matching ?? ALL_LABELS);
+  const ones = await evaluation.collect(evaluation.vector(isManyRight ? node.left : node.right, grid));
+  const groups = new Map<string, StepSeries[]>();
+  for (const series of ones) {
+    const key = grouper.keyOf(series.labels);
+    if (groups.get(key)?.push(series) === undefined) groups.set(key, [series]);
+    const pause = evaluation.work(SERIES_WORK);
+    if (pause !== undefined) await pause;
+  }
+  const matched = new Presence(evaluation, node, grid);
+  const hasMany = new Uint8Array(grid.count);
+  const checkedGroups = new Set<readonly StepSeries[]>();
+  for await (const batch of evaluation.vector(isManyRight ? node.right : node.left, grid)) {
+    for (const many of batch) {
+      for (let step = 0; step < grid.count; step++) (hasMany[step] as number) |= many.present[step] as number;
+      const group = groups.get(grouper.keyOf(many.labels)) ?? [];
+      // An ambiguous group fails here, before its pairs are computed.
+      if (group.length > 1 && !checkedGroups.has(group)) checkUnique(node, grouper, group, many.present);
+      checkedGroups.add(group);
+      for (const one of group) {
+        const result = combine(evaluation, node, many, one);
+        // A pair counts as a match even if a comparison removes it.
+        const paired = {
+          ...many,
+          present: many.present.map((isPresent, step) => isPresent & (one.present[step] as number)),
+        };
+        if (node.group === undefined && matched.add(paired))
+          throw new EvaluationError(
+            'multiple matches for labels: many-to-one matching must be explicit (group_left/group_right)',
+          );
+        if (result.present.includes(1)) yield [result];
+        const pause = evaluation.work(SERIES_WORK + 3 * grid.count);
+        if (pause !== undefined) await pause;
+      }
+    }
+  }
+  for (const group of groups.values()) checkUnique(node, grouper, group, hasMany);
+  matched.release();
+  evaluation.release(ones);
+}
+
+/** The "one" side may have only one series per group, at the steps at which the "many" side is not empty. */
+function checkUnique(node: Binary, grouper: Grouper, group: readonly StepSeries[], steps: Uint8Array): void {
+  for (let step = 0; group.length > 1 && step < steps.length; step++) {
+    const present = steps[step] === 1 ? group.filter((series) => series.present[step] === 1) : [];
+    if (present.length < 2) continue;
+    const [first, second] = sortByLabels(
+      present.map(({ labels }) => labels),
+      (labels) => labels,
+    ) as [Labels, Labels];
+    const side = node.group?.side === 'right' ? 'left' : 'right';
+    throw new EvaluationError(
+      `found duplicate series for the match group ${formatLabels(grouper.labelsOf(first))} ` +
+        `on the ${side} hand-side of the operation: [${formatLabels(first)}, ${formatLabels(second)}];` +
+        'many-to-many matching not allowed: matching labels must be unique on one side',
+    );
+  }
+}
+
+function combine(evaluation: Evaluation, node: Binary, many: StepSeries, one: StepSeries): StepSeries {
+  const [apply, filters] = [OPERATIONS[node.operator as FloatOperator], isFilter(node)];
+  const [lefts, rights] =
+    node.group?.side === 'right' ? [one.values, many.values] : [many.values, one.values];
+  const result = emptySeries(
+    resultLabels(node, many.labels, one.labels),
+    lefts.length,
+    filters && many.dropsName,
+  );
+  if (node.returnsBool) evaluation.dropName(result);
+  const { values, present } = result;
+  for (let step = 0; step < values.length; step++) {
+    if (many.present[step] === 0 || one.present[step] === 0) continue;
+    const value = apply(lefts[step] as number, rights[step] as number);
+    values[step] = filters ? (lefts[step] as number) : value;
+    present[step] = filters ? value : 1;
+  }
+  return result;
+}
+
+function resultLabels({ operator, matching, group }: Binary, many: Labels, one: Labels): Labels {
+  const labels = isComparison(operator) ? many : withoutName(many);
+  if (group !== undefined)
+    return withLabels(
+      labels,
+      group.labels.map((name) => [name, one[name]]),
+    );
+  return matching === undefined
+    ? labels
+    : filterLabels(labels, (name) => matching.labels.includes(name) === matching.keeps);
+}

@@ -1,0 +1,81 @@
+/** Dispatches each node of an expression to the code that evaluates it. */
+import { assert } from '@ringwatch/kernel';
+import { callFunction } from '../functions/call.ts';
+import type { Call, Expression } from '../syntax/ast.ts';
+import { aggregate } from './aggregate.ts';
+import { binary } from './binary.ts';
+import { Evaluation, type Grid, type VectorStream } from './evaluation.ts';
+import { OPERATIONS, type FloatOperator } from './operators.ts';
+import { selectInstant, withoutNames } from './select.ts';
+
+export class Evaluator extends Evaluation {
+  vector(node: Expression, grid: Grid): VectorStream {
+    switch (node.kind) {
+      case 'selector':
+        return selectInstant(this, node, grid);
+      case 'call':
+        return callFunction(this, node, grid);
+      case 'aggregation':
+        return aggregate(this, node, grid);
+      case 'binary':
+        return binary(this, node, grid);
+      case 'negate':
+        return withoutNames(
+          this,
+          this.map(this.vector(node.operand, grid), ({ values }) => negate(values)),
+          node,
+        );
+      default:
+        assert(node.kind === 'parens' || node.kind === 'plus', `a ${node.kind} is not an instant vector`);
+        return this.vector(node.operand, grid);
+    }
+  }
+
+  async scalar(node: Expression, grid: Grid): Promise<Float64Array> {
+    await this.work(grid.count);
+    switch (node.kind) {
+      case 'number':
+        return new Float64Array(grid.count).fill(node.value);
+      case 'call':
+        return this.#callScalar(node, grid);
+      case 'binary': {
+        const apply = OPERATIONS[node.operator as FloatOperator];
+        const left = await this.scalar(node.left, grid);
+        this.hold(left.byteLength);
+        const right = await this.scalar(node.right, grid);
+        this.hold(-left.byteLength);
+        return left.map((value, step) => apply(value, right[step] as number));
+      }
+      case 'negate':
+        return negate(await this.scalar(node.operand, grid));
+      default:
+        assert(node.kind === 'parens' || node.kind === 'plus', `a ${node.kind} is not a scalar`);
+        return this.scalar(node.operand, grid);
+    }
+  }
+
+  async #callScalar({ name, args }: Call, grid: Grid): Promise<Float64Array> {
+    const result = new Float64Array(grid.count);
+    if (name === 'pi') return result.fill(Math.PI);
+    if (name === 'time') return result.map((_, step) => (grid.startMs + step * grid.stepMs) / 1_000);
+    // `scalar`: the value of the only series at each step, or NaN.
+    const counts = new Float64Array(grid.count);
+    this.hold(2 * result.byteLength);
+    for await (const batch of this.vector(args[0] as Expression, grid)) {
+      for (const { values, present } of batch) {
+        for (let step = 0; step < grid.count; step++) {
+          if (present[step] === 0) continue;
+          result[step] = values[step] as number;
+          (counts[step] as number)++;
+        }
+      }
+    }
+    this.hold(-2 * result.byteLength);
+    return result.map((value, step) => (counts[step] === 1 ? value : Number.NaN));
+  }
+}
+
+function negate(values: Float64Array): Float64Array {
+  for (let step = 0; step < values.length; step++) values[step] = -(values[step] as number);
+  return values;
+}

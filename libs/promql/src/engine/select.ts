@@ -1,0 +1,169 @@
+/** Selectors and subqueries: the expressions that produce samples. */
+import { LimitError } from '../errors.ts';
+import { acceptedValues, METRIC_NAME } from '../matcher.ts';
+import type { Series } from '../series-source.ts';
+import {
+  childrenOf,
+  type Expression,
+  type RangeSelector,
+  type Selector,
+  type Subquery,
+} from '../syntax/ast.ts';
+import {
+  emptySeries,
+  isFull,
+  lastTimeMs,
+  SERIES_WORK,
+  type Evaluation,
+  type Grid,
+  type StepSeries,
+  type VectorStream,
+} from './evaluation.ts';
+
+/** A subquery may have this many times the steps of a range query. */
+const SUBQUERY_STEPS_FACTOR = 100;
+
+/** A series of a range vector, without staleness markers. */
+export interface RangeSeries extends Series {
+  readonly dropsName?: boolean;
+}
+
+/**
+ * The samples of a range vector. At step i, they count in (t - rangeMs, t], where t is the time i of `ends`.
+ */
+export interface RangeVector {
+  readonly ends: Grid;
+  readonly rangeMs: number;
+  readonly series: AsyncIterable<readonly RangeSeries[]>;
+}
+
+/** @param picks `timestamps` gives each sample's time in seconds in place of its value. */
+export async function* selectInstant(
+  evaluation: Evaluation,
+  node: Selector,
+  grid: Grid,
+  picks: 'values' | 'timestamps' = 'values',
+): VectorStream {
+  const times = evaluation.shifted(grid, node);
+  const { lookbackMs } = evaluation.settings;
+  let batch: StepSeries[] = [];
+  for await (const selected of read(evaluation, node, times, lookbackMs)) {
+    for (const series of selected) {
+      const stepped = latestAtSteps(series, times, lookbackMs, picks);
+      if (stepped !== undefined) batch.push(stepped);
+      const pause = evaluation.work(SERIES_WORK + grid.count + series.values.length);
+      if (pause !== undefined) await pause;
+      if (!isFull(batch)) continue;
+      yield batch;
+      batch = [];
+    }
+  }
+  if (batch.length > 0) yield batch;
+}
+
+function latestAtSteps(
+  { labels, timestamps, values, stale }: Series,
+  times: Grid,
+  lookbackMs: number,
+  picks: string,
+): StepSeries | undefined {
+  let result: StepSeries | undefined;
+  for (let step = 0, next = 0; step < times.count; step++) {
+    const timeMs = times.startMs + step * times.stepMs;
+    while (next < timestamps.length && (timestamps[next] as number) <= timeMs) next++;
+    if (next === 0 || (timestamps[next - 1] as number) <= timeMs - lookbackMs || stale?.[next - 1] === 1)
+      continue;
+    result ??= emptySeries(labels, times.count);
+    result.present[step] = 1;
+    result.values[step] =
+      picks === 'values' ? (values[next - 1] as number) : (timestamps[next - 1] as number) / 1_000;
+  }
+  return result;
+}
+
+export function selectRange(evaluation: Evaluation, node: RangeSelector | Subquery, grid: Grid): RangeVector {
+  const [ends, rangeMs] = [evaluation.shifted(grid, node), evaluation.durationMs(node.range)];
+  if (node.kind === 'range')
+    return { ends, rangeMs, series: withoutMarkers(read(evaluation, node.selector, ends, rangeMs)) };
+  const { limits, subqueryStepMs } = evaluation.settings;
+  const stepMs = node.step === undefined ? subqueryStepMs : Math.max(1, evaluation.durationMs(node.step));
+  // The steps of a subquery are multiples of its step, whatever the time of the query.
+  const startMs = (Math.floor((ends.startMs - rangeMs) / stepMs) + 1) * stepMs;
+  const count = Math.max(0, Math.floor((lastTimeMs(ends) - startMs) / stepMs) + 1);
+  if (count > limits.stepsMax * SUBQUERY_STEPS_FACTOR)
+    throw new LimitError('stepsMax', limits.stepsMax, Math.ceil(count / SUBQUERY_STEPS_FACTOR));
+  return { ends, rangeMs, series: runSubquery(evaluation, node.operand, { startMs, stepMs, count }) };
+}
+
+async function* runSubquery(
+  evaluation: Evaluation,
+  operand: Expression,
+  grid: Grid,
+): AsyncGenerator<RangeSeries[]> {
+  if (grid.count === 0) return;
+  for await (const batch of evaluation.vector(operand, grid))
+    yield batch.map((series) => ({ ...toSamples(series, grid), dropsName: series.dropsName }));
+}
+
+/** The steps that have a value, as samples. */
+export function toSamples({ labels, values, present }: StepSeries, { startMs, stepMs }: Grid): Series {
+  const timestamps = new Float64Array(values.length);
+  let count = 0;
+  for (let step = 0; step < values.length; step++) {
+    if (present[step] === 0) continue;
+    timestamps[count] = startMs + step * stepMs;
+    values[count++] = values[step] as number;
+  }
+  return { labels, timestamps: timestamps.subarray(0, count), values: values.subarray(0, count) };
+}
+
+function read(
+  evaluation: Evaluation,
+  { matchers }: Selector,
+  times: Grid,
+  widthMs: number,
+): AsyncIterable<readonly Series[]> {
+  const { source, signal } = evaluation.settings;
+  const steps = times.count > 1 && times.stepMs > widthMs ? { everyMs: times.stepMs, widthMs } : undefined;
+  return source.select(
+    { matchers, startMs: times.startMs - widthMs + 1, endMs: lastTimeMs(times), steps },
+    signal,
+  );
+}
+
+async function* withoutMarkers(batches: AsyncIterable<readonly Series[]>): AsyncGenerator<readonly Series[]> {
+  for await (const batch of batches) {
+    yield batch.map((series) => {
+      const { labels, timestamps, values, stale } = series;
+      const isSample = (_: number, i: number): boolean => stale?.[i] !== 1;
+      return stale === undefined
+        ? series
+        : { labels, timestamps: timestamps.filter(isSample), values: values.filter(isSample) };
+    });
+  }
+}
+
+/**
+ * True if the expression's series may have different metric names, so that removing the name may make their
+ * labels equal. Otherwise the check for that, which holds all series in memory, is not needed.
+ */
+export function mayMixNames(node: Expression): boolean {
+  if (node.kind === 'range') return mayMixNames(node.selector);
+  if (node.kind === 'selector')
+    return !node.matchers.some(
+      (matcher) => matcher.name === METRIC_NAME && acceptedValues(matcher)?.length === 1,
+    );
+  if (node.kind === 'binary' && (node.operator === 'or' || node.group?.labels.includes(METRIC_NAME) === true))
+    return true;
+  return (node.kind === 'string' && node.value === METRIC_NAME) || childrenOf(node).some(mayMixNames);
+}
+
+/**
+ * Removes the metric name from each series of a stream, which is the result of `input` or derived from it.
+ */
+export function withoutNames(evaluation: Evaluation, stream: VectorStream, input: Expression): VectorStream {
+  const nameless = evaluation.map(stream, (series) => evaluation.dropName(series));
+  return mayMixNames(input) && !evaluation.settings.delaysNameRemoval
+    ? evaluation.merged(nameless)
+    : nameless;
+}

@@ -1,0 +1,72 @@
+/** `label_replace` and `label_join`, as functions of a label set. */
+import type { RE2JS } from 're2js';
+import { EvaluationError } from '../errors.ts';
+import { withLabels } from '../labels.ts';
+import { compileRegex } from '../matcher.ts';
+import type { Labels } from '../series-source.ts';
+import { quote } from '../text.ts';
+
+/** Returns the same object if it changes nothing. */
+export type Relabel = (labels: Labels) => Labels;
+
+/** Nested calls can double a value's length each time. */
+const VALUE_LENGTH_MAX = 65_536;
+/** `$$`, `$name` or `${name}`, where a name is a group's name or number. */
+const REFERENCE = /\$(?:\$|([\p{L}\p{Nd}_]+)|\{([\p{L}\p{Nd}_]+)\})/gu;
+
+export function labelReplace([
+  target = '',
+  template = '',
+  source = '',
+  pattern = '',
+]: readonly string[]): Relabel {
+  let regex: RE2JS;
+  try {
+    regex = compileRegex(pattern);
+  } catch {
+    throw new EvaluationError(`invalid regular expression in label_replace(): ${pattern.slice(0, 200)}`);
+  }
+  checkName(target, 'destination', 'label_replace');
+  const named = new Map(Object.entries(regex.namedGroups() as Record<string, number>));
+  return (labels) => {
+    const match = regex.matcher(labels[source] ?? '');
+    if (!match.matches()) return labels;
+    let length = 0;
+    const value = template.replaceAll(REFERENCE, (_, bare?: string, braced?: string) => {
+      const name = bare ?? braced;
+      if (name === undefined) return '$';
+      const group = /^(?:0|[1-9]\d*)$/.test(name) ? Number(name) : named.get(name);
+      const text = group === undefined || group > regex.groupCount() ? '' : (match.group(group) ?? '');
+      checkLength((length += text.length), 'label_replace');
+      return text;
+    });
+    return withLabels(labels, [[target, value]]);
+  };
+}
+
+export function labelJoin([target = '', separator = '', ...sources]: readonly string[]): Relabel {
+  for (const source of sources) checkName(source, 'source', 'label_join');
+  checkName(target, 'destination', 'label_join');
+  return (labels) => {
+    const values = sources.map((source) => labels[source] ?? '');
+    checkLength(
+      values.reduce((sum, { length }) => sum + length + separator.length, 0),
+      'label_join',
+    );
+    return withLabels(labels, [[target, values.join(separator)]]);
+  };
+}
+
+export function isValidLabelName(name: string): boolean {
+  return name !== '' && name.isWellFormed();
+}
+
+function checkName(name: string, role: string, fn: string): void {
+  if (!isValidLabelName(name))
+    throw new EvaluationError(`invalid ${role} label name in ${fn}(): ${quote(name).slice(1, -1)}`);
+}
+
+function checkLength(length: number, fn: string): void {
+  if (length > VALUE_LENGTH_MAX)
+    throw new EvaluationError(`${fn}() makes a label value of more than ${VALUE_LENGTH_MAX} characters`);
+}

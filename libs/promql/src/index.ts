@@ -1,0 +1,10 @@
+export { evaluate, type EvaluateOptions, type QueryResult, type QueryValue } from './engine/evaluate.ts';
+export { EvaluationError, LimitError, ParseError } from './errors.ts';
+export { formatLabels, sortByLabels } from './labels.ts';
+export { acceptedValues, compileMatcher, METRIC_NAME, type Matcher, type MatchType } from './matcher.ts';
+export { MemorySource } from './memory-source.ts';
+export type { Labels, SelectRequest, Series, SeriesSource } from './series-source.ts';
+export { typeOf, type Expression, type Position, type ValueType } from './syntax/ast.ts';
+export { format } from './syntax/format.ts';
+export { parse, parseSelector } from './syntax/parse.ts';
+export { compareText, formatSampleValue, parseDuration } from './text.ts';

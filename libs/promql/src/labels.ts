@@ -1,0 +1,90 @@
+/** Operations on label sets. A label set is never modified after it is made. */
+import { METRIC_NAME } from './matcher.ts';
+import type { Labels } from './series-source.ts';
+import type { Grouping } from './syntax/ast.ts';
+import { compareText, quote, quoteName } from './text.ts';
+
+export const NO_LABELS: Labels = Object.create(null);
+
+/** Returns a copy with `changes` applied. An empty or undefined value removes the label. */
+export function withLabels(labels: Labels, changes: Iterable<readonly [string, string | undefined]>): Labels {
+  const changed: Record<string, string> = Object.assign(Object.create(null), labels);
+  for (const [name, value] of changes) {
+    if (value === undefined || value === '') delete changed[name];
+    else changed[name] = value;
+  }
+  return changed;
+}
+
+export function withoutName(labels: Labels): Labels {
+  return METRIC_NAME in labels ? filterLabels(labels, (name) => name !== METRIC_NAME) : labels;
+}
+
+export function filterLabels(labels: Labels, keeps: (name: string) => boolean): Labels {
+  const kept: Record<string, string> = Object.create(null);
+  for (const name in labels) if (keeps(name)) kept[name] = labels[name] as string;
+  return kept;
+}
+
+/** Equal label sets, and only they, have equal keys. */
+export function keyOf(labels: Labels, names = Object.keys(labels).sort()): string {
+  let key = '';
+  for (const name of names) {
+    const value = labels[name];
+    if (value !== undefined) key += `${name.length}:${name}${value.length}:${value}`;
+  }
+  return key;
+}
+
+/** Applies a `by`, `without`, `on` or `ignoring` clause. */
+export class Grouper {
+  readonly #names: ReadonlySet<string>;
+  readonly #sortedKept: string[] | undefined;
+
+  constructor({ keeps, labels }: Grouping) {
+    this.#names = new Set(keeps ? labels : [...labels, METRIC_NAME]);
+    this.#sortedKept = keeps ? [...this.#names].sort() : undefined;
+  }
+
+  keyOf(labels: Labels): string {
+    return keyOf(
+      labels,
+      this.#sortedKept ??
+        Object.keys(labels)
+          .filter((name) => !this.#names.has(name))
+          .sort(),
+    );
+  }
+
+  labelsOf(labels: Labels): Labels {
+    return filterLabels(labels, (name) => this.#names.has(name) === (this.#sortedKept !== undefined));
+  }
+}
+
+/** Sorts by label set in Prometheus' order: pair by pair, in the order of the names. */
+export function sortByLabels<T>(items: readonly T[], labelsOf: (item: T) => Labels): T[] {
+  const keyed = items.map((item) => {
+    const labels = labelsOf(item);
+    return {
+      item,
+      key: Object.keys(labels)
+        .sort()
+        .map((name) => `${name}\0${labels[name]}`)
+        .join('\0'),
+    };
+  });
+  // UTF-16 order differs from code point order only for surrogates.
+  const isPlain = keyed.every(({ key }) => !/[\ud800-\udfff]/.test(key));
+  keyed.sort(
+    isPlain ? (a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0) : (a, b) => compareText(a.key, b.key),
+  );
+  return keyed.map(({ item }) => item);
+}
+
+/** `{a="1", b="2"}` */
+export function formatLabels(labels: Labels): string {
+  const pairs = Object.keys(labels)
+    .sort(compareText)
+    .map((name) => `${quoteName(name)}=${quote(labels[name] as string)}`);
+  return `{${pairs.join(', ')}}`;
+}

@@ -1,0 +1,27 @@
+/** A source over series in memory, for tests and small programs. */
+import { NO_LABELS, withLabels } from './labels.ts';
+import { compileMatcher } from './matcher.ts';
+import type { Labels, SelectRequest, Series, SeriesSource } from './series-source.ts';
+
+export class MemorySource implements SeriesSource {
+  readonly #series: Series[] = [];
+
+  /**
+   * Adds a series whose labels differ from the labels of all earlier series.
+   * @param samples pairs of Unix milliseconds, ascending, and a value or `'stale'` for a staleness marker.
+   */
+  add(labels: Labels, samples: readonly (readonly [timeMs: number, value: number | 'stale'])[]): this {
+    this.#series.push({
+      labels: withLabels(NO_LABELS, Object.entries(labels)),
+      timestamps: Float64Array.from(samples, ([timeMs]) => timeMs),
+      values: Float64Array.from(samples, ([, value]) => Number(value)),
+      stale: Uint8Array.from(samples, ([, value]) => Number(value === 'stale')),
+    });
+    return this;
+  }
+
+  async *select({ matchers }: SelectRequest): AsyncGenerator<readonly Series[]> {
+    const tests = matchers.map((matcher) => ({ name: matcher.name, test: compileMatcher(matcher) }));
+    yield this.#series.filter(({ labels }) => tests.every(({ name, test }) => test(labels[name] ?? '')));
+  }
+}

@@ -1,0 +1,37 @@
+/** The storage interface of the evaluator. */
+import type { Matcher } from './matcher.ts';
+
+/**
+ * Label values by name, with the metric name under `__name__`. No value is empty. The object has no
+ * prototype, because `constructor` and `__proto__` are valid label names.
+ */
+export type Labels = Readonly<Record<string, string>>;
+
+/** One series as columns. The arrays may be shared between series, and must not be modified. */
+export interface Series {
+  readonly labels: Labels;
+  /** Unix milliseconds, strictly ascending. */
+  readonly timestamps: Float64Array;
+  readonly values: Float64Array;
+  /** 1 for each sample that is a staleness marker. Undefined if the series has no marker. */
+  readonly stale?: Uint8Array | undefined;
+}
+
+export interface SelectRequest {
+  readonly matchers: readonly Matcher[];
+  /** Unix milliseconds, both inclusive. A source may also return samples outside the range. */
+  readonly startMs: number;
+  readonly endMs: number;
+  /**
+   * A hint that only samples in (t - widthMs, t] are needed, for t = endMs, endMs - everyMs and so on. A
+   * source may use it to skip data.
+   */
+  readonly steps?: { readonly everyMs: number; readonly widthMs: number } | undefined;
+}
+
+export interface SeriesSource {
+  /**
+   * Yields each matching series once, in batches. The evaluator does not retain a batch that it has reduced.
+   */
+  select(request: SelectRequest, signal: AbortSignal): AsyncIterable<readonly Series[]>;
+}

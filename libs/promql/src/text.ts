@@ -1,0 +1,91 @@
+/** Numbers, durations and strings in the notation of Prometheus. */
+
+/** The duration units in descending order, in milliseconds. */
+export const UNITS = {
+  y: 31_536_000_000,
+  w: 604_800_000,
+  d: 86_400_000,
+  h: 3_600_000,
+  m: 60_000,
+  s: 1_000,
+  ms: 1,
+};
+const DURATION = /^(?:(\d+)y)?(?:(\d+)w)?(?:(\d+)d)?(?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)?(?:(\d+)ms)?$/;
+const FLOAT = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;
+const ESCAPES: Readonly<Record<string, string>> = {
+  '\u0007': 'a',
+  '\b': 'b',
+  '\f': 'f',
+  '\n': 'n',
+  '\r': 'r',
+  '\t': 't',
+  '\v': 'v',
+  '\\': '\\',
+  '"': '"',
+};
+/** A byte that is not valid UTF-8 is kept in a string as the lone surrogate at this offset. */
+export const RAW_BYTE = 0xdc00;
+
+/** Parses a duration such as `1h30m`. @returns milliseconds, or undefined for any other text. */
+export function parseDuration(text: string): number | undefined {
+  const counts = text === '' ? undefined : DURATION.exec(text)?.slice(1);
+  return counts && Object.values(UNITS).reduce((sum, unitMs, i) => sum + unitMs * Number(counts[i] ?? 0), 0);
+}
+
+export function formatDuration(durationMs: number): string {
+  let [left, text] = [Math.round(Math.abs(durationMs)), ''];
+  for (const [unit, unitMs] of Object.entries(UNITS)) {
+    // 90d reads better than 12w6d.
+    if (left < unitMs || (unitMs > UNITS.d && left % unitMs !== 0)) continue;
+    text += `${Math.floor(left / unitMs)}${unit}`;
+    left %= unitMs;
+  }
+  return text === '' ? '0s' : `${durationMs < 0 ? '-' : ''}${text}`;
+}
+
+/** Parses a decimal number, `Inf` or `NaN`. @returns undefined for any other text. */
+export function parseSampleValue(text: string): number | undefined {
+  if (FLOAT.test(text)) return Number(text);
+  if (/^[+-]?inf(inity)?$/i.test(text)) return text.startsWith('-') ? -Infinity : Infinity;
+  return /^nan$/i.test(text) ? Number.NaN : undefined;
+}
+
+/** Formats a value as the HTTP API does. */
+export function formatSampleValue(value: number): string {
+  const size = Math.abs(value);
+  if (size >= 1e-6 && size < Infinity) return String(value);
+  if (size === Infinity) return value > 0 ? '+Inf' : '-Inf';
+  return Object.is(value, -0) ? '-0' : String(value).replace(/e-(\d)$/, 'e-0$1');
+}
+
+/** Formats a value without an exponent. */
+export function formatDecimal(value: number): string {
+  const [, sign, whole, fraction = '', exponent] =
+    /^(-?)(\d)(?:\.(\d+))?e([+-]\d+)$/.exec(String(value)) ?? [];
+  if (exponent === undefined) return formatSampleValue(value);
+  const [digits, power] = [`${whole}${fraction}`, Number(exponent)];
+  return `${sign}${power < 0 ? `0.${'0'.repeat(-power - 1)}${digits}` : digits.padEnd(power + 1, '0')}`;
+}
+
+/** Writes a string literal. */
+export function quote(text: string): string {
+  const escaped = text.replaceAll(/["\\\p{Cc}\p{Cs}]/gu, (character) => {
+    const code = character.charCodeAt(0);
+    const hex = (code >= RAW_BYTE ? code - RAW_BYTE : code).toString(16);
+    const isByte = code < 0x80 || code >= RAW_BYTE;
+    return `\\${ESCAPES[character] ?? (isByte ? `x${hex.padStart(2, '0')}` : `u${hex.padStart(4, '0')}`)}`;
+  });
+  return `"${escaped}"`;
+}
+
+/** Writes a label name, in quotes if it needs them. */
+export function quoteName(name: string): string {
+  return /^[a-zA-Z_]\w*$/.test(name) ? name : quote(name);
+}
+
+/** Orders strings by code point, which is the order of their UTF-8 bytes. */
+export function compareText(a: string, b: string): number {
+  let at = 0;
+  while (at < a.length && a.charCodeAt(at) === b.charCodeAt(at)) at++;
+  return (a.codePointAt(at) ?? -1) - (b.codePointAt(at) ?? -1);
+}
