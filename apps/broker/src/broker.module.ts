@@ -20,6 +20,8 @@ import { StatusPageController } from './status-page.controller.ts';
 import { BrokerStatus } from './broker-status.ts';
 import { Partitions } from './partitions.ts';
 import { PeerController } from './peer.controller.ts';
+import { QueryController } from './query/query.controller.ts';
+import { ReadPath } from './query/read-path.ts';
 import { RecoveryController } from './recovery.controller.ts';
 import { Recovery } from './recovery.ts';
 import { RestoreMode } from './restore-mode.ts';
@@ -30,6 +32,7 @@ import { Snapshots } from './snapshots.ts';
 export interface BrokerParts {
   readonly process: Pick<ServiceProcess, 'lifecycle' | 'metrics' | 'readiness' | 'access' | 'logger'>;
   readonly partitions: Partitions;
+  readonly readPath: ReadPath;
   readonly control: ControlGroup;
   readonly view: ClusterView;
   readonly recovery: Recovery;
@@ -66,6 +69,7 @@ export class BrokerModule {
         ReportsController,
         HostsController,
         MonitorController,
+        QueryController,
         PeerController,
         StatusController,
         StatusPageController,
@@ -91,6 +95,7 @@ export class BrokerModule {
         { provide: BrokerStatus, useValue: status },
         { provide: FairIngest, useValue: fair },
         { provide: ReporterLimits, useValue: limits },
+        { provide: ReadPath, useValue: parts.readPath },
         { provide: Monitor, useValue: new Monitor(partitions) },
       ],
     };

@@ -11,6 +11,7 @@ import {
   urlsField,
 } from '@ringwatch/service';
 import { z } from 'zod';
+import { queryConfig } from './query/query-config.ts';
 
 const MIB = 1024 * 1024;
 const hostPort = z.string().regex(/^[^\s:]+:\d{1,5}$|^\[[0-9a-f:]+\]:\d{1,5}$/i, 'expected host:port');
@@ -107,6 +108,7 @@ export const brokerConfig = z.object({
     .min(MIB)
     .default(256 * MIB)
     .describe('Bytes of the log kept in memory'),
+  ...queryConfig.shape,
   drainMs: durationMsField(5_000, 'How long a stopping broker goes on flushing to the store'),
 });
 

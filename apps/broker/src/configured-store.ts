@@ -89,6 +89,13 @@ export class ConfiguredStore implements MetricsStore {
     return (this.#open as MetricsStore).range(...asked);
   }
 
+  /** @throws {Fault} `unimplemented` for the raw tier, which has no chunks. */
+  chunks(...request: Parameters<RedisHistory['chunks']>): ReturnType<RedisHistory['chunks']> {
+    const store = this.#open;
+    if (store instanceof RedisHistory) return store.chunks(...request);
+    throw new Fault('unimplemented', 'the raw tier has no chunks');
+  }
+
   host(hostId: string): Promise<StoredHost | undefined> {
     return this.#open.host(hostId);
   }

@@ -25,7 +25,7 @@ import {
 } from '@ringwatch/service';
 import { bootstrap, grpcGuests, type RunningApp } from '@ringwatch/service/nest';
 import { httpsOf, processCertificates, ROLES, type Certificates, type Role } from '@ringwatch/tls';
-import { guardedGrpc } from '@ringwatch/tls/grpc';
+import { channelCredentials, guardedGrpc } from '@ringwatch/tls/grpc';
 import { BrokerModule } from './broker.module.ts';
 import { BrokerStatus } from './broker-status.ts';
 import { publishCluster } from './cluster-metrics.ts';
@@ -37,6 +37,7 @@ import { useReportBodyParsers } from './json-body.ts';
 import { openMembership } from './membership.ts';
 import { openPartitions } from './open-partitions.ts';
 import { withProgress } from './progress-log.ts';
+import { ReadPath } from './query/read-path.ts';
 import { Recovery } from './recovery.ts';
 import { Reporters } from './reporters.ts';
 import { QUERY_PARAMETERS, ROUTE_RIGHTS } from './route-rights.ts';
@@ -109,8 +110,10 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const reporters = new Reporters(clients, certificates !== undefined);
   const findConfigSync = async (): Promise<string | undefined> => directory?.findConfigSync();
   const parts = { partitions, control, view, recovery, snapshots, clients, reporters, findConfigSync };
+  const credentials = channelCredentials(certificates);
+  const readPath = new ReadPath({ process: service, ...parts, self: member.id, credentials, clock });
   const running = await bootstrap({
-    module: BrokerModule.of({ process: service, ...parts, settings, status, clock, httpPort }),
+    module: BrokerModule.of({ process: service, ...parts, readPath, settings, status, clock, httpPort }),
     config,
     logger,
     lifecycle,

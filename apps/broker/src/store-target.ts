@@ -76,6 +76,7 @@ export function targetOf({ store, slots }: OpenPlace, scope: TargetScope): Stora
   const { partition, partitions, logBytesMax, settings, before } = scope;
   const packed = (store: SummarisedStore): Partial<StorageTarget> => ({
     ...summarised(store, scope),
+    chunks: (hostId, range) => store.chunks(hostId, range),
     writeBytes: (logBytesMax / partitions) * PACKED_PART[store instanceof EmbeddedStore ? 'local' : 'shared'],
     gatherMs: store.windowSeconds * 1_000,
     retentionMs: (hostId: string) => settings.historyRetentionMsOf(hostId),

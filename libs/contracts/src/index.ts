@@ -39,6 +39,9 @@ export {
   Missing,
   MonitorServiceClient,
   MonitorServiceService,
+  QueryEnd,
+  QueryEvent,
+  QueryRequest,
   Range,
   Reset,
   Steps,
@@ -65,6 +68,8 @@ export {
   PartOutcome,
   PeerServiceClient,
   PeerServiceService,
+  ReadFrame,
+  ReadRequest,
   type PeerServiceServer,
 } from './gen/ringwatch/v1/peer.ts';
 export { ItemFault, Report, Schema } from './gen/ringwatch/v1/report.ts';

@@ -11,6 +11,7 @@
  */
 import type { Clock } from '@ringwatch/kernel';
 import { openChunk, type Schema } from '@ringwatch/metrics';
+import type { ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
 import { chunkWindowStart } from '@ringwatch/redis-keyspace';
 import type { Database, RootDatabase } from 'lmdb';
 import { expirySecondsOf, PackedWindow, type PackedChunk } from './packed-reports.ts';
@@ -25,6 +26,9 @@ const SETTLED_SECONDS = 60;
 const SERIAL = 'serial';
 /** Keys that are looked at together. */
 const PAGE = 1_000;
+/** The limits of one page of a read, which holds the event loop for a fraction of a millisecond. */
+const PAGE_BYTES = 256 * 1024;
+const PAGE_WINDOWS = 48;
 
 /** Of what lmdb says of a tree, the pages. */
 interface TreeStats {
@@ -89,6 +93,32 @@ export class ChunkTree {
   read(hostId: string, window: number): PackedWindow {
     const stored = Array.from(this.#chunks.getRange(spanOf(hostId, window)), ({ value }) => value);
     return new PackedWindow(hostId, stored, this.options.schemaOf);
+  }
+
+  /** One page of a host's chunks as they are stored; see `StoredChunks`. */
+  page(hostId: string, { start, end, wants }: ChunkRange): Pick<StoredChunks, 'chunks' | 'nextStart'> {
+    const { windowSeconds } = this.options;
+    const chunks: Buffer[] = [];
+    let window = chunkWindowStart(Math.max(start, 0), windowSeconds);
+    for (
+      let bytes = 0, windows = 0;
+      window < end && bytes < PAGE_BYTES && windows < PAGE_WINDOWS;
+      windows++
+    ) {
+      const before = chunks.length;
+      if (wants?.(window, window + windowSeconds) ?? true) {
+        for (const { value } of this.#chunks.getRange(spanOf(hostId, window))) {
+          chunks.push(value);
+          bytes += value.length;
+        }
+      }
+      window += windowSeconds;
+      if (chunks.length > before || window >= end) continue;
+      // Jump over the windows in which no host has data.
+      const [next] = this.#chunks.getKeys({ start: [window] as unknown as ChunkKey, limit: 1 });
+      window = next?.[0] ?? end;
+    }
+    return { chunks, nextStart: window < end ? window : undefined };
   }
 
   /** Adds chunks to a window. {@link noteExpiries} has to follow in the same transaction. */

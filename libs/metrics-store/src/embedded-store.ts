@@ -25,6 +25,7 @@ import { randomUUID } from 'node:crypto';
 import { type Clock, Fault, silentLogger, type Logger } from '@ringwatch/kernel';
 import type { MetricSelection, Report, Schema } from '@ringwatch/metrics';
 import { upgradeReport } from '@ringwatch/metrics/internal';
+import type { ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
 import { CHUNK_WINDOW_SECONDS, chunkWindowStart, DEFAULT_RETENTION } from '@ringwatch/redis-keyspace';
 import { open, type Database, type RootDatabase } from 'lmdb';
 import { ChunkTree } from './chunk-tree.ts';
@@ -242,6 +243,18 @@ export class EmbeddedStore implements MetricsStore {
       reports: reports.slice(0, limit).map(upgradeReport),
       unreadable,
       ...(start < keptSince && { keptSince }),
+    };
+  }
+
+  /** Reads one page of a host's packed history without decoding it. */
+  async chunks(hostId: string, range: ChunkRange): Promise<StoredChunks> {
+    const { chunks, nextStart } = this.#chunks.page(hostId, range);
+    const keptSince = this.#keptSince;
+    return {
+      chunks,
+      nextStart,
+      schemas: this.#schemas.ofChunks(chunks),
+      ...(range.start < keptSince && { keptSince }),
     };
   }
 

@@ -9,7 +9,8 @@
  * Tested by libs/metrics-store/src/metrics-store.contract.spec.ts.
  */
 import { Fault, SharedReads } from '@ringwatch/kernel';
-import { justAfter, type MetricSelection, type Report } from '@ringwatch/metrics';
+import { justAfter, splitChunks, type MetricSelection, type Report } from '@ringwatch/metrics';
+import type { ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
 import { redisFault, scriptCommand } from '@ringwatch/redis-client';
 import {
   CHUNK_WINDOW_SECONDS,
@@ -53,6 +54,8 @@ const MERGE_PART = 0.5;
 /** Windows that are read at a time; at first fewer, for a few reports may be wanted only. */
 const FIRST_WINDOWS = 8;
 const WINDOWS_MAX = 144;
+/** Windows in one page of undecoded chunks. */
+const PAGE_WINDOWS = 48;
 
 type FetchedWindows = Awaited<ReturnType<HistoryLink['client']['read']>>;
 
@@ -126,6 +129,24 @@ export class RedisHistory implements MetricsStore {
   ): Promise<StoredRange> {
     const key = JSON.stringify([hostId, start, end, limit, select?.id]);
     return this.#ranges.run(key, () => this.#range(hostId, { start, end, select }, limit));
+  }
+
+  /** Reads one page of a host's packed history without decoding it. */
+  async chunks(hostId: string, { start, end, wants }: ChunkRange): Promise<StoredChunks> {
+    const stored = await this.#windowsOf(hostId, start, end);
+    const windows = wants ? stored.filter((window) => wants(window, window + this.windowSeconds)) : stored;
+    if (windows.length === 0) return { chunks: [], schemas: [], nextStart: undefined };
+    const { replies, stalenessMs } = await this.#fetch(hostId, windows.slice(0, PAGE_WINDOWS));
+    const chunks = replies.flatMap(([error, value]) => {
+      if (error !== null) throw redisFault(error);
+      return value === null ? [] : splitChunks(value as Buffer);
+    });
+    return {
+      chunks,
+      schemas: await this.#windows.schemasOf(chunks),
+      nextStart: windows[PAGE_WINDOWS],
+      stalenessMs,
+    };
   }
 
   host(hostId: string): Promise<StoredHost | undefined> {

@@ -9,7 +9,7 @@
  * Tested by libs/metrics-store/src/redis-history.contract.spec.ts.
  */
 import { Fault } from '@ringwatch/kernel';
-import { chunkSchemaHash, encodeColumns, splitChunks, type Report } from '@ringwatch/metrics';
+import { chunkSchemaHash, encodeColumns, splitChunks, type Report, type Schema } from '@ringwatch/metrics';
 import {
   isWrongType,
   redisFault,
@@ -150,14 +150,21 @@ export class RedisWindows {
   /** What `stored` has. @throws {Fault} when schemas cannot be asked for now. */
   async read(hostId: string, stored: StoredChunks): Promise<ReadWindow> {
     const chunks = stored === undefined ? [] : splitChunks(stored);
-    const { schemas } = this.link;
-    for (const hash of new Set(chunks.map(chunkSchemaHash))) {
-      await schemas.get(hash).catch((error: unknown) => {
-        // One that is lost costs its own chunks.
-        if (error instanceof Fault && error.retryable) throw error;
-      });
-    }
+    await this.schemasOf(chunks);
     return { known: knownChunks(stored), chunks, content: this.#windowOf(hostId, chunks) };
+  }
+
+  /** Fetches the distinct schemas of `chunks`. A lost schema is left out, and costs only its own chunks. */
+  async schemasOf(chunks: readonly Uint8Array[]): Promise<Schema[]> {
+    const schemas: Schema[] = [];
+    for (const hash of new Set(chunks.map(chunkSchemaHash))) {
+      try {
+        schemas.push(await this.link.schemas.get(hash));
+      } catch (error) {
+        if (error instanceof Fault && error.retryable) throw error;
+      }
+    }
+    return schemas;
   }
 
   #windowOf(hostId: string, chunks: readonly Uint8Array[]): PackedWindow {

@@ -1,7 +1,14 @@
 /** The schemas of reports in the embedded store: those that were seen are in memory. */
 import { Fault } from '@ringwatch/kernel';
-import { columnsSchemaHash, decodeColumns, SchemaTable, type Report, type Schema } from '@ringwatch/metrics';
 import { upgradeReport } from '@ringwatch/metrics/internal';
+import {
+  chunkSchemaHash,
+  columnsSchemaHash,
+  decodeColumns,
+  SchemaTable,
+  type Report,
+  type Schema,
+} from '@ringwatch/metrics';
 import type { Database } from 'lmdb';
 
 export class StoredSchemas {
@@ -38,6 +45,14 @@ export class StoredSchemas {
     const keys = this.database.get(hash);
     if (keys === undefined) throw new Fault('data_loss', `schema ${hash} is not in the embedded store`);
     return this.#known.intern({ hash, keys: keys === '' ? [] : keys.split('\n') });
+  }
+
+  /** The distinct schemas of `chunks`. A lost schema is left out; the reader of the chunk reports it. */
+  ofChunks(chunks: readonly Uint8Array[]): Schema[] {
+    const hashes = [...new Set(chunks.map(chunkSchemaHash))];
+    const isStored = (hash: string): boolean =>
+      this.#known.get(hash) !== undefined || (hash !== '' && this.database.doesExist(hash));
+    return hashes.filter(isStored).map((hash) => this.get(hash));
   }
 
   /** @throws {Fault} `data_loss` when it cannot be read. */

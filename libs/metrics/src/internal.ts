@@ -8,4 +8,6 @@ export {
   type JsonRollupRecord,
   type RollupRecord,
 } from './summary/rollup-record.ts';
-export { upgradeMetrics, upgradeReport } from './legacy-keys.ts';
+export { upgradeMetrics, upgradeReport, upgradeSeriesKey } from './legacy-keys.ts';
+export type { ChunkRange, StoredChunks } from './chunk/stored-chunks.ts';
+export { ROWS_MAX } from './chunk/column-format.ts';

@@ -3,6 +3,7 @@
  * them.
  */
 import type { Hours, MetricSelection, Report, SummarisedHosts, SummarisedHour } from '@ringwatch/metrics';
+import type { ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
 import type { StoreIdentity } from '@ringwatch/partition';
 
 /** An entry of the log, as it is read back. */
@@ -176,6 +177,8 @@ export interface StorageTarget {
     limit: number,
     select?: MetricSelection,
   ): Promise<StoredRange>;
+  /** Packed history only: one page of a host's chunks, undecoded. Without it, scans use {@link range}. */
+  chunks?(hostId: string, range: ChunkRange): Promise<StoredChunks>;
   /**
    * Of a shared target: up to which index of the log `logId` it says itself that it has everything, for it
    * may come back with an older copy of its data. 0 when it has nothing, undefined when it cannot say.

@@ -11,17 +11,16 @@
  * 5. A host whose route has changed may have a history in several places; what came first wins there, too. Of
  *    two late reports for one time that is not known, and is told.
  */
-import { Fault, toFault } from '@ringwatch/kernel';
+import { Fault } from '@ringwatch/kernel';
 import { justAfter, sameReport, type MetricSelection, type Report } from '@ringwatch/metrics';
 import type { PartitionState, Place } from '@ringwatch/partition';
 import type { LateReports } from './late-reports.ts';
 import type { Missing } from './missing.ts';
 import type { StorageTarget, StoredRange } from './ports.ts';
+import { HistoryCheck, isReadable } from './read/history-check.ts';
 import { blockIn, type RetainedEntry, type RetainedLog } from './retained-log.ts';
 import type { History } from './targets.ts';
 
-/** Reasons about reports that cannot be read, in one answer. */
-const UNREADABLE_MAX = 5;
 /** A trim may come between the index and the log; the second look sees it. */
 const TRIES = 3;
 /** Parts of a range that are read back at once, and the places that are worth one. */
@@ -106,7 +105,9 @@ export class RecentQuery {
     const completeAfter = state.retainedAfter(hostId);
     if (start > completeAfter) return { reports: merge(waiting, recent), missing, stalenessMs: 0 };
     const until = Math.min(end, justAfter(completeAfter));
-    const histories = this.options.historiesOf(hostId).filter((history) => this.#mayBeAsked(hostId, history));
+    const histories = this.options
+      .historiesOf(hostId)
+      .filter((history) => isReadable(hostId, history, state));
     const answers = await Promise.all(histories.map((history) => askOne(history, ask, start, until, state)));
     missing.push(...answers.flatMap((answer) => answer.missing));
     const older = firstOfEach(
@@ -115,14 +116,6 @@ export class RecentQuery {
     );
     const stalenessMs = Math.max(0, ...answers.map((answer) => answer.stalenessMs));
     return { reports: merge(merge(waiting, older), recent), missing, stalenessMs };
-  }
-
-  /** Invariant 4. What the log no longer has the history has been told, unless it was unreachable. */
-  #mayBeAsked(hostId: string, { mark }: History): boolean {
-    const { forgotten, firstIndex } = this.options.state;
-    const endedAt = forgotten.get(hostId) ?? 0;
-    const { flushed = 0, carried = 0 } = mark() ?? {};
-    return endedAt <= flushed || (endedAt < firstIndex && endedAt > carried);
   }
 
   /** From the log, entry by entry. */
@@ -179,39 +172,21 @@ export class RecentQuery {
 
 /** What a history has of a host, from `start` on and before `until`, and what it lacks; never rejects. */
 async function askOne(
-  { target, mark }: History,
+  history: History,
   ask: AskHistory,
   start: number,
   until: number,
   state: Pick<PartitionState, 'firstIndex'>,
 ): Promise<Read> {
-  // That it is another one by now is found out when it is written to. The one before may have forgotten hosts
-  // which this one has to forget again.
-  const asked = mark()?.identity;
-  const missing: Missing[] = [];
-  const lacks = (lack: Omit<Missing, 'what'>): number => missing.push({ what: 'history', ...lack });
-  const range = { from: start, ...(Number.isFinite(until) && { to: until }) };
+  const check = new HistoryCheck(history, state);
   try {
-    const { reports, unreadable, stalenessMs = 0, keptSince } = await ask(target, until);
-    if (keptSince !== undefined)
-      missing.push({ what: 'dropped', to: keptSince, why: 'the store had no room for what is older' });
-    for (const why of unreadable.slice(0, UNREADABLE_MAX)) missing.push({ what: 'report', why });
-    const more = unreadable.length - UNREADABLE_MAX;
-    if (more > 0) missing.push({ what: 'report', why: `and ${more} more reports` });
-    const { server, data } = await target.identity(true);
-    const { identity, flushed = 0, carried = 0, lostUntil = Number.NEGATIVE_INFINITY } = mark() ?? {};
-    // A trim that was on its way when the store was replaced lets go of what is not written again yet.
-    const isBehind = Math.max(flushed, carried) + 1 < state.firstIndex;
-    const isSame = [identity, asked].every((one) => one?.server === server && one.data === data);
-    if (identity === undefined || asked === undefined)
-      lacks({ ...range, why: 'the store is only just being read' });
-    else if (!isSame || isBehind) lacks({ ...range, why: 'the store was replaced, and is written again' });
-    else if (start <= lostUntil)
-      lacks({ to: lostUntil, why: 'the store has lost what the log no longer had' });
-    return { reports, missing, stalenessMs };
+    const stored = await ask(history.target, until);
+    check.add(stored);
+    await check.finish(start, until);
+    return { reports: stored.reports, missing: check.gaps, stalenessMs: check.stalenessMs };
   } catch (error) {
-    lacks({ ...range, why: toFault(error).detail });
-    return { reports: [], missing, stalenessMs: 0 };
+    check.fail(start, until, error);
+    return { reports: [], missing: check.gaps, stalenessMs: 0 };
   }
 }
 

@@ -32,12 +32,14 @@ import { Leader } from './leader.ts';
 import { LeaderClock } from './leader-clock.ts';
 import { LoggedSpans } from './logged-spans.ts';
 import type { ReplicaLog, StorageTarget } from './ports.ts';
-import { RecentQuery } from './recent-query.ts';
+import { PartitionScan } from './read/partition-scan.ts';
+import type { Scan, ScanPart } from './read/scan.ts';
+import { RecentQuery, type RecentQueryOptions } from './recent-query.ts';
 import { RefusedReports } from './refused-reports.ts';
 import { forgottenHosts, RetainedLog } from './retained-log.ts';
 import type { Outcome } from './submissions.ts';
 import { SummaryMaker } from './summary-maker.ts';
-import { Targets } from './targets.ts';
+import { Targets, type History } from './targets.ts';
 
 export interface ReplicaOptions {
   readonly clock: Clock;
@@ -74,6 +76,7 @@ export class Replica {
   readonly rollups: HostRollups;
   readonly #options: ReplicaOptions;
   readonly #retained: RetainedLog;
+  readonly #sources: RecentQueryOptions;
   readonly #late = new LateReports();
   readonly #logged: LoggedSpans;
   /** What its target, or a shared one while it led, did not take. */
@@ -110,12 +113,9 @@ export class Replica {
       retained: this.#retained,
       nowMs: () => this.nowMs,
     });
-    this.query = new RecentQuery({
-      state,
-      retained: this.#retained,
-      late: this.#late,
-      historiesOf: (hostId) => this.targets.historiesOf(hostId),
-    });
+    const historiesOf = (hostId: string): readonly History[] => this.targets.historiesOf(hostId);
+    this.#sources = { state, retained: this.#retained, late: this.#late, historiesOf };
+    this.query = new RecentQuery(this.#sources);
     this.#logged = new LoggedSpans(state.appliedIndex);
     const summarised = {
       placeOf: (hostId: string) => this.targets.placeOf(hostId),
@@ -201,6 +201,11 @@ export class Replica {
   /** How long reports of a host are kept after their own time, milliseconds. */
   retentionMsOf(hostId: string): number {
     return Math.max(...this.targets.historiesOf(hostId).map(({ target }) => target.retentionMs(hostId)));
+  }
+
+  /** Reads many hosts for a query. For ringwatch's own packages: it carries no compatibility promise. */
+  scan(scan: Scan): AsyncGenerator<ScanPart, void, undefined> {
+    return new PartitionScan(this.#sources, scan).parts();
   }
 
   /** Gives its target older reports of one host, unless that is forgotten meanwhile. */

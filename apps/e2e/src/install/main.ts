@@ -17,6 +17,10 @@ const home = mkdtempSync(join(tmpdir(), 'ringwatch-git-install-'));
 const [repository, project] = [join(home, 'ringwatch.git'), join(home, 'project')];
 try {
   execFileSync('git', ['clone', '--quiet', '--bare', '--no-local', ROOT, repository]);
+  const commit = execFileSync('git', ['rev-parse', '--short=7', 'HEAD'], {
+    cwd: repository,
+    encoding: 'utf8',
+  });
   mkdirSync(project);
   writeFileSync(join(project, 'package.json'), '{}');
   if (isRoot) execFileSync('chown', ['-R', `${NOBODY}:${NOBODY}`, home]);
@@ -28,7 +32,6 @@ try {
     `installing as ${(await user.run('id', '-un')).trim()} on Node ${await user.run('node', '-v')}`,
   );
   await user.run('npm', 'install', '--no-audit', '--no-fund', `git+file://${repository}`);
-  const commit = execFileSync('git', ['rev-parse', '--short=7', 'HEAD'], { cwd: ROOT, encoding: 'utf8' });
   match(
     await user.run('node_modules/.bin/ringwatch', '--version'),
     new RegExp(`commit ${commit.trim()}\\w*\\)`),

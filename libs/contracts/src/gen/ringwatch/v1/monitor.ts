@@ -41,6 +41,48 @@ export namespace HostStatus {
   export type OFFLINE = typeof HostStatus.OFFLINE;
 }
 
+/** The fields mean the same as the parameters of the Prometheus HTTP API. */
+export interface QueryRequest {
+  /** "query", "query_range", "series", "labels", "label_values", "metadata" or "format_query". */
+  readonly kind: string;
+  /** The PromQL expression. */
+  readonly expression: string;
+  /** Unix milliseconds, both inclusive. "query" is evaluated at `end_ms`. Absent: unbounded, or now. */
+  readonly startMs?: number | undefined;
+  readonly endMs?: number | undefined;
+  readonly stepMs: number;
+  /** Series selectors, for "series", "labels" and "label_values". */
+  readonly selectors: readonly string[];
+  /** The label of "label_values", or the metric of "metadata". */
+  readonly name: string;
+  /** The maximum number of results; 0 means no limit. */
+  readonly limit: number;
+  /** 0 means five minutes. */
+  readonly lookbackMs: number;
+  /** Restricts the query to these hosts. */
+  readonly onlyHosts?: HostPatterns | undefined;
+}
+
+/**
+ * While a query runs, the broker sends an empty event each second, so that a slow query can be told from a
+ * dead broker. The result follows in one or more events, and the last event has `end`.
+ */
+export interface QueryEvent {
+  /**
+   * The next piece of the result: UTF-8 JSON, as in the field `data` of the Prometheus HTTP API. A piece may
+   * end inside a character.
+   */
+  readonly data: Buffer;
+  readonly end?: QueryEnd | undefined;
+}
+
+export interface QueryEnd {
+  /** Includes a sentence for each gap in `completeness`. */
+  readonly warnings: readonly string[];
+  readonly infos: readonly string[];
+  readonly completeness: Completeness | undefined;
+}
+
 /** States whether a query response is complete, and which data is missing if it is not. */
 export interface Completeness {
   readonly partial: boolean;
@@ -464,6 +506,287 @@ export interface Forgotten {
   readonly index: number;
   readonly hostIds: readonly string[];
 }
+
+function createBaseQueryRequest(): QueryRequest {
+  return {
+    kind: "",
+    expression: "",
+    startMs: undefined,
+    endMs: undefined,
+    stepMs: 0,
+    selectors: [],
+    name: "",
+    limit: 0,
+    lookbackMs: 0,
+    onlyHosts: undefined,
+  };
+}
+
+export const QueryRequest: MessageFns<QueryRequest> = {
+  encode(message: QueryRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.kind !== "") {
+      writer.uint32(10).string(message.kind);
+    }
+    if (message.expression !== "") {
+      writer.uint32(18).string(message.expression);
+    }
+    if (message.startMs !== undefined) {
+      writer.uint32(25).double(message.startMs);
+    }
+    if (message.endMs !== undefined) {
+      writer.uint32(33).double(message.endMs);
+    }
+    if (message.stepMs !== 0) {
+      writer.uint32(41).double(message.stepMs);
+    }
+    for (const v of message.selectors) {
+      writer.uint32(50).string(v!);
+    }
+    if (message.name !== "") {
+      writer.uint32(58).string(message.name);
+    }
+    if (message.limit !== 0) {
+      writer.uint32(64).uint32(message.limit);
+    }
+    if (message.lookbackMs !== 0) {
+      writer.uint32(73).double(message.lookbackMs);
+    }
+    if (message.onlyHosts !== undefined) {
+      HostPatterns.encode(message.onlyHosts, writer.uint32(82).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): QueryRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseQueryRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.kind = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.expression = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 25) {
+              break;
+            }
+
+            message.startMs = reader.double();
+            continue;
+          }
+          case 4: {
+            if (tag !== 33) {
+              break;
+            }
+
+            message.endMs = reader.double();
+            continue;
+          }
+          case 5: {
+            if (tag !== 41) {
+              break;
+            }
+
+            message.stepMs = reader.double();
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.selectors.push(reader.string());
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.limit = reader.uint32();
+            continue;
+          }
+          case 9: {
+            if (tag !== 73) {
+              break;
+            }
+
+            message.lookbackMs = reader.double();
+            continue;
+          }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.onlyHosts = HostPatterns.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseQueryEvent(): QueryEvent {
+  return { data: Buffer.alloc(0), end: undefined };
+}
+
+export const QueryEvent: MessageFns<QueryEvent> = {
+  encode(message: QueryEvent, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.data.length !== 0) {
+      writer.uint32(10).bytes(message.data);
+    }
+    if (message.end !== undefined) {
+      QueryEnd.encode(message.end, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): QueryEvent {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseQueryEvent() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.data = Buffer.from(reader.bytes());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.end = QueryEnd.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseQueryEnd(): QueryEnd {
+  return { warnings: [], infos: [], completeness: undefined };
+}
+
+export const QueryEnd: MessageFns<QueryEnd> = {
+  encode(message: QueryEnd, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.warnings) {
+      writer.uint32(10).string(v!);
+    }
+    for (const v of message.infos) {
+      writer.uint32(18).string(v!);
+    }
+    if (message.completeness !== undefined) {
+      Completeness.encode(message.completeness, writer.uint32(26).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): QueryEnd {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseQueryEnd() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.warnings.push(reader.string());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.infos.push(reader.string());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.completeness = Completeness.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
 
 function createBaseCompleteness(): Completeness {
   return { partial: false, missing: [], stalenessMs: 0, missingText: undefined };
@@ -3522,6 +3845,20 @@ export const MonitorServiceService = {
     responseSerialize: (value: SubscribeEvent): Buffer => Buffer.from(SubscribeEvent.encode(value).finish()),
     responseDeserialize: (value: Buffer): SubscribeEvent => SubscribeEvent.decode(value),
   },
+  /**
+   * Evaluates PromQL, or lists series, labels or metadata. Cancelling the call stops the query.
+   * A syntax or type error is INVALID_ARGUMENT, and an error during evaluation is FAILED_PRECONDITION. A query
+   * past a limit is OUT_OF_RANGE, with the reason "query_limit" or "query_timeout".
+   */
+  query: {
+    path: "/ringwatch.v1.MonitorService/Query" as const,
+    requestStream: false as const,
+    responseStream: true as const,
+    requestSerialize: (value: QueryRequest): Buffer => Buffer.from(QueryRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): QueryRequest => QueryRequest.decode(value),
+    responseSerialize: (value: QueryEvent): Buffer => Buffer.from(QueryEvent.encode(value).finish()),
+    responseDeserialize: (value: Buffer): QueryEvent => QueryEvent.decode(value),
+  },
 } as const;
 
 export interface MonitorServiceServer extends UntypedServiceImplementation {
@@ -3541,6 +3878,12 @@ export interface MonitorServiceServer extends UntypedServiceImplementation {
   getClientUses: handleUnaryCall<GetClientUsesRequest, GetClientUsesReply>;
   /** Streams reports as they are applied, starting at a log index. */
   subscribe: handleServerStreamingCall<SubscribeRequest, SubscribeEvent>;
+  /**
+   * Evaluates PromQL, or lists series, labels or metadata. Cancelling the call stops the query.
+   * A syntax or type error is INVALID_ARGUMENT, and an error during evaluation is FAILED_PRECONDITION. A query
+   * past a limit is OUT_OF_RANGE, with the reason "query_limit" or "query_timeout".
+   */
+  query: handleServerStreamingCall<QueryRequest, QueryEvent>;
 }
 
 export interface MonitorServiceClient extends Client {
@@ -3674,6 +4017,13 @@ export interface MonitorServiceClient extends Client {
     metadata?: Metadata,
     options?: Partial<CallOptions>,
   ): ClientReadableStream<SubscribeEvent>;
+  /**
+   * Evaluates PromQL, or lists series, labels or metadata. Cancelling the call stops the query.
+   * A syntax or type error is INVALID_ARGUMENT, and an error during evaluation is FAILED_PRECONDITION. A query
+   * past a limit is OUT_OF_RANGE, with the reason "query_limit" or "query_timeout".
+   */
+  query(request: QueryRequest, options?: Partial<CallOptions>): ClientReadableStream<QueryEvent>;
+  query(request: QueryRequest, metadata?: Metadata, options?: Partial<CallOptions>): ClientReadableStream<QueryEvent>;
 }
 
 export const MonitorServiceClient = makeGenericClientConstructor(

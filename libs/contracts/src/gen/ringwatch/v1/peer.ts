@@ -9,8 +9,10 @@ import {
   Client,
   type ClientDuplexStream,
   type ClientOptions,
+  type ClientReadableStream,
   type ClientUnaryCall,
   type handleBidiStreamingCall,
+  type handleServerStreamingCall,
   type handleUnaryCall,
   makeGenericClientConstructor,
   type Metadata,
@@ -23,6 +25,21 @@ import { ItemFault } from "./report.ts";
 export const protobufPackage = "ringwatch.v1";
 
 export const protobufFileName = "ringwatch/v1/peer.proto";
+
+export interface ReadRequest {
+  /** The kind of read, such as "scan". An unknown kind is UNIMPLEMENTED. */
+  readonly kind: string;
+  readonly partitions: readonly number[];
+  /** The request of that kind, encoded as docs/internals/read-path.md describes. */
+  readonly request: Buffer;
+}
+
+/** A piece of an encoded batch. */
+export interface ReadFrame {
+  readonly bytes: Buffer;
+  /** True for the last piece of a batch. */
+  readonly last: boolean;
+}
 
 export interface Part {
   readonly sequence: number;
@@ -61,6 +78,145 @@ export interface RollupRecord {
   readonly schemas: readonly string[];
   readonly data: Buffer;
 }
+
+function createBaseReadRequest(): ReadRequest {
+  return { kind: "", partitions: [], request: Buffer.alloc(0) };
+}
+
+export const ReadRequest: MessageFns<ReadRequest> = {
+  encode(message: ReadRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.kind !== "") {
+      writer.uint32(10).string(message.kind);
+    }
+    if (message.partitions.length !== 0) {
+      writer.uint32(18).fork();
+      for (const v of message.partitions) {
+        writer.uint32(v);
+      }
+      writer.join();
+    }
+    if (message.request.length !== 0) {
+      writer.uint32(26).bytes(message.request);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReadRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReadRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.kind = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag === 16) {
+              message.partitions.push(reader.uint32());
+
+              continue;
+            }
+
+            if (tag === 18) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.partitions.push(reader.uint32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.request = Buffer.from(reader.bytes());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseReadFrame(): ReadFrame {
+  return { bytes: Buffer.alloc(0), last: false };
+}
+
+export const ReadFrame: MessageFns<ReadFrame> = {
+  encode(message: ReadFrame, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.bytes.length !== 0) {
+      writer.uint32(10).bytes(message.bytes);
+    }
+    if (message.last !== false) {
+      writer.uint32(16).bool(message.last);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReadFrame {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReadFrame() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.bytes = Buffer.from(reader.bytes());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.last = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
 
 function createBasePart(): Part {
   return { sequence: 0, partition: 0, block: Buffer.alloc(0) };
@@ -423,6 +579,16 @@ export const PeerServiceService = {
     responseSerialize: (value: GetRollupsReply): Buffer => Buffer.from(GetRollupsReply.encode(value).finish()),
     responseDeserialize: (value: Buffer): GetRollupsReply => GetRollupsReply.decode(value),
   },
+  /** Reads partitions for a query that another broker coordinates. Any replica can serve it. */
+  read: {
+    path: "/ringwatch.v1.PeerService/Read" as const,
+    requestStream: false as const,
+    responseStream: true as const,
+    requestSerialize: (value: ReadRequest): Buffer => Buffer.from(ReadRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ReadRequest => ReadRequest.decode(value),
+    responseSerialize: (value: ReadFrame): Buffer => Buffer.from(ReadFrame.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ReadFrame => ReadFrame.decode(value),
+  },
 } as const;
 
 export interface PeerServiceServer extends UntypedServiceImplementation {
@@ -431,6 +597,8 @@ export interface PeerServiceServer extends UntypedServiceImplementation {
   deleteHost: handleUnaryCall<DeleteHostRequest, DeleteHostReply>;
   /** One page of the hourly rollups of a host, from the called broker's store. Any member answers. */
   getRollups: handleUnaryCall<GetRollupsRequest, GetRollupsReply>;
+  /** Reads partitions for a query that another broker coordinates. Any replica can serve it. */
+  read: handleServerStreamingCall<ReadRequest, ReadFrame>;
 }
 
 export interface PeerServiceClient extends Client {
@@ -469,6 +637,9 @@ export interface PeerServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: GetRollupsReply) => void,
   ): ClientUnaryCall;
+  /** Reads partitions for a query that another broker coordinates. Any replica can serve it. */
+  read(request: ReadRequest, options?: Partial<CallOptions>): ClientReadableStream<ReadFrame>;
+  read(request: ReadRequest, metadata?: Metadata, options?: Partial<CallOptions>): ClientReadableStream<ReadFrame>;
 }
 
 export const PeerServiceClient = makeGenericClientConstructor(

@@ -1,0 +1,2 @@
+/** The query thread of a bundled broker. */
+import '@ringwatch/query/worker';

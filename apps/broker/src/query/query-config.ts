@@ -1,0 +1,39 @@
+import { DEFAULT_QUERY_LIMITS as DEFAULTS, type QueryLimits } from '@ringwatch/query/limits';
+import { durationMsField } from '@ringwatch/service';
+import { z } from 'zod';
+
+const limit = (value: number, description: string): z.ZodDefault<z.ZodNumber> =>
+  z.number().int().min(1).default(value).describe(description);
+
+/** The broker's flags for queries. */
+export const queryConfig = z.object({
+  queryStepsMax: limit(DEFAULTS.stepsMax, 'Maximum number of steps of a PromQL range query'),
+  querySeriesMax: limit(DEFAULTS.seriesMax, 'Maximum number of series that a query selects'),
+  querySamplesMax: limit(DEFAULTS.samplesMax, 'Maximum number of samples that a query reads'),
+  queryMemoryBytesMax: limit(
+    DEFAULTS.memoryBytesMax,
+    "Maximum size of a query's intermediate results, and of its response",
+  ),
+  queryTimeoutMs: durationMsField(DEFAULTS.timeoutMs, 'Maximum duration of a query', { minMs: 1 }),
+  queryConcurrencyMax: limit(
+    DEFAULTS.concurrencyMax,
+    'Large queries that run at once; small queries never wait for them',
+  ),
+  querySource: z
+    .enum(['local', 'peer'])
+    .default('local')
+    .describe("Which replicas queries read: this broker's, or another broker's (for diagnosis)"),
+});
+
+export type QueryConfig = z.output<typeof queryConfig>;
+
+export function queryLimitsOf(config: QueryConfig): QueryLimits {
+  return {
+    stepsMax: config.queryStepsMax,
+    seriesMax: config.querySeriesMax,
+    samplesMax: config.querySamplesMax,
+    memoryBytesMax: config.queryMemoryBytesMax,
+    timeoutMs: config.queryTimeoutMs,
+    concurrencyMax: config.queryConcurrencyMax,
+  };
+}

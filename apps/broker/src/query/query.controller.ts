@@ -1,0 +1,36 @@
+import type { Metadata, ServerWritableStream } from '@grpc/grpc-js';
+import { Controller, Inject, UseGuards } from '@nestjs/common';
+import { GrpcMethod } from '@nestjs/microservices';
+import type { QueryEvent, QueryRequest, ReadFrame, ReadRequest } from '@ringwatch/contracts';
+import { queryEvents, serveRead } from '@ringwatch/query';
+import type { Observable } from 'rxjs';
+import { MemberGuard } from '../member-guard.ts';
+import { ReadPath } from './read-path.ts';
+import { serverStream } from './server-stream.ts';
+
+/** PromQL queries, and the reads of other brokers. */
+@Controller()
+@UseGuards(MemberGuard)
+export class QueryController {
+  constructor(@Inject(ReadPath) private readonly path: ReadPath) {}
+
+  @GrpcMethod('MonitorService', 'Query')
+  query(
+    request: QueryRequest,
+    _metadata: Metadata,
+    call: ServerWritableStream<QueryRequest, QueryEvent>,
+  ): Observable<never> {
+    return serverStream(call, (signal) => queryEvents(this.path.thread, request, this.path.clock, signal));
+  }
+
+  @GrpcMethod('PeerService', 'Read')
+  read(
+    request: ReadRequest,
+    _metadata: Metadata,
+    call: ServerWritableStream<ReadRequest, ReadFrame>,
+  ): Observable<never> {
+    return serverStream(call, (signal) =>
+      serveRead(this.path.local, this.path.partitionCount, request, signal),
+    );
+  }
+}

@@ -1,0 +1,57 @@
+/** Wires the broker's read path: the read port and the query thread. */
+import type { ChannelCredentials } from '@grpc/grpc-js';
+import type { Clock } from '@ringwatch/kernel';
+import { LocalReader, QueryThread, RemoteReader, workerAt, type PartitionReader } from '@ringwatch/query';
+import type { ServiceProcess } from '@ringwatch/service';
+import type { ControlGroup } from '../control-group.ts';
+import type { Partitions } from '../partitions.ts';
+import { PeerReads } from './peer-reads.ts';
+import { queryLimitsOf, type QueryConfig } from './query-config.ts';
+
+/** The worker lies beside the broker's bundle. */
+const QUERY_WORKER = new URL('./query-worker.js', import.meta.url);
+
+export interface ReadPathOptions {
+  readonly process: Pick<ServiceProcess<QueryConfig>, 'config' | 'logger' | 'lifecycle' | 'metrics'>;
+  readonly partitions: Partitions;
+  readonly control: ControlGroup;
+  /** This broker's member id. */
+  readonly self: string;
+  readonly credentials: ChannelCredentials;
+  readonly clock: Clock;
+}
+
+export class ReadPath {
+  /** Reads this broker's replicas, for itself and for other brokers. */
+  readonly local: PartitionReader;
+  /** The reader of this broker's queries. */
+  readonly reader: PartitionReader;
+  readonly thread: QueryThread;
+  readonly partitionCount: number;
+  readonly clock: Clock;
+
+  constructor({ process, partitions, control, self, credentials, clock }: ReadPathOptions) {
+    const { config, logger, lifecycle, metrics } = process;
+    const peers = new PeerReads(() => {
+      const members = [...control.state.members.values()];
+      return members.find(({ id, state }) => id !== self && state === 'active')?.addresses.grpc;
+    }, credentials);
+    this.clock = clock;
+    this.partitionCount = partitions.count;
+    this.local = new LocalReader(partitions, clock, setImmediate);
+    this.reader =
+      config.querySource === 'peer' ? new RemoteReader((...call) => peers.call(...call)) : this.local;
+    const { reader, partitionCount } = this;
+    const [limits, spawn] = [queryLimitsOf(config), workerAt(QUERY_WORKER)];
+    this.thread = new QueryThread({ reader, partitionCount, limits, spawn, clock, logger });
+    metrics.gauge(
+      'ringwatch_queries_active',
+      'Queries that run or wait in the query thread',
+      [],
+      () => this.thread.active,
+    );
+    // A running query fails with `unavailable`, and its caller retries at another broker.
+    lifecycle.on('stop-accepting', 'queries', () => this.thread.close());
+    lifecycle.on('close', 'peer reads', () => peers.close());
+  }
+}

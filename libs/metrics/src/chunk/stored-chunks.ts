@@ -1,0 +1,24 @@
+/** How a store returns packed history without decoding it. */
+import type { Schema } from '../schema.ts';
+
+/** A time range in Unix seconds: start <= timestamp < end. */
+export interface ChunkRange {
+  readonly start: number;
+  readonly end: number;
+  /** If given, the store skips each window from `from` to `to` for which this returns false. */
+  readonly wants?: ((from: number, to: number) => boolean) | undefined;
+}
+
+/** One page of a host's chunks. The chunks are whole, unverified, and may contain expired rows. */
+export interface StoredChunks {
+  /** Ordered by window, and within a window by write order: the first chunk that has a timestamp wins. */
+  readonly chunks: readonly Uint8Array[];
+  /** The schemas of the chunks, except for schemas that the store has lost. */
+  readonly schemas: readonly Schema[];
+  /** The `start` of the next page; undefined on the last page. */
+  readonly nextStart: number | undefined;
+  /** Writes of the last `stalenessMs` may be missing, because a Redis replica served the read. */
+  readonly stalenessMs?: number;
+  /** The store dropped reports before this time because it was full. */
+  readonly keptSince?: number;
+}

@@ -1,0 +1,140 @@
+/** Runs a scan and decodes its batches into the columns of one host after another. */
+import { Fault } from '@ringwatch/kernel';
+import { chunkSchemaHash, justAfter, openChunk } from '@ringwatch/metrics';
+import type { ScanBatch, ScannedHost, ScannedSchema, ScanRequest } from '../port/scan-batch.ts';
+import type { QueryContext } from '../query-context.ts';
+import { Column, HostTable, type ColumnMap } from './host-table.ts';
+
+/** The work that a host and a chunk count as, besides their samples. */
+const HOST_WORK = 500;
+const CHUNK_WORK = 300;
+
+export interface ColumnScan<T> extends ScanRequest {
+  readonly content: 'samples' | 'reports';
+  /** Returns the function that accepts a series key of the host, with a tag for it, or returns undefined. */
+  readonly selectorOf: (host: ScannedHost) => (key: string) => T | undefined;
+}
+
+export interface HostColumns<T> {
+  readonly host: ScannedHost;
+  /** The timestamp of each report in Unix seconds, strictly ascending. */
+  readonly times: Float64Array;
+  /** For the content `reports`: the interval of each report in milliseconds, or 0 if it states none. */
+  readonly intervals: Float64Array | undefined;
+  /** A column has a value for each report; NaN means absent. Columns are made one at a time, on demand. */
+  readonly columns: Iterable<{ readonly key: string; readonly tag: T; readonly values: Float64Array }>;
+}
+
+/**
+ * Yields the hosts in partition order. Corrupt data becomes a gap of the context.
+ * @throws {Fault} when the query passes its limit of series, samples or memory, or is cancelled.
+ */
+export async function* scanColumns<T>(
+  context: QueryContext,
+  { selectorOf, ...request }: ColumnScan<T>,
+): AsyncGenerator<HostColumns<T>> {
+  const schemas = new Map<string, ScannedSchema>();
+  let decoder: HostDecoder<T> | undefined;
+  for await (const batch of context.read('scan', request, request.hostIds)) {
+    for (const schema of batch.schemas) schemas.set(schema.hash, schema);
+    const cursor = { byte: 0, cell: 0 };
+    for (const host of batch.hosts) {
+      decoder ??= new HostDecoder(context, request, schemas, host, selectorOf(host));
+      const samples = decoder.add(batch, host, cursor);
+      await context.checkpoint(samples + HOST_WORK + host.chunkBytes.length * CHUNK_WORK);
+      if (!host.isLast) continue;
+      yield decoder.finish();
+      decoder = undefined;
+    }
+  }
+}
+
+class HostDecoder<T> {
+  readonly #table: HostTable;
+  /** By series key; undefined for a key that the selector rejects. */
+  readonly #series = new Map<string, { readonly tag: T; readonly column: Column } | undefined>();
+  readonly #maps = new Map<string, ColumnMap>();
+
+  constructor(
+    private readonly context: QueryContext,
+    private readonly request: ScanRequest,
+    private readonly schemas: ReadonlyMap<string, ScannedSchema>,
+    private readonly host: ScannedHost,
+    private readonly select: (key: string) => T | undefined,
+  ) {
+    this.#table = new HostTable({ intervals: request.content === 'reports', ranks: host.mayConflict });
+  }
+
+  /** Decodes one part, and advances the cursor past its data. @returns the number of samples. */
+  add({ bytes, cells, nowMs }: ScanBatch, part: ScannedHost, cursor: { byte: number; cell: number }): number {
+    let samples = 0;
+    for (const size of part.chunkBytes)
+      samples += this.#addChunk(bytes.subarray(cursor.byte, (cursor.byte += size)), part.storeEnd, nowMs);
+    for (const { schema: hash, rank, rows } of part.runs) {
+      const schema = this.schemas.get(hash) as ScannedSchema;
+      const [map, stride] = [this.#mapOf(schema), 2 + schema.columns.length];
+      this.#table.addRows(cells, cursor.cell, rows, stride, map, rank);
+      cursor.cell += rows * stride;
+      samples += rows * Math.max(1, map.targets.length);
+    }
+    this.context.countSamples(samples);
+    this.context.checkMemory(this.#table.memory.bytes);
+    return samples;
+  }
+
+  finish(): HostColumns<T> {
+    const table = this.#table;
+    const order = table.order();
+    const series = this.#series;
+    const columns = function* (): Generator<{ key: string; tag: T; values: Float64Array }> {
+      for (const [key, selected] of series) {
+        if (selected === undefined || selected.column.length === 0) continue;
+        yield { key, tag: selected.tag, values: table.valuesOf(selected.column, order) };
+      }
+    };
+    const intervals = this.request.content === 'reports' ? table.valuesOf(table.intervals, order) : undefined;
+    return { host: this.host, times: table.valuesOf(table.times, order), intervals, columns: columns() };
+  }
+
+  #addChunk(bytes: Uint8Array, storeEnd: number, nowMs: number): number {
+    const schema = this.schemas.get(chunkSchemaHash(bytes));
+    const map = schema && this.#mapOf(schema);
+    if (map?.targets.length === 0 && this.request.content === 'samples' && !this.host.mayConflict) return 0;
+    try {
+      const chunk = openChunk(bytes);
+      if (map === undefined || chunk.columns !== schema?.width)
+        throw new Fault('data_loss', `schema ${chunk.schemaHash} is not in the store`);
+      const start = Math.max(this.request.start, justAfter(nowMs / 1_000 - chunk.lifetimeSeconds));
+      const rows = this.#table.addChunk(chunk, map, start, Math.min(this.request.end, storeEnd));
+      return rows * Math.max(1, map.targets.length);
+    } catch (error) {
+      if (!(error instanceof Fault)) throw error;
+      const why = `packed reports of ${this.host.hostId} cannot be read: ${error.detail}`;
+      this.context.addGaps([{ what: 'report', why }]);
+      return 0;
+    }
+  }
+
+  #mapOf({ hash, keys, columns }: ScannedSchema): ColumnMap {
+    const known = this.#maps.get(hash);
+    if (known !== undefined) return known;
+    const map = { sources: [] as number[], positions: [] as number[], targets: [] as Column[] };
+    const mapped = new Set<Column>();
+    for (const [position, key] of keys.entries()) {
+      if (!this.#series.has(key)) {
+        const tag = this.select(key);
+        this.#series.set(key, tag === undefined ? undefined : { tag, column: new Column() });
+        if (tag !== undefined) this.context.countSeries(1);
+      }
+      const column = this.#series.get(key)?.column;
+      // Two keys of release 529322a may have become one key.
+      if (column === undefined || mapped.has(column)) continue;
+      mapped.add(column);
+      map.sources.push(columns[position] as number);
+      map.positions.push(position);
+      map.targets.push(column);
+    }
+    this.#maps.set(hash, map);
+    return map;
+  }
+}

@@ -1,0 +1,39 @@
+/** How a host's id and labels become labels of its series. */
+import type { Labels as HostLabels, SeriesKey } from '@ringwatch/metrics';
+import { METRIC_NAME, type Labels } from '@ringwatch/promql';
+
+export const INSTANCE = 'instance';
+const JOB = { name: 'job', value: 'ringwatch' };
+/** Prometheus gives this prefix to a scraped label that clashes with a target label. */
+const EXPORTED = 'exported_';
+
+/** The labels that all series of a host carry: `instance`, `job` and the host's own labels. */
+export function targetLabels(hostId: string, hostLabels: HostLabels): Labels {
+  const labels: Record<string, string> = Object.create(null);
+  labels[INSTANCE] = hostId;
+  labels[JOB.name] = JOB.value;
+  addLabels(labels, Object.entries(hostLabels));
+  return labels;
+}
+
+/** The labels of one series. A series label that clashes with a target label gets the prefix `exported_`. */
+export function seriesLabels(target: Labels, key: SeriesKey): Labels {
+  const labels: Record<string, string> = Object.assign(Object.create(null), target);
+  labels[METRIC_NAME] = key.name;
+  addLabels(labels, key.labels);
+  return labels;
+}
+
+function addLabels(labels: Record<string, string>, added: SeriesKey['labels']): void {
+  let clashing: (typeof added)[number][] | undefined;
+  for (const pair of added) {
+    if (pair[1] === '') continue;
+    if (pair[0] in labels || pair[0] === METRIC_NAME) (clashing ??= []).push(pair);
+    else labels[pair[0]] = pair[1];
+  }
+  for (const [name, value] of clashing ?? []) {
+    let renamed = EXPORTED + name;
+    while (renamed in labels) renamed = EXPORTED + renamed;
+    labels[renamed] = value;
+  }
+}

@@ -1,0 +1,91 @@
+/** The read port over the replicas of this process. Reads run on the main thread, in short time slices. */
+import type { Clock } from '@ringwatch/kernel';
+import type { Missing, Replica } from '@ringwatch/replica';
+import { Pacer } from '../pacer.ts';
+import { scanLocally } from './local-scan.ts';
+import type { PartitionReader, Read, ReadContext, ReadKind, Reads } from './partition-reader.ts';
+
+/** The partitions that a broker hosts. */
+export interface HostedPartitions {
+  /** @throws {Fault} if the partition has stopped. */
+  replica(partition: number): Replica;
+  /**
+   * Waits until the replica has applied every report that was acknowledged before the call.
+   * @returns a gap if that cannot be confirmed, or if the partition has stopped.
+   */
+  catchUp(partition: number): Promise<readonly Missing[]>;
+}
+
+/** The arguments of each kind of local read. */
+export interface LocalRead {
+  /** The requested partitions, caught up, without the partitions that have stopped. */
+  readonly replicas: readonly Replica[];
+  /** The gaps found while catching up. The read must pass them on. */
+  readonly gaps: readonly Missing[];
+  /** Call between steps. It yields to the event loop when the time slice ends, and throws after an abort. */
+  readonly pause: () => Promise<void> | undefined;
+  readonly clock: Clock;
+}
+
+type LocalReads = {
+  readonly [K in ReadKind]: (
+    request: Reads[K]['request'],
+    read: LocalRead,
+  ) => AsyncIterable<Reads[K]['batch']>;
+};
+
+const READS: LocalReads = { scan: scanLocally };
+
+/** An acknowledgement needs several event-loop ticks, and each tick may contain one slice. */
+const SLICE_MS = 1;
+
+export function isReadKind(kind: string): kind is ReadKind {
+  return Object.hasOwn(READS, kind);
+}
+
+export class LocalReader implements PartitionReader {
+  readonly #pacer: Pacer;
+
+  /** @param defer runs a function in the next event-loop tick: `setImmediate`. */
+  constructor(
+    private readonly partitions: HostedPartitions,
+    private readonly clock: Clock,
+    defer: (run: () => void) => void,
+  ) {
+    this.#pacer = new Pacer({ clock, defer, sliceMs: SLICE_MS });
+  }
+
+  async *read<K extends ReadKind>(
+    { kind, partitions, request }: Read<K>,
+    { signal, work = () => 0 }: ReadContext,
+  ): AsyncGenerator<Reads[K]['batch']> {
+    // Also stops the work that runs ahead, when the consumer leaves without aborting.
+    let isClosed = false;
+    const check = (): void => {
+      signal.throwIfAborted();
+      if (isClosed) throw new Error('the read is closed');
+    };
+    const pause = (): Promise<void> | undefined => {
+      check();
+      return this.#pacer.pause(work())?.then(check);
+    };
+    try {
+      await pause();
+      const gaps = (
+        await Promise.all(partitions.map((partition) => this.partitions.catchUp(partition)))
+      ).flat();
+      const replicas = partitions.flatMap((partition) => this.#replicaOf(partition));
+      yield* READS[kind](request, { replicas, gaps, pause, clock: this.clock });
+    } finally {
+      isClosed = true;
+    }
+  }
+
+  #replicaOf(partition: number): Replica[] {
+    try {
+      return [this.partitions.replica(partition)];
+    } catch {
+      return []; // `catchUp` has reported the stopped partition.
+    }
+  }
+}

@@ -1,0 +1,116 @@
+/** The scan of partitions that this broker hosts. It runs on the main thread and only copies bytes. */
+import { HostScope } from '@ringwatch/access';
+import { labelsOf, type HostRecord } from '@ringwatch/partition';
+import type { Missing, Replica } from '@ringwatch/replica';
+import type { Scan, ScanPart } from '@ringwatch/replica/internal';
+import { targetLabels } from './host-labels.ts';
+import type { LocalRead } from './local-reader.ts';
+import type { ScanBatch, ScanRequest } from './scan-batch.ts';
+import { newestOf, ScanBatcher } from './scan-batcher.ts';
+import { SeriesFilter } from './series-filter.ts';
+
+/** Partitions that are started ahead of their turn, to hide the latency of a shared store. */
+const PARTITIONS_AHEAD = 3;
+const HOSTS_PER_STEP = 64;
+const DAY_MS = 86_400_000;
+
+export async function* scanLocally(request: ScanRequest, read: LocalRead): AsyncGenerator<ScanBatch> {
+  const { replicas, pause, clock } = read;
+  const filter = new SeriesFilter(request.matchers);
+  const batcher = new ScanBatcher(filter, request.content);
+  batcher.addGaps(read.gaps);
+  const partsOf = async function* (replica: Replica): AsyncGenerator<ScanPart> {
+    const hosts = await selectHosts(replica, request, filter, pause);
+    if (request.content === 'latest') return yield* latestParts(hosts, request);
+    if (request.content !== 'schemas') batcher.addGaps(expiredRange(replica, hosts, request.start));
+    const columnsOf: Scan['columnsOf'] =
+      request.content === 'schemas' ? () => [] : (schema) => filter.columnsOf(schema);
+    const { start, end, steps } = request;
+    // `up` needs the hosts that went silent before the range, too.
+    const active = request.content === 'samples' ? hosts.filter((host) => newestOf(host) >= start) : hosts;
+    yield* replica.scan({ hosts: active, start, end, wants: steps && isTouchedBy(steps), columnsOf, pause });
+  };
+  for await (const part of concatAhead(replicas.map(partsOf))) {
+    if (part.kind === 'end') batcher.addGaps(part.gaps, part.stalenessMs);
+    else if (request.content === 'latest') batcher.addSchemas(part.host, part.schemas, true);
+    else batcher.add(part);
+    if (batcher.isFull) yield batcher.take(clock.nowMs());
+    await pause();
+  }
+  yield batcher.take(clock.nowMs());
+}
+
+async function selectHosts(
+  { state }: Replica,
+  { hostIds, scope: patterns }: ScanRequest,
+  filter: SeriesFilter,
+  pause: Scan['pause'],
+): Promise<HostRecord[]> {
+  const scope = patterns === undefined ? HostScope.ALL : new HostScope(patterns);
+  const listed = hostIds && new Set(hostIds);
+  const candidates =
+    listed !== undefined && listed.size < state.hosts.size
+      ? [...listed].flatMap((hostId) => state.hosts.get(hostId) ?? [])
+      : [...state.hosts.values()];
+  const hosts: HostRecord[] = [];
+  for (const [i, host] of candidates.entries()) {
+    if (i % HOSTS_PER_STEP === 0) await pause();
+    if (listed?.has(host.hostId) === false || !scope.has(host.hostId)) continue;
+    if (filter.mayMatchHost(targetLabels(host.hostId, labelsOf(host) ?? {}))) hosts.push(host);
+  }
+  return hosts;
+}
+
+function* latestParts(hosts: readonly HostRecord[], { start, end }: ScanRequest): Generator<ScanPart> {
+  for (const host of hosts) {
+    const { latestSchema, latestTimestamp } = host;
+    const schemas = latestSchema && latestTimestamp >= start && latestTimestamp < end ? [latestSchema] : [];
+    yield {
+      kind: 'host',
+      host,
+      schemas,
+      chunks: [],
+      runs: [],
+      storeEnd: 0,
+      mayConflict: false,
+      isLast: true,
+    };
+  }
+}
+
+/** A range that starts before the shortest retention of the hosts is incomplete. */
+function expiredRange(replica: Replica, hosts: readonly HostRecord[], start: number): Missing[] {
+  const retentionMs = hosts.reduce(
+    (least, { hostId }) => Math.min(least, replica.retentionMsOf(hostId)),
+    Infinity,
+  );
+  const to = (replica.nowMs - retentionMs) / 1_000;
+  if (start >= to) return [];
+  const days = Number((retentionMs / DAY_MS).toFixed(2));
+  return [{ what: 'history', to, why: `reports are kept for ${days} ${days === 1 ? 'day' : 'days'}` }];
+}
+
+/** Returns whether any step needs data of the window [from, to). */
+function isTouchedBy({ last, every, width }: NonNullable<ScanRequest['steps']>): Scan['wants'] {
+  // A millisecond covers the rounding of timestamps.
+  return (from, to) => last - Math.floor((last - from + 0.001) / every) * every - width <= to + 0.001;
+}
+
+/** Yields the items of all sources in order, while the next few sources produce their first item. */
+async function* concatAhead<T>(sources: readonly AsyncGenerator<T>[]): AsyncGenerator<T> {
+  const firsts: Promise<IteratorResult<T>>[] = [];
+  for (const [i, source] of sources.entries()) {
+    for (const ahead of sources.slice(firsts.length, i + 1 + PARTITIONS_AHEAD)) {
+      const first = ahead.next();
+      first.catch(() => undefined); // It is awaited below, unless the scan is cancelled first.
+      firsts.push(first);
+    }
+    const first = await (firsts[i] as Promise<IteratorResult<T>>);
+    firsts[i] = DONE;
+    if (first.done === true) continue;
+    yield first.value;
+    yield* source;
+  }
+}
+
+const DONE = Promise.resolve({ done: true, value: undefined } as const);

@@ -1,0 +1,43 @@
+/**
+ * The read port. Every query reads partitions through it, and never touches a replica directly.
+ *
+ * 1. Partitions are addressed by number. The local reader and the remote reader pass one contract suite.
+ * 2. Requests and batches consist of JSON values, `Uint8Array` and `Float64Array`, so that they can cross a
+ *    thread or the network.
+ * 3. A read reflects every report that was acknowledged before it began, or its batches report gaps.
+ * 4. Reads are pulled: a reader works only while its consumer waits, and stops when the signal aborts.
+ */
+import type { Missing } from '@ringwatch/replica';
+import type { ScanBatch, ScanRequest } from './scan-batch.ts';
+
+/** The fields of every batch. */
+export interface BatchCompleteness {
+  readonly gaps: readonly Missing[];
+  /** Writes of the last `stalenessMs` may be missing, because a Redis replica served the read. */
+  readonly stalenessMs: number;
+}
+
+/** The kinds of read. A new kind adds a line here and a function to `LocalReader`. */
+export interface Reads {
+  readonly scan: { readonly request: ScanRequest; readonly batch: ScanBatch };
+}
+
+export type ReadKind = keyof Reads;
+
+export interface Read<K extends ReadKind = ReadKind> {
+  readonly kind: K;
+  /** Batches come in this order of partitions. */
+  readonly partitions: readonly number[];
+  readonly request: Reads[K]['request'];
+}
+
+export interface ReadContext {
+  readonly signal: AbortSignal;
+  /** The work that the query has done so far. When reads compete, the lowest value goes first. Default 0. */
+  readonly work?: () => number;
+}
+
+export interface PartitionReader {
+  /** @throws the signal's reason after an abort; a `Fault` if the partitions cannot be reached at all. */
+  read<K extends ReadKind>(read: Read<K>, context: ReadContext): AsyncIterable<Reads[K]['batch']>;
+}

@@ -1,0 +1,76 @@
+/** The request and the batches of a scan, which returns the data of many hosts in its stored form. */
+import type { Labels } from '@ringwatch/metrics';
+import type { Matcher } from '@ringwatch/promql';
+import type { RowRank } from '@ringwatch/replica/internal';
+import type { BatchCompleteness } from './partition-reader.ts';
+
+export interface ScanRequest {
+  /** Unix seconds: start <= timestamp < end. */
+  readonly start: number;
+  readonly end: number;
+  /** Only data in (t - width, t] is needed, for t = last, last - every and so on. Seconds. */
+  readonly steps?: { readonly last: number; readonly every: number; readonly width: number } | undefined;
+  /** The host id patterns that the caller may read. Undefined: all hosts. */
+  readonly scope?: readonly string[] | undefined;
+  /** Undefined: all hosts in the scope. */
+  readonly hostIds?: readonly string[] | undefined;
+  /**
+   * The scan applies the matchers of the metric name and of host labels. The decoder applies the matchers of
+   * series labels.
+   */
+  readonly matchers: readonly Matcher[];
+  /**
+   * - `samples`: the data of the selected columns.
+   * - `reports`: as `samples`, and also the timestamps of reports that have no selected column.
+   * - `schemas`: only the schemas that each host used. Stored history counts by whole windows.
+   * - `latest`: only the schema of each host's latest report, if that is in the range. No store is read.
+   */
+  readonly content: 'samples' | 'reports' | 'schemas' | 'latest';
+}
+
+/** The selected columns of a schema. A stream contains each schema once, before or with its first use. */
+export interface ScannedSchema {
+  readonly hash: string;
+  /** The number of columns of the whole schema. */
+  readonly width: number;
+  readonly columns: readonly number[];
+  /** The series key of each selected column. */
+  readonly keys: readonly string[];
+}
+
+/** Rows in `ScanBatch.cells`. A row has the timestamp, the interval and the schema's selected columns. */
+export interface ScannedRun {
+  readonly schema: string;
+  readonly rank: RowRank;
+  readonly rows: number;
+}
+
+/** A part of a host's data. The parts of a host are consecutive, and may span batches. */
+export interface ScannedHost {
+  readonly hostId: string;
+  /** The host's current labels. */
+  readonly labels: Labels;
+  /** The host's current interval. */
+  readonly intervalMs: number;
+  /** The timestamp of the host's newest report, in Unix seconds. */
+  readonly newest: number;
+  /** The sizes of this part's chunks, which are consecutive in `ScanBatch.bytes`. */
+  readonly chunkBytes: readonly number[];
+  /** Rows of chunks count only before this time. */
+  readonly storeEnd: number;
+  readonly runs: readonly ScannedRun[];
+  /** For the contents `schemas` and `latest`: the hashes of the schemas. */
+  readonly schemas: readonly string[];
+  /** True if rows with different content may share a timestamp. */
+  readonly mayConflict: boolean;
+  readonly isLast: boolean;
+}
+
+export interface ScanBatch extends BatchCompleteness {
+  readonly hosts: readonly ScannedHost[];
+  readonly schemas: readonly ScannedSchema[];
+  readonly bytes: Uint8Array;
+  readonly cells: Float64Array;
+  /** The time at which the rows of chunks are tested for expiry, in Unix milliseconds. */
+  readonly nowMs: number;
+}

@@ -1,0 +1,67 @@
+/** Applies label matchers in stages: to a host, to the columns of a schema, and to a whole series. */
+import { metricName, type Schema } from '@ringwatch/metrics';
+import { acceptedValues, compileMatcher, METRIC_NAME, type Labels, type Matcher } from '@ringwatch/promql';
+
+/** The columns of each metric name. An index lives as long as its schema. */
+const nameIndexes = new WeakMap<Schema, ReadonlyMap<string, readonly number[]>>();
+
+export class SeriesFilter {
+  readonly #tests: readonly { readonly name: string; readonly test: (value: string) => boolean }[];
+  /** The only metric names that can match, if the matchers list them. */
+  readonly #names: readonly string[] | undefined;
+  readonly #columns = new Map<string, readonly number[]>();
+
+  /** @throws {Fault} `invalid_argument` for an invalid regular expression. */
+  constructor(matchers: readonly Matcher[]) {
+    this.#tests = matchers.map((matcher) => ({ name: matcher.name, test: compileMatcher(matcher) }));
+    this.#names = listedValues(matchers, METRIC_NAME);
+  }
+
+  /** False if no series of a host with these target labels can match. */
+  mayMatchHost(target: Labels): boolean {
+    return this.#tests.every(({ name, test }) => !(name in target) || test(target[name] as string));
+  }
+
+  matchesName(metric: string): boolean {
+    return this.#tests.every(({ name, test }) => name !== METRIC_NAME || test(metric));
+  }
+
+  matches(labels: Labels): boolean {
+    return this.#tests.every(({ name, test }) => test(labels[name] ?? ''));
+  }
+
+  /** The columns whose metric name matches, ascending. */
+  columnsOf(schema: Schema): readonly number[] {
+    let columns = this.#columns.get(schema.hash);
+    if (columns === undefined) {
+      const index = nameIndexOf(schema);
+      const names = (this.#names ?? [...index.keys()]).filter((name) => this.matchesName(name));
+      columns = names.flatMap((name) => index.get(name) ?? []).sort((a, b) => a - b);
+      this.#columns.set(schema.hash, columns);
+    }
+    return columns;
+  }
+}
+
+/** The distinct values that the label `name` can have, if a matcher lists them; otherwise undefined. */
+export function listedValues(matchers: readonly Matcher[], name: string): readonly string[] | undefined {
+  for (const matcher of matchers) {
+    const values = matcher.name === name ? acceptedValues(matcher) : undefined;
+    if (values !== undefined) return [...new Set(values)];
+  }
+  return undefined;
+}
+
+function nameIndexOf(schema: Schema): ReadonlyMap<string, readonly number[]> {
+  const known = nameIndexes.get(schema);
+  if (known !== undefined) return known;
+  const index = new Map<string, number[]>();
+  for (const [column, key] of schema.keys.entries()) {
+    const name = metricName(key);
+    const columns = index.get(name);
+    if (columns === undefined) index.set(name, [column]);
+    else columns.push(column);
+  }
+  nameIndexes.set(schema, index);
+  return index;
+}

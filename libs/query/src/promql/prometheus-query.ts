@@ -1,0 +1,129 @@
+/** Runs a request of the Prometheus API in the query thread. */
+import { PATTERNS_MAX } from '@ringwatch/access';
+import type { QueryEnd, QueryRequest } from '@ringwatch/contracts';
+import { Fault } from '@ringwatch/kernel';
+import {
+  evaluate,
+  format,
+  LimitError,
+  METRIC_NAME,
+  parse,
+  parseSelector,
+  type Matcher,
+} from '@ringwatch/promql';
+import type { Missing } from '@ringwatch/replica';
+import type { QueryContext } from '../query-context.ts';
+import { limitFault } from '../query-limits.ts';
+import { JsonWriter } from './result-json.ts';
+import { ReportSeriesSource } from './select-series.ts';
+import { SeriesIndex } from './series-index.ts';
+import { listLabelNames, listLabelValues, listMetadata, listSeries } from './series-listings.ts';
+
+export interface PrometheusResult {
+  /** The JSON of the response's `data`, in pieces of at most 1 MiB. */
+  readonly data: readonly Uint8Array[];
+  readonly end: QueryEnd;
+}
+
+export const SELECTORS_MAX = 100;
+/** `/metadata` has no range. It describes the metrics of this many seconds. */
+const METADATA_SECONDS = 3_600;
+/** The end of an unbounded range, in Unix seconds. */
+const END_OF_TIME = 2 ** 40;
+const TRUNCATED = 'results truncated due to limit';
+
+interface Run {
+  readonly request: QueryRequest;
+  readonly context: QueryContext;
+  readonly out: JsonWriter;
+  readonly warnings: string[];
+  readonly infos: string[];
+}
+
+/** @throws {Fault} as the rpc `MonitorService.Query` describes. */
+export async function runPrometheusQuery(
+  request: QueryRequest,
+  context: QueryContext,
+): Promise<PrometheusResult> {
+  const patterns = request.onlyHosts?.patterns.length ?? 0;
+  if (patterns > PATTERNS_MAX)
+    throw invalid(`the query has ${patterns} host patterns, and the limit is ${PATTERNS_MAX}`);
+  for (const time of [request.startMs, request.endMs, request.stepMs, request.lookbackMs])
+    if (time !== undefined && !Number.isFinite(time)) throw invalid(`a time of the query is ${time}`);
+  const run: Run = { request, context, out: new JsonWriter(context), warnings: [], infos: [] };
+  if (request.kind === 'query' || request.kind === 'query_range') await runExpression(run);
+  else if (request.kind === 'format_query') run.out.write(JSON.stringify(format(parse(request.expression))));
+  else await runListing(run);
+  const { gaps, stalenessMs } = context;
+  const completeness = { partial: gaps.length > 0, missing: gaps, stalenessMs };
+  const warnings = [...gaps.map(describeGap), ...run.warnings];
+  return { data: run.out.finish(), end: { warnings, infos: run.infos, completeness } };
+}
+
+async function runExpression(run: Run): Promise<void> {
+  const { request, context } = run;
+  const { limits, signal } = context;
+  const endMs = Math.round(request.endMs ?? Date.now());
+  const range = { startMs: Math.round(request.startMs ?? endMs), endMs, stepMs: Math.round(request.stepMs) };
+  const result = await evaluate(parse(request.expression), {
+    source: new ReportSeriesSource(context, request.onlyHosts?.patterns),
+    time: request.kind === 'query' ? endMs : range,
+    ...(request.lookbackMs > 0 && { lookbackMs: Math.round(request.lookbackMs) }),
+    limits,
+    signal,
+    checkpoint: (work) => context.checkpoint(work),
+  }).catch((error: unknown) => {
+    throw error instanceof LimitError ? limitFault(limits, error.limit, error.needed) : error;
+  });
+  run.warnings.push(...result.warnings);
+  run.infos.push(...result.infos);
+  const { value } = result;
+  await run.out.writeValue('series' in value ? { ...value, series: truncate(run, value.series) } : value);
+}
+
+async function runListing(run: Run): Promise<void> {
+  const { request, context, out } = run;
+  const { kind, name, limit } = request;
+  const indexOf = (selectors: (readonly Matcher[])[], startMs = request.startMs ?? 0): SeriesIndex =>
+    new SeriesIndex(context, {
+      selectors: selectors.length === 0 ? [[]] : selectors,
+      start: Math.max(0, startMs / 1_000),
+      end: Math.min(END_OF_TIME, ((request.endMs ?? Infinity) + 1) / 1_000),
+      scope: request.onlyHosts?.patterns,
+    });
+  if (request.selectors.length > SELECTORS_MAX)
+    throw invalid(`the query has ${request.selectors.length} selectors, and the limit is ${SELECTORS_MAX}`);
+  const selectors = request.selectors.map(parseSelector);
+  switch (kind) {
+    case 'series':
+      if (selectors.length === 0) throw invalid('no match[] parameter provided');
+      return out.writeList(truncate(run, await listSeries(indexOf(selectors), context, limit || Infinity)));
+    case 'labels':
+      return out.writeList(truncate(run, await listLabelNames(indexOf(selectors))));
+    case 'label_values':
+      return out.writeList(truncate(run, await listLabelValues(indexOf(selectors), name)));
+    case 'metadata': {
+      const named: Matcher[][] = name === '' ? [] : [[{ name: METRIC_NAME, type: '=', value: name }]];
+      const entries = await listMetadata(indexOf(named, Date.now() - METADATA_SECONDS * 1_000));
+      return out.write(JSON.stringify(Object.fromEntries(entries.slice(0, limit || undefined))));
+    }
+  }
+  throw new Fault('unimplemented', `this broker has no query of the kind ${JSON.stringify(kind)}`);
+}
+
+function truncate<T>({ request: { limit }, warnings }: Run, items: readonly T[]): readonly T[] {
+  if (limit === 0 || items.length <= limit) return items;
+  warnings.push(TRUNCATED);
+  return items.slice(0, limit);
+}
+
+function describeGap({ from = 0, to = END_OF_TIME, why }: Missing): string {
+  const iso = (seconds: number): string => new Date(seconds * 1_000).toISOString();
+  const since = from > 0 && from < END_OF_TIME ? ` from ${iso(from)}` : '';
+  const until = to > 0 && to < END_OF_TIME ? ` until ${iso(to)}` : '';
+  return `partial response: data${since}${until} may be missing: ${why}`;
+}
+
+function invalid(detail: string): Fault {
+  return new Fault('invalid_argument', detail, { reason: 'query_invalid' });
+}

@@ -1,0 +1,173 @@
+/** Two partitions over fake logs and stores, and the ways to run a query over them. */
+import { EventEmitter } from 'node:events';
+import { MessageChannel } from 'node:worker_threads';
+import { QueryRequest } from '@ringwatch/contracts';
+import { xxh32 } from '@ringwatch/hash-ring';
+import { silentLogger } from '@ringwatch/kernel';
+import { systemClock } from '@ringwatch/kernel/system';
+import { encodeChunk, packValues, schemaOf, type Labels, type Report } from '@ringwatch/metrics';
+import type { ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
+import type { FlushMark, Missing, StorageTarget } from '@ringwatch/replica';
+import { MemoryTarget, ReplicaBench } from '@ringwatch/replica/fake';
+import { onTestFinished } from 'vitest';
+import { LocalReader } from './port/local-reader.ts';
+import type { PartitionReader } from './port/partition-reader.ts';
+import { RemoteReader, serveRead } from './port/remote-reader.ts';
+import { QueryContext } from './query-context.ts';
+import { DEFAULT_QUERY_LIMITS, type QueryLimits } from './query-limits.ts';
+import { QueryServer } from './thread/query-server.ts';
+import { QueryThread, type QueryWorker } from './thread/query-thread.ts';
+
+export const PARTITIONS = 2;
+export const RETENTION_SECONDS = 3 * 86_400;
+const WINDOW_SECONDS = 60;
+/** `raw` has no chunks; `shared` and `local` are packed, as Redis and the embedded store are. */
+export type StoreKind = 'raw' | 'shared' | 'local';
+
+export function reportOf(
+  hostId: string,
+  timestamp: number,
+  metrics: Record<string, number>,
+  labels?: Labels,
+): Report {
+  const schema = schemaOf(Object.keys(metrics));
+  const values = packValues(schema.keys.map((key) => metrics[key] as number));
+  return { hostId, timestamp, intervalMs: 10_000, labels, schema, values, late: false };
+}
+
+export class QueryBench {
+  readonly stores = Array.from({ length: PARTITIONS }, () => new MemoryTarget());
+  readonly benches: ReplicaBench[];
+  readonly local: LocalReader;
+  readonly remote: RemoteReader;
+  /** The gaps that catching up reports. */
+  behind: Missing[] = [];
+  /** Changes each chunk that a store returns. */
+  tamper = (chunk: Buffer): Buffer => chunk;
+  /** The pages that the stores have returned. */
+  pagesRead = 0;
+
+  constructor(kind: StoreKind = 'local') {
+    this.benches = this.stores.map((store) => new ReplicaBench({ target: this.#targetOf(store, kind) }));
+    const replica = (partition: number) => (this.benches[partition] as ReplicaBench).replica;
+    const clock = { ...systemClock, nowMs: () => this.now * 1_000 };
+    this.local = new LocalReader({ replica, catchUp: async () => this.behind }, clock, setImmediate);
+    this.remote = new RemoteReader((request, signal) => serveRead(this.local, PARTITIONS, request, signal));
+    onTestFinished(async () => void (await Promise.all(this.benches.map((bench) => bench.close()))));
+  }
+
+  /** Unix seconds. */
+  get now(): number {
+    return (this.benches[0] as ReplicaBench).now;
+  }
+
+  benchOf(hostId: string): ReplicaBench {
+    return this.benches[xxh32(hostId) % PARTITIONS] as ReplicaBench;
+  }
+
+  async submit(...reports: Report[]): Promise<void> {
+    const sent = reports.map((report) => this.benchOf(report.hostId).send(report));
+    await this.advance(0.002);
+    await Promise.all(sent);
+  }
+
+  /** The logs keep one minute, so after 90 s every report is only in the store. */
+  async advance(seconds: number): Promise<void> {
+    for (const { clock } of this.benches) await clock.advance(seconds * 1_000);
+  }
+
+  /** A context that runs on this thread and never pauses. */
+  context(
+    reader: PartitionReader = this.local,
+    signal: AbortSignal = new AbortController().signal,
+  ): QueryContext {
+    const ticket = { work: 0, checkpoint: () => void signal.throwIfAborted() };
+    return new QueryContext({
+      reader,
+      partitionCount: PARTITIONS,
+      limits: DEFAULT_QUERY_LIMITS,
+      signal,
+      ticket,
+    });
+  }
+
+  /** The real protocol of the query thread, over a message channel within this thread. */
+  thread(
+    limits: Partial<QueryLimits> = {},
+    reader: PartitionReader = this.local,
+  ): QueryThread & { readonly workers: EventEmitter[] } {
+    const workers: EventEmitter[] = [];
+    const spawn = (settings: ConstructorParameters<typeof QueryServer>[1]): QueryWorker => {
+      const [{ port1, port2 }, events] = [new MessageChannel(), new EventEmitter()];
+      void new QueryServer(port2, settings, systemClock);
+      workers.push(events);
+      return {
+        postMessage: (message, transfer) => port1.postMessage(message, transfer),
+        on: (event, listener) => port1.on(event, listener),
+        once: (event, listener) => events.once(event, listener),
+        terminate: async () => port1.close(),
+      };
+    };
+    const settings = { partitionCount: PARTITIONS, limits: { ...DEFAULT_QUERY_LIMITS, ...limits } };
+    const thread = new QueryThread({ ...settings, reader, spawn, clock: systemClock, logger: silentLogger });
+    onTestFinished(() => thread.close());
+    return Object.assign(thread, { workers });
+  }
+
+  #targetOf(store: MemoryTarget, kind: StoreKind): StorageTarget {
+    let mark: FlushMark | undefined;
+    return {
+      id: store.id,
+      scope: kind === 'local' ? 'local' : 'shared',
+      retentionMs: () => RETENTION_SECONDS * 1_000,
+      write: (reports) => store.write(reports),
+      forget: (hostIds) => store.forget(hostIds),
+      identity: () => store.identity(),
+      point: (hostId, timestamp) => store.point(hostId, timestamp),
+      range: (hostId, start, end, limit) => store.range(hostId, start, end, limit),
+      ...(kind !== 'raw' && { chunks: (hostId, range) => this.#pageOf(store, hostId, range) }),
+      ...(kind === 'local' && { recall: async () => mark, remember: (_, kept) => void (mark = kept) }),
+    };
+  }
+
+  /** One window per page, with one chunk per schema. */
+  async #pageOf(
+    store: MemoryTarget,
+    hostId: string,
+    { start, end, wants }: ChunkRange,
+  ): Promise<StoredChunks> {
+    this.pagesRead++;
+    const windowOf = (timestamp: number) => Math.floor(timestamp / WINDOW_SECONDS) * WINDOW_SECONDS;
+    const { reports: all } = await store.range(
+      hostId,
+      windowOf(start),
+      windowOf(end) + WINDOW_SECONDS,
+      Infinity,
+    );
+    const windows = [...new Set(all.map(({ timestamp }) => windowOf(timestamp)))].filter(
+      (at) => at < end && (wants?.(at, at + WINDOW_SECONDS) ?? true),
+    );
+    const reports = all.filter(({ timestamp }) => windowOf(timestamp) === windows[0]);
+    const schemas = [...new Map(reports.map(({ schema }) => [schema.hash, schema])).values()];
+    const chunks = schemas.map(({ hash }) =>
+      this.tamper(
+        encodeChunk(
+          reports.filter(({ schema }) => schema.hash === hash),
+          RETENTION_SECONDS,
+        ),
+      ),
+    );
+    return { chunks, schemas, nextStart: windows[1] };
+  }
+}
+
+/** Runs a request of the Prometheus API, and returns its parsed `data` and its warnings. */
+export async function ask(
+  thread: QueryThread,
+  request: Partial<QueryRequest>,
+  signal: AbortSignal = new AbortController().signal,
+) {
+  const empty = QueryRequest.decode(Buffer.alloc(0));
+  const { data, end } = await thread.run('prometheus', { ...empty, kind: 'query', ...request }, signal);
+  return { data: JSON.parse(Buffer.concat(data).toString()), warnings: end.warnings };
+}

@@ -1,0 +1,88 @@
+/** Everything that a running query uses: the read port, its limits, its gaps and its cancellation. */
+import { xxh32 } from '@ringwatch/hash-ring';
+import { MissingParts, type Missing } from '@ringwatch/replica';
+import type { PartitionReader, ReadKind, Reads } from './port/partition-reader.ts';
+import { limitFault, type QueryLimits } from './query-limits.ts';
+import type { QueryTicket } from './query-scheduler.ts';
+
+/** The work that one batch counts as, besides its content: two messages and a time slice. */
+const BATCH_WORK = 50_000;
+
+export interface QueryContextOptions {
+  readonly reader: PartitionReader;
+  readonly partitionCount: number;
+  readonly limits: QueryLimits;
+  readonly signal: AbortSignal;
+  readonly ticket: Pick<QueryTicket, 'work' | 'checkpoint'>;
+}
+
+export class QueryContext {
+  readonly limits: QueryLimits;
+  /** Aborts when the caller leaves or the query times out. */
+  readonly signal: AbortSignal;
+  /** The highest staleness of any batch. */
+  stalenessMs = 0;
+  readonly #gaps = new MissingParts();
+  #series = 0;
+  #samples = 0;
+
+  constructor(private readonly options: QueryContextOptions) {
+    this.limits = options.limits;
+    this.signal = options.signal;
+  }
+
+  /** The gaps of all reads so far, merged by cause. */
+  get gaps(): readonly Missing[] {
+    return this.#gaps.all;
+  }
+
+  addGaps(gaps: readonly Missing[]): void {
+    this.#gaps.add(gaps);
+  }
+
+  /** Reads the partitions of `hostIds`, or all partitions, in ascending order, and records their gaps. */
+  async *read<K extends ReadKind>(
+    kind: K,
+    request: Reads[K]['request'],
+    hostIds?: readonly string[],
+  ): AsyncGenerator<Reads[K]['batch']> {
+    const { reader, partitionCount, ticket } = this.options;
+    const partitions =
+      hostIds === undefined
+        ? Array.from({ length: partitionCount }, (_, partition) => partition)
+        : [...new Set(hostIds.map((hostId) => xxh32(hostId) % partitionCount))].sort((a, b) => a - b);
+    const context = { signal: this.signal, work: () => ticket.work };
+    for await (const batch of reader.read({ kind, partitions, request }, context)) {
+      this.#gaps.add(batch.gaps);
+      this.stalenessMs = Math.max(this.stalenessMs, batch.stalenessMs);
+      await this.checkpoint(BATCH_WORK);
+      yield batch;
+    }
+  }
+
+  /**
+   * Call this at least every millisecond, with the samples processed since the last call, and await the
+   * result.
+   * @throws the signal's reason after an abort.
+   */
+  checkpoint(work: number): Promise<void> | undefined {
+    return this.options.ticket.checkpoint(work);
+  }
+
+  /** @throws {Fault} when the query has now selected too many series. */
+  countSeries(count: number): void {
+    this.#series += count;
+    if (this.#series > this.limits.seriesMax) throw limitFault(this.limits, 'seriesMax');
+  }
+
+  /** @throws {Fault} when the query has now decoded too many samples. */
+  countSamples(count: number): void {
+    this.#samples += count;
+    if (this.#samples > this.limits.samplesMax) throw limitFault(this.limits, 'samplesMax');
+  }
+
+  /** @throws {Fault} when `bytes` is more than a query may hold. */
+  checkMemory(bytes: number): void {
+    if (bytes > this.limits.memoryBytesMax) throw limitFault(this.limits, 'memoryBytesMax');
+  }
+}

@@ -1,0 +1,49 @@
+/** The limits of one query. Each is a flag of the broker. */
+import { Fault } from '@ringwatch/kernel';
+
+export interface QueryLimits {
+  /** Evaluation times of a range query or a subquery. */
+  readonly stepsMax: number;
+  /** Series that the selectors of a query return. */
+  readonly seriesMax: number;
+  /** Samples that a query decodes. */
+  readonly samplesMax: number;
+  /** Bytes of samples and results that a query holds at once. */
+  readonly memoryBytesMax: number;
+  readonly timeoutMs: number;
+  /** Large queries that run at once. Further large queries wait; small queries never do. */
+  readonly concurrencyMax: number;
+}
+
+export const DEFAULT_QUERY_LIMITS: QueryLimits = {
+  stepsMax: 11_000,
+  seriesMax: 100_000,
+  samplesMax: 200_000_000,
+  memoryBytesMax: 256 * 1024 * 1024,
+  timeoutMs: 30_000,
+  concurrencyMax: 4,
+};
+
+const NARROW = 'Select fewer series or a shorter range';
+const TEXTS = {
+  stepsMax: { unit: 'steps', flag: '--query-steps-max', remedy: 'Use a longer step' },
+  seriesMax: { unit: 'series', flag: '--query-series-max', remedy: 'Select fewer series' },
+  samplesMax: { unit: 'samples', flag: '--query-samples-max', remedy: NARROW },
+  memoryBytesMax: { unit: 'bytes of memory', flag: '--query-memory-bytes-max', remedy: NARROW },
+  timeoutMs: { unit: 'ms', flag: '--query-timeout-ms', remedy: NARROW },
+} as const;
+
+export type LimitName = keyof typeof TEXTS;
+
+/** The reasons of {@link limitFault}. Such a query is not retried, because every broker would refuse it. */
+export const QUERY_LIMIT = 'query_limit';
+export const QUERY_TIMEOUT = 'query_timeout';
+
+/** @param needed how much the query needs, if that is known. */
+export function limitFault(limits: QueryLimits, name: LimitName, needed?: number): Fault {
+  const { unit, flag, remedy } = TEXTS[name];
+  const amount = needed === undefined ? 'more than the limit of' : `${needed} ${unit}, and the limit is`;
+  const limit = needed === undefined ? `${limits[name]} ${unit}` : String(limits[name]);
+  const detail = `the query needs ${amount} ${limit}. ${remedy}, or raise the broker's ${flag}`;
+  return new Fault('out_of_range', detail, { reason: name === 'timeoutMs' ? QUERY_TIMEOUT : QUERY_LIMIT });
+}

@@ -1,0 +1,193 @@
+/**
+ * Runs queries in a thread of their own, so that they do not delay acknowledgements.
+ *
+ * 1. The thread starts with the first query. If it crashes or hangs, its queries fail, and the next query
+ *    starts a new thread.
+ * 2. A query that is cancelled or times out fails at once, and its reads stop at once. Its evaluation stops
+ *    at the end of the current time slice.
+ */
+import { Worker } from 'node:worker_threads';
+import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
+import type { PartitionReader } from '../port/partition-reader.ts';
+import type { Queries, QueryKind } from '../query-kinds.ts';
+import { limitFault } from '../query-limits.ts';
+import { ReadRelay } from './read-relay.ts';
+import {
+  fromPlainFault,
+  type FromQueryThread,
+  type ThreadPort,
+  type ThreadSettings,
+  type ToQueryThread,
+} from './thread-protocol.ts';
+
+/** Queries that run or wait at once. */
+export const QUERIES_MAX = 1_000;
+/** A thread that has not confirmed a cancellation after this many checks, a second apart, is replaced. */
+const HUNG_CHECKS = 10;
+const MIB = 1024 * 1024;
+/** The heap for code and small queries, besides the limit of each large query. */
+const HEAP_BASE_MIB = 512;
+
+export interface QueryWorker extends ThreadPort<FromQueryThread, ToQueryThread> {
+  once(event: 'error' | 'exit', listener: (cause: unknown) => void): unknown;
+  terminate(): Promise<unknown>;
+}
+
+export interface QueryThreadOptions extends ThreadSettings {
+  readonly reader: PartitionReader;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Starts the thread; see {@link workerAt}. */
+  readonly spawn: (settings: ThreadSettings) => QueryWorker;
+}
+
+/** @param url a module that imports `@ringwatch/query/worker`. */
+export function workerAt(url: URL): QueryThreadOptions['spawn'] {
+  return (workerData) => {
+    const { concurrencyMax, memoryBytesMax } = workerData.limits;
+    const maxOldGenerationSizeMb = HEAP_BASE_MIB + Math.ceil((concurrencyMax * memoryBytesMax) / MIB);
+    return new Worker(url, { workerData, resourceLimits: { maxOldGenerationSizeMb } });
+  };
+}
+
+interface RunningThread {
+  readonly worker: QueryWorker;
+  readonly reads: ReadRelay;
+  /** The callers that wait for a result, by query. */
+  readonly waiting: Map<number, (outcome: Fault | { readonly result: unknown }) => void>;
+  /** Cancels the hang check of each cancelled query that the thread has not confirmed. */
+  readonly cancelled: Map<number, () => void>;
+}
+
+export class QueryThread {
+  #thread: RunningThread | undefined;
+  #queries = 0;
+  #isClosed = false;
+
+  constructor(private readonly options: QueryThreadOptions) {}
+
+  /** The number of queries that the thread has not finished, including cancelled queries. */
+  get active(): number {
+    return (this.#thread?.waiting.size ?? 0) + (this.#thread?.cancelled.size ?? 0);
+  }
+
+  /**
+   * @throws {Fault} the query's own; `cancelled`; `out_of_range` at a limit; `unavailable` if there are too
+   *   many queries or the broker is stopping.
+   */
+  async run<K extends QueryKind>(
+    kind: K,
+    request: Queries[K]['request'],
+    signal: AbortSignal,
+  ): Promise<Queries[K]['result']> {
+    const { clock, limits } = this.options;
+    if (signal.aborted) throw cancelled();
+    if (this.#isClosed) throw stopping();
+    if (this.active >= QUERIES_MAX) {
+      const detail = `cannot start the query: the broker already runs ${QUERIES_MAX} queries; retry later`;
+      throw new Fault('unavailable', detail, { reason: 'too_many_queries', retryAfterMs: 1_000 });
+    }
+    const thread = (this.#thread ??= this.#start());
+    const query = ++this.#queries;
+    const onAbort = (): void => this.#cancel(thread, query, cancelled());
+    const stopTimer = clock.after(limits.timeoutMs, () =>
+      this.#cancel(thread, query, limitFault(limits, 'timeoutMs')),
+    );
+    signal.addEventListener('abort', onAbort);
+    const outcome = await new Promise<Fault | { readonly result: unknown }>((resolve) => {
+      thread.waiting.set(query, resolve);
+      thread.worker.postMessage({ type: 'run', query, kind, request });
+    });
+    stopTimer();
+    signal.removeEventListener('abort', onAbort);
+    if (outcome instanceof Fault) throw outcome;
+    return outcome.result as Queries[K]['result'];
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    if (this.#thread !== undefined) await this.#end(this.#thread, stopping());
+  }
+
+  #start(): RunningThread {
+    const { spawn, reader, partitionCount, limits } = this.options;
+    const worker = spawn({ partitionCount, limits });
+    const reads = new ReadRelay(reader, (message, transfer) => worker.postMessage(message, transfer));
+    const thread: RunningThread = { worker, reads, waiting: new Map(), cancelled: new Map() };
+    worker.on('message', (message) => this.#receive(thread, message));
+    for (const event of ['error', 'exit'] as const)
+      worker.once(event, (cause) => this.#replace(thread, cause));
+    return thread;
+  }
+
+  #receive(thread: RunningThread, message: FromQueryThread): void {
+    switch (message.type) {
+      case 'result':
+        return this.#settle(thread, message.query, message);
+      case 'failed':
+        if (message.fault.stack !== undefined && thread.waiting.has(message.query))
+          this.options.logger.error({ stack: message.fault.stack }, 'a query failed because of a bug');
+        return this.#settle(thread, message.query, fromPlainFault(message.fault));
+      case 'open':
+        if (thread.waiting.has(message.query))
+          thread.reads.open(message.query, message.read, message.what, message.work);
+        return;
+      case 'pull':
+        return thread.reads.pull(message.read, message.work);
+      case 'close':
+        return thread.reads.close(message.read);
+    }
+  }
+
+  #settle(thread: RunningThread, query: number, outcome: Fault | { readonly result: unknown }): void {
+    thread.waiting.get(query)?.(outcome);
+    thread.waiting.delete(query);
+    thread.cancelled.get(query)?.();
+    thread.cancelled.delete(query);
+    thread.reads.closeQuery(query);
+  }
+
+  #cancel(thread: RunningThread, query: number, fault: Fault): void {
+    if (!thread.waiting.has(query)) return;
+    thread.worker.postMessage({ type: 'cancel', query });
+    this.#settle(thread, query, fault);
+    // Counted in checks, not in time: a pause of the whole process is not a hang.
+    const check = (left: number): void => {
+      if (left === 0) return this.#replace(thread, `a cancelled query did not stop in ${HUNG_CHECKS} s`);
+      thread.cancelled.set(
+        query,
+        this.options.clock.after(1_000, () => check(left - 1)),
+      );
+    };
+    check(HUNG_CHECKS);
+  }
+
+  #replace(thread: RunningThread, cause: unknown): void {
+    if (this.#thread !== thread) return;
+    this.options.logger.error(
+      { cause: String(cause) },
+      'the query thread failed; the next query starts a new thread',
+    );
+    // Not retryable: the query that caused this would take down the next broker's thread too.
+    const isMemory = (cause as NodeJS.ErrnoException | undefined)?.code === 'ERR_WORKER_OUT_OF_MEMORY';
+    const fault = isMemory
+      ? limitFault(this.options.limits, 'memoryBytesMax')
+      : new Fault('internal', 'the query thread failed');
+    void this.#end(thread, fault);
+  }
+
+  async #end(thread: RunningThread, fault: Fault): Promise<void> {
+    this.#thread = undefined;
+    for (const query of [...thread.waiting.keys(), ...thread.cancelled.keys()])
+      this.#settle(thread, query, fault);
+    await thread.worker.terminate();
+  }
+}
+
+function cancelled(): Fault {
+  return new Fault('cancelled', 'the caller cancelled the query');
+}
+
+function stopping(): Fault {
+  return new Fault('unavailable', 'the broker is stopping; retry at another broker', { reason: 'draining' });
+}

@@ -1,0 +1,73 @@
+/** The messages between the main thread and the query thread. */
+import { Fault, toFault, type FaultCode } from '@ringwatch/kernel';
+import type { Read } from '../port/partition-reader.ts';
+import type { QueryKind } from '../query-kinds.ts';
+import type { QueryLimits } from '../query-limits.ts';
+
+export interface ThreadSettings {
+  readonly partitionCount: number;
+  readonly limits: QueryLimits;
+}
+
+/** A structured clone of an error would lose its code and reason. */
+export interface PlainFault {
+  readonly code: FaultCode;
+  readonly detail: string;
+  readonly reason: string;
+  /** The stack of an unexpected error, for the log. */
+  readonly stack?: string | undefined;
+}
+
+export type ToQueryThread =
+  | { readonly type: 'run'; readonly query: number; readonly kind: QueryKind; readonly request: unknown }
+  | { readonly type: 'cancel'; readonly query: number }
+  | { readonly type: 'batch'; readonly read: number; readonly next: IteratorResult<unknown> }
+  | { readonly type: 'read-failed'; readonly read: number; readonly fault: PlainFault };
+
+/** Each `run` gets exactly one `result` or `failed`. Each `open` and `pull` gets at most one reply. */
+export type FromQueryThread =
+  | { readonly type: 'result'; readonly query: number; readonly result: unknown }
+  | { readonly type: 'failed'; readonly query: number; readonly fault: PlainFault }
+  | {
+      readonly type: 'open';
+      readonly query: number;
+      readonly read: number;
+      readonly what: Read;
+      readonly work: number;
+    }
+  | { readonly type: 'pull'; readonly read: number; readonly work: number }
+  | { readonly type: 'close'; readonly read: number };
+
+/** The part of a `Worker` or `MessagePort` that the protocol uses. */
+export interface ThreadPort<In, Out> {
+  postMessage(message: Out, transfer?: readonly ArrayBuffer[]): void;
+  on(event: 'message', listener: (message: In) => void): unknown;
+}
+
+export function toPlainFault(error: unknown): PlainFault {
+  const { code, detail, reason } = toFault(error);
+  return {
+    code,
+    detail,
+    reason,
+    stack: error instanceof Fault ? undefined : (error as Error | undefined)?.stack,
+  };
+}
+
+export function fromPlainFault({ code, detail, reason, stack }: PlainFault): Fault {
+  return new Fault(code, detail, { reason, cause: stack });
+}
+
+/** Below this size a copy costs less than a transfer, and the memory may be Node's shared buffer pool. */
+const TRANSFER_BYTES_MIN = 16 * 1024;
+
+/** The buffers of the large typed arrays that are fields of `message`, or elements of an array field. */
+export function transferablesOf(message: unknown): ArrayBuffer[] {
+  const views = Object.values(message ?? {})
+    .flat()
+    .filter((value) => ArrayBuffer.isView(value));
+  const owning = views.filter(
+    (view) => view.byteLength >= TRANSFER_BYTES_MIN && view.byteLength === view.buffer.byteLength,
+  );
+  return [...new Set(owning.map(({ buffer }) => buffer as ArrayBuffer))];
+}

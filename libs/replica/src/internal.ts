@@ -1,0 +1,3 @@
+/** For ringwatch's own packages. This entry point carries no compatibility promise. */
+export { RowRank, type RowRun } from './read/row-runs.ts';
+export type { HostPart, Scan, ScanEnd, ScanPart } from './read/scan.ts';

@@ -1,0 +1,72 @@
+/** Decides whether a store's response can be trusted to be complete. Every read of a history uses it. */
+import { toFault } from '@ringwatch/kernel';
+import type { PartitionState, StoreIdentity } from '@ringwatch/partition';
+import type { Missing } from '../missing.ts';
+import type { StoredRange } from '../ports.ts';
+import type { History } from '../targets.ts';
+
+/** The number of unreadable reports that one response lists. */
+const UNREADABLE_MAX = 5;
+
+/** After a host is deleted, reads skip a store until that store has applied the deletion. */
+export function isReadable(hostId: string, { mark }: History, state: PartitionState): boolean {
+  const endedAt = state.forgotten.get(hostId) ?? 0;
+  const { flushed = 0, carried = 0 } = mark() ?? {};
+  // A deletion that the log no longer has was applied, unless the store was unreachable at the time.
+  return endedAt <= flushed || (endedAt < state.firstIndex && endedAt > carried);
+}
+
+/** Create it before the first read, pass it each response, and call {@link finish} after the last read. */
+export class HistoryCheck {
+  readonly gaps: Missing[] = [];
+  /** Writes of the last `stalenessMs` may be missing from the responses. */
+  stalenessMs = 0;
+  /** A store that replaces this store may still hold hosts that this store has deleted. */
+  readonly #identity: StoreIdentity | undefined;
+
+  constructor(
+    private readonly history: History,
+    private readonly state: Pick<PartitionState, 'firstIndex'>,
+  ) {
+    this.#identity = history.mark()?.identity;
+  }
+
+  add({ unreadable = [], stalenessMs = 0, keptSince }: Partial<StoredRange>): void {
+    this.stalenessMs = Math.max(this.stalenessMs, stalenessMs);
+    if (keptSince !== undefined && !this.gaps.some(({ what }) => what === 'dropped'))
+      this.gaps.push({ what: 'dropped', to: keptSince, why: 'the store had no room for what is older' });
+    for (const why of unreadable.slice(0, UNREADABLE_MAX)) this.gaps.push({ what: 'report', why });
+    const more = unreadable.length - UNREADABLE_MAX;
+    if (more > 0) this.gaps.push({ what: 'report', why: `and ${more} more reports` });
+  }
+
+  /** Records that the range from `start` to `end` could not be read. */
+  fail(start: number, end: number, error: unknown): void {
+    this.#addGap(start, end, toFault(error).detail);
+  }
+
+  /** Checks that the store is still the store that the log was flushed to. @throws if it is unreachable. */
+  async finish(start: number, end: number): Promise<void> {
+    const { target, mark } = this.history;
+    const { server, data } = await target.identity(true);
+    const { identity, flushed = 0, carried = 0, lostUntil = Number.NEGATIVE_INFINITY } = mark() ?? {};
+    // A trim that was in flight when the store was replaced drops entries that are not rewritten yet.
+    const isBehind = Math.max(flushed, carried) + 1 < this.state.firstIndex;
+    const isSame = [identity, this.#identity].every(
+      (known) => known?.server === server && known.data === data,
+    );
+    if (identity === undefined || this.#identity === undefined)
+      this.#addGap(start, end, 'the store is only just being read');
+    else if (!isSame || isBehind) this.#addGap(start, end, 'the store was replaced, and is written again');
+    else if (start <= lostUntil)
+      this.gaps.push({
+        what: 'history',
+        to: lostUntil,
+        why: 'the store has lost what the log no longer had',
+      });
+  }
+
+  #addGap(from: number, to: number, why: string): void {
+    this.gaps.push({ what: 'history', from, ...(Number.isFinite(to) && { to }), why });
+  }
+}
