@@ -10,8 +10,8 @@ const CORES = 'kernel metrics hash-ring redis-keyspace raft partition cluster li
 );
 export const CORE_PACKAGES: ReadonlySet<string> = new Set(CORES.map((name) => `libs/${name}`));
 
-/** Built-in modules that compute and touch nothing. */
-const PURE_MODULES = new Set(['node:crypto', 'node:zlib', 'node:buffer', 'node:util']);
+/** Modules that only compute. */
+const PURE_MODULES = new Set(['node:crypto', 'node:zlib', 'node:buffer', 'node:util', 're2js']);
 const IMPURE_GLOBALS = new Set([
   'setTimeout',
   'setInterval',
@@ -58,8 +58,7 @@ function impure(workspace: Workspace, path: string): Finding[] {
     if (ts.isImportDeclaration(node) && ts.isStringLiteral(node.moduleSpecifier)) {
       const from = node.moduleSpecifier.text;
       if (from === '@ringwatch/kernel/system') report(node, 'the real clock');
-      else if (from.startsWith('node:') && !PURE_MODULES.has(from)) report(node, from);
-      else if (!from.startsWith('node:') && !from.startsWith('.') && !from.startsWith('@ringwatch/'))
+      else if (!PURE_MODULES.has(from) && !from.startsWith('.') && !from.startsWith('@ringwatch/'))
         report(node, from);
     }
     if (ts.isPropertyAccessExpression(node) && IMPURE_MEMBERS.has(node.getText(tree)))
@@ -82,7 +81,7 @@ function isFree(node: ts.Identifier): boolean {
 function readsEnvironment(path: string): boolean {
   return (
     /^(libs|apps)\//.test(path) &&
-    !/^libs\/(service|testing)\/|^apps\/e2e\/|\/bench\/|\.config\.ts$/.test(path) &&
+    !/^libs\/(service|testing)\/|^apps\/e2e\/|\/(bench|conformance)\/|\.config\.ts$/.test(path) &&
     !isSpec(path)
   );
 }
@@ -90,8 +89,8 @@ function readsEnvironment(path: string): boolean {
 function environment(workspace: Workspace, path: string): Finding[] {
   const tree = workspace.tree(path);
   const findings: Finding[] = [];
-  // The launcher passes its environment on to the apps.
-  if (path === 'apps/cli/src/launcher/launcher.ts') return findings;
+  // The launcher passes its environment on to the apps, and the CLI reports unknown variables.
+  if (/^apps\/cli\/src\/(launcher\/launcher|program)\.ts$/.test(path)) return findings;
   walk(tree, (node) => {
     if (!ts.isPropertyAccessExpression(node) || node.getText(tree) !== 'process.env') return;
     const message = 'only libs/service reads the environment';

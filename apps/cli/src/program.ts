@@ -1,6 +1,6 @@
 /** The command line of `ringwatch`: global flags, commands and the mapping of errors to exit codes. */
 import { Fault } from '@ringwatch/kernel';
-import { describeBuild } from '@ringwatch/service/internal';
+import { describeBuild, unknownVariableWarnings } from '@ringwatch/service/internal';
 import { Command, CommanderError, Option } from 'commander';
 import { addAccessCommands } from './access-commands.ts';
 import { BrokerApi, Failure, type GlobalFlags } from './broker-api.ts';
@@ -71,6 +71,7 @@ function listProcessCommands(program: Command): void {
 }
 
 export async function runProgram(): Promise<void> {
+  for (const warning of unknownVariableWarnings(process.env)) console.error(`ringwatch: ${warning}`);
   for (const stream of [process.stdout, process.stderr]) escapeWrites(stream);
   try {
     await createProgram().parseAsync();

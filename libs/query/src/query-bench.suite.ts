@@ -81,7 +81,7 @@ export class QueryBench {
     reader: PartitionReader = this.local,
     signal: AbortSignal = new AbortController().signal,
   ): QueryContext {
-    const ticket = { work: 0, checkpoint: () => void signal.throwIfAborted() };
+    const ticket = { work: 0, checkpoint: () => (signal.throwIfAborted(), undefined) };
     return new QueryContext({
       reader,
       partitionCount: PARTITIONS,

@@ -1,5 +1,5 @@
 /** Calls the rpc `PeerService.Read` of another broker. */
-import type { ChannelCredentials, ServiceError } from '@grpc/grpc-js';
+import type { ChannelCredentials } from '@grpc/grpc-js';
 import { CHANNEL_OPTIONS, faultOfGrpc } from '@ringwatch/broker-client';
 import { PeerServiceClient, type ReadFrame, type ReadRequest } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
@@ -31,7 +31,7 @@ export class PeerReads {
       yield* call as AsyncIterable<ReadFrame>;
     } catch (error) {
       signal.throwIfAborted();
-      throw faultOfGrpc(error as ServiceError, address);
+      throw faultOfGrpc(error, address);
     } finally {
       signal.removeEventListener('abort', cancel);
       cancel();

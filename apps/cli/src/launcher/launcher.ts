@@ -7,7 +7,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { describeBuild } from '@ringwatch/service/internal';
+import { describeBuild, unknownVariableWarnings } from '@ringwatch/service/internal';
 import { EXIT } from '../exit-codes.ts';
 import { mainOf } from './app-bundles.ts';
 import { folderRefusal, migrationRefusal } from './data-folder.ts';
@@ -35,6 +35,7 @@ export async function launch(invocation: Invocation): Promise<void> {
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
   const { node, bundle } = invocation;
   const options = readOptions(invocation);
+  for (const warning of unknownVariableWarnings(process.env)) console.error(`ringwatch: ${warning}`);
   const refusal = folderRefusal(options.data);
   if (refusal !== undefined)
     fail(EXIT.unavailable, `the data folder ${options.data} cannot be used: ${refusal}`);

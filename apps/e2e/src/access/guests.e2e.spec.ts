@@ -33,9 +33,12 @@ const CALLERS: Readonly<Record<(typeof APPS)[number], Readonly<Record<string, re
     'MonitorService/GetLatest': ALL,
     'MonitorService/GetMetrics': ALL,
     'MonitorService/ListHosts': ALL,
+    'MonitorService/Query': ALL,
     'MonitorService/Subscribe': ALL,
     'PeerService/DeleteHost': ['broker'],
     'PeerService/Forward': ['broker'],
+    'PeerService/GetRollups': ['broker'],
+    'PeerService/Read': ['broker'],
   },
   'config-sync': {
     'ConfigService/DeleteDocument': ['operator'],

@@ -35,7 +35,7 @@ export interface WatchOptions {
  * @throws {Fault} `invalid_argument` for a wait that is no time.
  */
 export async function watchPrefix(
-  kv: Pick<KvStore, 'list'>,
+  kv: Pick<KvStore, 'list'> & Partial<KvStore>,
   prefix: string,
   { onListing, onContact, onFault }: KvListener,
   options: WatchOptions,

@@ -27,7 +27,7 @@ export function labelReplace([
     throw new EvaluationError(`invalid regular expression in label_replace(): ${pattern.slice(0, 200)}`);
   }
   checkName(target, 'destination', 'label_replace');
-  const named = new Map(Object.entries(regex.namedGroups() as Record<string, number>));
+  const named = new Map(Object.entries(regex.namedGroups()));
   return (labels) => {
     const match = regex.matcher(labels[source] ?? '');
     if (!match.matches()) return labels;

@@ -102,7 +102,7 @@ describe('fuzzing', () => {
     };
   });
   const junk = fc.oneof(
-    fc.constantFrom(...'(){}[]:,"\'`\\@-#\n.0e', 'by', 'offset', ''),
+    fc.constantFrom(...'(){}[]:,"\'`\\@-#\n.0e'.split(''), 'by', 'offset', ''),
     fc.string({ unit: 'binary', maxLength: 2 }),
   );
   const mutated = fc

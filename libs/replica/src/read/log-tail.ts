@@ -5,7 +5,7 @@
 import { justAfter, type Schema } from '@ringwatch/metrics';
 import type { HostRecord, ReportLocation } from '@ringwatch/partition';
 import type { RecentQueryOptions } from '../recent-query.ts';
-import { blockIn, type RetainedEntry, type RetainedLog } from '../retained-log.ts';
+import { blockIn, type RetainedEntry } from '../retained-log.ts';
 import type { History } from '../targets.ts';
 import { isReadable } from './history-check.ts';
 import { RowRank, RowRuns } from './row-runs.ts';
@@ -69,7 +69,7 @@ export class LogTail {
     this.hosts.push({ host, histories, storeEnd, rows });
   }
 
-  /** Copies the rows. @throws {Fault} as {@link RetainedLog.read}, `out_of_range` after a trim. */
+  /** Copies the rows. @throws {Fault} as `RetainedLog.read`, `out_of_range` after a trim. */
   async read(): Promise<void> {
     let entries: readonly RetainedEntry[] = [];
     let [next, copied] = [0, 0];

@@ -11,8 +11,8 @@ import {
   startRedis,
   type ConsulWithAcls,
   type Server,
-} from '../../../tools/services/index.mjs';
-import { appMain, ROOT } from './system.ts';
+} from '../../../../tools/services/index.mjs';
+import { appMain, ROOT } from '../system.ts';
 
 const SOON = { timeout: 30_000 };
 const page = (name: string): string => readFileSync(join(ROOT, 'docs/operations', name), 'utf8');
