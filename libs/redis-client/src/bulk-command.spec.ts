@@ -11,7 +11,7 @@ const anyArgument = fc.oneof(
   fc.double(),
 );
 
-test('a command has the bytes that ioredis gives it', () => {
+test('a command is encoded to the same bytes as in ioredis', () => {
   fc.assert(
     fc.property(fc.array(anyArgument, { maxLength: 120, size: 'max' }), (args) => {
       const theirs = Buffer.from(new Command('evalsha', args).toWritable({}));

@@ -1,21 +1,21 @@
 /**
- * A command with many arguments, some of them bytes. ioredis joins, measures and encodes a text of its own
- * for each, which is an eighth of a broker's work on raw reports; here they go into one buffer at once.
- * Source: the Redis serialization protocol, an array of bulk strings.
+ * A Redis command with many arguments, some of them binary. ioredis joins, measures and encodes each argument
+ * separately, which costs an eighth of a broker's CPU time for raw reports. This class writes all arguments
+ * into one buffer, as a RESP array of bulk strings.
  *
  * Tested by bulk-command.spec.ts.
  */
 import { Command } from 'ioredis';
 
-/** Of a line that tells a length, and the end of the line after it, at most. */
+/** Maximum framing bytes per argument: the length line and the CRLF after the content. */
 const FRAME_BYTES_MAX = 16;
-/** Of a UTF-16 code unit in UTF-8. */
+/** Maximum UTF-8 bytes per UTF-16 code unit. */
 const UNIT_BYTES_MAX = 3;
 const [ARRAY, BULK, CR, LF, ZERO] = [0x2a, 0x24, 0x0d, 0x0a, 0x30];
 
 export class BulkCommand extends Command {
   constructor(name: string, args: readonly (string | Buffer | number)[], replyEncoding: 'utf8' | null) {
-    // It would copy and look through them several times.
+    // The base constructor gets no arguments, because it would copy and scan them several times.
     super(name, [], { replyEncoding });
     this.args = args.map((arg) => (typeof arg === 'number' ? textOf(arg) : arg));
   }
@@ -33,7 +33,7 @@ export class BulkCommand extends Command {
   }
 }
 
-/** Redis reads no exponent in an integer. */
+/** Formats large integers without an exponent, which Redis would reject. */
 function textOf(number: number): string {
   return String(Number.isInteger(number) && !Number.isSafeInteger(number) ? BigInt(number) : number);
 }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { readCanaries, type RedisReply } from './index.ts';
 import type { KeyedCommand } from './redis-client.ts';
 
-/** A client of which each command is answered by `answer`; an Error is one of the server. */
+/** A fake client that replies with the result of `answer`. An Error becomes an error reply. */
 function clientOf(answer: (name: string, key: string, value: string) => unknown) {
   const replyTo = ({ name, args }: KeyedCommand): RedisReply => {
     const [key = '', value = ''] = args.map(String);
@@ -12,7 +12,7 @@ function clientOf(answer: (name: string, key: string, value: string) => unknown)
   return { send: async (commands: readonly KeyedCommand[]) => commands.map(replyTo) };
 }
 
-test('canaries stay until a server is emptied', async () => {
+test('canaries are stable until a server loses its data', async () => {
   const values = new Map<string, string>();
   const client = clientOf((name, key, value) => {
     if (name === 'get') return values.get(key) ?? null;
@@ -27,14 +27,14 @@ test('canaries stay until a server is emptied', async () => {
   expect([a === first[0], b === first[1]]).toEqual([true, false]);
 });
 
-test('an emptied server is known as one while it is too full for a canary', async () => {
+test('data loss is detected even when the server is too full to store a canary', async () => {
   const full = clientOf((name) => (name === 'get' ? null : new Error('OOM command not allowed when used')));
   expect(await readCanaries(full, ['a'])).toEqual(['']);
   const replica = clientOf((name) => (name === 'get' ? null : new Error('READONLY You cannot write')));
   await expect(readCanaries(replica, ['a'])).rejects.toMatchObject({ code: 'unavailable' });
 });
 
-test('a value of another kind is as good as a text', async () => {
+test('a key of the wrong type counts as a canary', async () => {
   const other = clientOf(() => new Error('WRONGTYPE Operation against a key'));
   expect(await readCanaries(other, ['a'])).toEqual(['another kind']);
 });

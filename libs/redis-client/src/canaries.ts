@@ -1,13 +1,15 @@
 /**
- * Random texts that are made where they are missing: other ones than before mean that a server was emptied.
+ * Canaries are random values that are created when missing. A changed canary means that a server lost its
+ * data.
  */
 import { randomUUID } from 'node:crypto';
 import type { KeyedCommand, RedisClient, RedisReply } from './redis-client.ts';
 import { isReconnectReply, isUnavailableReply, isWrongType, redisFault } from './redis-fault.ts';
 
 /**
- * The text under each of `keys`. A value of another kind is as good as a text; '' while the server takes no
- * writes, because it is full for example. @throws {Fault} see `redisFault`.
+ * Returns the canary under each of `keys`, and creates the missing ones. A key of the wrong type yields a
+ * constant. A missing canary yields '' while the server rejects writes, for example when it is out of memory.
+ * @throws {Fault} see `redisFault`.
  */
 export async function readCanaries(
   client: Pick<RedisClient, 'send'>,

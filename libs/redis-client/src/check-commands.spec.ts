@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { checkCommands } from './check-commands.ts';
 import type { RedisCaller } from './index.ts';
 
-/** A server with a user who may not send `denied`. */
+/** A fake server whose ACL denies the commands in `denied`. */
 const server = (...denied: readonly string[]): RedisCaller => ({
   call: async (name) => {
     if (denied.includes(name)) throw new Error(`NOPERM this user has no permissions to run '${name}'`);
@@ -30,7 +30,7 @@ test.each([
   });
 });
 
-test('keys and channels that are denied are told from commands', async () => {
+test('denied keys and channels are reported separately from denied commands', async () => {
   const answers: Readonly<Record<string, string>> = {
     get: 'NOPERM this user has no permissions to access one of the keys used as arguments', // Redis 6
     set: 'NOPERM No permissions to access a key', // Redis 7
@@ -46,7 +46,7 @@ test('keys and channels that are denied are told from commands', async () => {
   });
 });
 
-test('nothing runs without MULTI', async () => {
+test('no command is sent if MULTI is denied', async () => {
   const sent: string[] = [];
   const call = async (name: string): Promise<unknown> => {
     sent.push(name);

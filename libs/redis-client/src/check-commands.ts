@@ -1,16 +1,16 @@
-/** Whether a Redis user may send the commands that a caller needs, found out without running them. */
+/** Checks that a Redis user is allowed to run a set of commands, without running them. */
 import { Fault } from '@ringwatch/kernel';
 import { isDenied, isElsewhere } from './redis-fault.ts';
 import type { RedisCaller } from './server-info.ts';
 
-/** A command with arguments that Redis accepts. */
+/** A syntactically valid command with its arguments. */
 export type RedisCommand = readonly [name: string, ...args: string[]];
 
 /**
- * Queues `commands` in a MULTI that the caller drops with the connection: Redis checks the permission of each
- * when it is queued, and runs none.
- * @throws {Fault} `permission_denied`, reason `redis_commands_denied`, which names the commands.
- * @throws what `redis` throws while the server cannot be reached.
+ * Queues `commands` in a MULTI, which the caller must discard by closing the connection. Redis checks the
+ * permission of each command when it is queued, and runs none of them.
+ * @throws {Fault} `permission_denied`, reason `redis_commands_denied`, listing the denied commands.
+ * @throws the error of `redis` if the server is unreachable.
  */
 export async function checkCommands(redis: RedisCaller, commands: readonly RedisCommand[]): Promise<void> {
   const denied = await deniedCommands(redis, commands);
@@ -20,7 +20,7 @@ export async function checkCommands(redis: RedisCaller, commands: readonly Redis
   throw new Fault('permission_denied', detail, { reason: 'redis_commands_denied' });
 }
 
-/** Names of commands by what the user may not do with them. */
+/** Returns the names of the denied commands, grouped by the denied action. */
 async function deniedCommands(
   redis: RedisCaller,
   commands: readonly RedisCommand[],
@@ -30,7 +30,8 @@ async function deniedCommands(
     try {
       await redis.call(name, ...args);
     } catch (error) {
-      // A node of a cluster looks at the permission first, then for the key.
+      // A cluster node checks permissions before it redirects, so a redirect means that the command is
+      // allowed.
       if (isElsewhere(error)) return;
       if (!isDenied(error)) throw error;
       const act = deniedAct(error);
@@ -38,12 +39,12 @@ async function deniedCommands(
     }
   };
   await attempt('multi');
-  if (denied.size > 0) return denied; // Without it the rest would run.
+  if (denied.size > 0) return denied; // Without MULTI, the other commands would run.
   await Promise.all(commands.map((command) => attempt(...command)));
   return denied;
 }
 
-/** A user may have the command, and not the keys or channels that it is about. */
+/** Distinguishes a denied command from denied access to its keys or channels. */
 function deniedAct({ message }: Error): string {
   const [, what] = / access .*(key|channel)/.exec(message) ?? [];
   return what === undefined ? 'run' : `access the ${what}s of`;

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { COMMAND_OPTIONS, openRedis, SUBSCRIBER_OPTIONS } from './index.ts';
 
-test('a failover that is told of while a client connects does not end it', async () => {
-  // No Sentinel answers there.
+test('a failover announced during a reconnect does not end the client', async () => {
+  // No Sentinel listens on this port.
   const { redis } = openRedis('redis-sentinel://127.0.0.1:1#main', COMMAND_OPTIONS);
   const { connector } = redis as unknown as { readonly connector: { disconnect(): void } };
   const ended = new Promise((resolve) => redis.once('end', resolve));
@@ -16,7 +16,7 @@ test('a failover that is told of while a client connects does not end it', async
   expect(redis.status).toBe('end');
 });
 
-describe('an outage of Redis is seen at once, not after the 73 s of the defaults', () => {
+describe('a Redis outage is detected quickly, not after the 73 s of the ioredis defaults', () => {
   test('commands fail within 2 s and are neither queued nor sent twice', () => {
     expect(COMMAND_OPTIONS).toMatchObject({
       connectTimeout: 1_000,
@@ -31,7 +31,7 @@ describe('an outage of Redis is seen at once, not after the 73 s of the defaults
     });
   });
 
-  test('a connection is tried again at least twice a second, for ever', () => {
+  test('the client reconnects at least twice a second, indefinitely', () => {
     for (const attempt of [1, 10, 10_000])
       expect(COMMAND_OPTIONS.retryStrategy(attempt)).toBeLessThanOrEqual(500);
   });
@@ -41,7 +41,7 @@ describe('an outage of Redis is seen at once, not after the 73 s of the defaults
     'LOADING Redis is loading',
     'MASTERDOWN Link with MASTER',
     'ERR Error running script (call to f_1b2c): @user_script:4: @user_script: 4: -READONLY You can not write',
-  ])('connects anew after %s, which the caller is told', (message) => {
+  ])('reconnects after %s and returns the error to the caller', (message) => {
     expect(COMMAND_OPTIONS.reconnectOnError(new Error(message))).toBe(1);
   });
 
@@ -49,7 +49,7 @@ describe('an outage of Redis is seen at once, not after the 73 s of the defaults
     expect(COMMAND_OPTIONS.reconnectOnError(new Error('WRONGTYPE Operation'))).toBe(false);
   });
 
-  test('a silent subscriber is not cut off', () => {
+  test('an idle subscriber is not disconnected', () => {
     expect(SUBSCRIBER_OPTIONS.socketTimeout).toBeUndefined();
     expect(SUBSCRIBER_OPTIONS.autoResubscribe).toBe(true);
   });

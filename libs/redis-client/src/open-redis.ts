@@ -1,8 +1,8 @@
 /**
- * The one way to open a connection to Redis. The defaults of ioredis hide a dead server for over a minute,
- * queue without a limit, and send commands twice whose replies were lost; with these options a command gets
- * its answer or fails within about two seconds, so that the caller can go on without (measured: a paused
- * primary loses nothing and costs 4.5 s instead of 15 s).
+ * Opens Redis connections with fail-fast options. With its defaults, ioredis hides a dead server for over a
+ * minute, queues without a limit, and resends commands whose replies were lost. With these options a command
+ * completes or fails within about two seconds, so the caller can continue without Redis (measured: a paused
+ * primary loses no data and costs 4.5 s, compared with 15 s).
  */
 import { readFileSync } from 'node:fs';
 import { Fault, silentLogger, type Logger } from '@ringwatch/kernel';
@@ -14,15 +14,17 @@ import { tlsOptionsOf } from './redis-tls.ts';
 import { parseRedisUrl, type RedisAddress } from './redis-url.ts';
 import { isCluster } from './server-info.ts';
 
-// ioredis 6 has a class that extends String. That leaves V8 with a slow `String.prototype`, so that no method
-// of any string in the process is inlined any more. Listing the keys of an heir makes it a fast one again.
+// ioredis 6 defines a class that extends String. V8 then puts `String.prototype` in slow mode and stops
+// inlining string methods in the whole process. Enumerating the keys of a derived object restores fast mode.
 for (const key in Object.create(String.prototype)) void key;
 
 const RECONNECT_MAX_MS = 500;
-/** Each attempt to connect ends within this time, and says why. */
+/**
+ * Maximum age of a connection error that is still reported. Every connection attempt ends within this time.
+ */
 const REASON_MS_MAX = 2_000;
 
-/** Options of the connection that reads and writes. */
+/** Options for a connection that reads and writes. */
 export const COMMAND_OPTIONS = {
   connectTimeout: 1_000,
   disconnectTimeout: 500,
@@ -31,19 +33,19 @@ export const COMMAND_OPTIONS = {
   maxRetriesPerRequest: 1,
   enableOfflineQueue: false,
   enableAutoPipelining: false,
-  // It asks INFO, which an ACL may forbid; LOADING makes the connection anew by itself.
+  // The ready check sends INFO, which an ACL may deny. A LOADING reply triggers a reconnect anyway.
   enableReadyCheck: false,
   autoResendUnfulfilledCommands: false,
   failoverDetector: true,
   retryStrategy: (attempt: number) => Math.min(50 * attempt, RECONNECT_MAX_MS),
-  // 1 rejects with the server's reply. 2 would send the command again, which fails without an offline queue,
-  // and then only says that there is no connection.
+  // 1 rejects the command with the server's reply. 2 would resend it, which fails without an offline queue
+  // and reports only that there is no connection.
   reconnectOnError: (error: Error) => (isReconnectReply(error.message) ? 1 : false),
 } as const satisfies RedisOptions;
 
 /**
- * Options of a connection for one question: nothing is tried again, because a command of a transaction that
- * is sent again after a reconnect would run outside of it.
+ * Options for a single-use connection. Nothing is retried, because a command that is resent after a reconnect
+ * would run outside its transaction.
  */
 export const PROBE_OPTIONS = {
   ...COMMAND_OPTIONS,
@@ -53,8 +55,8 @@ export const PROBE_OPTIONS = {
 } as const satisfies RedisOptions;
 
 /**
- * Options of the connection that subscribes. It is silent by nature, so a socket timeout would cut it, and
- * its SUBSCRIBE is sent again by the client after each reconnect.
+ * Options for a subscriber connection. It has no socket timeout, because it is normally idle, and it
+ * resubscribes after each reconnect.
  */
 export const SUBSCRIBER_OPTIONS = {
   ...COMMAND_OPTIONS,
@@ -67,20 +69,20 @@ export const SUBSCRIBER_OPTIONS = {
 export interface RedisConnection {
   readonly redis: Redis;
   /**
-   * Why a command failed. Without a connection the client says only that there is none; then it is what the
-   * last attempt to connect met.
+   * Returns the root cause of a failed command. While disconnected, ioredis reports only that there is no
+   * connection; this function then returns the error of the last connection attempt.
    */
   readonly reasonOf: (error: unknown) => unknown;
 }
 
 /**
- * Opens a connection to the server at `url`, or to the primary that the Sentinels there name, and keeps it
+ * Connects to the server at `url`, or to the primary that the Sentinels at `url` name. The connection stays
  * open until `disconnect` or `quit`.
  * @param url see {@link parseRedisUrl}
- * @param options one of the three sets above
- * @param logger is told why there is no connection; default silent
- * @throws {Fault} `invalid_argument`; `failed_precondition`, reason `redis_is_cluster`, for a Redis Cluster,
- *   which `RedisClient` opens; reason `redis_tls_files`, for files of TLS that cannot be used.
+ * @param options `COMMAND_OPTIONS`, `PROBE_OPTIONS` or `SUBSCRIBER_OPTIONS`
+ * @param logger receives connection errors; silent by default
+ * @throws {Fault} `invalid_argument` for an invalid URL; `failed_precondition` with reason `redis_is_cluster`
+ * for a Redis Cluster (use `RedisClient`), or with reason `redis_tls_files` for unusable TLS files.
  */
 export function openRedis(
   url: string,
@@ -95,7 +97,8 @@ export function openRedis(
 }
 
 /**
- * As {@link parseRedisUrl}, where one server has to have everything. @throws {Fault} see {@link openRedis}.
+ * Like {@link parseRedisUrl}, but rejects a Redis Cluster.
+ * @throws {Fault} see {@link openRedis}.
  */
 export function parsePrimaryUrl(url: string): RedisAddress {
   const address = parseRedisUrl(url);
@@ -103,49 +106,49 @@ export function parsePrimaryUrl(url: string): RedisAddress {
   return address;
 }
 
-/** Tells of the errors of a client, and remembers the last one for who was only told that there is none. */
+/** Logs the connection errors of a client, and returns its `reasonOf` function. */
 export function reasonsOf(client: Redis | Cluster, logger: Logger): RedisConnection['reasonOf'] {
   let lastError: Error | undefined;
   let lastAtMs = 0;
-  const take = (error: Error): void => {
+  const recordError = (error: Error): void => {
     lastAtMs = performance.now();
-    // Every attempt fails in the same words: they are said once.
+    // Repeated attempts fail with the same message, which is logged once.
     if (lastError?.message !== error.message)
       logger.warn({ detail: error.message }, 'no connection to redis');
     lastError = error;
   };
-  client.on('error', take);
-  client.on('node error', take);
+  client.on('error', recordError);
+  client.on('node error', recordError);
   client.on('ready', () => (lastError = undefined));
-  const saysItself = (error: unknown): boolean => error instanceof Fault || isReply(error);
+  const hasOwnCause = (error: unknown): boolean => error instanceof Fault || isReply(error);
   return (error) => {
-    // Of a cluster one server may be well again while another one fails: its reason is not repeated for long.
+    // In a cluster, one node may have recovered while another fails, so an old error is not reported.
     const isCurrent = performance.now() - lastAtMs < REASON_MS_MAX;
-    return saysItself(error) || !isCurrent ? error : (lastError ?? error);
+    return hasOwnCause(error) || !isCurrent ? error : (lastError ?? error);
   };
 }
 
 /**
- * A client of ioredis ends for good when a Sentinel tells of a failover while it is connecting anew. This has
- * it go on.
+ * Reconnects a client that ioredis ended permanently. That happens when a Sentinel announces a failover while
+ * the client is reconnecting.
  */
 export function revive(redis: Redis): void {
   let isCutOff = false;
-  // One that was closed by its owner tells of no error.
+  // A client that its owner closed emits no error.
   redis.on('error', (error: Error) => (isCutOff = isClosed(error)));
   redis.on('end', () => {
     const isWanted = isCutOff && typeof redis.options.retryStrategy?.(1) === 'number';
     isCutOff = false;
-    // At once: later its owner might have closed it.
+    // Reconnect synchronously: after a delay, the owner might have closed the client.
     if (isWanted) redis.connect().catch(() => undefined);
   });
 }
 
-/** Has each new connection of a client use the password that the file has then. */
+/** Reloads the password file for each new connection of a client. */
 export function renewPassword(client: Redis | Cluster, address: RedisAddress): void {
   if (address.passwordFile === undefined) return;
   const renew = (redis: Redis): void => {
-    // One that cannot be read now is not there for a moment, while it is replaced.
+    // The file can be missing briefly while it is replaced. Keep the previous password in that case.
     redis.options.password = readPassword(address) ?? redis.options.password;
   };
   if (client instanceof Cluster) client.on('+node', renew);
@@ -161,7 +164,7 @@ function readPassword({ password, passwordFile }: RedisAddress): string | undefi
   }
 }
 
-/** How ioredis is told of an address; not of the nodes of a cluster. */
+/** Converts an address to ioredis options. For a cluster, the result does not include the nodes. */
 export function optionsOf(address: RedisAddress, options: RedisOptions = {}): RedisOptions {
   const { mode, nodes, user, database: db, isTls, sentinel, primary } = address;
   const password = readPassword(address);
@@ -180,7 +183,7 @@ export function optionsOf(address: RedisAddress, options: RedisOptions = {}): Re
     sentinelUsername: sentinel.user,
     sentinelPassword: sentinel.password,
     sentinelCommandTimeout: options.commandTimeout,
-    // Who asks once does not ask the Sentinels again and again.
+    // A single-use connection does not retry the Sentinels either.
     sentinelRetryStrategy: options.retryStrategy ?? undefined,
   };
 }

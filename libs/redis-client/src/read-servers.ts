@@ -1,9 +1,8 @@
 /**
- * From which servers of a Redis reads may be answered that need not be of this moment: its replicas, or
- * whichever is nearest.
+ * Selects the server for reads that tolerate stale data: a replica, or the server with the lowest latency.
  *
- * 1. A replica that has lost its primary, or has not heard of it for long, is not asked.
- * 2. Who they are and how they are is looked at in the background: a read never waits for that.
+ * 1. A replica is skipped if its link to the primary is down or has been silent for too long.
+ * 2. Servers are discovered and probed in the background. A read never waits for a probe.
  */
 import type { Clock } from '@ringwatch/kernel';
 import { slotOf } from '@ringwatch/redis-keyspace';
@@ -12,35 +11,35 @@ import { createRedis } from './guard-connection.ts';
 import { COMMAND_OPTIONS, optionsOf, renewPassword } from './open-redis.ts';
 import type { RedisAddress } from './redis-url.ts';
 
-/** Who answers reads: the primary, a replica while there is one, or the server with the shortest way. */
+/** The server that handles reads: the primary, a replica if one is usable, or the lowest-latency server. */
 export type ReadsFrom = 'primary' | 'replica' | 'nearest';
 
-/** A server that may answer. */
+/** A server that is eligible for reads. */
 export interface ReadServer {
   readonly server: Redis;
-  /** It had everything so long ago, milliseconds. */
+  /** Upper bound on the server's replication lag, in milliseconds. */
   readonly stalenessMs: number;
 }
 
-interface Seen extends ReadServer {
+interface Probe extends ReadServer {
   readonly isPrimary: boolean;
-  readonly tookMs: number;
+  readonly latencyMs: number;
   readonly atMs: number;
 }
 
-const LOOK_EVERY_MS = 1_000;
-/** What is not heard of for longer is not asked. */
-const SEEN_MS_MAX = 5_000;
-/** An idle primary says something every 10 s. */
+const PROBE_EVERY_MS = 1_000;
+/** A server whose last successful probe is older than this is skipped. */
+const PROBE_AGE_MS_MAX = 5_000;
+/** Maximum replication lag. An idle primary pings its replicas every 10 s. */
 const STALENESS_MS_MAX = 15_000;
 const FIELD = /^(role|master_link_status|master_last_io_seconds_ago):(.*?)\r?$/gm;
 
 export class ReadServers {
-  /** By host and port; the primary of a single Redis as ''. */
-  readonly #seen = new Map<string, Seen>();
-  /** Connections to the replicas of a single Redis; a cluster has its own. */
+  /** Probe results by `host:port`. The primary of a non-cluster Redis has the key ''. */
+  readonly #probes = new Map<string, Probe>();
+  /** Connections to the replicas of a non-cluster Redis. A cluster client manages its own. */
   readonly #replicas = new Map<string, Redis>();
-  #lookedAtMs = Number.NEGATIVE_INFINITY;
+  #probedAtMs = Number.NEGATIVE_INFINITY;
   #turn = 0;
   #isClosed = false;
 
@@ -51,24 +50,24 @@ export class ReadServers {
     private readonly clock: Clock,
   ) {}
 
-  /** For one read: whom to ask for a key; undefined: the primary. */
+  /** Returns a function that selects the server for each key of one read. Undefined selects the primary. */
   choose(): (key: string) => ReadServer | undefined {
     const turn = this.#turn++;
     const nowMs = this.clock.monotonicMs();
-    if (nowMs - this.#lookedAtMs >= LOOK_EVERY_MS) {
-      this.#lookedAtMs = nowMs;
-      // What fails is not seen, and not asked.
-      void this.#look().catch(() => undefined);
+    if (nowMs - this.#probedAtMs >= PROBE_EVERY_MS) {
+      this.#probedAtMs = nowMs;
+      // A server whose probe fails has no current result, so it is not selected.
+      void this.#probeAll().catch(() => undefined);
     }
     const { client } = this;
-    const isFit = ({ atMs, stalenessMs }: Seen): boolean =>
-      nowMs - atMs < SEEN_MS_MAX && stalenessMs < STALENESS_MS_MAX;
+    const isFit = ({ atMs, stalenessMs }: Probe): boolean =>
+      nowMs - atMs < PROBE_AGE_MS_MAX && stalenessMs < STALENESS_MS_MAX;
     return (key) => {
-      const names = client instanceof Cluster ? (client.slots[slotOf(key)] ?? []) : [...this.#seen.keys()];
-      const fit = names.flatMap((name) => this.#seen.get(name) ?? []).filter(isFit);
-      const nearest = fit.toSorted((a, b) => a.tookMs - b.tookMs)[0];
+      const names = client instanceof Cluster ? (client.slots[slotOf(key)] ?? []) : [...this.#probes.keys()];
+      const fit = names.flatMap((name) => this.#probes.get(name) ?? []).filter(isFit);
+      const nearest = fit.toSorted((a, b) => a.latencyMs - b.latencyMs)[0];
       const chosen = this.reads === 'nearest' ? nearest : fit[turn % fit.length];
-      // What is behind the primary is behind by what came since it was looked at, too.
+      // The staleness of a replica includes the time since its probe.
       return chosen && { server: chosen.server, stalenessMs: ageOf(chosen, nowMs) };
     };
   }
@@ -78,38 +77,38 @@ export class ReadServers {
     for (const replica of this.#replicas.values()) replica.disconnect();
   }
 
-  async #look(): Promise<void> {
+  async #probeAll(): Promise<void> {
     const { client } = this;
     const isNearest = this.reads === 'nearest';
     if (client instanceof Cluster) {
       const servers = client.nodes(isNearest ? 'all' : 'slave');
       const nameOf = ({ options: { host, port } }: Redis): string => `${host}:${port}`;
-      await Promise.all(servers.map((server) => this.#ask(nameOf(server), server)));
+      await Promise.all(servers.map((server) => this.#probe(nameOf(server), server)));
       return;
     }
     const found = await this.#findReplicas(client);
-    const asked = found.map(([name, server]) => this.#ask(name, server));
-    if (isNearest) asked.push(this.#ask('', client));
-    await Promise.all(asked);
+    const probes = found.map(([name, server]) => this.#probe(name, server));
+    if (isNearest) probes.push(this.#probe('', client));
+    await Promise.all(probes);
   }
 
-  async #ask(name: string, server: Redis): Promise<void> {
+  async #probe(name: string, server: Redis): Promise<void> {
     const beganMs = this.clock.monotonicMs();
     const text = await server.call('info', 'replication').catch(() => '');
     const atMs = this.clock.monotonicMs();
     const fields = new Map(Array.from(String(text).matchAll(FIELD), ([, field, value]) => [field, value]));
     const isReplica = fields.get('role') === 'slave';
     const isLost = !fields.has('role') || (isReplica && fields.get('master_link_status') !== 'up');
-    if (isLost) this.#seen.delete(name);
+    if (isLost) this.#probes.delete(name);
     else {
-      // It tells whole seconds.
+      // INFO reports whole seconds, so round up.
       const lastSeconds = Number(fields.get('master_last_io_seconds_ago')) + 1;
       const stalenessMs = isReplica ? lastSeconds * 1_000 : 0;
-      this.#seen.set(name, { server, isPrimary: !isReplica, stalenessMs, tookMs: atMs - beganMs, atMs });
+      this.#probes.set(name, { server, isPrimary: !isReplica, stalenessMs, latencyMs: atMs - beganMs, atMs });
     }
   }
 
-  /** Those that the primary knows, with a connection each. */
+  /** Returns the replicas that the primary lists, each with a connection. */
   async #findReplicas(primary: Redis): Promise<readonly (readonly [string, Redis])[]> {
     const role = (await primary.call('role')) as readonly [string, unknown, unknown];
     const listed =
@@ -119,7 +118,7 @@ export class ReadServers {
       if (names.has(name)) continue;
       replica.disconnect();
       this.#replicas.delete(name);
-      this.#seen.delete(name);
+      this.#probes.delete(name);
     }
     return listed.map(([host, port]) => {
       const name = `${host}:${port}`;
@@ -137,6 +136,6 @@ export class ReadServers {
   }
 }
 
-function ageOf({ isPrimary, stalenessMs, atMs }: Seen, nowMs: number): number {
+function ageOf({ isPrimary, stalenessMs, atMs }: Probe, nowMs: number): number {
   return isPrimary ? 0 : stalenessMs + nowMs - atMs;
 }

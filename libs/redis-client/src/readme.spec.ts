@@ -1,28 +1,13 @@
-import { once } from 'node:events';
 import { expect, test } from 'vitest';
+import { runReadmeExamples } from '../../../tools/services/index.mjs';
 import { fakeRedis } from '../testdata/fake-redis.ts';
-import { COMMAND_OPTIONS, openRedis, readServerInfo, RedisCheck, redisFault } from './index.ts';
 
-test('the example of the README does what it says', async () => {
+test('the examples in the README run and return the values that they claim', async () => {
   const info = 'redis_version:7.2.4';
   const url = await fakeRedis((name) => {
     if (name === 'info') return `$${info.length}\r\n${info}`;
     return name === 'hgetall' ? '-WRONGTYPE Operation against a key' : '+OK';
   });
-  const check = new RedisCheck({
-    url,
-    commands: [
-      ['get', 'k'],
-      ['set', 'k', 'v'],
-    ],
-  });
-  await check.pass();
-  expect(check.refusal).toBeUndefined();
-
-  const { redis, reasonOf } = openRedis(url, COMMAND_OPTIONS);
-  await once(redis, 'ready');
-  expect((await readServerInfo(redis)).version).toBe('7.2.4');
-  const fault = await redis.hgetall('k').catch((error: unknown) => redisFault(reasonOf(error)));
-  expect(fault).toMatchObject({ code: 'internal', reason: 'redis_refused' });
-  redis.disconnect();
+  const replace = { 'redis://127.0.0.1:6379': url, 'redis-cluster://10.0.0.1:7000,10.0.0.2:7000': url };
+  expect(await runReadmeExamples(new URL('../README.md', import.meta.url), { replace })).toBe(3);
 });

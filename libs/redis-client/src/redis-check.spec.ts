@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { fakeRedis } from '../testdata/fake-redis.ts';
 import { RedisCheck } from './index.ts';
 
-/** A check of a server that says `state.info`, and how often it was asked. */
+/** Creates a check against a fake server whose INFO is `state.info`, and counts the probes. */
 async function checked(): Promise<{
   check: RedisCheck;
   clock: FakeClock;
@@ -19,7 +19,7 @@ async function checked(): Promise<{
   return { check: new RedisCheck({ url, commands: [['get', 'k']], clock }), clock, state };
 }
 
-test('one that passed counts for 5 s, or until it is forgotten', async () => {
+test('a passed check is cached for 5 s, or until forget()', async () => {
   const { check, clock, state } = await checked();
   await Promise.all([check.pass(), check.pass()]);
   await clock.advance(4_999);
@@ -33,7 +33,7 @@ test('one that passed counts for 5 s, or until it is forgotten', async () => {
   expect(state.asked).toBe(3);
 });
 
-test('one that failed is made again for who waits, and after 5 s for who does not', async () => {
+test('a failed check is repeated immediately by pass(), and after 5 s by refresh()', async () => {
   const { check, clock, state } = await checked();
   state.info = 'redis_version:6.0.16';
   await expect(check.pass()).rejects.toMatchObject({ reason: 'redis_too_old' });
@@ -52,7 +52,7 @@ test('one that failed is made again for who waits, and after 5 s for who does no
   expect(check.refusal).toBeUndefined();
 });
 
-test('one whose connection is cut is made again, once', async () => {
+test('a check is retried once if its connection drops', async () => {
   let cuts = 1;
   const url = await fakeRedis((name) => {
     if (name === 'info') return '+redis_version:7.2.4';
@@ -66,7 +66,7 @@ test('one whose connection is cut is made again, once', async () => {
   await expect(check.pass()).rejects.toThrow('closed');
 });
 
-test('a server that is not there is named in the words of the system', async () => {
+test('an unreachable server is reported with the system error', async () => {
   const check = new RedisCheck({ url: 'redis://127.0.0.1:1', commands: [] });
   await expect(check.pass()).rejects.toThrow('ECONNREFUSED');
   expect(check.refusal).toContain('ECONNREFUSED');

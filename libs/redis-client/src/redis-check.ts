@@ -1,6 +1,6 @@
 /**
- * Asks now and then, on a connection of its own, whether the server would still let us in and run our
- * commands: what is connected stays so when a password or an ACL changes, and would fail only much later.
+ * Periodically checks, on a new connection, that Redis still accepts our credentials and commands. Existing
+ * connections survive a password or ACL change, so the failure would otherwise appear much later.
  */
 import { silentLogger, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
@@ -18,21 +18,21 @@ const CLUSTER_COMMANDS: readonly RedisCommand[] = [['cluster', 'slots'], ['askin
 export interface RedisCheckOptions {
   /** See {@link parseRedisUrl}. */
   readonly url: string;
-  /** What the caller sends, and what its scripts call. None of it is run. */
+  /** The commands that the caller and its scripts use. The check does not run them. */
   readonly commands: readonly RedisCommand[];
   readonly clock?: Clock;
   readonly logger?: Logger;
 }
 
-/** The periodic check of one server, made when the caller asks for it and the newest is 5 s old. */
+/** Checks one server on demand. A result is cached for 5 s. */
 export class RedisCheck {
   readonly #address: RedisAddress;
   readonly #commands: readonly RedisCommand[];
   readonly #clock: Clock;
   readonly #logger: Logger;
-  /** The newest check; undefined when it failed or was forgotten. */
-  #newest: Promise<void> | undefined;
-  #askedAtMs = Number.NEGATIVE_INFINITY;
+  /** The latest check. Undefined after it failed or after `forget()`. */
+  #latest: Promise<void> | undefined;
+  #checkedAtMs = Number.NEGATIVE_INFINITY;
   #refusal: string | undefined;
 
   constructor({ url, commands, clock = systemClock, logger = silentLogger }: RedisCheckOptions) {
@@ -42,62 +42,65 @@ export class RedisCheck {
     this.#logger = logger;
   }
 
-  /** Why a new connection would not serve, in the server's own words; undefined when the last one did. */
+  /** The server's error from the last check, or undefined if that check passed. */
   get refusal(): string | undefined {
     return this.#refusal;
   }
 
   /**
-   * Begins a check when it is time, for a caller that goes on meanwhile and shows {@link refusal}: a store of
-   * which a part still works.
+   * Starts a check in the background if one is due. Use it in a caller that keeps working and reports {@link
+   * refusal}, such as a store that is partly available.
    */
   refresh(): void {
-    if (this.#isDue()) this.#begin().catch(() => undefined); // The refusal tells.
+    if (this.#isDue()) this.#begin().catch(() => undefined); // Reported through `refusal`.
   }
 
   /**
-   * Resolves when the newest check passed, for a caller that must not write before. One that failed or was
-   * forgotten is made again at once. @throws why the server would not serve.
+   * Resolves once the latest check has passed. Use it in a caller that must not write before then. A check
+   * that failed or was discarded is repeated immediately.
+   * @throws the error that failed the check.
    */
   async pass(): Promise<void> {
-    await (this.#newest === undefined || this.#isDue() ? this.#begin() : this.#newest);
+    await (this.#latest === undefined || this.#isDue() ? this.#begin() : this.#latest);
   }
 
-  /** The connection was closed: another server may answer next time. */
+  /**
+   * Discards the cached result. Call it after a disconnect, because the next server may be a different one.
+   */
   forget(): void {
-    this.#newest = undefined;
+    this.#latest = undefined;
   }
 
   #isDue(): boolean {
-    return this.#clock.monotonicMs() - this.#askedAtMs >= CHECK_EVERY_MS;
+    return this.#clock.monotonicMs() - this.#checkedAtMs >= CHECK_EVERY_MS;
   }
 
   #begin(): Promise<void> {
-    this.#askedAtMs = this.#clock.monotonicMs();
-    // A connection that was cut, by CLIENT KILL for one, says nothing of the next one.
-    const answer = this.#ask().catch((error: unknown) =>
-      isCut(error) ? this.#ask() : Promise.reject(error),
+    this.#checkedAtMs = this.#clock.monotonicMs();
+    // Retry once if the connection was dropped, for example by CLIENT KILL: the next one may succeed.
+    const answer = this.#probe().catch((error: unknown) =>
+      isCut(error) ? this.#probe() : Promise.reject(error),
     );
     const check = answer.then(
-      () => this.#take(undefined),
+      () => this.#recordResult(undefined),
       (error: unknown) => {
-        if (this.#newest === check) this.#newest = undefined;
-        this.#take(toFault(error).detail);
+        if (this.#latest === check) this.#latest = undefined;
+        this.#recordResult(toFault(error).detail);
         throw error;
       },
     );
-    this.#newest = check;
+    this.#latest = check;
     return check;
   }
 
-  #take(refusal: string | undefined): void {
+  #recordResult(refusal: string | undefined): void {
     if (refusal !== undefined && refusal !== this.#refusal) {
       this.#logger.warn({ detail: refusal }, 'redis refuses new connections');
     }
     this.#refusal = refusal;
   }
 
-  async #ask(): Promise<void> {
+  async #probe(): Promise<void> {
     const { redis, reasonOf } = await this.#connect();
     try {
       checkServerInfo(await readServerInfo(redis), this.#address.mode === 'cluster');
@@ -109,7 +112,7 @@ export class RedisCheck {
     }
   }
 
-  /** To the server, to the primary, or to the first node of the cluster that lets us in. */
+  /** Connects to the server, the Sentinel primary, or the first cluster node that accepts the connection. */
   async #connect(): Promise<RedisConnection> {
     const { mode, nodes } = this.#address;
     const login = optionsOf(this.#address, PROBE_OPTIONS);

@@ -3,7 +3,7 @@ import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { expect, test } from 'vitest';
 import { RedisClient } from './redis-client.ts';
 
-/** Answers the first GET, and hangs up. */
+/** Replies to the first GET, then closes the connection. */
 function serve(socket: Socket): void {
   socket.on('error', () => undefined);
   socket.on('data', (data) => {

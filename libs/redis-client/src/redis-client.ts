@@ -1,13 +1,13 @@
 /**
- * A Redis as one database, whatever it is: a server, the primary that Sentinels name, or a Redis Cluster.
- * Each command goes to the server that has its key, side by side with the others.
+ * One client for a standalone Redis, a Sentinel primary or a Redis Cluster. Each command is routed to the
+ * server that owns its key, and servers are contacted in parallel.
  *
- * 1. `send` tells of each command what became of it, and never rejects: some may have succeeded where others
- *    failed.
- * 2. A command is sent again only when its server said that it did nothing: the key is elsewhere, or the
- *    script is not known there. One whose answer was lost is the caller's matter.
- * 3. Commands for different servers have no order among each other.
- * 4. What a replica was asked in vain the primary is asked.
+ * 1. `send` returns a result per command and never rejects, because some commands can fail while others
+ * succeed.
+ * 2. A command is resent only if the server confirmed that it did not run it (a redirect or an unknown
+ * script). The caller decides whether to retry a command whose reply was lost.
+ * 3. Commands for different servers are not ordered relative to each other.
+ * 4. A read that fails on a replica is retried on the primary.
  *
  * Tested by libs/metrics-store/src/redis-modes.contract.spec.ts.
  */
@@ -30,18 +30,18 @@ import { ReadServers, type ReadServer, type ReadsFrom } from './read-servers.ts'
 import { isElsewhere, isReply, isUnknownScript, isWrongType, redisFault } from './redis-fault.ts';
 import { parseRedisUrl, type RedisAddress } from './redis-url.ts';
 
-/** A command, and the key by which its server is found. */
+/** A command and the key by which it is routed. */
 export interface KeyedCommand {
   readonly key: string;
   readonly name: string;
   readonly args: readonly (string | Buffer | number)[];
-  /** Texts in the reply are wanted as bytes. */
+  /** Return strings in the reply as buffers. */
   readonly isBinary?: boolean;
-  /** The text of the script that EVALSHA names. */
+  /** The source of the script that EVALSHA refers to. */
   readonly lua?: string;
 }
 
-/** What became of a command: its reply, or why there is none. */
+/** The result of a command: an error or a reply. */
 export type RedisReply = readonly [error: Error | null, value?: unknown];
 
 export interface ReadReplies {
@@ -52,7 +52,7 @@ export interface ReadReplies {
 export interface RedisClientOptions {
   /** See {@link parseRedisUrl}. */
   readonly url: string;
-  /** Who answers {@link RedisClient.read}. Default `primary`. */
+  /** The server that handles {@link RedisClient.read}. Default `primary`. */
   readonly reads?: ReadsFrom | undefined;
   readonly clock?: Clock;
   readonly logger?: Logger;
@@ -60,13 +60,13 @@ export interface RedisClientOptions {
 
 const { enableOfflineQueue, retryStrategy, ...NODE_OPTIONS } = COMMAND_OPTIONS;
 
-/** Of a Redis Cluster as a whole; its connections have those of any other. */
+/** Cluster-level options. The connections to the nodes use `COMMAND_OPTIONS`. */
 export const CLUSTER_OPTIONS = {
   enableOfflineQueue,
   clusterRetryStrategy: retryStrategy,
   slotsRefreshTimeout: 1_000,
   slotsRefreshInterval: 2_000,
-  // It waits until all slots are served. What fails then is said by the commands that need them.
+  // The ready check would wait until all slots are served. Instead, only commands for unserved slots fail.
   enableReadyCheck: false,
   maxRedirections: 8,
   retryDelayOnFailover: 100,
@@ -77,21 +77,19 @@ export const CLUSTER_OPTIONS = {
 const READY_MS_MAX = 5_000;
 const READY_POLL_MS = 50;
 const PING: KeyedCommand = { key: '', name: 'ping', args: [] };
-/**
- * A cluster that answers nothing for so long is looked up anew, milliseconds: all addresses may be others.
- */
+/** After this long without a reply, the cluster is rediscovered, because all addresses may have changed. */
 const LOST_AFTER_MS = 10_000;
 
 export class RedisClient {
   readonly #client: Redis | Cluster;
   readonly #clock: Clock;
-  /** Why a command failed that was sent to one of {@link primaries}: see `RedisConnection`. */
+  /** Returns the root cause of a failed command sent to one of {@link primaries}. See `RedisConnection`. */
   readonly reasonOf: RedisConnection['reasonOf'];
-  /** Undefined: the primary answers everything. */
+  /** Undefined if the primary handles all reads. */
   readonly #readers: ReadServers | undefined;
   #answeredAtMs: number;
 
-  /** Connects by itself, and again whenever it has to. @throws {Fault} `invalid_argument` for the URL. */
+  /** Connects and reconnects automatically. @throws {Fault} `invalid_argument` for an invalid URL. */
   constructor({ url, reads = 'primary', clock = systemClock, logger = silentLogger }: RedisClientOptions) {
     const address = parseRedisUrl(url);
     const options = { ...optionsOf(address, COMMAND_OPTIONS), ...COMMAND_OPTIONS };
@@ -104,7 +102,7 @@ export class RedisClient {
     this.reasonOf = reasonsOf(this.#client, logger);
   }
 
-  /** Resolves when a server answers. @throws {Fault} why none does within {@link READY_MS_MAX}. */
+  /** Resolves when a server responds. @throws {Fault} if none does within {@link READY_MS_MAX}. */
   async ready(): Promise<void> {
     const untilMs = this.#clock.monotonicMs() + READY_MS_MAX;
     for (;;) {
@@ -124,28 +122,28 @@ export class RedisClient {
     return this.#client instanceof Cluster;
   }
 
-  /** Calls `listener` whenever a connection was lost: another server may answer next. */
+  /** Calls `listener` whenever a connection is lost. The next connection may reach a different server. */
   onLost(listener: () => void): void {
     this.#client.on('close', listener);
     this.#client.on('-node', listener);
   }
 
-  /** The servers that take writes, as far as they are known. */
+  /** The known servers that accept writes. */
   get primaries(): readonly Redis[] {
     return this.#client instanceof Cluster ? this.#client.nodes('master') : [this.#client];
   }
 
-  /** What became of each of `commands`, in their order. */
+  /** Sends `commands` and returns their results in the same order. */
   async send(commands: readonly KeyedCommand[]): Promise<readonly RedisReply[]> {
     const replies = await this.#sendAll(commands);
-    const undone = replies.flatMap(([error], i) => (isElsewhere(error) || isUnknownScript(error) ? [i] : []));
-    if (undone.length === 0) return replies;
-    const again = await this.#sendAgain(undone.map((i) => withText(commands[i] as KeyedCommand)));
-    for (const [at, i] of undone.entries()) replies[i] = again[at] as RedisReply;
+    const notRun = replies.flatMap(([error], i) => (isElsewhere(error) || isUnknownScript(error) ? [i] : []));
+    if (notRun.length === 0) return replies;
+    const again = await this.#sendAgain(notRun.map((i) => withText(commands[i] as KeyedCommand)));
+    for (const [at, i] of notRun.entries()) replies[i] = again[at] as RedisReply;
     return replies;
   }
 
-  /** As {@link send}, for commands that only read: `stalenessMs` ago all that they tell was there. */
+  /** Like {@link send}, for read-only commands. The replies are at most `stalenessMs` out of date. */
   async read(commands: readonly KeyedCommand[]): Promise<ReadReplies> {
     const choose = this.#readers?.choose();
     const chosen = new Map(commands.map(({ key }) => [key, choose?.(key)]));
@@ -153,11 +151,11 @@ export class RedisClient {
     if (servers.includes(undefined)) return { replies: await this.send(commands), stalenessMs: 0 };
     const replies = await this.#sendAll(commands, (key) => chosen.get(key)?.server);
     const stalenessMs = Math.max(0, ...servers.map((server) => (server as ReadServer).stalenessMs));
-    const isVain = replies.some(([error]) => error !== null && !isWrongType(error));
-    return isVain ? { replies: await this.send(commands), stalenessMs: 0 } : { replies, stalenessMs };
+    const hasFailed = replies.some(([error]) => error !== null && !isWrongType(error));
+    return hasFailed ? { replies: await this.send(commands), stalenessMs: 0 } : { replies, stalenessMs };
   }
 
-  /** The reply to one command. @throws {Fault} see `redisFault`. */
+  /** Sends one command and returns its reply. @throws {Fault} see `redisFault`. */
   async call(command: KeyedCommand): Promise<unknown> {
     const [reply] = await this.send([command]);
     const [error, value] = reply as RedisReply;
@@ -165,7 +163,7 @@ export class RedisClient {
     return value;
   }
 
-  /** Ends the connections, once what was sent is answered. */
+  /** Closes the connections after the commands in flight have completed. */
   async close(): Promise<void> {
     this.#readers?.close();
     if (this.#client.status === 'ready') await this.#client.quit().catch(() => undefined);
@@ -185,12 +183,12 @@ export class RedisClient {
       else before.push(i);
       return [null];
     });
-    const sent = Array.from(byServer, async ([server, places]) => {
+    const sent = Array.from(byServer, async ([server, indices]) => {
       const found = await this.#exec(
         server,
-        places.map((i) => commands[i] as KeyedCommand),
+        indices.map((i) => commands[i] as KeyedCommand),
       );
-      for (const [at, i] of places.entries()) replies[i] = found[at] as RedisReply;
+      for (const [at, i] of indices.entries()) replies[i] = found[at] as RedisReply;
     });
     await Promise.all(sent);
     return replies;
@@ -199,10 +197,10 @@ export class RedisClient {
   async #exec(server: Redis, commands: readonly KeyedCommand[]): Promise<RedisReply[]> {
     const made = commands.map(({ name, args, isBinary = false }, pipelineIndex) => {
       const command = new BulkCommand(name, args, isBinary ? null : 'utf8');
-      // By this ioredis fails the rest at once when a connection is cut between their replies.
+      // With `pipelineIndex`, ioredis fails the remaining commands as soon as the connection drops.
       return Object.assign(command, { pipelineIndex });
     });
-    // They leave together, as a pipeline of ioredis would; that copies all their bytes once more.
+    // Corking sends the commands together. An ioredis pipeline would too, but it copies all bytes again.
     const socket = server.stream as Redis['stream'] | undefined;
     socket?.cork();
     const sent = made.map((command) => server.sendCommand(command) as Promise<unknown>);
@@ -216,7 +214,7 @@ export class RedisClient {
     );
   }
 
-  /** The library finds where a key is now, also while it moves. */
+  /** Resends through ioredis, which follows redirects, including during a slot migration. */
   async #sendAgain(commands: readonly KeyedCommand[]): Promise<readonly RedisReply[]> {
     const client = this.#client;
     if (!(client instanceof Cluster)) return this.#exec(client, commands);
@@ -230,10 +228,10 @@ export class RedisClient {
     return Promise.all(sent);
   }
 
-  /** Another one may have the key already. */
+  /** Refreshes the slot map, because another node may already own the key. */
   #noServer(): Fault {
     if (this.#client instanceof Cluster) this.#client.refreshSlotsCache();
-    const detail = 'no server of the Redis Cluster has this key now';
+    const detail = 'no Redis Cluster node currently serves the slot of this key; retry shortly';
     return new Fault('unavailable', detail, { reason: 'redis_unavailable' });
   }
 
@@ -245,7 +243,7 @@ export class RedisClient {
   }
 }
 
-/** A call of a script: by its hash, and by its text where the server does not know it. */
+/** Builds an EVALSHA command. The client falls back to EVAL if the server does not have the script. */
 export function scriptCommand(script: Script, { keys, args }: ScriptCall): KeyedCommand {
   let hash = hashes.get(script);
   if (hash === undefined) {
@@ -269,7 +267,7 @@ function withText(command: KeyedCommand): KeyedCommand {
 
 function openCluster(address: RedisAddress): Cluster {
   const redisOptions = { ...NODE_OPTIONS, ...optionsOf(address) };
-  // A certificate names a host, so it is not resolved before.
+  // Keep host names unresolved, because the TLS certificate is verified against the name.
   const dnsLookup = {
     dnsLookup: (host: string, done: (error: null, host: string) => void) => done(null, host),
   };
@@ -281,7 +279,7 @@ function openCluster(address: RedisAddress): Cluster {
   return cluster.on('+node', guardConnection);
 }
 
-/** Finds the server that has a key. */
+/** Returns a function that finds the primary that owns a key. */
 function serversOf(client: Redis | Cluster): (key: string) => Redis | undefined {
   if (!(client instanceof Cluster)) return () => client;
   const servers = new Map(

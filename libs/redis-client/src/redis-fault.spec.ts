@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { redisFault } from './index.ts';
 import { isReconnectReply, isUnavailableReply } from './redis-fault.ts';
 
-/** One error as Redis 7 and as older servers say it, from a command and from a script. */
+/** The forms of one error in Redis 7 and in older versions, raised by a command and by a script. */
 const forms = (code: string, sentence: string): readonly string[] => [
   `${code} ${sentence}`,
   `${code} ${sentence} script: 1b2c, on @user_script:4.`,
@@ -10,12 +10,12 @@ const forms = (code: string, sentence: string): readonly string[] => [
   `EXECABORT Transaction discarded because of: -${code} ${sentence}`,
 ];
 
-describe('an error of Redis', () => {
+describe('a Redis error', () => {
   test.each([
     ...forms('READONLY', "You can't write against a read only replica."),
     ...forms('LOADING', 'Redis is loading the dataset in memory'),
     ...forms('MASTERDOWN', "Link with MASTER is down and replica-serve-stale-data is set to 'no'."),
-  ])('asks for another connection and passes: %s', (message) => {
+  ])('is transient and requires a reconnect: %s', (message) => {
     expect([isReconnectReply(message), isUnavailableReply(message)]).toEqual([true, true]);
   });
 
@@ -26,7 +26,7 @@ describe('an error of Redis', () => {
     ...forms('MISCONF', 'Redis is configured to save RDB snapshots, but it is unable to persist'),
     'NOAUTH Authentication required.',
     'WRONGPASS invalid username-password pair or user is disabled.',
-  ])('passes on the same connection: %s', (message) => {
+  ])('is transient and keeps the connection: %s', (message) => {
     expect([isReconnectReply(message), isUnavailableReply(message)]).toEqual([false, true]);
   });
 
@@ -37,7 +37,7 @@ describe('an error of Redis', () => {
     'ERR unknown command `XLOADING`, with args beginning with: `a-LOADINGS`',
     'BUSYGROUP Consumer Group name already exists',
     '',
-  ])('needs a change: %s', (message) => {
+  ])('is permanent: %s', (message) => {
     expect([isReconnectReply(message), isUnavailableReply(message)]).toEqual([false, false]);
   });
 });
@@ -61,6 +61,6 @@ test.each([
   ['a changed password', reply('WRONGPASS no'), 'unavailable', 'Redis is unavailable: WRONGPASS no'],
   ['a denied command', reply('NOPERM no'), 'permission_denied', 'Redis refused: NOPERM no'],
   ['a key of another type', reply('WRONGTYPE no'), 'internal', 'Redis refused: WRONGTYPE no'],
-])('%s is a fault by its meaning, in the words of the server', (_title, error, code, detail) => {
+])('%s maps to the matching fault and keeps the original message', (_title, error, code, detail) => {
   expect(redisFault(error)).toMatchObject({ code, detail, cause: error });
 });

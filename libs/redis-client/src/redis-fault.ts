@@ -1,28 +1,30 @@
 /**
- * What an error of Redis or of its connection means to us:
+ * Maps Redis errors and connection errors to faults:
  *
  * | error | fault |
  * |---|---|
- * | no connection, or no answer in time | `unavailable` |
- * | a reply that passes by itself, or when an operator acts on the server | `unavailable` |
- * | `NOPERM`: the user may not do this | `permission_denied` |
- * | any other reply: this command or its key is wrong | `internal` |
+ * | no connection, or a timeout | `unavailable` |
+ * | a transient error, or one that an operator can fix on the server | `unavailable` |
+ * | `NOPERM`: the ACL denies the command | `permission_denied` |
+ * | any other reply: the command or its key is invalid | `internal` |
  *
  * The reason is `redis_unavailable` for the first two, `redis_refused` for the others.
  *
- * Redis 7 begins an error that a script met with its code; older servers wrap it: `ERR Error running script
- * (call to f_…): @user_script:9: -READONLY You can't …`. Both are the same failure.
+ * In Redis 7, an error raised inside a script starts with its code. Older servers wrap it: `ERR Error running
+ * script (call to f_…): @user_script:9: -READONLY You can't …`. Both are the same failure.
  *
- * 1. Only a code counts, not its letters inside a sentence: it stands at the beginning or behind a dash.
+ * A code matches only at the start of the message or after a dash, never as a word inside a sentence.
  */
 import { Fault } from '@ringwatch/kernel';
 
 const codes = (...names: readonly string[]): RegExp =>
   new RegExp(`(?:^|[\\s:]-|^-)(?:${names.join('|')})\\b`);
 
-/** The server changed its role, loads its data or lost its primary: another one may be ours by now. */
+/**
+ * The server changed role, is loading its data or lost its primary. Another server may be the primary now.
+ */
 const RECONNECT = codes('READONLY', 'LOADING', 'MASTERDOWN');
-/** What passes by itself, or when an operator acts on the server. */
+/** Errors that are transient, or that an operator can fix on the server. */
 const UNAVAILABLE = codes(
   'READONLY',
   'LOADING',
@@ -38,12 +40,12 @@ const UNAVAILABLE = codes(
   'NOAUTH',
   'WRONGPASS',
 );
-/** The key is with another server of the cluster, or on its way there. */
+/** The key belongs to another cluster node, or is being migrated. */
 const ELSEWHERE = codes('MOVED', 'ASK', 'TRYAGAIN', 'CLUSTERDOWN');
-/** How ioredis refuses a command while it is not connected; the rest of its sentence speaks of options. */
+/** The start of the error that ioredis raises while disconnected. The rest only describes its options. */
 const NOT_CONNECTED = "Stream isn't writeable";
 
-/** `error` of a command as a fault, by the table above; a fault stays as it is. */
+/** Converts the error of a command to a fault, following the table above. A fault is returned unchanged. */
 export function redisFault(error: unknown): Fault {
   if (error instanceof Fault) return error;
   const message = error instanceof Error ? error.message : String(error);
@@ -58,22 +60,22 @@ export function redisFault(error: unknown): Fault {
   });
 }
 
-/** True for an error that the server sent, not the connection. */
+/** True for an error reply from the server, false for a connection error. */
 export function isReply(error: unknown): error is Error {
   return error instanceof Error && error.name === 'ReplyError';
 }
 
-/** True when the connection ended, and neither the server nor the system gave a reason. */
+/** True if the connection closed without an error from the server or the operating system. */
 export function isClosed(error: unknown): boolean {
   return error instanceof Error && error.message === 'Connection is closed.';
 }
 
-/** True when a command met a connection that had ended, or ended while it waited. */
+/** True if the connection was closed before the command was sent or while it was in flight. */
 export function isCut(error: unknown): boolean {
   return isClosed(error) || (error instanceof Error && error.message.startsWith(NOT_CONNECTED));
 }
 
-/** True when the user may not run the command, or not on these keys or channels. */
+/** True if the ACL denies the command, its keys or its channels. */
 export function isDenied(error: unknown): error is Error {
   return error instanceof Error && error.message.startsWith('NOPERM');
 }
@@ -83,17 +85,17 @@ export function isUnknownCommand(error: unknown): boolean {
   return isReply(error) && error.message.startsWith('ERR unknown command');
 }
 
-/** True when a server of a cluster did nothing, because the key is not, or not yet, with it. */
+/** True if a cluster node did not run the command because it does not currently serve the key. */
 export function isElsewhere(error: unknown): boolean {
   return isReply(error) && ELSEWHERE.test(error.message);
 }
 
-/** True when a server did nothing, because it does not know the script of that hash. */
+/** True if the server did not run a script because the hash is not in its script cache. */
 export function isUnknownScript(error: unknown): boolean {
   return isReply(error) && error.message.startsWith('NOSCRIPT');
 }
 
-/** True for what trying again cannot cure: a value of another type is under the key. */
+/** True if the key holds a value of another type. A retry cannot fix this error. */
 export function isWrongType(error: unknown): boolean {
   return error instanceof Error && error.message.includes('WRONGTYPE');
 }
@@ -103,7 +105,7 @@ export function isUnavailableReply(message: string): boolean {
   return UNAVAILABLE.test(message);
 }
 
-/** True when the connection must be made anew before the command can succeed. */
+/** True if the client must reconnect before the command can succeed. */
 export function isReconnectReply(message: string): boolean {
   return RECONNECT.test(message);
 }

@@ -1,4 +1,4 @@
-/** Real servers that speak TLS and ask for a certificate, as Redis does by default once it speaks TLS. */
+/** Uses real TLS servers that require a client certificate, which is the Redis default. */
 import { cpSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -35,7 +35,7 @@ afterAll(async () => {
   await Promise.all(servers.map((server) => server.stop()));
 });
 
-/** `port` is unencrypted, and the test's own. */
+/** `port` is a plaintext port for the test's own commands. */
 async function start(...more: readonly string[]): Promise<Readonly<Record<'port' | 'tlsPort', number>>> {
   const tlsPort = await freePort();
   const settings = redisTlsSettings(tlsPort, serverFiles).flatMap(([name, value]) => [`--${name}`, value]);
@@ -50,7 +50,7 @@ function filesIn(folder: string): string {
   return `ca-file=${join(folder, ca)}&cert-file=${join(folder, certificate)}&key-file=${join(folder, key)}`;
 }
 
-/** Asks one client: `PONG`, or why not. */
+/** Returns a function that pings through one client and yields `PONG` or the error. */
 function pinging(url: string): () => Promise<unknown> {
   const client = new RedisClient({ url });
   clients.push(client);
@@ -58,7 +58,7 @@ function pinging(url: string): () => Promise<unknown> {
 }
 
 describe.skipIf(!testServer('redis').available)('redis over TLS', () => {
-  test('a client needs a certificate, and has to trust that of the server', async () => {
+  test('a client needs a certificate and must trust the server certificate', async () => {
     const at = `rediss://127.0.0.1:${(await start()).tlsPort}`;
     const own = await certify(authority, 'broker', 'b');
     await expect.poll(pinging(`${at}?${filesIn(own)}`), WAIT).toBe('PONG');
@@ -67,14 +67,14 @@ describe.skipIf(!testServer('redis').available)('redis over TLS', () => {
     await expect.poll(pinging(`${at}?${filesIn(other)}`), WAIT).toMatch(/self-signed|unable to verify/);
   });
 
-  test('TLS 1.2 has to be asked for', async () => {
+  test('TLS 1.2 must be enabled explicitly', async () => {
     const { tlsPort } = await start('--tls-protocols', 'TLSv1.2');
     const url = `rediss://127.0.0.1:${tlsPort}?${filesIn(await certify(authority, 'broker', 'b'))}`;
     await expect.poll(pinging(url), WAIT).toMatch('protocol version');
     await expect.poll(pinging(`${url}&tls-min-version=1.2`), WAIT).toBe('PONG');
   });
 
-  test('each connection has the files of its time, or the last ones that belonged together', async () => {
+  test('each connection reloads the TLS files, or falls back to the last valid set', async () => {
     const { port, tlsPort } = await start();
     const [own, next] = await Promise.all([
       certify(await newAuthority(), 'broker', 'b'),
@@ -97,13 +97,13 @@ describe.skipIf(!testServer('redis').available)('redis over TLS', () => {
     }
   });
 
-  test('files that never were of use are refused by name', () => {
+  test('TLS files that were never valid are rejected with their path', () => {
     expect(() => pinging('rediss://127.0.0.1:1?ca-file=/nowhere/ca.pem')).toThrow(
       expect.objectContaining({ reason: 'redis_tls_files', detail: expect.stringContaining('/nowhere') }),
     );
   });
 
-  test('as a cluster', async () => {
+  test('works with Redis Cluster', async () => {
     const { port, tlsPort } = await start(
       ...'--cluster-enabled yes --tls-cluster yes --cluster-announce-ip 127.0.0.1'.split(' '),
     );
@@ -112,7 +112,7 @@ describe.skipIf(!testServer('redis').available)('redis over TLS', () => {
     await expect.poll(pinging(url), WAIT).toBe('PONG');
   });
 
-  test('behind a Sentinel', async () => {
+  test('works with Sentinel', async () => {
     const [primary, tlsPort] = [await start(), await freePort()];
     const settings = redisTlsSettings(tlsPort, serverFiles).map((setting) => setting.join(' '));
     const watching = ['tls-replication yes', `sentinel monitor main 127.0.0.1 ${primary.tlsPort} 1`];

@@ -1,8 +1,8 @@
 /**
- * How a client speaks TLS with Redis: with the files that its URL names, as they are when it connects.
+ * TLS options for Redis. The files that the URL names are reloaded for each connection.
  *
- * 1. Authority, certificate and key are taken together. While they cannot be read, or do not belong together,
- *    the last ones that did are used.
+ * The CA, certificate and key are loaded as a set. While they are unreadable or do not match, the last valid
+ * set is used.
  *
  * Tested by libs/redis-client/src/redis-tls.contract.spec.ts.
  */
@@ -12,12 +12,12 @@ import { Fault } from '@ringwatch/kernel';
 import { decodeText } from '@ringwatch/kernel/internal/text';
 import type { RedisTls } from './redis-url.ts';
 
-/** For all clients of the process: one that begins while the files are replaced has none of its own. */
+/** Shared by all clients, so that a client created during a certificate rotation has a valid context too. */
 const lastGood = new Map<string, SecureContext>();
 
 /**
- * For ioredis, which copies them for each connection.
- * @throws {Fault} `failed_precondition`, reason `redis_tls_files`, when the files were never of use.
+ * Returns TLS options with a getter, which ioredis evaluates when it copies them for each connection.
+ * @throws {Fault} `failed_precondition`, reason `redis_tls_files`, if the files have never been valid.
  */
 export function tlsOptionsOf(tls: RedisTls = {}): ConnectionOptions {
   contextOf(tls);
@@ -37,17 +37,17 @@ function contextOf(tls: RedisTls): SecureContext {
     const trust = { ca, allowPartialTrustChain: ca !== undefined };
     lastGood.set(name, createSecureContext({ ...trust, cert, key, minVersion: `TLSv${minVersion}` }));
   } catch (cause) {
-    const detail = `the files for TLS with Redis cannot be used: ${(cause as Error).message}`;
+    const detail = `cannot load the Redis TLS files: ${(cause as Error).message}`;
     if (!lastGood.has(name))
       throw new Fault('failed_precondition', detail, { reason: 'redis_tls_files', cause });
   }
   return lastGood.get(name) as SecureContext;
 }
 
-/** Node takes an empty text for none, and would then trust all public authorities. */
+/** Rejects an empty file: Node would treat it as absent and trust all public CAs. */
 function readPem(path: string | undefined): string | undefined {
   if (path === undefined) return undefined;
   const text = decodeText(readFileSync(path), { source: path });
-  if (!text.includes('-----END ')) throw new Error(`${path} is not PEM`);
+  if (!text.includes(`${path} is not a PEM file`)) throw new Error(`${path} is not PEM`);
   return text;
 }

@@ -93,7 +93,7 @@ test.each([
   );
 });
 
-test('a refusal tells no password', () => {
+test('an error never contains the password', () => {
   expect(() => parseRedisUrl('redis://u:secret@a b')).toThrow(
     expect.objectContaining({ detail: expect.not.stringContaining('secret') }),
   );

@@ -1,20 +1,19 @@
 /**
- * Where a Redis is, as one line of text; `rediss` instead of `redis` means TLS.
+ * Parses and formats Redis URLs. The scheme `rediss` in place of `redis` enables TLS.
  *
  *     redis://[user:password@]host[:port][/database]                       one server
- *     redis-sentinel://[user:password@]host[:port],…[/database]#primary    whom these Sentinels name
- *     redis-cluster://[user:password@]host[:port],…                        a cluster, by some of its nodes
+ *     redis-sentinel://[user:password@]host[:port],…[/database]#primary    a primary behind Sentinels
+ *     redis-cluster://[user:password@]host[:port],…                        seed nodes of a cluster
  *
- * User and password are percent-encoded, and those of the data's servers. Before the `#` may stand, after a
- * question mark:
+ * The user and password are percent-encoded and apply to the data servers. Query parameters precede the `#`:
  *
- * - `password-file`: where the password is instead. It is read for each connection, so that another one holds
- *   without a restart.
- * - `sentinel-user`, `sentinel-password`: what Sentinels want, if they want anything.
- * - `ca-file`: with TLS, the only authority that is trusted. Default: those that the process trusts.
- * - `cert-file` and `key-file`: with TLS, what the client shows. All three are PEM, and read for each
- *   connection.
- * - `tls-min-version`: `1.2` for a server that does not speak TLS 1.3.
+ * - `password-file`: a file that holds the password. It is read for each connection, so a password change
+ *   needs no restart.
+ * - `sentinel-user`, `sentinel-password`: credentials for the Sentinels, if they require any.
+ * - `ca-file`: with TLS, the only trusted CA. Default: the CAs that the process trusts.
+ * - `cert-file` and `key-file`: with TLS, the client certificate and its key. All three files are PEM and
+ *   are read for each connection.
+ * - `tls-min-version`: `1.2` for a server that does not support TLS 1.3.
  */
 import { Fault } from '@ringwatch/kernel';
 
@@ -39,13 +38,13 @@ export interface RedisTls {
 export interface RedisAddress extends RedisCredentials {
   readonly mode: 'standalone' | 'sentinel' | 'cluster';
   readonly isTls: boolean;
-  /** Absent where the URL says nothing more of TLS. */
+  /** Absent if the URL has no TLS parameters. */
   readonly tls?: RedisTls;
   /** The server, the Sentinels, or nodes of the cluster. */
   readonly nodes: readonly RedisNode[];
   readonly database: number;
   readonly passwordFile?: string;
-  /** What the Sentinels call the primary; only with them. */
+  /** The name of the primary in the Sentinel configuration. Sentinel mode only. */
   readonly primary?: string;
   readonly sentinel: RedisCredentials;
 }
@@ -59,8 +58,8 @@ const EXPECTED =
   'expected redis://HOST:PORT, redis-sentinel://HOST:PORT,…#PRIMARY or redis-cluster://HOST:PORT,…';
 
 /**
- * @throws {Fault} `invalid_argument`, reason `redis_url_invalid`; never with a part of the text, for it may
- * hold a password.
+ * @throws {Fault} `invalid_argument`, reason `redis_url_invalid`. The message never quotes the URL, which may
+ * contain a password.
  */
 export function parseRedisUrl(url: string): RedisAddress {
   const [, secure = '', kind = 'standalone', login = '', hosts = '', database = '', query = '', primary] =
@@ -84,7 +83,7 @@ export function parseRedisUrl(url: string): RedisAddress {
   };
 }
 
-/** The URL of an address: what {@link parseRedisUrl} reads. */
+/** Formats an address as a URL. The inverse of {@link parseRedisUrl}. */
 export function formatRedisUrl(address: RedisAddress): string {
   const { mode, isTls, nodes, database, user = '', password, passwordFile, primary, sentinel, tls } = address;
   const scheme = `redis${isTls ? 's' : ''}${mode === 'standalone' ? '' : `-${mode}`}`;
@@ -132,9 +131,9 @@ function parametersOf(
   };
   const [file, user, password] = ['password-file', 'sentinel-user', 'sentinel-password'].map(take);
   const tls = tlsOf(['ca-file', 'cert-file', 'key-file', 'tls-min-version'].map(take));
-  if (tls !== undefined && !isTls) throw invalid('parameters of TLS need rediss in the place of redis');
+  if (tls !== undefined && !isTls) throw invalid('TLS parameters require the rediss scheme instead of redis');
   const [unknown] = parameters.keys();
-  if (unknown !== undefined) throw invalid(`a Redis URL has no parameter ${unknown}`);
+  if (unknown !== undefined) throw invalid(`unknown parameter "${unknown}" in the Redis URL`);
   const sentinel = { ...(user && { user }), ...(password && { password }) };
   return { sentinel, ...(file && { passwordFile: file }), ...(tls && { tls }) };
 }
@@ -142,11 +141,12 @@ function parametersOf(
 function tlsOf(parameters: readonly (string | undefined)[]): RedisTls | undefined {
   if (parameters.every((value) => value === undefined)) return undefined;
   const [caFile, certFile, keyFile, minVersion] = parameters;
-  if (parameters.includes('')) throw invalid('a parameter of TLS is empty');
+  if (parameters.includes('a TLS parameter in the Redis URL is empty'))
+    throw invalid('a parameter of TLS is empty');
   if ((certFile === undefined) !== (keyFile === undefined))
-    throw invalid('cert-file and key-file go together');
+    throw invalid('cert-file and key-file must be set together');
   if (minVersion !== undefined && minVersion !== '1.2' && minVersion !== '1.3')
-    throw invalid('tls-min-version is 1.2 or 1.3');
+    throw invalid('tls-min-version must be 1.2 or 1.3');
   return {
     ...(caFile && { caFile }),
     ...(certFile && keyFile && { certFile, keyFile }),
@@ -165,7 +165,7 @@ function decode(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {
-    throw invalid('user and password in a Redis URL are percent-encoded');
+    throw invalid('the Redis URL has invalid percent-encoding; encode its user and password (% as %25)');
   }
 }
 

@@ -2,7 +2,7 @@ import type { Fault } from '@ringwatch/kernel';
 import { expect, test } from 'vitest';
 import { checkServerInfo, readServerInfo } from './index.ts';
 
-/** What the check says of a server whose INFO is `text`. */
+/** Returns the result of checking a server whose INFO reply is `text`. */
 async function refusalOf(text: string, isClusterWanted = false): Promise<unknown> {
   const info = await readServerInfo({ call: async () => text });
   try {
@@ -14,18 +14,21 @@ async function refusalOf(text: string, isClusterWanted = false): Promise<unknown
 
 const info = (version: string): string => `# Server\r\nredis_version:${version}\r\nredis_mode:standalone\r\n`;
 
-test.each(['6.0.16', '6.1.9', '5.0.14', '2.8', '6'])('Redis %s is refused by its name', async (version) => {
-  const detail = `the server is Redis ${version}, ringwatch needs 6.2.0 or later`;
-  expect(await refusalOf(info(version))).toMatchObject({ reason: 'redis_too_old', detail });
-});
+test.each(['Redis %s is rejected as too old', '6.1.9', '5.0.14', '2.8', '6'])(
+  'Redis %s is refused by its name',
+  async (version) => {
+    const detail = `the server is Redis ${version}, ringwatch needs 6.2.0 or later`;
+    expect(await refusalOf(info(version))).toMatchObject({ reason: 'redis_too_old', detail });
+  },
+);
 
 test.each(['6.2.0', '6.2', '6.2.14', '7.0.15', '7.4.0-rc1', '8.0.0', '10.1.0', '255.255.255'])(
-  'Redis %s is taken',
+  'Redis %s is accepted',
   async (version) => expect(await refusalOf(info(version))).toBeUndefined(),
 );
 
 test.each(['', '# Server\r\n', 'redis_version:unstable\r\n'])(
-  'a server that hides its version is taken: %j',
+  'a server that hides its version is accepted: %j',
   async (text) => expect(await refusalOf(text)).toBeUndefined(),
 );
 
@@ -39,7 +42,7 @@ test.each([
   expect((refusal as Fault | undefined)?.reason).toBe(reason);
 });
 
-test('INFO tells who the server is and what it drops; a user who may not ask is not held up', async () => {
+test('INFO yields the identity and eviction policy, and a denied INFO is not an error', async () => {
   const text = 'run_id:aa\r\nredis_version:7.2.4\r\nmaxmemory_policy:noeviction\r\nmaster_replid:bb\r\n';
   expect(await readServerInfo({ call: async () => text })).toEqual({
     id: 'aa/bb',

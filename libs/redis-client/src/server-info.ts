@@ -1,33 +1,34 @@
 /**
- * Which server answers, and what it says of itself. Valkey and other forks answer alike. A user who may not
- * send INFO is not held up: what is unknown then counts as good, and only canaries tell an emptied server.
+ * Reads the identity and settings of a server from INFO. Valkey and other forks use the same fields. If the
+ * user may not run INFO, unknown fields pass the checks, and only canaries detect that a server lost its
+ * data.
  */
 import { Fault } from '@ringwatch/kernel';
 import { isDenied, isUnknownCommand } from './redis-fault.ts';
 
-/** The oldest server whose commands suffice: `ZADD … GT` came in Redis 6.2. */
+/** The oldest supported version. `ZADD … GT` was added in Redis 6.2. */
 export const REDIS_VERSION_MIN = '6.2.0';
 
 const FIELD = /^([a-z_]+):(.*?)\r?$/gm;
 
-/** Sends a command; rejects with the server's error reply. Every client of ioredis is one. */
+/** Sends a command, and rejects with the server's error reply. Every ioredis client implements this. */
 export interface RedisCaller {
   call(name: string, ...args: string[]): Promise<unknown>;
 }
 
-/** What INFO says; undefined where it does not. */
+/** Fields of INFO. A field is undefined if the server does not report it. */
 export interface ServerInfo {
-  /** Run id and replication id: others mean another server, or the same one with another past. */
+  /** The run ID and replication ID. A change means a different server or a different data history. */
   readonly id: string;
   readonly version: string | undefined;
-  /** `maxmemory-policy`: what the server drops when it is full. */
+  /** `maxmemory-policy`: the keys that the server evicts when it is out of memory. */
   readonly evictionPolicy: string | undefined;
   readonly isClusterNode: boolean | undefined;
-  /** How much of `maxmemory` is in use, 0 to 1; undefined without a limit. */
+  /** The fraction of `maxmemory` in use, from 0 to 1. Undefined if there is no limit. */
   readonly fullness: number | undefined;
 }
 
-/** @throws what `redis` throws while the server cannot be reached. */
+/** @throws the error of `redis` if the server is unreachable. */
 export async function readServerInfo(redis: RedisCaller): Promise<ServerInfo> {
   const text = await redis.call('info').catch((error: unknown) => {
     if (isDenied(error) || isUnknownCommand(error)) return '';
@@ -45,8 +46,8 @@ export async function readServerInfo(redis: RedisCaller): Promise<ServerInfo> {
 }
 
 /**
- * Refuses a server that cannot serve, so that it is named at once and does not fail in the middle of a write.
- * @param isClusterWanted whether it was named as a node of a cluster.
+ * Rejects an unsupported server up front, so that it does not fail in the middle of a write.
+ * @param isClusterWanted whether the URL describes a Redis Cluster.
  * @throws {Fault} `failed_precondition`: `redis_too_old`, `redis_is_cluster`, `redis_is_no_cluster`.
  */
 export function checkServerInfo({ version, isClusterNode }: ServerInfo, isClusterWanted = false): void {
@@ -56,14 +57,14 @@ export function checkServerInfo({ version, isClusterNode }: ServerInfo, isCluste
   }
   if (isClusterNode === undefined || isClusterNode === isClusterWanted) return;
   if (isClusterNode) throw isCluster();
-  const detail = 'this Redis is no node of a cluster: name it by redis://';
+  const detail = 'this Redis server is not a cluster node; use a redis:// URL';
   throw new Fault('failed_precondition', detail, { reason: 'redis_is_no_cluster' });
 }
 
-/** What a Redis Cluster is answered where only one server will do. */
+/** The fault for a Redis Cluster where a single primary is required. */
 export function isCluster(): Fault {
   const detail =
-    'this Redis is a cluster: reports can be kept there, named by redis-cluster://, but no configuration';
+    'this Redis is a cluster; use redis-cluster:// for reports, and a non-cluster Redis for configuration';
   return new Fault('failed_precondition', detail, { reason: 'redis_is_cluster' });
 }
 

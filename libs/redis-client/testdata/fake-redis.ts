@@ -2,8 +2,8 @@ import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { onTestFinished } from 'vitest';
 
 /**
- * The address of a server that answers a command with what `reply` says, in RESP, until the test ends. For
- * undefined it closes the connection.
+ * Starts a server for the current test and returns its URL. It responds to each command with the RESP text
+ * that `reply` returns, or closes the connection if that is undefined.
  */
 export async function fakeRedis(reply: (name: string) => string | undefined): Promise<string> {
   const sockets = new Set<Socket>();
