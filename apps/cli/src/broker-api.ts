@@ -115,10 +115,10 @@ export class BrokerApi {
   }
 
   /** @throws {Failure} for a broker that is no address, and a file that is not there. */
-  static of({ broker, certificates, tokenFile }: GlobalFlags): BrokerApi {
+  static of({ broker, certificates, tokenFile }: GlobalFlags, flag = '--broker'): BrokerApi {
     const scheme = certificates === undefined ? 'http' : 'https';
     const url = broker.includes('://') ? broker : `${scheme}://${broker}`;
-    if (!URL.canParse(url)) throw new Failure(`--broker ${broker} is no address`, EXIT.usage);
+    if (!URL.canParse(url)) throw new Failure(`${flag} ${broker} is no address`, EXIT.usage);
     if (tokenFile !== undefined && !existsSync(tokenFile)) throw new Failure(`no ${tokenFile}`, EXIT.usage);
     const token =
       tokenFile === undefined ? undefined : decodeText(readFileSync(tokenFile), { source: tokenFile }).trim();
@@ -147,6 +147,16 @@ export class BrokerApi {
   /** A request to `/api/v1/PATH`. @returns the parsed response. @throws {Failure} */
   request(method: string, path: string, content?: Content): Promise<unknown> {
     return this.#ask(method, path, TIMEOUT_MS, content);
+  }
+
+  /** @returns the status and the parsed body, also of an error. @throws {Failure} if nothing responds. */
+  async postForm(
+    path: string,
+    value: URLSearchParams,
+    timeoutMs: number,
+  ): Promise<{ status: number; body: unknown }> {
+    const response = await this.#send(new URL(path, this.#url), 'POST', timeoutMs, { headers: {}, value });
+    return { status: response.status, body: parsed(response.text) };
   }
 
   async cluster(): Promise<Cluster> {
@@ -277,13 +287,7 @@ export class BrokerApi {
 
   /** @returns what it answers, if anything. @throws {Failure} in the broker's own words, where it has any. */
   async #ask(method: string, path: string, timeoutMs = TIMEOUT_MS, content?: Content): Promise<unknown> {
-    const url = new URL(`/api/v1/${path}`, this.#url);
-    const answer = await send(url, method, timeoutMs, this.#keys, content).catch(({ message }: Error) => {
-      throw new Failure(
-        `nothing answers at ${this.#url}: ${message}${this.#hint(message)}`,
-        EXIT.unavailable,
-      );
-    });
+    const answer = await this.#send(new URL(`/api/v1/${path}`, this.#url), method, timeoutMs, content);
     const { status } = answer;
     const said = parsed(answer.text);
     if (status < 300) return said;
@@ -292,9 +296,18 @@ export class BrokerApi {
     const detail = reason === 'token_missing' ? `${said401}: --token-file` : said401;
     throw new Failure(detail, status === 503 ? EXIT.unavailable : EXIT.failed, reason);
   }
+
+  #send(url: URL, method: string, timeoutMs: number, content?: Content): Promise<Answer> {
+    return send(url, method, timeoutMs, this.#keys, content).catch(({ message }: Error) => {
+      throw new Failure(
+        `nothing answers at ${this.#url}: ${message}${this.#hint(message)}`,
+        EXIT.unavailable,
+      );
+    });
+  }
 }
 
-/** What a request brings along: JSON. */
+/** A request body. `URLSearchParams` are sent as a form, and any other value as JSON. */
 interface Content {
   readonly headers: Readonly<Record<string, string>>;
   readonly value: unknown;
@@ -319,15 +332,17 @@ function send(url: URL, method: string, timeoutMs: number, keys: Keys, content?:
     const { token } = keys;
     const certificates = url.protocol === 'https:' ? certificatesIn(keys) : undefined;
     const trust = certificates && clientOptions(certificates, { roles: ROLES });
+    const form = content?.value instanceof URLSearchParams ? content.value.toString() : undefined;
+    const type = form === undefined ? 'application/json' : 'application/x-www-form-urlencoded';
     const headers = {
       ...(token !== undefined && { authorization: `Bearer ${token}` }),
-      ...(content && { ...content.headers, 'content-type': 'application/json' }),
+      ...(content && { ...content.headers, 'content-type': type }),
     };
     const call = request(url, { ...trust, method, signal, headers }, (response) => {
       text(response).then((said) => resolve({ status: response.statusCode ?? 0, text: said }), reject);
     });
     call.on('error', (error) => reject(signal.aborted ? new Error(`not in ${timeoutMs / 1_000} s`) : error));
-    call.end(content && JSON.stringify(content.value));
+    call.end(form ?? (content && JSON.stringify(content.value)));
   });
 }
 

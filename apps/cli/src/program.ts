@@ -9,6 +9,7 @@ import { addClusterCommands } from './cluster-commands.ts';
 import type { CommandContext } from './command-context.ts';
 import { EXIT } from './exit-codes.ts';
 import { PROCESS_COMMANDS } from './process-commands.ts';
+import { addQueryCommand } from './query/query-command.ts';
 import { addStatusCommands } from './status-commands.ts';
 import { addStoreCommands } from './store-commands.ts';
 import { escapeWrites } from './terminal.ts';
@@ -40,6 +41,7 @@ export function createProgram(): Command {
     },
   };
   listProcessCommands(program);
+  addQueryCommand(program, context);
   addStatusCommands(program, context);
   addClusterCommands(program, context);
   addStoreCommands(program, context);

@@ -23,7 +23,7 @@ export function escapeWrites(stream: NodeJS.WritableStream): void {
 
 /** Passes exported data through {@link escapeWrites} unchanged, unless the output is a terminal. */
 export async function* dataForOutput(
-  parts: AsyncIterable<string | Uint8Array>,
+  parts: AsyncIterable<string | Uint8Array> | Iterable<string>,
   isTerminal: boolean,
 ): AsyncGenerator<string | Uint8Array> {
   for await (const part of parts) yield isTerminal ? Buffer.from(part).toString() : Buffer.from(part);

@@ -14,9 +14,14 @@ const FORMULA = /^'*\s*[=+\-@\uFF1D\uFF0B\uFF0D\uFF20]/;
 
 /** Returns the first two cells of a row. */
 export function hostAndTimeCells(hostId: string, timestamp: number): string {
-  if (FORMULA.test(hostId)) return `${quote(`'${hostId}`)},"${timestamp}"`;
+  return `${spreadsheetCell(hostId)},${FORMULA.test(hostId) ? `"${timestamp}"` : timestamp}`;
+}
+
+/** Returns a cell that a spreadsheet reads as one piece of text, never as a formula. */
+export function spreadsheetCell(text: string): string {
+  if (FORMULA.test(text)) return quote(`'${text}`);
   // Spreadsheets in many locales split at a semicolon, and import trims an unquoted cell.
-  return `${/;|^\s|\s$/.test(hostId) ? quote(hostId) : textCell(hostId)},${timestamp}`;
+  return /;|^\s|\s$/.test(text) ? quote(text) : textCell(text);
 }
 
 /** Quotes `text` if RFC 4180 requires it. */

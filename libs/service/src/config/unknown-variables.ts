@@ -6,7 +6,7 @@ import { APP_VARIABLES } from './app-variables.ts';
 
 const PREFIX = 'RINGWATCH_';
 /** Read by the CLI and the launcher, which have no configuration schema. */
-const TOOL_VARIABLES = ['RINGWATCH_BROKER', 'RINGWATCH_INSTALL_MS'];
+const TOOL_VARIABLES = ['RINGWATCH_BROKER', 'RINGWATCH_GATEWAY', 'RINGWATCH_INSTALL_MS'];
 const TEST_PREFIX = 'RINGWATCH_TEST_';
 /** Kubernetes sets `NAME_SERVICE_HOST`, `NAME_SERVICE_PORT…` and `NAME_PORT…` for each Service. */
 const SERVICE_LINK = /^(.+?)_(?:SERVICE_HOST|SERVICE_PORT(?:_.+)?|PORT(?:_\d+_.+)?)$/;

@@ -1,0 +1,100 @@
+/** `ringwatch query`: evaluates PromQL through a gateway's Prometheus API. */
+import { pipeline } from 'node:stream/promises';
+import { Option, type Command } from 'commander';
+import { BrokerApi, EXIT, Failure, type GlobalFlags } from '../broker-api.ts';
+import type { CommandContext } from '../command-context.ts';
+import { dataForOutput } from '../terminal.ts';
+import { queryRequest, type QueryFlags } from './query-request.ts';
+import { csvLines, tableText, type QueryData } from './query-output.ts';
+
+interface Flags extends QueryFlags, GlobalFlags {
+  readonly gateway?: string;
+  readonly format: 'table' | 'json' | 'csv';
+  readonly json?: boolean;
+}
+
+interface Response {
+  readonly status: 'success' | 'error';
+  readonly data: QueryData;
+  readonly error?: string;
+  readonly warnings?: readonly string[];
+  readonly infos?: readonly string[];
+}
+
+const GATEWAY_PORT = 7301;
+/** The gateway's deadline ends a query. This only bounds the wait for a gateway that has stopped. */
+const RESPONSE_MS_MAX = 600_000;
+const TIME = 'now, now-1h, Unix seconds or ISO 8601';
+
+export function addQueryCommand(program: Command, { api }: CommandContext): void {
+  program
+    .command('query <expression>')
+    .description('evaluate a PromQL expression, at one time or over a range')
+    .addOption(
+      new Option('--gateway <url>', `a gateway; default: port ${GATEWAY_PORT} on the host of --broker`).env(
+        'RINGWATCH_GATEWAY',
+      ),
+    )
+    .addOption(
+      new Option('--time <time>', `the evaluation time: ${TIME}; default: now`).conflicts([
+        'start',
+        'end',
+        'step',
+      ]),
+    )
+    .option('--start <time>', 'the start of a range, in the same formats')
+    .option('--end <time>', 'the end of the range; default: now')
+    .option('--step <duration>', 'seconds, or a duration such as 5m; default: about 250 steps')
+    .option('--timeout <duration>', 'cancel the query after this time')
+    .addOption(
+      new Option('--format <name>', 'the output format').choices(['table', 'json', 'csv']).default('table'),
+    )
+    .action(async (expression: string, _flags: unknown, command: Command) => {
+      const flags = command.optsWithGlobals<Flags>();
+      const { endpoint, form } = queryRequest(expression, flags, Date.now());
+      const response = await send(gatewayOf(flags, api), endpoint, form);
+      for (const warning of response.warnings ?? []) process.stderr.write(`warning: ${warning}\n`);
+      for (const info of response.infos ?? []) process.stderr.write(`info: ${info}\n`);
+      await print(response, flags.json === true ? 'json' : flags.format);
+    });
+}
+
+function gatewayOf(flags: Flags, api: CommandContext['api']): BrokerApi {
+  if (flags.gateway !== undefined) return BrokerApi.of({ ...flags, broker: flags.gateway }, '--gateway');
+  const broker = api();
+  return broker.at(`${broker.hostname}:${GATEWAY_PORT}`);
+}
+
+/** @throws {Failure} with the gateway's message. */
+async function send(gateway: BrokerApi, endpoint: string, form: URLSearchParams): Promise<Response> {
+  const { status, body } = await gateway
+    .postForm(`/prometheus/api/v1/${endpoint}`, form, RESPONSE_MS_MAX)
+    .catch(({ message }: Error) => {
+      throw new Failure(`${message}; set the gateway's address with --gateway`, EXIT.unavailable);
+    });
+  const response = body as Response | null | undefined;
+  if (response?.status === 'success') return response;
+  if (response?.status !== 'error') {
+    const remedy = 'set --gateway to the address of an up-to-date gateway';
+    throw new Failure(`the server returned status ${status} and no Prometheus response; ${remedy}`);
+  }
+  const exitCode = status === 400 ? EXIT.usage : status === 503 ? EXIT.unavailable : EXIT.failed;
+  throw new Failure(
+    `${response.error}${status === 401 ? '; pass a valid token with --token-file' : ''}`,
+    exitCode,
+  );
+}
+
+async function print(response: Response, format: Flags['format']): Promise<void> {
+  const { data } = response;
+  const isEmpty = data.result.length === 0;
+  if (isEmpty && format === 'table') return void process.stderr.write('the query returned no series\n');
+  const output =
+    format === 'csv'
+      ? dataForOutput(csvLines(data), process.stdout.isTTY)
+      : [format === 'json' ? `${JSON.stringify(response, undefined, 2)}\n` : tableText(data)];
+  await pipeline(output, process.stdout, { end: false }).catch((error: NodeJS.ErrnoException) => {
+    // A reader such as `head` may exit early.
+    if (error.code !== 'EPIPE') throw error;
+  });
+}
