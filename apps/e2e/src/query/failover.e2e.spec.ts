@@ -1,0 +1,135 @@
+/** The Prometheus API and `ringwatch query` on three brokers, with TLS and tokens. */
+import { execFile } from 'node:child_process';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { ChildApp, stopAll } from '@ringwatch/testing';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { certificateFlags, guardAll, guardedFolder } from '../certified.ts';
+import { CLIENT_TOKEN_FILE } from '../client-credentials.ts';
+import { BrokerCluster } from '../cluster/broker-cluster.ts';
+import { appMain } from '../system.ts';
+
+const WAIT = { timeout: 60_000, interval: 250 };
+const HOSTS = { 'web-1': 'web', 'web-2': 'web', 'db-1': '=db' };
+const NOW = Math.floor(Date.now() / 1_000);
+const folder = mkdtempSync(join(tmpdir(), 'ringwatch-query-'));
+const webTokenFile = join(folder, 'web-token');
+
+let brokers: ChildApp[];
+let gateway: ChildApp;
+
+function ringwatch(...words: readonly string[]): Promise<{ stdout: string; stderr: string }> {
+  return promisify(execFile)(process.execPath, [appMain('cli'), ...words]);
+}
+
+async function query(tokenFile: string, ...words: readonly string[]): Promise<string> {
+  const keys = [
+    '--certificates',
+    (await guardedFolder('operator', 'operator')) ?? '',
+    '--token-file',
+    tokenFile,
+  ];
+  return (await ringwatch(...keys, 'query', '--gateway', gateway.http, ...words)).stdout;
+}
+
+async function get(path: string, headers = {}): Promise<{ status: number; body: unknown }> {
+  const response = await fetch(`${gateway.http}/${path}`, { headers });
+  return { status: response.status, body: await response.json() };
+}
+
+beforeAll(async () => {
+  await guardAll();
+  const flags = await certificateFlags('gateway', 'gateway');
+  const rules = flags[flags.indexOf('--access') + 1] as string;
+  const document = JSON.parse(readFileSync(rules, 'utf8')) as { roles: object };
+  writeFileSync(rules, JSON.stringify({ ...document, roles: { ...document.roles, web: ['read:web-*'] } }));
+  await ringwatch('access', 'token', 'web', '--role', 'web', '--file', rules, '--out', webTokenFile);
+  ({ brokers } = await BrokerCluster.start(3, folder, ['--partitions', '4']));
+  const addresses = brokers.flatMap(({ grpc }) => ['--brokers', grpc]);
+  const args = ['--http-port', '0', '--data-dir', join(folder, 'gateway'), ...addresses, ...flags];
+  gateway = await ChildApp.start({ main: appMain('visualization-gateway'), args });
+  const reports = Object.entries(HOSTS).flatMap(([hostId, role]) =>
+    [60, 0].map((age) => ({ hostId, timestamp: NOW - age, labels: { role }, metrics: { load1: 2 } })),
+  );
+  const post = {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify(reports),
+  };
+  await vi.waitFor(async () => {
+    await (await fetch(`${brokers[0]?.http}/api/v1/reports`, post)).text();
+    for (const _ of brokers) {
+      const { body } = await get(`prometheus/api/v1/query?query=sum(count_over_time(load1[2m]))&time=${NOW}`);
+      expect(body).toMatchObject({ data: { result: [{ value: [NOW, '6'] }] } });
+    }
+  }, WAIT);
+}, 120_000);
+
+afterAll(stopAll);
+
+test('a token for some hosts sees only their series and label values', async () => {
+  const headers = { authorization: `Bearer ${readFileSync(webTokenFile, 'utf8').trim()}` };
+  const data = async (path: string): Promise<unknown> =>
+    (await get(`prometheus/api/v1/${path}`, headers)).body;
+  expect(await data('label/instance/values')).toMatchObject({ data: ['web-1', 'web-2'] });
+  expect(await data('label/role/values')).toMatchObject({ data: ['web'] });
+  expect(await data('series?match[]={instance="db-1"}')).toMatchObject({ data: [] });
+  expect(await data(`query?query=count(up)&time=${NOW}`)).toMatchObject({
+    data: { result: [{ value: [NOW, '2'] }] },
+  });
+});
+
+test('ringwatch query prints a table, CSV and JSON, and reports a syntax error', async () => {
+  const all = process.env[CLIENT_TOKEN_FILE] ?? '';
+  const byRole = 'sum by (role) (load1)';
+  expect(await query(webTokenFile, byRole)).toMatch(/^role +timestamp +value\nweb +\S+Z +4\n$/);
+  const range = ['--start', `${NOW - 60}`, '--end', `${NOW}`, '--step', '1m'];
+  expect((await query(all, byRole, ...range, '--format', 'csv')).split('\n')).toEqual([
+    'role,timestamp,value',
+    ...[`"'=db",${NOW - 60},2`, `"'=db",${NOW},2`, `web,${NOW - 60},4`, `web,${NOW},4`, ''],
+  ]);
+  const json: unknown = JSON.parse(await query(all, byRole, '--start', 'now-1h', '--json'));
+  expect(json).toMatchObject({ status: 'success', data: { resultType: 'matrix', result: [{}, {}] } });
+  const stderr = expect.stringMatching(/1:5: parse error/) as string;
+  await expect(query(all, 'sum(')).rejects.toMatchObject({ code: 64, stdout: '', stderr });
+}, 60_000);
+
+test.each(['SIGSTOP', 'SIGKILL'] as const)(
+  'no query fails when one of three brokers gets %s',
+  async (signal) => {
+    const paths = [
+      `prometheus/api/v1/query_range?query=sum(load1)&start=${NOW - 60}&end=${NOW}&step=1`,
+      `api/v1/aggregate?metric=load1&start=${NOW - 60}&end=${NOW + 1}`,
+    ];
+    const victim = brokers[1] as ChildApp;
+    const load = { done: 0, isOver: false, failures: [] as unknown[] };
+    const clients = Array.from({ length: 8 }, async (_, i) => {
+      for (; !load.isOver; load.done++) {
+        const response = await get(paths[i % paths.length] as string);
+        if (response.status !== 200) load.failures.push(response);
+      }
+    });
+    await vi.waitUntil(() => load.done >= 50, WAIT);
+    victim.signal(signal);
+    const target = load.done + 200;
+    try {
+      await vi.waitUntil(() => load.done >= target, WAIT);
+    } finally {
+      load.isOver = true;
+      await Promise.all(clients);
+      if (signal === 'SIGSTOP') victim.signal('SIGCONT');
+    }
+    expect(load.failures).toEqual([]);
+    if (signal === 'SIGKILL') return;
+    // The next case must kill a broker that receives queries again.
+    await vi.waitFor(async () => {
+      await get(paths[0] as string);
+      expect((await get('api/v1/status')).body).toMatchObject({
+        brokers: { queries: { [victim.grpc]: 'ok' } },
+      });
+    }, WAIT);
+  },
+  180_000,
+);
