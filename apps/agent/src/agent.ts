@@ -26,6 +26,8 @@ export interface AgentOptions extends Link {
 const RECORD_REPORTS = 500;
 /** How long the last batches may take at the end; what is left is on disk. */
 const DRAIN_MS = 2_000;
+/** The deadline for reading one of the host's own reports from a broker. */
+const LOOKUP_DEADLINE_MS = 3_000;
 
 export class Agent {
   readonly #options: AgentOptions;
@@ -146,7 +148,7 @@ export class Agent {
 
 /** What the other of two machines under one id says of itself, as brokers keep it. */
 async function labelsOfStored(link: Link, { hostId, timestamp }: Report): Promise<Labels | undefined> {
-  const queries = new BrokerQueries(link);
+  const queries = new BrokerQueries({ ...link, deadlineMs: LOOKUP_DEADLINE_MS });
   try {
     const when = { $case: 'at', value: timestamp } as const;
     const { reports } = await queries.getMetrics({ hostId, when, metrics: [], limit: 1 });
@@ -157,7 +159,7 @@ async function labelsOfStored(link: Link, { hostId, timestamp }: Report): Promis
 }
 
 async function keysOfLatest(link: Link, hostId: string): Promise<readonly string[] | undefined> {
-  const queries = new BrokerQueries(link);
+  const queries = new BrokerQueries({ ...link, deadlineMs: LOOKUP_DEADLINE_MS });
   try {
     const request = { hostIds: [hostId], metrics: [], after: '', limit: 1 };
     const { reports, schemas } = await queries.getLatest(request);

@@ -47,6 +47,11 @@ export class Breaker {
     return this.#clock.monotonicMs() >= this.#openedMs + OPEN_MIN_MS;
   }
 
+  /** Ends a request that shows nothing about the broker, such as a cancelled one. */
+  release(): void {
+    this.#probing = false;
+  }
+
   succeed(): void {
     this.#failures = 0;
     this.#probing = false;

@@ -50,6 +50,20 @@ export function faultCodeOf(text: string): FaultCode {
   return FAULT_CODES.find((code) => code === text) ?? 'unknown';
 }
 
+const TRANSPORT_CODES: ReadonlySet<GrpcStatus> = new Set([
+  GrpcStatus.UNAVAILABLE,
+  GrpcStatus.CANCELLED,
+  GrpcStatus.INTERNAL,
+  GrpcStatus.DEADLINE_EXCEEDED,
+]);
+
+/** True for an error that gRPC raised on this side. A broker's errors always carry a reason. */
+export function isTransportError(error: unknown): boolean {
+  return (
+    isServiceError(error) && TRANSPORT_CODES.has(error.code) && textOf(error.metadata, REASON) === undefined
+  );
+}
+
 function codeOf(status: GrpcStatus): FaultCode {
   return faultCodeOf((GrpcStatus[status] ?? 'UNKNOWN').toLowerCase());
 }

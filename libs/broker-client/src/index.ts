@@ -19,6 +19,8 @@ export {
   type ClientUses,
   type QueryOptions,
 } from './broker-queries.ts';
+export type { CallObserver, Connect, MonitorConnection, MonitorMethod } from './monitor-connection.ts';
+export type { QueryResult } from './query-result.ts';
 export type { HostsWanted, PlainHost, PlainHostStatus } from './plain-host.ts';
 export { subscribe, type Cursor, type SubscribeOptions, type SubscriptionEvent } from './subscribe.ts';
 export type { BreakerState } from './breaker.ts';

@@ -1,3 +1,5 @@
+import { once } from 'node:events';
+import { createServer, type AddressInfo } from 'node:net';
 import {
   Metadata,
   Server,
@@ -138,11 +140,22 @@ describe('queries', () => {
     expect(broker.asked.wanted[0]).toMatchObject({ labels: { rack: 'r7' }, status: HostStatus.UNSPECIFIED });
   });
 
-  test('a mute broker costs a third of the deadline', async () => {
-    const [mute, good] = [await brokerThat({ listHosts: () => undefined }), await brokerThat({})];
-    const startMs = performance.now();
-    expect(await queriesTo([mute, good], 600).listHosts(REQUEST)).toMatchObject({ total: 7 });
-    expect(performance.now() - startMs).toBeLessThan(600);
+  test('a frozen broker costs a third of a short deadline', async () => {
+    // The kernel accepts connections for a stopped process, which then never responds.
+    const frozen = createServer((socket) => opened.push(() => socket.destroy())).listen(0, '127.0.0.1');
+    opened.push(() => frozen.close());
+    await once(frozen, 'listening');
+    const address = `127.0.0.1:${(frozen.address() as AddressInfo).port}`;
+    expect(await queriesTo([{ address }, await brokerThat({})]).listHosts(REQUEST)).toMatchObject({
+      total: 7,
+    });
+  });
+
+  test('a slow broker that responds to probes is not abandoned', async () => {
+    const slow = await brokerThat({ listHosts: (answer) => void setTimeout(() => obey(answer), 2_500) });
+    const other = await brokerThat({});
+    expect(await queriesTo([slow, other], 30_000).listHosts(REQUEST)).toMatchObject({ total: 7 });
+    expect([slow.asked.queries, other.asked.queries]).toEqual([1, 0]);
   });
 
   test('a question that is wrong is not asked twice, and does not count against the broker', async () => {

@@ -78,6 +78,8 @@ export interface SubscribeOptions {
   readonly brokers: BrokerList;
   /** How to connect, as of `@ringwatch/tls/grpc`; default: unencrypted. */
   readonly credentials?: ChannelCredentials | undefined;
+  /** Creates the client for a broker, which the subscription closes. Default: a grpc-js client. */
+  readonly createClient?: (address: string, credentials: ChannelCredentials) => MonitorServiceClient;
   readonly signal: AbortSignal;
   /** Where an earlier subscription ended; a partition that is not named begins with a reset. */
   readonly cursors?: readonly Cursor[];
@@ -142,7 +144,9 @@ class Connection {
     this.#cursors = cursors;
     this.#silenceMaxMs = silenceMaxMs;
     this.#clock = clock;
-    this.#client = new MonitorServiceClient(broker, credentials, CHANNEL_OPTIONS);
+    this.#client =
+      options.createClient?.(broker, credentials) ??
+      new MonitorServiceClient(broker, credentials, CHANNEL_OPTIONS);
     this.#call = this.#client.subscribe({ cursors: [...cursors.values()], blocks: true });
     const abort = (): void => this.#call.cancel();
     signal.addEventListener('abort', abort, { once: true });

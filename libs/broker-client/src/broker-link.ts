@@ -1,0 +1,147 @@
+/**
+ * The calls to one broker, and the detection of a broker that has stopped responding.
+ *
+ * The duration of a call says nothing about the broker, because a query may be slow. So each call counts the
+ * time since the last message from the broker on any call: a reply, an error or a heartbeat. While the broker
+ * is silent, a cheap rpc probes it. Only a broker that does not even respond to the probe counts as frozen.
+ *
+ * Silence is counted in timer ticks, so that a pause of this process is not blamed on the broker.
+ */
+import { Fault, type Clock } from '@ringwatch/kernel';
+import type { Breaker } from './breaker.ts';
+import { faultOfGrpc, isTransportError } from './grpc-fault.ts';
+import type { MonitorConnection, MonitorMethod } from './monitor-connection.ts';
+
+export interface Rpc<R> {
+  readonly method: MonitorMethod;
+  readonly request: object;
+  /** Builds the result from the messages of a complete call. */
+  readonly result: (messages: readonly unknown[]) => R | Fault;
+}
+
+export interface AttemptLimits {
+  readonly timeoutMs: number;
+  /** A broker that is silent for this long counts as frozen. */
+  readonly silenceMs: number;
+  /** The call is cancelled after this much silence. At least `silenceMs`. */
+  readonly abandonMs: number;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** The fault reason for a call that was abandoned because the broker had stopped responding. */
+export const BROKER_SILENT = 'broker_silent';
+const TICKS_PER_SILENCE = 6;
+const PROBE_TIMEOUT_MS = 5_000;
+
+export class BrokerLink {
+  /** The number of messages and errors that the broker has sent. */
+  #received = 0;
+  #isProbing = false;
+  #isClosed = false;
+
+  constructor(
+    readonly address: string,
+    readonly breaker: Breaker,
+    private readonly connection: MonitorConnection,
+    private readonly clock: Clock,
+  ) {}
+
+  /** Makes one call, and records its outcome in the breaker. Never rejects. */
+  async attempt<R>(rpc: Rpc<R>, limits: AttemptLimits): Promise<R | Fault> {
+    const { outcome, silentMs } = await this.#call(rpc, limits);
+    if (limits.signal?.aborted === true) this.breaker.release();
+    else if (outcome instanceof Fault && isBrokerFailure(outcome, silentMs >= limits.silenceMs))
+      this.breaker.fail();
+    else this.breaker.succeed();
+    return outcome;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.connection.close();
+  }
+
+  #call<R>(rpc: Rpc<R>, limits: AttemptLimits): Promise<{ outcome: R | Fault; silentMs: number }> {
+    const { timeoutMs, silenceMs, abandonMs, signal } = limits;
+    const tickMs = Math.ceil(silenceMs / TICKS_PER_SILENCE);
+    return new Promise((resolve) => {
+      const messages: unknown[] = [];
+      let [received, silentMs] = [this.#received, 0];
+      let [stopTimer, cancel] = [(): void => undefined, (): void => undefined];
+      const settle = (outcome: R | Fault): void => {
+        stopTimer();
+        signal?.removeEventListener('abort', onAbort);
+        resolve({ outcome, silentMs });
+      };
+      const abandon = (fault: Fault): void => {
+        settle(fault);
+        cancel();
+      };
+      const onAbort = (): void => abandon(cancelledFault(signal));
+      const tick = (): void => {
+        silentMs = received === this.#received ? silentMs + tickMs : 0;
+        received = this.#received;
+        if (silentMs >= abandonMs) return abandon(this.#silentFault(silentMs));
+        if (silentMs > 0) this.#probe();
+        stopTimer = this.clock.after(tickMs, tick);
+      };
+      stopTimer = this.clock.after(tickMs, tick);
+      signal?.addEventListener('abort', onAbort);
+      try {
+        cancel = this.connection.call(rpc.method, rpc.request, this.#deadlineIn(timeoutMs), {
+          next: (message) => {
+            this.#received++;
+            messages.push(message);
+          },
+          error: (error) => settle(this.#faultOf(error)),
+          complete: () => settle(rpc.result(messages)),
+        });
+      } catch (error) {
+        // The channel is closed.
+        settle(this.#faultOf(error));
+      }
+    });
+  }
+
+  /** Any response will do, also an error such as `permission_denied`. */
+  #probe(): void {
+    if (this.#isProbing || this.#isClosed) return;
+    this.#isProbing = true;
+    this.connection.call('getCluster', { consistent: false }, this.#deadlineIn(PROBE_TIMEOUT_MS), {
+      next: () => void this.#received++,
+      error: (error) => {
+        this.#isProbing = false;
+        this.#faultOf(error);
+      },
+      complete: () => void (this.#isProbing = false),
+    });
+  }
+
+  #faultOf(error: unknown): Fault {
+    const fault = faultOfGrpc(error, this.address);
+    if (!isTransportError(error)) this.#received++;
+    // grpc-js reports a connection that breaks during a call with any of these codes.
+    else if (fault.code === 'cancelled' || fault.code === 'internal')
+      return new Fault('unavailable', fault.detail, { cause: error });
+    return fault;
+  }
+
+  #silentFault(silentMs: number): Fault {
+    const detail = `broker ${this.address} has not responded for ${silentMs} ms; check that it is running`;
+    return new Fault('unavailable', detail, { reason: BROKER_SILENT });
+  }
+
+  #deadlineIn(timeoutMs: number): { readonly deadline: Date } {
+    return { deadline: new Date(this.clock.nowMs() + timeoutMs) };
+  }
+}
+
+export function cancelledFault(signal: AbortSignal | undefined): Fault {
+  return new Fault('cancelled', 'the caller cancelled the query', { cause: signal?.reason });
+}
+
+/** False for an invalid query, and for a slow query on a broker that responds. */
+function isBrokerFailure({ code }: Fault, wasSilent: boolean): boolean {
+  if (code === 'deadline_exceeded') return wasSilent;
+  return code === 'unavailable' || code === 'internal' || code === 'unknown';
+}

@@ -1,0 +1,214 @@
+import { Metadata, status, type CallOptions } from '@grpc/grpc-js';
+import type { Missing } from '@ringwatch/contracts';
+import { Fault } from '@ringwatch/kernel';
+import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
+import { describe, expect, test } from 'vitest';
+import { BrokerQueries } from './broker-queries.ts';
+import type { CallObserver, MonitorConnection, MonitorMethod } from './monitor-connection.ts';
+
+const AGGREGATE = { metric: 'm', range: undefined, stepSeconds: 1, function: '', together: '', labels: {} };
+const COMPLETE = { partial: false, missing: [] as Missing[], stalenessMs: 0 };
+
+function grpcError(code: status, reason?: string): Error {
+  const metadata = new Metadata();
+  if (reason !== undefined) metadata.set('ringwatch-reason', reason);
+  return Object.assign(new Error(), { code, details: 'failed', metadata });
+}
+
+/** A broker on the fake clock. Like grpc-js, it enforces the deadline on the client's side. */
+class SimulatedBroker implements MonitorConnection {
+  readonly running = new Set<CallObserver>();
+  queries = 0;
+  probes = 0;
+  durationMs = 10;
+  isFrozen = false;
+  error: Error | undefined;
+  completeness = COMPLETE;
+
+  constructor(private readonly clock: FakeClock) {}
+
+  call(
+    method: MonitorMethod,
+    _request: object,
+    { deadline }: CallOptions,
+    observer: CallObserver,
+  ): () => void {
+    const isProbe = method === 'getCluster';
+    this[isProbe ? 'probes' : 'queries']++;
+    const end = (): void => {
+      for (const stop of timers) stop();
+      this.running.delete(observer);
+    };
+    const fail = (error: Error): void => {
+      end();
+      observer.error(error);
+    };
+    const respond = (): void => {
+      if (this.isFrozen) return;
+      if (this.error !== undefined) return fail(this.error);
+      end();
+      const { completeness } = this;
+      observer.next({
+        completeness,
+        data: Buffer.from('[1]'),
+        end: { warnings: [], infos: [], completeness },
+      });
+      observer.complete();
+    };
+    const timers = [
+      this.clock.after(Number(deadline) - this.clock.nowMs(), () =>
+        fail(grpcError(status.DEADLINE_EXCEEDED)),
+      ),
+      this.clock.after(isProbe ? 1 : this.durationMs, respond),
+    ];
+    if (!isProbe) this.running.add(observer);
+    return end;
+  }
+
+  close(): void {}
+}
+
+function clusterOf(count: number, behaviour: Partial<SimulatedBroker> = {}) {
+  const clock = new FakeClock();
+  const brokers = Array.from({ length: count }, () => Object.assign(new SimulatedBroker(clock), behaviour));
+  const queries = new BrokerQueries({
+    brokers: brokers.map((_, i) => String(i)),
+    connect: (address) => brokers[Number(address)] as SimulatedBroker,
+    clock,
+    random: new SeededRandom(1),
+  });
+  /** Advances the clock until `work` has settled. */
+  const run = async <T>(work: Promise<T>): Promise<{ outcome: T | Fault; tookMs: number }> => {
+    const startMs = clock.monotonicMs();
+    const settled: (T | Fault)[] = [];
+    void work.catch((fault: Fault) => fault).then((outcome) => settled.push(outcome));
+    while (settled.length === 0) await clock.advance(100);
+    return { outcome: settled[0] as T | Fault, tookMs: clock.monotonicMs() - startMs };
+  };
+  const counts = (): number[] => brokers.map((broker) => broker.queries);
+  return { clock, brokers, first: brokers[0] as SimulatedBroker, queries, run, counts };
+}
+
+describe.each([
+  { rpc: 'query', call: (queries: BrokerQueries): Promise<unknown> => queries.query({ expression: 'up' }) },
+  {
+    rpc: 'aggregateHosts',
+    call: (queries: BrokerQueries): Promise<unknown> => queries.aggregateHosts(AGGREGATE),
+  },
+])('$rpc', ({ call }) => {
+  test('runs once although it takes 29 s', async () => {
+    const { queries, run, counts, clock } = clusterOf(3, { durationMs: 29_000 });
+    expect((await run(call(queries))).outcome).toMatchObject({ completeness: COMPLETE });
+    expect(counts()).toEqual([1, 0, 0]);
+    expect(clock.pending).toBe(0);
+  });
+
+  test('is not retried after its deadline, and opens no breaker', async () => {
+    const { queries, run, counts } = clusterOf(3, { durationMs: 60_000 });
+    const calls = Array.from({ length: 30 }, () => call(queries).catch((fault: Fault) => fault.code));
+    const { outcome, tookMs } = await run(Promise.all(calls));
+    expect(new Set(outcome as unknown[])).toEqual(new Set(['deadline_exceeded']));
+    expect(tookMs).toBeGreaterThanOrEqual(35_000);
+    expect(counts()).toEqual([10, 10, 10]);
+    expect(Object.values(queries.states)).toEqual(['closed', 'closed', 'closed']);
+  });
+
+  test.each([0, 10_000])('moves on within 2 s from a broker that freezes after %i ms', async (afterMs) => {
+    const { queries, run, counts, first, clock } = clusterOf(3);
+    first.durationMs = 20_000;
+    clock.after(afterMs, () => void (first.isFrozen = true));
+    const { outcome, tookMs } = await run(call(queries));
+    expect(outcome).toMatchObject({ completeness: COMPLETE });
+    expect(tookMs - afterMs).toBeLessThanOrEqual(2_000);
+    expect([counts(), first.running.size]).toEqual([[1, 1, 0], 0]);
+  });
+
+  test('fails after 5 s if the only broker is frozen', async () => {
+    const { queries, run } = clusterOf(1, { isFrozen: true });
+    const { outcome, tookMs } = await run(call(queries));
+    expect(outcome).toMatchObject({ code: 'unavailable', reason: 'broker_silent' });
+    expect(tookMs).toBeGreaterThanOrEqual(5_000);
+    expect(tookMs).toBeLessThan(5_500);
+  });
+
+  test.each([status.UNAVAILABLE, status.CANCELLED, status.INTERNAL, 'frozen' as const])(
+    'fails over although more calls are lost than the retry budget allows: %s',
+    async (how) => {
+      const { queries, run, first } = clusterOf(3);
+      if (how === 'frozen') first.isFrozen = true;
+      else first.error = grpcError(how);
+      const { outcome } = await run(Promise.all(Array.from({ length: 600 }, () => call(queries))));
+      expect(outcome).toHaveLength(600);
+      expect(queries.states['0']).toBe('open');
+    },
+  );
+
+  test.each(['query_limit', 'query_timeout'])('is not retried after %s', async (reason) => {
+    const { queries, run, counts } = clusterOf(3, { error: grpcError(status.OUT_OF_RANGE, reason) });
+    expect((await run(call(queries))).outcome).toMatchObject({ code: 'out_of_range', reason });
+    expect(counts()).toEqual([1, 0, 0]);
+  });
+
+  const expired = { what: 'history', to: 5, why: 'reports are kept for 15 days' };
+  const unavailable = { what: 'history', why: 'Redis is unavailable' };
+  test.each([
+    { title: 'only expired data', missing: [expired], durationMs: 10, attempts: 1 },
+    { title: 'expired and unavailable data', missing: [expired, unavailable], durationMs: 10, attempts: 3 },
+    { title: 'unavailable data after 5 s', missing: [unavailable], durationMs: 5_000, attempts: 1 },
+  ])('makes $attempts attempts if the response lacks $title', async ({ missing, durationMs, attempts }) => {
+    const completeness = { partial: true, missing, stalenessMs: 0 };
+    const { queries, run, counts } = clusterOf(3, { completeness, durationMs });
+    expect((await run(call(queries))).outcome).toMatchObject({ completeness });
+    expect(counts().reduce((sum, count) => sum + count)).toBe(attempts);
+  });
+});
+
+test('concurrent slow queries share their probes, and fast queries need none', async () => {
+  const { queries, run, first } = clusterOf(1);
+  await run(queries.query({}));
+  expect(first.probes).toBe(0);
+  first.durationMs = 10_000;
+  await run(Promise.all(Array.from({ length: 100 }, () => queries.query({}))));
+  expect(first.probes).toBeLessThanOrEqual(40);
+});
+
+test('an aborted call is cancelled on the broker at once, and does not count against it', async () => {
+  const { queries, first, clock } = clusterOf(1, { durationMs: 10_000 });
+  for (let i = 0; i < 6; i++) {
+    const caller = new AbortController();
+    const running = queries.query({}, { signal: caller.signal });
+    expect(first.running.size).toBe(1);
+    caller.abort();
+    expect(first.running.size).toBe(0);
+    await expect(running).rejects.toMatchObject({ code: 'cancelled' });
+  }
+  await expect(queries.query({}, { signal: AbortSignal.abort() })).rejects.toMatchObject({
+    code: 'cancelled',
+  });
+  expect([first.queries, queries.states['0'], clock.pending]).toEqual([6, 'closed', 0]);
+});
+
+test('a cancelled trial request does not keep a breaker open', async () => {
+  const { queries, run, first, clock } = clusterOf(2);
+  first.error = grpcError(status.UNAVAILABLE);
+  while (queries.states['0'] === 'closed') await run(queries.query({}));
+  first.error = undefined;
+  await clock.advance(5_000);
+  const caller = new AbortController();
+  const cancelled = [0, 1].map(() => queries.query({}, { signal: caller.signal }));
+  expect(queries.states['0']).toBe('probing');
+  caller.abort();
+  await Promise.allSettled(cancelled);
+  for (let i = 0; i < 2; i++) await run(queries.query({}));
+  expect(queries.states['0']).toBe('closed');
+});
+
+test('during an upgrade, PromQL finds the one broker that has the rpc', async () => {
+  const { queries, run, brokers } = clusterOf(5, { error: grpcError(status.UNIMPLEMENTED) });
+  expect((await run(queries.query({}))).outcome).toMatchObject({ code: 'unimplemented' });
+  (brokers[4] as SimulatedBroker).error = undefined;
+  for (let i = 0; i < 60; i++) {
+    const { outcome } = await run(queries.query({}));
+    expect(outcome instanceof Fault ? outcome : outcome.json()).toEqual([1]);
+  }
+});

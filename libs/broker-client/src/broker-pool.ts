@@ -1,0 +1,188 @@
+/**
+ * Load balancing and failover of queries.
+ *
+ * 1. Brokers are used in round-robin order, except those whose circuit breaker is open.
+ * 2. An attempt may use all the time that is left until the deadline, so a slow query runs once.
+ * 3. A call makes at most three attempts, on different brokers where possible. It retries after a retryable
+ *    fault, and after a partial response that another broker may be able to complete. If no attempt is
+ *    complete, the first partial response is returned.
+ * 4. Retries spend the retry budget. Failover from a broker that is dead or frozen does not, because all the
+ *    calls in flight there need it at the same moment.
+ */
+import type { ChannelCredentials } from '@grpc/grpc-js';
+import type { Completeness, Missing } from '@ringwatch/contracts';
+import { checkInteger, Fault, type Clock, type Random } from '@ringwatch/kernel';
+import { Breaker, type BreakerState } from './breaker.ts';
+import { BROKER_SILENT, BrokerLink, cancelledFault, type AttemptLimits, type Rpc } from './broker-link.ts';
+import { brokersIn, type BrokerList } from './channel.ts';
+import { isTransportError, NO_CONNECTION } from './grpc-fault.ts';
+import type { Connect } from './monitor-connection.ts';
+import { RetryBudget } from './retry-budget.ts';
+
+export interface BrokerPoolOptions {
+  readonly brokers: BrokerList;
+  readonly credentials: ChannelCredentials;
+  readonly connect: Connect;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+export interface CallLimits {
+  readonly deadlineMs: number;
+  readonly signal: AbortSignal | undefined;
+}
+
+const ATTEMPTS_MAX = 3;
+/** A broker that is silent for this long, or for a third of the deadline, is abandoned for another. */
+const SILENCE_MS = 1_500;
+/** With no other broker to try, it pays to wait longer for a pause to end. */
+const LAST_BROKER_SILENCE_MS = 5_000;
+/** A partial response is retried only if it took less than this, or less than a tenth of the deadline. */
+const FAST_RESPONSE_MS = 1_000;
+/** Brokers mark a gap that is due to retention only in its text. */
+const EXPIRED = /\b(are|is) kept for\b|\bexpired\b/;
+
+export class BrokerPool {
+  readonly #options: BrokerPoolOptions;
+  readonly #budget = new RetryBudget();
+  #links: readonly BrokerLink[] = [];
+  #nextIndex = 0;
+  #isClosed = false;
+
+  constructor(options: BrokerPoolOptions) {
+    this.#options = options;
+    this.#refresh();
+  }
+
+  get states(): Readonly<Record<string, BreakerState>> {
+    return Object.fromEntries(this.#links.map(({ address, breaker }) => [address, breaker.state]));
+  }
+
+  /** Calls one broker, and others if that fails. */
+  async callAny<R>(rpc: Rpc<R>, { deadlineMs, signal }: CallLimits): Promise<R> {
+    const { clock } = this.#options;
+    const endMs = clock.monotonicMs() + checkInteger('deadlineMs', deadlineMs);
+    const tried = new Set<BrokerLink>();
+    this.#refresh();
+    this.#budget.request();
+    let best: R | Fault | undefined;
+    for (let attempts = 0; attempts < ATTEMPTS_MAX && !isAborted(signal);) {
+      const link = this.#pick(tried);
+      if (link === undefined) break;
+      const isFirst = !tried.has(link);
+      tried.add(link);
+      const startMs = clock.monotonicMs();
+      const hasFallback = attempts + 1 < ATTEMPTS_MAX && this.#hasUntried(tried);
+      const limits = attemptLimits({ deadlineMs, signal }, endMs - startMs, hasFallback);
+      const outcome = await link.attempt(rpc, limits);
+      const isSkipped = isFirst && outcome instanceof Fault && didNotRun(outcome);
+      if (best === undefined || isFinal(outcome) || (best instanceof Fault && !isSkipped)) best = outcome;
+      if (isFinal(outcome) || clock.monotonicMs() >= endMs) break;
+      if (isSkipped) continue;
+      if (++attempts === ATTEMPTS_MAX) break;
+      const isFast = clock.monotonicMs() - startMs < Math.max(FAST_RESPONSE_MS, deadlineMs / 10);
+      if (!this.#mayRetry(outcome, { isFirst, isFast, tried })) break;
+    }
+    if (isAborted(signal)) throw cancelledFault(signal);
+    if (best === undefined) throw this.#noHealthyBroker();
+    if (best instanceof Fault) throw best;
+    return best;
+  }
+
+  /** Calls every broker once. */
+  async callAll<R>(rpc: Rpc<R>, limits: CallLimits): Promise<readonly (R | Fault)[]> {
+    if (isAborted(limits.signal)) throw cancelledFault(limits.signal);
+    this.#refresh();
+    const each = attemptLimits(limits, limits.deadlineMs, false);
+    return Promise.all(this.#links.map((link) => link.attempt(rpc, each)));
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const link of this.#links) link.close();
+  }
+
+  #mayRetry(
+    outcome: unknown,
+    { isFirst, isFast, tried }: { isFirst: boolean; isFast: boolean; tried: ReadonlySet<BrokerLink> },
+  ): boolean {
+    if (!(outcome instanceof Fault))
+      return isFast && tried.size < this.#links.length && this.#budget.spend(false);
+    // A broker that gives up early has timed out on something other than the query, such as an election.
+    if (outcome.code === 'deadline_exceeded')
+      return isFast && !isTransportError(outcome.cause) && this.#budget.spend();
+    if (!outcome.retryable) return false;
+    const isLost = outcome.reason === BROKER_SILENT || isTransportError(outcome.cause);
+    if (isLost && isFirst && this.#hasUntried(tried)) return true;
+    return outcome.reason !== BROKER_SILENT && this.#budget.spend();
+  }
+
+  #hasUntried(tried: ReadonlySet<BrokerLink>): boolean {
+    return this.#links.some(
+      (link) => !tried.has(link) && (link.breaker.state === 'closed' || link.breaker.admitLast()),
+    );
+  }
+
+  /** Applies the current broker list. Brokers that stay keep their connection and their breaker. */
+  #refresh(): void {
+    if (this.#isClosed) return;
+    const { brokers, connect, credentials, clock, random } = this.#options;
+    const addresses = brokersIn(brokers);
+    const known = new Map(this.#links.map((link) => [link.address, link]));
+    if (addresses.length === known.size && addresses.every((address) => known.has(address))) return;
+    for (const link of this.#links) if (!addresses.includes(link.address)) link.close();
+    this.#links = addresses.map(
+      (address) =>
+        known.get(address) ??
+        new BrokerLink(address, new Breaker(clock, random), connect(address, credentials), clock),
+    );
+  }
+
+  /** The next broker that its breaker admits. Brokers that this call has not tried come first. */
+  #pick(tried: ReadonlySet<BrokerLink>): BrokerLink | undefined {
+    const start = this.#nextIndex++ % this.#links.length;
+    const ordered = [...this.#links.slice(start), ...this.#links.slice(0, start)];
+    const untried = ordered.filter((link) => !tried.has(link));
+    return (
+      untried.find(({ breaker }) => breaker.admit()) ??
+      untried.find(({ breaker }) => breaker.admitLast()) ??
+      ordered.find((link) => tried.has(link) && link.breaker.admit())
+    );
+  }
+
+  #noHealthyBroker(): Fault {
+    const retryAfterMs = Math.min(...this.#links.map(({ breaker }) => breaker.waitMs));
+    return new Fault('unavailable', 'no healthy broker', { reason: 'no_healthy_broker', retryAfterMs });
+  }
+}
+
+function attemptLimits(
+  { deadlineMs, signal }: CallLimits,
+  leftMs: number,
+  hasFallback: boolean,
+): AttemptLimits {
+  const silenceMs = Math.max(1, Math.min(SILENCE_MS, deadlineMs / ATTEMPTS_MAX));
+  const abandonMs = hasFallback ? silenceMs : LAST_BROKER_SILENCE_MS;
+  return { timeoutMs: Math.max(1, leftMs), silenceMs, abandonMs, signal };
+}
+
+function isAborted(signal: AbortSignal | undefined): boolean {
+  return signal?.aborted === true;
+}
+
+/** The broker was unreachable, or is too old for the rpc. Such an attempt costs nothing and is not counted. */
+function didNotRun({ code, reason }: Fault): boolean {
+  return reason === NO_CONNECTION || code === 'unimplemented';
+}
+
+/** True for a response that no other broker can improve: it is complete, or lacks only expired data. */
+function isFinal(outcome: unknown): boolean {
+  if (outcome instanceof Fault) return false;
+  const { completeness } = outcome as { readonly completeness?: Completeness };
+  if (completeness?.partial !== true) return true;
+  return completeness.missing.length > 0 && completeness.missing.every(isExpired);
+}
+
+function isExpired({ what, why }: Missing): boolean {
+  return what === 'history' && EXPIRED.test(why);
+}
