@@ -11,6 +11,13 @@ export const gatewayConfig = z.object({
     description: 'gRPC addresses of the brokers, host:port',
     defaultText: 'those that Consul names, else 127.0.0.1:7102',
   }),
+  queryDeadlineMs: z
+    .number()
+    .int()
+    .min(1)
+    .max(3_600_000)
+    .default(35_000)
+    .describe("How long a query may take, in ms; keep it above the brokers' --query-timeout-ms"),
   dashboardDir: z
     .string()
     .min(1)

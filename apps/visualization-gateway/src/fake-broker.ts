@@ -1,3 +1,4 @@
+import type { EventEmitter } from 'node:events';
 import { Server, ServerCredentials, status, type ServerWritableStream } from '@grpc/grpc-js';
 import {
   HostStatus,
@@ -46,6 +47,13 @@ export class FakeBroker {
   readonly deleted: string[] = [];
   readonly uses: ClientUse[] = [];
   address = '';
+  queryOutcome: Fault | { readonly pieces: readonly Buffer[]; readonly warnings: readonly string[] } = {
+    pieces: [],
+    warnings: [],
+  };
+  /** While set, queries never finish. They stay in `stalled` until they are cancelled. */
+  isStalled = false;
+  readonly stalled = new Set<EventEmitter>();
 
   async start(port = 0): Promise<this> {
     const refuse = {
@@ -105,7 +113,10 @@ export class FakeBroker {
         call.write({ event: { $case: 'reset', value: snapshot } });
       },
     };
-    this.#server.addService(MonitorServiceService, implementation as MonitorServiceServer);
+    this.#server.addService(
+      MonitorServiceService,
+      this.#stallable({ ...implementation, query: this.#query }),
+    );
     const bound = await new Promise<number>((resolve, reject) => {
       this.#server.bindAsync(`127.0.0.1:${port}`, ServerCredentials.createInsecure(), (error, at) =>
         error === null ? resolve(at) : reject(error),
@@ -113,6 +124,29 @@ export class FakeBroker {
     });
     this.address = `127.0.0.1:${bound}`;
     return this;
+  }
+
+  readonly #query: MonitorServiceServer['query'] = (call) => {
+    this.asked = call.request;
+    const outcome = this.queryOutcome;
+    if (outcome instanceof Fault) return void call.emit('error', faultToGrpc(outcome));
+    const heartbeat = Buffer.alloc(0);
+    for (const data of [heartbeat, ...outcome.pieces]) call.write({ data });
+    call.write({ data: heartbeat, end: { warnings: outcome.warnings, infos: [], completeness: undefined } });
+    call.end();
+  };
+
+  #stallable(handlers: Partial<MonitorServiceServer>): MonitorServiceServer {
+    const names = ['query', 'getMetrics', 'aggregateHosts', 'getLatest', 'listHosts'] as const;
+    const wrapped = names.map((name) => {
+      const handler = (call: EventEmitter, respond: unknown): void => {
+        if (!this.isStalled) return handlers[name]?.(call as never, respond as never);
+        this.stalled.add(call);
+        call.on('cancelled', () => this.stalled.delete(call));
+      };
+      return [name, handler] as const;
+    });
+    return { ...handlers, ...Object.fromEntries(wrapped) } as MonitorServiceServer;
   }
 
   apply(...reports: Report[]): void {

@@ -14,6 +14,7 @@ import { Clients } from '@ringwatch/service';
 import type { FastifyRequest } from 'fastify';
 import type { z } from 'zod';
 import { checkQuery } from './check-query.ts';
+import { ClientSignal } from './client-signal.ts';
 import { FairTurns } from './fair-turns.ts';
 import { FleetViews } from './fleet-views.ts';
 import { hostPath, hostsQuery, type host, type hostsAnswer } from './rest-schemas.ts';
@@ -31,15 +32,20 @@ export class HostsController {
   async list(
     @Headers() headers: IncomingHttpHeaders,
     @Query() query: unknown,
+    @ClientSignal() signal: AbortSignal,
   ): Promise<z.output<typeof hostsAnswer>> {
     const { queries } = await this.views.begun(headers);
-    return queries.hosts(checkQuery(hostsQuery, query));
+    return queries.hosts(checkQuery(hostsQuery, query), signal);
   }
 
   @Get(':hostId')
-  async get(@Headers() headers: IncomingHttpHeaders, @Param() path: unknown): Promise<z.output<typeof host>> {
+  async get(
+    @Headers() headers: IncomingHttpHeaders,
+    @Param() path: unknown,
+    @ClientSignal() signal: AbortSignal,
+  ): Promise<z.output<typeof host>> {
     const { queries } = await this.views.begun(headers);
-    return queries.host(checkQuery(hostPath, path).hostId);
+    return queries.host(checkQuery(hostPath, path).hostId, signal);
   }
 
   @Delete(':hostId')

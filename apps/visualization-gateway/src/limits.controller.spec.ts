@@ -28,16 +28,16 @@ const atBrokers: ClientUse[] = [
 ];
 
 function controllerFor(asks: Identity | undefined) {
-  const asking = new ClientCounts('queries');
+  const inFlight = new ClientCounts('queries');
   const viewing = new ClientCounts('viewers');
-  const leave = asking.enter(identity('a', 'read'));
-  asking.enter(identity('a', 'read'));
+  const leave = inFlight.enter(identity('a', 'read'));
+  inFlight.enter(identity('a', 'read'));
   leave();
   viewing.enter(identity('b', 'read'));
   const queries = { clientUses: async () => ({ uses: atBrokers, missing: [unreachable] }) };
   const controller = new LimitsController(
     { all: { queries } } as unknown as FleetViews,
-    { asking } as FairTurns,
+    { inFlight } as FairTurns,
     { viewing } as Admission,
     { identify: () => asks } as unknown as Clients,
   );

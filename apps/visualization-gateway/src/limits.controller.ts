@@ -21,7 +21,7 @@ export class LimitsController {
   @Get()
   async read(@Headers() headers: IncomingHttpHeaders): Promise<z.output<typeof limitsAnswer>> {
     const { uses, missing } = await this.views.all.queries.clientUses();
-    const all = [...uses, ...this.turns.asking.uses(), ...this.admission.viewing.uses()];
+    const all = [...uses, ...this.turns.inFlight.uses(), ...this.admission.viewing.uses()];
     const identity = this.clients.identify(headers);
     const seesAll = identity === undefined || identity.rights.has('operate');
     const shown = seesAll ? all : all.filter(({ client }) => client === identity.id);

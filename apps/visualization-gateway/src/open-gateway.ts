@@ -21,6 +21,7 @@ import {
   bootstrap,
   CONNECTIONS_MAX,
   CONNECTIONS_PER_ADDRESS_MAX,
+  type BootstrapOptions,
   type RunningApp,
 } from '@ringwatch/service/nest';
 import { httpsOf, processCertificates } from '@ringwatch/tls';
@@ -31,7 +32,12 @@ import { FleetViews } from './fleet-views.ts';
 import { GatewaySettings } from './gateway-settings.ts';
 import { GatewayStatus } from './gateway-status.ts';
 import { Admission, LiveAdapter } from './live-adapter.ts';
+import { connectNest, createSubscriptionClient } from './nest-connection.ts';
 import { addPageRoutes, hasPage } from './page-routes.ts';
+import { PROMETHEUS_ROOT } from './prometheus/endpoints.ts';
+import { useErrorEnvelope } from './prometheus/error-envelope.ts';
+import { useFormBodies } from './prometheus/form-bodies.ts';
+import { PrometheusApi } from './prometheus/prometheus-api.ts';
 import { ROUTE_RIGHTS } from './route-rights.ts';
 import { VisualizationGatewayModule } from './visualization-gateway.module.ts';
 
@@ -42,11 +48,11 @@ const BODY_BYTES_MAX = 16 * 1024;
  */
 export async function openGateway(service: ServiceProcess<GatewayConfig>): Promise<RunningApp> {
   const { config, logger, lifecycle, metrics, readiness, access } = service;
-  const { configRedisUrl: redisUrl, dataDir: folder, socketsMax, socketsPerAddressMax } = config;
+  const { configRedisUrl: redisUrl, dataDir: folder, queryDeadlineMs } = config;
   const { consul, addresses, link, https } = await linksOf(service);
   const reader = await openConfigReader({ consul, redisUrl, folder, logger });
   followAccess(access, reader);
-  const brokers = new BrokerQueries(link);
+  const brokers = new BrokerQueries({ ...link, connect: connectNest, queryDeadlineMs });
   const backends = backendsOf(config);
   const settings = new GatewaySettings(reader, backends['config']);
   const clock = systemClock;
@@ -83,6 +89,7 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
       admission,
       clients: new Clients(access, trustedProxies),
       status,
+      prometheus: new PrometheusApi(brokers, queryDeadlineMs),
       consul: registrationOf('ringwatch-gateway', consul, config, readiness),
     }),
     config,
@@ -93,17 +100,24 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
     access,
     rights: ROUTE_RIGHTS,
     https,
-    http: {
-      bodyBytesMax: BODY_BYTES_MAX,
-      connectionsMax: socketsMax + CONNECTIONS_MAX,
-      connectionsPerAddressMax: socketsPerAddressMax + CONNECTIONS_PER_ADDRESS_MAX,
-      configure: (fastify) => {
-        fastify.setReplySerializer(jsonText);
-        return addPageRoutes(fastify, dashboardDir);
-      },
-    },
+    http: httpOptions(config, dashboardDir),
     configure: (app) => void app.useWebSocketAdapter(new LiveAdapter(app, admission)),
   });
+}
+
+function httpOptions(config: GatewayConfig, dashboardDir: string): NonNullable<BootstrapOptions['http']> {
+  return {
+    bodyBytesMax: BODY_BYTES_MAX,
+    connectionsMax: config.socketsMax + CONNECTIONS_MAX,
+    connectionsPerAddressMax: config.socketsPerAddressMax + CONNECTIONS_PER_ADDRESS_MAX,
+    formPrefix: PROMETHEUS_ROOT,
+    configure: (fastify) => {
+      fastify.setReplySerializer(jsonText);
+      useFormBodies(fastify);
+      useErrorEnvelope(fastify);
+      return addPageRoutes(fastify, dashboardDir);
+    },
+  };
 }
 
 /** How to connect with Consul and with the brokers, and how clients do with us. */
@@ -113,6 +127,10 @@ async function linksOf(service: ServiceProcess<GatewayConfig>) {
   const consul = consulLoginOf(config, certificates);
   const places = { given: config.brokers, consul, service: BROKER_SERVICE, fallback: BROKERS_DEFAULT };
   const addresses = await ServiceAddresses.open({ ...places, readiness: service.readiness });
-  const link = { brokers: addresses.list, credentials: channelCredentials(certificates) };
+  const link = {
+    brokers: addresses.list,
+    credentials: channelCredentials(certificates),
+    createClient: createSubscriptionClient,
+  };
   return { consul, addresses, link, https: httpsOf(config.https, certificates) };
 }

@@ -1,6 +1,7 @@
 /** The REST interface in OpenAPI 3.1, made from the schemas that validate it. */
 import type { z } from 'zod';
 import { createDocument, type ZodOpenApiOperationObject, type ZodOpenApiPathsObject } from 'zod-openapi';
+import { PROMETHEUS_PATHS } from './prometheus/openapi-paths.ts';
 import {
   aggregateAnswer,
   aggregateQuery,
@@ -125,7 +126,7 @@ export function openApiDocument(): object {
       description:
         'Who reports, what was reported, and what is newest. Live updates come by WebSocket at /live.',
     },
-    paths: PATHS,
+    paths: { ...PATHS, ...PROMETHEUS_PATHS },
   });
   return made;
 }

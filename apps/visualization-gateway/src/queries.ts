@@ -38,8 +38,6 @@ import {
 
 /** Last known data is answered for this long after the brokers were heard of. */
 export const LAST_KNOWN_MAX_MS = 60_000;
-/** The past of 1,000 hosts is read from the store; an attempt has a third of this. */
-const PAST_DEADLINE_MS = 15_000;
 
 type HostAnswer = z.output<typeof host>;
 
@@ -83,29 +81,32 @@ export class Queries {
     this.#scope = scope;
   }
 
-  async hosts(query: z.output<typeof hostsQuery>): Promise<z.output<typeof hostsAnswer>> {
+  async hosts(
+    query: z.output<typeof hostsQuery>,
+    signal?: AbortSignal,
+  ): Promise<z.output<typeof hostsAnswer>> {
     const { after, limit, status } = query;
     const labels = Object.fromEntries(query.label.map(splitLabel));
     const wanted = status === undefined ? HostStatus.UNSPECIFIED : WIRE_STATUS[status];
     const request = { after, limit, labels, status: wanted, ...this.#narrowing };
-    const reply = this.#checkNarrowed(await told(this.#brokers.listHosts(request)));
+    const reply = this.#checkNarrowed(await withPublicFault(this.#brokers.listHosts(request, { signal })));
     return hostsAnswerOf(reply, this.#latest);
   }
 
   /** @throws {Fault} `host_not_found`, `host_not_permitted`. */
-  async host(hostId: string): Promise<HostAnswer> {
+  async host(hostId: string, signal?: AbortSignal): Promise<HostAnswer> {
     this.#scope.check(hostId);
-    return hostAnswer(await told(this.#brokers.getHost({ hostId })), this.#latest);
+    return hostAnswer(await withPublicFault(this.#brokers.getHost({ hostId }, { signal })), this.#latest);
   }
 
   /** Forgets a host, its reports and its history. @throws {Fault} `not_found`, reason `host_not_found`. */
   async forget(hostId: string, by: string): Promise<void> {
-    await told(this.#brokers.deleteHost({ hostId, by }));
+    await withPublicFault(this.#brokers.deleteHost({ hostId, by }));
   }
 
   /** The brokers, as one of them knows them. */
   cluster(): Promise<Cluster> {
-    return told(this.#brokers.getCluster());
+    return withPublicFault(this.#brokers.getCluster());
   }
 
   /** What clients use of their limits at the brokers. */
@@ -113,7 +114,10 @@ export class Queries {
     return this.#brokers.getClientUses();
   }
 
-  async metrics(query: z.output<typeof metricsQuery>): Promise<z.output<typeof metricsAnswer>> {
+  async metrics(
+    query: z.output<typeof metricsQuery>,
+    signal?: AbortSignal,
+  ): Promise<z.output<typeof metricsAnswer>> {
     const { host: hostId, at, start = 0, end = 0, metrics, step } = query;
     this.#scope.check(hostId);
     const limit = query.limit ?? (step === undefined ? REPORTS_LIMIT_DEFAULT : 0);
@@ -125,11 +129,16 @@ export class Queries {
       at === undefined
         ? ({ $case: 'range', value: { start, end } } as const)
         : ({ $case: 'at', value: at } as const);
-    const reply = await told(this.#brokers.getMetrics({ hostId, when, metrics, limit, ...steps }));
+    const reply = await withPublicFault(
+      this.#brokers.getMetrics({ hostId, when, metrics, limit, ...steps }, { signal }),
+    );
     return metricsAnswerOf(hostId, reply);
   }
 
-  async aggregate(query: z.output<typeof aggregateQuery>): Promise<z.output<typeof aggregateAnswer>> {
+  async aggregate(
+    query: z.output<typeof aggregateQuery>,
+    signal?: AbortSignal,
+  ): Promise<z.output<typeof aggregateAnswer>> {
     const { metric, start, end, step, label } = query;
     const request = {
       metric: askedSeriesKey(metric),
@@ -140,22 +149,27 @@ export class Queries {
       labels: Object.fromEntries(label.map(splitLabel)),
       ...this.#narrowing,
     };
-    const reply = this.#checkNarrowed(await told(this.#brokers.aggregateHosts(request)));
+    const reply = this.#checkNarrowed(
+      await withPublicFault(this.#brokers.aggregateHosts(request, { signal })),
+    );
     return { steps: [...reply.steps], ...completenessOf(reply.completeness) };
   }
 
-  async latest(query: z.output<typeof latestQuery>): Promise<z.output<typeof latestAnswer>> {
+  async latest(
+    query: z.output<typeof latestQuery>,
+    signal?: AbortSignal,
+  ): Promise<z.output<typeof latestAnswer>> {
     const { host: hostIds, metrics, after, limit, at, count } = query;
     const newest = { hostIds, metrics, after, limit, ...this.#narrowing };
     if (at !== undefined) {
-      const past = this.#brokers.getLatest({ ...newest, at, count }, { deadlineMs: PAST_DEADLINE_MS });
-      const reply = this.#checkNarrowed(await told(past));
+      const past = this.#brokers.getLatest({ ...newest, at, count }, { signal });
+      const reply = this.#checkNarrowed(await withPublicFault(past));
       // A broker of before does not know the field, and answers the newest of all.
       if (reply.reports.some(({ timestamp }) => timestamp > at)) throw tooOld('to tell the past');
       return latestAnswerOf(reply, this.#latest);
     }
     try {
-      const reply = this.#checkNarrowed(await told(this.#brokers.getLatest(newest)));
+      const reply = this.#checkNarrowed(await withPublicFault(this.#brokers.getLatest(newest, { signal })));
       return latestAnswerOf(reply, this.#latest);
     } catch (error) {
       const fault = toFault(error);
@@ -200,7 +214,7 @@ function tooOld(what: string): Fault {
 }
 
 /** A broker's answer, or its fault in words that may be shown. */
-function told<T>(answer: Promise<T>): Promise<T> {
+function withPublicFault<T>(answer: Promise<T>): Promise<T> {
   return answer.catch((error: unknown) => {
     throw brokerFault(toFault(error));
   });

@@ -1,4 +1,5 @@
 import type { RouteRights } from '@ringwatch/service/nest';
+import { API_PREFIX } from './prometheus/endpoints.ts';
 
 /** What clients need for each route of a gateway. */
 export const ROUTE_RIGHTS: RouteRights = {
@@ -21,6 +22,9 @@ export const ROUTE_RIGHTS: RouteRights = {
   'GET /api/v1/openapi.json': 'read',
   'GET /api/v1/status': 'read',
   'DELETE /api/v1/hosts/:hostId': 'operate',
+  // A POST to the Prometheus API only reads.
+  [`GET ${API_PREFIX}*`]: 'read',
+  [`POST ${API_PREFIX}*`]: 'read',
   'UPGRADE /live': 'read',
   'FRAME /live/ping': 'read',
   'FRAME /live/subscribe': 'read',

@@ -11,6 +11,8 @@ import { Admission } from './live-adapter.ts';
 import { LiveGateway } from './live.gateway.ts';
 import { MetricsController } from './metrics.controller.ts';
 import { NamesController } from './names.controller.ts';
+import { PrometheusApi } from './prometheus/prometheus-api.ts';
+import { PrometheusController } from './prometheus/prometheus.controller.ts';
 import { SessionController } from './session.controller.ts';
 import { StatusController } from './status.controller.ts';
 
@@ -19,6 +21,7 @@ export interface GatewayParts {
   readonly admission: Admission;
   readonly clients: Clients;
   readonly status: GatewayStatus;
+  readonly prometheus: PrometheusApi;
   /** Where it is registered; undefined: nowhere. */
   readonly consul: ConsulModuleOptions | undefined;
 }
@@ -26,7 +29,7 @@ export interface GatewayParts {
 /** All the wiring of the gateway's interfaces. */
 @Module({})
 export class VisualizationGatewayModule {
-  static of({ views, admission, clients, status, consul }: GatewayParts): DynamicModule {
+  static of({ views, admission, clients, status, prometheus, consul }: GatewayParts): DynamicModule {
     return {
       module: VisualizationGatewayModule,
       imports: consul === undefined ? [] : [ConsulModule.register(consul)],
@@ -36,6 +39,7 @@ export class VisualizationGatewayModule {
         LimitsController,
         MetricsController,
         NamesController,
+        PrometheusController,
         SessionController,
         StatusController,
       ],
@@ -46,6 +50,7 @@ export class VisualizationGatewayModule {
         { provide: Clients, useValue: clients },
         { provide: Admission, useValue: admission },
         { provide: GatewayStatus, useValue: status },
+        { provide: PrometheusApi, useValue: prometheus },
       ],
     };
   }

@@ -5,13 +5,19 @@ import { Fault } from '@ringwatch/kernel';
 import { decodeText, parseJson } from '@ringwatch/kernel/internal/text';
 
 const JSON_TYPE = 'application/json';
+const FORM_TYPE = 'application/x-www-form-urlencoded';
 const source = 'the request body';
 
-/** Refuses a body that was sent as a form or as plain text by mistake, so that it is not misread. */
-export function refuseForms(app: NestFastifyApplication): void {
-  for (const type of ['application/x-www-form-urlencoded', 'text/plain']) {
+/**
+ * Refuses a body that was sent as a form or as plain text by mistake, so that it is not misread. The routes
+ * below `formPrefix` receive a form as its undecoded text.
+ */
+export function refuseForms(app: NestFastifyApplication, formPrefix?: string): void {
+  for (const type of [FORM_TYPE, 'text/plain']) {
     app.getHttpAdapter().getInstance().removeContentTypeParser(type);
-    app.useBodyParser(type, {}, () => {
+    app.useBodyParser(type, {}, async ({ url, routeOptions }: FastifyRequest, body: Buffer) => {
+      if (type === FORM_TYPE && formPrefix !== undefined && (routeOptions.url ?? url).startsWith(formPrefix))
+        return decodeText(body, { source, remedy: 'send uncompressed UTF-8' });
       throw new Fault('invalid_argument', `send ${JSON_TYPE}, not ${type}`, {
         reason: 'unsupported_media_type',
       });

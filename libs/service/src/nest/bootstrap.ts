@@ -55,6 +55,8 @@ export interface BootstrapOptions extends Pick<
     readonly drainGraceMs?: number;
     /** The query parameters of mutating routes. Administrative routes refuse all others. */
     readonly queryParameters?: QueryParameters;
+    /** The routes below this path accept URL-encoded forms. All other routes refuse them. */
+    readonly formPrefix?: string;
     /** Registers parsers, plugins and hooks before Nest adds its routes. */
     readonly configure?: (fastify: FastifyInstance) => void | Promise<void>;
   };
@@ -89,7 +91,7 @@ export interface RunningApp {
 /** @throws what the module's own start throws, or the bind's error. */
 export async function bootstrap(options: BootstrapOptions): Promise<RunningApp> {
   const { logger, lifecycle, readiness, metrics, config, clock = systemClock } = options;
-  const { configure: configureHttp, ...httpOptions } = options.http ?? {};
+  const { configure: configureHttp, formPrefix, ...httpOptions } = options.http ?? {};
   const http = new HttpListener({
     listen: config.listen,
     trustedProxies: new TrustedProxies(config.trustedProxies),
@@ -109,7 +111,7 @@ export async function bootstrap(options: BootstrapOptions): Promise<RunningApp> 
   });
   lifecycle.on('close', 'nest', () => app.close());
   app.useGlobalFilters(new FaultFilter(logger));
-  refuseForms(app);
+  refuseForms(app, formPrefix);
   await options.configure?.(app);
   useJsonParser(app);
   const grpc = connectGrpc(app, options);

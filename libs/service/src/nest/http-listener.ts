@@ -224,11 +224,11 @@ export class HttpListener {
   }
 
   /** Counts the body of `request` until it is read or given up. */
-  #reserveBody({ headers, raw }: FastifyRequest): Fault | undefined {
-    const { bodyBytesMax = BODY_BYTES_MAX, bodiesBytesMax = BODIES_BYTES_MAX } = this.#options;
+  #reserveBody({ headers, raw, routeOptions }: FastifyRequest): Fault | undefined {
+    const { bodiesBytesMax = BODIES_BYTES_MAX } = this.#options;
     const announced =
       headers['transfer-encoding'] === undefined ? Number(headers['content-length'] ?? 0) : Infinity;
-    const bytes = Math.min(announced, bodyBytesMax); // More is refused unread.
+    const bytes = Math.min(announced, routeOptions.bodyLimit); // More is refused unread.
     if (bytes === 0) return undefined;
     if (this.#bodiesBytes + bytes > bodiesBytesMax) {
       return new Fault('unavailable', 'too many bodies under way', { reason: 'too_many_bodies' });

@@ -1,0 +1,35 @@
+/** The gateway's connections to brokers, through Nest's `ClientGrpc`. */
+import { Metadata, type CallOptions, type ChannelCredentials } from '@grpc/grpc-js';
+import { ClientGrpcProxy } from '@nestjs/microservices';
+import { CHANNEL_OPTIONS, type Connect, type MonitorMethod } from '@ringwatch/broker-client';
+import { PACKAGE, packageDefinition, type MonitorServiceClient } from '@ringwatch/contracts';
+import type { Observable } from 'rxjs';
+
+const SERVICE = 'MonitorService';
+
+type Method = (request: object, metadata: Metadata, options: CallOptions) => Observable<unknown>;
+
+export const connectNest: Connect = (address, credentials) => {
+  const client = clientGrpc(address, credentials);
+  const service = client.getService<Record<MonitorMethod, Method>>(SERVICE);
+  return {
+    call: (method, request, options, observer) => {
+      const subscription = service[method](request, new Metadata(), options).subscribe(observer);
+      return () => subscription.unsubscribe();
+    },
+    close: () => client.close(),
+  };
+};
+
+/** A subscription reads the client's stream directly, because an observable has no backpressure. */
+export function createSubscriptionClient(
+  address: string,
+  credentials: ChannelCredentials,
+): MonitorServiceClient {
+  return clientGrpc(address, credentials).getClientByServiceName<MonitorServiceClient>(SERVICE);
+}
+
+function clientGrpc(url: string, credentials: ChannelCredentials): ClientGrpcProxy {
+  const channelOptions = { ...CHANNEL_OPTIONS };
+  return new ClientGrpcProxy({ url, package: PACKAGE, packageDefinition, credentials, channelOptions });
+}

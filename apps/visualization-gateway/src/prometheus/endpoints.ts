@@ -1,0 +1,136 @@
+/** The endpoints of the Prometheus API. Routes, rights and the OpenAPI document are derived from this table. */
+import type { QueryRequest } from '@ringwatch/contracts';
+import { BUILD } from '@ringwatch/service/internal';
+import { invalidParameter, unescapeName, type Parameters } from './parameters.ts';
+
+export const PROMETHEUS_ROOT = '/prometheus/';
+export const API_PREFIX = `${PROMETHEUS_ROOT}api/v1/`;
+
+/** Grafana and other clients enable features by this version. */
+const PROMETHEUS_VERSION = '3.5.0';
+
+export type ParameterName =
+  | 'query'
+  | 'time'
+  | 'start'
+  | 'end'
+  | 'step'
+  | 'match[]'
+  | 'metric'
+  | 'limit'
+  | 'timeout'
+  | 'lookback_delta';
+
+export type Endpoint = {
+  readonly operationId: string;
+  readonly summary: string;
+  readonly required?: readonly ParameterName[];
+  readonly optional?: readonly ParameterName[];
+} & (
+  | {
+      /** Builds the broker request. `name` is the path parameter, if the endpoint has one. */
+      readonly request: (parameters: Parameters, name: string) => Partial<QueryRequest>;
+    }
+  | {
+      /** The constant `data` of the response. */
+      readonly data: object;
+    }
+);
+
+const EVALUATION = ['limit', 'timeout', 'lookback_delta'] as const;
+const LISTING = ['start', 'end', 'limit', 'timeout'] as const;
+
+/** By path below {@link API_PREFIX}. Each endpoint accepts GET and form POST. */
+export const ENDPOINTS: Readonly<Record<string, Endpoint>> = {
+  query: {
+    operationId: 'Query',
+    summary: 'Evaluates a PromQL expression at one time',
+    required: ['query'],
+    optional: ['time', ...EVALUATION],
+    request: (given) => ({ ...evaluation(given), kind: 'query', endMs: given.timeMs('time') ?? Date.now() }),
+  },
+  query_range: {
+    operationId: 'QueryRange',
+    summary: 'Evaluates a PromQL expression at each step of a range',
+    required: ['query', 'start', 'end', 'step'],
+    optional: EVALUATION,
+    request: (given) => ({ ...evaluation(given), ...steps(given), kind: 'query_range' }),
+  },
+  series: {
+    operationId: 'Series',
+    summary: 'Lists the label sets of the matching series',
+    required: ['match[]'],
+    optional: LISTING,
+    request: (given) => ({ ...listing(given), kind: 'series' }),
+  },
+  labels: {
+    operationId: 'Labels',
+    summary: 'Lists label names',
+    optional: ['match[]', ...LISTING],
+    request: (given) => ({ ...listing(given), kind: 'labels' }),
+  },
+  'label/:name/values': {
+    operationId: 'LabelValues',
+    summary: 'Lists the values of a label',
+    optional: ['match[]', ...LISTING],
+    request: (given, name) => ({ ...listing(given), kind: 'label_values', name: labelName(name) }),
+  },
+  metadata: {
+    operationId: 'Metadata',
+    summary: 'Lists the metrics of the last hour with their types',
+    optional: ['metric', 'limit', 'timeout'],
+    request: (given) => ({ kind: 'metadata', name: given.text('metric'), limit: given.limit(true) }),
+  },
+  format_query: {
+    operationId: 'FormatQuery',
+    summary: 'Formats a PromQL expression',
+    required: ['query'],
+    request: (given) => ({ kind: 'format_query', expression: given.text('query') }),
+  },
+  query_exemplars: {
+    operationId: 'QueryExemplars',
+    summary: 'Returns an empty list, because ringwatch stores no exemplars',
+    data: [],
+  },
+  rules: { operationId: 'Rules', summary: 'Returns an empty list of rule groups', data: { groups: [] } },
+  'status/buildinfo': {
+    operationId: 'BuildInfo',
+    summary: 'Returns the Prometheus version whose API the gateway implements',
+    // Grafana treats a server whose response has `features` as Mimir.
+    data: {
+      version: PROMETHEUS_VERSION,
+      revision: BUILD.commit,
+      branch: `ringwatch-${BUILD.version}`,
+      buildUser: '',
+      buildDate: '',
+      goVersion: '',
+    },
+  },
+};
+
+function evaluation(given: Parameters): Partial<QueryRequest> {
+  const lookbackMs = Math.max(0, given.durationMs('lookback_delta') ?? 0);
+  return { expression: given.text('query'), limit: given.limit(), lookbackMs };
+}
+
+function steps(given: Parameters): Partial<QueryRequest> {
+  const startMs = given.timeMs('start') ?? missing('start');
+  const endMs = given.timeMs('end') ?? missing('end');
+  if (endMs < startMs) throw invalidParameter('end', 'end timestamp must not be before start time');
+  const stepMs = given.durationMs('step') ?? missing('step');
+  if (stepMs <= 0) throw invalidParameter('step', `the step is ${stepMs} ms, and the minimum is 1 ms`);
+  return { startMs, endMs, stepMs };
+}
+
+function listing(given: Parameters): Partial<QueryRequest> {
+  const [startMs, endMs] = [given.boundMs('start'), given.boundMs('end')];
+  return { selectors: given.all('match[]'), startMs, endMs, limit: given.limit() };
+}
+
+function labelName(escaped: string): string {
+  return unescapeName(escaped) || missing('name');
+}
+
+function missing(name: string): never {
+  throw invalidParameter(name, 'the parameter is required');
+}

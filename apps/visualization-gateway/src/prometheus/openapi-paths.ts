@@ -1,0 +1,71 @@
+/** The Prometheus API in the gateway's OpenAPI document. */
+import { z } from 'zod';
+import type { ZodOpenApiPathItemObject, ZodOpenApiPathsObject } from 'zod-openapi';
+import { API_PREFIX, ENDPOINTS, type Endpoint, type ParameterName } from './endpoints.ts';
+import { JSON_TYPE } from './error-envelope.ts';
+import { FORM_TYPE } from './form-bodies.ts';
+
+const TIME = 'RFC 3339 or Unix seconds';
+const DURATION = 'seconds, or a duration such as 1m30s';
+
+const PARAMETERS: Readonly<Record<ParameterName, z.ZodType>> = {
+  query: z.string().describe('A PromQL expression'),
+  time: z.string().describe(`The evaluation time: ${TIME}. Default: now`),
+  start: z.string().describe(`The start of the range, inclusive: ${TIME}`),
+  end: z.string().describe(`The end of the range, inclusive: ${TIME}`),
+  step: z.string().describe(`The time between evaluations: ${DURATION}`),
+  'match[]': z.array(z.string()).describe('Series selectors. A series must match at least one'),
+  metric: z.string().describe('Restricts the result to this metric'),
+  limit: z.int().min(0).describe('The maximum number of results. 0 means no limit'),
+  timeout: z.string().describe(`Cancels the query after this time: ${DURATION}`),
+  lookback_delta: z.string().describe(`The maximum age of a selected sample: ${DURATION}. Default: 5m`),
+};
+
+const labelPath = z.object({ name: z.string().describe('A label name, literal or with U__ escaping') });
+
+const success = z
+  .object({
+    status: z.literal('success'),
+    data: z.unknown().describe('The result, as in the Prometheus HTTP API'),
+    warnings: z.array(z.string()).optional().describe('Missing data, truncation and evaluation warnings'),
+    infos: z.array(z.string()).optional(),
+  })
+  .meta({ id: 'PrometheusResponse' });
+
+const failure = z
+  .object({ status: z.literal('error'), errorType: z.string(), error: z.string() })
+  .meta({ id: 'PrometheusError' });
+
+export const PROMETHEUS_PATHS: ZodOpenApiPathsObject = Object.fromEntries(
+  Object.entries(ENDPOINTS).map(([path, endpoint]) => [
+    `${API_PREFIX}${path.replace(':name', '{name}')}`,
+    pathItem(endpoint, path.includes(':name') ? { path: labelPath } : {}),
+  ]),
+);
+
+function pathItem(endpoint: Endpoint, path: { readonly path?: z.ZodObject }): ZodOpenApiPathItemObject {
+  const { operationId, summary, required = [], optional = [] } = endpoint;
+  const schema = z.object({
+    ...Object.fromEntries(required.map((name) => [name, PARAMETERS[name]])),
+    ...Object.fromEntries(optional.map((name) => [name, PARAMETERS[name].optional()])),
+  });
+  const responses = {
+    '200': { description: 'OK', content: { [JSON_TYPE]: { schema: success } } },
+    default: { description: 'An error', content: { [JSON_TYPE]: { schema: failure } } },
+  };
+  return {
+    get: {
+      operationId: `prometheus${operationId}`,
+      summary,
+      requestParams: { ...path, query: schema },
+      responses,
+    },
+    post: {
+      operationId: `prometheus${operationId}Post`,
+      summary,
+      requestParams: path,
+      requestBody: { content: { [FORM_TYPE]: { schema } } },
+      responses,
+    },
+  };
+}

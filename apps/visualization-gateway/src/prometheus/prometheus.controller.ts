@@ -1,0 +1,59 @@
+import { Readable } from 'node:stream';
+import { Controller, Get, HttpCode, Post, Req, Res, UseInterceptors } from '@nestjs/common';
+import { HostScope } from '@ringwatch/access';
+import { assert } from '@ringwatch/kernel';
+import { Clients } from '@ringwatch/service';
+import type { FastifyReply, FastifyRequest } from 'fastify';
+import { ClientSignal } from '../client-signal.ts';
+import { FairTurns } from '../fair-turns.ts';
+import { API_PREFIX, ENDPOINTS } from './endpoints.ts';
+import { JSON_TYPE } from './error-envelope.ts';
+import { Parameters } from './parameters.ts';
+import { PrometheusApi } from './prometheus-api.ts';
+
+type Request = FastifyRequest<{ Params: { readonly name?: string }; Body: string | undefined }>;
+
+const PATHS = Object.keys(ENDPOINTS);
+/** A smaller body is copied into one buffer, which is faster than a stream. */
+const STREAMED_BYTES_MIN = 256 * 1024;
+
+/** The Prometheus HTTP API. */
+@UseInterceptors(FairTurns)
+@Controller(API_PREFIX)
+export class PrometheusController {
+  constructor(
+    private readonly api: PrometheusApi,
+    private readonly clients: Clients,
+  ) {}
+
+  @Get(PATHS)
+  async get(
+    @Req() request: Request,
+    @Res() reply: FastifyReply,
+    @ClientSignal() signal: AbortSignal,
+  ): Promise<void> {
+    const endpoint = ENDPOINTS[request.routeOptions.url?.slice(API_PREFIX.length) ?? ''];
+    assert(endpoint !== undefined, 'every route has an endpoint');
+    const body = await this.api.respond(endpoint, {
+      parameters: new Parameters(request.url, request.body),
+      name: request.params.name ?? '',
+      scope: this.clients.identify(request.headers)?.reads ?? HostScope.ALL,
+      signal,
+    });
+    const bytes = body.reduce((sum, { length }) => sum + length, 0);
+    // The query counts towards the client's limits until its result has left the gateway's memory.
+    await reply
+      .headers({ 'content-type': JSON_TYPE, 'content-length': bytes })
+      .send(bytes < STREAMED_BYTES_MIN ? Buffer.concat(body) : Readable.from(body));
+  }
+
+  @Post(PATHS)
+  @HttpCode(200)
+  post(
+    @Req() request: Request,
+    @Res() reply: FastifyReply,
+    @ClientSignal() signal: AbortSignal,
+  ): Promise<void> {
+    return this.get(request, reply, signal);
+  }
+}
