@@ -1,7 +1,7 @@
 import type { CallHandler, ExecutionContext } from '@nestjs/common';
 import { Clients } from '@ringwatch/service';
 import { from, lastValueFrom } from 'rxjs';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { FairTurns } from './fair-turns.ts';
 
 const contextOf = (ip: string, host = ip): ExecutionContext => {
@@ -25,6 +25,25 @@ test('one question of another client is answered before hundreds of the first', 
   await expect(Promise.all(Array.from({ length: 400 }, () => ask('flood')))).rejects.toMatchObject({
     reason: 'client_queue_full',
   });
+});
+
+test('slow queries free their slots, up to a limit per client', async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const turns = new FairTurns(new Clients(undefined));
+  const finish: (() => void)[] = [];
+  const run = (ip: string, work: () => Promise<unknown>): Promise<unknown> =>
+    lastValueFrom(turns.intercept(contextOf(ip), { handle: () => from(work()) }));
+  const slow = Array.from({ length: 256 }, () =>
+    run('a', () => new Promise<void>((end) => finish.push(end))),
+  );
+  await vi.advanceTimersByTimeAsync(2_000);
+  expect(finish).toHaveLength(256);
+  expect(await run('b', async () => 'small')).toBe('small');
+  await expect(run('a', async () => 'small')).rejects.toMatchObject({ reason: 'too_many_queries' });
+  for (const end of finish) end();
+  await Promise.all(slow);
+  expect(await run('a', async () => 'small')).toBe('small');
 });
 
 test('a role may have a limit of its own', async () => {

@@ -45,7 +45,10 @@ beforeAll(async () => {
   const rules = flags[flags.indexOf('--access') + 1] as string;
   const document = JSON.parse(readFileSync(rules, 'utf8')) as { roles: object };
   writeFileSync(rules, JSON.stringify({ ...document, roles: { ...document.roles, web: ['read:web-*'] } }));
-  await ringwatch('access', 'token', 'web', '--role', 'web', '--file', rules, '--out', webTokenFile);
+  writeFileSync(
+    webTokenFile,
+    (await ringwatch('access', 'token', 'web', '--role', 'web', '--file', rules)).stdout,
+  );
   ({ brokers } = await BrokerCluster.start(3, folder, ['--partitions', '4']));
   const addresses = brokers.flatMap(({ grpc }) => ['--brokers', grpc]);
   const args = ['--http-port', '0', '--data-dir', join(folder, 'gateway'), ...addresses, ...flags];
