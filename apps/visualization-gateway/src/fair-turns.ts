@@ -2,8 +2,8 @@
  * Admission control for queries: a client that sends many queries delays only itself.
  *
  * 1. Queries start through a fair queue with a few slots.
- * 2. A query that is still running after {@link SLOT_MS_MAX} counts as slow and frees its slot, so slow queries
- *    do not block small ones. The brokers limit how many of them make progress at once.
+ * 2. A query that is still running after {@link SLOT_MS_MAX} counts as slow and frees its slot, so slow
+ *    queries do not block small ones. The brokers limit how many of them make progress at once.
  * 3. Slow queries are limited per client and in total. Past the total, a slow query keeps its slot.
  *
  * Tested by fair-turns.spec.ts.

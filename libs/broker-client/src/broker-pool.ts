@@ -170,7 +170,7 @@ function isAborted(signal: AbortSignal | undefined): boolean {
   return signal?.aborted === true;
 }
 
-/** The broker was unreachable, or is too old for the rpc. Such an attempt costs nothing and is not counted. */
+/** The broker was unreachable, or is too old for the rpc. Such an attempt is not counted. */
 function didNotRun({ code, reason }: Fault): boolean {
   return reason === NO_CONNECTION || code === 'unimplemented';
 }

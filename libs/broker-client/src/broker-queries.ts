@@ -60,7 +60,7 @@ export interface QueryOptions {
 }
 
 const DEADLINE_MS = 3_000;
-/** The brokers' default query timeout of 30 s, plus a margin, so that their more precise error comes first. */
+/** The brokers' default query timeout of 30 s, plus a margin, so that their own error comes first. */
 const QUERY_DEADLINE_MS = 35_000;
 
 export class BrokerQueries {
@@ -90,7 +90,7 @@ export class BrokerQueries {
   /**
    * Evaluates PromQL, or lists series, labels or metadata. `kind` defaults to `query`, an instant query.
    * @throws {Fault} `invalid_argument` for a syntax or type error, `failed_precondition` for an evaluation
-   * error, `out_of_range` past a limit, `unimplemented` if all brokers are too old; and as {@link getMetrics}.
+   * error, `out_of_range` past a limit, `unimplemented` if brokers are too old; and as {@link getMetrics}.
    */
   query(request: Partial<QueryRequest>, options?: QueryOptions): Promise<QueryResult> {
     return this.#pool.callAny(queryRpc(request), limitsOf(options, this.#queryDeadlineMs));

@@ -1,4 +1,4 @@
-/** The transport of queries to one broker. The default uses grpc-js; an app can supply its framework's client. */
+/** The transport of queries to one broker. An app can replace grpc-js with its framework's client. */
 import {
   Client,
   Metadata,

@@ -91,7 +91,11 @@ test('ringwatch query prints a table, CSV and JSON, and reports a syntax error',
   const range = ['--start', `${NOW - 60}`, '--end', `${NOW}`, '--step', '1m'];
   expect((await query(all, byRole, ...range, '--format', 'csv')).split('\n')).toEqual([
     'role,timestamp,value',
-    ...[`"'=db",${NOW - 60},2`, `"'=db",${NOW},2`, `web,${NOW - 60},4`, `web,${NOW},4`, ''],
+    `"'=db",${NOW - 60},2`,
+    `"'=db",${NOW},2`,
+    `web,${NOW - 60},4`,
+    `web,${NOW},4`,
+    '',
   ]);
   const json: unknown = JSON.parse(await query(all, byRole, '--start', 'now-1h', '--json'));
   expect(json).toMatchObject({ status: 'success', data: { resultType: 'matrix', result: [{}, {}] } });

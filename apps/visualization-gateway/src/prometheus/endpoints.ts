@@ -1,4 +1,4 @@
-/** The endpoints of the Prometheus API. Routes, rights and the OpenAPI document are derived from this table. */
+/** The endpoints of the Prometheus API. The routes and the OpenAPI document come from this table. */
 import type { QueryRequest } from '@ringwatch/contracts';
 import { BUILD } from '@ringwatch/service/internal';
 import { invalidParameter, unescapeName, type Parameters } from './parameters.ts';

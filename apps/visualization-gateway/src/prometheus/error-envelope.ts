@@ -1,6 +1,6 @@
 /**
- * Converts the error responses below `/prometheus/` from problem documents to the Prometheus envelope. It is a
- * response hook, so that it also covers the errors that precede a handler, such as failed authentication.
+ * Converts the error responses below `/prometheus/` from problem documents to the Prometheus envelope. As a
+ * response hook, it also covers the errors that precede a handler, such as failed authentication.
  */
 import type { FaultCode } from '@ringwatch/kernel';
 import type { Problem } from '@ringwatch/service';
