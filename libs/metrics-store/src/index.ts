@@ -1,4 +1,4 @@
-export { moveHost, type MovedHost, type MovedStore, type MoveHostOptions } from './move-host.ts';
+export { moveHost, type MovedHost, type MovedStore, type MoveHostOptions } from './redis/move-host.ts';
 export type {
   Conflict,
   MetricsStore,
@@ -9,12 +9,12 @@ export type {
   WriteOutcome,
 } from './metrics-store.ts';
 export { readHosts, type HostPage, type ReadHostsOptions } from './read-hosts.ts';
-export { RedisHistory, type RedisHistoryOptions } from './redis-history.ts';
-export { RedisLink, type HistoryLink } from './redis-link.ts';
-export { RedisSchemas } from './redis-schemas.ts';
-export { RedisStore, type RedisStoreOptions } from './redis-store.ts';
-export { EmbeddedStore } from './embedded-store.ts';
-export type { EmbeddedStoreOptions } from './embedded-store-options.ts';
+export { RedisHistory, type RedisHistoryOptions } from './redis/redis-history.ts';
+export { RedisLink, type HistoryLink } from './redis/redis-link.ts';
+export { RedisSchemas } from './redis/redis-schemas.ts';
+export { RedisStore, type RedisStoreOptions } from './redis/redis-store.ts';
+export { EmbeddedStore } from './embedded/embedded-store.ts';
+export type { EmbeddedStoreOptions } from './embedded/embedded-store-options.ts';
 export { MemoryStore } from './memory-store.ts';
 export {
   auditRedis,
@@ -23,8 +23,8 @@ export {
   type FindingKind,
   type KeyStats,
   type RedisAudit,
-} from './redis-audit.ts';
-export type { CodecName } from './report-codec.ts';
-export { Summaries, type MadeHour, type MadeWindow, type SummariesOptions } from './summaries.ts';
-export type { AskedValue, PlacedValue, SummaryPlace, SummaryValues } from './summary-values.ts';
+} from './redis/redis-audit.ts';
+export type { CodecName } from './redis/report-codec.ts';
+export { Summaries, type MadeHour, type MadeWindow, type SummariesOptions } from './summaries/summaries.ts';
+export type { AskedValue, PlacedValue, SummaryPlace, SummaryValues } from './summaries/summary-values.ts';
 export { REDIS_OPTIONS } from './deprecated.ts';

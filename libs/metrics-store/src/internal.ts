@@ -1,3 +1,3 @@
 /** For ringwatch's own packages. This entry point carries no compatibility promise. */
-export { checkLmdbFile } from './lmdb-file.ts';
-export { hasRawReports } from './raw-reports.ts';
+export { checkLmdbFile } from './embedded/lmdb-file.ts';
+export { hasRawReports } from './embedded/raw-reports.ts';

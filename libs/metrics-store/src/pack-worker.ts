@@ -1,7 +1,7 @@
 /** The program of a `PackThread`: it answers each job with its chunks, in the order in which they came. */
 import { parentPort } from 'node:worker_threads';
 import { encodeChunkTable } from '@ringwatch/metrics';
-import type { PackAnswer, PackJob } from './pack-thread.ts';
+import type { PackAnswer, PackJob } from './embedded/pack-thread.ts';
 
 parentPort?.on('message', ({ cells, tables, lifetimesSeconds }: PackJob) => {
   const chunks = tables.map((table, i) => encodeChunkTable(table, cells, lifetimesSeconds[i] as number));

@@ -6,8 +6,8 @@ import { Fault } from '@ringwatch/kernel';
 import { FakeClock, MemoryLogger, SeededRandom, settle } from '@ringwatch/kernel/fake';
 import { Block, encodeBlock, packValues, sameReport, schemaOf, type Report } from '@ringwatch/metrics';
 import { PartitionState } from '@ringwatch/partition';
-import { EntryCache } from './entry-cache.ts';
-import type { FeedEvent } from './feed.ts';
+import { EntryCache } from './log/entry-cache.ts';
+import type { FeedEvent } from './read/feed.ts';
 import type { LogEntry, ReplicaLog, StorageTarget, StoredRange, StoreOutcome } from './ports.ts';
 import { Replica, type ReplicaOptions } from './replica.ts';
 

@@ -1,18 +1,18 @@
 export { Replica, type ReplicaOptions } from './replica.ts';
 export { PartitionMachine, type CommittedEntry, type SnapshotParts } from './partition-machine.ts';
-export { Submissions, type Outcome } from './submissions.ts';
-export { LEAP_MS, LeaderClock } from './leader-clock.ts';
-export { EntryCache } from './entry-cache.ts';
-export { Feed, IDLE_MS, type FeedCursor, type FeedEvent } from './feed.ts';
-export { RecentQuery, type RangeAnswer } from './recent-query.ts';
-export { MissingParts, type Missing } from './missing.ts';
-export { HourQuery, type HourSpan } from './hour-query.ts';
-export { FleetQuery, type FleetRange, type FleetTotals } from './fleet-query.ts';
-export { Flusher, type FlusherState } from './flusher.ts';
-export type { HostPlaces } from './targets.ts';
-export { TRAIL_MS } from './flush-progress.ts';
-export { blockOf, forgottenHosts, reportsOf, RetainedLog, type RetainedEntry } from './retained-log.ts';
-export { RefusedReports, type HostRefusals, type RefusedReport } from './refused-reports.ts';
+export { Submissions, type Outcome } from './log/submissions.ts';
+export { LEAP_MS, LeaderClock } from './log/leader-clock.ts';
+export { EntryCache } from './log/entry-cache.ts';
+export { Feed, IDLE_MS, type FeedCursor, type FeedEvent } from './read/feed.ts';
+export { RecentQuery, type RangeAnswer } from './read/recent-query.ts';
+export { MissingParts, type Missing } from './read/missing.ts';
+export { HourQuery, type HourSpan } from './read/hour-query.ts';
+export { FleetQuery, type FleetRange, type FleetTotals } from './read/fleet-query.ts';
+export { Flusher, type FlusherState } from './flush/flusher.ts';
+export type { HostPlaces } from './flush/targets.ts';
+export { TRAIL_MS } from './flush/flush-progress.ts';
+export { blockOf, forgottenHosts, reportsOf, RetainedLog, type RetainedEntry } from './log/retained-log.ts';
+export { RefusedReports, type HostRefusals, type RefusedReport } from './flush/refused-reports.ts';
 export type {
   FlushMark,
   LogEntry,

@@ -23,11 +23,11 @@ import {
   type PartitionState,
   type Watermark,
 } from '@ringwatch/partition';
-import { LEAP_MS, type LeaderClock } from './leader-clock.ts';
+import { LEAP_MS, type LeaderClock } from './log/leader-clock.ts';
 import type { ReplicaLog } from './ports.ts';
-import type { RetainedLog } from './retained-log.ts';
-import { Submissions, type Outcome } from './submissions.ts';
-import type { Targets } from './targets.ts';
+import type { RetainedLog } from './log/retained-log.ts';
+import { Submissions, type Outcome } from './log/submissions.ts';
+import type { Targets } from './flush/targets.ts';
 
 export interface LeaderOptions {
   readonly logger: Logger;

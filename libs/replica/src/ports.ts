@@ -211,3 +211,11 @@ export interface FlushMark {
   /** It has heard of what was deleted up to here. Absent: up to `flushed`. */
   readonly heard?: number;
 }
+
+/** A storage target that holds the history of some hosts, and its flush progress. */
+export interface History {
+  readonly target: StorageTarget;
+  readonly mark: () => FlushMark | undefined;
+}
+
+export const HOUR_SECONDS = 3_600;

@@ -1,7 +1,7 @@
 import { Fault, sleep } from '@ringwatch/kernel';
 import { ReportStatus } from '@ringwatch/partition';
 import { afterEach, describe, expect, test } from 'vitest';
-import { EntryCache } from './entry-cache.ts';
+import { EntryCache } from './log/entry-cache.ts';
 import { loadReport as report, ReplicaBench } from './fake.ts';
 import type { ReplicaOptions } from './replica.ts';
 

@@ -20,26 +20,26 @@ import {
   type PartitionSettings,
   type PartitionState,
 } from '@ringwatch/partition';
-import { admit, FILL_MAX, paceMsOf } from './admission.ts';
-import type { EntryCache } from './entry-cache.ts';
-import { Feed } from './feed.ts';
-import { FleetQuery } from './fleet-query.ts';
-import type { Flusher } from './flusher.ts';
-import { HostRollups } from './host-rollups.ts';
-import { HourQuery } from './hour-query.ts';
-import { LateReports } from './late-reports.ts';
+import { admit, FILL_MAX, paceMsOf } from './log/admission.ts';
+import type { EntryCache } from './log/entry-cache.ts';
+import { Feed } from './read/feed.ts';
+import { FleetQuery } from './read/fleet-query.ts';
+import type { Flusher } from './flush/flusher.ts';
+import { HostRollups } from './read/host-rollups.ts';
+import { HourQuery } from './read/hour-query.ts';
+import { LateReports } from './log/late-reports.ts';
 import { Leader } from './leader.ts';
-import { LeaderClock } from './leader-clock.ts';
-import { LoggedSpans } from './logged-spans.ts';
-import type { ReplicaLog, StorageTarget } from './ports.ts';
+import { LeaderClock } from './log/leader-clock.ts';
+import { LoggedSpans } from './log/logged-spans.ts';
+import type { History, ReplicaLog, StorageTarget } from './ports.ts';
 import { PartitionScan } from './read/partition-scan.ts';
 import type { Scan, ScanPart } from './read/scan.ts';
-import { RecentQuery, type RecentQueryOptions } from './recent-query.ts';
-import { RefusedReports } from './refused-reports.ts';
-import { forgottenHosts, RetainedLog } from './retained-log.ts';
-import type { Outcome } from './submissions.ts';
-import { SummaryMaker } from './summary-maker.ts';
-import { Targets, type History } from './targets.ts';
+import { RecentQuery, type RecentQueryOptions } from './read/recent-query.ts';
+import { RefusedReports } from './flush/refused-reports.ts';
+import { forgottenHosts, RetainedLog } from './log/retained-log.ts';
+import type { Outcome } from './log/submissions.ts';
+import { SummaryMaker } from './flush/summary-maker.ts';
+import { Targets } from './flush/targets.ts';
 
 export interface ReplicaOptions {
   readonly clock: Clock;

@@ -1,5 +1,6 @@
 /**
- * Stack traces of a bundle, told by its sources: `libs/replica/src/flusher.ts:88:5` for `main.js:48213:11`.
+ * Stack traces of a bundle, told by its sources: `libs/replica/src/flush/flusher.ts:88:5` for
+ * `main.js:48213:11`.
  *
  * Node can do the same with `--enable-source-maps`, but then keeps every map in memory from the start: 54 to
  * 73 MB in each process, for traces that are rarely read.

@@ -1,9 +1,8 @@
 /** Decides whether a store's response can be trusted to be complete. Every read of a history uses it. */
 import { toFault } from '@ringwatch/kernel';
 import type { PartitionState, StoreIdentity } from '@ringwatch/partition';
-import type { Missing } from '../missing.ts';
-import type { StoredRange } from '../ports.ts';
-import type { History } from '../targets.ts';
+import type { Missing } from './missing.ts';
+import type { History, StoredRange } from '../ports.ts';
 
 /** The number of unreadable reports that one response lists. */
 const UNREADABLE_MAX = 5;

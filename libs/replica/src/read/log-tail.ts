@@ -4,9 +4,9 @@
  */
 import { justAfter, type Schema } from '@ringwatch/metrics';
 import type { HostRecord, ReportLocation } from '@ringwatch/partition';
-import type { RecentQueryOptions } from '../recent-query.ts';
-import { blockIn, type RetainedEntry } from '../retained-log.ts';
-import type { History } from '../targets.ts';
+import type { RecentQueryOptions } from './recent-query.ts';
+import { blockIn, type RetainedEntry } from '../log/retained-log.ts';
+import type { History } from '../ports.ts';
 import { isReadable } from './history-check.ts';
 import { RowRank, RowRuns } from './row-runs.ts';
 import type { Scan } from './scan.ts';

@@ -9,10 +9,9 @@
  */
 import { Fault } from '@ringwatch/kernel';
 import type { StoredChunks } from '@ringwatch/metrics/internal';
-import { MissingParts } from '../missing.ts';
-import type { StorageTarget } from '../ports.ts';
-import type { RecentQueryOptions } from '../recent-query.ts';
-import type { History } from '../targets.ts';
+import { MissingParts } from './missing.ts';
+import type { History, StorageTarget } from '../ports.ts';
+import type { RecentQueryOptions } from './recent-query.ts';
 import { HistoryCheck } from './history-check.ts';
 import { LogTail, type HostTail } from './log-tail.ts';
 import { RowRank, RowRuns, type RowRun } from './row-runs.ts';

@@ -2,7 +2,7 @@
 import type { Schema } from '@ringwatch/metrics';
 import type { ChunkRange } from '@ringwatch/metrics/internal';
 import type { HostRecord } from '@ringwatch/partition';
-import type { Missing } from '../missing.ts';
+import type { Missing } from './missing.ts';
 import type { RowRun } from './row-runs.ts';
 
 export interface Scan extends ChunkRange {

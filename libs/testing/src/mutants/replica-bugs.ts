@@ -1,16 +1,16 @@
 /** Bugs planted in a partition: those that its first version had, by their numbers, and others like them. */
 import type { Edit, PlantedBug } from './planted-bug.ts';
 
-const FLUSHER = 'libs/replica/src/flusher.ts';
+const FLUSHER = 'libs/replica/src/flush/flusher.ts';
 const REPLICA = 'libs/replica/src/replica.ts';
-const TARGETS = 'libs/replica/src/targets.ts';
-const CARRY = 'libs/replica/src/carry.ts';
-const RESUMPTION = 'libs/replica/src/resumption.ts';
+const TARGETS = 'libs/replica/src/flush/targets.ts';
+const CARRY = 'libs/replica/src/flush/carry.ts';
+const RESUMPTION = 'libs/replica/src/flush/resumption.ts';
 const STATE = 'libs/partition/src/partition-state.ts';
-const QUERY = 'libs/replica/src/recent-query.ts';
+const QUERY = 'libs/replica/src/read/recent-query.ts';
 const LEADER = 'libs/replica/src/leader.ts';
-const PROGRESS = 'libs/replica/src/flush-progress.ts';
-const WINDOWS = 'libs/metrics-store/src/redis-windows.ts';
+const PROGRESS = 'libs/replica/src/flush/flush-progress.ts';
+const WINDOWS = 'libs/metrics-store/src/redis/redis-windows.ts';
 
 function bug(id: string, title: string, why: string, ...edits: readonly Edit[]): PlantedBug {
   return { id, title, why, edits };
@@ -123,7 +123,7 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     replace: '',
   }),
   bug('reset', 'a reset is taken for newer than it is', 'A subscriber misses what was applied meanwhile.', {
-    file: 'libs/replica/src/feed.ts',
+    file: 'libs/replica/src/read/feed.ts',
     find: 'next = index + 1;',
     replace: 'next = index + 2;',
   }),
@@ -272,7 +272,7 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     },
   ),
   bug('packed-schema', 'another server is not given the schemas', 'Its chunks cannot be read.', {
-    file: 'libs/metrics-store/src/redis-schemas.ts',
+    file: 'libs/metrics-store/src/redis/redis-schemas.ts',
     find: 'if (identity !== this.#identity) this.#written = new Map();',
     replace: '',
   }),

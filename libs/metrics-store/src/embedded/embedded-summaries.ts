@@ -1,0 +1,100 @@
+/**
+ * Summaries in the embedded database, by partition and window; hourly rollups by host and day. What has
+ * outlived its time goes when its partition or host gets something new.
+ */
+import type { Schema } from '@ringwatch/metrics';
+import type { SummaryPart } from '@ringwatch/redis-keyspace';
+import type { Database, RootDatabase } from 'lmdb';
+import type { LmdbTransactions } from './lmdb-transactions.ts';
+import type { StoredSchemas } from './stored-schemas.ts';
+import type { AskedValue, PlacedValue, SummaryPlace, SummaryValues } from '../summaries/summary-values.ts';
+
+type SummaryKey = [partition: number, window: number, part: SummaryPart];
+type DayKey = [hostId: string, day: number];
+
+export class EmbeddedSummaries implements SummaryValues {
+  readonly #summaries: Database<Buffer, SummaryKey>;
+  readonly #days: Database<Buffer, DayKey>;
+
+  constructor(
+    root: RootDatabase<string, string>,
+    private readonly transactions: LmdbTransactions,
+    private readonly schemas: StoredSchemas,
+  ) {
+    this.#summaries = root.openDB({ name: 'summaries', encoding: 'binary' });
+    this.#days = root.openDB({ name: 'rollups', encoding: 'binary' });
+  }
+
+  async read(asked: readonly AskedValue[]): Promise<(Uint8Array | undefined)[]> {
+    return asked.map(({ place, span }) => {
+      const value = this.#get(place);
+      return span === undefined ? value : value?.subarray(span.at, span.at + span.bytes);
+    });
+  }
+
+  write(values: readonly PlacedValue[]): Promise<boolean[]> {
+    return this.transactions.run(() => values.map((value) => this.#write(value)));
+  }
+
+  async remove(places: readonly SummaryPlace[]): Promise<void> {
+    const there = places.filter((place) => this.#get(place) !== undefined);
+    if (there.length > 0) await this.transactions.run(() => there.forEach((one) => this.#remove(one)));
+  }
+
+  async schema(hash: string): Promise<Schema> {
+    return this.schemas.get(hash);
+  }
+
+  async keepSchemas(schemas: Iterable<Schema>): Promise<void> {
+    const lacking = [...schemas].filter((schema) => !this.schemas.has(schema));
+    if (lacking.length === 0) return;
+    await this.transactions.run(() => lacking.forEach((schema) => this.schemas.write(schema)));
+    this.schemas.committed(lacking);
+  }
+
+  /** In a transaction: removes the days of a host. */
+  forget(hostId: string): void {
+    removeRange(this.#days, [hostId, 0], [hostId, Infinity]);
+  }
+
+  #get(place: SummaryPlace): Buffer | undefined {
+    return 'hostId' in place
+      ? this.#days.get([place.hostId, place.day])
+      : this.#summaries.get([place.partition, place.window, place.part]);
+  }
+
+  #remove(place: SummaryPlace): void {
+    if ('hostId' in place) this.#days.removeSync([place.hostId, place.day]);
+    else this.#summaries.removeSync([place.partition, place.window, place.part]);
+  }
+
+  #write({ place, bytes, leftMs, known }: PlacedValue): boolean {
+    if (known !== undefined && !isSame(this.#get(place), known.value)) return false;
+    const value = Buffer.from(bytes);
+    if ('hostId' in place) {
+      const { hostId, day } = place;
+      this.#days.putSync([hostId, day], value);
+      removeRange(this.#days, [hostId, 0], [hostId, day - leftMs / 1_000]);
+    } else {
+      const { partition, window, part } = place;
+      this.#summaries.putSync([partition, window, part], value);
+      // What was not there before the directory lives for a moment only.
+      if (known !== undefined)
+        removeRange(this.#summaries, [partition, 0, 0], [partition, window - leftMs / 1_000, 0]);
+    }
+    return true;
+  }
+}
+
+/** What begins so long before a new value as that has left is as old as any gets. */
+function removeRange<Key extends SummaryKey | DayKey>(
+  from: Database<Buffer, Key>,
+  start: Key,
+  end: Key,
+): void {
+  for (const key of Array.from(from.getKeys({ start, end }))) from.removeSync(key);
+}
+
+function isSame(one: Buffer | undefined, other: Uint8Array | undefined): boolean {
+  return one === undefined || other === undefined ? one === other : one.equals(other);
+}

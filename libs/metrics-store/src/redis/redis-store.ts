@@ -1,0 +1,302 @@
+/**
+ * Reports in Redis in the raw layout: one hash per report, a time index and metadata per host, an index of
+ * hosts. The keys are the users' contract (libs/redis-keyspace); one script writes all that belongs to a host
+ * in one step. A server, a primary behind Sentinels and a Redis Cluster serve alike.
+ *
+ * 1. What the servers may have lost is told by {@link RedisStore.identity}; the schemas that reports need are
+ *    then written again with them.
+ * 2. A value of another kind under one of the keys costs that key only.
+ */
+import { Fault, SharedReads } from '@ringwatch/kernel';
+import { sameReport, type Report } from '@ringwatch/metrics';
+import { redisFault, scriptCommand, type KeyedCommand, type RedisReply } from '@ringwatch/redis-client';
+import {
+  DEFAULT_RETENTION,
+  FORGET_HOST,
+  forgetHostCall,
+  readWriteReports,
+  REPORTS_PER_CALL_MAX,
+  WRITE_REPORTS,
+  writeReportsCall,
+  type LogPosition,
+  type WriteReportOutcome,
+} from '@ringwatch/redis-keyspace';
+import {
+  retentionMsOf,
+  writtenAtMs,
+  type MetricsStore,
+  type StoredHost,
+  type StoredRange,
+  type StoreIdentity,
+  type WriteOptions,
+  type WriteOutcome,
+} from '../metrics-store.ts';
+import { ignoreWrongType, RedisHosts } from './redis-hosts.ts';
+import { RedisLink, type RedisLinkOptions } from './redis-link.ts';
+import { ReportCodec, type CodecName } from './report-codec.ts';
+import { ReportReader } from './report-reader.ts';
+
+export interface RedisStoreOptions extends RedisLinkOptions {
+  /** How reports are written; both are always read. Default `json`. */
+  readonly codec?: CodecName | ((hostId: string) => CodecName);
+}
+
+/** Members of an index that are asked for at a time. */
+const INDEX_PAGE = 1_000;
+/** Reports that are read at a time, at least. */
+const READ_PAGE_MIN = 100;
+
+/**
+ * Reports that are sent together, about: each takes some 10 µs to format. With fewer, Redis runs out of work
+ * while this process does something else.
+ */
+const REPORTS_PER_TURN = 600;
+
+/** Part of a write: the reports of one host, with their positions in the whole. */
+interface HostGroup {
+  readonly reports: Report[];
+  readonly positions: number[];
+}
+
+export class RedisStore implements MetricsStore {
+  readonly kind = 'redis';
+  readonly #link: RedisLink;
+  readonly #hosts: RedisHosts;
+  readonly #codec: ReportCodec;
+  readonly #reader: ReportReader;
+  readonly #ranges = new SharedReads<StoredRange>();
+
+  /** Connects by itself. @throws {Fault} `invalid_argument` for the URL. */
+  constructor({ codec = 'json', ...options }: RedisStoreOptions) {
+    this.#link = new RedisLink(options);
+    const { client, schemas } = this.#link;
+    this.#codec = new ReportCodec(typeof codec === 'string' ? () => codec : codec, schemas);
+    this.#hosts = new RedisHosts(this.#link, this.#codec);
+    this.#reader = new ReportReader(client, this.#codec);
+  }
+
+  /** Resolves when it is connected. @throws {Fault} as `RedisClient.ready`. */
+  ready(): Promise<void> {
+    return this.#link.client.ready();
+  }
+
+  async write(reports: readonly Report[], options: WriteOptions): Promise<readonly WriteOutcome[]> {
+    const outcomes = new Array<WriteOutcome>(reports.length);
+    for (const groups of turnsOf(groupByHost(reports))) {
+      const written = (await this.#writeGroups(groups, options)).values();
+      for (const { positions } of groups)
+        for (const position of positions) outcomes[position] = written.next().value as WriteOutcome;
+    }
+    return outcomes;
+  }
+
+  /** Tells of each report, group after group. */
+  async #writeGroups(groups: readonly HostGroup[], options: WriteOptions): Promise<readonly WriteOutcome[]> {
+    this.#link.state.check(options.to);
+    const reports = groups.flatMap((group) => group.reports);
+    const schemas = this.#codec.schemasFor(reports);
+    const writes = groups.map((group) => this.#writeOf(group.reports, options));
+    const replies = await this.#link.client.send([...schemas.commands, ...writes]);
+    const repliedMs = this.#link.clock.monotonicMs();
+    for (const [error] of replies) if (error !== null) this.#link.passOver(error);
+    const found = replies.slice(schemas.commands.length).map(([error, reply], i) => {
+      const count = groups[i]?.reports.length as number;
+      return error === null ? readWriteReports(reply) : new Array<WriteReportOutcome>(count).fill('refused');
+    });
+    const outcomes = await this.#compared(reports, found.flat());
+    schemas.written();
+    const there = groups.filter((_, i) => found[i]?.some(isThere));
+    await this.#hosts.add(
+      there.map((group) => newestOf(group.reports)),
+      repliedMs,
+    );
+    return outcomes;
+  }
+
+  async point(hostId: string, timestamp: number): Promise<Report | undefined> {
+    const found = (await this.#reader.read([{ hostId, key: this.#link.keys.report(hostId, timestamp) }]))
+      .reports[0];
+    if (found instanceof Fault) throw found;
+    return found;
+  }
+
+  range(hostId: string, start: number, end: number, limit: number): Promise<StoredRange> {
+    const key = JSON.stringify([hostId, start, end, limit]);
+    return this.#ranges.run(key, () => this.#range(hostId, start, end, limit));
+  }
+
+  async #range(hostId: string, start: number, end: number, limit: number): Promise<StoredRange> {
+    const index = this.#link.keys.reportIndex(hostId);
+    const until = Number.isFinite(end) ? `(${end}` : '+inf';
+    let from = Number.isFinite(start) ? String(start) : '-inf';
+    const reports: Report[] = [];
+    const unreadable: string[] = [];
+    let stalenessMs = 0;
+    // Members whose data has expired cost no place, so a page of the index may fill less than one of the
+    // answer.
+    for (let more = true; more && reports.length < limit;) {
+      const span = [index, from, until, 'WITHSCORES', 'LIMIT', 0, INDEX_PAGE];
+      const named = await this.#link.client.read([{ key: index, name: 'zrangebyscore', args: span }]);
+      const [error, found] = named.replies[0] as RedisReply;
+      if (error !== null) throw redisFault(error);
+      const page = found as string[];
+      stalenessMs = Math.max(stalenessMs, named.stalenessMs);
+      const keys = page.filter((_, i) => i % 2 === 0);
+      more = keys.length === INDEX_PAGE;
+      from = `(${page.at(-1)}`;
+      while (keys.length > 0 && reports.length < limit) {
+        const wanted = keys.splice(0, Math.max(READ_PAGE_MIN, limit - reports.length));
+        const read = await this.#reader.read(
+          wanted.map((key) => ({ hostId, key })),
+          true,
+        );
+        stalenessMs = Math.max(stalenessMs, read.stalenessMs);
+        for (const found of read.reports) {
+          if (found instanceof Fault) unreadable.push(found.detail);
+          else if (found !== undefined) reports.push(found);
+        }
+      }
+    }
+    return { reports: reports.slice(0, limit), unreadable, ...(stalenessMs > 0 && { stalenessMs }) };
+  }
+
+  host(hostId: string): Promise<StoredHost | undefined> {
+    return this.#hosts.get(hostId);
+  }
+
+  hostIds(offset: number, limit: number): Promise<string[]> {
+    return this.#hosts.ids(offset, limit);
+  }
+
+  async forget(hostIds: readonly string[], deleted?: LogPosition, to?: StoreIdentity): Promise<void> {
+    for (const hostId of hostIds) {
+      let reply: unknown;
+      do {
+        const reports = await this.#indexed(hostId);
+        this.#link.state.check(to);
+        const call = forgetHostCall(this.#link.keys, DEFAULT_RETENTION, hostId, reports, deleted);
+        reply = await this.#link.client.call(scriptCommand(FORGET_HOST, call));
+      } while (reply === 1);
+      // Below 0 it has come again.
+      if (reply === 0) await this.#hosts.unlist([hostId]);
+    }
+  }
+
+  /** Keys of the oldest reports of a host, as its index has them; what else is there is taken out. */
+  async #indexed(hostId: string): Promise<readonly string[]> {
+    const key = this.#link.keys.reportIndex(hostId);
+    const page = { key, name: 'zrange', args: [key, 0, REPORTS_PER_CALL_MAX - 1] };
+    const members = (await this.#link.client.call(page).catch(ignoreWrongType)) as string[];
+    const isOurs = (member: string): boolean => {
+      const ref = this.#link.keys.parse(member);
+      return ref?.kind === 'report' && ref.hostId === hostId;
+    };
+    const foreign = members.filter((member) => !isOurs(member));
+    if (foreign.length > 0) await this.#link.client.call({ key, name: 'zrem', args: [key, ...foreign] });
+    return members.filter(isOurs);
+  }
+
+  /** See `RedisLink.identity`. */
+  identity(isFresh?: boolean): Promise<StoreIdentity> {
+    return this.#link.identity(isFresh);
+  }
+
+  /** See `RedisState.readWatermark`. */
+  readWatermark(partition: number, logId: string): Promise<number | undefined> {
+    return this.#link.state.readWatermark(partition, logId);
+  }
+
+  /** See `RedisState.keepWatermark`. */
+  keepWatermark(partition: number, logId: string, index: number): boolean {
+    return this.#link.state.keepWatermark(partition, logId, index);
+  }
+
+  /** What an operator should change about the servers, in words. */
+  get caveat(): string | undefined {
+    return this.#link.caveat;
+  }
+
+  close(): Promise<void> {
+    return this.#link.client.close();
+  }
+
+  #writeOf(reports: readonly Report[], options: WriteOptions): KeyedCommand {
+    const newest = newestOf(reports);
+    const retention = { ...DEFAULT_RETENTION, rawMs: retentionMsOf(options, newest.hostId) };
+    const call = writeReportsCall(this.#link.keys, retention, {
+      hostId: newest.hostId,
+      reports: reports.map((report) => this.#codec.encode(report)),
+      nowMs: writtenAtMs(newest, options, this.#link.clock.nowMs()),
+      ...(newest.labels && { labels: JSON.stringify(newest.labels) }),
+      schema: newest.schema.hash,
+      logged: options.logged,
+    });
+    return scriptCommand(WRITE_REPORTS, call);
+  }
+
+  /** Other bytes may say the same: those of another codec, or of a report that came late this time. */
+  async #compared(
+    reports: readonly Report[],
+    found: readonly WriteReportOutcome[],
+  ): Promise<readonly WriteOutcome[]> {
+    const others = reports.filter((_, i) => isOther(found[i]));
+    const { reports: stored } = await this.#reader.read(
+      others.map(({ hostId, timestamp }) => ({ hostId, key: this.#link.keys.report(hostId, timestamp) })),
+    );
+    const kept = stored.values();
+    return found.map((outcome, i) => {
+      if (!isOther(outcome)) return outcome;
+      const { value } = kept.next();
+      const other = value instanceof Fault ? undefined : value;
+      return other !== undefined && sameReport(other, reports[i] as Report) ? 'duplicate' : { kept: other };
+    });
+  }
+}
+
+/** Other bytes were there first. */
+function isOther(outcome: WriteReportOutcome | undefined): outcome is 'conflict' | 'other-codec' {
+  return outcome === 'conflict' || outcome === 'other-codec';
+}
+
+function isThere(outcome: WriteReportOutcome): boolean {
+  return outcome !== 'refused' && outcome !== 'expired';
+}
+
+/**
+ * Reports by host, each group at most as large as one script call may be; equal (host, timestamp) keep their
+ * order.
+ */
+function groupByHost(reports: readonly Report[]): HostGroup[] {
+  const groups: HostGroup[] = [];
+  const open = new Map<string, HostGroup>();
+  for (const [position, report] of reports.entries()) {
+    let group = open.get(report.hostId);
+    if (group === undefined || group.reports.length >= REPORTS_PER_CALL_MAX) {
+      group = { reports: [], positions: [] };
+      open.set(report.hostId, group);
+      groups.push(group);
+    }
+    group.reports.push(report);
+    group.positions.push(position);
+  }
+  return groups;
+}
+
+/** Parts of a write that are sent one after the other, so that each is made within milliseconds. */
+function turnsOf(groups: readonly HostGroup[]): HostGroup[][] {
+  const turns: HostGroup[][] = [];
+  let room = 0;
+  for (const group of groups) {
+    if (room <= 0) {
+      turns.push([]);
+      room = REPORTS_PER_TURN;
+    }
+    turns.at(-1)?.push(group);
+    room -= group.reports.length;
+  }
+  return turns;
+}
+
+function newestOf(reports: readonly Report[]): Report {
+  return reports.reduce((a, b) => (b.timestamp >= a.timestamp ? b : a));
+}

@@ -1,0 +1,131 @@
+import type { Clock } from '@ringwatch/kernel';
+import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
+import { MetricSelection } from '@ringwatch/metrics';
+import { MemoryStore, Summaries, type PlacedValue } from '../index.ts';
+import { describe, expect, test } from 'vitest';
+import { MemorySummaryValues } from './memory-summary-values.suite.ts';
+import { reportOf } from '@ringwatch/metrics/internal';
+import { checkSummaries } from './summaries-model.suite.ts';
+
+const SEEDS = 100;
+const HOUR_MS = 3_600_000;
+const HOSTS = ['brief', 'long'];
+
+/** Published whatever happened meanwhile. */
+class Uncompared extends MemorySummaryValues {
+  override write(values: readonly PlacedValue[]): Promise<boolean[]> {
+    return super.write(values.map(({ place, bytes, leftMs }) => ({ place, bytes, leftMs })));
+  }
+}
+
+/** What a writer removes stays. */
+class Unremoved extends MemorySummaryValues {
+  override async remove(): Promise<void> {}
+}
+
+async function run(seed: number, values: MemorySummaryValues): Promise<void> {
+  const clock = new FakeClock();
+  const random = new SeededRandom(seed);
+  await checkSummaries({
+    values,
+    clock,
+    random,
+    store: new MemoryStore(clock),
+    partition: 1,
+    prefix: 'host',
+  });
+}
+
+/** Two hosts over an hour, of which one keeps its reports for a short time. */
+async function twoHosts(): Promise<{
+  readonly clock: FakeClock;
+  readonly write: (hostId: string, second: number) => Promise<void>;
+  readonly makeAll: (log?: string) => Promise<number>;
+  readonly reportsOf: (hostId: string) => Promise<number | undefined>;
+}> {
+  const clock = new FakeClock();
+  const hour = Math.ceil(clock.nowMs() / HOUR_MS) * 3_600;
+  await clock.advance((hour + 3_600) * 1_000 - clock.nowMs());
+  const [store, values] = [new MemoryStore(clock), new MemorySummaryValues()];
+  const of = (log = 'log'): Summaries =>
+    new Summaries({ partition: 0, log, values, store, clock, windowSeconds: 600 });
+  return {
+    clock,
+    write: async (hostId, second) => {
+      const reports = [reportOf(hostId, hour + second, { load1: 1 })];
+      await store.write(reports, { retentionMs: hostId === 'brief' ? 6 * HOUR_MS : 300 * HOUR_MS });
+      await of().changed(reports);
+    },
+    makeAll: async (log) => {
+      const missing = await of(log).missing(Array.from({ length: 6 }, (_, i) => hour + i * 600));
+      const made = { index: 1, lifetimeMs: 300 * HOUR_MS };
+      for (const window of missing) await of(log).make({ ...made, window, hostIds: () => ['brief', 'long'] });
+      await of(log).makeHour({ ...made, hour, isKnown: () => true });
+      return missing.length;
+    },
+    reportsOf: async (hostId) =>
+      (await of().hours(hostId, hour, hour + 3_600, new MetricSelection([])))[0]?.reports,
+  };
+}
+
+test('a summary of many hosts leaves the event loop in between', async () => {
+  const clock = new FakeClock();
+  const [store, values] = [new MemoryStore(clock), new MemorySummaryValues()];
+  const hostIds = Array.from({ length: 100 }, (_, i) => `host-${i}`);
+  const window = Math.floor(clock.nowMs() / 600_000) * 600;
+  const reports = hostIds.map((hostId) => reportOf(hostId, window, { load1: 1 }));
+  await store.write(reports, { retentionMs: HOUR_MS });
+  let [passedMs, pauses] = [0, 0];
+  const slow: Clock = {
+    nowMs: () => clock.nowMs(),
+    monotonicMs: () => passedMs++,
+    after: (_, fire) => {
+      pauses++;
+      setImmediate(fire);
+      return () => undefined;
+    },
+  };
+  const summaries = new Summaries({
+    partition: 0,
+    log: 'log',
+    values,
+    store,
+    clock: slow,
+    windowSeconds: 600,
+  });
+  const made = { window, hostIds: () => hostIds, index: 1, lifetimeMs: HOUR_MS };
+  expect(await summaries.make(made)).toBe(true);
+  expect(pauses).toBeGreaterThan(10);
+});
+
+test('an hour keeps what was reported in it, when that has expired and it is made again', async () => {
+  const { clock, write, makeAll, reportsOf } = await twoHosts();
+  for (let minute = 0; minute < 60; minute++) for (const hostId of HOSTS) await write(hostId, minute * 60);
+  await makeAll();
+  await clock.advance(7 * HOUR_MS);
+  await write('long', 30);
+  expect(await makeAll()).toBe(1);
+  expect([await reportsOf('brief'), await reportsOf('long')]).toEqual([60, 61]);
+});
+
+test('what was made by another log, or for another number of partitions, is made anew', async () => {
+  const { write, makeAll } = await twoHosts();
+  await write('long', 1);
+  expect([await makeAll(), await makeAll(), await makeAll('other')]).toEqual([6, 0, 6]);
+});
+
+describe('summaries', () => {
+  test('tell of all that was acknowledged, whichever process makes them and is killed', async () => {
+    for (let seed = 0; seed < SEEDS; seed++)
+      await expect(run(seed, new MemorySummaryValues()), `seed ${seed}`).resolves.toBeUndefined();
+  });
+
+  test.each([
+    ['a comparison that is left out', Uncompared],
+    ['a summary that is not removed after a late report', Unremoved],
+  ])('%s is found', async (_, Values) => {
+    const runs = Array.from({ length: SEEDS }, (_value, seed) => run(seed, new Values()));
+    const outcomes = await Promise.allSettled(runs);
+    expect(outcomes.some(({ status }) => status === 'rejected')).toBe(true);
+  });
+});

@@ -1,0 +1,387 @@
+/**
+ * What all hosts of a partition did in a window, computed from their reports as they are stored: a question
+ * about the fleet reads one value for hundreds of hosts. The six windows of an hour come to a row for each of
+ * its hosts, which outlives the reports.
+ *
+ * 1. A window's directory is there only while it tells of every report that was acknowledged: a writer of
+ *    reports removes it afterwards, before it acknowledges them, and it is published only if that has not
+ *    happened meanwhile.
+ * 2. So it is with the mark that the rows of an hour tell of all its windows. It is removed after the
+ *    directories, and computed from them.
+ * 3. What is missing is made again, by any process that finds it missing: nothing needs to be remembered.
+ * 4. A directory tells how far the log was in the store: a host that is newer has another past.
+ *
+ * Tested by libs/metrics-store/src/summaries/summaries.spec.ts and summaries.contract.spec.ts.
+ */
+import { randomUUID } from 'node:crypto';
+import { crc32 } from 'node:zlib';
+import { Fault, TimeSlices, type Clock } from '@ringwatch/kernel';
+import {
+  countersOf,
+  decodeDay,
+  decodeDirectory,
+  encodeDay,
+  encodeWindow,
+  joinSummaries,
+  STATS,
+  summaryHead,
+  summaryOf,
+  type Hours,
+  type HostSummary,
+  type Directory,
+  type HostTable,
+  type MetricSelection,
+  type Report,
+  type Schema,
+  type SeriesPlace,
+  type SummarisedHosts,
+  type SummarisedHour,
+  type Summary,
+} from '@ringwatch/metrics';
+import {
+  DEFAULT_RETENTION,
+  lifetimeMsOf,
+  rollupPeriodStart,
+  type SummaryPart,
+} from '@ringwatch/redis-keyspace';
+import { mergeRollups, readableHoursIn, readRollups } from './copy-rollups.ts';
+import type { MetricsStore } from '../metrics-store.ts';
+import { readHosts } from '../read-hosts.ts';
+import type { PlacedValue, SummaryPlace, SummaryValues } from './summary-values.ts';
+
+const HOUR_SECONDS = 3_600;
+const DAY_SECONDS = 86_400;
+const ROLLUP_MS = lifetimeMsOf('rollup', DEFAULT_RETENTION) as number;
+/** What is being made begins with this, and what is there with its version. */
+const BEING_MADE = 0;
+/** A process that makes a summary is done by then, or gone. */
+const MAKING_MS = 10 * 60_000;
+/** Reports that are read at a time, and hosts at once. */
+const PAGE_REPORTS = 1_000;
+const HOSTS_AHEAD = 8;
+
+export interface SummariesOptions {
+  readonly partition: number;
+  /** Names the log that has its reports, and how many partitions there are: for another one all is made. */
+  readonly log: string;
+  readonly values: SummaryValues;
+  readonly store: Pick<MetricsStore, 'range'>;
+  readonly windowSeconds: number;
+  readonly clock: Clock;
+}
+
+/** A window that is to be summarised. */
+export interface MadeWindow {
+  /** Its start, Unix seconds. */
+  readonly window: number;
+  /** All that may have reported in it, when it is asked. */
+  readonly hostIds: () => readonly string[];
+  /**
+   * The rows belong to the hosts that existed at this log index: the store has applied every deletion up to
+   * it. It is read together with {@link hostIds}, so it may be a getter.
+   */
+  readonly index: number;
+  /** How long it is kept after its end, milliseconds. */
+  readonly lifetimeMs: number;
+}
+
+/** An hour whose windows all have summaries; see {@link MadeWindow}. */
+export interface MadeHour extends Pick<MadeWindow, 'lifetimeMs'> {
+  /** Its start, Unix seconds. */
+  readonly hour: number;
+  /** True when a host is the one that it was at `index` of the log: it was not deleted since. */
+  readonly isKnown: (hostId: string, index: number) => boolean;
+}
+
+export class Summaries {
+  /** What is there begins with it. */
+  readonly #head: Buffer;
+
+  constructor(readonly options: SummariesOptions) {
+    this.#head = summaryHead(crc32(options.log));
+  }
+
+  get windowSeconds(): number {
+    return this.options.windowSeconds;
+  }
+
+  /** Reports were written: what was told of their windows and hours no longer holds. */
+  async changed(reports: readonly Report[]): Promise<void> {
+    const startsOf = (seconds: number): number[] => {
+      const starts = new Set<number>();
+      let start = Number.NaN;
+      for (const { timestamp } of reports) {
+        if (timestamp >= start && timestamp < start + seconds) continue;
+        start = Math.floor(timestamp / seconds) * seconds;
+        starts.add(start);
+      }
+      return [...starts];
+    };
+    const { values } = this.options;
+    await values.remove(startsOf(this.windowSeconds).map((window) => this.#placeOf(window)));
+    await values.remove(startsOf(HOUR_SECONDS).map((hour) => this.#placeOf(hour, '1h')));
+  }
+
+  /** Those of `windows` that have no summary. */
+  missing(windows: readonly number[]): Promise<number[]> {
+    return this.#missing(windows, (window) => this.#placeOf(window));
+  }
+
+  /** Those of `hours` whose rollups may not tell of all windows. */
+  missingHours(hours: readonly number[]): Promise<number[]> {
+    return this.#missing(hours, (hour) => this.#placeOf(hour, '1h'));
+  }
+
+  /** Makes the summary of a window that is over. False when it is missing still: reports came meanwhile. */
+  async make(made: MadeWindow): Promise<boolean> {
+    const { values } = this.options;
+    const { window, lifetimeMs } = made;
+    const place = this.#placeOf(window);
+    const token = await this.#begin(place);
+    const { index } = made;
+    const hosts = await this.#summarise(made);
+    const { directory, bodies } = encodeWindow(hosts, this.#head, index);
+    await values.keepSchemas(new Set(hosts.map(({ summary }) => summary.schema)), lifetimeMs);
+    const leftMs = (window + this.windowSeconds) * 1_000 + lifetimeMs - this.options.clock.nowMs();
+    await values.write(bodies.map((bytes, i) => ({ place: { ...place, part: i + 1 }, bytes, leftMs })));
+    const [isMade] = await values.write([{ place, bytes: directory, leftMs, known: { value: token } }]);
+    return isMade === true;
+  }
+
+  /** Writes the rows of an hour, which is made of whole windows. False as {@link make}, or when one lacks. */
+  async makeHour({ hour, isKnown, lifetimeMs }: MadeHour): Promise<boolean> {
+    const place = this.#placeOf(hour, '1h');
+    const token = await this.#begin(place);
+    const { windowSeconds } = this;
+    const windows = Array.from({ length: HOUR_SECONDS / windowSeconds }, (_, i) => hour + i * windowSeconds);
+    const rows = new Map<string, Summary>();
+    const indexOf = new Map<string, number>();
+    const slices = new TimeSlices(this.options.clock);
+    for (const window of windows) {
+      const hosts = await this.#hostsIn(window);
+      if (hosts === undefined) return false;
+      for (const { hostId, summary, index } of hosts) {
+        if (!isKnown(hostId, index)) continue;
+        indexOf.set(hostId, index);
+        const before = rows.get(hostId);
+        rows.set(hostId, before === undefined ? summary : joinSummaries(before, summary));
+        await slices.pause();
+      }
+    }
+    if (!(await this.#writeHour(hour, rows))) return false;
+    // A host that was deleted meanwhile may have got its rows after its deletion.
+    const gone = [...rows.keys()].filter((hostId) => !isKnown(hostId, indexOf.get(hostId) as number));
+    await this.options.values.remove(gone.map((hostId) => ({ hostId, day: rollupPeriodStart(hour) })));
+    const leftMs = (hour + HOUR_SECONDS) * 1_000 + lifetimeMs - this.options.clock.nowMs();
+    const [isMade] = await this.options.values.write([
+      { place, bytes: this.#head, leftMs, known: { value: token } },
+    ]);
+    return isMade === true;
+  }
+
+  /**
+   * Some series in each of `windows`; undefined where there is no summary.
+   * @throws {Fault} when the store does not answer.
+   */
+  async read(
+    windows: readonly number[],
+    select: MetricSelection,
+  ): Promise<(readonly SummarisedHosts[] | undefined)[]> {
+    const directories = await this.#directories(windows);
+    const asked = await Promise.all(
+      directories.flatMap((directory, i) =>
+        (directory?.tables ?? []).map(async (table, part) => {
+          const { schema, columns } = select.of(await this.options.values.schema(table.head.schemaHash));
+          const places = table.head.placesOf(columns);
+          const at = places[0]?.at ?? 0;
+          const bytes = (places.at(-1)?.at ?? 0) + (places.at(-1)?.bytes ?? 0) - at;
+          const place = this.#placeOf(windows[i] as number, part + 1);
+          return { table, schema, places, place, span: { at, bytes } };
+        }),
+      ),
+    );
+    const spans = await this.options.values.read(asked.filter(({ span }) => span.bytes > 0));
+    const tables = asked.map(({ table, schema, places, span }) => {
+      const bytes = span.bytes === 0 ? undefined : spans.shift();
+      return () => readSeries(table, schema, places, bytes, span.at);
+    });
+    return directories.map((directory) => {
+      const own = tables.splice(0, directory?.tables.length ?? 0);
+      if (directory === undefined) return undefined;
+      try {
+        return own.map((read) => ({ ...read(), index: directory.index }));
+      } catch (error) {
+        // Its parts are those of another directory: it was made again meanwhile.
+        if (error instanceof Fault && error.code === 'data_loss') return undefined;
+        throw error;
+      }
+    });
+  }
+
+  /** Some series of a host in the hours that begin from `start` on and before `end`, ascending. */
+  async hours(
+    hostId: string,
+    start: number,
+    end: number,
+    select: MetricSelection,
+  ): Promise<SummarisedHour[]> {
+    const days: number[] = [];
+    for (let day = rollupPeriodStart(start); day < end; day += DAY_SECONDS) days.push(day);
+    const found = await this.options.values.read(days.map((day) => ({ place: { hostId, day } })));
+    const hours: SummarisedHour[] = [];
+    for (const [i, bytes] of found.entries()) {
+      if (bytes === undefined) continue;
+      for (const { hours: some, head, body } of decodeDay(bytes)) {
+        const { schema, columns } = select.of(await this.options.values.schema(head.schemaHash));
+        const table = { hostIds: some.map(() => hostId), head };
+        const { stats } = readSeries(table, schema, head.placesOf(columns), body, 0);
+        for (const [row, hour] of some.entries()) {
+          const at = (days[i] as number) + hour * HOUR_SECONDS;
+          if (at < start || at >= end) continue;
+          const own = new Float64Array(stats.length * STATS);
+          for (const [key, series] of stats.entries())
+            own.set(series.subarray(row * STATS, (row + 1) * STATS), key * STATS);
+          hours.push({ start: at, schema, reports: head.reports[row] as number, stats: own });
+        }
+      }
+    }
+    return hours.sort((a, b) => a.start - b.start);
+  }
+
+  /** See {@link readRollups}. */
+  readRollups(hostId: string, days: readonly number[]): Promise<ReadonlyMap<number, Hours | undefined>> {
+    return readRollups(this.options.values, hostId, days);
+  }
+
+  /** See {@link mergeRollups}. */
+  mergeRollups(hostId: string, day: number, hours: Hours): Promise<void> {
+    return mergeRollups(this.options.values, { hostId, day }, hours, this.options.clock.nowMs());
+  }
+
+  async #directories(windows: readonly number[]): Promise<(Directory | undefined)[]> {
+    const stored = await this.options.values.read(
+      windows.map((window) => ({ place: this.#placeOf(window) })),
+    );
+    const directories: (Directory | undefined)[] = [];
+    for (const bytes of stored)
+      directories.push(bytes && this.#isOurs(bytes) ? decoded(bytes, directories.at(-1)) : undefined);
+    return directories;
+  }
+
+  /** Host by host, from what the store has. */
+  async #summarise({ window, hostIds }: MadeWindow): Promise<HostSummary[]> {
+    const hosts: HostSummary[] = [];
+    const span = { start: window, end: window + this.windowSeconds };
+    let reports: Report[] = [];
+    const take = (): void => {
+      const summary = summaryOf(reports);
+      if (summary !== undefined) hosts.push({ hostId: (reports[0] as Report).hostId, summary });
+      reports = [];
+    };
+    const slices = new TimeSlices(this.options.clock);
+    const pages = { hostIds: hostIds(), ...span, pageReports: PAGE_REPORTS, ahead: HOSTS_AHEAD };
+    for await (const page of readHosts(this.options.store, pages)) {
+      if (page.hostId !== reports[0]?.hostId) take();
+      for (const report of page.reports) reports.push(report);
+      await slices.pause();
+    }
+    take();
+    return hosts;
+  }
+
+  async #missing(starts: readonly number[], placeAt: (start: number) => SummaryPlace): Promise<number[]> {
+    const span = { at: 0, bytes: this.#head.length };
+    const found = await this.options.values.read(starts.map((start) => ({ place: placeAt(start), span })));
+    return starts.filter((_, i) => !this.#isOurs(found[i] ?? Buffer.of()));
+  }
+
+  #placeOf(window: number, part: SummaryPart = 0): { partition: number; window: number; part: SummaryPart } {
+    return { partition: this.options.partition, window, part };
+  }
+
+  /** True of what is whole, and of this log. */
+  #isOurs(bytes: Uint8Array): boolean {
+    return this.#head.equals(bytes.subarray(0, this.#head.length));
+  }
+
+  /** Marks what is being made. What removes the mark keeps it from being published. */
+  async #begin(place: SummaryPlace): Promise<Buffer> {
+    const bytes = Buffer.from(`${String.fromCharCode(BEING_MADE)}${randomUUID()}`);
+    await this.options.values.write([{ place, bytes, leftMs: MAKING_MS }]);
+    return bytes;
+  }
+
+  /**
+   * All that the summary of a window tells, with the index that it tells of; undefined when it is missing.
+   * One that is damaged is removed, and so made again.
+   */
+  async #hostsIn(window: number): Promise<(HostSummary & { readonly index: number })[] | undefined> {
+    const { values } = this.options;
+    const place = this.#placeOf(window);
+    const [stored] = await values.read([{ place }]);
+    if (stored === undefined || !this.#isOurs(stored)) return undefined;
+    try {
+      const { index, tables } = decodeDirectory(stored);
+      const bodies = await values.read(tables.map((_, i) => ({ place: { ...place, part: i + 1 } })));
+      const hosts: (HostSummary & { readonly index: number })[] = [];
+      for (const [i, { hostIds, head }] of tables.entries()) {
+        const summaries = head.readAll(bodies[i] ?? new Uint8Array(), await values.schema(head.schemaHash));
+        for (const [row, hostId] of hostIds.entries())
+          hosts.push({ hostId, summary: summaries[row] as Summary, index });
+      }
+      return hosts;
+    } catch (error) {
+      if (!(error instanceof Fault) || error.code !== 'data_loss') throw error;
+      await values.remove([place]);
+      return undefined;
+    }
+  }
+
+  async #writeHour(start: number, rows: ReadonlyMap<string, Summary>): Promise<boolean> {
+    const { values, clock } = this.options;
+    const day = rollupPeriodStart(start);
+    const hour = (start - day) / HOUR_SECONDS;
+    const places = Array.from(rows.keys(), (hostId) => ({ hostId, day }));
+    await values.keepSchemas(new Set(Array.from(rows.values(), ({ schema }) => schema)), ROLLUP_MS);
+    const known = await values.read(places.map((place) => ({ place })));
+    const leftMs = (start + HOUR_SECONDS) * 1_000 + ROLLUP_MS - clock.nowMs();
+    const written: PlacedValue[] = [];
+    const slices = new TimeSlices(clock);
+    for (const [i, place] of places.entries()) {
+      const before = known[i];
+      // A corrupt day is replaced.
+      const hours = new Map(before && (await readableHoursIn(before, values)));
+      const row = rows.get(place.hostId) as Summary;
+      // What has expired meanwhile is in what was written before.
+      if ((hours.get(hour)?.reports ?? 0) <= row.reports) hours.set(hour, row);
+      written.push({ place, bytes: encodeDay(hours), leftMs, known: { value: before } });
+      await slices.pause();
+    }
+    return (await values.write(written)).every(Boolean);
+  }
+}
+
+/** One that cannot be read is as good as none: it is made again. */
+function decoded(bytes: Uint8Array, like: Directory | undefined): Directory | undefined {
+  try {
+    return decodeDirectory(bytes, like);
+  } catch {
+    return undefined;
+  }
+}
+
+/** @param bytes of the body, from `at` on. @throws {Fault} `data_loss` when they belong to another head. */
+function readSeries(
+  { hostIds, head }: HostTable,
+  schema: Schema,
+  places: readonly SeriesPlace[],
+  bytes: Uint8Array | undefined,
+  at: number,
+): Omit<SummarisedHosts, 'index'> {
+  const areCounters = countersOf(schema);
+  const stats = places.map((place, key) => {
+    const own = (bytes ?? new Uint8Array()).subarray(place.at - at, place.at - at + place.bytes);
+    return head.readSeries(own, place, areCounters[key] === true);
+  });
+  return { hostIds, keys: schema.keys, stats };
+}

@@ -1,0 +1,81 @@
+/** What a flusher tells a shared store of time and of the log, so that several leaders may write there. */
+import { afterEach, expect, test } from 'vitest';
+import { loadReport as report, ReplicaBench } from '../fake.ts';
+import type { StorageTarget } from '../ports.ts';
+
+let bench: ReplicaBench;
+afterEach(() => bench.close());
+
+test('tells where the log has what it writes, and what it deletes', async () => {
+  bench = new ReplicaBench();
+  const told: unknown[] = [];
+  const { replica } = bench;
+  const target: StorageTarget = bench.target;
+  const write = bench.target.write.bind(target);
+  target.write = (reports, options) => (told.push(options.logged), write(reports));
+  target.forget = async (hostIds, deleted) => void told.push(hostIds, deleted);
+  await bench.submit(report('a', bench.now));
+  const deletion = await replica.deleteHost('a');
+  await bench.clock.advance(10);
+  const at = (index: number) => ({ log: 'memory', index });
+  expect(told).toEqual([at(deletion - 1), ['a'], at(deletion)]);
+});
+
+test('lets no report expire by the wrong clock of who leads', async () => {
+  bench = new ReplicaBench();
+  const leftMs: number[] = [];
+  const target: StorageTarget = bench.target;
+  target.write = async (reports, { retentionMs, nowMs }) =>
+    reports.map(({ timestamp }) => (leftMs.push(timestamp * 1_000 + retentionMs('a') - nowMs), 'written'));
+  await bench.replica.follow();
+  bench.clock.jumpWall(20 * 60_000);
+  bench.replica.lead();
+  for (let second = 0; second < 30; second++) {
+    await bench.submit(report('a', bench.now - 20 * 60));
+    await bench.clock.advance(998);
+  }
+  expect(leftMs.length).toBeGreaterThan(20);
+  expect(Math.min(...leftMs)).toBeGreaterThan(800_000);
+});
+
+test('deletes again only what was deleted, not what came later', async () => {
+  bench = new ReplicaBench();
+  const { replica } = bench;
+  const target: StorageTarget = bench.target;
+  const deletions: unknown[] = [];
+  await bench.submit(report('a', bench.now));
+  await bench.clock.advance(3_000);
+  const flushed = replica.flushed;
+  const deletion = await replica.deleteHost('a');
+  await bench.clock.advance(3_000);
+  for (let second = 0; second < 300; second++) {
+    await bench.submit(report('b', bench.now));
+    await bench.clock.advance(998);
+  }
+  expect(replica.state.firstIndex).toBeGreaterThan(deletion);
+  Object.assign(target, { readWatermark: async () => flushed, keepWatermark: () => true });
+  target.forget = async (hostIds, deleted) => void deletions.push(hostIds, deleted);
+  bench.target.server = 'second';
+  await bench.clock.advance(10_000);
+  expect(deletions).toEqual([['a'], { log: 'memory', index: deletion }]);
+});
+
+test('begins anew, as of another log, when that may have lost its end', async () => {
+  bench = new ReplicaBench();
+  const logs = new Set<string | undefined>();
+  const target: StorageTarget = bench.target;
+  const write = bench.target.write.bind(target);
+  target.write = (reports, options) => (logs.add(options.logged?.log), write(reports));
+  await bench.submit(report('a', bench.now));
+  await bench.clock.advance(100);
+  bench.target.written.length = 0;
+  bench.replica.lostEnd();
+  await bench.clock.advance(3_000);
+  expect(bench.target.written).toHaveLength(1);
+  await bench.replica.follow();
+  bench.replica.lead();
+  await bench.submit(report('a', bench.now));
+  await bench.clock.advance(100);
+  expect([...logs]).toEqual(['memory', 'memory+1']);
+  expect(bench.replica.state.targets.get('memory')?.lostUntil).toBeUndefined();
+});

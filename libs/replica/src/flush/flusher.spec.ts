@@ -1,0 +1,334 @@
+import { FakeClock, MemoryLogger, settle } from '@ringwatch/kernel/fake';
+import { ReportStatus } from '@ringwatch/partition';
+import { afterEach, describe, expect, test } from 'vitest';
+import { EntryCache } from '../log/entry-cache.ts';
+import { loadReport as report, MemoryTarget, ReplicaBench } from '../fake.ts';
+import type { FlusherOptions } from './flusher-options.ts';
+import { Flusher } from './flusher.ts';
+import type { FlushMark, StorageTarget } from '../ports.ts';
+import type { ReplicaOptions } from '../replica.ts';
+
+const open: ReplicaBench[] = [];
+afterEach(async () => {
+  for (const bench of open.splice(0)) await bench.close();
+});
+
+function newBench(options?: Partial<ReplicaOptions>): ReplicaBench {
+  const bench = new ReplicaBench(options);
+  open.push(bench);
+  return bench;
+}
+
+/** `store` as a replica's own, which remembers `mark`. */
+function ownTarget(store: MemoryTarget, mark?: FlushMark): StorageTarget {
+  return {
+    id: 'own',
+    scope: 'local',
+    retentionMs: store.retentionMs,
+    write: (reports) => store.write(reports),
+    forget: (hostIds) => store.forget(hostIds),
+    identity: () => store.identity(),
+    point: (hostId, timestamp) => store.point(hostId, timestamp),
+    range: (hostId, start, end, limit) => store.range(hostId, start, end, limit),
+    recall: async () => mark,
+    remember: () => undefined,
+  };
+}
+
+describe('flush', () => {
+  test('writes what comes after the end that a log has lost', async () => {
+    const store = new MemoryTarget();
+    const identity = { server: 'first', data: 'first' };
+    const target = ownTarget(store, { identity, flushed: 100, believed: 100 });
+    const logger = new MemoryLogger();
+    const bench = newBench({ target, logger });
+    await bench.clock.advance(10);
+    await bench.submit(report('a', bench.now));
+    await bench.clock.advance(10);
+    expect(store.written).toHaveLength(1);
+    expect(logger.lines.map(({ message }) => message)).toContain('the log has lost its end');
+  });
+
+  test('keeps a log that has lost its end until the store has what came after it', async () => {
+    const store = new MemoryTarget();
+    const identity = { server: 'first', data: 'first' };
+    const bench = newBench({ target: ownTarget(store, { identity, flushed: 100, believed: 100 }) });
+    await bench.clock.advance(10);
+    store.isFailing = true;
+    for (const hostId of ['a', 'b']) await bench.submit(report(hostId, bench.now));
+    await bench.clock.advance(130_000);
+    store.isFailing = false;
+    await bench.clock.advance(3_000);
+    expect(store.written.map(({ hostId }) => hostId)).toEqual(['a', 'b']);
+  });
+
+  test('goes on for a while when the partition stops', async () => {
+    const bench = newBench();
+    bench.target.isFailing = true;
+    await bench.submit(report('a', bench.now));
+    const stopped = bench.replica.stop(5_000);
+    await bench.clock.advance(100);
+    bench.target.isFailing = false;
+    await bench.clock.advance(3_000);
+    await stopped;
+    expect(bench.target.written).toHaveLength(1);
+  });
+
+  test('that never began ends at once', async () => {
+    const clock = new FakeClock();
+    const state = { appliedIndex: 5, forgottenUntil: () => 0 };
+    const flusher = new Flusher({ clock, state } as unknown as FlusherOptions);
+    let hasEnded = false;
+    const stopped = flusher.stop(5_000).then(() => (hasEnded = true));
+    await settle();
+    expect(hasEnded).toBe(true);
+    await clock.advance(5_000);
+    await stopped;
+  });
+
+  test('asks a store nothing more when its turn comes after the end', async () => {
+    const bench = newBench();
+    await bench.clock.advance(10);
+    const turns: (() => void)[] = [];
+    const turn = async <T>(work: () => Promise<T>): Promise<T> => {
+      await new Promise<void>((resolve) => turns.push(resolve));
+      return work();
+    };
+    Object.assign(bench.target, { turn });
+    await bench.submit(report('a', bench.now));
+    const stopped = bench.replica.stop(0);
+    await bench.clock.advance(100);
+    let asked = 0;
+    bench.target.identity = () => Promise.reject(new Error(`asked ${++asked} times`));
+    for (const begin of turns) begin();
+    await stopped;
+    expect([turns.length, asked]).toEqual([1, 0]);
+  });
+
+  test('writes nothing that it has read when the end came meanwhile', async () => {
+    const bench = newBench({ cache: new EntryCache(1) });
+    await bench.clock.advance(10);
+    bench.target.isFailing = true;
+    for (const hostId of ['a', 'b']) await bench.submit(report(hostId, bench.now));
+    const read = bench.log.read.bind(bench.log);
+    const reads: (() => void)[] = [];
+    bench.log.read = async (from, bytesMax) => {
+      await new Promise<void>((resolve) => reads.push(resolve));
+      return read(from, bytesMax);
+    };
+    bench.target.isFailing = false;
+    await bench.clock.advance(3_000);
+    const stopped = bench.replica.stop(0);
+    for (const go of reads) go();
+    await stopped;
+    expect([reads.length, bench.target.written]).toEqual([1, []]);
+  });
+
+  test('carries every accepted report to the store once', async () => {
+    const bench = newBench();
+    const now = bench.now;
+    await bench.submit(...Array.from({ length: 250 }, (_, i) => report('a', now - i / 10)));
+    await bench.submit(report('a', now));
+    await bench.clock.advance(10);
+    expect(bench.target.written).toHaveLength(250);
+    expect(bench.replica.unflushedBytes).toBe(0);
+  });
+
+  test('says and counts a late report of which the store has another', async () => {
+    const logger = new MemoryLogger();
+    const bench = newBench({ logger });
+    const timestamp = bench.now;
+    await bench.submit(report('a', timestamp));
+    await bench.clock.advance(62_000);
+    await bench.submit(report('b', bench.now));
+    await bench.clock.advance(8_000);
+    expect(await bench.submit(report('a', timestamp, 2))).toEqual([ReportStatus.late]);
+    await bench.clock.advance(10);
+    expect(bench.replica.refused.count).toBe(1);
+    const said = logger.lines.find(({ message }) => message === 'the store refused reports');
+    expect(said?.fields).toEqual({ count: 1, ofHost: 'a' });
+    expect(bench.replica.refused.of('a')).toMatchObject({
+      count: 1,
+      last: [{ kept: { timestamp, late: false }, refused: { timestamp, late: true } }],
+    });
+    expect(bench.target.written.map(({ hostId }) => hostId)).toEqual(['a', 'b']);
+  });
+
+  test('waits for a store that does not answer and loses nothing', async () => {
+    const bench = newBench();
+    await bench.clock.advance(10);
+    bench.target.isFailing = true;
+    await bench.submit(report('a', bench.now));
+    expect(bench.replica.flusher.state).toBe('failing');
+    bench.target.isFailing = false;
+    await bench.clock.advance(3_000);
+    expect(bench.target.written).toHaveLength(1);
+    expect(bench.replica.flusher.state).toBe('ok');
+  });
+
+  test('after an outage of 70 s in which the store lost all, everything is written again', async () => {
+    const bench = newBench();
+    await bench.submit(report('a', bench.now));
+    await bench.clock.advance(1_000);
+    bench.target.isFailing = true;
+    await bench.submit(report('b', bench.now));
+    await bench.clock.advance(70_000);
+    bench.target.written.length = 0;
+    Object.assign(bench.target, { isFailing: false, server: 'second', data: 'second' });
+    await bench.clock.advance(5_000);
+    expect(bench.target.written.map(({ hostId }) => hostId).toSorted()).toEqual(['a', 'b']);
+  });
+
+  test('tells what a failover lost that the log had let go of, also after another leader began', async () => {
+    const bench = newBench();
+    const { now } = bench;
+    await bench.submit(report('a', now));
+    bench.shareBytes = 1;
+    await bench.clock.advance(10_000);
+    expect(bench.replica.state.forgottenUntil()).toBe(now);
+    bench.shareBytes = 1_000_000;
+    await bench.replica.follow();
+    bench.replica.lead();
+    await bench.clock.advance(1_000);
+    bench.target.written.length = 0;
+    bench.target.server = 'second';
+    await bench.clock.advance(5_000);
+    const { reports, missing } = await bench.replica.query.range('a', now - 10, now + 1, 10);
+    expect([reports, missing]).toMatchObject([[], [{ what: 'history', to: now }]]);
+  });
+
+  test('counts the reports that the store will never take', async () => {
+    const bench = newBench();
+    const { now } = bench;
+    await bench.clock.advance(10);
+    bench.target.written.push(report('a', now, 1));
+    await bench.submit(report('a', now, 2), report('b', now));
+    await bench.clock.advance(10);
+    expect(bench.replica.refused.count).toBe(1);
+  });
+
+  test('finds out that a store is another one although nothing is to be written', async () => {
+    const store = new MemoryTarget();
+    const bench = newBench({ target: ownTarget(store) });
+    await bench.submit(report('a', bench.now));
+    await bench.clock.advance(1_000);
+    store.written.length = 0;
+    store.data = 'second';
+    await bench.clock.advance(2_500);
+    expect(store.written).toHaveLength(1);
+  });
+
+  test('has it in the log that a store is another one before it is written again', async () => {
+    const bench = newBench();
+    await bench.submit(report('a', bench.now));
+    await bench.clock.advance(1_000);
+    const write = bench.target.write.bind(bench.target);
+    const logged: unknown[] = [];
+    bench.target.write = (reports) => {
+      logged.push(bench.replica.state.targets.get('memory'));
+      return write(reports);
+    };
+    bench.target.written.length = 0;
+    bench.target.data = 'second';
+    await bench.clock.advance(5_000);
+    expect(logged).toMatchObject([{ identity: { data: 'second' }, flushed: 0 }]);
+  });
+
+  test('says once that a store fails', async () => {
+    const logger = new MemoryLogger();
+    const bench = newBench({ logger });
+    await bench.clock.advance(10);
+    bench.target.isFailing = true;
+    await bench.submit(report('a', bench.now));
+    await bench.clock.advance(20_000);
+    const said = logger.lines.filter(
+      ({ message }) => message === 'reports do not get into the store; trying again',
+    );
+    expect(said).toHaveLength(1);
+  });
+
+  test('to a server that came back with an old copy of its data writes all that the copy lacks', async () => {
+    const bench = newBench({ retainedMs: 600_000 });
+    let watermark: number | undefined;
+    const keepWatermark = (_logId: string, index: number): void => void (watermark = index);
+    Object.assign(bench.target, { keepWatermark, readWatermark: async () => watermark });
+    await bench.submit(report('a', bench.now));
+    await bench.clock.advance(1_000);
+    const copy = { written: [...bench.target.written], watermark };
+    await bench.submit(report('b', bench.now));
+    await bench.clock.advance(200_000);
+    bench.target.written.splice(0, Infinity, ...copy.written);
+    watermark = copy.watermark;
+    bench.target.server = 'second';
+    await bench.clock.advance(5_000);
+    expect(bench.target.written.map(({ hostId }) => hostId)).toEqual(['a', 'b']);
+  });
+
+  test.each([0, 50])('to a server that says %i leaves what the log never forgot', async (watermark) => {
+    const bench = newBench();
+    // Of another log: one that was lost, or that of another cluster.
+    bench.target.written.push(report('from-before', bench.now - 1_000));
+    for (let i = 0; i < 300; i++) {
+      await bench.submit(report('a', bench.now));
+      await bench.clock.advance(1_000);
+    }
+    const kept = bench.target.written.length;
+    Object.assign(bench.target, { readWatermark: async () => watermark, keepWatermark: () => undefined });
+    bench.target.server = 'restarted';
+    await bench.clock.advance(10_000);
+    expect(bench.target.written).toHaveLength(kept);
+  });
+
+  test('to another store than before lets the log go of what only the old one lacks', async () => {
+    const before = newBench();
+    await before.submit(report('a', before.now));
+    await before.clock.advance(10_000);
+    const { state } = before.replica;
+    expect(state.targets.size).toBe(1);
+    const bench = newBench({ state, target: ownTarget(new MemoryTarget()) });
+    bench.log.entries.push(...before.log.entries);
+    await before.close();
+    const first = state.appliedIndex + 1;
+    await bench.submit(report('a', bench.now + 20));
+    await bench.clock.advance(130_000);
+    await bench.submit(report('a', bench.now));
+    await bench.clock.advance(70_000);
+    expect(state.firstIndex).toBeGreaterThan(first);
+  });
+
+  test('forgets hosts in a store that was unavailable when they were deleted', async () => {
+    const before = newBench();
+    const old = before.now;
+    await before.submit(report('a', old), report('b', old), report('c', old));
+    const { identity, flushed } = { identity: await before.target.identity(), flushed: before.reportsIndex };
+    const store = new MemoryTarget();
+    await store.write([report('a', old), report('b', old), report('c', old)]);
+    for (const hostId of ['a', 'b']) await before.replica.deleteHost(hostId);
+    await before.clock.advance(130_000);
+    await before.submit(report('b', before.now), report('c', before.now));
+    await before.clock.advance(10_000);
+    const { state } = before.replica;
+    expect(state.firstIndex).toBeGreaterThan(flushed + 2);
+    const bench = newBench({ state, target: ownTarget(store, { identity, flushed, believed: flushed }) });
+    bench.log.entries.push(...before.log.entries);
+    await bench.clock.advance(100);
+    expect(store.written.filter(({ timestamp }) => timestamp === old)).toMatchObject([{ hostId: 'c' }]);
+  });
+
+  test('to a store that the log does not know says what the log cannot give it any more', async () => {
+    const before = newBench();
+    const old = before.now;
+    await before.submit(report('a', old));
+    await before.clock.advance(130_000);
+    await before.submit(report('a', before.now));
+    await before.clock.advance(10_000);
+    const { state } = before.replica;
+    expect(state.forgottenUntil()).toBe(old);
+    const bench = newBench({ state, target: ownTarget(new MemoryTarget()) });
+    bench.log.entries.push(...before.log.entries);
+    await bench.clock.advance(10);
+    const { missing } = await bench.replica.query.range('a', old, old + 200, 10);
+    const why = 'the store has lost what the log no longer had';
+    expect(missing).toEqual([{ what: 'history', to: old, why }]);
+  });
+});

@@ -1,0 +1,216 @@
+import { valueAt, type Report } from '@ringwatch/metrics';
+import { ReportStatus, type PartitionSettings, type StorageRoute } from '@ringwatch/partition';
+import { afterEach, expect, test } from 'vitest';
+import { loadReport as report, MemoryTarget, ReplicaBench } from '../fake.ts';
+
+const LIMITS = { newHostsPerHourMax: 100_000, newSchemasPerHostHourMax: 100 };
+const TO_SECOND: readonly StorageRoute[] = [{ hosts: 'db-*', cluster: 'second' }];
+
+/** A replica with a second storage cluster; nothing is routed there at first. */
+class RoutedBench extends ReplicaBench {
+  readonly second: MemoryTarget;
+  readonly #settings: { current: PartitionSettings };
+
+  constructor(private readonly historyMs = 3_600_000) {
+    const settings = { current: LIMITS as PartitionSettings };
+    const second = new MemoryTarget();
+    const mainPacked = new MemoryTarget();
+    super({
+      settings: () => settings.current,
+      otherTarget: (place) => (place === 'main/packed' ? mainPacked : second),
+    });
+    this.second = second;
+    this.#settings = settings;
+  }
+
+  async route(routes: readonly StorageRoute[], layout?: 'raw+packed'): Promise<void> {
+    this.#settings.current = {
+      ...LIMITS,
+      storage: { routes, historyMs: this.historyMs, ...(layout && { layout }) },
+    };
+    await this.clock.advance(3_000);
+  }
+}
+
+let bench: RoutedBench;
+afterEach(async () => {
+  bench.second.isFailing = false;
+  await bench.close();
+});
+
+function hostsIn({ written }: MemoryTarget): string[] {
+  return written.map(({ hostId }) => hostId);
+}
+
+test('a store that comes into use knows the log by the name that it has by now', async () => {
+  bench = new RoutedBench();
+  await bench.clock.advance(3_000);
+  bench.replica.lostEnd();
+  await bench.clock.advance(10_000);
+  await bench.route(TO_SECOND);
+  expect(bench.replica.state.targets.get('storage/second')?.ends).toBe(1);
+});
+
+test('hosts go where their route leads from then on, and are read in both places', async () => {
+  bench = new RoutedBench();
+  const first = bench.now;
+  await bench.submit(report('db-1', first), report('web-1', first));
+  await bench.route(TO_SECOND);
+  const second = bench.now;
+  await bench.submit(report('db-1', second), report('web-1', second));
+  await bench.clock.advance(150_000);
+  expect(hostsIn(bench.target)).toEqual(['db-1', 'web-1', 'web-1']);
+  expect(hostsIn(bench.second)).toEqual(['db-1']);
+  expect(bench.replica.state.forgottenUntil()).toBe(second);
+  const { reports, missing } = await bench.replica.query.range('db-1', first, second + 1, 10);
+  expect([reports.map(({ timestamp }) => timestamp), missing]).toEqual([[first, second], []]);
+  const places = {
+    identity: { server: 'first', data: 'first' },
+    cluster: 'second',
+    before: ['main'],
+    settled: { log: 'memory', index: expect.any(Number), appliedIndex: bench.replica.state.appliedIndex },
+  };
+  expect(bench.replica.targets.placesOf('db-1')).toEqual(places);
+});
+
+test('a cluster that has not answered yet is not said to be anybody', async () => {
+  bench = new RoutedBench();
+  bench.second.isFailing = true;
+  await bench.route(TO_SECOND);
+  expect(bench.replica.targets.placesOf('db-1')).toMatchObject({ cluster: 'second', identity: undefined });
+});
+
+test('values are rounded from a change of routes on, in answers of the log and in the store', async () => {
+  bench = new RoutedBench();
+  await bench.route([{ hosts: 'db-*', cluster: 'main', digits: 3 }]);
+  const first = bench.now;
+  const load = 0.123456789;
+  const loadsOf = (reports: readonly Report[]): number[] => reports.map((one) => valueAt(one, 0));
+  expect(await bench.submit(report('db-1', first, load), report('web-1', first, load))).toEqual([0, 0]);
+  const again = [report('db-1', first, load), report('db-1', first, 0.123)];
+  expect(await bench.submit(...again)).toEqual([ReportStatus.duplicate, ReportStatus.duplicate]);
+  const { reports } = await bench.replica.query.range('db-1', first, first + 1, 10);
+  expect(loadsOf(reports)).toEqual([0.123]);
+  await bench.clock.advance(3_000);
+  expect(loadsOf(bench.target.written)).toEqual([0.123, load]);
+  expect(bench.replica.targets.placesOf('db-1').digits).toBe(3);
+});
+
+test('the log has once what waits for both places of an unreachable cluster', async () => {
+  bench = new RoutedBench();
+  await bench.route(TO_SECOND, 'raw+packed');
+  bench.second.isFailing = true;
+  bench.shareBytes = 20_000;
+  await bench.submit(...Array.from({ length: 50 }, (_, i) => report('db-1', bench.now - i)));
+  const once = bench.replica.targets.waitingBytes;
+  for (let i = 0; i < 120; i++) {
+    await bench.submit(...Array.from({ length: 20 }, (_, at) => report('web-1', bench.now + at / 100)));
+    await bench.clock.advance(1_000);
+  }
+  expect(bench.replica.state.firstIndex).toBeGreaterThan(100);
+  expect(bench.replica.targets.waitingBytes).toBeLessThan(1.1 * once);
+});
+
+test('an unreachable cluster holds up only its own hosts, and gets all that they reported', async () => {
+  bench = new RoutedBench();
+  await bench.route(TO_SECOND);
+  bench.second.isFailing = true;
+  bench.shareBytes = 20_000;
+  const begun = bench.now;
+  await bench.submit(report('db-1', begun));
+  for (let i = 0; i < 60; i++) {
+    const reports = Array.from({ length: 20 }, (_, at) => report('web-1', bench.now + at / 100));
+    expect(new Set(await bench.submit(...reports))).toEqual(new Set([ReportStatus.accepted]));
+    await bench.clock.advance(1_000);
+  }
+  const { firstIndex } = bench.replica.state;
+  expect(firstIndex).toBeGreaterThan(20);
+  expect(bench.replica.failing.map(([cluster]) => cluster)).toEqual(['second']);
+  // It is still in the log, although what came long after it is not.
+  const { reports, missing } = await bench.replica.query.range('db-1', begun, begun + 1, 10);
+  expect([reports.length, missing]).toEqual([1, []]);
+  bench.second.isFailing = false;
+  await bench.clock.advance(10_000);
+  expect(hostsIn(bench.second)).toEqual(['db-1']);
+  expect(bench.replica.failing).toEqual([]);
+});
+
+test('too many reports for an unreachable cluster are refused, those beside them are taken', async () => {
+  bench = new RoutedBench();
+  await bench.route(TO_SECOND);
+  bench.second.isFailing = true;
+  bench.shareBytes = 3_000;
+  await bench.clock.advance(1_000);
+  const many = Array.from({ length: 100 }, (_, i) => report('db-1', bench.now - i));
+  await bench.submit(...many);
+  const [db, web] = [report('db-1', bench.now + 1), report('web-1', bench.now)];
+  expect(await bench.submit(db, web)).toEqual([ReportStatus.storeBehind, ReportStatus.accepted]);
+  await expect(bench.send(db)).rejects.toMatchObject({ reason: 'log_full' });
+});
+
+test('a cluster that was unreachable is told of a host that was deleted meanwhile', async () => {
+  bench = new RoutedBench();
+  await bench.route(TO_SECOND);
+  await bench.submit(report('db-1', bench.now), report('db-2', bench.now));
+  await bench.clock.advance(3_000);
+  bench.second.isFailing = true;
+  await bench.replica.deleteHost('db-1');
+  bench.shareBytes = 20_000;
+  for (let i = 0; i < 60; i++) {
+    await bench.submit(...Array.from({ length: 20 }, (_, at) => report('web-1', bench.now + at / 100)));
+    await bench.clock.advance(1_000);
+  }
+  expect(bench.replica.state.firstIndex).toBeGreaterThan(20);
+  expect(hostsIn(bench.second)).toEqual(['db-1', 'db-2']);
+  bench.second.isFailing = false;
+  await bench.clock.advance(10_000);
+  expect(hostsIn(bench.second)).toEqual(['db-2']);
+});
+
+test('a log beyond its limit is not filled further for an unreachable cluster', async () => {
+  bench = new RoutedBench();
+  await bench.route(TO_SECOND);
+  bench.second.isFailing = true;
+  await bench.submit(...Array.from({ length: 500 }, (_, i) => report('db-1', bench.now - i / 100)));
+  const bytes = (): number => bench.log.entries.reduce((sum, { data }) => sum + data.length, 0);
+  const before = bytes();
+  bench.shareBytes = 1;
+  await bench.clock.advance(30_000);
+  expect(bytes()).toBeLessThan(3 * before);
+});
+
+test('an unreachable cluster is told of all deletions, however many there were', async () => {
+  bench = new RoutedBench();
+  await bench.route(TO_SECOND);
+  await bench.submit(report('db-1', bench.now));
+  await bench.clock.advance(3_000);
+  bench.second.isFailing = true;
+  const others = Array.from({ length: 10_001 }, (_, i) => `web-${i}`);
+  await bench.submit(...others.map((hostId) => report(hostId, bench.now)));
+  for (const hostId of ['db-1', ...others]) await bench.replica.deleteHost(hostId);
+  bench.shareBytes = 100_000;
+  for (let i = 0; i < 30; i++) {
+    await bench.submit(...Array.from({ length: 100 }, (_, n) => report('web-x', bench.now + n / 1_000)));
+    await bench.clock.advance(1_000);
+  }
+  expect(bench.replica.state.firstIndex).toBeGreaterThan(10_000);
+  bench.second.isFailing = false;
+  await bench.clock.advance(20_000);
+  expect(hostsIn(bench.second)).toEqual([]);
+});
+
+test('one that is gone for good, and has no route any more, is given up', async () => {
+  bench = new RoutedBench(60_000);
+  await bench.route(TO_SECOND);
+  bench.second.isFailing = true;
+  const before = bench.now;
+  await bench.submit(report('db-1', before));
+  await bench.route([]);
+  for (let i = 0; i < 20; i++) {
+    await bench.clock.advance(30_000);
+    await bench.submit(report('db-1', bench.now));
+  }
+  const { missing } = await bench.replica.query.range('db-1', before - 600, bench.now, 1_000);
+  expect([bench.replica.state.routes.clusters, bench.replica.failing, missing]).toEqual([['main'], [], []]);
+  expect(bench.target.written.some(({ timestamp }) => timestamp === before)).toBe(true);
+});

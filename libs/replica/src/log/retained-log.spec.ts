@@ -1,0 +1,34 @@
+import { encodeBlock } from '@ringwatch/metrics';
+import { controlEntry, PartitionState, reportsEntry, ReportStatus } from '@ringwatch/partition';
+import { expect, test } from 'vitest';
+import { EntryCache } from './entry-cache.ts';
+import { loadReport, MemoryReplicaLog } from '../fake.ts';
+import type { Replica } from '../replica.ts';
+import { RetainedLog } from './retained-log.ts';
+
+/** A log with the same report in four entries, all but the newest of which are read back. */
+async function retainedOf() {
+  const state = new PartitionState({ newHostsPerHourMax: 1, newSchemasPerHostHourMax: 1 });
+  const log = new MemoryReplicaLog();
+  const retained = new RetainedLog(state, log, new EntryCache(1));
+  const apply = (index: number, data: Buffer) => retained.add(state.apply(index, data), data.length);
+  log.replica = { apply } as unknown as Replica;
+  for (let i = 0; i < 4; i++) await log.propose(reportsEntry(encodeBlock([loadReport('a', 1)]), 0));
+  const trim = (before: number): Promise<number> => log.propose(controlEntry('trim', { before }, 0));
+  return { log, retained, trim };
+}
+
+test('what became of reports is known of the entries that are retained, and of no others', async () => {
+  const { retained, trim } = await retainedOf();
+  await trim(3);
+  const duplicate = Uint8Array.of(ReportStatus.duplicate);
+  expect([2, 3].map((index) => retained.statusesOf(index))).toEqual([undefined, duplicate]);
+  expect(await retained.read(3)).toMatchObject([{ index: 3, statuses: duplicate }, { index: 4 }, {}]);
+});
+
+test('an entry that a trim lets go of while it is read is gone', async () => {
+  const { retained, trim } = await retainedOf();
+  const read = retained.read(1);
+  await trim(3);
+  await expect(read).rejects.toMatchObject({ code: 'out_of_range', reason: 'not_retained' });
+});

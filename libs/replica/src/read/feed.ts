@@ -1,0 +1,136 @@
+/**
+ * Applied reports as a stream, from a log index on: the upstream of every subscription.
+ *
+ * 1. A feed has no queue of its own: it is a cursor over the retained log, as fast as its reader.
+ * 2. A cursor of another log, or before the first retained index, gets a reset: the newest report of every
+ *    host, then all that follows. No gap, no duplicate, or a reset.
+ */
+import { Fault, sleep, type Clock } from '@ringwatch/kernel';
+import type { Report } from '@ringwatch/metrics';
+import { latestOf, type PartitionState } from '@ringwatch/partition';
+import { forgottenHosts, hasReports, type RetainedEntry, type RetainedLog } from '../log/retained-log.ts';
+
+export type FeedEvent =
+  | {
+      readonly kind: 'reset';
+      readonly logId: string;
+      readonly index: number;
+      readonly reports: readonly Report[];
+      readonly complete: boolean;
+    }
+  /** An entry with reports that count: see {@link reportsOf} and {@link blockOf}. */
+  | { readonly kind: 'applied'; readonly index: number; readonly entry: RetainedEntry }
+  | { readonly kind: 'forgotten'; readonly index: number; readonly hostIds: readonly string[] }
+  | { readonly kind: 'idle'; readonly index: number };
+
+export interface FeedCursor {
+  /** Identity of the log that `fromIndex` belongs to; empty for none. */
+  readonly logId: string;
+  /** First index wanted; 0 for a reset. */
+  readonly fromIndex: number;
+}
+
+/** Reports in one event of a reset. */
+const RESET_REPORTS = 500;
+/** Silence after which an idle event tells that the stream lives, milliseconds. */
+export const IDLE_MS = 1_000;
+/** A log that cannot be read is tried again after this long, milliseconds. */
+const RETRY_MS = 1_000;
+
+export interface FeedOptions {
+  readonly clock: Clock;
+  readonly logId: string;
+  readonly retained: RetainedLog;
+  readonly state: PartitionState;
+}
+
+export class Feed {
+  readonly #waiting = new Set<() => void>();
+  #isOver = false;
+
+  constructor(private readonly options: FeedOptions) {}
+
+  /** Tells waiting readers that something was applied. */
+  wake(): void {
+    for (const wake of this.#waiting) wake();
+  }
+
+  /** The replica has stopped: what is applied from now on comes elsewhere, and so do its readers. */
+  end(): void {
+    this.#isOver = true;
+    this.wake();
+  }
+
+  /** Events from `cursor` on, until `signal` aborts or the replica stops. */
+  async *read(cursor: FeedCursor, signal: AbortSignal): AsyncGenerator<FeedEvent> {
+    const { logId, state } = this.options;
+    let next = cursor.logId === logId && cursor.fromIndex <= state.appliedIndex + 1 ? cursor.fromIndex : 0;
+    while (!signal.aborted && !this.#isOver) {
+      if (next < state.firstIndex) {
+        const index = state.appliedIndex;
+        yield* this.#reset(index);
+        next = index + 1;
+      } else if (next > state.appliedIndex) {
+        if (!(await this.#awaitApplied(signal))) yield { kind: 'idle', index: state.appliedIndex };
+      } else {
+        for (const entry of await this.#entries(next, signal)) {
+          yield* eventsOf(entry);
+          next = entry.index + 1;
+        }
+      }
+    }
+  }
+
+  /** None when a trim came first, or the log cannot be read now. */
+  async #entries(from: number, signal: AbortSignal): Promise<readonly RetainedEntry[]> {
+    const { retained, clock, state } = this.options;
+    try {
+      return await retained.read(from);
+    } catch (error) {
+      if (!(error instanceof Fault)) throw error;
+      // Behind a snapshot the log lacks what the state retains, until the trims that follow are applied.
+      if (from >= state.firstIndex) await sleep(clock, RETRY_MS, signal);
+      return [];
+    }
+  }
+
+  /**
+   * The newest report of every host as of `index`, in one or more events. What they are is looked up at once,
+   * so it is one instant's picture.
+   */
+  *#reset(index: number): Generator<FeedEvent> {
+    const { logId, state } = this.options;
+    const all: Report[] = [];
+    for (const host of state.hosts.values()) {
+      const latest = latestOf(host);
+      if (latest !== undefined) all.push(latest);
+    }
+    for (let at = 0; at === 0 || at < all.length; at += RESET_REPORTS) {
+      const reports = all.slice(at, at + RESET_REPORTS);
+      yield { kind: 'reset', logId, index, reports, complete: at + RESET_REPORTS >= all.length };
+    }
+  }
+
+  /** True when something was applied, false after {@link IDLE_MS} of silence or an abort. */
+  #awaitApplied(signal: AbortSignal): Promise<boolean> {
+    return new Promise((resolve) => {
+      const finish = (applied: boolean): void => {
+        cancel();
+        this.#waiting.delete(wake);
+        signal.removeEventListener('abort', stop);
+        resolve(applied);
+      };
+      const wake = (): void => finish(true);
+      const stop = (): void => finish(false);
+      const cancel = this.options.clock.after(IDLE_MS, stop);
+      this.#waiting.add(wake);
+      signal.addEventListener('abort', stop, { once: true });
+    });
+  }
+}
+
+function* eventsOf(entry: RetainedEntry): Generator<FeedEvent> {
+  if (hasReports(entry)) yield { kind: 'applied', index: entry.index, entry };
+  const hostIds = forgottenHosts(entry);
+  if (hostIds.length > 0) yield { kind: 'forgotten', index: entry.index, hostIds };
+}

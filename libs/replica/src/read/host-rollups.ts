@@ -1,0 +1,135 @@
+/**
+ * Exports and imports the hourly rollups of a host. Rollups outlive their reports and are not in the log, so
+ * backups and new brokers have to copy them separately.
+ *
+ * Tested by host-rollups.spec.ts.
+ */
+import { Fault } from '@ringwatch/kernel';
+import type { Hours } from '@ringwatch/metrics';
+import { decodeRollupRecord, encodeRollupRecord, type RollupRecord } from '@ringwatch/metrics/internal';
+import { HOUR_SECONDS, type History } from '../ports.ts';
+
+const DAY_SECONDS = 86_400;
+const ROLLUP_RETENTION_DAYS = 400;
+/** A page ends with the record that reaches this size. A larger day is split into its hours. */
+const PAGE_BYTES = 512 * 1024;
+/** Days in one request to a store. */
+const DAYS_PER_READ = 64;
+
+export interface HostRollupsOptions {
+  /** The targets that may have the history of a host, the current one last. */
+  readonly historiesOf: (hostId: string) => readonly History[];
+  /** The log index of each host's last deletion. */
+  readonly forgotten: ReadonlyMap<string, number>;
+  /** Unix milliseconds. */
+  readonly nowMs: () => number;
+}
+
+export interface RollupPage {
+  /** Oldest first. */
+  readonly records: readonly RollupRecord[];
+  /** Starts of the days whose rollups are corrupt, Unix seconds. */
+  readonly corruptDays: readonly number[];
+  /** The start of the next page, Unix seconds; undefined on the last page. */
+  readonly next: number | undefined;
+}
+
+export class HostRollups {
+  constructor(private readonly options: HostRollupsOptions) {}
+
+  /** The rollups of the hours from `start` on, Unix seconds. @throws {Fault} when a store fails. */
+  async read(hostId: string, start: number): Promise<RollupPage> {
+    const { first, last } = this.#keptDays();
+    const records: RollupRecord[] = [];
+    const corruptDays: number[] = [];
+    let bytes = 0;
+    for (let from = Math.max(first, dayOf(start)); from <= last; from += DAYS_PER_READ * DAY_SECONDS) {
+      const count = Math.min(DAYS_PER_READ, (last - from) / DAY_SECONDS + 1);
+      const days = Array.from({ length: count }, (_, i) => from + i * DAY_SECONDS);
+      for (const [day, { hours, isCorrupt }] of await this.#readDays(hostId, days)) {
+        if (isCorrupt) corruptDays.push(day);
+        const wanted = [...hours].filter(([hour]) => day + hour * HOUR_SECONDS >= start);
+        for (const [time, record] of recordsOf(day, new Map(wanted.sort(([a], [b]) => a - b)))) {
+          if (bytes >= PAGE_BYTES) return { records, corruptDays, next: time };
+          records.push(record);
+          bytes += bytesOf(record);
+        }
+      }
+    }
+    return { records, corruptDays, next: undefined };
+  }
+
+  /**
+   * Merges `records` into the host's current target. Of two rollups of an hour, the one that covers more
+   * reports stays, so the call is idempotent. Expired days are skipped.
+   * @throws {Fault} `invalid_argument` / `rollup_invalid`, before any write; `failed_precondition` /
+   *   `no_packed_history`; `unavailable` / `deletion_pending`.
+   */
+  async merge(hostId: string, records: readonly RollupRecord[]): Promise<void> {
+    const { first, last } = this.#keptDays();
+    const days = records.map((record) => ({ day: record.day, hours: decodeRollupRecord(record) }));
+    const ahead = days.find(({ day }) => day > last + DAY_SECONDS);
+    if (ahead !== undefined) {
+      const detail = `the rollup record of day ${ahead.day} is in the future; check the clocks`;
+      throw new Fault('invalid_argument', detail, { reason: 'rollup_invalid' });
+    }
+    const history = this.options.historiesOf(hostId).findLast(({ target }) => target.summaries?.mergeRollups);
+    const name = JSON.stringify(hostId);
+    if (history === undefined) {
+      const detail = `host ${name} has no packed history to hold rollups; change the layout of its route`;
+      throw new Fault('failed_precondition', detail, { reason: 'no_packed_history' });
+    }
+    if (this.#isDeletionPending(hostId, history)) {
+      const detail = `the deletion of host ${name} has not reached the store yet; retry in 10 minutes`;
+      throw new Fault('unavailable', detail, { reason: 'deletion_pending' });
+    }
+    for (const { day, hours } of days)
+      if (day >= first) await history.target.summaries?.mergeRollups?.(hostId, day, hours);
+  }
+
+  /** Each of `days` over all targets of the host, ascending. */
+  async #readDays(hostId: string, days: readonly number[]) {
+    const found = new Map(days.map((day) => [day, { hours: new Map() as Hours, isCorrupt: false }]));
+    for (const history of this.options.historiesOf(hostId)) {
+      // Those rollups belong to a previous host of this name.
+      if (this.#isDeletionPending(hostId, history)) continue;
+      for (const [day, stored] of (await history.target.summaries?.readRollups?.(hostId, days)) ?? []) {
+        const { hours = new Map(), isCorrupt = false } = found.get(day) ?? {};
+        const fuller = [...(stored ?? [])].filter(([hour, { reports }]) => {
+          return reports > (hours.get(hour)?.reports ?? 0);
+        });
+        found.set(day, {
+          hours: new Map([...hours, ...fuller]),
+          isCorrupt: isCorrupt || stored === undefined,
+        });
+      }
+    }
+    return found;
+  }
+
+  #isDeletionPending(hostId: string, { mark }: History): boolean {
+    return (this.options.forgotten.get(hostId) ?? 0) > (mark()?.flushed ?? 0);
+  }
+
+  #keptDays(): { readonly first: number; readonly last: number } {
+    const last = dayOf(this.options.nowMs() / 1_000);
+    return { first: last - ROLLUP_RETENTION_DAYS * DAY_SECONDS, last };
+  }
+}
+
+/** The records of a day, each with the time at which it begins. */
+function recordsOf(day: number, hours: Hours): (readonly [time: number, record: RollupRecord])[] {
+  const [firstHour] = hours.keys();
+  if (firstHour === undefined) return [];
+  const whole = encodeRollupRecord(day, hours);
+  if (bytesOf(whole) <= PAGE_BYTES) return [[day + firstHour * HOUR_SECONDS, whole]];
+  return Array.from(hours, (one) => [day + one[0] * HOUR_SECONDS, encodeRollupRecord(day, new Map([one]))]);
+}
+
+function bytesOf({ schemas, data }: RollupRecord): number {
+  return schemas.reduce((sum, keys) => sum + keys.length, data.length);
+}
+
+function dayOf(seconds: number): number {
+  return Math.floor(seconds / DAY_SECONDS) * DAY_SECONDS;
+}

@@ -1,0 +1,86 @@
+import { MetricSelection, schemaOf, type SummarisedHour } from '@ringwatch/metrics';
+import { expect, test } from 'vitest';
+import { HourQuery, type HourSpan } from './hour-query.ts';
+import type { FlushMark, StorageTarget } from '../ports.ts';
+
+const HOUR = 3_600;
+const START = 1_000 * HOUR;
+const ALL = new MetricSelection([]);
+
+interface Scene {
+  /** Hours that may lack reports, have no row, or whose last report is not written; from the start on. */
+  readonly lacking?: readonly number[];
+  readonly silent?: readonly number[];
+  readonly unwritten?: readonly number[];
+  readonly retentionHours?: number;
+  /** Where in the log the host was deleted; the place has it up to 5. */
+  readonly deletedAt?: number;
+}
+
+function spansOf(start: number, end: number, scene: Scene = {}): Promise<HourSpan[]> {
+  const { lacking = [], silent = [], unwritten = [], retentionHours = 99, deletedAt = 0 } = scene;
+  const numberOf = (at: number): number => (at - START) / HOUR;
+  const hour = (at: number): SummarisedHour => {
+    return { start: at, schema: schemaOf([]), reports: 1, stats: new Float64Array() };
+  };
+  const summaries = {
+    missingHours: async (hours: readonly number[]) => hours.filter((one) => lacking.includes(numberOf(one))),
+    hours: async (_hostId: string, from: number, to: number) =>
+      Array.from({ length: (to - from) / HOUR }, (_, i) => hour(from + i * HOUR)).filter(
+        (one) => !silent.includes(numberOf(one.start)),
+      ),
+  };
+  const target = { summaries, retentionMs: () => retentionHours * HOUR * 1_000 } as unknown as StorageTarget;
+  const query = new HourQuery({
+    placeOf: () => ({ target, mark: () => ({ flushed: 5 }) as FlushMark }),
+    logged: { neededFor: (from) => (unwritten.includes(numberOf(from)) ? 6 : 5) },
+    forgotten: new Map([['a', deletedAt]]),
+    nowMs: () => (START + 10 * HOUR) * 1_000,
+  });
+  return query.spans('a', START + start, START + end, ALL);
+}
+
+function told(spans: readonly HourSpan[]): unknown[] {
+  return spans.map(({ start, end, hours }) => [start - START, end - START, hours?.length]);
+}
+
+test('whole hours are known, and what lies around them only by its reports', async () => {
+  expect(told(await spansOf(60, 3 * HOUR + 5))).toEqual([
+    [60, HOUR, undefined],
+    [HOUR, 3 * HOUR, 2],
+    [3 * HOUR, 3 * HOUR + 5, undefined],
+  ]);
+  expect(told(await spansOf(0, 2 * HOUR))).toEqual([[0, 2 * HOUR, 2]]);
+  expect(told(await spansOf(60, HOUR + 60))).toEqual([[60, HOUR + 60, undefined]]);
+});
+
+test.each<[string, Scene]>([
+  ['may lack reports', { lacking: [1, 3] }],
+  ['has no row, for that may be lost', { silent: [1, 3] }],
+  ['has reports that are not written yet', { unwritten: [1, 3] }],
+])('an hour is read from reports when it %s', async (_, scene) => {
+  expect(told(await spansOf(0, 4 * HOUR, scene))).toEqual([
+    [0, HOUR, 1],
+    [HOUR, 2 * HOUR, undefined],
+    [2 * HOUR, 3 * HOUR, 1],
+    [3 * HOUR, 4 * HOUR, undefined],
+  ]);
+});
+
+test('hours outlive the reports and their summaries', async () => {
+  const scene = { lacking: [1, 2, 3], retentionHours: 5 };
+  expect(told(await spansOf(0, 9 * HOUR, scene))).toEqual([[0, 9 * HOUR, 9]]);
+});
+
+test('what a host did before it was deleted is not told, though the place has it still', async () => {
+  expect(told(await spansOf(0, HOUR, { deletedAt: 5 }))).toEqual([[0, HOUR, 1]]);
+  expect(told(await spansOf(0, HOUR, { deletedAt: 6 }))).toEqual([[0, HOUR, undefined]]);
+});
+
+test('an expired hour is read from its rollup while the log is not flushed', async () => {
+  const scene = { unwritten: [0, 1, 2, 3, 4, 5], retentionHours: 5 };
+  expect(told(await spansOf(0, 6 * HOUR, scene))).toEqual([
+    [0, 5 * HOUR, 5],
+    [5 * HOUR, 6 * HOUR, undefined],
+  ]);
+});

@@ -1,0 +1,103 @@
+/**
+ * What a host did hour by hour, as far as its hourly rollups are certain to tell of all its reports.
+ *
+ * Tested by hour-query.spec.ts.
+ */
+import type { MetricSelection, SummarisedHour } from '@ringwatch/metrics';
+import type { LoggedSpans } from '../log/logged-spans.ts';
+import type { History } from '../ports.ts';
+
+const HOUR_SECONDS = 3_600;
+/** Rollups live no longer. */
+const KEPT_SECONDS = 400 * 86_400;
+
+export interface HourQueryOptions {
+  /** Where the whole history of a host is, if one place has it. */
+  readonly placeOf: (hostId: string) => History | undefined;
+  readonly logged: Pick<LoggedSpans, 'neededFor'>;
+  /** Where in the log hosts were deleted last. */
+  readonly forgotten: ReadonlyMap<string, number>;
+  /** Unix milliseconds. */
+  readonly nowMs: () => number;
+}
+
+/** A part of a range, start <= time < end in Unix seconds. */
+export interface HourSpan {
+  readonly start: number;
+  readonly end: number;
+  /** All that was reported in it; undefined: only the reports say. */
+  readonly hours: readonly SummarisedHour[] | undefined;
+}
+
+export class HourQuery {
+  constructor(private readonly options: HourQueryOptions) {}
+
+  /** Parts that together are the range, in their order. Never rejects. */
+  async spans(hostId: string, start: number, end: number, select: MetricSelection): Promise<HourSpan[]> {
+    const nowSeconds = this.options.nowMs() / 1_000;
+    const first = Math.ceil(Math.max(start, nowSeconds - KEPT_SECONDS) / HOUR_SECONDS) * HOUR_SECONDS;
+    const last = Math.floor(Math.min(end, nowSeconds) / HOUR_SECONDS) * HOUR_SECONDS;
+    const place = this.options.placeOf(hostId);
+    const summaries = place?.target.summaries;
+    const unknown = { start, end, hours: undefined };
+    if (place === undefined || summaries === undefined || first >= last) return [unknown];
+    try {
+      const hours = await summaries.hours(hostId, first, last, select);
+      const lacking = await this.#lacking(hostId, place, hours);
+      const certain = hours.filter((hour) => !lacking.has(hour.start));
+      return spansOf({ start, end }, certain);
+    } catch {
+      // Reading the reports tells why it fails.
+      return [unknown];
+    }
+  }
+
+  /** Of `hours` those that may have more reports, or fewer, than their rollups tell of. */
+  async #lacking(
+    hostId: string,
+    { target, mark }: History,
+    hours: readonly SummarisedHour[],
+  ): Promise<ReadonlySet<number>> {
+    const { logged, forgotten, nowMs } = this.options;
+    const { flushed = 0, lostUntil = Number.NEGATIVE_INFINITY } = mark() ?? {};
+    const starts = hours.map(({ start }) => start);
+    if ((forgotten.get(hostId) ?? 0) > flushed) return new Set(starts);
+    // What says so ends with the reports; the rollups, made before, live on.
+    const keptSince = (nowMs() - target.retentionMs(hostId)) / 1_000 + HOUR_SECONDS;
+    const kept = starts.filter((hour) => hour >= keptSince);
+    // Reports that have begun to expire cannot replace a rollup, even while some of them are unflushed.
+    const isUnflushed = (hour: number): boolean =>
+      hour >= keptSince - HOUR_SECONDS && logged.neededFor(hour, hour + HOUR_SECONDS) > flushed;
+    const unwritten = starts.filter((hour) => hour <= lostUntil || isUnflushed(hour));
+    return new Set([...unwritten, ...((await target.summaries?.missingHours(kept)) ?? [])]);
+  }
+}
+
+/** An hour without a row is read from reports: there may be none. */
+function spansOf(
+  { start, end }: Pick<HourSpan, 'start' | 'end'>,
+  hours: readonly SummarisedHour[],
+): HourSpan[] {
+  const spans: HourSpan[] = [];
+  let known: SummarisedHour[] = [];
+  let at = start;
+  const close = (): void => {
+    const last = known.at(-1);
+    if (last === undefined) return;
+    spans.push({ start: at, end: last.start + HOUR_SECONDS, hours: known });
+    at = last.start + HOUR_SECONDS;
+    known = [];
+  };
+  for (const hour of hours) {
+    const last = known.at(-1);
+    if (hour.start !== (last === undefined ? at : last.start + HOUR_SECONDS)) {
+      close();
+      if (at < hour.start) spans.push({ start: at, end: hour.start, hours: undefined });
+      at = hour.start;
+    }
+    known.push(hour);
+  }
+  close();
+  if (at < end) spans.push({ start: at, end, hours: undefined });
+  return spans;
+}

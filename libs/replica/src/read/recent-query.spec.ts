@@ -1,0 +1,202 @@
+import { valueAt } from '@ringwatch/metrics';
+import { ReportStatus } from '@ringwatch/partition';
+import { afterEach, describe, expect, test } from 'vitest';
+import { EntryCache } from '../log/entry-cache.ts';
+import { loadReport as report, ReplicaBench } from '../fake.ts';
+import { LateReports } from '../log/late-reports.ts';
+import { RecentQuery } from './recent-query.ts';
+import type { ReplicaOptions } from '../replica.ts';
+
+const open: ReplicaBench[] = [];
+afterEach(async () => {
+  for (const bench of open.splice(0)) await bench.close();
+});
+
+function newBench(options?: Partial<ReplicaOptions>): ReplicaBench {
+  const bench = new ReplicaBench(options);
+  open.push(bench);
+  return bench;
+}
+
+describe('queries', () => {
+  test('see what is acknowledged although the store has not', async () => {
+    const bench = newBench();
+    bench.target.isFailing = true;
+    const now = bench.now;
+    await bench.submit(report('a', now, 7));
+    const { reports } = await bench.replica.query.point('a', now);
+    expect(reports.map((found) => valueAt(found, 0))).toEqual([7]);
+  });
+
+  test('tell a point from the next one that a clock can name', async () => {
+    const bench = newBench();
+    const now = bench.now;
+    await bench.submit(report('a', now + 2 ** -22));
+    expect((await bench.replica.query.point('a', now)).reports).toEqual([]);
+    expect((await bench.replica.query.point('a', now + 2 ** -22)).reports).toHaveLength(1);
+  });
+
+  test('merge log and history by timestamp, the log winning, in pages', async () => {
+    const bench = newBench();
+    const now = bench.now;
+    bench.target.written.push(report('a', now - 2, 1), report('a', now - 1, 1));
+    await bench.submit(report('a', now - 1, 1), report('a', now, 3));
+    const first = await bench.replica.query.range('a', now - 10, now + 1, 2);
+    expect(first.reports.map(({ timestamp }) => timestamp)).toEqual([now - 2, now - 1]);
+    expect(first.nextStart).toBe(now);
+    const second = await bench.replica.query.range('a', now, now + 1, 2);
+    expect(second).toMatchObject({ nextStart: undefined, missing: [] });
+  });
+
+  test('go on in pages where the history alone has more', async () => {
+    const bench = newBench();
+    const now = bench.now;
+    bench.target.written.push(...[3, 2, 1].map((ago) => report('a', now - ago)));
+    const first = await bench.replica.query.range('a', now - 10, now, 2);
+    expect([first.reports.length, first.nextStart]).toEqual([2, now - 1]);
+  });
+
+  test('are complete from the first report of a host on, also while the store does not answer', async () => {
+    const bench = newBench();
+    const now = bench.now;
+    await bench.submit(report('a', now));
+    bench.target.isFailing = true;
+    const answer = await bench.replica.query.range('a', now, now + 1, 10);
+    expect([answer.reports.length, answer.missing]).toEqual([1, []]);
+  });
+
+  test('find the newest report that the log has let go of, at its exact time', async () => {
+    const bench = newBench();
+    const old = bench.now;
+    await bench.submit(report('a', old, 7));
+    await bench.clock.advance(130_000);
+    expect(bench.replica.state.forgottenUntil()).toBe(old);
+    const { reports } = await bench.replica.query.range('a', old, old + 1, 10);
+    expect(reports.map((found) => valueAt(found, 0))).toEqual([7]);
+  });
+
+  test('say what is missing, from when to when and why, while the store does not answer', async () => {
+    const bench = newBench();
+    const now = bench.now;
+    await bench.submit(report('a', now));
+    bench.target.isFailing = true;
+    const answer = await bench.replica.query.range('a', now - 10, now + 1, 10);
+    expect(answer.reports).toHaveLength(1);
+    const why = 'the store does not answer';
+    expect(answer.missing).toEqual([{ what: 'history', from: now - 10, to: expect.closeTo(now), why }]);
+  });
+
+  test.each(['server', 'data'])('do not trust a store that has just got another %s', async (part) => {
+    const bench = newBench();
+    const now = bench.now;
+    await bench.submit(report('a', now));
+    await bench.clock.advance(10);
+    Object.assign(bench.target, { [part]: 'second' });
+    const { missing } = await bench.replica.query.range('a', now - 10, now + 1, 10);
+    expect(missing).toMatchObject([{ why: 'the store was replaced, and is written again' }]);
+  });
+
+  test('do not take the answer of a store that was replaced meanwhile for complete', async () => {
+    const bench = newBench();
+    const now = bench.now;
+    await bench.submit(report('a', now));
+    await bench.clock.advance(10);
+    // The flusher finds it out before the query does: the other one may have what was forgotten.
+    bench.target.range = async () => {
+      bench.target.server = 'second';
+      await bench.clock.advance(5_000);
+      return { reports: [report('a', now - 10)], unreadable: [] };
+    };
+    const { missing } = await bench.replica.query.range('a', now - 10, now + 1, 10);
+    expect(missing).toMatchObject([{ why: 'the store was replaced, and is written again' }]);
+  });
+
+  test('say that the store lacks what a trim let go of while it was being replaced', async () => {
+    const bench = newBench();
+    const old = bench.now;
+    await bench.submit(report('a', old));
+    await bench.clock.advance(130_000);
+    const { state } = bench.replica;
+    const identity = await bench.target.identity();
+    const query = new RecentQuery({
+      state,
+      retained: { read: async () => [] } as never,
+      late: new LateReports(),
+      historiesOf: () => [
+        { target: bench.target, mark: () => ({ identity, flushed: state.firstIndex - 2, believed: 0 }) },
+      ],
+    });
+    const { missing } = await query.range('a', old, old + 1, 10);
+    expect(missing).toMatchObject([{ what: 'history', why: 'the store was replaced, and is written again' }]);
+  });
+
+  test('name the first reports of the store that cannot be read, and count the rest', async () => {
+    const bench = newBench();
+    const now = bench.now;
+    await bench.submit(report('a', now));
+    const unreadable = Array.from({ length: 7 }, (_, i) => `report ${i}`);
+    bench.target.range = async () => ({ reports: [report('a', now - 10)], unreadable });
+    const answer = await bench.replica.query.range('a', now - 10, now + 1, 10);
+    expect(answer.reports).toHaveLength(2);
+    expect(answer.missing.map(({ why }) => why)).toEqual([...unreadable.slice(0, 5), 'and 2 more reports']);
+  });
+
+  test('read entries that left the cache back from the log', async () => {
+    const bench = newBench({ cache: new EntryCache(1) });
+    const now = bench.now;
+    await bench.submit(report('a', now, 1));
+    await bench.submit(report('a', now + 1, 2));
+    const { reports } = await bench.replica.query.range('a', now, now + 2, 10);
+    expect(reports.map((found) => valueAt(found, 0))).toEqual([1, 2]);
+  });
+
+  test('find a late report that only the log has, although its host has newer ones', async () => {
+    const bench = newBench();
+    const old = bench.now;
+    await bench.submit(report('a', old));
+    await bench.clock.advance(70_000);
+    await bench.submit(report('a', bench.now));
+    await bench.clock.advance(70_000);
+    bench.target.isFailing = true;
+    expect(await bench.submit(report('a', old - 5, 5))).toEqual([ReportStatus.late]);
+    const { reports } = await bench.replica.query.range('a', old - 10, old - 1, 10);
+    expect(reports.map((found) => valueAt(found, 0))).toEqual([5]);
+  });
+
+  test('read no more late reports than they are asked for', async () => {
+    const bench = newBench({ cache: new EntryCache(1) });
+    const old = bench.now;
+    await bench.submit(report('a', old));
+    await bench.clock.advance(70_000);
+    await bench.submit(report('a', bench.now));
+    await bench.clock.advance(70_000);
+    for (let i = 1; i <= 50; i++) await bench.submit(report('a', old - i));
+    const read = bench.log.read.bind(bench.log);
+    let reads = 0;
+    bench.log.read = (from) => {
+      reads++;
+      return read(from, 1);
+    };
+    const { reports } = await bench.replica.query.range('a', old - 50, old, 3);
+    expect(reports.map(({ timestamp }) => timestamp - old)).toEqual([-50, -49, -48]);
+    expect(reads).toBeLessThan(10);
+  });
+
+  test('do not vouch for a late report while the store, which may have another, is unreachable', async () => {
+    const bench = newBench();
+    const old = bench.now;
+    await bench.submit(report('a', old, 1));
+    await bench.clock.advance(70_000);
+    await bench.submit(report('a', bench.now));
+    await bench.clock.advance(70_000);
+    expect(await bench.submit(report('a', old, 2))).toEqual([ReportStatus.late]);
+    const ask = async (): Promise<readonly [number | undefined, boolean]> => {
+      const { reports, missing } = await bench.replica.query.point('a', old);
+      return [reports[0] && valueAt(reports[0], 0), missing.length > 0];
+    };
+    bench.target.isFailing = true;
+    expect(await ask()).toEqual([2, true]);
+    bench.target.isFailing = false;
+    expect(await ask()).toEqual([1, false]);
+  });
+});
