@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -39,6 +39,13 @@ describe("the ringwatch package, on the machine's own Node", () => {
   test("serves the page and this machine's metrics", async () => {
     expect(await (await fetch(system.gateway)).text()).toContain('<script type="module"');
     expect(await readLatest(system, hostname())).toHaveProperty('memory_total_bytes');
+  });
+
+  test('logs no error', () => {
+    const data = join(user.path, '.ringwatch');
+    const logs = readdirSync(data).filter((name) => name.endsWith('.log'));
+    expect(logs).toHaveLength(6);
+    for (const name of logs) expect(readFileSync(join(data, name), 'utf8')).not.toContain('"level":"error"');
   });
 
   test('installs no build tool and no second Node', () => {

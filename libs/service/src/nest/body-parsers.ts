@@ -1,5 +1,5 @@
 /** The request body parsers that every HTTP listener has. */
-import type { NestFastifyApplication } from '@nestjs/platform-fastify';
+import type { FastifyAdapter, NestFastifyApplication } from '@nestjs/platform-fastify';
 import type { FastifyError, FastifyRequest } from 'fastify';
 import { Fault } from '@ringwatch/kernel';
 import { decodeText, parseJson } from '@ringwatch/kernel/internal/text';
@@ -30,8 +30,10 @@ export function refuseForms(app: NestFastifyApplication, formPrefix?: string): v
  * parser that the app has already registered stays.
  */
 export function useJsonParser(app: NestFastifyApplication): void {
+  // Not `app.useBodyParser`: Nest logs every exception of an application method as an error.
+  const adapter = app.getHttpAdapter() as unknown as FastifyAdapter;
   try {
-    app.useBodyParser(JSON_TYPE, {}, async (_request: FastifyRequest, body: Buffer) => {
+    adapter.useBodyParser(JSON_TYPE, false, {}, async (_request: FastifyRequest, body: Buffer) => {
       const text = decodeText(body, { source, remedy: 'send uncompressed UTF-8' });
       return parseJson(text, { source, reason: 'malformed_json' });
     });
