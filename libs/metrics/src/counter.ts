@@ -1,31 +1,40 @@
 /**
- * Counter reset detection, shared by live charts, summaries and rollups.
+ * Counter reset detection, shared by typed queries, summaries, rollups and the dashboard. PromQL has
+ * Prometheus' rule instead, in which every fall is a reset.
  *
- * A counter only increases, and resets to zero when its source restarts. Some counters also dip slightly
- * without a reset, such as the kernel's iowait and idle times, or a sum that loses one of its terms. Treated
- * as a reset, a dip of 0.01 s would look like minutes of work. Each counter therefore has a level, which is
- * the baseline for the next increase:
+ * A counter only increases, and resets to zero when its source restarts. Some counters also dip without a
+ * reset, such as the kernel's iowait and idle times, or a sum that loses one of its terms. Treated as a
+ * reset, a dip of 0.01 s would look like minutes of work.
  *
- * 1. A reading less than one eighth below the level is a dip. The increase is zero and the level is
- *    unchanged. (The threshold is the one in VictoriaMetrics' `removeCounterResets`.)
- * 2. A larger drop is a reset, and the increase is the reading itself.
- * 3. An increase is never negative. Without resets, the increases add up to the rise of the level.
+ * The rule compares neighbouring samples only, so a total does not depend on how a range is split into steps:
+ *
+ * 1. A rise counts.
+ * 2. A fall of less than one eighth is a dip and counts 0. (VictoriaMetrics uses the same threshold.)
+ * 3. A larger fall is a reset, and the increase is the new sample.
  */
 
-/** A drop of at least this fraction of the level is a reset. */
+/** A fall of at least this fraction of the previous sample is a reset. */
 const RESET_FRACTION = 1 / 8;
 
-/** Returns the level after `reading`, which is the baseline for the next {@link counterIncrease}. */
+/** Returns a counter's increase between two neighbouring samples. It is never negative. */
+export function increaseBetween(previous: number, sample: number): number {
+  if (sample >= previous) return sample - previous;
+  return isReset(previous, sample) ? Math.max(0, sample) : 0;
+}
+
+export function isReset(previous: number, sample: number): boolean {
+  return sample < previous && previous - sample >= previous * RESET_FRACTION;
+}
+
+/**
+ * Returns the baseline for the next {@link counterIncrease}: `reading`, or `level` after a dip. With this
+ * baseline, a counter has no increase until it has recovered from a dip. Queries use {@link increaseBetween}.
+ */
 export function counterLevel(level: number, reading: number): number {
   return reading < level && !isReset(level, reading) ? level : reading;
 }
 
-/** Returns the counter's increase from `level` to `reading`. */
+/** Returns the counter's increase from `level` (see {@link counterLevel}) to `reading`. */
 export function counterIncrease(level: number, reading: number): number {
-  if (reading >= level) return reading - level;
-  return isReset(level, reading) ? Math.max(0, reading) : 0;
-}
-
-function isReset(level: number, reading: number): boolean {
-  return level - reading >= level * RESET_FRACTION;
+  return increaseBetween(level, reading);
 }

@@ -2,7 +2,7 @@
 import { COMBINERS, type Combiner, combineSeries, mergeTotals } from './aggregations/series-totals.ts';
 import { packResponse, unpackResponse, type PackedResponse } from './chunk/packed-response.ts';
 import { queriedSeriesKey } from './series-key.ts';
-import { increaseOf, increaseFrom } from './summary/summary.ts';
+import { increaseOf, increaseFrom } from './summary/counter-stats.ts';
 import type { SeriesLocation } from './summary/summary-table.ts';
 import { reportsOfResponse } from './wire.ts';
 

@@ -35,7 +35,7 @@ export {
   type WireReports,
   type WireSchema,
 } from './wire.ts';
-export { counterIncrease, counterLevel } from './counter.ts';
+export { counterIncrease, counterLevel, increaseBetween } from './counter.ts';
 export { DIGITS_MAX, roundToDigits } from './round.ts';
 export { MetricSelection } from './select.ts';
 export { timeUnitFault } from './time-unit.ts';
@@ -64,9 +64,8 @@ export { openChunk, unpackReports, type UnpackOptions } from './chunk/unpack-chu
 export { encodeChunk, encodeChunkTable } from './chunk/write-chunk.ts';
 export { cellsOf, rowsMaxOf, tabulate, type ChunkTable } from './chunk/chunk-table.ts';
 export { justAfter, justBefore } from './neighbour-times.ts';
+export { increaseFrom, increaseOf } from './summary/counter-stats.ts';
 export {
-  increaseFrom,
-  increaseOf,
   countersOf,
   joinStats,
   joinSummaries,

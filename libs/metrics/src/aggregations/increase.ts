@@ -1,5 +1,5 @@
-import { counterIncrease, counterLevel } from '../counter.ts';
-import { increaseFrom } from '../summary/summary.ts';
+import { increaseBetween } from '../counter.ts';
+import { increaseOf } from '../summary/counter-stats.ts';
 import type { Aggregation } from './aggregation.ts';
 
 /**
@@ -7,20 +7,19 @@ import type { Aggregation } from './aggregation.ts';
  * first value has no baseline and contributes zero.
  */
 export class Increase implements Aggregation {
-  #level = Number.NaN;
+  #last = Number.NaN;
   #counted = Number.NaN;
 
   add(value: number): void {
-    const counted = Number.isNaN(this.#level) ? 0 : counterIncrease(this.#level, value);
+    const counted = Number.isNaN(this.#last) ? 0 : increaseBetween(this.#last, value);
     this.#counted = (Number.isNaN(this.#counted) ? 0 : this.#counted) + counted;
-    this.#level = Number.isNaN(this.#level) ? value : counterLevel(this.#level, value);
+    this.#last = value;
   }
 
   join(stats: Float64Array, at: number): void {
-    const first = stats[at + 1] as number;
-    const { counted, level } = increaseFrom(Number.isNaN(this.#level) ? first : this.#level, stats, at);
-    this.#counted = (Number.isNaN(this.#counted) ? 0 : this.#counted) + counted;
-    this.#level = level;
+    this.add(stats[at + 1] as number);
+    this.#counted += increaseOf(stats, at);
+    this.#last = stats[at + 4] as number;
   }
 
   take(): number {

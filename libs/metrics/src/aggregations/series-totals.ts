@@ -2,8 +2,8 @@
  * Aggregates one metric across hosts in two stages: each series is reduced to one value per step, and then
  * the series of each step are combined.
  */
-import { increaseFrom, joinStats, STATS } from '../summary/summary.ts';
-import type { AggregationName } from './aggregation.ts';
+import { Sum, type SumParts } from '../sum.ts';
+import { AGGREGATIONS, type Aggregation, type AggregationName } from './aggregation.ts';
 
 /** The functions that combine several series into one value (the `together` parameter of a query). */
 export const COMBINERS = ['avg', 'sum', 'min', 'max'] as const;
@@ -15,6 +15,8 @@ export interface StepTotal {
   readonly sum: number;
   readonly least: number;
   readonly greatest: number;
+  /** The sum with more precision and range. Present only if `sum` is rounded or has overflowed. */
+  readonly sumParts?: SumParts;
 }
 
 const EMPTY_TOTAL: StepTotal = { series: 0, sum: 0, least: Infinity, greatest: -Infinity };
@@ -27,21 +29,28 @@ export function summarisedAs(isCounter: boolean): readonly AggregationName[] {
 export function mergeTotals(one: StepTotal = EMPTY_TOTAL, other: StepTotal = EMPTY_TOTAL): StepTotal {
   return {
     series: one.series + other.series,
-    sum: one.sum + other.sum,
+    ...sumFields(sumOf(one, other)),
     least: Math.min(one.least, other.least),
     greatest: Math.max(one.greatest, other.greatest),
   };
 }
 
-export function combineSeries({ series, sum, least, greatest }: StepTotal, together: Combiner): number {
-  return { avg: sum / series, sum, min: least, max: greatest }[together];
+export function combineSeries(total: StepTotal, together: Combiner): number {
+  if (together === 'avg') return sumOf(total).mean(total.series);
+  return { sum: total.sum, min: total.least, max: total.greatest }[together];
 }
 
-interface Series {
-  /** Statistics of the current step. */
-  readonly stats: Float64Array;
-  /** The counter's level at the end of the previous step, or NaN if there was none. */
-  before: number;
+function sumOf(...totals: readonly StepTotal[]): Sum {
+  const all = new Sum();
+  for (const { sum, sumParts } of totals) {
+    if (sumParts === undefined) all.add(sum);
+    else all.addParts(sumParts);
+  }
+  return all;
+}
+
+function sumFields({ value, parts }: Sum): Pick<StepTotal, 'sum' | 'sumParts'> {
+  return parts.low === 0 && parts.scale === 1 ? { sum: value } : { sum: value, sumParts: parts };
 }
 
 /** The summary of one series of one host over a time span. */
@@ -62,7 +71,7 @@ export interface SeriesTotalsOptions {
 
 export class SeriesTotals {
   /** Series by key, then by host. */
-  readonly #series = new Map<string, Map<string, Series>>();
+  readonly #series = new Map<string, Map<string, Aggregation>>();
   readonly #totals = new Map<number, StepTotal>();
   #step = Number.NaN;
 
@@ -73,18 +82,16 @@ export class SeriesTotals {
    * step boundary.
    */
   add(time: number, { hostId, key, stats, at }: SeriesSpan): void {
-    const { stepSeconds, isCounter } = this.options;
+    const { stepSeconds, aggregation } = this.options;
+    if (stats[at] === 0) return;
     const step = Math.floor(time / stepSeconds) * stepSeconds;
     if (step !== this.#step) this.#finishStep();
     this.#step = step;
     let hosts = this.#series.get(key);
     if (hosts === undefined) this.#series.set(key, (hosts = new Map()));
     let series = hosts.get(hostId);
-    if (series === undefined) {
-      series = { stats: new Float64Array(STATS), before: Number.NaN };
-      hosts.set(hostId, series);
-    }
-    joinStats(series.stats, 0, stats, at, isCounter);
+    if (series === undefined) hosts.set(hostId, (series = new AGGREGATIONS[aggregation]()));
+    series.join(stats, at);
   }
 
   /**
@@ -96,34 +103,17 @@ export class SeriesTotals {
   }
 
   #finishStep(): void {
-    let [series, sum, least, greatest] = [0, 0, Infinity, -Infinity];
-    for (const one of [...this.#series.values()].flatMap((hosts) => [...hosts.values()])) {
-      if (one.stats[0] === 0) continue;
-      const value = this.#valueOf(one);
-      one.before = one.stats[2] as number;
-      one.stats[0] = 0;
-      if (Number.isNaN(value)) continue;
-      series++;
-      sum += value;
-      least = Math.min(least, value);
-      greatest = Math.max(greatest, value);
-    }
-    if (series > 0) this.#totals.set(this.#step, { series, sum, least, greatest });
-  }
-
-  #valueOf({ stats, before }: Series): number {
-    const [count, first, greatest, sum, last] = stats as unknown as [number, number, number, number, number];
-    switch (this.options.aggregation) {
-      case 'avg':
-        return sum / count;
-      case 'min':
-        return first;
-      case 'max':
-        return greatest;
-      case 'last':
-        return last;
-      case 'increase':
-        return increaseFrom(Number.isNaN(before) ? first : before, stats, 0).counted;
-    }
+    const sum = new Sum();
+    let [series, least, greatest] = [0, Infinity, -Infinity];
+    for (const hosts of this.#series.values())
+      for (const one of hosts.values()) {
+        const value = one.take();
+        if (Number.isNaN(value)) continue;
+        series++;
+        sum.add(value);
+        least = Math.min(least, value);
+        greatest = Math.max(greatest, value);
+      }
+    if (series > 0) this.#totals.set(this.#step, { series, ...sumFields(sum), least, greatest });
   }
 }

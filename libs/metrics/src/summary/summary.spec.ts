@@ -1,9 +1,10 @@
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { describe, expect, test } from 'vitest';
-import { counterIncrease, counterLevel } from '../counter.ts';
+import { increaseBetween } from '../counter.ts';
 import { packValues, type Report } from '../report.ts';
 import { schemaOf } from '../schema.ts';
-import { increaseFrom, increaseOf, joinSummaries, STATS, summaryOf, type Summary } from './summary.ts';
+import { increaseFrom, increaseOf } from './counter-stats.ts';
+import { joinSummaries, STATS, summaryOf, type Summary } from './summary.ts';
 
 function report(timestamp: number, metrics: Readonly<Record<string, number>>): Report {
   const schema = schemaOf(Object.keys(metrics).sort());
@@ -22,7 +23,7 @@ test('a gauge is summarised as count, min, max, sum and last; decimal sums are e
   expect(statsOf(summary, 'load1')).toEqual([3, 0.1, 0.7, 1, 0.7]);
 });
 
-test('a counter is summarised as count, first, level, reset correction and last', () => {
+test('a counter is summarised as count, first, level, loss and last', () => {
   const summary = summaryOf([100, 110, 5, 25].map((n_total, i) => report(i, { n_total })));
   expect(statsOf(summary, 'n_total')).toEqual([4, 100, 25, 110, 25]);
   expect(increaseOf((summary as Summary).stats, 0)).toBe(35);
@@ -44,6 +45,11 @@ test('a counter that dips and then resets never has a negative increase', () => 
   const joined = spans.reduce(joinSummaries);
   expect(increaseOf(joined.stats, 0)).toBe(5);
   expect(increaseFrom(1_000, (spans[1] as Summary).stats, 0)).toEqual({ counted: 5, level: 5 });
+});
+
+test('a dip raises the level and is no loss, which release 3ab8ab0 would read as a reset', () => {
+  const summary = summaryOf([500.1, 500.07, 500.3, 500.41].map((n_total, i) => report(i, { n_total })));
+  expect(statsOf(summary, 'n_total')).toEqual([4, 500.1, 500.44, 0, 500.41]);
 });
 
 describe('merged summaries', () => {
@@ -68,15 +74,13 @@ describe('merged summaries', () => {
       const joined = parts.reduce(joinSummaries);
       const whole = summaryOf(reports) as Summary;
       expect(statsOf(joined, 'load1')).toEqual(statsOf(whole, 'load1'));
-      let [level, counted] = [counts[0] as number, 0];
-      for (const reading of counts) {
-        counted += counterIncrease(level, reading);
-        level = counterLevel(level, reading);
-      }
+      const counted = counts.reduce(
+        (sum, count, i) => sum + increaseBetween(counts[i - 1] ?? count, count),
+        0,
+      );
       const at = whole.schema.keys.indexOf('n_total') * STATS;
       expect(increaseOf(whole.stats, at)).toBe(counted);
-      // A reset directly after a dip causes an error of the size of that dip.
-      expect(Math.abs(increaseOf(joined.stats, at) - counted)).toBeLessThanOrEqual(3);
+      expect(statsOf(joined, 'n_total')).toEqual(statsOf(whole, 'n_total'));
     }
   });
 });

@@ -2,19 +2,19 @@
  * A summary reduces a series over a time span to five numbers. They are sufficient to compute avg, min, max,
  * last and increase, for that span or for several consecutive spans.
  *
- *     gauge      count, min, max, sum, last
- *     counter    count, first, level after the last value (counter.ts), reset correction, last
+ *     gauge      count, min, max, sum, last (gauge-stats.ts)
+ *     counter    count, first, level, loss, last (counter-stats.ts)
  *
- * 1. The increase of a counter is `level - first + reset correction`.
- * 2. Merging spans in time order gives the summary of all their values. The exceptions are floating-point
- *    error, and counters whose consecutive dips add up to the size of a reset.
+ * Merging spans in time order gives the summary of all their values, up to floating-point error.
  *
  * Tested by summary.spec.ts.
  */
-import { counterIncrease, counterLevel } from '../counter.ts';
 import type { Report } from '../report.ts';
 import { schemaOf, type Schema } from '../schema.ts';
 import { isCounter } from '../series-key.ts';
+import { Sum } from '../sum.ts';
+import { addCounterValue, joinCounter, roundCounter } from './counter-stats.ts';
+import { addGaugeValue, joinGauge, roundGaugeSum, setGaugeSum } from './gauge-stats.ts';
 
 /** Number of statistics per series. */
 export const STATS = 5;
@@ -73,65 +73,34 @@ function summaryOfSameSchema(reports: readonly Report[], from: number, end: numb
   const areCounters = countersOf(schema);
   const stats = new Float64Array(schema.keys.length * STATS);
   for (let at = 0; at < stats.length; at += STATS) stats.fill(Number.NaN, at + 1, at + STATS);
+  const errors = new Float64Array(areCounters.length);
   for (let row = from; row < end; row++) {
     const { values } = reports[row] as Report;
     for (let key = 0; key < areCounters.length; key++) {
       const value = values.readDoubleLE(key * 8) + 0; // Adding 0 turns -0 into 0.
       if (Number.isNaN(value)) continue;
       if (areCounters[key] === true) addCounterValue(stats, key * STATS, value);
-      else addGaugeValue(stats, key * STATS, value);
+      else errors[key] = (errors[key] as number) + addGaugeValue(stats, key * STATS, value);
     }
   }
-  for (let key = 0; key < areCounters.length; key++)
-    if (areCounters[key] !== true) roundSum(stats, key * STATS);
+  for (let key = 0, at = 0; key < areCounters.length; key++, at += STATS) {
+    if (stats[at] === 0) continue;
+    const sum = (stats[at + 3] as number) + (errors[key] as number);
+    if (areCounters[key] === true) roundCounter(stats, at);
+    else if (Number.isFinite(sum)) stats[at + 3] = roundGaugeSum(stats, at, sum);
+    else setGaugeSum(stats, at, stats[at] as number, sumOfColumn(reports.slice(from, end), key));
+  }
   return { schema, reports: end - from, stats };
 }
 
-function addGaugeValue(stats: Float64Array, at: number, value: number): void {
-  if (stats[at] === 0) stats.fill(value, at + 1, at + STATS);
-  else {
-    if (value < (stats[at + 1] as number)) stats[at + 1] = value;
-    if (value > (stats[at + 2] as number)) stats[at + 2] = value;
-    stats[at + 3] = (stats[at + 3] as number) + value;
-    stats[at + 4] = value;
+/** The slow path, for a sum that overflowed. */
+function sumOfColumn(reports: readonly Report[], column: number): Sum {
+  const sum = new Sum();
+  for (const { values } of reports) {
+    const value = values.readDoubleLE(column * 8);
+    if (!Number.isNaN(value)) sum.add(value);
   }
-  stats[at] = (stats[at] as number) + 1;
-}
-
-function addCounterValue(stats: Float64Array, at: number, value: number): void {
-  const level = stats[at + 2] as number;
-  if (stats[at] === 0) {
-    stats[at + 1] = value;
-    stats[at + 2] = value;
-    stats[at + 3] = 0;
-  } else {
-    const next = counterLevel(level, value);
-    stats[at + 2] = next;
-    if (next < level) stats[at + 3] = (stats[at + 3] as number) + resetCorrection(level, next);
-  }
-  stats[at + 4] = value;
-  stats[at] = (stats[at] as number) + 1;
-}
-
-/** Returns the correction that a reset adds to `last - first` to give the true increase. */
-function resetCorrection(level: number, next: number): number {
-  return level - next + counterIncrease(level, next);
-}
-
-/**
- * Rounds a sum to the fewest decimals within its floating-point error bound. The result is as accurate and
- * compresses better.
- */
-function roundSum(stats: Float64Array, at: number): void {
-  const sum = stats[at + 3] as number;
-  const greatest = Math.max(Math.abs(stats[at + 1] as number), Math.abs(stats[at + 2] as number));
-  const error = (stats[at] as number) ** 2 * greatest * Number.EPSILON;
-  for (let scale = 1; scale <= 1e15; scale *= 10) {
-    const rounded = Math.round(sum * scale) / scale;
-    if (!(Math.abs(rounded - sum) <= error)) continue;
-    stats[at + 3] = rounded + 0;
-    return;
-  }
+  return sum;
 }
 
 /** Merges `one` with `next`, the summary of the following span. */
@@ -169,42 +138,7 @@ export function joinStats(
   isCounter: boolean,
 ): void {
   if (next[nextAt] === 0) return;
-  if (stats[at] === 0) {
-    stats.set(next.subarray(nextAt, nextAt + STATS), at);
-    return;
-  }
-  stats[at] = (stats[at] as number) + (next[nextAt] as number);
-  stats[at + 4] = next[nextAt + 4] as number;
-  if (isCounter) {
-    const level = stats[at + 2] as number;
-    const start = counterLevel(level, next[nextAt + 1] as number);
-    const lost = next[nextAt + 3] as number;
-    // After a dip, the counter continues from its previous level, and a reset loses at least that level.
-    const isBehind = lost === 0 && (next[nextAt + 2] as number) < start;
-    stats[at + 2] = isBehind ? start : (next[nextAt + 2] as number);
-    const lostThen = lost === 0 ? 0 : Math.max(lost, start);
-    stats[at + 3] =
-      (stats[at + 3] as number) + lostThen + (start < level ? resetCorrection(level, start) : 0);
-    return;
-  }
-  stats[at + 1] = Math.min(stats[at + 1] as number, next[nextAt + 1] as number);
-  stats[at + 2] = Math.max(stats[at + 2] as number, next[nextAt + 2] as number);
-  stats[at + 3] = (stats[at + 3] as number) + (next[nextAt + 3] as number);
-  roundSum(stats, at);
-}
-
-/** Returns a counter's increase since its first value, or NaN if it has no values. */
-export function increaseOf(stats: Float64Array, at: number): number {
-  return (stats[at + 2] as number) - (stats[at + 1] as number) + (stats[at + 3] as number);
-}
-
-/** Returns the increase of a counter over a span, starting from `level`, and its level after the span. */
-export function increaseFrom(
-  level: number,
-  stats: Float64Array,
-  at: number,
-): { readonly counted: number; readonly level: number } {
-  const both = Float64Array.of(1, level, level, 0, level);
-  joinStats(both, 0, stats, at, true);
-  return { counted: increaseOf(both, 0), level: both[2] as number };
+  if (stats[at] === 0) stats.set(next.subarray(nextAt, nextAt + STATS), at);
+  else if (isCounter) joinCounter(stats, at, next, nextAt);
+  else joinGauge(stats, at, next, nextAt);
 }
