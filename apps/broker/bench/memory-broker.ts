@@ -8,12 +8,12 @@ import { Founder, type Founding } from '@ringwatch/cluster';
 import { ConfigReader } from '@ringwatch/config-store';
 import { IngestServiceService } from '@ringwatch/contracts';
 import { Server, ServerCredentials } from '@grpc/grpc-js';
+import { createIngest, unrestrictedReporter } from '@ringwatch/ingest';
 import { silentLogger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import type { Report } from '@ringwatch/metrics';
 import type { StorageTarget } from '@ringwatch/replica';
 import { widenWindows } from '@ringwatch/service';
-import { Ingest } from '../src/ingest.ts';
 import { openRaft } from '../src/open-raft.ts';
 import { Partitions } from '../src/partitions.ts';
 import { servePushStream } from '../src/push-stream.ts';
@@ -66,11 +66,13 @@ const partitions = await Partitions.open({
   logger: silentLogger,
 });
 const settings = new SettingsHolder(new ConfigReader({}), false);
-const ingest = new Ingest({ partitions, settings, clock: systemClock, onResult: () => undefined });
+const onResult = (): void => undefined;
+const { ingest } = createIngest({ partitions, settings, clock: systemClock, onResult, brokers: () => 1 });
+const reporter = unrestrictedReporter('bench');
 const server = new Server();
 server.addService(IngestServiceService, {
   push: (call: Parameters<typeof servePushStream>[0]) =>
-    void servePushStream(call, (batch) => ingest.storeBatch(batch), new AbortController().signal),
+    void servePushStream(call, (batch) => ingest.storeBatch(batch, reporter), new AbortController().signal),
   upload: () => undefined,
 });
 server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (_error, port) => {

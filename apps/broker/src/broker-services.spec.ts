@@ -1,25 +1,20 @@
-import { HostStatus, type Batch, type GetMetricsRequest } from '@ringwatch/contracts';
-import { Fault } from '@ringwatch/kernel';
+import { HostStatus, type GetMetricsRequest } from '@ringwatch/contracts';
 import type { FakeClock } from '@ringwatch/kernel/fake';
 import { Block, DEFAULT_LIMITS, encodeBlock, packValues, schemaOf } from '@ringwatch/metrics';
 import type { Replica } from '@ringwatch/replica';
-import type { MemoryReplicaLog } from '@ringwatch/replica/fake';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { batchOf, FakeServices, schema } from './fake-services.ts';
-import type { Ingest, IngestResult } from './ingest.ts';
 import type { Monitor } from './monitor.ts';
 
 let clock: FakeClock;
-let log: MemoryReplicaLog;
 let replica: Replica;
-let ingest: Ingest;
+let ingest: FakeServices['ingest'];
 let monitor: Monitor;
-let results: readonly IngestResult[];
 let services: FakeServices;
 
 beforeEach(() => {
   services = new FakeServices();
-  ({ clock, log, replica, ingest, monitor, results } = services);
+  ({ clock, replica, ingest, monitor } = services);
 });
 
 afterEach(() => services.stop());
@@ -39,136 +34,6 @@ test.each([DAY_MS / 24, -DAY_MS / 24, 2 * DAY_MS])(
     expect(await monitor.getHost({ hostId: 'a' })).toMatchObject({ status: HostStatus.ONLINE });
   },
 );
-
-describe('ingest', () => {
-  test('answers the outcome of each report in its place', async () => {
-    const batch = batchOf(
-      7,
-      { hostId: 'a', timestamp: now() },
-      { hostId: '', timestamp: now() },
-      { hostId: 'a', timestamp: now() },
-      { hostId: 'a', timestamp: now(), load: 2 },
-    );
-    const ack = await done(ingest.storeBatch(batch));
-    expect(ack).toMatchObject({ sequence: 7, accepted: 1, duplicates: 1, applied: [{ partition: 0 }] });
-    expect(ack.faults.map(({ index, reason }) => [index, reason])).toEqual([
-      [1, 'host_id_invalid'],
-      [3, 'conflict'],
-    ]);
-    expect(results).toMatchObject([{ accepted: 1, duplicates: 1 }]);
-  });
-
-  test('returns a rising log index in the deprecated fields, and 0 when nothing was applied', async () => {
-    const { index } = await done(ingest.storeBatch(batchOf(1, { hostId: 'a', timestamp: now() })));
-    expect(index).toBe(replica.state.appliedIndex);
-    const { logIndex } = await done(ingest.storeJson({ hostId: 'b', timestamp: now(), metrics: { x: 1 } }));
-    expect(logIndex).toBeGreaterThan(index as number);
-    expect((await done(ingest.storeBatch(batchOf(2, { hostId: '', timestamp: now() })))).index).toBe(0);
-  });
-
-  test('a report may be sent back as an answer has it, although that says it was late', async () => {
-    const item = { hostId: 'a', timestamp: now(), metrics: { x: 1 } };
-    await done(ingest.storeJson({ ...item, late: true }));
-    expect(await done(ingest.storeJson(item))).toMatchObject({ duplicates: 1, refusals: [] });
-  });
-
-  test('asks for the keys of a schema that it does not know, and then does not need them again', async () => {
-    const keyless = { ...batchOf(1, { hostId: 'a', timestamp: now() }) };
-    const unknown = { ...keyless, schemas: [{ hash: Buffer.from(schema.hash, 'hex'), keys: [] }] };
-    expect((await done(ingest.storeBatch(unknown))).faults[0]).toMatchObject({ reason: 'unknown_schema' });
-    await done(ingest.storeBatch(keyless));
-    const again = { ...unknown, reports: batchOf(2, { hostId: 'b', timestamp: now() }).reports };
-    expect(await done(ingest.storeBatch(again))).toMatchObject({ accepted: 1 });
-  });
-
-  test('takes as many reports as a request may have, in either form, and names the others', async () => {
-    const most = DEFAULT_LIMITS.reportsPerRequestMax;
-    const batch = batchOf(
-      1,
-      ...Array.from({ length: most + 1 }, (_, i) => ({ hostId: 'a', timestamp: now() - i / 2 })),
-    );
-    const reports = batch.reports.map(({ values, ...rest }) => ({
-      ...rest,
-      schema,
-      values,
-      labels: undefined,
-    }));
-    const blocks = { ...batch, schemas: [], reports: [], block: encodeBlock(reports) };
-    const surplus = [{ index: most, reason: 'too_many_reports' }];
-    expect(await done(ingest.storeBatch(batch))).toMatchObject({ accepted: most, faults: surplus });
-    expect(await done(ingest.storeBatch(blocks))).toMatchObject({ duplicates: most, faults: surplus });
-  });
-
-  test('refuses what brings another schema when there are too many, and nothing else', async () => {
-    const other = { hostId: 'b', timestamp: now(), metrics: { other: 1 } };
-    const known = { hostId: 'a', timestamp: now(), metrics: { known: 1 } };
-    await done(ingest.storeJson(known));
-    const { schemas } = replica.state;
-    schemas.hasRoomFor = ({ hash }) => schemas.get(hash) !== undefined;
-    const result = await done(ingest.storeJson([other, { ...known, hostId: 'b' }]));
-    const fault = { code: 'resource_exhausted', reason: 'schemas_full' };
-    expect(result).toMatchObject({ accepted: 1, refusals: [{ index: 0, fault }] });
-  });
-
-  test('answers every report when the log is broken, and says that it may be tried again', async () => {
-    log.fault = new Fault('data_loss', 'EIO', { reason: 'log_broken' });
-    const batch = batchOf(1, { hostId: 'a', timestamp: now() }, { hostId: 'b', timestamp: now() });
-    const ack = await done(ingest.storeBatch(batch));
-    expect(ack.accepted).toBe(0);
-    expect(ack.faults.map(({ code, reason }) => [code, reason])).toEqual([
-      ['unavailable', 'log_broken'],
-      ['unavailable', 'log_broken'],
-    ]);
-  });
-
-  test('a JSON request fails as a whole only when nothing of it was stored', async () => {
-    const good = { hostId: 'a', timestamp: now(), metrics: { load1: 1 } };
-    expect(await done(ingest.storeJson([good, {}]))).toMatchObject({ accepted: 1, refusals: [{ index: 1 }] });
-    await expect(ingest.storeJson([{}, 7])).rejects.toMatchObject({ reason: 'host_id_invalid' });
-    expect(await done(ingest.storeJson([]))).toMatchObject({ accepted: 0, refusals: [] });
-  });
-});
-
-describe('a block', () => {
-  const report = (hostId: string, timestamp = now()) => {
-    const values = packValues([1, 2]);
-    return { hostId, timestamp, intervalMs: 0, labels: undefined, schema, values, late: false };
-  };
-  const batch = (block: Buffer): Batch => ({ sequence: 1, schemas: [], reports: [], block });
-
-  test('is stored as reports are, and a bad record costs itself only', async () => {
-    const sent = [report('a'), report(''), report('a'), report('b', now() + 1e6)];
-    const ack = await done(ingest.storeBatch(batch(encodeBlock(sent))));
-    expect(ack).toMatchObject({ accepted: 1, duplicates: 1 });
-    expect(ack.faults.map(({ index, reason }) => [index, reason])).toEqual([
-      [1, 'host_id_invalid'],
-      [3, 'timestamp_in_future'],
-    ]);
-  });
-
-  test('without the keys of its schema is asked for them', async () => {
-    const ack = await done(ingest.storeBatch(batch(encodeBlock([report('a')], () => true))));
-    expect(ack.faults).toMatchObject([{ code: 'failed_precondition', reason: 'unknown_schema' }]);
-  });
-
-  test('that is larger than an entry of a small log may be is taken in parts', async () => {
-    const wide = schemaOf(Array.from({ length: 2_000 }, (_, i) => `metric_${i}`));
-    const values = Buffer.alloc(wide.keys.length * 8);
-    const sent = Array.from({ length: 240 }, (_, i) => ({ ...report('a', now() - i), schema: wide, values }));
-    const ack = await done(ingest.storeBatch(batch(encodeBlock([...sent, report('', 0), report('a')]))));
-    expect(ack).toMatchObject({
-      accepted: 240,
-      faults: [{ index: 240 }, { index: 241, reason: 'conflict' }],
-    });
-    expect(Math.max(...log.entries.map(({ data }) => data.length))).toBeLessThan(2 * 1024 * 1024);
-  });
-
-  test('that cannot be read is refused as a whole', async () => {
-    await expect(ingest.storeBatch(batch(Buffer.alloc(40, 1)))).rejects.toMatchObject({
-      reason: 'block_malformed',
-    });
-  });
-});
 
 describe('monitor', () => {
   const range = (hostId: string, start: number, end: number, limit = 0): GetMetricsRequest => ({

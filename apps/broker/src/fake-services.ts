@@ -1,13 +1,13 @@
 /** What a broker does for clients, over one partition in memory, for tests. */
 import { ConfigReader } from '@ringwatch/config-store';
-import type { Batch } from '@ringwatch/contracts';
+import type { Batch, BatchAck } from '@ringwatch/contracts';
+import { createIngest, unrestrictedReporter } from '@ringwatch/ingest';
 import { silentLogger } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { packValues, schemaOf, type Selection } from '@ringwatch/metrics';
 import { PartitionState } from '@ringwatch/partition';
 import { EntryCache, Replica, type Missing } from '@ringwatch/replica';
 import { MemoryReplicaLog, MemoryTarget } from '@ringwatch/replica/fake';
-import { Ingest, type IngestResult } from './ingest.ts';
 import { Monitor } from './monitor.ts';
 import type { Partitions } from './partitions.ts';
 import { SettingsHolder } from './settings.ts';
@@ -19,14 +19,13 @@ export class FakeServices {
   readonly clock = new FakeClock();
   readonly log = new MemoryReplicaLog();
   readonly replica: Replica;
-  readonly ingest: Ingest;
+  readonly ingest: { storeBatch(batch: Batch): Promise<BatchAck> };
   readonly monitor: Monitor;
-  readonly results: IngestResult[] = [];
   /** What the partitions may lack. */
   behind: readonly Missing[] = [];
 
   constructor() {
-    const { clock, log, results } = this;
+    const { clock, log } = this;
     const settings = new SettingsHolder(new ConfigReader({}));
     const replica = new Replica({
       clock,
@@ -57,7 +56,9 @@ export class FakeServices {
       partitionOf: () => 0,
       partitionOfBytes: () => 0,
     } as unknown as Partitions;
-    this.ingest = new Ingest({ partitions, settings, clock, onResult: (result) => results.push(result) });
+    const onResult = (): void => undefined;
+    const { ingest } = createIngest({ partitions, settings, clock, onResult, brokers: () => 1 });
+    this.ingest = { storeBatch: (batch) => ingest.storeBatch(batch, unrestrictedReporter('test')) };
     this.monitor = new Monitor(partitions);
   }
 

@@ -1,6 +1,6 @@
+import type { IngestResult } from '@ringwatch/ingest';
 import type { Metrics } from '@ringwatch/service';
 import type { Counter } from 'prom-client';
-import type { IngestResult } from './ingest.ts';
 
 /** Counters of the reports that were received. */
 export class IngestMetrics {

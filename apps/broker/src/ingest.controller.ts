@@ -2,9 +2,9 @@ import { Controller } from '@nestjs/common';
 import { GrpcStreamCall } from '@nestjs/microservices';
 import type { sendUnaryData, ServerDuplexStream, ServerReadableStream } from '@grpc/grpc-js';
 import type { Batch, BatchAck, UploadReply } from '@ringwatch/contracts';
+import { FairIngest } from '@ringwatch/ingest';
 import { Fault } from '@ringwatch/kernel';
 import { Lifecycle } from '@ringwatch/service';
-import { FairIngest } from './fair-ingest.ts';
 import { Reporters } from './reporters.ts';
 import { servePushStream } from './push-stream.ts';
 

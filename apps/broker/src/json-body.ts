@@ -7,11 +7,11 @@
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
 import type { NestFastifyApplication } from '@nestjs/platform-fastify';
+import { SURPLUS_FACTOR, surplusFault } from '@ringwatch/ingest';
 import { Fault } from '@ringwatch/kernel';
 import { decodeText, parseJson, parseJsonLines, type JsonLimits } from '@ringwatch/kernel/internal/text';
 import { LIMITS_CEILING, type Limits } from '@ringwatch/metrics';
 import type { FastifyRequest } from 'fastify';
-import { SURPLUS_FACTOR, surplusFault } from './ingest.ts';
 
 const gunzipAsync = promisify(gunzip);
 const source = 'the request body';

@@ -2,13 +2,13 @@ import { Controller, Inject, UseGuards } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
 import type { Metadata, ServerUnaryCall, ServerWritableStream } from '@grpc/grpc-js';
 import type * as wire from '@ringwatch/contracts';
+import { ReporterLimits } from '@ringwatch/ingest';
 import { Lifecycle } from '@ringwatch/service';
 import { Observable } from 'rxjs';
 import { ClusterView } from './cluster-view.ts';
 import { ControlGroup } from './control-group.ts';
 import { MemberGuard } from './member-guard.ts';
 import { Monitor } from './monitor.ts';
-import { ReporterLimits } from './reporter-limits.ts';
 import { Reporters } from './reporters.ts';
 import { serveSubscription, SubscriptionLimit, type SubscriptionSource } from './subscription-stream.ts';
 

@@ -9,10 +9,10 @@ import type {
   Part,
   PartOutcome,
 } from '@ringwatch/contracts';
+import { toItemFault } from '@ringwatch/ingest';
 import { Fault, toFault } from '@ringwatch/kernel';
 import { Block, LIMITS_CEILING, resolveSchemas, SchemaTable, type Schema } from '@ringwatch/metrics';
 import { Lifecycle } from '@ringwatch/service';
-import { toItemFault } from './item-fault.ts';
 import { Partitions } from './partitions.ts';
 import { serveInOrder } from './push-stream.ts';
 

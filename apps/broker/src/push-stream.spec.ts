@@ -4,7 +4,6 @@ import type { Batch, BatchAck } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import { settle } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
-import type { Ingest } from './ingest.ts';
 import { servePushStream } from './push-stream.ts';
 
 /** A call as the gRPC server hands it over, with a reader that can be slow. */
@@ -36,7 +35,7 @@ const ingest = {
     await new Promise((resolve) => setImmediate(resolve));
     return { sequence, accepted: 1, duplicates: 0, late: 0, faults: [], applied: [] };
   },
-} as unknown as Ingest;
+};
 
 const batchOf = (sequence: number): Batch => ({ sequence, schemas: [], reports: [] });
 

@@ -9,6 +9,7 @@
  */
 import { once } from 'node:events';
 import type { ServerDuplexStream } from '@grpc/grpc-js';
+import { bytesOf } from '@ringwatch/ingest';
 import { Fault } from '@ringwatch/kernel';
 import type { Batch, BatchAck } from '@ringwatch/contracts';
 
@@ -69,11 +70,6 @@ export async function serveInOrder<Request, Answer>(
   if (draining.aborted)
     throw new Fault('unavailable', 'this broker is stopping', { reason: 'draining', retryAfterMs: 100 });
   call.end();
-}
-
-/** What makes a batch large. */
-export function bytesOf({ block, reports }: Batch): number {
-  return block?.length ?? reports.reduce((sum, { values }) => sum + values.length, 0);
 }
 
 /** Resolves when acknowledgements leave again, or need not any more. */

@@ -1,10 +1,10 @@
 import type { IncomingMessage } from 'node:http';
 import type { ServerUnaryCall } from '@grpc/grpc-js';
-import { HostScope, type Identity } from '@ringwatch/access';
+import type { Identity } from '@ringwatch/access';
+import { unrestrictedReporter, type Reporter } from '@ringwatch/ingest';
 import type { Clients } from '@ringwatch/service';
 import { headersOf } from '@ringwatch/service/nest';
 import { memberIn } from '@ringwatch/tls';
-import type { Reporter } from './reporter-limits.ts';
 
 type Call = Pick<ServerUnaryCall<unknown, unknown>, 'metadata' | 'getAuthContext' | 'getPeer'>;
 
@@ -19,7 +19,7 @@ export class Reporters {
   /** Over HTTP. */
   of(request: IncomingMessage): Reporter {
     const identity = this.clients.identify(request.headers);
-    return identity === undefined ? unnamed(this.clients.keyOf(request)) : reporterOf(identity);
+    return identity === undefined ? unrestrictedReporter(this.clients.keyOf(request)) : reporterOf(identity);
   }
 
   /** Over gRPC: those with a certificate may report for all hosts. */
@@ -28,7 +28,7 @@ export class Reporters {
     if (guest !== undefined) return reporterOf(guest);
     const member = memberIn(call.getAuthContext().sslPeerCertificate?.subjectaltname);
     const address = call.getPeer().replace(/:\d+$/, '');
-    return unnamed(member === undefined ? address : `${member.role}/${member.name}`);
+    return unrestrictedReporter(member === undefined ? address : `${member.role}/${member.name}`);
   }
 
   /** Who asks over gRPC for a change; a gateway says for which client it asks. */
@@ -45,9 +45,4 @@ export class Reporters {
 
 function reporterOf({ id, name, reports, limits }: Identity): Reporter {
   return { id, name, scope: reports, limits };
-}
-
-/** One that is not known by a token. */
-function unnamed(id: string): Reporter {
-  return { id, name: id, scope: HostScope.ALL, limits: {} };
 }

@@ -1,7 +1,6 @@
 import { Body, Controller, HttpCode, Post, Req } from '@nestjs/common';
+import { FairIngest, type IngestResult } from '@ringwatch/ingest';
 import type { FastifyRequest } from 'fastify';
-import { FairIngest } from './fair-ingest.ts';
-import type { IngestResult } from './ingest.ts';
 import { Reporters } from './reporters.ts';
 import type { ReportsAnswer } from './rest-schemas.ts';
 

@@ -2,8 +2,8 @@ import { HostScope } from '@ringwatch/access';
 import type { Batch, BatchAck } from '@ringwatch/contracts';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
-import { batchOf } from './fake-services.ts';
 import { FairIngest } from './fair-ingest.ts';
+import { batchOf } from './memory-ingest.suite.ts';
 import { ReporterLimits, type Reporter } from './reporter-limits.ts';
 
 const reporter = (id: string, reportsPerSecond?: number): Reporter => ({

@@ -29,10 +29,9 @@ import {
   type Schema,
 } from '@ringwatch/metrics';
 import { ReportStatus, statusFault, type PartitionState } from '@ringwatch/partition';
-import { LEAP_MS, LeaderClock, type Replica } from '@ringwatch/replica';
+import { LEAP_MS, LeaderClock } from '@ringwatch/replica';
 import { toItemFault, type ItemRefusal } from './item-fault.ts';
-import type { Partitions } from './partitions.ts';
-import type { SettingsHolder } from './settings.ts';
+import type { IngestPartitions, IngestSettings, IngestState } from './ports.ts';
 
 export interface IngestResult {
   /** Reports stored for the first time. */
@@ -50,8 +49,8 @@ export interface IngestResult {
 }
 
 export interface IngestOptions {
-  readonly partitions: Partitions;
-  readonly settings: SettingsHolder;
+  readonly partitions: IngestPartitions;
+  readonly settings: IngestSettings;
   readonly clock: Clock;
   /** Told of each request's outcome. */
   readonly onResult: (result: IngestResult) => void;
@@ -192,7 +191,7 @@ export class Ingest {
     const nowMs = Math.min(this.options.clock.nowMs(), this.#steady.nowMs());
     const selected = selectRecords({ block, schemas }, (at, i) => {
       const partition = partitions.partitionOfBytes(block.hostIdBytesAt(at));
-      const { state } = replicas[partition] as Replica;
+      const { state } = replicas[partition] as { state: IngestState };
       outcomes[itemOf(i)] ??= hostFault?.(block.hostIdAt(at), state) ?? this.#expiredFault(block, at, nowMs);
       if (outcomes[itemOf(i)] !== undefined) return undefined;
       if (state.schemas.hasRoomFor(schemas[block.schemaAt(at)] as Schema)) return partition;
@@ -282,7 +281,7 @@ function schemasFullFault(): Fault {
 }
 
 /** The sum of all partitions' applied indexes. It includes `applied`, even if a local replica lags behind. */
-function summedIndex({ replicas }: Partitions, applied: readonly LogPosition[]): number {
+function summedIndex({ replicas }: IngestPartitions, applied: readonly LogPosition[]): number {
   if (applied.length === 0) return 0;
   const indexes = replicas.map(({ state }) => state.appliedIndex);
   for (const { partition, index } of applied) indexes[partition] = Math.max(indexes[partition] ?? 0, index);

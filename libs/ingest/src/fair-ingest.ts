@@ -11,7 +11,6 @@ import { CLIENT_QUEUE_FULL, FairQueue, Fault, sleep, toFault, type Clock } from 
 import { Block, BLOCK_HEADER_BYTES, RECORD_HEADER_BYTES } from '@ringwatch/metrics';
 import type { HostFault, Ingest, IngestResult } from './ingest.ts';
 import { toItemFault } from './item-fault.ts';
-import { bytesOf } from './push-stream.ts';
 import type { Amounts, Reporter, ReporterLimits } from './reporter-limits.ts';
 
 export interface FairIngestOptions {
@@ -135,4 +134,9 @@ function samplesInJson(body: unknown): number {
 function refused({ sequence }: Batch, count: number, fault: Fault): BatchAck {
   const faults = Array.from({ length: count }, (_, index) => toItemFault({ index, fault }));
   return { sequence, accepted: 0, duplicates: 0, late: 0, faults, applied: [] };
+}
+
+/** Returns the payload size of a batch: its block, or the values of its reports. */
+export function bytesOf({ block, reports }: Batch): number {
+  return block?.length ?? reports.reduce((sum, { values }) => sum + values.length, 0);
 }

@@ -5,7 +5,7 @@
  *
  * Tested by reporter-limits.spec.ts.
  */
-import { Meter, type HostScope, type RoleLimits } from '@ringwatch/access';
+import { HostScope, Meter, type RoleLimits } from '@ringwatch/access';
 import type { ClientUse } from '@ringwatch/contracts';
 import { Fault, type Clock } from '@ringwatch/kernel';
 import { QUOTA_RETRY_MS } from '@ringwatch/partition';
@@ -138,4 +138,9 @@ export function countLive(members: Iterable<{ readonly state: string }>): number
   let count = 0;
   for (const { state } of members) if (state !== 'down') count++;
   return count;
+}
+
+/** Returns a client without a token: it may report for every host and has no limits. */
+export function unrestrictedReporter(id: string): Reporter {
+  return { id, name: id, scope: HostScope.ALL, limits: {} };
 }

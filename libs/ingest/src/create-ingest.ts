@@ -1,0 +1,18 @@
+import { FairIngest } from './fair-ingest.ts';
+import { Ingest, type IngestOptions } from './ingest.ts';
+import { ReporterLimits, type ReporterLimitsOptions } from './reporter-limits.ts';
+
+export type CreateIngestOptions = IngestOptions & ReporterLimitsOptions;
+
+export interface WritePath {
+  /** Accepts reports in every input format. */
+  readonly ingest: FairIngest;
+  /** Each client's current usage of its limits. */
+  readonly limits: ReporterLimits;
+}
+
+/** Assembles the write path: rate limits, then fair queueing, then validation and routing. */
+export function createIngest(options: CreateIngestOptions): WritePath {
+  const limits = new ReporterLimits(options);
+  return { ingest: new FairIngest({ ingest: new Ingest(options), limits, clock: options.clock }), limits };
+}

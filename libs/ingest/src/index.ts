@@ -1,0 +1,6 @@
+export { createIngest, type CreateIngestOptions, type WritePath } from './create-ingest.ts';
+export { bytesOf, FairIngest } from './fair-ingest.ts';
+export { SURPLUS_FACTOR, surplusFault, type IngestResult } from './ingest.ts';
+export { toItemFault } from './item-fault.ts';
+export type { IngestPartitions, IngestSettings, IngestState } from './ports.ts';
+export { countLive, ReporterLimits, unrestrictedReporter, type Reporter } from './reporter-limits.ts';
