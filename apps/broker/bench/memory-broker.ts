@@ -14,9 +14,9 @@ import { systemClock } from '@ringwatch/kernel/system';
 import type { Report } from '@ringwatch/metrics';
 import type { StorageTarget } from '@ringwatch/replica';
 import { widenWindows } from '@ringwatch/service';
-import { openRaft } from '../src/open-raft.ts';
-import { Partitions } from '../src/partitions.ts';
-import { servePushStream } from '../src/push-stream.ts';
+import { openRaft } from '../src/storage/open-raft.ts';
+import { Partitions } from '../src/storage/partitions.ts';
+import { servePushStream } from '../src/ingest/push-stream.ts';
 import { SettingsHolder } from '../src/settings.ts';
 
 const MIB = 1024 * 1024;

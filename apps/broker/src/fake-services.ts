@@ -9,7 +9,7 @@ import { PartitionState } from '@ringwatch/partition';
 import { EntryCache, Replica, type Missing } from '@ringwatch/replica';
 import { MemoryReplicaLog, MemoryTarget } from '@ringwatch/replica/fake';
 import { Monitor } from './monitor.ts';
-import type { Partitions } from './partitions.ts';
+import type { Partitions } from './storage/partitions.ts';
 import { SettingsHolder } from './settings.ts';
 
 export const schema = schemaOf(['load1', 'mem']);

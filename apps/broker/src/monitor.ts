@@ -42,7 +42,7 @@ import {
   type HostStatus,
 } from '@ringwatch/partition';
 import type { HostPlaces, HostRefusals, Missing, RangeAnswer, Replica } from '@ringwatch/replica';
-import type { Partitions } from './partitions.ts';
+import type { Partitions } from './storage/partitions.ts';
 import { aggregateHosts } from './fleet-aggregates.ts';
 import { askedScope, checkTime, hasLabels, hostsIn } from './query-checks.ts';
 import { COUNT_MAX, pastReports, type PastHost } from './past-reports.ts';

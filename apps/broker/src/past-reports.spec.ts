@@ -3,7 +3,7 @@ import { MetricSelection, schemaOf, type Report } from '@ringwatch/metrics';
 import { loadReport, ReplicaBench } from '@ringwatch/replica/fake';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Monitor } from './monitor.ts';
-import type { Partitions } from './partitions.ts';
+import type { Partitions } from './storage/partitions.ts';
 import { pastReports, type PastHost } from './past-reports.ts';
 
 const AT = 100_000;

@@ -27,22 +27,22 @@ import { bootstrap, grpcGuests, type RunningApp } from '@ringwatch/service/nest'
 import { httpsOf, processCertificates, ROLES, type Certificates, type Role } from '@ringwatch/tls';
 import { channelCredentials, guardedGrpc } from '@ringwatch/tls/grpc';
 import { BrokerModule } from './broker.module.ts';
-import { BrokerStatus } from './broker-status.ts';
-import { publishCluster } from './cluster-metrics.ts';
-import { ClusterView } from './cluster-view.ts';
+import { BrokerStatus } from './status/broker-status.ts';
+import { publishCluster } from './cluster/cluster-metrics.ts';
+import { ClusterView } from './cluster/cluster-view.ts';
 import { foldersOf, type BrokerConfig } from './config.ts';
-import { ConsulDirectory } from './consul-directory.ts';
-import type { ControlGroup } from './control-group.ts';
-import { useReportBodyParsers } from './json-body.ts';
-import { openMembership } from './membership.ts';
+import { ConsulDirectory } from './cluster/consul-directory.ts';
+import type { ControlGroup } from './cluster/control-group.ts';
+import { useReportBodyParsers } from './ingest/json-body.ts';
+import { openMembership } from './cluster/membership.ts';
 import { openPartitions } from './open-partitions.ts';
 import { withProgress } from './progress-log.ts';
 import { ReadPath } from './query/read-path.ts';
-import { Recovery } from './recovery.ts';
-import { Reporters } from './reporters.ts';
+import { Recovery } from './cluster/recovery.ts';
+import { Reporters } from './ingest/reporters.ts';
 import { QUERY_PARAMETERS, ROUTE_RIGHTS } from './route-rights.ts';
 import { SettingsHolder } from './settings.ts';
-import { restoreSnapshot, Snapshots } from './snapshots.ts';
+import { restoreSnapshot, Snapshots } from './backup/snapshots.ts';
 
 /** Who may call what, of processes with certificates. */
 function rolesOf(path: string): readonly Role[] {

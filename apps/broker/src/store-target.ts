@@ -2,7 +2,7 @@
 import { Slots } from '@ringwatch/kernel';
 import { EmbeddedStore, type Summaries } from '@ringwatch/metrics-store';
 import type { FlushMark, StorageTarget } from '@ringwatch/replica';
-import type { FormerCluster } from './cluster-file.ts';
+import type { FormerCluster } from './cluster/cluster-file.ts';
 import { ConfiguredStore } from './configured-store.ts';
 import type { SettingsHolder } from './settings.ts';
 import type { OpenPlace } from './storage-clusters.ts';

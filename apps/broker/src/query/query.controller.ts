@@ -4,7 +4,7 @@ import { GrpcMethod } from '@nestjs/microservices';
 import type { QueryEvent, QueryRequest, ReadFrame, ReadRequest } from '@ringwatch/contracts';
 import { queryEvents, serveRead } from '@ringwatch/query';
 import type { Observable } from 'rxjs';
-import { MemberGuard } from '../member-guard.ts';
+import { MemberGuard } from '../cluster/member-guard.ts';
 import { ReadPath } from './read-path.ts';
 import { serverStream } from './server-stream.ts';
 

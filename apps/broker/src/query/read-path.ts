@@ -3,8 +3,8 @@ import type { ChannelCredentials } from '@grpc/grpc-js';
 import type { Clock } from '@ringwatch/kernel';
 import { LocalReader, QueryThread, RemoteReader, workerAt, type PartitionReader } from '@ringwatch/query';
 import type { ServiceProcess } from '@ringwatch/service';
-import type { ControlGroup } from '../control-group.ts';
-import type { Partitions } from '../partitions.ts';
+import type { ControlGroup } from '../cluster/control-group.ts';
+import type { Partitions } from '../storage/partitions.ts';
 import { PeerReads } from './peer-reads.ts';
 import { queryLimitsOf, type QueryConfig } from './query-config.ts';
 

@@ -5,11 +5,11 @@ import type * as wire from '@ringwatch/contracts';
 import { ReporterLimits } from '@ringwatch/ingest';
 import { Lifecycle } from '@ringwatch/service';
 import { Observable } from 'rxjs';
-import { ClusterView } from './cluster-view.ts';
-import { ControlGroup } from './control-group.ts';
-import { MemberGuard } from './member-guard.ts';
-import { Monitor } from './monitor.ts';
-import { Reporters } from './reporters.ts';
+import { ClusterView } from '../cluster/cluster-view.ts';
+import { ControlGroup } from '../cluster/control-group.ts';
+import { MemberGuard } from '../cluster/member-guard.ts';
+import { Monitor } from '../monitor.ts';
+import { Reporters } from '../ingest/reporters.ts';
 import { serveSubscription, SubscriptionLimit, type SubscriptionSource } from './subscription-stream.ts';
 
 /** Token of the {@link SubscriptionSource}. */

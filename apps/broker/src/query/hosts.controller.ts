@@ -3,9 +3,9 @@ import { Controller, Delete, Get, Headers, HttpCode, Param, Req } from '@nestjs/
 import { Clients } from '@ringwatch/service';
 import { toPlain } from '@ringwatch/metrics';
 import type { FastifyRequest } from 'fastify';
-import { Monitor } from './monitor.ts';
-import { Reporters } from './reporters.ts';
-import type { HostStorageAnswer, RefusedAnswer } from './rest-schemas.ts';
+import { Monitor } from '../monitor.ts';
+import { Reporters } from '../ingest/reporters.ts';
+import type { HostStorageAnswer, RefusedAnswer } from '../rest-schemas.ts';
 
 /** Hosts over HTTP. */
 @Controller('api/v1/hosts')

@@ -2,15 +2,15 @@ import 'reflect-metadata';
 import { DEFAULT_LIMITS, JsonReportDecoder, SchemaTable } from '@ringwatch/metrics';
 import { Fault } from '@ringwatch/kernel';
 import { expect, test } from 'vitest';
-import { BackupController } from './backup.controller.ts';
-import { ClusterController } from './cluster.controller.ts';
-import { HostsController } from './hosts.controller.ts';
+import { BackupController } from '../backup/backup.controller.ts';
+import { ClusterController } from '../cluster/cluster.controller.ts';
+import { HostsController } from '../query/hosts.controller.ts';
 import { openApiDocument } from './openapi.ts';
-import { RecoveryController } from './recovery.controller.ts';
-import { ReportsController } from './reports.controller.ts';
-import { SnapshotsController } from './snapshots.controller.ts';
+import { RecoveryController } from '../cluster/recovery.controller.ts';
+import { ReportsController } from '../ingest/reports.controller.ts';
+import { SnapshotsController } from '../backup/snapshots.controller.ts';
 import { StatusController } from './status.controller.ts';
-import { report } from './rest-schemas.ts';
+import { report } from '../rest-schemas.ts';
 
 const CONTROLLERS = [
   BackupController,

@@ -1,6 +1,6 @@
 import { Controller, Get, Header, Inject } from '@nestjs/common';
 import { Readiness } from '@ringwatch/service';
-import { ClusterView } from './cluster-view.ts';
+import { ClusterView } from '../cluster/cluster-view.ts';
 import { statusPage } from './status-page.ts';
 
 /** The broker's own page. */

@@ -1,7 +1,7 @@
 import { Controller, Get, Inject, Param, Post, Req } from '@nestjs/common';
 import type { FastifyRequest } from 'fastify';
-import { checkLocal } from './check-local.ts';
-import type { SnapshotAnswer } from './rest-schemas.ts';
+import { checkLocal } from '../check-local.ts';
+import type { SnapshotAnswer } from '../rest-schemas.ts';
 import { Snapshots } from './snapshots.ts';
 
 /** Snapshots on this broker's disk; only asked for on its own machine, for they take room and time. */

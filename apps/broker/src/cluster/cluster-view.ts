@@ -4,7 +4,7 @@ import type { NodeId } from '@ringwatch/raft';
 import type { ControlGroup } from './control-group.ts';
 import type { Membership } from './membership.ts';
 import type { OtherBrokers } from './other-brokers.ts';
-import type { Partitions } from './partitions.ts';
+import type { Partitions } from '../storage/partitions.ts';
 
 /** The cluster as this broker knows it. */
 export class ClusterView {

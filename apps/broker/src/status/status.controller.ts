@@ -1,6 +1,6 @@
 import { Controller, Get } from '@nestjs/common';
 import { BrokerStatus } from './broker-status.ts';
-import type { StatusAnswer } from './rest-schemas.ts';
+import type { StatusAnswer } from '../rest-schemas.ts';
 
 /** What the broker says of itself and of its HTTP API. */
 @Controller('api/v1')

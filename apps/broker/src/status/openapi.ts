@@ -7,7 +7,7 @@ import {
   rollupsAnswer,
   rollupsBody,
   rollupsQuery,
-} from './backup-schemas.ts';
+} from '../backup/backup-schemas.ts';
 import {
   changesAnswer,
   clusterAnswer,
@@ -21,7 +21,7 @@ import {
   reportsBody,
   snapshotAnswer,
   statusAnswer,
-} from './rest-schemas.ts';
+} from '../rest-schemas.ts';
 
 const onMember = { requestParams: { path: z.object({ id: z.string() }) } };
 const onWeight = { requestParams: { path: z.object({ id: z.string(), weight: z.number().min(0) }) } };

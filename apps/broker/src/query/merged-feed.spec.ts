@@ -4,7 +4,7 @@ import { reportsOf, type FeedEvent } from '@ringwatch/replica';
 import { ReplicaBench } from '@ringwatch/replica/fake';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { readMergedFeed } from './merged-feed.ts';
-import type { Partitions } from './partitions.ts';
+import type { Partitions } from '../storage/partitions.ts';
 
 let benches: [ReplicaBench, ReplicaBench, ReplicaBench];
 let stop: AbortController;

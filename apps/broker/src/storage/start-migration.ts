@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Clock, Logger } from '@ringwatch/kernel';
 import { EmbeddedStore, RedisStore, type MetricsStore } from '@ringwatch/metrics-store';
 import { Migration, type ImportTarget, type LegacyFolder } from '@ringwatch/migration';
-import { foldersOf, type BrokerConfig } from './config.ts';
+import { foldersOf, type BrokerConfig } from '../config.ts';
 import type { Partitions } from './partitions.ts';
 
 export interface StartMigrationOptions {

@@ -10,8 +10,8 @@ import type { NodeId } from '@ringwatch/raft';
 import { changesWithout, type ThreadGroup } from '@ringwatch/raft-node';
 import type { ControlGroup } from './control-group.ts';
 import type { OtherBrokers } from './other-brokers.ts';
-import type { Partitions } from './partitions.ts';
-import type { RecoveryAnswer } from './rest-schemas.ts';
+import type { Partitions } from '../storage/partitions.ts';
+import type { RecoveryAnswer } from '../rest-schemas.ts';
 
 const LED_WITHIN_MS = 10_000;
 const LOOK_EVERY_MS = 50;

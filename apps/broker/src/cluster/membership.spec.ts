@@ -8,7 +8,7 @@ import { MemoryLogger } from '@ringwatch/kernel/fake';
 import { systemClock } from '@ringwatch/kernel/system';
 import { afterEach, expect, test } from 'vitest';
 import { saveClusterFile } from './cluster-file.ts';
-import { brokerConfig } from './config.ts';
+import { brokerConfig } from '../config.ts';
 import { Greeter, listenForGreetings, type Asker, type Proposal } from './greetings.ts';
 import { numberOf, openMembership, type Membership } from './membership.ts';
 

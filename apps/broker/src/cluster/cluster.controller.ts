@@ -7,7 +7,7 @@ import type { DeletedHost } from '@ringwatch/partition';
 import { Clients } from '@ringwatch/service';
 import { ClusterView } from './cluster-view.ts';
 import { ControlGroup } from './control-group.ts';
-import { Partitions } from './partitions.ts';
+import { Partitions } from '../storage/partitions.ts';
 
 /** Brokers hear of each other each second. */
 const SILENT_MS = 3_000;

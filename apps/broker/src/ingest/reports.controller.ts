@@ -2,7 +2,7 @@ import { Body, Controller, HttpCode, Post, Req } from '@nestjs/common';
 import { FairIngest, type IngestResult } from '@ringwatch/ingest';
 import type { FastifyRequest } from 'fastify';
 import { Reporters } from './reporters.ts';
-import type { ReportsAnswer } from './rest-schemas.ts';
+import type { ReportsAnswer } from '../rest-schemas.ts';
 
 /** Reports over HTTP: one or an array, JSON, gzip welcome. */
 @Controller('api/v1/reports')

@@ -5,7 +5,7 @@
  * Tested by restore-mode.spec.ts.
  */
 import type { Clock, Logger } from '@ringwatch/kernel';
-import type { SettingsHolder } from './settings.ts';
+import type { SettingsHolder } from '../settings.ts';
 
 export const RESTORE_LEASE_MS = 60_000;
 

@@ -19,9 +19,9 @@ import { pipeline } from 'node:stream/promises';
 import { Fault, toFault } from '@ringwatch/kernel';
 import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
 import type { RaftThread } from '@ringwatch/raft-node';
-import { checkName, openClusterFile, saveClusterFile, type ClusterFile } from './cluster-file.ts';
-import type { Partitions } from './partitions.ts';
-import type { SnapshotAnswer } from './rest-schemas.ts';
+import { checkName, openClusterFile, saveClusterFile, type ClusterFile } from '../cluster/cluster-file.ts';
+import type { Partitions } from '../storage/partitions.ts';
+import type { SnapshotAnswer } from '../rest-schemas.ts';
 
 interface SnapshotFile {
   readonly path: string;

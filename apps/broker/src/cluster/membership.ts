@@ -23,7 +23,7 @@ import type { NodeId } from '@ringwatch/raft';
 import { authorityOf, reachableAddress } from '@ringwatch/service';
 import type { Certificates } from '@ringwatch/tls';
 import { openClusterFile, saveClusterFile, type ClusterFile, type FormerCluster } from './cluster-file.ts';
-import { hasOthers, type BrokerConfig } from './config.ts';
+import { hasOthers, type BrokerConfig } from '../config.ts';
 import type { ConsulDirectory } from './consul-directory.ts';
 import { Greeter, listenForGreetings, type Asker, type Proposal } from './greetings.ts';
 import { OtherBrokers } from './other-brokers.ts';

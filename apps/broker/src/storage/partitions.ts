@@ -17,7 +17,7 @@ import type { NodeId } from '@ringwatch/raft';
 import type { RaftThread } from '@ringwatch/raft-node';
 import { EntryCache, Replica, type Missing, type Outcome, type StorageTarget } from '@ringwatch/replica';
 import { HostedPartition } from './hosted-partition.ts';
-import { numberOf } from './membership.ts';
+import { numberOf } from '../cluster/membership.ts';
 import type { Peers } from './peers.ts';
 
 export interface PartitionsOptions {

@@ -2,9 +2,9 @@ import type { MetricsStore } from '@ringwatch/metrics-store';
 import { MAIN_CLUSTER, packedPlaceOf } from '@ringwatch/partition';
 import type { Check, Metrics, Readiness } from '@ringwatch/service';
 import { BUILD } from '@ringwatch/service/internal';
-import type { Partitions } from './partitions.ts';
-import type { StatusAnswer } from './rest-schemas.ts';
-import type { SettingsHolder } from './settings.ts';
+import type { Partitions } from '../storage/partitions.ts';
+import type { StatusAnswer } from '../rest-schemas.ts';
+import type { SettingsHolder } from '../settings.ts';
 
 const PACKED = packedPlaceOf(MAIN_CLUSTER);
 

@@ -16,7 +16,7 @@ import { reportsEntry } from '@ringwatch/partition';
 import { EntryCache } from '@ringwatch/replica';
 import { ReplicaBench } from '@ringwatch/replica/fake';
 import { afterEach, expect, test } from 'vitest';
-import type { Partitions } from './partitions.ts';
+import type { Partitions } from '../storage/partitions.ts';
 import { serveSubscription } from './subscription-stream.ts';
 
 const open: ReplicaBench[] = [];

@@ -4,7 +4,7 @@ import { FakeClock } from '@ringwatch/kernel/fake';
 import { DEFAULT_LIMITS, LIMITS_CEILING } from '@ringwatch/metrics';
 import { expect, test } from 'vitest';
 import { RESTORE_LEASE_MS, RestoreMode } from './restore-mode.ts';
-import { SettingsHolder } from './settings.ts';
+import { SettingsHolder } from '../settings.ts';
 
 test('the limits are lifted while the lease is renewed, and return when it expires', async () => {
   const clock = new FakeClock();

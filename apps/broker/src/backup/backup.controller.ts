@@ -10,9 +10,9 @@ import {
   type RestoreModeAnswer,
   type RollupsAnswer,
 } from './backup-schemas.ts';
-import { partOf, Partitions } from './partitions.ts';
+import { partOf, Partitions } from '../storage/partitions.ts';
 import { RestoreMode } from './restore-mode.ts';
-import { SettingsHolder } from './settings.ts';
+import { SettingsHolder } from '../settings.ts';
 
 /** Token of the {@link ConfigSyncFinder}. */
 export const CONFIG_SYNC_FINDER = Symbol('ConfigSyncFinder');

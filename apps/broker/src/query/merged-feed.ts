@@ -8,7 +8,7 @@
  */
 import { Fault } from '@ringwatch/kernel';
 import type { FeedCursor, FeedEvent } from '@ringwatch/replica';
-import type { Partitions } from './partitions.ts';
+import type { Partitions } from '../storage/partitions.ts';
 
 export const FROM_RESET: FeedCursor = { logId: '', fromIndex: 0 };
 const STOPPED_RETRY_MS = 1_000;

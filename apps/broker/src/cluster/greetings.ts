@@ -34,7 +34,7 @@ import {
 import { firstValueFrom, timeout } from 'rxjs';
 import { nameIn } from './cluster-file.ts';
 import { checkAsker, checkGreeting, checkProposal } from './greeting-checks.ts';
-import { ROUTE_RIGHTS } from './route-rights.ts';
+import { ROUTE_RIGHTS } from '../route-rights.ts';
 
 const GREET = 'greet';
 const PROPOSE = 'propose';

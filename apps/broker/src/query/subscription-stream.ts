@@ -26,7 +26,7 @@ import {
   type RetainedEntry,
 } from '@ringwatch/replica';
 import { FROM_RESET, readMergedFeed } from './merged-feed.ts';
-import type { Partitions } from './partitions.ts';
+import type { Partitions } from '../storage/partitions.ts';
 
 /** Readers at a time; each may hold a message or two that it does not take. */
 const SUBSCRIPTIONS_MAX = 64;

@@ -13,8 +13,8 @@ import { toItemFault } from '@ringwatch/ingest';
 import { Fault, toFault } from '@ringwatch/kernel';
 import { Block, LIMITS_CEILING, resolveSchemas, SchemaTable, type Schema } from '@ringwatch/metrics';
 import { Lifecycle } from '@ringwatch/service';
-import { Partitions } from './partitions.ts';
-import { serveInOrder } from './push-stream.ts';
+import { Partitions } from '../storage/partitions.ts';
+import { serveInOrder } from '../ingest/push-stream.ts';
 
 /** What other brokers ask of this one for the partitions that it leads. */
 @Controller()
