@@ -1,100 +1,60 @@
 import { Module, type DynamicModule } from '@nestjs/common';
-import { FairIngest, createIngest, type IngestResult, countLive, ReporterLimits } from '@ringwatch/ingest';
-import type { Clock } from '@ringwatch/kernel';
-import { Clients, Lifecycle, publishLimitUses, Readiness, type ServiceProcess } from '@ringwatch/service';
-import { BackupController, CONFIG_SYNC_FINDER, type ConfigSyncFinder } from './backup/backup.controller.ts';
+import { Clients, Lifecycle, Readiness, type ServiceProcess } from '@ringwatch/service';
+import type { RouteRights } from '@ringwatch/service/nest';
+import { BACKUP_RIGHTS, BackupModule, type BackupParts } from './backup/backup.module.ts';
 import { ClusterView } from './cluster/cluster-view.ts';
-import { ClusterController } from './cluster/cluster.controller.ts';
+import { CLUSTER_RIGHTS, ClusterModule, type ClusterModuleParts } from './cluster/cluster.module.ts';
 import { ControlGroup } from './cluster/control-group.ts';
-import { HostsController } from './query/hosts.controller.ts';
-import { IngestController } from './ingest/ingest.controller.ts';
-import { IngestMetrics } from './ingest/ingest-metrics.ts';
-import { MonitorController, SUBSCRIPTION_SOURCE } from './query/monitor.controller.ts';
-import { Monitor } from './monitor.ts';
+import { INGEST_RIGHTS, IngestModule, type IngestParts } from './ingest/ingest.module.ts';
 import { Reporters } from './ingest/reporters.ts';
-import { ReportsController } from './ingest/reports.controller.ts';
-import { StatusController } from './status/status.controller.ts';
-import { StatusPageController } from './status/status-page.controller.ts';
-import { BrokerStatus } from './status/broker-status.ts';
-import { Partitions } from './storage/partitions.ts';
-import { PeerController } from './cluster/peer.controller.ts';
-import { QueryController } from './query/query.controller.ts';
-import { ReadPath } from './query/read-path.ts';
-import { RecoveryController } from './cluster/recovery.controller.ts';
-import { Recovery } from './cluster/recovery.ts';
-import { RestoreMode } from './backup/restore-mode.ts';
+import { QUERY_RIGHTS, QueryModule, type QueryParts } from './query/query.module.ts';
 import { SettingsHolder } from './settings.ts';
-import { SnapshotsController } from './backup/snapshots.controller.ts';
-import { Snapshots } from './backup/snapshots.ts';
+import { STATUS_RIGHTS, StatusModule, type StatusParts } from './status/status.module.ts';
+import { Partitions } from './storage/partitions.ts';
 
-export interface BrokerParts {
-  readonly process: Pick<ServiceProcess, 'lifecycle' | 'metrics' | 'readiness' | 'access' | 'logger'>;
-  readonly partitions: Partitions;
-  readonly readPath: ReadPath;
-  readonly control: ControlGroup;
+/** The right that each HTTP route and gRPC method of a broker requires. */
+export const ROUTE_RIGHTS: RouteRights = {
+  ...INGEST_RIGHTS,
+  ...QUERY_RIGHTS,
+  ...CLUSTER_RIGHTS,
+  ...STATUS_RIGHTS,
+  ...BACKUP_RIGHTS,
+};
+
+export interface BrokerParts extends IngestParts, QueryParts, ClusterModuleParts, StatusParts, BackupParts {
+  readonly process: Pick<ServiceProcess, 'lifecycle' | 'metrics' | 'readiness' | 'logger'>;
   readonly view: ClusterView;
-  readonly recovery: Recovery;
-  readonly snapshots: Snapshots;
-  readonly settings: SettingsHolder;
-  readonly status: BrokerStatus;
   readonly clients: Clients;
   readonly reporters: Reporters;
-  readonly findConfigSync: ConfigSyncFinder;
-  readonly clock: Clock;
-  /** Port of the HTTP listener; 0 before it listens. */
-  readonly httpPort: () => number;
 }
 
-/** All the wiring of the broker's controllers. */
+/** The root module. It imports the feature modules and provides the objects that they share. */
 @Module({})
 export class BrokerModule {
   static of(parts: BrokerParts): DynamicModule {
-    const { process, partitions, control, view, recovery, snapshots, settings, status } = parts;
-    const { clock, httpPort } = parts;
-    const metrics = new IngestMetrics(process.metrics);
-    const onResult = (result: IngestResult): void => metrics.count(result);
-    const brokers = (): number => countLive(control.state.members.values());
-    const { ingest: fair, limits } = createIngest({ partitions, settings, clock, onResult, brokers });
-    metrics.publishHeldBack(() => fair.heldBack);
-    publishLimitUses(process.metrics, () => limits.uses());
-    const restoreMode = new RestoreMode(settings, clock, process.logger);
-    process.lifecycle.on('close', 'restore mode', () => restoreMode.end());
+    const ingest = IngestModule.of(parts);
+    const shared = [
+      { provide: Readiness, useValue: parts.process.readiness },
+      { provide: Lifecycle, useValue: parts.process.lifecycle },
+      { provide: Clients, useValue: parts.clients },
+      { provide: Reporters, useValue: parts.reporters },
+      { provide: Partitions, useValue: parts.partitions },
+      { provide: ControlGroup, useValue: parts.control },
+      { provide: ClusterView, useValue: parts.view },
+      { provide: SettingsHolder, useValue: parts.settings },
+    ];
     return {
       module: BrokerModule,
-      controllers: [
-        IngestController,
-        ReportsController,
-        HostsController,
-        MonitorController,
-        QueryController,
-        PeerController,
-        StatusController,
-        StatusPageController,
-        ClusterController,
-        RecoveryController,
-        SnapshotsController,
-        BackupController,
+      global: true,
+      imports: [
+        ingest,
+        QueryModule.of(parts, ingest),
+        ClusterModule.of(parts),
+        StatusModule.of(parts),
+        BackupModule.of(parts),
       ],
-      providers: [
-        { provide: Readiness, useValue: process.readiness },
-        { provide: Lifecycle, useValue: process.lifecycle },
-        { provide: SUBSCRIPTION_SOURCE, useValue: { partitions, httpPort } },
-        { provide: Clients, useValue: parts.clients },
-        { provide: Reporters, useValue: parts.reporters },
-        { provide: Partitions, useValue: partitions },
-        { provide: ControlGroup, useValue: control },
-        { provide: ClusterView, useValue: view },
-        { provide: Recovery, useValue: recovery },
-        { provide: Snapshots, useValue: snapshots },
-        { provide: SettingsHolder, useValue: settings },
-        { provide: RestoreMode, useValue: restoreMode },
-        { provide: CONFIG_SYNC_FINDER, useValue: parts.findConfigSync },
-        { provide: BrokerStatus, useValue: status },
-        { provide: FairIngest, useValue: fair },
-        { provide: ReporterLimits, useValue: limits },
-        { provide: ReadPath, useValue: parts.readPath },
-        { provide: Monitor, useValue: new Monitor(partitions) },
-      ],
+      providers: shared,
+      exports: shared,
     };
   }
 }

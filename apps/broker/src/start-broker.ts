@@ -26,9 +26,10 @@ import {
 import { bootstrap, grpcGuests, type RunningApp } from '@ringwatch/service/nest';
 import { httpsOf, processCertificates, ROLES, type Certificates, type Role } from '@ringwatch/tls';
 import { channelCredentials, guardedGrpc } from '@ringwatch/tls/grpc';
-import { BrokerModule } from './broker.module.ts';
+import { BrokerModule, ROUTE_RIGHTS } from './broker.module.ts';
 import { BrokerStatus } from './status/broker-status.ts';
 import { publishCluster } from './cluster/cluster-metrics.ts';
+import { QUERY_PARAMETERS } from './cluster/cluster.module.ts';
 import { ClusterView } from './cluster/cluster-view.ts';
 import { foldersOf, type BrokerConfig } from './config.ts';
 import { ConsulDirectory } from './cluster/consul-directory.ts';
@@ -40,7 +41,6 @@ import { withProgress } from './progress-log.ts';
 import { ReadPath } from './query/read-path.ts';
 import { Recovery } from './cluster/recovery.ts';
 import { Reporters } from './ingest/reporters.ts';
-import { QUERY_PARAMETERS, ROUTE_RIGHTS } from './route-rights.ts';
 import { SettingsHolder } from './settings.ts';
 import { restoreSnapshot, Snapshots } from './backup/snapshots.ts';
 

@@ -34,10 +34,11 @@ import {
 import { firstValueFrom, timeout } from 'rxjs';
 import { nameIn } from './cluster-file.ts';
 import { checkAsker, checkGreeting, checkProposal } from './greeting-checks.ts';
-import { ROUTE_RIGHTS } from '../route-rights.ts';
 
 const GREET = 'greet';
 const PROPOSE = 'propose';
+/** The cluster port accepts broker certificates only. */
+const PATTERN_RIGHTS = { 'PATTERN /greet': 'member', 'PATTERN /propose': 'member' } as const;
 const ANSWER_TIMEOUT_MS = 1_000;
 /** A change is answered when a majority has it, or the proposal has timed out. */
 const PROPOSAL_TIMEOUT_MS = 10_000;
@@ -150,7 +151,7 @@ export async function listenForGreetings(
   const module = GreetingModule.of(handler, options);
   const tlsOptions = certificates && serverOptions(certificates);
   const listening = { host, port, maxBufferSize: MESSAGE_CHARS_MAX, ...(tlsOptions && { tlsOptions }) };
-  const strategy = new PatternListener(listening, ROUTE_RIGHTS);
+  const strategy = new PatternListener(listening, PATTERN_RIGHTS);
   if (certificates !== undefined) guardServer(strategy.unwrap<Server>(), certificates, BROKERS);
   const app = await NestFactory.createMicroservice<MicroserviceOptions>(module, { strategy, logger: false });
   // With each message, too: a certificate may expire while its connection lasts.

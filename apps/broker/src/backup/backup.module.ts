@@ -1,0 +1,46 @@
+import { Module, type DynamicModule } from '@nestjs/common';
+import type { Clock } from '@ringwatch/kernel';
+import type { ServiceProcess } from '@ringwatch/service';
+import type { RouteRights } from '@ringwatch/service/nest';
+import type { SettingsHolder } from '../settings.ts';
+import { BackupController, CONFIG_SYNC_FINDER, type ConfigSyncFinder } from './backup.controller.ts';
+import { RestoreMode } from './restore-mode.ts';
+import { SnapshotsController } from './snapshots.controller.ts';
+import { Snapshots } from './snapshots.ts';
+
+/** The right that each route of this module requires. */
+export const BACKUP_RIGHTS: RouteRights = {
+  'POST /api/v1/snapshots': 'operate',
+  'GET /api/v1/snapshots/:name': 'operate',
+  'GET /api/v1/backup': 'operate',
+  'GET /api/v1/backup/rollups': 'operate',
+  'POST /api/v1/backup/rollups': 'operate',
+  'PUT /api/v1/backup/restore-mode': 'operate',
+  'DELETE /api/v1/backup/restore-mode': 'operate',
+};
+
+export interface BackupParts {
+  readonly process: Pick<ServiceProcess, 'lifecycle' | 'logger'>;
+  readonly snapshots: Snapshots;
+  readonly settings: SettingsHolder;
+  readonly findConfigSync: ConfigSyncFinder;
+  readonly clock: Clock;
+}
+
+/** Serves cluster snapshots and the routes of `ringwatch store backup` and `store restore`. */
+@Module({})
+export class BackupModule {
+  static of({ process, snapshots, settings, findConfigSync, clock }: BackupParts): DynamicModule {
+    const restoreMode = new RestoreMode(settings, clock, process.logger);
+    process.lifecycle.on('close', 'restore mode', () => restoreMode.end());
+    return {
+      module: BackupModule,
+      controllers: [SnapshotsController, BackupController],
+      providers: [
+        { provide: Snapshots, useValue: snapshots },
+        { provide: RestoreMode, useValue: restoreMode },
+        { provide: CONFIG_SYNC_FINDER, useValue: findConfigSync },
+      ],
+    };
+  }
+}

@@ -1,0 +1,38 @@
+import { Module, type DynamicModule } from '@nestjs/common';
+import type { RouteRights } from '@ringwatch/service/nest';
+import { ClusterController } from './cluster.controller.ts';
+import { PeerController } from './peer.controller.ts';
+import { RecoveryController } from './recovery.controller.ts';
+import { Recovery } from './recovery.ts';
+
+/** The right that each route of this module requires. */
+export const CLUSTER_RIGHTS: RouteRights = {
+  // The response counts all hosts.
+  'GET /api/v1/cluster': 'read:*',
+  'GET /api/v1/cluster/*': 'operate',
+  'POST /api/v1/cluster/*': 'operate',
+  'PUT /api/v1/cluster/*': 'operate',
+  'DELETE /api/v1/cluster/*': 'operate',
+  'GET /api/v1/recovery': 'operate',
+  'POST /api/v1/recovery': 'operate',
+  'CALL /ringwatch.v1.PeerService/*': 'member',
+};
+
+/** The query parameters of mutating routes. Administrative routes reject all other parameters. */
+export const QUERY_PARAMETERS = { 'POST /api/v1/cluster/members/:id/leave': ['force'] };
+
+export interface ClusterModuleParts {
+  readonly recovery: Recovery;
+}
+
+/** Serves cluster administration, recovery from quorum loss, and requests that other brokers forward. */
+@Module({})
+export class ClusterModule {
+  static of({ recovery }: ClusterModuleParts): DynamicModule {
+    return {
+      module: ClusterModule,
+      controllers: [ClusterController, RecoveryController, PeerController],
+      providers: [{ provide: Recovery, useValue: recovery }],
+    };
+  }
+}

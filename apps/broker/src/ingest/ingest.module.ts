@@ -1,0 +1,51 @@
+import { Module, type DynamicModule } from '@nestjs/common';
+import { countLive, createIngest, FairIngest, ReporterLimits } from '@ringwatch/ingest';
+import type { Clock } from '@ringwatch/kernel';
+import { publishLimitUses, type ServiceProcess } from '@ringwatch/service';
+import type { RouteRights } from '@ringwatch/service/nest';
+import type { ControlGroup } from '../cluster/control-group.ts';
+import type { SettingsHolder } from '../settings.ts';
+import type { Partitions } from '../storage/partitions.ts';
+import { IngestController } from './ingest.controller.ts';
+import { IngestMetrics } from './ingest-metrics.ts';
+import { ReportsController } from './reports.controller.ts';
+
+/** The right that each route of this module requires. */
+export const INGEST_RIGHTS: RouteRights = {
+  'POST /api/v1/reports': 'report',
+  'CALL /ringwatch.v1.IngestService/*': 'report',
+};
+
+export interface IngestParts {
+  readonly process: Pick<ServiceProcess, 'metrics'>;
+  readonly partitions: Partitions;
+  readonly control: ControlGroup;
+  readonly settings: SettingsHolder;
+  readonly clock: Clock;
+}
+
+/** Accepts reports over HTTP and gRPC. Exports the clients' usage of their limits. */
+@Module({})
+export class IngestModule {
+  static of({ process, partitions, control, settings, clock }: IngestParts): DynamicModule {
+    const metrics = new IngestMetrics(process.metrics);
+    const { ingest, limits } = createIngest({
+      partitions,
+      settings,
+      clock,
+      onResult: (result) => metrics.count(result),
+      brokers: () => countLive(control.state.members.values()),
+    });
+    metrics.publishHeldBack(() => ingest.heldBack);
+    publishLimitUses(process.metrics, () => limits.uses());
+    return {
+      module: IngestModule,
+      controllers: [IngestController, ReportsController],
+      providers: [
+        { provide: FairIngest, useValue: ingest },
+        { provide: ReporterLimits, useValue: limits },
+      ],
+      exports: [ReporterLimits],
+    };
+  }
+}

@@ -1,0 +1,44 @@
+import { Module, type DynamicModule } from '@nestjs/common';
+import type { RouteRights } from '@ringwatch/service/nest';
+import { Monitor } from '../monitor.ts';
+import type { Partitions } from '../storage/partitions.ts';
+import { HostsController } from './hosts.controller.ts';
+import { MonitorController, SUBSCRIPTION_SOURCE } from './monitor.controller.ts';
+import { QueryController } from './query.controller.ts';
+import { ReadPath } from './read-path.ts';
+
+/** The right that each route of this module requires. */
+export const QUERY_RIGHTS: RouteRights = {
+  'GET /api/v1/hosts/:hostId/refused': 'read',
+  'GET /api/v1/hosts/:hostId/storage': 'operate',
+  'DELETE /api/v1/hosts/:hostId': 'operate',
+  // Clients that are restricted to a subset of hosts must query a gateway.
+  'CALL /ringwatch.v1.MonitorService/*': 'read:*',
+  'CALL /ringwatch.v1.MonitorService/DeleteHost': 'operate',
+  'CALL /ringwatch.v1.MonitorService/GetClientUses': 'operate',
+};
+
+export interface QueryParts {
+  readonly partitions: Partitions;
+  readonly readPath: ReadPath;
+  /** Returns the port of the HTTP listener, or 0 before it listens. */
+  readonly httpPort: () => number;
+}
+
+/** Serves typed queries, PromQL, subscriptions and host administration. */
+@Module({})
+export class QueryModule {
+  /** @param ingest the ingest module, whose limit usage `GetClientUses` returns. */
+  static of({ partitions, readPath, httpPort }: QueryParts, ingest: DynamicModule): DynamicModule {
+    return {
+      module: QueryModule,
+      imports: [ingest],
+      controllers: [HostsController, MonitorController, QueryController],
+      providers: [
+        { provide: SUBSCRIPTION_SOURCE, useValue: { partitions, httpPort } },
+        { provide: ReadPath, useValue: readPath },
+        { provide: Monitor, useValue: new Monitor(partitions) },
+      ],
+    };
+  }
+}
