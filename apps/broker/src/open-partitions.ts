@@ -9,8 +9,15 @@ import {
   STORAGE_ROUTES_VERSION,
 } from '@ringwatch/cluster';
 import { MAIN_STORAGE_KEY } from '@ringwatch/config-store';
-import { Slots, toFault, type Clock, type Fault, type Logger } from '@ringwatch/kernel';
+import { Semaphore, toFault, type Clock, type Fault, type Logger } from '@ringwatch/kernel';
 import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
+import {
+  adoptMarks,
+  StorageClusters,
+  targetOf,
+  WRITES_MAX,
+  type TargetScope,
+} from '@ringwatch/metrics-store/internal';
 import { migrationGap, migrationSettings, type LegacyFolder, type Migration } from '@ringwatch/migration';
 import type { PartitionSettings } from '@ringwatch/partition';
 import type { RaftThread } from '@ringwatch/raft-node';
@@ -27,8 +34,6 @@ import { Partitions } from './storage/partitions.ts';
 import { Peers } from './storage/peers.ts';
 import type { SettingsHolder } from './settings.ts';
 import { startMigration } from './storage/start-migration.ts';
-import { StorageClusters } from './storage-clusters.ts';
-import { adoptMarks, targetOf, WRITES_MAX, type TargetScope } from './store-target.ts';
 
 const WORK_EVERY_MS = 500;
 /** The Raft worker lies beside a bundled broker; else the library finds its own. */
@@ -68,7 +73,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
   const clusters = openClusters(options);
   const main = clusters?.get(MAIN_STORAGE_KEY) ?? {
     store: await openEmbedded(options),
-    slots: new Slots(WRITES_MAX),
+    slots: new Semaphore(WRITES_MAX),
   };
   const { store } = main;
   const closeStores = (): Promise<void> => clusters?.close() ?? store.close();

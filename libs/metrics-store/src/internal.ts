@@ -1,3 +1,6 @@
 /** For ringwatch's own packages. This entry point carries no compatibility promise. */
 export { checkLmdbFile } from './embedded/lmdb-file.ts';
 export { hasRawReports } from './embedded/raw-reports.ts';
+export type { FormerCluster } from './policy/ports.ts';
+export { StorageClusters } from './policy/storage-clusters.ts';
+export { adoptMarks, targetOf, WRITES_MAX, type TargetScope } from './policy/store-target.ts';

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import type { Founding } from '@ringwatch/cluster';
 import { Fault } from '@ringwatch/kernel';
 import { replaceFile } from '@ringwatch/kernel/system';
+import type { FormerCluster } from '@ringwatch/metrics-store/internal';
 
 export interface ClusterFile {
   readonly version: 1;
@@ -19,13 +20,6 @@ export interface ClusterFile {
   readonly hasLog?: boolean;
   /** It was filled from a snapshot, and has not gone on alone yet. */
   readonly before?: FormerCluster;
-}
-
-/** What a cluster began with. */
-export interface FormerCluster {
-  readonly clusterId: string;
-  /** Of the log, by partition. */
-  readonly lastIndexes: readonly number[];
 }
 
 /**

@@ -18,11 +18,12 @@ import {
   type MemberProfile,
 } from '@ringwatch/cluster';
 import { Fault, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
+import type { FormerCluster } from '@ringwatch/metrics-store/internal';
 import type { LegacyFolder } from '@ringwatch/migration';
 import type { NodeId } from '@ringwatch/raft';
 import { authorityOf, reachableAddress } from '@ringwatch/service';
 import type { Certificates } from '@ringwatch/tls';
-import { openClusterFile, saveClusterFile, type ClusterFile, type FormerCluster } from './cluster-file.ts';
+import { openClusterFile, saveClusterFile, type ClusterFile } from './cluster-file.ts';
 import { hasOthers, type BrokerConfig } from '../config.ts';
 import type { ConsulDirectory } from './consul-directory.ts';
 import { Greeter, listenForGreetings, type Asker, type Proposal } from './greetings.ts';

@@ -3,8 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import { silentLogger } from '@ringwatch/kernel';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import { RedisStore } from '../index.ts';
 import { ConfiguredStore, placeOf } from './configured-store.ts';
+import type { StorageCluster } from './ports.ts';
 
 const URL = 'redis://app:p%40ss@first:6379/2?password-file=/run/redis';
 
@@ -28,7 +30,7 @@ test.each([
     'redis-cluster://app:p%40ss@c:3,d:4?password-file=%2Frun%2Fredis',
   ],
 ] as const)('%j', (storage, place) => {
-  expect(placeOf(URL, storage && ({ ...storage, addresses: [...storage.addresses] } as never))).toBe(place);
+  expect(placeOf(URL, storage)).toBe(place);
 });
 
 test('a document does not take TLS away', () => {
@@ -72,4 +74,31 @@ test('files for TLS that are missing at first are taken once they are there', as
   writeFileSync(file, rootCertificates[0] as string);
   await expect(async () => store.identity()).rejects.toThrow('Redis is unavailable');
   await store.close();
+});
+
+test('the store is replaced when its own document changes, and not on other changes', async () => {
+  const close = vi.spyOn(RedisStore.prototype, 'close');
+  let document: StorageCluster | undefined = { mode: 'standalone', addresses: ['127.0.0.1:1'] };
+  let notify = (): void => undefined;
+  const store = new ConfiguredStore({
+    isPacked: false,
+    windowSeconds: 600,
+    cluster: 'second',
+    url: 'redis://127.0.0.1:1',
+    codec: 'json',
+    logger: silentLogger,
+    settings: {
+      storageCluster: () => document,
+      codecOf: () => undefined,
+      onChange: (listener) => void (notify = listener),
+    },
+  });
+  notify();
+  expect(close).not.toHaveBeenCalled();
+  document = undefined;
+  notify();
+  expect(close).toHaveBeenCalledOnce();
+  await expect(async () => store.identity()).rejects.toMatchObject({ reason: 'storage_cluster_unknown' });
+  await store.close();
+  close.mockRestore();
 });

@@ -1,11 +1,9 @@
 /** The configured store as the target that one partition is flushed to. */
-import { Slots } from '@ringwatch/kernel';
-import { EmbeddedStore, type Summaries } from '@ringwatch/metrics-store';
-import type { FlushMark, StorageTarget } from '@ringwatch/replica';
-import type { FormerCluster } from './cluster/cluster-file.ts';
+import { Semaphore } from '@ringwatch/kernel';
+import { EmbeddedStore, type Summaries } from '../index.ts';
 import { ConfiguredStore } from './configured-store.ts';
-import type { SettingsHolder } from './settings.ts';
-import type { OpenPlace } from './storage-clusters.ts';
+import type { FormerCluster, PartitionTarget, RetentionSettings, StoredMark } from './ports.ts';
+import type { OpenTier } from './storage-clusters.ts';
 
 /**
  * Writes to the embedded store that run at once, all partitions together: more would take the time in which
@@ -35,7 +33,7 @@ export interface TargetScope {
   readonly clusterId: string;
   /** Of all partitions together. */
   readonly logBytesMax: number;
-  readonly settings: Pick<SettingsHolder, 'rawRetentionMsOf' | 'historyRetentionMsOf'>;
+  readonly settings: RetentionSettings;
   /** The cluster whose snapshot this one began with, while it is known. */
   readonly before?: FormerCluster | undefined;
 }
@@ -43,13 +41,13 @@ export interface TargetScope {
 type SummarisedStore = EmbeddedStore | ConfiguredStore;
 
 /** Summaries are made one after the other, that of all partitions: each reads what hundreds of hosts have. */
-const summarySlots = new Slots(1);
+const summarySlots = new Semaphore(1);
 
 /** What is written removes the summaries that it makes untrue. */
 function summarised(
   store: SummarisedStore,
   { partition, partitions, clusterId }: TargetScope,
-): Required<Pick<StorageTarget, 'write' | 'summaries'>> {
+): Required<Pick<PartitionTarget, 'write' | 'summaries'>> {
   const summaries = (): Summaries => store.summariesOf(partition, `${clusterId}/${partitions}`);
   return {
     write: async (reports, options) => {
@@ -72,16 +70,16 @@ function summarised(
 }
 
 /** Redis is shared by all brokers; the embedded store is this broker's own, and remembers how far it got. */
-export function targetOf({ store, slots }: OpenPlace, scope: TargetScope): StorageTarget {
+export function targetOf({ store, slots }: OpenTier, scope: TargetScope): PartitionTarget {
   const { partition, partitions, logBytesMax, settings, before } = scope;
-  const packed = (store: SummarisedStore): Partial<StorageTarget> => ({
+  const packed = (store: SummarisedStore): Partial<PartitionTarget> => ({
     ...summarised(store, scope),
     chunks: (hostId, range) => store.chunks(hostId, range),
     writeBytes: (logBytesMax / partitions) * PACKED_PART[store instanceof EmbeddedStore ? 'local' : 'shared'],
     gatherMs: store.windowSeconds * 1_000,
     retentionMs: (hostId: string) => settings.historyRetentionMsOf(hostId),
   });
-  const shared: StorageTarget = {
+  const shared: PartitionTarget = {
     id: store instanceof ConfiguredStore ? store.name : store.kind,
     scope: 'shared',
     writeBytes: RAW_BYTES,
@@ -113,7 +111,7 @@ export function targetOf({ store, slots }: OpenPlace, scope: TargetScope): Stora
     scope: 'local',
     recall: async (logId) => {
       const note = store.recall(keyOf(logId, partition));
-      return note === '' ? undefined : (JSON.parse(note) as FlushMark);
+      return note === '' ? undefined : (JSON.parse(note) as StoredMark);
     },
     remember: (logId, mark) => store.remember(keyOf(logId, partition), JSON.stringify(mark)),
   };
@@ -124,7 +122,7 @@ export function adoptMarks(store: EmbeddedStore, before: FormerCluster, clusterI
   for (const [partition, lastIndex] of before.lastIndexes.entries()) {
     const note = store.recall(keyOf(before.clusterId, partition));
     if (note === '') continue;
-    const mark = JSON.parse(note) as FlushMark;
+    const mark = JSON.parse(note) as StoredMark;
     const [flushed, believed] = [mark.flushed, mark.believed].map((index) => Math.min(index, lastIndex));
     store.remember(keyOf(clusterId, partition), JSON.stringify({ ...mark, flushed, believed }));
   }

@@ -4,9 +4,10 @@
  * It has another identity, so the log writes it again as far as it reaches, and what lies before is told to
  * be missing.
  */
-import { MAIN_STORAGE_KEY, type StorageCluster } from '@ringwatch/config-store';
 import { Fault, toFault, type Logger } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
+import { MAIN_CLUSTER, packedPlaceOf } from '@ringwatch/partition';
+import { formatRedisUrl, parseRedisUrl } from '@ringwatch/redis-client';
 import {
   RedisHistory,
   RedisStore,
@@ -18,10 +19,8 @@ import {
   type Summaries,
   type WriteOptions,
   type WriteOutcome,
-} from '@ringwatch/metrics-store';
-import { packedPlaceOf } from '@ringwatch/partition';
-import { formatRedisUrl, parseRedisUrl } from '@ringwatch/redis-client';
-import type { SettingsHolder } from './settings.ts';
+} from '../index.ts';
+import type { ClusterSettings, StorageCluster } from './ports.ts';
 
 export interface ConfiguredStoreOptions {
   /** Key of its document in the family `storage-clusters`. */
@@ -37,7 +36,7 @@ export interface ConfiguredStoreOptions {
   readonly windowSeconds: number;
   /** How raw reports are written where no route says so. */
   readonly codec: CodecName;
-  readonly settings: Pick<SettingsHolder, 'storageCluster' | 'codecOf' | 'onChange'>;
+  readonly settings: ClusterSettings;
   readonly logger: Logger;
 }
 
@@ -73,7 +72,7 @@ export class ConfiguredStore implements MetricsStore {
   /** What log lines call it. */
   get name(): string {
     const { cluster, isPacked } = this.#options;
-    const name = cluster === MAIN_STORAGE_KEY ? this.kind : cluster;
+    const name = cluster === MAIN_CLUSTER ? this.kind : cluster;
     return isPacked ? packedPlaceOf(name) : name;
   }
 
@@ -166,14 +165,14 @@ export class ConfiguredStore implements MetricsStore {
   /** Or why that cannot be. */
   #openAt(configured: StorageCluster | undefined): RedisStore | RedisHistory | Fault {
     const { cluster, isPacked, windowSeconds, url, codec, settings, logger } = this.#options;
-    if (configured === undefined && cluster !== MAIN_STORAGE_KEY) {
+    if (configured === undefined && cluster !== MAIN_CLUSTER) {
       const detail = `configuration does not say where the storage cluster ${cluster} is`;
       return new Fault('unavailable', detail, { reason: 'storage_cluster_unknown' });
     }
     const { prefix, reads } = configured ?? {};
     const codecOf = (hostId: string): CodecName => settings.codecOf(hostId) ?? codec;
     try {
-      const at = placeOf(cluster === MAIN_STORAGE_KEY ? url : withoutDatabase(url), configured);
+      const at = placeOf(cluster === MAIN_CLUSTER ? url : withoutDatabase(url), configured);
       const options = { url: at, prefix, reads, logger };
       return isPacked
         ? RedisHistory.open({ ...options, windowSeconds })

@@ -1,0 +1,76 @@
+/** The interfaces between the storage policy and the broker that uses it. */
+import type { CodecName, EmbeddedStore, MetricsStore, StoreIdentity, Summaries } from '../index.ts';
+
+/** A Redis deployment, as a configuration document describes it. */
+export interface RedisServers {
+  readonly mode: 'standalone' | 'sentinel' | 'cluster';
+  /** `host:port` of the server, the sentinels or some cluster nodes. */
+  readonly addresses: readonly string[];
+  readonly masterName?: string | undefined;
+  readonly tls?: boolean | undefined;
+}
+
+/** A document of the configuration family `storage-clusters`. */
+export interface StorageCluster extends RedisServers {
+  readonly prefix?: string | undefined;
+  readonly reads?: 'primary' | 'replica' | 'nearest' | undefined;
+  readonly standby?: RedisServers | undefined;
+  readonly usesStandby?: boolean | undefined;
+}
+
+export interface ClusterSettings {
+  /** Returns the document of a storage cluster, if there is one. */
+  storageCluster(name: string): StorageCluster | undefined;
+  /** Returns the raw tier's codec for a host, if its route sets one. */
+  codecOf(hostId: string): CodecName | undefined;
+  onChange(listener: () => void): void;
+}
+
+/** The retention of a host in each storage tier, in milliseconds. */
+export interface RetentionSettings {
+  rawRetentionMsOf(hostId: string): number;
+  historyRetentionMsOf(hostId: string): number;
+}
+
+/** The cluster whose snapshot this cluster was restored from. */
+export interface FormerCluster {
+  readonly clusterId: string;
+  /** The last log index in the snapshot, by partition. */
+  readonly lastIndexes: readonly number[];
+}
+
+/** A partition's flush progress. The policy stores further fields without reading them. */
+export interface StoredMark {
+  readonly identity: StoreIdentity;
+  /** The store has acknowledged every entry up to this index. */
+  readonly flushed: number;
+  /** Every entry up to this index survives a failover of the store. */
+  readonly believed: number;
+}
+
+export type TargetSummaries = { readonly windowSeconds: number } & Pick<
+  Summaries,
+  'missing' | 'missingHours' | 'make' | 'makeHour' | 'read' | 'hours' | 'readRollups' | 'mergeRollups'
+>;
+
+/**
+ * A store as one partition sees it. It satisfies `StorageTarget` of `@ringwatch/replica`, which documents the
+ * members; neither package imports the other.
+ */
+export interface PartitionTarget extends Pick<
+  MetricsStore,
+  'write' | 'forget' | 'identity' | 'point' | 'range'
+> {
+  readonly id: string;
+  readonly scope: 'shared' | 'local';
+  readonly writeBytes: number;
+  readonly gatherMs?: number;
+  readonly retentionMs: (hostId: string) => number;
+  readonly turn: <T>(work: () => Promise<T>) => Promise<T>;
+  readonly summaries?: TargetSummaries;
+  readonly chunks?: EmbeddedStore['chunks'];
+  readonly readWatermark?: (logId: string) => Promise<number | undefined>;
+  readonly keepWatermark?: (logId: string, index: number) => boolean;
+  readonly recall?: (logId: string) => Promise<StoredMark | undefined>;
+  readonly remember?: (logId: string, mark: StoredMark) => void;
+}
