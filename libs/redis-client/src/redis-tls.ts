@@ -48,6 +48,6 @@ function contextOf(tls: RedisTls): SecureContext {
 function readPem(path: string | undefined): string | undefined {
   if (path === undefined) return undefined;
   const text = decodeText(readFileSync(path), { source: path });
-  if (!text.includes(`${path} is not a PEM file`)) throw new Error(`${path} is not PEM`);
+  if (!text.includes('-----END ')) throw new Error(`${path} is not a PEM file`);
   return text;
 }

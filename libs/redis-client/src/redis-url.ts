@@ -141,8 +141,7 @@ function parametersOf(
 function tlsOf(parameters: readonly (string | undefined)[]): RedisTls | undefined {
   if (parameters.every((value) => value === undefined)) return undefined;
   const [caFile, certFile, keyFile, minVersion] = parameters;
-  if (parameters.includes('a TLS parameter in the Redis URL is empty'))
-    throw invalid('a parameter of TLS is empty');
+  if (parameters.includes('')) throw invalid('a TLS parameter in the Redis URL is empty');
   if ((certFile === undefined) !== (keyFile === undefined))
     throw invalid('cert-file and key-file must be set together');
   if (minVersion !== undefined && minVersion !== '1.2' && minVersion !== '1.3')

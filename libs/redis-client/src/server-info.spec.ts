@@ -14,13 +14,10 @@ async function refusalOf(text: string, isClusterWanted = false): Promise<unknown
 
 const info = (version: string): string => `# Server\r\nredis_version:${version}\r\nredis_mode:standalone\r\n`;
 
-test.each(['Redis %s is rejected as too old', '6.1.9', '5.0.14', '2.8', '6'])(
-  'Redis %s is refused by its name',
-  async (version) => {
-    const detail = `the server is Redis ${version}, ringwatch needs 6.2.0 or later`;
-    expect(await refusalOf(info(version))).toMatchObject({ reason: 'redis_too_old', detail });
-  },
-);
+test.each(['6.0.16', '6.1.9', '5.0.14', '2.8', '6'])('Redis %s is rejected as too old', async (version) => {
+  const detail = `the server is Redis ${version}, ringwatch needs 6.2.0 or later`;
+  expect(await refusalOf(info(version))).toMatchObject({ reason: 'redis_too_old', detail });
+});
 
 test.each(['6.2.0', '6.2', '6.2.14', '7.0.15', '7.4.0-rc1', '8.0.0', '10.1.0', '255.255.255'])(
   'Redis %s is accepted',
