@@ -1,10 +1,10 @@
 import { HostStatus, type GetMetricsRequest } from '@ringwatch/contracts';
 import type { FakeClock } from '@ringwatch/kernel/fake';
 import { Block, DEFAULT_LIMITS, encodeBlock, packValues, schemaOf } from '@ringwatch/metrics';
+import type { Monitor } from '@ringwatch/query';
 import type { Replica } from '@ringwatch/replica';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { batchOf, FakeServices, schema } from './fake-services.ts';
-import type { Monitor } from './monitor.ts';
 
 let clock: FakeClock;
 let replica: Replica;

@@ -6,9 +6,9 @@ import { silentLogger } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { packValues, schemaOf, type Selection } from '@ringwatch/metrics';
 import { PartitionState } from '@ringwatch/partition';
+import { Monitor } from '@ringwatch/query';
 import { EntryCache, Replica, type Missing } from '@ringwatch/replica';
 import { MemoryReplicaLog, MemoryTarget } from '@ringwatch/replica/fake';
-import { Monitor } from './monitor.ts';
 import type { Partitions } from './storage/partitions.ts';
 import { SettingsHolder } from './settings.ts';
 

@@ -3,3 +3,4 @@ export type { PartitionReader } from './port/partition-reader.ts';
 export { RemoteReader, serveRead, type ReadCall } from './port/remote-reader.ts';
 export { queryEvents } from './promql/query-events.ts';
 export { QueryThread, workerAt } from './thread/query-thread.ts';
+export { Monitor } from './typed/monitor.ts';

@@ -1,9 +1,9 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { Controller, Delete, Get, Headers, HttpCode, Param, Req } from '@nestjs/common';
+import { Monitor } from '@ringwatch/query';
 import { Clients } from '@ringwatch/service';
 import { toPlain } from '@ringwatch/metrics';
 import type { FastifyRequest } from 'fastify';
-import { Monitor } from '../monitor.ts';
 import { Reporters } from '../ingest/reporters.ts';
 import type { HostStorageAnswer, RefusedAnswer } from '../rest-schemas.ts';
 

@@ -1,6 +1,6 @@
 import { Module, type DynamicModule } from '@nestjs/common';
+import { Monitor } from '@ringwatch/query';
 import type { RouteRights } from '@ringwatch/service/nest';
-import { Monitor } from '../monitor.ts';
 import type { Partitions } from '../storage/partitions.ts';
 import { HostsController } from './hosts.controller.ts';
 import { MonitorController, SUBSCRIPTION_SOURCE } from './monitor.controller.ts';

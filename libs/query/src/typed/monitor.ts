@@ -42,7 +42,6 @@ import {
   type HostStatus,
 } from '@ringwatch/partition';
 import type { HostPlaces, HostRefusals, Missing, RangeAnswer, Replica } from '@ringwatch/replica';
-import type { Partitions } from './storage/partitions.ts';
 import { aggregateHosts } from './fleet-aggregates.ts';
 import { askedScope, checkTime, hasLabels, hostsIn } from './query-checks.ts';
 import { COUNT_MAX, pastReports, type PastHost } from './past-reports.ts';
@@ -59,6 +58,15 @@ const WIRE_STATUS: Readonly<Record<HostStatus, WireStatus>> = {
   late: WireStatus.LATE,
   offline: WireStatus.OFFLINE,
 };
+
+/** The partitions of a broker. */
+export interface Partitions {
+  readonly replicas: readonly Replica[];
+  partitionOf(hostId: string): number;
+  replicaOf(hostId: string): Replica;
+  catchUp(partition?: number): Promise<readonly Missing[]>;
+  deleteHost(hostId: string, by: string): Promise<DeleteHostReply>;
+}
 
 export class Monitor {
   constructor(private readonly partitions: Partitions) {}

@@ -2,8 +2,7 @@ import type { GetLatestReply } from '@ringwatch/contracts';
 import { MetricSelection, schemaOf, type Report } from '@ringwatch/metrics';
 import { loadReport, ReplicaBench } from '@ringwatch/replica/fake';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { Monitor } from './monitor.ts';
-import type { Partitions } from './storage/partitions.ts';
+import { Monitor, type Partitions } from './monitor.ts';
 import { pastReports, type PastHost } from './past-reports.ts';
 
 const AT = 100_000;
