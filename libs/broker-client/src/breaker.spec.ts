@@ -27,7 +27,7 @@ describe('breaker', () => {
     expect(breaker.waitMs).toBeLessThanOrEqual(5_000);
   });
 
-  test('then one request probes it, and its success closes it', async () => {
+  test('after the wait it admits one trial request, whose success closes it', async () => {
     const { clock, breaker } = broken();
     await clock.advance(5_000);
     expect([breaker.admit(), breaker.admit()]).toEqual([true, false]);
@@ -35,7 +35,7 @@ describe('breaker', () => {
     expect([breaker.state, breaker.admit(), breaker.admit()]).toEqual(['closed', true, true]);
   });
 
-  test('where no other broker is left a second is enough', async () => {
+  test('the wait is one second if no other broker is available', async () => {
     const { clock, breaker } = broken();
     expect(breaker.admitLast()).toBe(false);
     await clock.advance(1_000);

@@ -1,7 +1,8 @@
 /**
- * Circuit breaker of one broker: after {@link FAILURES_MAX} failures in a row it is left alone for a random 1
- * to 5 s, then one request probes it. The random part keeps many gateways from probing at once. Where no
- * other broker is left a second is enough: brokers that restart in turn were all away a moment ago.
+ * The circuit breaker of one broker. After {@link FAILURES_MAX} consecutive failures, it rejects requests for
+ * 1 to 5 s and then admits one trial request. The time is random, so that many gateways do not try at once.
+ * If no other broker is available, the wait is 1 s, because during a rolling restart every broker has failed
+ * recently.
  */
 import type { Clock, Random } from '@ringwatch/kernel';
 
@@ -29,12 +30,15 @@ export class Breaker {
     return this.#probing ? 'probing' : 'open';
   }
 
-  /** Milliseconds until a request may go through; 0 when it may now. */
+  /** Milliseconds until the breaker admits a request; 0 if it does now. */
   get waitMs(): number {
     return this.state === 'closed' ? 0 : Math.max(0, this.#openUntilMs - this.#clock.monotonicMs());
   }
 
-  /** True when a request may go through now; while open, only one at a time may. Its outcome must be told. */
+  /**
+   * True if a request may be sent now. An open breaker admits one at a time. The caller must then call
+   * {@link succeed}, {@link fail} or {@link release}.
+   */
   admit(): boolean {
     if (this.state === 'closed') return true;
     if (this.#probing || this.waitMs > 0) return false;
@@ -42,7 +46,7 @@ export class Breaker {
     return true;
   }
 
-  /** As {@link admit}, where no other broker is left. */
+  /** Like {@link admit}, for a caller that has no other broker to try. */
   admitLast(): boolean {
     return this.#clock.monotonicMs() >= this.#openedMs + OPEN_MIN_MS;
   }

@@ -1,14 +1,14 @@
 /**
- * How a channel to a broker is set up, the same for ingest, queries and subscriptions.
+ * Channel options and broker selection, shared by ingest, queries and subscriptions.
  *
- * Keepalive finds a peer that stopped answering within 13 s (without it a stopped broker was unanswered after
- * 12 s and more); channelz and grpc's own retries leak on long streams, and one layer retries: ours.
+ * Keepalive detects an unresponsive peer within 13 s. Channelz and gRPC's own retries are off: both leak
+ * memory on long streams, and this library does its own retrying.
  */
 import type { ClientOptions } from '@grpc/grpc-js';
 import { HashRing } from '@ringwatch/hash-ring';
 import { backoffMs, Fault, type Random } from '@ringwatch/kernel';
 
-/** Largest message either way. */
+/** The maximum size of a message in either direction. */
 export const MESSAGE_BYTES_MAX = 4 * 1024 * 1024;
 
 export const CHANNEL_OPTIONS: ClientOptions = {
@@ -19,24 +19,24 @@ export const CHANNEL_OPTIONS: ClientOptions = {
   'grpc.max_send_message_length': MESSAGE_BYTES_MAX,
   'grpc.enable_channelz': 0,
   'grpc.enable_retries': 0,
-  // Brokers stand in the same network. `http_proxy` and its kin are set for the web, and grpc-js would ask
-  // the proxy for loopback too.
+  // Brokers are on the local network. Variables such as `http_proxy` are meant for the web, and grpc-js
+  // would use the proxy even for loopback addresses.
   'grpc.enable_http_proxy': 0,
-  // Our own backoff decides when to connect again; the channel must not hold us back longer.
+  // This library's backoff decides when to reconnect, so the channel's backoff must be shorter.
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.max_reconnect_backoff_ms': 1_000,
   // Otherwise clients of one process share a subchannel, and closing one does not close its connection.
   'grpc.use_local_subchannel_pool': 1,
 };
 
-/** A broker's hint to wait is obeyed up to this. */
+/** The longest retry hint of a broker that is obeyed. */
 export const RETRY_AFTER_MAX_MS = 60_000;
 
 const BACKOFF_BASE_MS = 100;
 const BACKOFF_MAX_MS = 5_000;
 
 /**
- * How long to wait before attempt number `attempt`, from 0: full jitter, but not before the broker's hint.
+ * The delay before retry number `attempt` (from 0): backoff with full jitter, but at least the broker's hint.
  */
 export function retryDelayMs(random: Random, attempt: number, hintMs = 0): number {
   return Math.max(
@@ -45,24 +45,27 @@ export function retryDelayMs(random: Random, attempt: number, hintMs = 0): numbe
   );
 }
 
-/** Under this name Consul knows the brokers. */
+/** The brokers' service name in Consul. */
 export const BROKER_SERVICE = 'ringwatch-broker';
-/** Where a broker listens that was told nothing else. */
+/** The default gRPC address of a broker. */
 export const BROKERS_DEFAULT: readonly string[] = ['127.0.0.1:7102'];
 
-/** `host:port` of every broker, at least one; by a function where they may change. */
+/** `host:port` of every broker, at least one. Use a function if the list can change. */
 export type BrokerList = readonly string[] | (() => readonly string[]);
 
-/** As they are now. @throws {Fault} `invalid_argument` for none. */
+/** Returns the current addresses. @throws {Fault} `invalid_argument` if the list is empty. */
 export function brokersIn(list: BrokerList): readonly string[] {
   const brokers = typeof list === 'function' ? list() : list;
-  if (brokers.length === 0) throw new Fault('invalid_argument', 'no broker given', { reason: 'no_brokers' });
+  if (brokers.length === 0)
+    throw new Fault('invalid_argument', 'the broker list is empty; give at least one host:port', {
+      reason: 'no_brokers',
+    });
   return brokers;
 }
 
 /**
- * `host:port` addresses in the order in which the sender `key` should try them: spread over senders, stable
- * for one.
+ * Returns the addresses in the order in which the sender `key` should try them. The order is stable for a
+ * sender, and spreads different senders over the brokers.
  */
 export function orderBrokers(brokers: readonly string[], key: string): readonly string[] {
   const ring = HashRing.of([...new Set(brokers)].map((id) => ({ id })));

@@ -19,7 +19,7 @@ async function portOf(server: Server): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-/** What a stream to `broker` says of its first attempt. */
+/** The fault of the first attempt to stream to `broker`. */
 async function refusalOf(broker: string): Promise<Fault> {
   const stream = new IngestStream({ brokers: [broker], key: 'web-1' });
   opened.push(() => stream.close());
@@ -28,24 +28,24 @@ async function refusalOf(broker: string): Promise<Fault> {
   });
 }
 
-describe('a connection that does not come about is told with the address that was tried', () => {
+describe('a connection failure names the address', () => {
   test('when the port is closed', async () => {
     expect((await refusalOf('127.0.0.1:1')).detail).toBe(
       'cannot connect to 127.0.0.1:1: connect ECONNREFUSED 127.0.0.1:1',
     );
   });
 
-  test('when something else listens there', async () => {
+  test('when the server does not speak gRPC', async () => {
     const port = await portOf(createHttpServer((_, response) => response.end('hello')));
     expect((await refusalOf(`127.0.0.1:${port}`)).detail).toBe(
-      `cannot connect to 127.0.0.1:${port}: what listens there does not speak gRPC`,
+      `cannot connect to 127.0.0.1:${port}: the server does not speak gRPC`,
     );
   });
 
-  test('when it is closed at once', async () => {
+  test('when the connection is closed immediately', async () => {
     const port = await portOf(createServer((socket) => socket.destroy()));
     expect((await refusalOf(`127.0.0.1:${port}`)).detail).toBe(
-      `cannot connect to 127.0.0.1:${port}: the connection was closed at once`,
+      `cannot connect to 127.0.0.1:${port}: the connection was closed immediately`,
     );
   });
 

@@ -1,16 +1,15 @@
 /**
- * A gRPC error as the fault that the broker meant: same code, with reason and delay from the trailing
- * metadata.
+ * Converts a gRPC error to a fault with the same code, and with the reason and retry delay from the trailers.
  */
 import { Metadata, status as GrpcStatus, type ServiceError } from '@grpc/grpc-js';
 import { Fault, FAULT_CODES, toFault, type FaultCode } from '@ringwatch/kernel';
 
-/** The reason of a fault where no broker was reached, and none has worked for it. */
+/** The fault reason when no connection was established, so no broker has processed the request. */
 export const NO_CONNECTION = 'no_connection';
 const REASON = 'ringwatch-reason';
 const RETRY_AFTER_MS = 'ringwatch-retry-after-ms';
 
-/** @param broker `host:port` that was tried: a connection that did not come about names it. */
+/** @param broker the `host:port` that was called, for the message of a connection failure. */
 export function faultOfGrpc(error: unknown, broker?: string): Fault {
   if (!isServiceError(error)) return toFault(error, 'unavailable');
   const code = codeOf(error.code);
@@ -25,9 +24,9 @@ export function faultOfGrpc(error: unknown, broker?: string): Fault {
 }
 
 /**
- * What kept a connection from coming about, in our words; undefined when `details` says something else.
- * grpc-js says "No connection established. Last error: Error: connect ECONNREFUSED 127.0.0.1:1 (time).
- * Resolution note: …", with "undefined" for a cause that it lost.
+ * Describes a connection failure; undefined if `details` is about something else. grpc-js writes "No
+ * connection established. Last error: Error: connect ECONNREFUSED 127.0.0.1:1 (time). Resolution note: …",
+ * with "undefined" if it has lost the cause.
  */
 function connectionDetail(details: string, broker = 'the broker'): string | undefined {
   if (details.startsWith('Name resolution failed')) return `cannot connect to ${broker}: unknown host name`;
@@ -40,12 +39,12 @@ function connectionDetail(details: string, broker = 'the broker'): string | unde
 }
 
 const CAUSES: Readonly<Record<string, string>> = {
-  undefined: 'no connection came about',
-  'Failed to connect': 'the connection was closed at once',
-  'Protocol error': 'what listens there does not speak gRPC',
+  undefined: 'no connection was established',
+  'Failed to connect': 'the connection was closed immediately',
+  'Protocol error': 'the server does not speak gRPC',
 };
 
-/** The code of a fault that a broker wrote into an answer; `unknown` when it is from a newer broker. */
+/** Parses a fault code from a broker's response. A code that only newer brokers know becomes `unknown`. */
 export function faultCodeOf(text: string): FaultCode {
   return FAULT_CODES.find((code) => code === text) ?? 'unknown';
 }

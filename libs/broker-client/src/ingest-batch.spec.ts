@@ -39,7 +39,7 @@ describe('an acknowledgement', () => {
     });
   });
 
-  test('refuses what a retry cannot cure and keeps only the retryable for another sending', () => {
+  test('rejects reports with permanent faults, and keeps only the retryable reports', () => {
     const { state, retryAfterMs } = acknowledge(
       newBatch(reports),
       ack([fault(0, 'invalid_argument'), fault(2, 'unavailable', 'no_leader', 250)], 1),
@@ -49,7 +49,7 @@ describe('an acknowledgement', () => {
     expect(retryAfterMs).toBe(250);
   });
 
-  test('adds up over sendings', () => {
+  test('accumulates counts over several attempts', () => {
     const first = acknowledge(newBatch(reports), ack([fault(0, 'unavailable')], 2)).state;
     const last = acknowledge(first, { ...ack([]), late: 1 }).state;
     expect(last).toMatchObject({ accepted: 3, late: 1, reports: [] });
@@ -105,7 +105,7 @@ describe('an acknowledgement', () => {
     expect([state.reports.length, forgotten]).toEqual([1, [schema.hash]]);
   });
 
-  test('of a newer broker with an unknown code or a wild index is survived', () => {
+  test('may have an unknown code or an index out of range', () => {
     const { state } = acknowledge(newBatch(reports), ack([fault(0, 'brand_new'), fault(99, 'unavailable')]));
     expect([state.refusals.length, state.reports.length]).toEqual([1, 0]);
   });

@@ -1,14 +1,14 @@
 /**
- * One batch on its way: which of its reports are still to be told about, and what became of the others. Pure.
+ * The state of a batch in flight: the reports that still await an outcome, and the outcomes of the others.
+ * This module is pure.
  *
- * 1. Items that no broker took, or whose outcome no broker knows, are sent again for as long as it takes, as
- *    after a lost connection; other retryable items, and a schema that the broker forgot, at most
- *    {@link ITEM_ATTEMPTS_MAX} times.
- * 2. Sending again is safe because (host, timestamp) is the key: what was stored already comes back as a
- *    duplicate.
- * 3. Reports beyond the number that a broker takes in a batch are sent again: each time there are fewer.
- * 4. A quota on names is handed back at once: it lasts an hour, and its sender can leave out what is new, or
- *    send other reports meanwhile.
+ * 1. A report that no broker accepted, or whose outcome is unknown, is resent without limit, as after a lost
+ *    connection. A report with another retryable fault, or with a schema that the broker has evicted, is sent
+ *    at most {@link ITEM_ATTEMPTS_MAX} times.
+ * 2. Resending is idempotent, because (host, timestamp) is the key: a stored report counts as a duplicate.
+ * 3. Reports beyond a broker's batch limit are resent. Each round has fewer of them.
+ * 4. A rejection by a name quota is returned immediately. The quota lasts an hour, and the sender can omit
+ *    the new names or send other reports meanwhile.
  */
 import type { BatchAck } from '@ringwatch/contracts';
 import { Fault, type FaultCode } from '@ringwatch/kernel';
@@ -17,68 +17,66 @@ import { faultCodeOf } from './grpc-fault.ts';
 
 export const ITEM_ATTEMPTS_MAX = 5;
 
-/** What brokers say of a report when the trouble is theirs; it may be stored already, or soon. */
-const BROKERS_TROUBLE: ReadonlySet<FaultCode> = new Set([
+/** Codes of failures on the broker's side. The report may be stored already, or may be stored soon. */
+const BROKER_FAILURES: ReadonlySet<FaultCode> = new Set([
   'unavailable',
   'aborted',
   'deadline_exceeded',
   'cancelled',
 ]);
 
-/** Reasons of refusals for too many new names, of series or hosts. */
+/** The fault reasons for exceeding a quota on new series or new hosts. */
 export const NAME_QUOTAS: ReadonlySet<string> = new Set([
   'new_schemas_quota',
   'schemas_full',
   'new_hosts_quota',
 ]);
 
-/** What brokers say of the reports of a batch that are beyond the number they take in one. */
+/** The fault reason for the reports beyond a broker's batch limit. */
 const TOO_MANY = 'too_many_reports';
 
-/** A report that the brokers will not take. */
+/** A report that the brokers rejected. */
 export interface Refusal {
   readonly report: Report;
   readonly fault: Fault;
 }
 
-/** What became of a batch. */
+/** The outcome of a batch. */
 export interface BatchResult {
-  /** Stored for the first time, as far as the acknowledgements tell. */
+  /** Reports that were stored for the first time, according to the acknowledgements. */
   readonly accepted: number;
-  /** Those of the accepted that only the history takes: their log no longer reaches back so far. */
+  /** Accepted reports that went directly to the store, because they are older than the retained log. */
   readonly late: number;
   readonly duplicates: number;
   readonly refusals: readonly Refusal[];
 }
 
 export interface BatchState extends BatchResult {
-  /** What the next sending carries; empty when all is told. */
+  /** The reports to send next; empty when every outcome is known. */
   readonly reports: readonly Report[];
-  /** Acknowledgements that asked for another sending. */
+  /** The number of acknowledgements received so far. */
   readonly attempts: number;
 }
 
-/** What an acknowledgement makes of a batch, and when what is left may be sent again. */
+/** The state of a batch after an acknowledgement, and the delay before its remaining reports are resent. */
 export interface AckOutcome {
   readonly state: BatchState;
   readonly retryAfterMs: number;
-  /** Hashes whose keys the broker does not know any more. */
+  /** Hashes of the schemas that the broker has evicted. */
   readonly forgotten: readonly string[];
 }
 
-/**
- * Reports of a batch at most. A broker may be set to take fewer in a request; what is beyond is sent again.
- */
+/** The maximum number of reports in a batch. If a broker has a lower limit, the excess is resent. */
 export const BATCH_REPORTS_MAX = DEFAULT_LIMITS.reportsPerRequestMax;
 
-/** Cuts `reports` into batches that a broker takes: by number, and by what fits a message. */
+/** Splits `reports` into batches within the limits on report count and message size. */
 export function* batchesOf(reports: readonly Report[]): Generator<readonly Report[]> {
   for (const page of wirePages(reports)) {
     for (let at = 0; at < page.length; at += BATCH_REPORTS_MAX) yield page.slice(at, at + BATCH_REPORTS_MAX);
   }
 }
 
-/** What became of all batches of one sending. */
+/** Combines the results of several batches. */
 export function joinResults(results: readonly BatchResult[]): BatchResult {
   return {
     accepted: results.reduce((sum, { accepted }) => sum + accepted, 0),
@@ -103,8 +101,8 @@ export function acknowledge(state: BatchState, ack: BatchAck): AckOutcome {
     const code = faultCodeOf(item.code);
     const fault = new Fault(code, item.detail, { reason: item.reason, retryAfterMs: item.retryAfterMs });
     const unknownSchema = item.reason === 'unknown_schema';
-    const beyond = item.reason === TOO_MANY && item.index > 0; // Those before it were taken or refused.
-    if (!beyond && !BROKERS_TROUBLE.has(code) && !mayTryAgain(fault, state.attempts)) {
+    const beyond = item.reason === TOO_MANY && item.index > 0; // Earlier items have an outcome.
+    if (!beyond && !BROKER_FAILURES.has(code) && !mayTryAgain(fault, state.attempts)) {
       refusals.push({ report, fault });
       continue;
     }
@@ -123,7 +121,7 @@ export function acknowledge(state: BatchState, ack: BatchAck): AckOutcome {
   return { state: next, retryAfterMs, forgotten: [...forgotten] };
 }
 
-/** A refusal that may pass, or a failure that may have come after the report was stored. */
+/** True for a temporary rejection, and for a failure that may have occurred after the report was stored. */
 function mayTryAgain({ code, reason, retryable }: Fault, attempts: number): boolean {
   if (NAME_QUOTAS.has(reason) || attempts + 1 >= ITEM_ATTEMPTS_MAX) return false;
   return retryable || reason === 'unknown_schema' || code === 'internal';

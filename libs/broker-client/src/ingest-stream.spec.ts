@@ -6,7 +6,7 @@ import { Block, packValues, schemaOf, type Report } from '@ringwatch/metrics';
 import { IngestStream, POISON_ENDINGS_MAX, type IngestStreamOptions } from './ingest-stream.ts';
 
 type Call = ServerDuplexStream<Message, BatchAck>;
-/** A batch, opened. */
+/** A decoded batch. */
 interface Batch {
   readonly sequence: number;
   readonly schemas: readonly { readonly keys: readonly string[] }[];
@@ -33,7 +33,7 @@ const ackOf = (batch: Batch): BatchAck => ({
 const obey: Behaviour = (batch, call) => call.write(ackOf(batch));
 const mute: Behaviour = () => undefined;
 
-/** A broker on a real socket that does as it is told with each batch. */
+/** A broker on a real socket, with a scripted response to each batch. */
 class Broker {
   readonly batches: Batch[] = [];
   readonly server = new Server();
@@ -128,7 +128,7 @@ async function settled<T>(promise: Promise<T>): Promise<T> {
 }
 
 describe('acknowledged', () => {
-  test('batches resolve with their counts, and the keys of a schema travel once', async () => {
+  test('batches resolve with their counts, and the keys of a schema are sent once', async () => {
     const broker = await brokerThat(obey);
     const stream = streamTo([broker]);
     const results = await settled(
@@ -142,7 +142,7 @@ describe('acknowledged', () => {
     expect(stream.state).toEqual({ kind: 'connected', broker: broker.address });
   });
 
-  test('at most inFlightMax batches are with the broker', async () => {
+  test('at most inFlightMax batches are in flight', async () => {
     const held: (() => void)[] = [];
     const broker = await brokerThat((batch, call) => held.push(() => call.write(ackOf(batch))));
     const stream = streamTo([broker], { inFlightMax: 2 });
@@ -157,7 +157,7 @@ describe('acknowledged', () => {
     expect(broker.hosts).toEqual(['a', 'b', 'c']);
   });
 
-  test('3,000 reports go out in batches that a broker takes, with one result', async () => {
+  test('3,000 reports are split into batches, with one combined result', async () => {
     const broker = await brokerThat(obey);
     const hosts = Array.from({ length: 3_000 }, (_, i) => `h${i}`);
     expect(await settled(streamTo([broker]).send(hosts.map(report)))).toEqual({
@@ -180,7 +180,7 @@ describe('acknowledged', () => {
     expect(broker.hosts).toHaveLength(500);
   });
 
-  test('what is beyond the number that a broker takes in a batch is sent again', async () => {
+  test("reports beyond the broker's batch limit are resent", async () => {
     const broker = await brokerThat((batch, call) => {
       const said = { code: 'invalid_argument', reason: 'too_many_reports', detail: 'x', retryAfterMs: 0 };
       const faults = batch.reports.slice(100).map((_, i) => ({ ...said, index: i + 100 }));
@@ -193,7 +193,7 @@ describe('acknowledged', () => {
     });
   });
 
-  test('an item for later is sent again alone, and a refused one is handed back', async () => {
+  test('a retryable report is resent alone, and a rejected report is returned', async () => {
     const broker = await brokerThat((batch, call, received) => {
       const item = { detail: 'x', retryAfterMs: 20 };
       const faults = [
@@ -223,7 +223,7 @@ describe('lost', () => {
     expect(second.batches[0]?.schemas[0]?.keys).toEqual(['load1']);
   });
 
-  test('a broker that accepts connections but answers nothing is given up after the timeout', async () => {
+  test('a broker that accepts connections but never responds is abandoned after the timeout', async () => {
     const first = await brokerThat(mute);
     const second = await brokerThat(obey);
     const stream = streamTo([first, second], { ackTimeoutMs: 1_000 });
@@ -233,7 +233,7 @@ describe('lost', () => {
     expect([first.hosts, second.hosts]).toEqual([['a'], ['a']]);
   });
 
-  test('a batch that ends every stream is refused in the end, and what waited is sent', async () => {
+  test('a batch that ends every stream is eventually rejected, and later batches are sent', async () => {
     const broker = await brokerThat((batch, call) => {
       const poison = batch.reports.some((each) => each.hostId === 'poison');
       if (poison) call.emit('error', { code: status.INVALID_ARGUMENT, details: 'undecodable' });
@@ -247,14 +247,14 @@ describe('lost', () => {
     expect(broker.hosts.filter((host) => host === 'poison')).toHaveLength(POISON_ENDINGS_MAX);
   });
 
-  test('a broker that is not there is left for the next', async () => {
+  test('an unreachable broker is skipped', async () => {
     const gone = await brokerThat(mute);
     gone.server.forceShutdown();
     const second = await brokerThat(obey);
     expect(await settled(streamTo([gone, second]).send([report('a')]))).toMatchObject({ accepted: 1 });
   });
 
-  test('closing gives every sender its batch back and leaves no timer', async () => {
+  test('closing rejects every pending send and leaves no timer', async () => {
     const stream = streamTo([await brokerThat(mute)], { inFlightMax: 1 });
     const sent = ['a', 'b'].map((host) => stream.send([report(host)]));
     const ended = Promise.allSettled(sent);

@@ -1,13 +1,13 @@
 /**
- * Reports to the brokers in batches, each until its outcome is known, over as many connections as it takes.
+ * Sends reports to the brokers in batches, and reconnects until the outcome of each report is known.
  *
- * 1. At most `inFlightMax` batches are under way; {@link IngestStream.send} waits for room, and at most
+ * 1. At most `inFlightMax` batches are in flight. {@link IngestStream.send} waits for capacity, and at most
  *    {@link WAITING_MAX} callers may wait.
- * 2. A batch that was not acknowledged when its connection ended is sent again on the next one, oldest first.
- * 3. A broker that acknowledges nothing for `ackTimeoutMs` is given up for the next in order.
- * 4. A batch that a broker ends the stream over, {@link POISON_ENDINGS_MAX} times in a row while it was the
- *    oldest, is refused: nothing behind it would ever be sent.
- * 5. Connections are made with full-jitter backoff, and not before the broker's own retry hint.
+ * 2. Batches that are unacknowledged when a connection ends are resent on the next connection, oldest first.
+ * 3. If a broker acknowledges nothing for `ackTimeoutMs`, the stream moves to the next broker.
+ * 4. If brokers end the stream {@link POISON_ENDINGS_MAX} times while the same batch is the oldest, that
+ *    batch is rejected. Otherwise it would block all later batches.
+ * 5. Reconnection uses backoff with full jitter, and obeys the broker's retry hint.
  */
 import { ChannelCredentials } from '@grpc/grpc-js';
 import type { BatchAck } from '@ringwatch/contracts';
@@ -36,13 +36,13 @@ import { PushConnection } from './push-connection.ts';
 export interface IngestStreamOptions {
   /** `host:port` of every broker; at least one. */
   readonly brokers: BrokerList;
-  /** How to connect, as of `@ringwatch/tls/grpc`; default: unencrypted. */
+  /** Channel credentials, such as those of `@ringwatch/tls/grpc`. Default: unencrypted. */
   readonly credentials?: ChannelCredentials | undefined;
-  /** Who sends, usually the host id: senders spread over the brokers by it. */
+  /** Identifies the sender, usually by its host id. Its hash selects the preferred broker. */
   readonly key: string;
-  /** Batches under way; default 8. */
+  /** The maximum number of batches in flight. Default: 8. */
   readonly inFlightMax?: number;
-  /** Default 10 s. */
+  /** How long to wait for an acknowledgement before trying another broker. Default: 10 s. */
   readonly ackTimeoutMs?: number;
   readonly clock?: Clock;
   readonly random?: Random;
@@ -55,10 +55,10 @@ export type IngestState =
   | { readonly kind: 'waiting'; readonly broker: string; readonly fault: Fault }
   | { readonly kind: 'closed' };
 
-/** Callers of {@link IngestStream.send} that may wait for room. */
+/** The maximum number of {@link IngestStream.send} calls that wait for capacity. */
 export const WAITING_MAX = 64;
 
-/** Streams lost to one batch before it is given up. */
+/** The number of streams that one batch may end before it is rejected. */
 export const POISON_ENDINGS_MAX = 5;
 
 const IN_FLIGHT_MAX = 8;
@@ -67,11 +67,11 @@ const CLOSED = new Fault('cancelled', 'the ingest stream was closed', { reason: 
 
 interface Pending {
   state: BatchState;
-  /** Written on the present connection and not yet answered. */
+  /** True if the batch was written to the current connection and is not yet acknowledged. */
   written: boolean;
-  /** Streams that ended for a fault of ours while this was the oldest batch on them. */
+  /** The number of streams that ended with a client error while this was their oldest batch. */
   endings: number;
-  /** A retry hint holds it back. */
+  /** True while the batch waits for its retry delay. */
   held: boolean;
   readonly resolve: (result: BatchResult) => void;
   readonly reject: (fault: Fault) => void;
@@ -90,7 +90,7 @@ export class IngestStream {
   #cancelAckTimer: () => void = () => undefined;
   #state: IngestState;
   #sequence = 0;
-  #turn = 0;
+  #brokerIndex = 0;
   #failures = 0;
 
   constructor(options: IngestStreamOptions) {
@@ -107,40 +107,43 @@ export class IngestStream {
     return this.#state;
   }
 
-  /** Batches under way. */
+  /** The number of batches in flight. */
   get inFlight(): number {
     return this.#pending.size;
   }
 
   /**
-   * Sends `reports`, in as many batches as they need, and resolves when the outcome of each is known; until
-   * then they must be kept.
-   * @throws {Fault} `cancelled` when the stream is closed first, `resource_exhausted` when too many wait.
+   * Sends `reports` in as many batches as needed, and resolves when every outcome is known. The caller must
+   * keep the reports until then.
+   * @throws {Fault} `cancelled` if the stream is closed first, `resource_exhausted` if too many calls wait.
    */
   async send(reports: readonly Report[]): Promise<BatchResult> {
-    const told: Promise<BatchResult>[] = [];
+    const results: Promise<BatchResult>[] = [];
     for (const batch of batchesOf(reports)) {
-      while (!this.#hasRoom()) await this.#room();
+      while (!this.#hasCapacity()) await this.#waitForCapacity();
       if (this.#state.kind === 'closed') throw CLOSED;
-      const result = this.#place(batch);
-      result.catch(() => undefined); // Told below, unless this loop ends first.
-      told.push(result);
+      const result = this.#enqueue(batch);
+      result.catch(() => undefined); // Awaited below, unless this loop throws first.
+      results.push(result);
     }
-    return joinResults(await Promise.all(told));
+    return joinResults(await Promise.all(results));
   }
 
-  #hasRoom(): boolean {
+  #hasCapacity(): boolean {
     return this.#pending.size < (this.#options.inFlightMax ?? IN_FLIGHT_MAX) || this.#state.kind === 'closed';
   }
 
-  #room(): Promise<void> {
+  #waitForCapacity(): Promise<void> {
     if (this.#waiting.length >= WAITING_MAX) {
-      throw new Fault('resource_exhausted', `${WAITING_MAX} callers wait to send`);
+      throw new Fault(
+        'resource_exhausted',
+        `cannot send: ${WAITING_MAX} calls are already waiting, which is the limit; await an earlier send first`,
+      );
     }
     return new Promise<void>((resolve) => this.#waiting.push(resolve));
   }
 
-  #place(reports: readonly Report[]): Promise<BatchResult> {
+  #enqueue(reports: readonly Report[]): Promise<BatchResult> {
     return new Promise((resolve, reject) => {
       const pending = { state: newBatch(reports), written: false, endings: 0, held: false, resolve, reject };
       this.#sequence = (this.#sequence + 1) >>> 0;
@@ -149,7 +152,9 @@ export class IngestStream {
     });
   }
 
-  /** Gives up what is under way; its senders get `cancelled` and send again another day. */
+  /**
+   * Abandons the batches in flight. Their `send` calls reject with `cancelled`, and may be repeated later.
+   */
   close(): void {
     this.#state = { kind: 'closed' };
     for (const cancel of this.#timers) cancel();
@@ -164,7 +169,7 @@ export class IngestStream {
 
   get #nextBroker(): string {
     const brokers = orderBrokers(brokersIn(this.#options.brokers), this.#options.key);
-    return brokers[this.#turn % brokers.length] as string;
+    return brokers[this.#brokerIndex % brokers.length] as string;
   }
 
   #connect(): void {
@@ -180,7 +185,7 @@ export class IngestStream {
     this.#pump();
   }
 
-  /** Writes what waits, oldest first, as far as the transport takes it. */
+  /** Writes the pending batches, oldest first, until the transport applies backpressure. */
   #pump(): void {
     for (const [sequence, pending] of this.#pending) {
       if (this.#connection?.writable !== true) return;
@@ -193,7 +198,7 @@ export class IngestStream {
 
   #onAck(ack: BatchAck): void {
     const pending = this.#pending.get(ack.sequence);
-    if (pending === undefined || !pending.written) return; // An answer that no longer matters.
+    if (pending === undefined || !pending.written) return; // A stale acknowledgement.
     const broker = this.#connection?.broker ?? '';
     this.#state = { kind: 'connected', broker };
     this.#failures = 0;
@@ -214,7 +219,7 @@ export class IngestStream {
   }
 
   /**
-   * Items that the broker refused for now wait for its hint, or for a backoff that grows with their attempts.
+   * Delays temporarily rejected reports by the broker's hint, or by a backoff that grows with each attempt.
    */
   #holdBack(pending: Pending, retryAfterMs: number): void {
     const delayMs = retryDelayMs(this.#random, pending.state.attempts, retryAfterMs);
@@ -238,7 +243,7 @@ export class IngestStream {
       { broker, code: fault.code, detail: fault.detail, unanswered: this.inFlight },
       'broker lost',
     );
-    this.#turn++;
+    this.#brokerIndex++;
     this.#after(delayMs, () => this.#connect());
   }
 
@@ -259,7 +264,7 @@ export class IngestStream {
     this.#waiting.shift()?.();
   }
 
-  /** Runs while anything is unanswered, from the last sign of life on. */
+  /** Restarts the timeout, which runs while any batch is unacknowledged. */
   #armAckTimer(): void {
     this.#cancelAckTimer();
     if (this.#writtenCount() === 0) return;

@@ -41,7 +41,7 @@ const REPLY: ListHostsReply = { hosts: [], nextAfter: '', total: 7, completeness
 const REQUEST: ListHostsRequest = { after: '', limit: 0, labels: {}, status: HostStatus.UNSPECIFIED };
 const obey = (answer: Answer): void => answer(null, REPLY);
 
-/** A broker on a real socket; returns its address and what it was asked. */
+/** Starts a broker on a real socket. Returns its address and the requests that it receives. */
 async function brokerThat({ listHosts = obey, subscribe: onSubscribe }: Behaviour) {
   const server = new Server();
   const asked = { queries: 0, wanted: [] as ListHostsRequest[], cursors: [] as (Cursor | undefined)[] };
@@ -76,14 +76,14 @@ function queriesTo(brokers: readonly { address: string }[], deadlineMs = 3_000):
 }
 
 describe('queries', () => {
-  test('take turns over the brokers', async () => {
+  test('use the brokers in round-robin order', async () => {
     const brokers = [await brokerThat({}), await brokerThat({})];
     const queries = queriesTo(brokers);
     for (let i = 0; i < 6; i++) expect(await queries.listHosts(REQUEST)).toMatchObject({ total: 7 });
     expect(brokers.map((broker) => broker.asked.queries)).toEqual([3, 3]);
   });
 
-  test('succeed while one of two brokers is gone, which is left alone after five failures', async () => {
+  test('succeed while one of two brokers is down, whose breaker opens after five failures', async () => {
     const [gone, good] = [await brokerThat({}), await brokerThat({})];
     gone.stop();
     const queries = queriesTo([gone, good]);
@@ -91,7 +91,7 @@ describe('queries', () => {
     expect(queries.states).toEqual({ [gone.address]: 'open', [good.address]: 'closed' });
   });
 
-  test('succeed while two of three are gone, although trouble has used up all retries', async () => {
+  test('succeed while two of three brokers are down, even after the retry budget is spent', async () => {
     let isInTrouble = true;
     const listHosts = (answer: Answer): void =>
       isInTrouble ? answer({ code: status.ABORTED, details: 'it moves' }) : obey(answer);
@@ -106,7 +106,7 @@ describe('queries', () => {
     for (let i = 0; i < 20; i++) expect(await queries.listHosts(REQUEST)).toMatchObject({ total: 7 });
   });
 
-  test('ask one that was left alone as soon as there is no other: brokers restart in turn', async () => {
+  test('try a broker with an open breaker if no other is available, as in a rolling restart', async () => {
     let away = 0;
     const turns = [0, 1].map((turn) => (answer: Answer) => {
       if (away === turn) answer({ code: status.UNAVAILABLE, details: 'stopping' });
@@ -122,7 +122,7 @@ describe('queries', () => {
     for (let i = 0; i < 10; i++) expect(await queries.listHosts(REQUEST)).toMatchObject({ total: 7 });
   });
 
-  test('list hosts in words, over as many pages as there are', async () => {
+  test('list hosts as plain values, across all pages', async () => {
     const host = { firstSeenMs: 1_500, lastSeenMs: 2_500, intervalMs: 0, labels: {}, latestTimestamp: 1 };
     const statuses = [HostStatus.ONLINE, HostStatus.LATE, HostStatus.OFFLINE, HostStatus.UNSPECIFIED];
     const left = statuses.map((said, i) => ({ ...host, hostId: `h${i}`, status: said }));
@@ -158,7 +158,7 @@ describe('queries', () => {
     expect([slow.asked.queries, other.asked.queries]).toEqual([1, 0]);
   });
 
-  test('a question that is wrong is not asked twice, and does not count against the broker', async () => {
+  test('an invalid query is not retried, and does not count against the broker', async () => {
     const refusing = await brokerThat({
       listHosts: (answer) => answer({ code: status.INVALID_ARGUMENT, details: 'no' }),
     });
@@ -172,7 +172,7 @@ describe('queries', () => {
     expect([refusing.asked.queries, queries.states[refusing.address]]).toEqual([6, 'closed']);
   });
 
-  test('another broker is asked for what one lacks, and what all lack is answered', async () => {
+  test('a partial response is retried on other brokers, and returned if all responses are partial', async () => {
     const completeness = { partial: true, missing: [], stalenessMs: 0 };
     const lacking = { listHosts: (answer: Answer) => answer(null, { ...REPLY, total: 3, completeness }) };
     const [one, other, whole] = [await brokerThat(lacking), await brokerThat(lacking), await brokerThat({})];
@@ -227,7 +227,7 @@ async function collect(
 }
 
 describe('subscribe', () => {
-  test('says where the broker takes reports over HTTP, when the broker says it', async () => {
+  test("reports the broker's HTTP address, if the broker sends one", async () => {
     const broker = await brokerThat({
       subscribe: (call) => {
         call.write(reset(1));
@@ -239,7 +239,7 @@ describe('subscribe', () => {
     expect(events).toMatchObject([{ httpAddress }, { kind: 'reset', httpAddress: undefined }]);
   });
 
-  test('goes on after the last event seen when the connection is lost', async () => {
+  test('resumes after the last event when the connection is lost', async () => {
     const broker = await brokerThat({
       subscribe: (call, connection) => {
         if (connection === 1) for (const event of [reset(5), applied(8), idle]) call.write(event);
@@ -264,7 +264,7 @@ describe('subscribe', () => {
     expect(events[1]).toMatchObject({ reports: [{ hostId: 'b', schema: { keys: ['load1'] } }] });
   });
 
-  test('asks for a whole new reset when one was cut short', async () => {
+  test('requests a new reset after an interrupted reset', async () => {
     const broker = await brokerThat({
       subscribe: (call, connection) => {
         call.write(reset(5, connection > 1));
@@ -275,7 +275,7 @@ describe('subscribe', () => {
     expect(broker.asked.cursors.slice(0, 2)).toEqual([undefined, undefined]);
   });
 
-  test('asks for an index again whose parts were cut short', async () => {
+  test('requests an index again if its parts were interrupted', async () => {
     const broker = await brokerThat({
       subscribe: (call, connection) => {
         const first = [reset(5), applied(6), applied(7, false)];
@@ -288,7 +288,7 @@ describe('subscribe', () => {
     expect(broker.asked.cursors.map((cursor) => cursor?.fromIndex)).toEqual([undefined, 7, 8]);
   });
 
-  test('takes what a broker took under limits that a setting has raised', async () => {
+  test('accepts reports that a broker accepted under raised limits', async () => {
     const wide = schemaOf(Array.from({ length: DEFAULT_LIMITS.metricsPerReportMax + 1 }, (_, i) => `m${i}`));
     const broker = await brokerThat({
       subscribe: (call) => {
@@ -300,7 +300,7 @@ describe('subscribe', () => {
     expect(events[1]).toMatchObject({ kind: 'applied', reports: [{ hostId: 'b' }] });
   });
 
-  test('a broker with too many subscriptions is asked again, not before it said', async () => {
+  test('retries a broker with too many subscriptions after its retry hint', async () => {
     const metadata = new Metadata();
     metadata.set('ringwatch-retry-after-ms', '700');
     const refusal = { code: status.RESOURCE_EXHAUSTED, details: 'full', metadata };
@@ -315,7 +315,7 @@ describe('subscribe', () => {
     expect(clock.monotonicMs()).toBeGreaterThanOrEqual(2 * 700);
   });
 
-  test('gives a silent stream up and connects again', async () => {
+  test('abandons a silent stream and reconnects', async () => {
     const broker = await brokerThat({ subscribe: (call) => void call.write(reset(5)) });
     const events = await collect(broker.address, () => broker.asked.cursors.length === 2);
     expect(events.find((event) => event.kind === 'disconnected')).toMatchObject({

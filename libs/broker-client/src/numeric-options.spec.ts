@@ -3,7 +3,7 @@ import { BrokerQueries, IngestStream, subscribe } from './index.ts';
 
 const brokers = ['127.0.0.1:1'];
 
-/** What takes options, made with one of them. */
+/** Each numeric option, with a function that passes it to its owner. */
 const makers: readonly (readonly [option: string, make: (option: object) => unknown])[] = [
   ['deadlineMs', (option) => new BrokerQueries({ brokers, ...option })],
   ['inFlightMax', (option) => new IngestStream({ brokers, key: 'a', ...option })],

@@ -1,8 +1,8 @@
-/** Hosts in words and plain values, for programs that do not care for the protocol's messages. */
+/** Hosts as plain values, for programs that do not want to use the protobuf messages. */
 import { HostStatus, type Host, type ListHostsRequest } from '@ringwatch/contracts';
 import type { Labels } from '@ringwatch/metrics';
 
-/** `unknown` is what a newer broker may say and this client has no word for. */
+/** `unknown` stands for a status that only newer brokers know. */
 export type PlainHostStatus = 'online' | 'late' | 'offline' | 'unknown';
 
 export interface PlainHost {
@@ -12,21 +12,21 @@ export interface PlainHost {
   readonly firstSeen: number;
   /** The broker's time of the newest accepted report, Unix seconds. */
   readonly lastSeen: number;
-  /** How often the host reports, in milliseconds; 0 when it never said. */
+  /** The reporting interval in milliseconds; 0 if the host has not declared one. */
   readonly intervalMs: number;
   readonly labels: Labels;
 }
 
-/** Which hosts; all of them by default. */
+/** A host filter. By default all hosts match. */
 export interface HostsWanted {
-  /** Only hosts with these labels, all of them. */
+  /** A host must have all of these labels. */
   readonly labels?: Labels;
   readonly status?: Exclude<PlainHostStatus, 'unknown'>;
 }
 
 const STATUSES = { online: HostStatus.ONLINE, late: HostStatus.LATE, offline: HostStatus.OFFLINE } as const;
 
-/** The request for the first page of the hosts `wanted`. */
+/** Builds the request for the first page of the matching hosts. */
 export function hostsRequest({ labels = {}, status }: HostsWanted): ListHostsRequest {
   const wanted = status === undefined ? HostStatus.UNSPECIFIED : STATUSES[status];
   return { after: '', limit: 0, labels: { ...labels }, status: wanted };
@@ -35,7 +35,7 @@ export function hostsRequest({ labels = {}, status }: HostsWanted): ListHostsReq
 export function plainHost({ hostId, status, firstSeenMs, lastSeenMs, intervalMs, labels }: Host): PlainHost {
   return {
     hostId,
-    status: statusWord(status),
+    status: statusName(status),
     firstSeen: firstSeenMs / 1_000,
     lastSeen: lastSeenMs / 1_000,
     intervalMs,
@@ -43,7 +43,7 @@ export function plainHost({ hostId, status, firstSeenMs, lastSeenMs, intervalMs,
   };
 }
 
-function statusWord(status: HostStatus): PlainHostStatus {
+function statusName(status: HostStatus): PlainHostStatus {
   if (status === HostStatus.ONLINE) return 'online';
   if (status === HostStatus.LATE) return 'late';
   return status === HostStatus.OFFLINE ? 'offline' : 'unknown';

@@ -1,8 +1,8 @@
 /**
- * One `Push` stream to one broker: writes batches with HTTP/2's backpressure, hands acknowledgements on, ends
- * once.
+ * One `Push` stream to one broker. It writes batches with HTTP/2 backpressure and passes acknowledgements to
+ * its listener.
  *
- * The keys of a schema travel once per connection; afterwards its hash is enough.
+ * The keys of a schema are sent once per connection. Later reports refer to the schema by its hash.
  */
 import type { ChannelCredentials, ClientDuplexStream } from '@grpc/grpc-js';
 import { IngestServiceClient, type Batch, type BatchAck } from '@ringwatch/contracts';
@@ -13,9 +13,9 @@ import { faultOfGrpc } from './grpc-fault.ts';
 
 export interface PushListener {
   onAck(ack: BatchAck): void;
-  /** There is room to write again. */
+  /** The transport accepts writes again. */
   onWritable(): void;
-  /** Called once; nothing follows it. */
+  /** Called once, as the last event. */
   onEnd(fault: Fault): void;
 }
 
@@ -55,12 +55,12 @@ export class PushConnection {
     this.#writable = this.#call.write({ sequence, schemas: [], reports: [], block });
   }
 
-  /** The keys of `hash` go along with the next report that uses it. */
+  /** Makes the next report that uses the schema `hash` carry its keys again. */
   forgetSchema(hash: string): void {
     this.#sentSchemas.delete(hash);
   }
 
-  /** Gives the stream up. */
+  /** Cancels the stream and notifies the listener. */
   end(fault: Fault): void {
     if (this.#ended) return;
     this.#ended = true;

@@ -1,5 +1,4 @@
-import { readFileSync } from 'node:fs';
-import { Server, ServerCredentials, type ServerDuplexStream } from '@grpc/grpc-js';
+import { Server, ServerCredentials, type ServerDuplexStream, type ServerWritableStream } from '@grpc/grpc-js';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import {
   HostStatus,
@@ -9,9 +8,11 @@ import {
   type BatchAck,
   type Host,
   type ListHostsReply,
+  type QueryEvent,
+  type QueryRequest,
 } from '@ringwatch/contracts';
 import { Block } from '@ringwatch/metrics';
-import { BrokerQueries, IngestStream, reportOf } from './index.ts';
+import { runReadmeExamples } from '../../../tools/services/index.mjs';
 
 const HOST: Host = {
   hostId: 'web-1',
@@ -44,6 +45,11 @@ beforeAll(async () => {
     deleteHost: none,
     subscribe: none,
     listHosts,
+    query: (call: ServerWritableStream<QueryRequest, QueryEvent>) => {
+      const data = Buffer.from('{"resultType":"vector","result":[]}');
+      call.write({ data, end: { warnings: [], infos: [], completeness: undefined } });
+      call.end();
+    },
   });
   await new Promise<void>((resolve, reject) => {
     server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (error, port) => {
@@ -54,40 +60,9 @@ beforeAll(async () => {
 });
 afterAll(() => server.forceShutdown());
 
-/** The program of the README, but for its first lines: what it imports, and where its broker is. */
-async function program(): Promise<void> {
-  const ingest = new IngestStream({ brokers, key: 'web-1' });
-  const hostId = 'web-1';
-  const metrics = { load1: 0.5, 'disk.used.percent': 71.5, 'requests_total{code="200"}': 12 };
-  const report = reportOf({ hostId, timestamp: Date.now() / 1_000, labels: { rack: 'r7' }, metrics });
-  const { accepted, duplicates, refusals } = await ingest.send([report]); // thousands are fine, too
-  console.log(`${accepted} accepted, ${duplicates} known already`);
-  for (const { report, fault } of refusals) console.log(report.hostId, fault.reason, fault.detail);
-  ingest.close();
-
-  const queries = new BrokerQueries({ brokers });
-  for await (const { hostId, status } of queries.hosts()) console.log(hostId, status); // web-1 online
-  queries.close();
-}
-
-test('the program of the README runs as it stands', async () => {
+test('the first example in the README sends a report, lists its host and runs a query', async () => {
   const log = vi.spyOn(console, 'log').mockReturnValue();
-  await program();
-  expect(log.mock.calls).toEqual([['1 accepted, 0 known already'], ['web-1', 'online']]);
-});
-
-test('the program of the README is the one that runs here, and its imports exist', () => {
-  const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8');
-  const own = readFileSync(new URL(import.meta.url), 'utf8');
-  const shown = /```ts\n(.*?)```/s.exec(readme)?.[1] ?? '';
-  const ran = /async function program.*?\n(.*?)\n\}\n/s.exec(own)?.[1] ?? '';
-  expect(shown).toBe(
-    [
-      "import { BrokerQueries, IngestStream, reportOf } from '@ringwatch/broker-client';",
-      '',
-      "const brokers = ['127.0.0.1:7102'];",
-      ran.replaceAll(/^ {2}/gm, ''),
-      '',
-    ].join('\n'),
-  );
+  const options = { only: [0], replace: { '127.0.0.1:7102': brokers[0] as string } };
+  expect(await runReadmeExamples(new URL('../README.md', import.meta.url), options)).toBe(3);
+  expect(log.mock.calls).toEqual([['web-1', 'online']]);
 });

@@ -1,6 +1,6 @@
 /**
- * Retries are at most a tenth of requests, so that a cluster in trouble is not pushed over by its own
- * clients. A reserve lets a quiet client retry at all, and a busy one outlive an election.
+ * Limits retries to a tenth of requests, so that clients do not overload a failing cluster. A reserve lets a
+ * quiet client retry at all, and lets a busy client ride out an election.
  */
 const RETRIES_PER_REQUEST = 0.1;
 const RESERVE_MAX = 50;
@@ -13,7 +13,7 @@ export class RetryBudget {
     this.#tokens = Math.min(RESERVE_MAX, this.#tokens + RETRIES_PER_REQUEST);
   }
 
-  /** True, and spent, when a retry is allowed. One that is not needed badly leaves half for others. */
+  /** Spends a token and returns true if a retry is allowed. An optional retry leaves half of the reserve. */
   spend(isNeeded = true): boolean {
     if (this.#tokens < 1 + (isNeeded ? 0 : RESERVE_MAX / 2)) return false;
     this.#tokens--;

@@ -1,13 +1,13 @@
 /**
- * A subscription to all partitions that survives its broker: events from a cursor in each on, over as many
- * connections as it takes.
+ * A subscription to all partitions that survives the loss of a broker. It reconnects and resumes each
+ * partition from its cursor.
  *
- * 1. No gap and no duplicate in a partition, or a reset of it: a new connection asks for the index after the
- *    last event seen; one that broke amid a reset asks for a new reset, one that broke amid the parts of an
- *    index for that index.
- * 2. A silent stream is a dead one: brokers speak every second, so after {@link
- *    SubscribeOptions.silenceMaxMs} without a word the connection is given up.
- * 3. The consumer sets the pace: nothing is read ahead, HTTP/2 holds the broker back.
+ * 1. A partition's events have no gaps or duplicates, or else the partition is reset. A new connection
+ *    requests the index after the last event. An interrupted reset starts over, and so does an index whose
+ *    parts were interrupted.
+ * 2. Brokers send an event every second, so a stream that is silent for {@link SubscribeOptions.silenceMaxMs}
+ *    is replaced.
+ * 3. Nothing is read ahead of the consumer, so HTTP/2 backpressure slows the broker down.
  */
 import { ChannelCredentials, type ClientReadableStream } from '@grpc/grpc-js';
 import { MonitorServiceClient, type SubscribeEvent } from '@ringwatch/contracts';
@@ -33,7 +33,7 @@ import {
 import { brokersIn, CHANNEL_OPTIONS, retryDelayMs, type BrokerList } from './channel.ts';
 import { faultOfGrpc } from './grpc-fault.ts';
 
-/** Where to go on in a partition: the index after the last event seen, in the log it belongs to. */
+/** The resume position in a partition: the index after the last event, and the log that it belongs to. */
 export interface Cursor {
   readonly partition: number;
   readonly logId: string;
@@ -44,17 +44,17 @@ export type SubscriptionEvent =
   | {
       readonly kind: 'reset';
       readonly partition: number;
-      /** Partitions that there are; each begins with a reset. */
+      /** The number of partitions. Each starts with a reset. */
       readonly partitions: number;
       readonly logId: string;
       readonly index: number;
       readonly reports: readonly Report[];
       /** False while more of the snapshot follows. */
       readonly complete: boolean;
-      /** Where the broker takes reports over HTTP, `host:port`; undefined when it does not say. */
+      /** The `host:port` of the broker's HTTP ingest API; undefined if the broker does not report it. */
       readonly httpAddress: string | undefined;
     }
-  /** An index may come in several parts; after a lost connection those before come again. */
+  /** One index may arrive in several parts. After a lost connection, its earlier parts are repeated. */
   | {
       readonly kind: 'applied';
       readonly partition: number;
@@ -63,25 +63,25 @@ export type SubscriptionEvent =
     }
   /** Nothing has happened for a second. */
   | { readonly kind: 'idle' }
-  /** These hosts are gone, with all that they reported before this index. */
+  /** These hosts were deleted, with all their reports before this index. */
   | {
       readonly kind: 'forgotten';
       readonly partition: number;
       readonly index: number;
       readonly hostIds: readonly string[];
     }
-  /** The connection was lost; events follow when another stands. */
+  /** The connection was lost. Events resume after reconnection. */
   | { readonly kind: 'disconnected'; readonly broker: string; readonly fault: Fault };
 
 export interface SubscribeOptions {
   /** Brokers that serve the same partitions, in order of preference. */
   readonly brokers: BrokerList;
-  /** How to connect, as of `@ringwatch/tls/grpc`; default: unencrypted. */
+  /** Channel credentials, such as those of `@ringwatch/tls/grpc`. Default: unencrypted. */
   readonly credentials?: ChannelCredentials | undefined;
   /** Creates the client for a broker, which the subscription closes. Default: a grpc-js client. */
   readonly createClient?: (address: string, credentials: ChannelCredentials) => MonitorServiceClient;
   readonly signal: AbortSignal;
-  /** Where an earlier subscription ended; a partition that is not named begins with a reset. */
+  /** The cursors of an earlier subscription. A partition without a cursor starts with a reset. */
   readonly cursors?: readonly Cursor[];
   /** Default 5 s; brokers send at least an idle event each second. */
   readonly silenceMaxMs?: number;
@@ -91,12 +91,12 @@ export interface SubscribeOptions {
 }
 
 const SILENCE_MAX_MS = 5_000;
-/** Schemas remembered for a connection; a broker sends the keys of each once. */
+/** The maximum number of cached schemas per connection. A broker sends the keys of each schema once. */
 const SCHEMAS_MAX = 100_000;
 
 /**
- * Events until `signal` aborts; trouble is a `disconnected` event.
- * @throws {Fault} `invalid_argument` at once for options that cannot be, and never later.
+ * Yields events until `signal` aborts. A connection failure is a `disconnected` event.
+ * @throws {Fault} `invalid_argument` for invalid options, before the first event.
  */
 export async function* subscribe(options: SubscribeOptions): AsyncGenerator<SubscriptionEvent> {
   const { brokers, signal, clock = systemClock, random = systemRandom, logger = silentLogger } = options;
@@ -156,7 +156,7 @@ class Connection {
   async *events(): AsyncGenerator<SubscriptionEvent> {
     const messages = this.#call[Symbol.asyncIterator]() as AsyncIterator<SubscribeEvent>;
     for (;;) {
-      const next = await this.#beforeSilence(messages.next());
+      const next = await this.#withSilenceTimeout(messages.next());
       if (next.done === true) return;
       const event = this.#decode(next.value);
       if (event !== undefined) yield event;
@@ -170,8 +170,8 @@ class Connection {
     this.#client.close();
   }
 
-  /** Only while we wait: a slow consumer is not a silent broker. */
-  #beforeSilence<T>(next: Promise<T>): Promise<T> {
+  /** Times out only while waiting for the broker, so a slow consumer does not cause a timeout. */
+  #withSilenceTimeout<T>(next: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       const cancel = this.#clock.after(this.#silenceMaxMs, () => {
         reject(
@@ -182,7 +182,7 @@ class Connection {
     });
   }
 
-  /** Undefined for events of a newer broker. @throws {Fault} when a report cannot be understood. */
+  /** Returns undefined for an event type of a newer broker. @throws {Fault} if a report cannot be decoded. */
   #decode({ event }: SubscribeEvent): SubscriptionEvent | undefined {
     switch (event?.$case) {
       case undefined:
@@ -198,25 +198,25 @@ class Connection {
       case 'applied': {
         const { partition, index, complete } = event.value;
         const reports = this.#reportsOf(event.value);
-        this.#goOnFrom(partition, complete ? index + 1 : index);
+        this.#advanceCursor(partition, complete ? index + 1 : index);
         return { kind: 'applied', partition, index, reports };
       }
       case 'idle':
         return { kind: 'idle' };
       case 'forgotten': {
         const { partition, index, hostIds } = event.value;
-        this.#goOnFrom(partition, index + 1);
+        this.#advanceCursor(partition, index + 1);
         return { kind: 'forgotten', partition, index, hostIds };
       }
     }
   }
 
-  #goOnFrom(partition: number, fromIndex: number): void {
+  #advanceCursor(partition: number, fromIndex: number): void {
     const cursor = this.#cursors.get(partition);
     if (cursor !== undefined) this.#cursors.set(partition, { ...cursor, fromIndex });
   }
 
-  /** The broker has checked its settings' limits; here only what no setting allows is refused. */
+  /** The broker has enforced its configured limits, so only the absolute ceilings are checked here. */
   #reportsOf({ block, ...wire }: WireReports & { readonly block?: Buffer | undefined }): readonly Report[] {
     if (block !== undefined) return decodeBlock(block, this.#schemas, LIMITS_CEILING);
     const schemas = resolveSchemas(wire.schemas, this.#schemas, LIMITS_CEILING);
