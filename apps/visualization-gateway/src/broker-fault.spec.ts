@@ -4,7 +4,7 @@ import { REASON_METADATA } from '@ringwatch/service';
 import { expect, test } from 'vitest';
 import { brokerFault, brokerTrouble } from './broker-fault.ts';
 
-/** A fault as it comes from a call: gRPC's error is its cause. */
+/** A fault from a call, with gRPC's error as its cause. */
 function called(code: FaultCode, details: string, reason?: string): Fault {
   const metadata = new Metadata();
   if (reason !== undefined) metadata.set(REASON_METADATA, reason);
@@ -17,28 +17,28 @@ const lost = (error: string): string => `No connection established. Last error: 
 
 test.each([
   ['unavailable', lost('Error: connect ECONNREFUSED 127.0.0.1:1'), 'connection refused'],
-  ['unavailable', lost('Protocol error'), 'what listens there does not speak gRPC'],
-  ['unavailable', lost('Failed to connect'), 'the connection was closed at once'],
+  ['unavailable', lost('Protocol error'), 'the server does not speak gRPC'],
+  ['unavailable', lost('Failed to connect'), 'the connection was closed immediately'],
   ['unavailable', 'Name resolution failed for target dns:nowhere:1', 'unknown host name'],
   ['unavailable', 'Connection dropped', 'no connection'],
   [
     'deadline_exceeded',
     'Deadline exceeded after 1.001s,LB pick: 0.001s,remote_addr=::1',
-    'no answer in time',
+    'the deadline has passed',
   ],
   ['internal', 'Received RST_STREAM with code 2', 'the call failed (internal)'],
-] as const)('%s, which gRPC explains as %j, is told as %j', (code, details, words) => {
+] as const)("%s with gRPC's message %j is reported as %j", (code, details, words) => {
   const shown = brokerFault(called(code, details));
   expect(shown).toMatchObject({ code, detail: `the broker does not answer: ${words}` });
   expect([brokerTrouble(called(code, details)), shown.retryable]).toEqual([words, code === 'unavailable']);
 });
 
-test("a broker's own fault is told as it says it", () => {
+test("a broker's own fault is passed on unchanged", () => {
   const fault = called('not_found', 'no host "a" has reported', 'host_not_found');
   expect([brokerFault(fault), brokerTrouble(fault)]).toEqual([fault, fault.detail]);
 });
 
-test('a fault that did not come by gRPC is told as it says it', () => {
+test('a fault that is not from gRPC is passed on unchanged', () => {
   const fault = new Fault('unavailable', 'no healthy broker');
   expect(brokerFault(fault)).toBe(fault);
 });

@@ -2,8 +2,8 @@ import { Fault } from '@ringwatch/kernel';
 import type { z } from 'zod';
 
 /**
- * Parameters as `schema` says, defaults filled in.
- * @throws {Fault} `invalid_argument`, reason `invalid_query`, naming every parameter that is wrong.
+ * Validates parameters against `schema` and applies its defaults.
+ * @throws {Fault} `invalid_argument` with the reason `invalid_query`, naming every invalid parameter.
  */
 export function checkQuery<S extends z.ZodType>(schema: S, given: unknown): z.output<S> {
   const checked = schema.safeParse(given);

@@ -1,18 +1,18 @@
 import type { Identity, RoleLimits } from '@ringwatch/access';
 import type { ClientUse } from '@ringwatch/contracts';
 
-/** How many of something each client has at the moment, where its role has a limit for that. */
+/** Counts each client's concurrent queries or viewers, for the limit of its role. */
 export class ClientCounts {
   readonly #counts = new Map<string, { readonly identity: Identity; count: number }>();
 
   constructor(readonly limit: keyof RoleLimits & ('queries' | 'viewers')) {}
 
-  /** True when a client may not have another one. */
+  /** True if the client has reached its limit. */
   isFull({ id, limits }: Identity): boolean {
     return (this.#counts.get(id)?.count ?? 0) >= (limits[this.limit] ?? Infinity);
   }
 
-  /** One more; the returned function counts it out. */
+  /** Increments the client's count. The returned function decrements it. */
   enter(identity: Identity): () => void {
     const known = this.#counts.get(identity.id) ?? { identity, count: 0 };
     known.count++;

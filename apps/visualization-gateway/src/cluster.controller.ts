@@ -2,7 +2,7 @@ import { Controller, Get } from '@nestjs/common';
 import type { Cluster } from '@ringwatch/contracts';
 import { FleetViews } from './fleet-views.ts';
 
-/** The brokers that this gateway asks. */
+/** The members and partitions of the broker cluster. */
 @Controller('api/v1/cluster')
 export class ClusterController {
   constructor(private readonly views: FleetViews) {}

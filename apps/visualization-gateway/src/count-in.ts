@@ -1,4 +1,4 @@
-/** One more of `key`; the returned function counts it out. */
+/** Increments the count of `key`. The returned function decrements it. */
 export function countIn(counts: Map<string, number>, key: string): () => void {
   counts.set(key, (counts.get(key) ?? 0) + 1);
   return () => {

@@ -9,7 +9,7 @@ const contextOf = (ip: string, host = ip): ExecutionContext => {
   return { switchToHttp: () => ({ getRequest: () => ({ raw }) }) } as unknown as ExecutionContext;
 };
 
-test('one question of another client is answered before hundreds of the first', async () => {
+test("one client's query overtakes hundreds of queued queries of another client", async () => {
   const turns = new FairTurns(new Clients(undefined));
   const order: string[] = [];
   const ask = (ip: string): Promise<unknown> => {

@@ -36,7 +36,7 @@ const CLUSTER = {
   partitions: [],
 };
 
-/** A broker over real gRPC whose answers a test decides. */
+/** A broker on a real gRPC socket, with responses that the test controls. */
 export class FakeBroker {
   readonly #server = new Server();
   readonly streams = new Set<ServerWritableStream<SubscribeRequest, SubscribeEvent>>();

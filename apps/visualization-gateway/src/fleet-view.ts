@@ -1,6 +1,6 @@
 /**
- * The fleet as those see it who may read the same hosts: a subscription, the newest reports, live updates and
- * answers, all as if there were no other hosts.
+ * The state shared by clients with the same host scope: a subscription, the latest reports, live updates and
+ * queries. All of them behave as if no other hosts existed.
  */
 import { subscribe, type SubscribeOptions, type SubscriptionEvent } from '@ringwatch/broker-client';
 import type { HostScope } from '@ringwatch/access';
@@ -14,14 +14,14 @@ import { ReportFeed } from './report-feed.ts';
 
 export interface FleetViewOptions {
   readonly clock: Clock;
-  /** How to follow the brokers; the view ends with the signal. */
+  /** The subscription to the brokers. Its signal closes the view. */
   readonly stream: SubscribeOptions;
   readonly brokers: QueryBrokers;
   readonly settings: Pick<GatewaySettings, 'intervalMs'>;
   readonly backends: Readonly<Record<string, string>>;
 }
 
-/** Who asks first waits so long for the brokers to tell what there is. */
+/** How long the first request waits for the brokers' snapshot. */
 const BEGIN_MS_MAX = 2_000;
 const IDLE_MS = 1_000;
 
@@ -31,7 +31,7 @@ export class FleetView {
   readonly hub: LiveHub;
   readonly queries: Queries;
   readonly names: KnownNames;
-  /** Resolves when the first answers can be whole. */
+  /** Resolves when the first snapshot has arrived, or after BEGIN_MS_MAX. */
   readonly begun: Promise<void>;
   /** Resolves when the subscription has ended. */
   readonly ended: Promise<void>;
@@ -55,36 +55,36 @@ export class FleetView {
     this.begun = Promise.race([begun, sleep(clock, BEGIN_MS_MAX, stream.signal)]);
     this.ended = feed.follow(narrowed(subscribe(stream), scope, clock), {
       onReports: (reports) => this.hub.publish(reports),
-      onForgotten: (hostIds) => this.hub.forget(hostIds),
+      onForgotten: (hostIds) => this.hub.deleteHosts(hostIds),
       onSnapshot: () => {
         this.hub.restart();
         begin();
       },
-      onStatus: (status) => this.hub.tell({ type: 'status', status }),
+      onStatus: (status) => this.hub.broadcast({ type: 'status', status }),
     });
     this.hub.start();
   }
 }
 
 /**
- * What `events` would be if there were only the hosts in `scope`. What is left empty is a sign of life at
- * most each second, as brokers give it when nothing is reported: it must not tell how much others report.
+ * Filters `events` to the hosts in `scope`. Events that become empty are replaced by at most one idle event
+ * per second, as from an idle broker, so that they do not reveal how much other hosts report.
  */
 async function* narrowed(
   events: AsyncIterable<SubscriptionEvent>,
   scope: HostScope,
   clock: Clock,
 ): AsyncGenerator<SubscriptionEvent> {
-  let saidMs = Number.NEGATIVE_INFINITY;
+  let lastYieldMs = Number.NEGATIVE_INFINITY;
   for await (const event of events) {
     const own = scope.isAll ? event : ownPart(event, scope);
-    if (own === undefined && clock.monotonicMs() - saidMs < IDLE_MS) continue;
-    saidMs = clock.monotonicMs();
+    if (own === undefined && clock.monotonicMs() - lastYieldMs < IDLE_MS) continue;
+    lastYieldMs = clock.monotonicMs();
     yield own ?? { kind: 'idle' };
   }
 }
 
-/** Undefined when nothing of it is about hosts in `scope`. */
+/** Returns undefined if the event concerns no host in `scope`. */
 function ownPart(event: SubscriptionEvent, scope: HostScope): SubscriptionEvent | undefined {
   switch (event.kind) {
     case 'reset':

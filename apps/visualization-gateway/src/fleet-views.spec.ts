@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import type { FleetView } from './fleet-view.ts';
 import { FleetViews, VIEWS_MAX } from './fleet-views.ts';
 
-/** Views that are only counted; a client may read what its header says. */
+/** Stub views that are only counted. A header sets the client's host scope. */
 function opened() {
   const clock = new FakeClock();
   const open = new Map<string, { viewers: number }>();
@@ -23,7 +23,7 @@ function opened() {
   return { clock, open, views };
 }
 
-test('who may read the same hosts has the same view', async () => {
+test('clients with the same host scope share a view', async () => {
   const { views } = opened();
   expect(views.of({})).toBe(views.all);
   expect(views.of({ host: 'a-*,*' })).toBe(views.all);
@@ -40,7 +40,7 @@ test('a view that no client uses is closed', async () => {
   views.of({ host: 'asked' });
   await clock.advance(200_000);
   expect([...open.keys()]).toEqual(['["*"]', '["seen"]', '["asked"]']);
-  // Who looked until now may come back.
+  // A recent viewer may reconnect.
   Object.assign(open.get('["seen"]') as object, { viewers: 0 });
   await clock.advance(500_000);
   expect(open.has('["seen"]')).toBe(true);
@@ -50,7 +50,7 @@ test('a view that no client uses is closed', async () => {
   expect(open.size).toBe(0);
 });
 
-test('there are so many views and no more', () => {
+test('the number of views is limited', () => {
   const { views } = opened();
   for (let i = 1; i < VIEWS_MAX; i++) views.of({ host: String(i) });
   expect(() => views.of({ host: 'one more' })).toThrow(Fault);

@@ -1,9 +1,8 @@
 /**
- * Which {@link FleetView} a client has, by the hosts that it may read.
+ * Selects a client's {@link FleetView} by its host scope.
  *
- * 1. That of all hosts is always there. Others are opened for the first who needs one, and closed when no
- *    client has used them for IDLE_MS.
- * 2. At most VIEWS_MAX are open, for each follows the brokers by itself.
+ * 1. The view of all hosts always exists. Other views open on first use, and close after IDLE_MS without use.
+ * 2. At most VIEWS_MAX views are open, because each has its own subscription to the brokers.
  *
  * Tested by fleet-views.spec.ts.
  */
@@ -23,7 +22,7 @@ export interface FleetViewsOptions {
 
 export const VIEWS_MAX = 16;
 const IDLE_MS = 600_000;
-const LOOK_EVERY_MS = 60_000;
+const IDLE_CHECK_MS = 60_000;
 
 interface OpenView {
   readonly view: FleetView;
@@ -40,15 +39,15 @@ export class FleetViews {
   constructor(options: FleetViewsOptions) {
     this.#options = options;
     this.#all = this.#open(HostScope.ALL);
-    this.#arm();
+    this.#scheduleIdleCheck();
   }
 
-  /** That of those who may read all hosts. */
+  /** The view of all hosts. */
   get all(): FleetView {
     return this.#all;
   }
 
-  /** What all hubs do together. */
+  /** The counts of all hubs, summed. */
   get counts(): LiveCounts {
     const counts = [...this.#views.values()].map(({ view }) => view.hub.counts);
     const sum = (read: (count: LiveCounts) => number): number =>
@@ -62,8 +61,8 @@ export class FleetViews {
   }
 
   /**
-   * The view of a client that was let in. @throws {Fault} `resource_exhausted` / `too_many_views`; as
-   * {@link Access.identify}.
+   * The view of an authenticated client.
+   * @throws {Fault} `resource_exhausted` with the reason `too_many_views`, and as {@link Access.identify}.
    */
   of(headers: IncomingHttpHeaders): FleetView {
     const scope = this.#options.access?.identify(headers).reads ?? HostScope.ALL;
@@ -73,36 +72,36 @@ export class FleetViews {
     return known.view;
   }
 
-  /** As {@link of}, once it has something to answer from. */
+  /** Like {@link of}, but waits for the view's first snapshot. */
   async begun(headers: IncomingHttpHeaders): Promise<FleetView> {
     const view = this.of(headers);
     if (view !== this.#all) await view.begun;
     return view;
   }
 
-  /** Says goodbye to all viewers. */
+  /** Disconnects all viewers. */
   stop(): void {
     this.#cancel();
     for (const { view } of this.#views.values()) view.hub.stop();
   }
 
-  /** Resolves when no broker is followed any more. */
+  /** Resolves when all subscriptions have ended. */
   async close(): Promise<void> {
     for (const { end } of this.#views.values()) end.abort();
     await Promise.all([...this.#views.values()].map(({ view }) => view.ended));
   }
 
-  /** For each view that is open. */
+  /** Iterates over the open views. */
   *[Symbol.iterator](): Generator<FleetView> {
     for (const { view } of this.#views.values()) yield view;
   }
 
   #open(scope: HostScope): FleetView {
     if (this.#views.size >= VIEWS_MAX) {
-      const detail = `clients who may read other hosts use the ${VIEWS_MAX} views that a gateway has`;
+      const detail = `cannot open a view for this token's hosts: the gateway's limit of ${VIEWS_MAX} host scopes is reached; retry later or use another gateway`;
       throw new Fault('resource_exhausted', detail, {
         reason: 'too_many_views',
-        retryAfterMs: LOOK_EVERY_MS,
+        retryAfterMs: IDLE_CHECK_MS,
       });
     }
     const end = new AbortController();
@@ -111,10 +110,10 @@ export class FleetViews {
     return view;
   }
 
-  #arm(): void {
-    this.#cancel = this.#options.clock.after(LOOK_EVERY_MS, () => {
+  #scheduleIdleCheck(): void {
+    this.#cancel = this.#options.clock.after(IDLE_CHECK_MS, () => {
       this.#closeIdle();
-      this.#arm();
+      this.#scheduleIdleCheck();
     });
   }
 

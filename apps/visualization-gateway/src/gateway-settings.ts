@@ -3,7 +3,7 @@ import type { Check } from '@ringwatch/service';
 
 const INTERVAL_MS_DEFAULT = 1_000;
 
-/** How the settings in force are known, for the status page. */
+/** The current settings and their source, for the status page. */
 export interface SettingsDescription {
   readonly intervalMs: number;
   readonly source: string;
@@ -11,12 +11,12 @@ export interface SettingsDescription {
   readonly ageMs: number | null;
 }
 
-/** What operators change at run time through config-sync, as far as a gateway obeys it. */
+/** The run-time settings from config-sync that apply to a gateway. */
 export class GatewaySettings {
   readonly #reader: ConfigReader;
   readonly #authority: string;
 
-  /** @param authority what keeps the configuration: `consul`, or `embedded` in config-sync. */
+  /** @param authority the name of the source of truth: `consul`, or `embedded` for the one in config-sync. */
   constructor(reader: ConfigReader, authority = 'authority') {
     this.#reader = reader;
     this.#authority = authority;
@@ -48,16 +48,16 @@ export class GatewaySettings {
     };
   }
 
-  /** Ready with any settings; degraded while a source fails, holds something back or cannot be read. */
+  /** Always ready, but degraded while a source fails, withholds a change or is unreadable. */
   check(): Check {
-    const said = this.#reader.sources.flatMap((status) => {
+    const problems = this.#reader.sources.flatMap((status) => {
       const trouble = troubleOf(status);
       return trouble === undefined ? [] : [`${this.#nameOf(status.source)}: ${trouble}`];
     });
-    return said.length === 0 ? { state: 'ok' } : { state: 'degraded', detail: said.join('; ') };
+    return problems.length === 0 ? { state: 'ok' } : { state: 'degraded', detail: problems.join('; ') };
   }
 
-  /** Readers speak one protocol with either authority, and cannot tell which it is. */
+  /** The reader uses one protocol for both sources of truth, so it cannot tell them apart. */
   #nameOf(source: string): string {
     return source === 'authority' ? this.#authority : source;
   }

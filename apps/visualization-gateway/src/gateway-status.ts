@@ -4,7 +4,7 @@ import type { GatewaySettings } from './gateway-settings.ts';
 import type { FleetView } from './fleet-view.ts';
 import type { FleetViews } from './fleet-views.ts';
 import type { QueryBrokers } from './queries.ts';
-import type { statusAnswer } from './rest-schemas.ts';
+import type { statusResponse } from './rest-schemas.ts';
 
 export interface GatewayStatusParts {
   readonly views: FleetViews;
@@ -13,12 +13,10 @@ export interface GatewayStatusParts {
   readonly backends: Readonly<Record<string, string>>;
 }
 
-/**
- * A closed breaker is one that lets queries through: the electrician's word, which others read the other way.
- */
+/** Breaker states are renamed, because readers often take "closed" to mean that queries are blocked. */
 const QUERY_STATES = { closed: 'ok', open: 'failing', probing: 'probing' } as const;
 
-/** How the gateway stands: for people, for readiness and for Prometheus. */
+/** The gateway's state, for the status route, readiness and metrics. */
 export class GatewayStatus {
   readonly #parts: GatewayStatusParts;
 
@@ -26,8 +24,8 @@ export class GatewayStatus {
     this.#parts = parts;
   }
 
-  /** For those who have `view`. */
-  read({ feed, hub, latest }: FleetView): Omit<z.output<typeof statusAnswer>, 'rights' | 'client'> {
+  /** The status as seen by the clients of one view. */
+  read({ feed, hub, latest }: FleetView): Omit<z.output<typeof statusResponse>, 'rights' | 'client'> {
     const { brokers, settings, backends } = this.#parts;
     const { state, sinceMs, missing } = feed.status;
     return {
@@ -47,7 +45,7 @@ export class GatewayStatus {
     };
   }
 
-  /** A gateway without brokers stays ready: it serves the page and says what is wrong. */
+  /** A gateway without brokers stays ready, so that it can serve the dashboard and report the problem. */
   publish(metrics: Metrics, readiness: Readiness): void {
     const { views, settings } = this.#parts;
     const { feed, latest } = views.all;

@@ -17,9 +17,9 @@ import { checkQuery } from './check-query.ts';
 import { ClientSignal } from './client-signal.ts';
 import { FairTurns } from './fair-turns.ts';
 import { FleetViews } from './fleet-views.ts';
-import { hostPath, hostsQuery, type host, type hostsAnswer } from './rest-schemas.ts';
+import { hostPath, hostsQuery, type host, type hostsResponse } from './rest-schemas.ts';
 
-/** The hosts that report. */
+/** Lists, returns and deletes hosts. */
 @UseInterceptors(FairTurns)
 @Controller('api/v1/hosts')
 export class HostsController {
@@ -33,7 +33,7 @@ export class HostsController {
     @Headers() headers: IncomingHttpHeaders,
     @Query() query: unknown,
     @ClientSignal() signal: AbortSignal,
-  ): Promise<z.output<typeof hostsAnswer>> {
+  ): Promise<z.output<typeof hostsResponse>> {
     const { queries } = await this.views.begun(headers);
     return queries.hosts(checkQuery(hostsQuery, query), signal);
   }
@@ -50,8 +50,8 @@ export class HostsController {
 
   @Delete(':hostId')
   @HttpCode(204)
-  forget(@Req() { raw }: Pick<FastifyRequest, 'raw'>, @Param() path: unknown): Promise<void> {
+  deleteHost(@Req() { raw }: Pick<FastifyRequest, 'raw'>, @Param() path: unknown): Promise<void> {
     const by = this.clients.nameOf(raw.headers) ?? this.clients.keyOf(raw);
-    return this.views.all.queries.forget(checkQuery(hostPath, path).hostId, by);
+    return this.views.all.queries.deleteHost(checkQuery(hostPath, path).hostId, by);
   }
 }

@@ -21,7 +21,7 @@ function namesOf(feed: { ageMs?: number; primed?: boolean; status?: SourceStatus
 
 const metrics = (names: KnownNames, query: object) => names.metrics(checkQuery(metricNamesQuery, query));
 
-test('all names come with their hosts, in pages, and say that nothing is missing', () => {
+test('names are paginated, have host counts and are marked as complete', () => {
   const complete = { partial: false, missing: [], stalenessMs: 5 };
   expect(metrics(namesOf(), { limit: '2' })).toEqual({
     metrics: [
@@ -48,7 +48,7 @@ test('a prefix narrows them', () => {
   expect(metrics(namesOf(), { prefix: 'cpu_' })).toMatchObject({ metrics: [{ name: 'cpu_seconds_total' }] });
 });
 
-test('a feed that lacks something marks the answer and says what', () => {
+test('an incomplete feed makes the response partial and describes the gap', () => {
   const status: SourceStatus = { ...live, state: 'stale', partial: true, missing: ['silence'] };
   expect(metrics(namesOf({ status, ageMs: 4_000 }), {})).toMatchObject({
     partial: true,
@@ -58,7 +58,7 @@ test('a feed that lacks something marks the answer and says what', () => {
   expect(metrics(namesOf({ primed: false }), {})).toMatchObject({ partial: true, stalenessMs: 5 });
 });
 
-test('before the first word of a broker there is no answer, not an empty one', () => {
+test('a request fails until a broker has responded, instead of returning an empty list', () => {
   const names = namesOf({ ageMs: Infinity, primed: false });
   expect(() => metrics(names, {})).toThrow(expect.objectContaining({ reason: 'no_broker_yet' }));
 });

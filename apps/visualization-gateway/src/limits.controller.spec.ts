@@ -44,7 +44,7 @@ function controllerFor(asks: Identity | undefined) {
   return controller.read({});
 }
 
-test('a client sees what it uses itself, at brokers and at the gateway', async () => {
+test('a client sees its own usage on the brokers and the gateway', async () => {
   expect(await controllerFor(identity('a', 'read'))).toEqual({
     uses: [{ client: 'a', name: 'client a', limit: 'queries', used: 1, max: 4 }, atBrokers[0]],
     missing: ['the broker does not answer: connection refused'],

@@ -6,9 +6,9 @@ import { brokerFault } from './broker-fault.ts';
 import { FairTurns } from './fair-turns.ts';
 import { FleetViews } from './fleet-views.ts';
 import { Admission } from './live-adapter.ts';
-import type { limitsAnswer } from './rest-schemas.ts';
+import type { limitsResponse } from './rest-schemas.ts';
 
-/** How near clients are to their limits: each sees itself, and who may operate sees all. */
+/** Clients' usage of their limits. A client sees its own usage, and an operator sees that of all clients. */
 @Controller('api/v1/limits')
 export class LimitsController {
   constructor(
@@ -19,7 +19,7 @@ export class LimitsController {
   ) {}
 
   @Get()
-  async read(@Headers() headers: IncomingHttpHeaders): Promise<z.output<typeof limitsAnswer>> {
+  async read(@Headers() headers: IncomingHttpHeaders): Promise<z.output<typeof limitsResponse>> {
     const { uses, missing } = await this.views.all.queries.clientUses();
     const all = [...uses, ...this.turns.inFlight.uses(), ...this.admission.viewing.uses()];
     const identity = this.clients.identify(headers);

@@ -23,7 +23,7 @@ const viewer = (from: string, forwarded: string): IncomingMessage =>
     headers: { 'x-forwarded-for': forwarded },
   }) as unknown as IncomingMessage;
 
-test('300 viewers behind a trusted proxy are let in, each by its own address', () => {
+test('300 viewers behind a trusted proxy are accepted, each counted by its own address', () => {
   const admission = admissionOf(['10.0.0.1']);
   for (let i = 0; i < 300; i++) {
     const request = viewer('10.0.0.1', `203.0.${i >> 8}.${i & 255}`);
@@ -32,7 +32,7 @@ test('300 viewers behind a trusted proxy are let in, each by its own address', (
   }
 });
 
-test('a header of any other client changes nothing: the third is told when to come back', () => {
+test("an untrusted client's forwarding header is ignored, and its third socket gets Retry-After", () => {
   const admission = admissionOf(['10.0.0.1']);
   for (let i = 0; i < PER_ADDRESS; i++) admission.enter(viewer('192.0.2.1', `203.0.113.${i}`));
   expect(admission.refusal(viewer('192.0.2.1', '203.0.113.9'))).toMatchObject({
@@ -41,7 +41,7 @@ test('a header of any other client changes nothing: the third is told when to co
   });
 });
 
-test('one client behind the proxy has the share of one', () => {
+test('the limit per address applies to a client behind the proxy', () => {
   const admission = admissionOf(['10.0.0.1']);
   for (let i = 0; i < PER_ADDRESS; i++) admission.enter(viewer('10.0.0.1', '203.0.113.1'));
   expect(admission.refusal(viewer('10.0.0.1', '203.0.113.1'))?.status).toBe(429);
@@ -56,7 +56,7 @@ test.each(['UPGRADE /live', 'FRAME /live/ping'])(
   },
 );
 
-test('a frame that needs more than its socket is refused to who lacks that', () => {
+test('a frame is rejected if the client lacks its right, although the socket is open', () => {
   const access = { refusal: (_: unknown, need: string) => new Fault('permission_denied', need) };
   const rights = { ...ROUTE_RIGHTS, 'FRAME /live/ping': 'operate' } as const;
   const guard = admissionOf([], { rights, access: access as Access }).guardOf(viewer('10.0.0.1', ''));

@@ -1,6 +1,6 @@
 /**
- * Who may open `/live`, and send which frames. Browsers do not guard WebSockets by CORS, so a page of another
- * site is refused here; and no address may take all the sockets.
+ * Admission control for `/live` and its frames. Browsers do not apply CORS to WebSockets, so other origins
+ * are rejected here. Sockets are limited in total and per address.
  */
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { INestApplicationContext } from '@nestjs/common';
@@ -20,42 +20,42 @@ import type { ServerOptions } from 'ws';
 import type { z } from 'zod';
 import { ClientCounts } from './client-counts.ts';
 import { countIn } from './count-in.ts';
-import type { statusAnswer } from './rest-schemas.ts';
+import type { statusResponse } from './rest-schemas.ts';
 
 export interface AdmissionOptions {
   /** The address that the gateway listens on. */
   readonly listen: string;
-  /** Origins besides the gateway's own host. */
+  /** Allowed origins in addition to the gateway's own. */
   readonly allowedOrigins: readonly string[];
   readonly socketsMax: number;
   readonly socketsPerAddressMax: number;
-  /** Viewers behind these count by the address that the proxy says. */
+  /** A viewer behind one of these proxies is counted by its forwarded address. */
   readonly trustedProxies: TrustedProxies;
   readonly readiness: Pick<Readiness, 'draining'>;
-  /** The socket and each type of frame have to be in there. */
+  /** Must declare the socket and every frame type. */
   readonly rights: RouteRights;
-  /** Default: every client may look. */
+  /** If unset, authentication is off. */
   readonly access?: Access | undefined;
 }
 
-/** What a viewer that is not let in gets. */
+/** The HTTP response to a rejected upgrade. */
 interface Refusal {
   readonly status: number;
   readonly why: string;
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-/** Viewers leave all the time, so that a refusal for lack of room may pass soon. */
+/** Viewers leave often, so a retry after a capacity error is likely to succeed. */
 const LATER = { headers: { 'Retry-After': '5' } };
 
 export const LIVE_PATH = '/live';
 const ALL_HOSTS = 'read:*' as const;
 
-/** Counts sockets, and says why one is refused: an HTTP status, or undefined when it is let in. */
+/** Counts sockets, and decides whether to accept another. */
 export class Admission {
   readonly #options: AdmissionOptions;
   readonly #routes: GuardedRoutes;
-  /** To open a socket, and to keep it. */
+  /** The right that is needed to open a socket and to keep it open. */
   readonly #need: Need;
   readonly #byAddress = new Map<string, number>();
   readonly viewing = new ClientCounts('viewers');
@@ -69,13 +69,13 @@ export class Admission {
     this.#need = this.#routes.needOfSocket(UPGRADE, LIVE_PATH);
   }
 
-  /** The socket and its frames, and what each needs. */
+  /** The socket and its frame types, with the right that each needs. */
   get routes(): readonly GuardedRoute[] {
     return this.#routes.all;
   }
 
-  /** Who a client is that was let in, and what it may do: the page offers nothing else. */
-  describe(headers: IncomingHttpHeaders): Pick<z.output<typeof statusAnswer>, 'client' | 'rights'> {
+  /** The client's identity and rights. The dashboard offers only the actions that these allow. */
+  describe(headers: IncomingHttpHeaders): Pick<z.output<typeof statusResponse>, 'client' | 'rights'> {
     const identity = this.#options.access?.identify(headers);
     if (identity === undefined) return { client: null, rights: [...RIGHTS, ALL_HOSTS] };
     const { name, rights, reads } = identity;
@@ -83,7 +83,7 @@ export class Admission {
     return { client: { name, hasSession }, rights: [...rights, ...(reads.isAll ? [ALL_HOSTS] : [])] };
   }
 
-  /** Calls `decide` with {@link refusal} once that is known. */
+  /** Calls `decide` with the result of {@link refusal}, after the token has been verified. */
   decide(request: IncomingMessage, decide: (refusal: Refusal | undefined) => void): void {
     const { access } = this.#options;
     if (access === undefined) decide(this.refusal(request));
@@ -100,7 +100,11 @@ export class Admission {
     if (denied !== undefined) return { status: httpStatusOf(denied), why: denied.detail };
     const identity = access?.identify(request.headers);
     if (identity !== undefined && this.viewing.isFull(identity))
-      return { status: 429, why: `this client may have ${identity.limits.viewers} viewers`, ...LATER };
+      return {
+        status: 429,
+        why: `the client's role allows ${identity.limits.viewers} concurrent viewers`,
+        ...LATER,
+      };
     if (this.#sockets >= socketsMax) return { status: 503, why: 'too many viewers', ...LATER };
     if ((this.#byAddress.get(this.#clientOf(request)) ?? 0) >= socketsPerAddressMax) {
       return { status: 429, why: 'too many viewers from this address', ...LATER };
@@ -109,8 +113,8 @@ export class Admission {
   }
 
   /**
-   * Counts a socket that was let in; the returned function counts it out. `onDenied` is called once the
-   * client may not look any more.
+   * Counts an accepted socket until the returned function is called. Calls `onDenied` if the client loses
+   * access.
    */
   enter(request: IncomingMessage, onDenied = (_why: Fault): void => undefined): () => void {
     const stopWatching = this.#options.access?.watch(request.headers, this.#need, onDenied);
@@ -125,11 +129,11 @@ export class Admission {
     };
   }
 
-  /** For the frames of a socket that was let in. */
+  /** The authorization check for the frames of an accepted socket. */
   guardOf({ headers }: IncomingMessage): FrameGuard {
     return (type) => {
       const need = this.#routes.needOfSocket(FRAME, `${LIVE_PATH}/${type}`);
-      // What the socket itself needs is watched for as long as it is open.
+      // The socket's own right is checked continuously while it is open.
       return need === this.#need ? undefined : this.#options.access?.refusal(headers, need);
     };
   }
@@ -152,7 +156,7 @@ export class LiveAdapter extends WsAdapter {
   readonly #admission: Admission;
 
   constructor(app: INestApplicationContext, admission: Admission) {
-    super(app, { messageParser: () => undefined }); // Messages are the hub's; Nest would parse them again.
+    super(app, { messageParser: () => undefined }); // The hub parses the messages itself.
     this.#admission = admission;
   }
 
@@ -165,7 +169,7 @@ export class LiveAdapter extends WsAdapter {
       });
     };
     const server: unknown = super.create(port, { ...options, verifyClient } as never);
-    // Whatever else asks for an upgrade, as `curl --http2` does of every path, is answered without one.
+    // Other upgrade requests, such as those of `curl --http2`, get a normal HTTP response.
     this.httpServer.shouldUpgradeCallback = ({ url, headers }: IncomingMessage): boolean =>
       headers.upgrade?.toLowerCase() === 'websocket' && url?.split('?', 1)[0] === LIVE_PATH;
     return server;

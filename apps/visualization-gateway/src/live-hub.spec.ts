@@ -48,7 +48,7 @@ function enter(filter: object = {}): FakeViewer {
   return viewer;
 }
 
-test('reports of one tick leave in one frame', async () => {
+test('the reports of one tick are sent in one frame', async () => {
   const viewer = enter();
   for (let host = 0; host < 1_000; host++) apply(`h${host}`, 1);
   await clock.advance(TICK_MS);
@@ -84,7 +84,7 @@ test('100 viewers with equal filters and 100 ids cost one encoding, and each rea
   }
 });
 
-test('a viewer may call one subscription by two names, and end one of them', async () => {
+test('a viewer may subscribe to one filter under two ids, and end one of them', async () => {
   const viewer = enter();
   hub.receive(viewer, '{"v":1,"type":"subscribe","id":"again"}');
   apply('a', 1);
@@ -104,7 +104,7 @@ test('a viewer that begins between report and tick gets the report once', async 
   expect(viewer.types()).toEqual(['welcome', 'snapshot']);
 });
 
-test('until the hosts are known a subscription waits instead of being told that there are none', async () => {
+test('a subscription waits until the hosts are known, instead of getting an empty snapshot', async () => {
   ready = false;
   const viewer = enter();
   await clock.advance(1_000);
@@ -124,13 +124,13 @@ test('a viewer that unsubscribes while it waits gets nothing later', async () =>
   expect(viewer.types()).toEqual(['welcome']);
 });
 
-test('the last viewer takes its channel with it', () => {
+test('a channel is removed when its last viewer leaves', () => {
   const viewer = enter();
   hub.leave(viewer);
   expect(hub.counts).toMatchObject({ viewers: 0, channels: 0 });
 });
 
-test('stopping says goodbye with 1001', () => {
+test('stopping closes sockets with code 1001', () => {
   const viewer = enter();
   hub.stop();
   expect([viewer.types().at(-1), viewer.closed]).toEqual(['closing', 1001]);
@@ -139,7 +139,7 @@ test('stopping says goodbye with 1001', () => {
 describe('a subscription with globs', () => {
   const webOnly = { hosts: { globs: ['web-*'] } };
 
-  test('is answered by its snapshot once the hosts are matched, then by updates', async () => {
+  test('gets its snapshot once the hosts are matched, and then updates', async () => {
     apply('web-1', 1);
     const viewer = enter(webOnly);
     expect(viewer.types()).toEqual(['welcome']);
@@ -165,7 +165,7 @@ describe('a subscription with globs', () => {
     expect(frames).toMatchObject([{ type: 'snapshot', reports: [{ timestamp: 2 }, { host: 'web-2' }] }]);
   });
 
-  test('costs 5 ms at once at most, and a later viewer without globs does not wait for it', async () => {
+  test('blocks for at most 5 ms, and does not delay a later viewer without globs', async () => {
     for (let host = 0; host < 1_000; host++) apply(`web-${host}`, 1);
     let workedMs = 0;
     const monotonicMs = clock.monotonicMs.bind(clock);
@@ -183,7 +183,7 @@ describe('a subscription with globs', () => {
     expect(slow.types()).toEqual(['welcome', 'snapshot']);
   });
 
-  test('that no viewer listens to any more is matched no further', async () => {
+  test('stops matching when its last viewer leaves', async () => {
     apply('web-1', 1);
     const viewer = enter(webOnly);
     hub.leave(viewer);
@@ -193,7 +193,7 @@ describe('a subscription with globs', () => {
 });
 
 describe('a slow viewer', () => {
-  test('holds no other viewer up and catches up with the newest when it drains', async () => {
+  test('delays no other viewer, and gets the latest reports when it drains', async () => {
     const slow = enter();
     const quick = enter();
     slow.bufferedBytes = CONFLATE_FROM_BYTES;
@@ -208,7 +208,7 @@ describe('a slow viewer', () => {
     expect(caughtUp).toMatchObject({ type: 'update', skipped: 4, reports: [{ timestamp: 5 }] });
   });
 
-  test('is closed with 1013 when too much waits', async () => {
+  test('is closed with code 1013 when its backlog is too large', async () => {
     const slow = enter();
     slow.bufferedBytes = CLOSE_FROM_BYTES;
     await clock.advance(TICK_MS);
@@ -216,19 +216,19 @@ describe('a slow viewer', () => {
   });
 });
 
-describe('a host that is forgotten', () => {
-  const forget = (host: string): void => {
+describe('a deleted host', () => {
+  const deleteHosts = (host: string): void => {
     latest.remove(host);
-    hub.forget([host]);
+    hub.deleteHosts([host]);
   };
   const lastUpdate = (viewer: FakeViewer) => parseServerFrame(String(viewer.sent.at(-1)));
 
-  test('takes along what was gathered of it; what it reports later comes after', async () => {
+  test('loses its pending reports, and its later reports follow the deletion', async () => {
     const viewer = enter();
     apply('a', 1);
     await clock.advance(TICK_MS);
     apply('a', 2);
-    forget('a');
+    deleteHosts('a');
     apply('a', 3);
     await clock.advance(TICK_MS);
     const frame = lastUpdate(viewer);
@@ -236,27 +236,27 @@ describe('a host that is forgotten', () => {
     expect(frame).toHaveProperty('reports.length', 1);
   });
 
-  test('is not in the snapshot of a viewer that comes later, nor told to it', async () => {
+  test("is neither in a later viewer's snapshot nor announced to that viewer", async () => {
     enter();
     apply('a', 1);
     await clock.advance(TICK_MS);
-    forget('a');
+    deleteHosts('a');
     const late = enter();
     await clock.advance(TICK_MS);
     expect(late.types()).toEqual(['welcome', 'snapshot']);
     expect(lastUpdate(late)).toMatchObject({ hosts: [], reports: [] });
   });
 
-  test('is told to no viewer that does not ask for it', async () => {
+  test('is not announced to viewers whose filter excludes it', async () => {
     const viewer = enter({ hosts: { ids: ['b'] } });
     apply('a', 1);
     await clock.advance(TICK_MS);
-    forget('a');
+    deleteHosts('a');
     await clock.advance(TICK_MS);
     expect(viewer.types()).toEqual(['welcome', 'snapshot']);
   });
 
-  test('is told to a slow viewer when it drains, and does not come back with what waited', async () => {
+  test('is announced to a slow viewer when it drains, and does not reappear from the backlog', async () => {
     const slow = enter();
     apply('a', 1);
     await clock.advance(TICK_MS);
@@ -264,25 +264,25 @@ describe('a host that is forgotten', () => {
     apply('a', 2);
     apply('b', 1);
     await clock.advance(TICK_MS);
-    forget('a');
+    deleteHosts('a');
     await clock.advance(TICK_MS);
     slow.bufferedBytes = 0;
     await clock.advance(TICK_MS);
     expect(lastUpdate(slow)).toMatchObject({ forgotten: ['a'], reports: [{ host: 'b' }] });
   });
 
-  test('that was named only by a pattern in the middle of matching is never told', async () => {
+  test('is never announced if a glob was still being matched against it', async () => {
     const viewer = enter({ hosts: { globs: ['web-*'] } });
     await clock.advance(TICK_MS);
     apply('web-1', 1);
     await clock.advance(0);
-    forget('web-1');
+    deleteHosts('web-1');
     await clock.advance(3 * TICK_MS);
     expect(viewer.types()).toEqual(['welcome', 'snapshot']);
   });
 });
 
-test('a table that keeps fewer hosts than there are says so, but to whom lacks nothing', () => {
+test("the table's host limit is reported only to viewers that may be missing hosts", () => {
   latest = new LatestTable(2);
   hub = new LiveHub({
     clock,

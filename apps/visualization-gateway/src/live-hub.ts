@@ -1,14 +1,14 @@
 /**
- * Brings new reports to all viewers.
+ * Broadcasts new reports to viewers.
  *
- * 1. Reports are gathered for TICK_MS and leave together: a thousand hosts at one second are ten frames a
+ * 1. Reports are batched for TICK_MS, so a thousand hosts that report every second cause ten frames per
  *    second for a viewer, not a thousand.
- * 2. Viewers with the same filters share a channel, and its frame is encoded once. Those that also call the
- *    subscription alike share its bytes.
- * 3. What waits is sent out before a viewer begins, so that its snapshot and the next update do not overlap.
- * 4. A viewer begins when its channel has matched all hosts. With globs that takes a while ({@link
- *    MatchQueue}); no other viewer waits for it.
- * 5. A host that is forgotten takes what was gathered of it along; what it reports later is gathered anew.
+ * 2. Viewers with the same filters share a channel, whose frame is encoded once. If they also use the same
+ *    subscription id, they share the same buffer.
+ * 3. Pending reports are flushed before a viewer starts, so its snapshot and the next update do not overlap.
+ * 4. A viewer starts when its channel has matched all hosts. Matching globs takes time ({@link MatchQueue}),
+ *    but delays no other viewer.
+ * 5. Deleting a host drops its pending reports. Its later reports are batched as usual.
  */
 import type { Clock } from '@ringwatch/kernel';
 import {
@@ -31,7 +31,7 @@ import {
 } from '@ringwatch/live';
 import { MatchQueue } from './match-queue.ts';
 
-/** How long reports are gathered. Also how often slow viewers are looked after. */
+/** The batching interval. Slow viewers are drained at the same interval. */
 export const TICK_MS = 100;
 
 /** A viewer's socket. */
@@ -41,23 +41,23 @@ export interface Viewer {
   close(code: number, reason: string): void;
 }
 
-/** A viewer's subscription: what it calls it, and where it stands. */
+/** One subscription of a viewer, with the id that the viewer chose. */
 interface Subscriber {
   readonly viewer: Viewer;
   readonly session: LiveSession;
   readonly id: string;
 }
 
-/** A viewer's socket as the protocol sees it, and its subscriptions by their ids. */
-interface Seat {
+/** A viewer's protocol session, and its subscriptions by id. */
+interface ViewerState {
   readonly session: LiveSession;
   readonly subscribers: Map<string, Subscriber>;
 }
 
-interface Room {
+interface ChannelGroup {
   readonly channel: LiveChannel;
   readonly subscribers: Set<Subscriber>;
-  /** Those of `subscribers` that have not got their snapshot. */
+  /** The subscribers that still wait for their snapshot. */
   readonly waiting: Set<Subscriber>;
   generation: number;
 }
@@ -65,29 +65,29 @@ interface Room {
 export interface LiveHubOptions {
   readonly clock: Clock;
   readonly latest: LatestTable;
-  /** False until it is known which hosts there are. */
+  /** False until the first snapshot from the brokers is complete. */
   readonly ready: () => boolean;
   readonly status: () => SourceStatus;
   readonly intervalMs: () => number;
   readonly backends: Readonly<Record<string, string>>;
 }
 
-/** What the hub does at the moment, for status and metrics. */
+/** The hub's counts, for status and metrics. */
 export interface LiveCounts {
   readonly viewers: number;
   readonly channels: number;
-  /** Frames encoded and frames sent since the start: their ratio is what sharing saves. */
+  /** Totals since the start. Their ratio shows how much the sharing of frames saves. */
   readonly framesEncoded: number;
   readonly framesSent: number;
 }
 
 export class LiveHub {
   readonly #options: LiveHubOptions;
-  readonly #seats = new Map<Viewer, Seat>();
-  readonly #rooms = new Map<string, Room>();
+  readonly #viewers = new Map<Viewer, ViewerState>();
+  readonly #groups = new Map<string, ChannelGroup>();
   readonly #matching: MatchQueue;
-  #gathered: LiveReport[] = [];
-  readonly #forgotten = new Set<string>();
+  #pending: LiveReport[] = [];
+  readonly #deleted = new Set<string>();
   #encoded = 0;
   #sent = 0;
   #cancelTick = (): void => undefined;
@@ -98,8 +98,8 @@ export class LiveHub {
   }
 
   get counts(): LiveCounts {
-    const viewers = this.#seats.size;
-    return { viewers, channels: this.#rooms.size, framesEncoded: this.#encoded, framesSent: this.#sent };
+    const viewers = this.#viewers.size;
+    return { viewers, channels: this.#groups.size, framesEncoded: this.#encoded, framesSent: this.#sent };
   }
 
   start(): void {
@@ -109,12 +109,12 @@ export class LiveHub {
     });
   }
 
-  /** Says goodbye to everyone; they come back to another gateway, or to this one's successor. */
+  /** Disconnects all viewers, which then reconnect to another gateway or to this one after its restart. */
   stop(): void {
     this.#cancelTick();
     this.#matching.stop();
     const farewell = encodeFrame({ type: 'closing', reason: 'the gateway is stopping', retryAfterMs: 500 });
-    for (const viewer of this.#seats.keys()) {
+    for (const viewer of this.#viewers.keys()) {
       viewer.send(farewell);
       viewer.close(CLOSE_GOING_AWAY, 'the gateway is stopping');
     }
@@ -122,9 +122,9 @@ export class LiveHub {
 
   enter(viewer: Viewer, guard?: FrameGuard): void {
     const { clock, intervalMs, backends, status } = this.#options;
-    this.#seats.set(viewer, { session: new LiveSession(guard), subscribers: new Map() });
+    this.#viewers.set(viewer, { session: new LiveSession(guard), subscribers: new Map() });
     const serverTimeMs = clock.nowMs();
-    this.#say(viewer, {
+    this.#sendFrame(viewer, {
       type: 'welcome',
       serverTimeMs,
       intervalMs: intervalMs(),
@@ -134,61 +134,61 @@ export class LiveHub {
   }
 
   receive(viewer: Viewer, text: string): void {
-    const session = this.#seats.get(viewer)?.session;
+    const session = this.#viewers.get(viewer)?.session;
     if (session !== undefined) this.#perform(viewer, session, session.receive(text, this.#moment(viewer)));
   }
 
   leave(viewer: Viewer): void {
-    const session = this.#seats.get(viewer)?.session;
+    const session = this.#viewers.get(viewer)?.session;
     for (const [id, channel] of session?.channels() ?? []) this.#abandon(viewer, id, channel);
-    this.#seats.delete(viewer);
+    this.#viewers.delete(viewer);
   }
 
   publish(reports: readonly LiveReport[]): void {
-    for (const report of reports) this.#gathered.push(report);
+    for (const report of reports) this.#pending.push(report);
   }
 
-  /** These hosts are gone, with all that they reported up to now. */
-  forget(hostIds: readonly string[]): void {
-    for (const hostId of hostIds) this.#forgotten.add(hostId);
-    this.#gathered = this.#gathered.filter(({ hostId }) => !this.#forgotten.has(hostId));
+  /** Drops the pending reports of deleted hosts, and announces the deletion with the next update. */
+  deleteHosts(hostIds: readonly string[]): void {
+    for (const hostId of hostIds) this.#deleted.add(hostId);
+    this.#pending = this.#pending.filter(({ hostId }) => !this.#deleted.has(hostId));
   }
 
-  /** The table was filled anew: everyone begins, or begins again. */
+  /** Sends every subscriber a new snapshot, after the table has been reloaded. */
   restart(): void {
-    this.#gathered = [];
+    this.#pending = [];
     this.#flush();
-    for (const room of this.#rooms.values()) this.#beginAgain(room);
+    for (const group of this.#groups.values()) this.#beginAgain(group);
   }
 
-  /** Tells every viewer, whatever it subscribed to. */
-  tell(frame: Extract<ServerFrame, { type: 'status' | 'settings' }>): void {
+  /** Sends a frame to every viewer, regardless of its subscriptions. */
+  broadcast(frame: Extract<ServerFrame, { type: 'status' | 'settings' }>): void {
     const text = encodeFrame(frame);
     this.#encoded++;
-    for (const viewer of this.#seats.keys()) this.#send(viewer, text);
+    for (const viewer of this.#viewers.keys()) this.#send(viewer, text);
   }
 
   #tick(): void {
     this.#flush();
-    for (const [viewer, { session }] of this.#seats) {
+    for (const [viewer, { session }] of this.#viewers) {
       this.#perform(viewer, session, session.drain(this.#moment(viewer)));
     }
   }
 
   #flush(): void {
-    const reports = this.#gathered;
-    const forgotten = new Set(this.#forgotten);
-    this.#gathered = [];
-    this.#forgotten.clear();
-    for (const room of this.#rooms.values()) {
-      const update = room.channel.update(reports, this.#options.clock.nowMs(), forgotten);
-      if (!room.channel.settled) this.#matching.add(room.channel);
-      if (room.channel.generation !== room.generation) this.#beginAgain(room);
-      else if (update !== undefined) this.#share(room, update);
+    const reports = this.#pending;
+    const deleted = new Set(this.#deleted);
+    this.#pending = [];
+    this.#deleted.clear();
+    for (const group of this.#groups.values()) {
+      const update = group.channel.update(reports, this.#options.clock.nowMs(), deleted);
+      if (!group.channel.settled) this.#matching.add(group.channel);
+      if (group.channel.generation !== group.generation) this.#beginAgain(group);
+      else if (update !== undefined) this.#share(group, update);
     }
   }
 
-  #share({ channel, subscribers }: Room, update: ChannelUpdate): void {
+  #share({ channel, subscribers }: ChannelGroup, update: ChannelUpdate): void {
     this.#encoded++;
     const body = Buffer.from(update.body);
     const texts = new Map<string, Buffer>();
@@ -202,17 +202,17 @@ export class LiveHub {
     }
   }
 
-  #beginAgain(room: Room): void {
-    room.generation = room.channel.generation;
-    for (const subscriber of room.subscribers) {
-      subscriber.session.wait(subscriber.id, room.channel);
-      room.waiting.add(subscriber);
+  #beginAgain(group: ChannelGroup): void {
+    group.generation = group.channel.generation;
+    for (const subscriber of group.subscribers) {
+      subscriber.session.wait(subscriber.id, group.channel);
+      group.waiting.add(subscriber);
     }
-    this.#beginWaiting(room);
+    this.#beginWaiting(group);
   }
 
-  /** Gives those who wait their snapshot, if it would be whole by now (invariant 4). */
-  #beginWaiting({ channel, waiting }: Room): void {
+  /** Sends the waiting subscribers their snapshot, if it is complete (invariant 4). */
+  #beginWaiting({ channel, waiting }: ChannelGroup): void {
     const { latest, ready } = this.#options;
     if (waiting.size === 0 || !ready()) return;
     if (!channel.prepare(latest.values())) return this.#matching.add(channel);
@@ -233,38 +233,38 @@ export class LiveHub {
   }
 
   #onSettled(channel: LiveChannel): void {
-    const room = this.#rooms.get(channel.filter.key);
-    if (room === undefined || room.waiting.size === 0) return; // What was matched leaves with the next tick.
+    const group = this.#groups.get(channel.filter.key);
+    if (group === undefined || group.waiting.size === 0) return; // The next tick sends the matches.
     this.#flush();
-    this.#beginWaiting(room);
+    this.#beginWaiting(group);
   }
 
   #open(viewer: Viewer, session: LiveSession, frame: SubscribeFrame): void {
     this.#flush();
     const filter = compileFilter(frame);
-    let room = this.#rooms.get(filter.key);
-    if (room === undefined) {
-      room = { channel: new LiveChannel(filter), subscribers: new Set(), waiting: new Set(), generation: 0 };
-      this.#rooms.set(filter.key, room);
+    let group = this.#groups.get(filter.key);
+    if (group === undefined) {
+      group = { channel: new LiveChannel(filter), subscribers: new Set(), waiting: new Set(), generation: 0 };
+      this.#groups.set(filter.key, group);
     }
     const subscriber = { viewer, session, id: frame.id };
-    session.wait(frame.id, room.channel);
-    this.#seats.get(viewer)?.subscribers.set(frame.id, subscriber);
-    room.subscribers.add(subscriber);
-    room.waiting.add(subscriber);
-    this.#beginWaiting(room);
+    session.wait(frame.id, group.channel);
+    this.#viewers.get(viewer)?.subscribers.set(frame.id, subscriber);
+    group.subscribers.add(subscriber);
+    group.waiting.add(subscriber);
+    this.#beginWaiting(group);
   }
 
   #abandon(viewer: Viewer, id: string, channel: LiveChannel): void {
-    const room = this.#rooms.get(channel.filter.key);
-    const seat = this.#seats.get(viewer);
-    const subscriber = seat?.subscribers.get(id);
-    if (room === undefined || subscriber === undefined) return;
-    seat?.subscribers.delete(id);
-    room.subscribers.delete(subscriber);
-    room.waiting.delete(subscriber);
-    if (room.subscribers.size > 0) return;
-    this.#rooms.delete(channel.filter.key);
+    const group = this.#groups.get(channel.filter.key);
+    const state = this.#viewers.get(viewer);
+    const subscriber = state?.subscribers.get(id);
+    if (group === undefined || subscriber === undefined) return;
+    state?.subscribers.delete(id);
+    group.subscribers.delete(subscriber);
+    group.waiting.delete(subscriber);
+    if (group.subscribers.size > 0) return;
+    this.#groups.delete(channel.filter.key);
     this.#matching.remove(channel);
   }
 
@@ -291,7 +291,7 @@ export class LiveHub {
     }
   }
 
-  #say(viewer: Viewer, frame: ServerFrame): void {
+  #sendFrame(viewer: Viewer, frame: ServerFrame): void {
     this.#encoded++;
     this.#send(viewer, encodeFrame(frame));
   }

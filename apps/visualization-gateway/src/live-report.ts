@@ -1,7 +1,7 @@
 import type { IncomingReport } from '@ringwatch/live';
 import { valueAt, type Report } from '@ringwatch/metrics';
 
-/** A report as the live protocol reads it. */
+/** Converts a report to the form that the live protocol uses. */
 export function liveReport(report: Report): IncomingReport {
   const { hostId, timestamp, intervalMs, labels, schema, late } = report;
   const values = Float64Array.from(schema.keys, (_key, column) => valueAt(report, column));

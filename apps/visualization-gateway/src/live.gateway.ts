@@ -8,12 +8,12 @@ import { FleetViews } from './fleet-views.ts';
 import { Admission, LIVE_PATH } from './live-adapter.ts';
 import type { LiveHub, Viewer } from './live-hub.ts';
 
-/** A client's message comes in one piece, or nearly. */
+/** A client's message normally has one fragment. */
 const FRAGMENTS_MAX = 16;
-/** A socket that did not answer a ping of this long ago is gone. */
+/** A socket that has not answered the previous ping after this time is terminated. */
 const PING_EVERY_MS = 30_000;
 
-/** How long a peer may take to answer a close; one that reads nothing would hold a stopping gateway up. */
+/** How long a peer may take to confirm a close. A peer that reads nothing would otherwise delay shutdown. */
 const CLOSE_GRACE_MS = 2_000;
 
 const SOCKET_OPTIONS = {
@@ -23,7 +23,7 @@ const SOCKET_OPTIONS = {
   perMessageDeflate: false,
 };
 
-/** WebSocket at /live: sockets to the hub, and the hub's frames to sockets. */
+/** The WebSocket endpoint `/live`. It connects each socket to the hub of its view. */
 @WebSocketGateway(SOCKET_OPTIONS)
 export class LiveGateway implements OnGatewayConnection<WebSocket> {
   constructor(
@@ -36,7 +36,7 @@ export class LiveGateway implements OnGatewayConnection<WebSocket> {
     const hub = this.#hubFor(request);
     if (hub instanceof Fault) return viewer.close(CLOSE_TRY_AGAIN, hub.reason);
     const countOut = this.admission.enter(request, ({ reason }) => {
-      // With other rights it may come back at once, to another view.
+      // The client may reconnect immediately, and then gets the view for its new rights.
       if (reason === RIGHTS_CHANGED) viewer.close(CLOSE_GOING_AWAY, 'rights have changed');
       else viewer.close(CLOSE_POLICY, 'access was withdrawn');
     });
@@ -79,7 +79,7 @@ class SocketViewer implements Viewer {
   }
 }
 
-/** Ends a socket whose peer vanished without a word; the returned function stops looking. */
+/** Terminates the socket if its peer stops answering pings. The returned function stops the pings. */
 function keepAlive(socket: WebSocket): () => void {
   let answered = true;
   socket.on('pong', () => void (answered = true));

@@ -1,19 +1,19 @@
 /**
- * The long work of subscriptions with globs, beside everything else: channels match their hosts in turn, for
- * SLICE_MS at a time, and the gateway's other work runs in the pauses.
+ * Matches the hosts of glob subscriptions in the background. Channels run in round-robin order for SLICE_MS
+ * at a time, and the gateway's other work runs in the pauses.
  */
 import type { Clock } from '@ringwatch/kernel';
 import type { LiveChannel } from '@ringwatch/live';
 
 /** How long a channel matches before it pauses. */
 const SLICE_MS = 5;
-/** The pause: however much there is to match, half of the time is left for the rest. */
+/** The pause between slices. It leaves at least half of the time for other work. */
 const PAUSE_MS = 5;
 
 export class MatchQueue {
   readonly #clock: Clock;
   readonly #onSettled: (channel: LiveChannel) => void;
-  /** In order of their turns. */
+  /** The queued channels, in round-robin order. */
   readonly #turns = new Map<LiveChannel, Generator<void>>();
   #cancelTurn: (() => void) | undefined;
 
@@ -23,7 +23,7 @@ export class MatchQueue {
     this.#onSettled = onSettled;
   }
 
-  /** Gives `channel` a turn, unless it has one. */
+  /** Queues `channel`, unless it is already queued. */
   add(channel: LiveChannel): void {
     if (!this.#turns.has(channel)) this.#turns.set(channel, channel.match());
     this.#cancelTurn ??= this.#clock.after(PAUSE_MS, () => this.#takeTurn());

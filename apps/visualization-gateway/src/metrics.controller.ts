@@ -9,12 +9,12 @@ import {
   aggregateQuery,
   latestQuery,
   metricsQuery,
-  type aggregateAnswer,
-  type latestAnswer,
-  type metricsAnswer,
+  type aggregateResponse,
+  type latestResponse,
+  type metricsResponse,
 } from './rest-schemas.ts';
 
-/** What was reported. */
+/** The typed queries over reports. */
 @UseInterceptors(FairTurns)
 @Controller('api/v1')
 export class MetricsController {
@@ -25,7 +25,7 @@ export class MetricsController {
     @Headers() headers: IncomingHttpHeaders,
     @Query() query: unknown,
     @ClientSignal() signal: AbortSignal,
-  ): Promise<z.output<typeof metricsAnswer>> {
+  ): Promise<z.output<typeof metricsResponse>> {
     const { queries } = await this.views.begun(headers);
     return queries.metrics(checkQuery(metricsQuery, query), signal);
   }
@@ -35,7 +35,7 @@ export class MetricsController {
     @Headers() headers: IncomingHttpHeaders,
     @Query() query: unknown,
     @ClientSignal() signal: AbortSignal,
-  ): Promise<z.output<typeof aggregateAnswer>> {
+  ): Promise<z.output<typeof aggregateResponse>> {
     const { queries } = await this.views.begun(headers);
     return queries.aggregate(checkQuery(aggregateQuery, query), signal);
   }
@@ -45,7 +45,7 @@ export class MetricsController {
     @Headers() headers: IncomingHttpHeaders,
     @Query() query: unknown,
     @ClientSignal() signal: AbortSignal,
-  ): Promise<z.output<typeof latestAnswer>> {
+  ): Promise<z.output<typeof latestResponse>> {
     const { queries } = await this.views.begun(headers);
     return queries.latest(checkQuery(latestQuery, query), signal);
   }

@@ -3,9 +3,14 @@ import { Controller, Get, Headers, Query } from '@nestjs/common';
 import type { z } from 'zod';
 import { checkQuery } from './check-query.ts';
 import { FleetViews } from './fleet-views.ts';
-import { labelsQuery, metricNamesQuery, type labelsAnswer, type metricNamesAnswer } from './rest-schemas.ts';
+import {
+  labelsQuery,
+  metricNamesQuery,
+  type labelsResponse,
+  type metricNamesResponse,
+} from './rest-schemas.ts';
 
-/** By which names one can ask. */
+/** Lists metric names and host labels. */
 @Controller('api/v1')
 export class NamesController {
   constructor(private readonly views: FleetViews) {}
@@ -14,7 +19,7 @@ export class NamesController {
   async metrics(
     @Headers() headers: IncomingHttpHeaders,
     @Query() query: unknown,
-  ): Promise<z.output<typeof metricNamesAnswer>> {
+  ): Promise<z.output<typeof metricNamesResponse>> {
     const { names } = await this.views.begun(headers);
     return names.metrics(checkQuery(metricNamesQuery, query));
   }
@@ -23,7 +28,7 @@ export class NamesController {
   async labels(
     @Headers() headers: IncomingHttpHeaders,
     @Query() query: unknown,
-  ): Promise<z.output<typeof labelsAnswer>> {
+  ): Promise<z.output<typeof labelsResponse>> {
     const { names } = await this.views.begun(headers);
     return names.labels(checkQuery(labelsQuery, query));
   }

@@ -12,7 +12,7 @@ import { gatewayConfig } from './config.ts';
 import { FakeBroker, report } from './fake-broker.ts';
 import { openGateway } from './open-gateway.ts';
 
-/** A viewer that reads as the page does. */
+/** A viewer that decodes frames as the dashboard does. */
 class Viewer {
   readonly frames: ServerFrame[] = [];
   readonly values = new Map<string, Record<string, number | null>>();
@@ -109,7 +109,7 @@ describe('REST', () => {
     { title: 'HTTP/2, as curl and Java do of every path', path: '/api/v1/status', upgrade: 'h2c' },
     { title: 'HTTP/2 where viewers connect', path: '/live', upgrade: 'h2c', status: 404 },
     { title: 'a WebSocket elsewhere', path: '/api/v1/live', upgrade: 'websocket', status: 404 },
-  ])('who would rather speak $title is answered', async ({ path, upgrade, status = 200 }) => {
+  ])('a request to upgrade to $title gets an HTTP response', async ({ path, upgrade, status = 200 }) => {
     const headers = { connection: 'Upgrade', upgrade };
     const answered = new Promise<number | undefined>((resolve, reject) => {
       request(`${app.http}${path}`, { headers, agent: false })
@@ -120,7 +120,7 @@ describe('REST', () => {
     expect(await answered).toBe(status);
   });
 
-  test('the status says when its state began in milliseconds, and which brokers answer', async () => {
+  test('the status has the start of its state in milliseconds, and the state of each broker', async () => {
     const { body } = await get('/api/v1/status');
     const { sinceMs } = body['brokers'] as { sinceMs: number };
     expect(body['brokers']).toMatchObject({
@@ -131,7 +131,7 @@ describe('REST', () => {
     expect(Math.abs(Date.now() - sinceMs)).toBeLessThan(60_000);
   });
 
-  test('a range gives reports as they were reported, and says what is missing', async () => {
+  test('a range returns the reports unchanged, and lists the gaps', async () => {
     const { body } = await get(
       '/api/v1/metrics?host=web-1&start=5&end=20&metrics=load1&metrics=cpu_seconds_total',
     );
@@ -149,7 +149,7 @@ describe('REST', () => {
     });
   });
 
-  test('one metric over all hosts with a label, step by step', async () => {
+  test('an aggregate query selects hosts by label and returns steps', async () => {
     const { body } = await get(
       '/api/v1/aggregate?metric=load1&start=5&end=20&step=600&label=rack=r7&together=max',
     );
@@ -173,7 +173,7 @@ describe('REST', () => {
     expect(answer.headers.get('content-type')).toBe('application/json; charset=utf-8');
   });
 
-  test('a point is asked for as a point', async () => {
+  test('a query with at is sent as a point query', async () => {
     await get('/api/v1/metrics?host=web-1&at=10.5');
     expect(broker.asked).toMatchObject({ when: { $case: 'at', value: 10.5 }, limit: 1_000 });
   });
@@ -188,13 +188,13 @@ describe('REST', () => {
     expect(body).toMatchObject({ total: 2, hosts: [{ hostId: 'web-1', status: 'late', lastSeen: 2.5 }, {}] });
   });
 
-  test('one host is found among those whose names begin alike, another is not found', async () => {
+  test('a host is looked up by its exact id, and an unknown host is 404', async () => {
     expect((await get('/api/v1/hosts/web-10')).body).toMatchObject({ hostId: 'web-10' });
     const { status: code, body } = await get('/api/v1/hosts/web-2');
     expect([code, body['reason']]).toEqual([404, 'host_not_found']);
   });
 
-  test('a host is deleted at the brokers; one that is not there is not found', async () => {
+  test('a host is deleted on the brokers, and an unknown host is 404', async () => {
     const remove = (hostId: string) => fetch(`${app.http}/api/v1/hosts/${hostId}`, { method: 'DELETE' });
     const response = await remove('web-1');
     expect([response.status, await response.text(), broker.deleted]).toEqual([204, '', ['web-1']]);
@@ -220,7 +220,7 @@ describe('REST', () => {
     ['two values of one label', '/api/v1/hosts?label=rack=r1&label=rack=r2'],
     ['an unknown parameter', '/api/v1/latest?hosts=a'],
     ['101 metrics', `/api/v1/latest?${'metrics=a&'.repeat(101)}`],
-  ])('%s is refused as a problem that says why', async (_what, path) => {
+  ])('%s is rejected with a problem document that states the cause', async (_what, path) => {
     const { status: code, type, body } = await get(path);
     expect([code, type, body['reason']]).toEqual([
       400,
@@ -230,7 +230,7 @@ describe('REST', () => {
     expect(String(body['detail']).length).toBeGreaterThan(5);
   });
 
-  test('without brokers the newest reports are answered from memory, marked; the past is not', async () => {
+  test('without brokers, the latest reports are served from memory as partial, and past data fails', async () => {
     broker.unavailable = true;
     const { status: code, body } = await get(`/api/v1/latest?metrics=${encodeURIComponent('load1{job=""}')}`);
     expect(code).toBe(200);
@@ -267,7 +267,7 @@ describe('REST', () => {
 });
 
 describe('live', () => {
-  test('a viewer gets a snapshot, then what is applied, by host and metric', async () => {
+  test('a viewer gets a snapshot and then updates, filtered by host and metric', async () => {
     const filter = { id: 'load', hosts: { globs: ['web-*'] }, metrics: { names: ['load1'] } };
     const viewer = await view().subscribed(filter);
     expect(viewer.frames[0]).toMatchObject({ intervalMs: 1_000, backends: { store: 'embedded' } });
@@ -277,7 +277,7 @@ describe('live', () => {
     expect(viewer.values.has('db-1')).toBe(false);
   });
 
-  test('any number of viewers is one stream upstream and one encoding', async () => {
+  test('all viewers share one upstream subscription and one encoding', async () => {
     const viewers = await Promise.all(Array.from({ length: 5 }, () => view().subscribed({ id: 'all' })));
     const before = ((await get('/api/v1/status')).body['live'] as { framesEncoded: number }).framesEncoded;
     broker.apply(report('shared', clockSeconds, { load1: 1 }));
@@ -317,7 +317,7 @@ describe('live', () => {
     }
   });
 
-  test('one address may not take all sockets, and what it leaves is free again', async () => {
+  test('sockets are limited per address, and closing one frees its slot', async () => {
     const viewers = Array.from({ length: 8 }, () => view());
     for (const viewer of viewers) await vi.waitFor(() => expect(viewer.frames).toHaveLength(1));
     const ninth = view();
@@ -346,7 +346,7 @@ describe('live', () => {
     }
   });
 
-  test('when the brokers are lost viewers are told, and told again when they are back', async () => {
+  test('viewers are notified when the brokers are lost and when they return', async () => {
     const viewer = await view().subscribed({ id: 'all' });
     const port = Number(broker.address.split(':')[1]);
     broker.stop();
@@ -380,7 +380,7 @@ describe('page', () => {
     },
   );
 
-  test('files with a hash in their name may be kept for ever', async () => {
+  test('files with a hash in their name are cached indefinitely', async () => {
     const response = await fetch(`${app.http}/assets/app-Ab12.js`);
     expect(response.headers.get('cache-control')).toContain('immutable');
     expect(response.headers.get('content-type')).toContain('javascript');

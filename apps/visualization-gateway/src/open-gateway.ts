@@ -1,6 +1,6 @@
 /**
- * The gateway without its configuration: its parts, its listeners and their order. `main.ts` runs it in a
- * process, tests beside a broker of their own.
+ * Assembles the gateway and opens its listeners. `main.ts` runs it as a process, and tests run it with a fake
+ * broker.
  */
 import { join, resolve } from 'node:path';
 import { BROKER_SERVICE, BrokerQueries, BROKERS_DEFAULT } from '@ringwatch/broker-client';
@@ -43,9 +43,7 @@ import { VisualizationGatewayModule } from './visualization-gateway.module.ts';
 
 const BODY_BYTES_MAX = 16 * 1024;
 
-/**
- * Resolves when all listeners are open. Brokers and configuration may be unavailable: it serves and says so.
- */
+/** Resolves when all listeners are open, even if the brokers or the configuration are unavailable. */
 export async function openGateway(service: ServiceProcess<GatewayConfig>): Promise<RunningApp> {
   const { config, logger, lifecycle, metrics, readiness, access } = service;
   const { configRedisUrl: redisUrl, dataDir: folder, queryDeadlineMs } = config;
@@ -65,7 +63,7 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
       new FleetView(scope, { clock, stream: { ...link, signal, logger }, brokers, settings, backends }),
   });
   settings.onInterval((intervalMs) => {
-    for (const { hub } of views) hub.tell({ type: 'settings', intervalMs });
+    for (const { hub } of views) hub.broadcast({ type: 'settings', intervalMs });
   });
   const status = new GatewayStatus({ views, brokers, settings, backends });
   status.publish(metrics, readiness);
@@ -120,7 +118,7 @@ function httpOptions(config: GatewayConfig, dashboardDir: string): NonNullable<B
   };
 }
 
-/** How to connect with Consul and with the brokers, and how clients do with us. */
+/** The addresses and credentials for Consul and the brokers, and the TLS settings for clients. */
 async function linksOf(service: ServiceProcess<GatewayConfig>) {
   const { config } = service;
   const certificates = processCertificates(config.certificates, 'gateway', service, systemClock);

@@ -1,34 +1,34 @@
-/** The REST interface in OpenAPI 3.1, made from the schemas that validate it. */
+/** The OpenAPI 3.1 document, generated from the schemas that validate requests. */
 import type { z } from 'zod';
 import { createDocument, type ZodOpenApiOperationObject, type ZodOpenApiPathsObject } from 'zod-openapi';
 import { PROMETHEUS_PATHS } from './prometheus/openapi-paths.ts';
 import {
-  aggregateAnswer,
+  aggregateResponse,
   aggregateQuery,
-  clusterAnswer,
+  clusterResponse,
   host,
   hostPath,
-  hostsAnswer,
+  hostsResponse,
   hostsQuery,
-  labelsAnswer,
+  labelsResponse,
   labelsQuery,
-  latestAnswer,
+  latestResponse,
   latestQuery,
-  limitsAnswer,
-  metricNamesAnswer,
+  limitsResponse,
+  metricNamesResponse,
   metricNamesQuery,
-  metricsAnswer,
+  metricsResponse,
   metricsQuery,
   problem,
   signInBody,
-  statusAnswer,
+  statusResponse,
 } from './rest-schemas.ts';
 
 interface Operation {
   readonly operationId: string;
   readonly summary: string;
-  /** Absent: the answer is 204, without a body. */
-  readonly answer?: z.ZodType;
+  /** If absent, the response is 204 without a body. */
+  readonly response?: z.ZodType;
   readonly query?: z.ZodObject;
   readonly path?: z.ZodObject;
   readonly body?: z.ZodObject;
@@ -38,103 +38,110 @@ const PATHS: ZodOpenApiPathsObject = {
   '/api/v1/hosts': {
     get: operation({
       operationId: 'listHosts',
-      summary: 'Hosts in order of their ids, in pages',
+      summary: 'Lists hosts in id order, with pagination',
       query: hostsQuery,
-      answer: hostsAnswer,
+      response: hostsResponse,
     }),
   },
   '/api/v1/hosts/{hostId}': {
-    get: operation({ operationId: 'getHost', summary: 'One host', path: hostPath, answer: host }),
+    get: operation({ operationId: 'getHost', summary: 'Returns one host', path: hostPath, response: host }),
     delete: operation({
       operationId: 'deleteHost',
-      summary: 'Forgets a host, its reports and its history; its next report makes it anew',
+      summary: 'Deletes a host with its reports and history; its next report recreates it',
       path: hostPath,
     }),
   },
   '/api/v1/metrics': {
     get: operation({
       operationId: 'getMetrics',
-      summary: 'Reports of one host: that of a time, or those of a range, oldest first',
+      summary: "Returns one host's report at a time, or its reports in a range, oldest first",
       query: metricsQuery,
-      answer: metricsAnswer,
+      response: metricsResponse,
     }),
   },
   '/api/v1/aggregate': {
     get: operation({
       operationId: 'aggregateHosts',
-      summary: 'One metric over all hosts, or those with some labels, step by step',
+      summary: 'Aggregates one metric across hosts, with one value per step',
       query: aggregateQuery,
-      answer: aggregateAnswer,
+      response: aggregateResponse,
     }),
   },
   '/api/v1/latest': {
     get: operation({
       operationId: 'getLatest',
-      summary: 'The newest report of each host, now or at a moment of the past',
+      summary: 'Returns the latest report of each host, now or at a past time',
       query: latestQuery,
-      answer: latestAnswer,
+      response: latestResponse,
     }),
   },
   '/api/v1/metric-names': {
     get: operation({
       operationId: 'listMetricNames',
-      summary: 'Metrics of the newest reports in order of their names, in pages',
+      summary: 'Lists the metric names in the latest reports, in order and with pagination',
       query: metricNamesQuery,
-      answer: metricNamesAnswer,
+      response: metricNamesResponse,
     }),
   },
   '/api/v1/labels': {
     get: operation({
       operationId: 'listLabels',
-      summary: 'Labels of the hosts in order of their names, in pages',
+      summary: 'Lists the names of host labels, in order and with pagination',
       query: labelsQuery,
-      answer: labelsAnswer,
+      response: labelsResponse,
     }),
   },
   '/api/v1/cluster': {
-    get: operation({ operationId: 'getCluster', summary: 'The brokers', answer: clusterAnswer }),
+    get: operation({
+      operationId: 'getCluster',
+      summary: 'Returns the brokers and their partitions',
+      response: clusterResponse,
+    }),
   },
   '/api/v1/limits': {
     get: operation({
       operationId: 'getLimits',
-      summary: 'What clients use of their limits: your own, or all for those who may operate',
-      answer: limitsAnswer,
+      summary: "Returns the caller's usage of its limits; an operator gets the usage of all clients",
+      response: limitsResponse,
     }),
   },
   '/api/v1/session': {
     post: operation({
       operationId: 'signIn',
-      summary: 'Begins a session: the answer sets a cookie that takes the place of the token',
+      summary: 'Starts a session, and sets a cookie that replaces the token',
       body: signInBody,
     }),
-    delete: operation({ operationId: 'signOut', summary: 'Ends the session, and what is open with it' }),
+    delete: operation({ operationId: 'signOut', summary: 'Ends the session and closes its WebSockets' }),
   },
   '/api/v1/status': {
-    get: operation({ operationId: 'getStatus', summary: 'How the gateway stands', answer: statusAnswer }),
+    get: operation({
+      operationId: 'getStatus',
+      summary: "Returns the gateway's state and the caller's rights",
+      response: statusResponse,
+    }),
   },
 };
 
-let made: object | undefined;
+let document: object | undefined;
 
 /** The document; the same object each time. */
 export function openApiDocument(): object {
-  made ??= createDocument({
+  document ??= createDocument({
     openapi: '3.1.0',
     info: {
       title: 'ringwatch visualization gateway',
       version: '1',
-      description:
-        'Who reports, what was reported, and what is newest. Live updates come by WebSocket at /live.',
+      description: 'Queries over hosts and their reports. The WebSocket at /live provides live updates.',
     },
     paths: { ...PATHS, ...PROMETHEUS_PATHS },
   });
-  return made;
+  return document;
 }
 
 function operation({
   operationId,
   summary,
-  answer,
+  response,
   query,
   path,
   body,
@@ -145,9 +152,9 @@ function operation({
     requestParams: { ...(query && { query }), ...(path && { path }) },
     ...(body && { requestBody: { content: { 'application/json': { schema: body } } } }),
     responses: {
-      ...(answer === undefined
+      ...(response === undefined
         ? { '204': { description: 'Done' } }
-        : { '200': { description: 'OK', content: { 'application/json': { schema: answer } } } }),
+        : { '200': { description: 'OK', content: { 'application/json': { schema: response } } } }),
       default: { description: 'A coded fault', content: { 'application/problem+json': { schema: problem } } },
     },
   };

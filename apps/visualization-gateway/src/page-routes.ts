@@ -1,9 +1,9 @@
 /**
- * Serves the built page: its files, and the page itself for every address that is a view of it.
+ * Serves the built dashboard: its files, and `index.html` for the URL of each view.
  *
- * 1. The page may load nothing but its own files and connect to no server but this gateway (CSP); it has
- *    neither inline scripts nor inline styles.
- * 2. Files with a hash in their name are kept for ever, the page itself is asked for each time.
+ * 1. The content security policy allows only the dashboard's own files and connections to this gateway. The
+ *    dashboard has no inline scripts or styles.
+ * 2. Files with a hash in their name are cached indefinitely. `index.html` is revalidated on every load.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -23,7 +23,7 @@ const CONTENT_SECURITY_POLICY = [
 
 const HASHED_MAX_AGE = 'public, max-age=31536000, immutable';
 
-/** Views that the page draws itself. */
+/** The routes that the dashboard renders in the browser. */
 const VIEWS = ['/', '/hosts/*', '/cluster'];
 
 /** True when `dashboardDir` holds a built page. */
@@ -31,7 +31,7 @@ export function hasPage(dashboardDir: string): boolean {
   return existsSync(join(dashboardDir, 'index.html'));
 }
 
-/** Headers that every answer of the gateway carries; routes for the page when there is one. */
+/** Adds the security headers of all responses, and the dashboard's routes if it is built. */
 export async function addPageRoutes(fastify: FastifyInstance, dashboardDir: string): Promise<void> {
   fastify.addHook('onSend', async (_request, reply) => {
     void reply.header('x-content-type-options', 'nosniff').header('referrer-policy', 'no-referrer');

@@ -17,7 +17,7 @@ function queriesOf(brokers: QueryBrokers, latest = new LatestTable(), scope = Ho
   return new Queries({ brokers, latest, feed: { ageMs: 0, primed: true }, scope });
 }
 
-/** Brokers that list `ids` as real ones do: in the order of UTF-16 code units. */
+/** Brokers that list `ids` in UTF-16 code unit order, as real brokers do. */
 function brokersWith(ids: readonly string[]) {
   const sorted = ids.toSorted();
   const asked: ListHostsRequest[] = [];
@@ -39,7 +39,7 @@ function hostOf(hostId: string): Host {
   return { hostId, status: HostStatus.ONLINE, intervalMs: 1_000, labels: {}, ...times };
 }
 
-test('a host whose clock went back says so', async () => {
+test("a host's clock regression is reported", async () => {
   const { queries, latest } = brokersWith(['a', 'b']);
   const schema = { hash: 'h', keys: [] };
   for (const [timestamp, now] of [
@@ -54,14 +54,14 @@ test('a host whose clock went back says so', async () => {
   expect(await queries.host('a')).toMatchObject({ clockWentBackFrom: 1_240 });
 });
 
-test('a broker’s word on the clock of a host is passed on by a gateway that has seen nothing', async () => {
+test('a clock regression that only the broker has seen is passed on', async () => {
   const getHost = async () => ({ ...hostOf('a'), clockWentBackFrom: 1_240 });
   const brokers = { getHost } as unknown as QueryBrokers;
   const queries = queriesOf(brokers);
   expect(await queries.host('a')).toMatchObject({ clockWentBackFrom: 1_240 });
 });
 
-test('reports that only raised limits allow are answered', async () => {
+test('reports that are valid only under raised limits are returned', async () => {
   const key = `${'k'.repeat(DEFAULT_LIMITS.seriesKeyBytesMax)}_total`;
   const reports = [report('a', 10, { [key]: -0 })];
   const getMetrics = async () => ({ ...toWire(reports), nextStart: undefined, completeness: undefined });
@@ -71,16 +71,16 @@ test('reports that only raised limits allow are answered', async () => {
   expect(answer.reports).toEqual([{ timestamp: 10, metrics: { [key]: -0 } }]);
 });
 
-test('labels are asked for as name=value, and as version 0.1.0 wrote them', async () => {
+test('label filters accept name=value, and the name:value form of version 0.1.0', async () => {
   const { queries, asked } = brokersWith([]);
   await queries.hosts({ after: '', limit: 10, label: ['rack=r7', 'zone:eu', 'url=http://a:1'] });
   expect(asked[0]?.labels).toEqual({ rack: 'r7', zone: 'eu', url: 'http://a:1' });
 });
 
-describe('the latest reports at a moment of the past', () => {
+describe('the latest reports at a past time', () => {
   const query = { host: [], metrics: ['load1'], after: '', limit: 10, at: 10.5, count: 2 };
 
-  test('are asked of the brokers, and both of a host are answered', async () => {
+  test('come from the brokers, with two reports per host if requested', async () => {
     const asked: GetLatestRequest[] = [];
     const getLatest = async (request: GetLatestRequest) => {
       asked.push(request);
@@ -97,7 +97,7 @@ describe('the latest reports at a moment of the past', () => {
     expect(answer.missing).toEqual(['history to 1970-01-01T00:00:05.000Z: reports are kept for 1 day']);
   });
 
-  test('are never the newest of all, which a broker of before answers', async () => {
+  test('are never replaced by the current reports that an older broker returns', async () => {
     const reports = [report('a', 11, { load1: 2 })];
     const getLatest = async () => ({ ...toWire(reports), nextAfter: '', completeness: undefined });
     const brokers = { getLatest } as unknown as QueryBrokers;
@@ -105,7 +105,7 @@ describe('the latest reports at a moment of the past', () => {
     await expect(queries.latest(query)).rejects.toMatchObject({ reason: 'broker_too_old' });
   });
 
-  test('are never those that the gateway knew last', async () => {
+  test("are never served from the gateway's memory", async () => {
     const getLatest = () => Promise.reject(new Fault('unavailable', 'no broker answers'));
     const brokers = { getLatest } as unknown as QueryBrokers;
     const queries = queriesOf(brokers);
@@ -114,7 +114,7 @@ describe('the latest reports at a moment of the past', () => {
   });
 });
 
-test('who may read some hosts is answered for these, or not at all', async () => {
+test('a scoped client gets only its hosts, or an error', async () => {
   const asked: ListHostsRequest[] = [];
   const broker = { narrowed: false };
   const listHosts = async (request: ListHostsRequest) => {

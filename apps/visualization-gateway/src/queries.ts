@@ -1,8 +1,8 @@
 /**
- * Questions of REST clients: to the brokers, and from what the gateway last knew while they are unavailable.
+ * The typed REST queries. They go to the brokers.
  *
- * Only the newest reports and the hosts can be answered from memory, for at most LAST_KNOWN_MAX_MS, and the
- * answer says so. The past is the brokers' alone.
+ * While the brokers are unavailable, the latest reports are served from memory for at most LAST_KNOWN_MAX_MS,
+ * and the response is marked as partial. Past data always needs a broker.
  */
 import type { HostScope } from '@ringwatch/access';
 import { describeMissing, type BrokerQueries, type ClientUses } from '@ringwatch/broker-client';
@@ -25,21 +25,21 @@ import type { ReportFeed } from './report-feed.ts';
 import { brokerFault } from './broker-fault.ts';
 import {
   REPORTS_LIMIT_DEFAULT,
-  type aggregateAnswer,
+  type aggregateResponse,
   type aggregateQuery,
   type host,
-  type hostsAnswer,
+  type hostsResponse,
   type hostsQuery,
-  type latestAnswer,
+  type latestResponse,
   type latestQuery,
-  type metricsAnswer,
+  type metricsResponse,
   type metricsQuery,
 } from './rest-schemas.ts';
 
-/** Last known data is answered for this long after the brokers were heard of. */
+/** How long after the last contact with a broker the last known reports are still served. */
 export const LAST_KNOWN_MAX_MS = 60_000;
 
-type HostAnswer = z.output<typeof host>;
+type HostResponse = z.output<typeof host>;
 
 const WIRE_STATUS = {
   online: HostStatus.ONLINE,
@@ -64,7 +64,7 @@ export interface QueriesOptions {
   readonly brokers: QueryBrokers;
   readonly latest: LatestTable;
   readonly feed: Pick<ReportFeed, 'ageMs' | 'primed'>;
-  /** Answers are as if there were no other hosts. */
+  /** Responses contain only the hosts in this scope. */
   readonly scope: HostScope;
 }
 
@@ -84,32 +84,32 @@ export class Queries {
   async hosts(
     query: z.output<typeof hostsQuery>,
     signal?: AbortSignal,
-  ): Promise<z.output<typeof hostsAnswer>> {
+  ): Promise<z.output<typeof hostsResponse>> {
     const { after, limit, status } = query;
     const labels = Object.fromEntries(query.label.map(splitLabel));
     const wanted = status === undefined ? HostStatus.UNSPECIFIED : WIRE_STATUS[status];
     const request = { after, limit, labels, status: wanted, ...this.#narrowing };
     const reply = this.#checkNarrowed(await withPublicFault(this.#brokers.listHosts(request, { signal })));
-    return hostsAnswerOf(reply, this.#latest);
+    return hostsResponseOf(reply, this.#latest);
   }
 
   /** @throws {Fault} `host_not_found`, `host_not_permitted`. */
-  async host(hostId: string, signal?: AbortSignal): Promise<HostAnswer> {
+  async host(hostId: string, signal?: AbortSignal): Promise<HostResponse> {
     this.#scope.check(hostId);
-    return hostAnswer(await withPublicFault(this.#brokers.getHost({ hostId }, { signal })), this.#latest);
+    return toHostResponse(await withPublicFault(this.#brokers.getHost({ hostId }, { signal })), this.#latest);
   }
 
-  /** Forgets a host, its reports and its history. @throws {Fault} `not_found`, reason `host_not_found`. */
-  async forget(hostId: string, by: string): Promise<void> {
+  /** Deletes a host with its reports and history. @throws {Fault} `not_found`, reason `host_not_found`. */
+  async deleteHost(hostId: string, by: string): Promise<void> {
     await withPublicFault(this.#brokers.deleteHost({ hostId, by }));
   }
 
-  /** The brokers, as one of them knows them. */
+  /** The cluster state, as known to one broker. */
   cluster(): Promise<Cluster> {
     return withPublicFault(this.#brokers.getCluster());
   }
 
-  /** What clients use of their limits at the brokers. */
+  /** Clients' usage of their limits on the brokers. */
   clientUses(): Promise<ClientUses> {
     return this.#brokers.getClientUses();
   }
@@ -117,7 +117,7 @@ export class Queries {
   async metrics(
     query: z.output<typeof metricsQuery>,
     signal?: AbortSignal,
-  ): Promise<z.output<typeof metricsAnswer>> {
+  ): Promise<z.output<typeof metricsResponse>> {
     const { host: hostId, at, start = 0, end = 0, metrics, step } = query;
     this.#scope.check(hostId);
     const limit = query.limit ?? (step === undefined ? REPORTS_LIMIT_DEFAULT : 0);
@@ -132,13 +132,13 @@ export class Queries {
     const reply = await withPublicFault(
       this.#brokers.getMetrics({ hostId, when, metrics, limit, ...steps }, { signal }),
     );
-    return metricsAnswerOf(hostId, reply);
+    return metricsResponseOf(hostId, reply);
   }
 
   async aggregate(
     query: z.output<typeof aggregateQuery>,
     signal?: AbortSignal,
-  ): Promise<z.output<typeof aggregateAnswer>> {
+  ): Promise<z.output<typeof aggregateResponse>> {
     const { metric, start, end, step, label } = query;
     const request = {
       metric: askedSeriesKey(metric),
@@ -158,19 +158,19 @@ export class Queries {
   async latest(
     query: z.output<typeof latestQuery>,
     signal?: AbortSignal,
-  ): Promise<z.output<typeof latestAnswer>> {
+  ): Promise<z.output<typeof latestResponse>> {
     const { host: hostIds, metrics, after, limit, at, count } = query;
     const newest = { hostIds, metrics, after, limit, ...this.#narrowing };
     if (at !== undefined) {
       const past = this.#brokers.getLatest({ ...newest, at, count }, { signal });
       const reply = this.#checkNarrowed(await withPublicFault(past));
-      // A broker of before does not know the field, and answers the newest of all.
-      if (reply.reports.some(({ timestamp }) => timestamp > at)) throw tooOld('to tell the past');
-      return latestAnswerOf(reply, this.#latest);
+      // An older broker ignores `at` and returns the current reports.
+      if (reply.reports.some(({ timestamp }) => timestamp > at)) throw tooOld('queries at a past time');
+      return latestResponseOf(reply, this.#latest);
     }
     try {
       const reply = this.#checkNarrowed(await withPublicFault(this.#brokers.getLatest(newest, { signal })));
-      return latestAnswerOf(reply, this.#latest);
+      return latestResponseOf(reply, this.#latest);
     } catch (error) {
       const fault = toFault(error);
       if (!fault.retryable && fault.code !== 'deadline_exceeded') throw fault;
@@ -185,11 +185,11 @@ export class Queries {
 
   #checkNarrowed<T extends { readonly narrowed?: boolean | undefined }>(reply: T): T {
     if (this.#scope.isAll || reply.narrowed === true) return reply;
-    throw tooOld('to answer for some hosts only');
+    throw tooOld('tokens that are limited to some hosts');
   }
 
-  /** @throws `fault` when the gateway knows nothing, or what it knows is too old. */
-  #lastKnown(query: z.output<typeof latestQuery>, fault: Fault): z.output<typeof latestAnswer> {
+  /** @throws `fault` if the gateway has no snapshot, or if the snapshot is too old. */
+  #lastKnown(query: z.output<typeof latestQuery>, fault: Fault): z.output<typeof latestResponse> {
     const stalenessMs = Math.round(this.#feed.ageMs);
     if (!this.#feed.primed || stalenessMs > LAST_KNOWN_MAX_MS) throw fault;
     const wanted = new Set(query.host);
@@ -210,10 +210,12 @@ export class Queries {
 }
 
 function tooOld(what: string): Fault {
-  return new Fault('unimplemented', `a broker is too old ${what}`, { reason: 'broker_too_old' });
+  return new Fault('unimplemented', `a broker is too old to support ${what}; upgrade the brokers`, {
+    reason: 'broker_too_old',
+  });
 }
 
-/** A broker's answer, or its fault in words that may be shown. */
+/** Rewrites the fault of a broker call for the client. */
 function withPublicFault<T>(answer: Promise<T>): Promise<T> {
   return answer.catch((error: unknown) => {
     throw brokerFault(toFault(error));
@@ -222,28 +224,28 @@ function withPublicFault<T>(answer: Promise<T>): Promise<T> {
 
 type Clocks = Pick<LatestTable, 'get'>;
 
-/** What is known of a host's clock, when it went back: by the broker's word, or by what came here. */
-function clockOf(hostId: string, clocks: Clocks, said?: number): { clockWentBackFrom?: number } {
-  const from = said ?? clocks.get(hostId)?.clockWentBackFrom;
+/** Reports a host's clock regression, as seen by the broker or else by this gateway. */
+function clockOf(hostId: string, clocks: Clocks, reported?: number): { clockWentBackFrom?: number } {
+  const from = reported ?? clocks.get(hostId)?.clockWentBackFrom;
   return from === undefined ? {} : { clockWentBackFrom: from };
 }
 
-function hostsAnswerOf(
+function hostsResponseOf(
   { hosts, nextAfter, total, completeness }: ListHostsReply,
   clocks: Clocks,
-): z.output<typeof hostsAnswer> {
+): z.output<typeof hostsResponse> {
   return {
-    hosts: hosts.map((each) => hostAnswer(each, clocks)),
+    hosts: hosts.map((each) => toHostResponse(each, clocks)),
     ...(nextAfter !== '' && { nextAfter }),
     total,
     ...completenessOf(completeness),
   };
 }
 
-function hostAnswer(
+function toHostResponse(
   { hostId, status, firstSeenMs, lastSeenMs, intervalMs, labels, latestTimestamp, clockWentBackFrom }: Host,
   clocks: Clocks,
-): HostAnswer {
+): HostResponse {
   return {
     hostId,
     status: statusName(status),
@@ -256,7 +258,7 @@ function hostAnswer(
   };
 }
 
-function metricsAnswerOf(hostId: string, reply: GetMetricsReply): z.output<typeof metricsAnswer> {
+function metricsResponseOf(hostId: string, reply: GetMetricsReply): z.output<typeof metricsResponse> {
   const { nextStart, completeness, tier } = reply;
   return {
     host: hostId,
@@ -270,7 +272,7 @@ function metricsAnswerOf(hostId: string, reply: GetMetricsReply): z.output<typeo
   };
 }
 
-function latestAnswerOf(reply: GetLatestReply, clocks: Clocks): z.output<typeof latestAnswer> {
+function latestResponseOf(reply: GetLatestReply, clocks: Clocks): z.output<typeof latestResponse> {
   const { nextAfter, completeness } = reply;
   return {
     reports: answeredReports(reply).map((report) => ({
@@ -294,7 +296,7 @@ function completenessOf(given: Completeness | undefined): {
 function lastKnownReport(
   report: LiveReport,
   names: readonly string[],
-): z.output<typeof latestAnswer>['reports'][0] {
+): z.output<typeof latestResponse>['reports'][0] {
   const { hostId, timestamp, intervalMs, labels, schema, values, clockWentBackFrom } = report;
   const metrics = Object.fromEntries(
     schema.keys.flatMap((key, column) => {
@@ -307,13 +309,13 @@ function lastKnownReport(
   return { hostId, timestamp, intervalMs, labels, metrics, ...went };
 }
 
-/** A status of a newer broker reads as offline: nothing better is known of the host. */
-function statusName(status: HostStatus): HostAnswer['status'] {
+/** A status that only newer brokers know is shown as offline. */
+function statusName(status: HostStatus): HostResponse['status'] {
   if (status === HostStatus.ONLINE) return 'online';
   return status === HostStatus.LATE ? 'late' : 'offline';
 }
 
-/** `metric=function`, or the function of all. */
+/** Parses `metric=function`, or a bare function that applies to all metrics. */
 function splitAggregate(text: string): Aggregation {
   const end = text.lastIndexOf('=');
   return { metric: end < 0 ? '' : askedSeriesKey(text.slice(0, end)), function: text.slice(end + 1) };

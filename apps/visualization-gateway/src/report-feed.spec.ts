@@ -70,7 +70,7 @@ test('is primed by the last part of a snapshot, not by the first', async () => {
   expect([feed.primed, snapshots, states, latest.size]).toEqual([true, 1, ['live'], 2]);
 });
 
-test('is primed when every partition has told its hosts, and forgets those of a partition only', async () => {
+test('is primed when every partition has sent its hosts, and deletes hosts per partition', async () => {
   const part = (partition: number, ...hosts: string[]): SubscriptionEvent => {
     return {
       ...reset(
@@ -89,13 +89,13 @@ test('is primed when every partition has told its hosts, and forgets those of a 
   expect([forgotten, latest.size]).toEqual([['b'], 2]);
 });
 
-test('what the snapshot had is not news again', async () => {
+test('a report from the snapshot is not published again', async () => {
   await events.push(reset('log', [report('a', 1)]));
   await events.push({ kind: 'applied', partition: 0, index: 2, reports: [report('a', 1), report('a', 2)] });
   expect(fresh).toEqual(['a@2']);
 });
 
-test('a stream that only idles stays live, one that falls silent is stale until its next word', async () => {
+test('an idle stream stays live, and a silent stream is stale until its next event', async () => {
   await events.push(reset('log', []));
   await clock.advance(2_000);
   await events.push(idle);
@@ -107,7 +107,7 @@ test('a stream that only idles stays live, one that falls silent is stale until 
   expect(states).toEqual(['live', 'stale', 'live']);
 });
 
-test('a stream handed over at once stays live, one that stays down is unavailable and says why', async () => {
+test('a fast failover stays live, and a longer outage is unavailable with its cause', async () => {
   await events.push(reset('log', []));
   await events.push(disconnected);
   await clock.advance(500);
@@ -123,13 +123,13 @@ test('a stream handed over at once stays live, one that stays down is unavailabl
 
 const hostIds = (): string[] => [...latest.values()].map(({ hostId }) => hostId);
 
-test('another log voids what was known at once', async () => {
+test('a reset from another log clears the table immediately', async () => {
   await events.push(reset('log', [report('a', 1)]));
   await events.push(reset('other', [report('b', 1)], false));
   expect(hostIds()).toEqual(['b']);
 });
 
-test('after a reset of the same log there is what it lists: the others were forgotten', async () => {
+test('a reset from the same log deletes the hosts that it omits', async () => {
   await events.push(reset('log', [report('a', 1), report('b', 1)]));
   await events.push(disconnected);
   await events.push(reset('log', [report('b', 1)], false));
@@ -138,7 +138,7 @@ test('after a reset of the same log there is what it lists: the others were forg
   expect([hostIds(), forgotten, snapshots]).toEqual([['b', 'c'], ['a'], 2]);
 });
 
-test('a reset that broke off counts for nothing: the next one lists anew', async () => {
+test('an interrupted reset is discarded', async () => {
   await events.push(reset('log', [report('a', 1)]));
   await events.push(reset('log', [report('a', 1)], false));
   await events.push(disconnected);
@@ -146,7 +146,7 @@ test('a reset that broke off counts for nothing: the next one lists anew', async
   expect([hostIds(), forgotten]).toEqual([['b'], ['a']]);
 });
 
-test('a host that is forgotten is gone, once, and its next report makes it anew', async () => {
+test("a deletion is announced once, and the host's next report recreates it", async () => {
   await events.push(reset('log', [report('a', 5), report('b', 5)]));
   await events.push({ kind: 'forgotten', partition: 0, index: 2, hostIds: ['a', 'never-seen'] });
   expect([hostIds(), forgotten]).toEqual([['b'], ['a']]);
@@ -154,7 +154,7 @@ test('a host that is forgotten is gone, once, and its next report makes it anew'
   expect(latest.get('a')).toMatchObject({ timestamp: 4 });
 });
 
-test('a report that comes after a newer one of its host is handed on in its turn', async () => {
+test('an out-of-order report is published in log order', async () => {
   await events.push(reset('log', [report('a', 10)]));
   const retried = [report('a', 8), report('a', 9), report('a', 8)];
   await events.push({ kind: 'applied', partition: 0, index: 2, reports: [report('a', 11), ...retried] });
@@ -162,14 +162,14 @@ test('a report that comes after a newer one of its host is handed on in its turn
   expect(latest.get('a')?.timestamp).toBe(11);
 });
 
-test('what arrives now is the newest after reports that were dated ahead', async () => {
+test('a current report becomes the latest after reports with future timestamps', async () => {
   const now = clock.nowMs() / 1000;
   await events.push(reset('log', [report('a', now + 240)]));
   await events.push({ kind: 'applied', partition: 0, index: 2, reports: [report('a', now + 1)] });
   expect(latest.get('a')).toMatchObject({ timestamp: now + 1, clockWentBackFrom: now + 240 });
 });
 
-test('a table that is too small is told as something that is missing', async () => {
+test("hosts beyond the table's limit are reported as missing", async () => {
   latest = new LatestTable(1);
   feed = new ReportFeed({ latest, clock });
   void feed.follow(events, {

@@ -1,13 +1,12 @@
 /**
- * The gateway's one view of what brokers apply: a single upstream subscription, whatever the number of
- * viewers.
+ * Follows the reports that brokers apply, over one subscription for any number of viewers.
  *
- * 1. Until every partition has told its hosts once, no viewer is told that there are none.
- * 2. A stream that says nothing for SILENT_MS is stale; one that is down for UNAVAILABLE_AFTER_MS is
- *    unavailable. Both are told to viewers and to readiness; the last known reports stay, marked by that.
- * 3. A reset of another log voids the table at once. After one of the same log the partition's hosts are what
- *    the reset says: what it lists is the newest, and hosts that it does not list have been forgotten.
- * 4. A limit of the table is told as something that is missing.
+ * 1. Viewers get no snapshot until every partition has sent its hosts once.
+ * 2. A stream is stale after SILENT_MS of silence, and unavailable after UNAVAILABLE_AFTER_MS without a
+ *    connection. Viewers and readiness learn both states, and the last known reports are kept.
+ * 3. A reset from another log clears the table immediately. A reset from the same log replaces the
+ *    partition's hosts: its reports are the latest, and the hosts that it omits have been deleted.
+ * 4. Hosts that exceed the table's limit are reported as missing.
  */
 import type { SubscriptionEvent } from '@ringwatch/broker-client';
 import type { Clock } from '@ringwatch/kernel';
@@ -16,18 +15,18 @@ import type { Report } from '@ringwatch/metrics';
 import { brokerTrouble } from './broker-fault.ts';
 import { liveReport } from './live-report.ts';
 
-/** Brokers say something every second; three times that is silence. */
+/** Brokers send an event every second. */
 const SILENT_MS = 3_000;
-/** A broker that drains hands its stream over faster than this; viewers need not know. */
+/** Failover from a draining broker is faster than this, so viewers do not notice it. */
 const UNAVAILABLE_AFTER_MS = 1_000;
 const CHECK_EVERY_MS = 500;
 
 export interface FeedListener {
-  /** Reports that are no repeats, in the order of the log. */
+  /** New reports without duplicates, in log order. */
   onReports(reports: readonly LiveReport[]): void;
-  /** Hosts that are gone, with all that they reported before. */
+  /** Hosts that were deleted, with all their earlier reports. */
   onForgotten(hostIds: readonly string[]): void;
-  /** The table was filled anew: every viewer needs a snapshot. */
+  /** The table was reloaded, so every viewer needs a snapshot. */
   onSnapshot(): void;
   onStatus(status: SourceStatus): void;
 }
@@ -43,12 +42,12 @@ export class ReportFeed {
   #primed = false;
   #logId = '';
   #httpAddress: string | undefined;
-  /** By partition: its hosts; there once it has told them all. */
+  /** The hosts of each partition whose reset is complete. */
   readonly #hosts = new Map<number, Set<string>>();
-  /** By partition: hosts of a reset that is still coming in. */
+  /** The hosts of each reset that is still arriving. */
   readonly #listed = new Map<number, Set<string>>();
-  #heardAtMs: number | undefined;
-  /** Why and since when the stream is down; undefined while it stands. */
+  #lastEventMs: number | undefined;
+  /** The cause and start of the current outage; undefined while connected. */
   #down: { readonly why: string; readonly sinceMs: number } | undefined;
   #status: SourceStatus;
   #cancelCheck = (): void => undefined;
@@ -59,12 +58,12 @@ export class ReportFeed {
     this.#status = { state: 'connecting', partial: false, missing: [], sinceMs };
   }
 
-  /** True once a snapshot was complete: the table then says who reports. */
+  /** True after the first complete snapshot, when the table lists all hosts. */
   get primed(): boolean {
     return this.#primed;
   }
 
-  /** Where the broker that is followed takes reports over HTTP, `host:port`; undefined until it said so. */
+  /** The `host:port` of the connected broker's HTTP ingest API; undefined until the broker reports it. */
   get httpAddress(): string | undefined {
     return this.#httpAddress;
   }
@@ -73,29 +72,29 @@ export class ReportFeed {
     return this.#status;
   }
 
-  /** How long ago a broker was heard of, milliseconds; Infinity before the first time. */
+  /** Milliseconds since the last event from a broker; Infinity before the first. */
   get ageMs(): number {
-    if (this.#heardAtMs === undefined) return Infinity;
-    return this.#options.clock.monotonicMs() - this.#heardAtMs;
+    if (this.#lastEventMs === undefined) return Infinity;
+    return this.#options.clock.monotonicMs() - this.#lastEventMs;
   }
 
-  /** Takes events until the stream ends, which it does when its own signal aborts. */
+  /** Consumes events until the stream ends, which happens when its signal aborts. */
   async follow(events: AsyncIterable<SubscriptionEvent>, listener: FeedListener): Promise<void> {
     this.#listener = listener;
     this.#scheduleCheck();
-    for await (const event of events) this.#take(event);
+    for await (const event of events) this.#handle(event);
     this.#cancelCheck();
   }
 
-  #take(event: SubscriptionEvent): void {
+  #handle(event: SubscriptionEvent): void {
     if (event.kind === 'disconnected') {
       const why = `broker ${event.broker} does not answer: ${brokerTrouble(event.fault)}`;
-      this.#listed.clear(); // A reset that broke off begins again.
+      this.#listed.clear(); // An interrupted reset starts over.
       this.#down = { why, sinceMs: this.#down?.sinceMs ?? this.#options.clock.monotonicMs() };
       return;
     }
     this.#down = undefined;
-    this.#heardAtMs = this.#options.clock.monotonicMs();
+    this.#lastEventMs = this.#options.clock.monotonicMs();
     switch (event.kind) {
       case 'applied': {
         const hosts = this.#hosts.get(event.partition);
@@ -108,7 +107,7 @@ export class ReportFeed {
         this.#reset(event);
         break;
       case 'forgotten': {
-        this.#forget(event.partition, event.hostIds);
+        this.#deleteHosts(event.partition, event.hostIds);
         break;
       }
       case 'idle':
@@ -135,7 +134,7 @@ export class ReportFeed {
     }
     if (!complete) return;
     this.#listed.delete(partition);
-    this.#forget(
+    this.#deleteHosts(
       partition,
       [...(this.#hosts.get(partition) ?? [])].filter((hostId) => !listed.has(hostId)),
     );
@@ -143,14 +142,14 @@ export class ReportFeed {
     if (this.#hosts.size === partitions && this.#listed.size === 0) this.#complete();
   }
 
-  /** Viewers that waited are told first how the feed stands, then what there is. */
+  /** Waiting viewers get the feed's status first, and then the snapshot. */
   #complete(): void {
     this.#primed = true;
     this.#check();
     this.#listener?.onSnapshot();
   }
 
-  #forget(partition: number, hostIds: readonly string[]): void {
+  #deleteHosts(partition: number, hostIds: readonly string[]): void {
     const hosts = this.#hosts.get(partition);
     for (const hostId of hostIds) hosts?.delete(hostId);
     const known = hostIds.filter((hostId) => this.#options.latest.remove(hostId));
@@ -173,21 +172,22 @@ export class ReportFeed {
     const down = this.#down;
     if (down !== undefined) {
       const downMs = this.#options.clock.monotonicMs() - down.sinceMs;
-      if (downMs >= UNAVAILABLE_AFTER_MS) this.#say('unavailable', [down.why]);
+      if (downMs >= UNAVAILABLE_AFTER_MS) this.#setState('unavailable', [down.why]);
       return;
     }
-    if (this.#heardAtMs === undefined) return;
-    if (this.ageMs > SILENT_MS) this.#say('stale', ['the brokers have said nothing for a while']);
-    else if (this.#primed) this.#say('live', []);
+    if (this.#lastEventMs === undefined) return;
+    if (this.ageMs > SILENT_MS)
+      this.#setState('stale', [`the brokers have sent no event for ${SILENT_MS / 1_000} s`]);
+    else if (this.#primed) this.#setState('live', []);
   }
 
-  #say(state: SourceState, troubles: readonly string[]): void {
+  #setState(state: SourceState, problems: readonly string[]): void {
     const { limit } = this.#options.latest;
     const { state: stateBefore, limited: limitBefore } = this.#status;
     if (state === stateBefore && limit?.total === limitBefore?.total) return;
     const { clock } = this.#options;
     const sinceMs = state === stateBefore ? this.#status.sinceMs : clock.nowMs();
-    const missing = limit === undefined ? troubles : [...troubles, limitText(limit)];
+    const missing = limit === undefined ? problems : [...problems, limitText(limit)];
     this.#status = {
       state,
       partial: missing.length > 0,

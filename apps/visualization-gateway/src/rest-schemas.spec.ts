@@ -24,7 +24,7 @@ test.each([
   'Infinity',
   '1e999',
   '١',
-])('%j is no time and no limit', (text) => {
+])('%j is neither a valid time nor a valid limit', (text) => {
   const refusal = expect.objectContaining({ code: 'invalid_argument', reason: 'invalid_query' });
   for (const range of [{ at: text }, { start: text, end: '1e12' }, { start: '0', end: text }]) {
     expect(() => checkQuery(metricsQuery, { host: 'a', ...range })).toThrow(refusal);
@@ -36,7 +36,7 @@ test.each([
   ['milliseconds', 1e3],
   ['microseconds', 1e6],
   ['nanoseconds', 1e9],
-])('a time in %s is refused by that name, as a point and at both ends of a range', (unit, perSecond) => {
+])('a time in %s is rejected with its unit, as a point and at both ends of a range', (unit, perSecond) => {
   const time = String(1_700_000_000 * perSecond);
   for (const range of [{ at: time }, { start: time, end: `${time}0` }, { start: '0', end: time }]) {
     expect(() => checkQuery(metricsQuery, { host: 'a', ...range })).toThrow(unit);
@@ -52,29 +52,29 @@ test.each(['-1', '-1700000000000', '2026-11-29T10:00:00Z', 'now', '1e400'])(
   },
 );
 
-test('a refusal repeats the beginning of what was given only', () => {
+test('an error quotes only the start of the value', () => {
   const at = 'x'.repeat(10_000);
   expect(() => checkQuery(metricsQuery, { host: 'a', at })).toThrow(/^.{0,200}$/);
   expect(() => checkQuery(hostsQuery, { limit: '-1' })).toThrow('limit: "-1" is not a whole number');
 });
 
-test.each(['0', '1001', '1.5'])('the refusal of the limit %s says what a limit is', (limit) => {
+test.each(['0', '1001', '1.5'])('the error for the limit %s states the valid range', (limit) => {
   const says = `limit: ${limit} is not a whole number of 1 to 1000`;
   expect(() => checkQuery(hostsQuery, { limit })).toThrow(says);
 });
 
-test('a time given twice is none', () => {
+test('a repeated time parameter is rejected', () => {
   expect(() => checkQuery(metricsQuery, { host: 'a', at: ['1', '2'] })).toThrow('at: ');
 });
 
-test('ids and keys as long as settings can allow are taken', () => {
+test('ids and keys of the maximum configurable length are accepted', () => {
   const hostId = 'h'.repeat(LIMITS_CEILING.hostIdBytesMax);
   const key = 'k'.repeat(LIMITS_CEILING.seriesKeyBytesMax);
   expect(checkQuery(metricsQuery, { host: hostId, at: '1', metrics: key }).metrics).toEqual([key]);
   expect(checkQuery(hostPath, { hostId })).toEqual({ hostId });
 });
 
-test('the latest reports may be those of a moment, and then two of each host', () => {
+test('a latest query accepts a past time, and then a count of two', () => {
   expect(checkQuery(latestQuery, {})).toMatchObject({ count: 1 });
   expect(checkQuery(latestQuery, { at: '1700000000.5', count: '2' })).toMatchObject({
     at: 1_700_000_000.5,

@@ -1,6 +1,6 @@
 /**
- * What REST requests hold and answers give. These schemas validate requests, and the OpenAPI document is
- * made from them, so the two cannot disagree.
+ * The schemas of REST requests and responses. They validate requests and generate the OpenAPI document, so
+ * the two cannot disagree.
  */
 import { RIGHTS } from '@ringwatch/access';
 import { FAULT_CODES } from '@ringwatch/kernel';
@@ -14,19 +14,19 @@ const NAMES_LIMIT_MAX = 1_000;
 const NAMES_LIMIT_DEFAULT = 100;
 const METRICS_MAX = 100;
 const STEPS_MAX = 11_000;
-/** An increase of a counter needs two. */
+/** The increase of a counter needs two reports. */
 const LATEST_COUNT_MAX = 2;
-/** Before a brace a name has no comma and no equals sign, so that `a=max,b=min` is not one. */
+/** A name has no comma or equals sign before its brace, so `a=max,b=min` is rejected. */
 const AGGREGATE = /^(?:[^,={]{0,4096}(?:\{[\s\S]{1,4096}\})?=)?(?:avg|min|max|last|increase)$/;
 const LABELS_MAX = 32;
-/** Characters of a wrong parameter that its refusal repeats. */
+/** The maximum number of characters of an invalid parameter that an error quotes. */
 const GIVEN_SHOWN = 64;
-/** name=value; name:value, as version 0.1.0 had it, is still taken. */
+/** `name=value`. The form `name:value` of version 0.1.0 is also accepted. */
 const LABEL = /^[^=:]{1,128}[=:][\s\S]{0,256}$/;
 /** Settings may raise the brokers' limits, up to these. */
 const { hostIdBytesMax: ID_LENGTH_MAX, seriesKeyBytesMax: KEY_LENGTH_MAX } = LIMITS_CEILING;
 
-/** A parameter that may be repeated; once is a list of one. */
+/** A parameter that may be repeated. A single value becomes a list. */
 function repeatable<T extends z.ZodType>(item: T, most: number) {
   return z
     .preprocess(
@@ -37,12 +37,10 @@ function repeatable<T extends z.ZodType>(item: T, most: number) {
 }
 
 const hostId = z.string().min(1).max(ID_LENGTH_MAX).meta({ description: 'Id of a host', example: 'web-1' });
-/**
- * A number as JSON writes it: what our own answers hold may be asked for again. `Number()` would take more.
- */
+/** A number in JSON syntax, so that values from a response are valid parameters. `Number()` accepts more. */
 const DECIMAL = /^\d+(\.\d+)?(e[+-]?\d+)?$/i;
 
-/** A parameter that is a number. Another text is left as it is, for `number` to refuse. */
+/** A numeric parameter. Other text is passed on unchanged, so that `number` rejects it. */
 function numeric<T extends z.ZodType>(number: T) {
   return z.preprocess(
     (value) => (typeof value === 'string' && DECIMAL.test(value) ? Number(value) : value),
@@ -50,7 +48,7 @@ function numeric<T extends z.ZodType>(number: T) {
   );
 }
 
-/** Says what was given in place of a number that is `wanted`: it came as text, so no type tells. */
+/** An error that quotes the invalid value. Every parameter is text, so a type error would not help. */
 function insteadOf(wanted: string) {
   const given = (input: unknown): string =>
     typeof input === 'string' ? JSON.stringify(input) : String(input);
@@ -74,7 +72,7 @@ const count = (most: number) =>
     .max(most);
 const limitOf = (byDefault: number, most: number) => numeric(count(most)).default(byDefault);
 const metricNames = repeatable(z.string().min(1).max(KEY_LENGTH_MAX), METRICS_MAX).meta({
-  description: 'Metric names or series keys; a name stands for all its series. None: all metrics',
+  description: 'Metric names or series keys. A name selects all its series. Default: all metrics',
   example: ['load1'],
 });
 const status = z.enum(['online', 'late', 'offline']).meta({
@@ -82,18 +80,22 @@ const status = z.enum(['online', 'late', 'offline']).meta({
   description: 'late: more than one and a half intervals without a report; offline: three or more',
 });
 
-/** Of two values for one name no host has both; taking one of them would answer another question. */
+/** A label with two values is rejected: no host has both, and ignoring one would change the query. */
 const labelFilter = repeatable(z.string().regex(LABEL, 'expected name=value'), LABELS_MAX)
   .refine((labels) => new Set(labels.map((label) => label.split(/[=:]/, 1)[0])).size === labels.length, {
     error: 'a label is given twice: a host has one value of each',
   })
   .meta({
-    description: 'Only hosts with this label, name=value; repeat for other labels, all of which they have',
+    description: 'Selects hosts by label, as name=value. Repeat it to require several labels',
     example: ['rack=r7'],
   });
 
 export const hostsQuery = z.strictObject({
-  after: z.string().max(ID_LENGTH_MAX).default('').meta({ description: 'Go on after this host id' }),
+  after: z
+    .string()
+    .max(ID_LENGTH_MAX)
+    .default('')
+    .meta({ description: 'Returns the page after this host id' }),
   limit: limitOf(HOSTS_LIMIT_DEFAULT, HOSTS_LIMIT_MAX),
   status: status.optional(),
   label: labelFilter,
@@ -104,15 +106,15 @@ export const hostPath = z.strictObject({ hostId });
 export const metricsQuery = z
   .strictObject({
     host: hostId,
-    at: seconds.optional().meta({ description: 'The report of exactly this time' }),
-    start: seconds.optional().meta({ description: 'From this time on …' }),
-    end: seconds.optional().meta({ description: '… to before this time' }),
+    at: seconds.optional().meta({ description: 'Returns the report with exactly this timestamp' }),
+    start: seconds.optional().meta({ description: 'The start of the range, inclusive' }),
+    end: seconds.optional().meta({ description: 'The end of the range, exclusive' }),
     metrics: metricNames,
     step: numeric(z.number(insteadOf('a number of seconds, at least 1')).min(1))
       .optional()
       .meta({
         description:
-          'One report for each step of so many seconds, which begins at a multiple of it; at most 11,000',
+          'Returns one report per step of this many seconds, for at most 11,000 steps. Steps start at multiples of their length',
         example: 60,
       }),
     aggregate: repeatable(
@@ -122,8 +124,8 @@ export const metricsQuery = z
       METRICS_MAX,
     ).meta({
       description:
-        'What the values of a step come to: max; or metric=max of one metric, repeat for more. ' +
-        'Default: the last one of counters, the average of all else',
+        'The function that reduces a step, for all metrics (max) or for one (metric=max). Repeatable. ' +
+        'Default: last for counters, avg for other metrics',
       example: ['load1=max'],
     }),
     limit: numeric(count(STEPS_MAX))
@@ -150,56 +152,66 @@ export const metricsQuery = z
 export const aggregateQuery = z
   .strictObject({
     metric: z.string().min(1).max(KEY_LENGTH_MAX).meta({
-      description: 'A metric name, which stands for all its series, or a series key',
+      description: 'A metric name, which selects all its series, or a series key',
       example: 'load1',
     }),
-    start: seconds.meta({ description: 'From the step on that has this time …' }),
-    end: seconds.meta({ description: '… to the end of that before this time' }),
+    start: seconds.meta({ description: 'The start of the range, in Unix seconds' }),
+    end: seconds.meta({ description: 'The end of the range, exclusive, in Unix seconds' }),
     step: numeric(z.number(insteadOf('a number of seconds')).min(0))
       .default(0)
       .meta({
         description:
-          'Length of a step, a multiple of the windows of packed history, which are 600 s unless the ' +
-          'brokers have others. At most 11,000',
+          "The step in seconds: a multiple of the brokers' window length, which is 600 by default. " +
+          'A query has at most 11,000 steps',
         example: 3600,
       }),
     function: z.enum(['avg', 'min', 'max', 'increase', 'last']).optional().meta({
       description:
-        'What each series comes to in a step: avg, min or max of a gauge, increase or last of a counter',
+        'Reduces each series over a step: avg, min or max for a gauge, increase or last for a counter',
     }),
     together: z
       .enum(['avg', 'sum', 'min', 'max'])
       .default('avg')
-      .meta({ description: 'What these values of all series come to' }),
+      .meta({ description: 'Combines the values of all series in a step' }),
     label: labelFilter,
   })
   .refine(({ start, end }) => start < end, { error: 'it is not before end', path: ['start'] });
 
 export const latestQuery = z
   .strictObject({
-    host: repeatable(hostId, HOSTS_LIMIT_MAX).meta({ description: 'Only these hosts. None: all, in pages' }),
+    host: repeatable(hostId, HOSTS_LIMIT_MAX).meta({
+      description: 'Selects these hosts. Default: all hosts, with pagination',
+    }),
     metrics: metricNames,
-    after: z.string().max(ID_LENGTH_MAX).default('').meta({ description: 'Go on after this host id' }),
+    after: z
+      .string()
+      .max(ID_LENGTH_MAX)
+      .default('')
+      .meta({ description: 'Returns the page after this host id' }),
     limit: limitOf(HOSTS_LIMIT_DEFAULT, HOSTS_LIMIT_MAX),
     at: seconds.optional().meta({
       description:
-        'The newest reports at this time: dated then or up to ten minutes before, or three intervals of ' +
-        'a host that reports less often. Hosts without one are left out',
+        "Returns each host's latest report at this time. The report may be ten minutes old, or three " +
+        'intervals if that is longer. Hosts without such a report are omitted',
     }),
     count: limitOf(1, LATEST_COUNT_MAX).meta({
-      description: 'With at: 2 gives of each host the report before, too, the newest first',
+      description: "With at, 2 also returns each host's previous report, newest first",
     }),
   })
   .refine(({ at, count }) => at !== undefined || count === 1, { error: 'it needs at', path: ['count'] });
 
-const afterName = z.string().max(KEY_LENGTH_MAX).default('').meta({ description: 'Go on after this name' });
+const afterName = z
+  .string()
+  .max(KEY_LENGTH_MAX)
+  .default('')
+  .meta({ description: 'Returns the page after this name' });
 
 export const metricNamesQuery = z.strictObject({
   prefix: z
     .string()
     .max(KEY_LENGTH_MAX)
     .default('')
-    .meta({ description: 'Only names that begin so', example: 'cpu_' }),
+    .meta({ description: 'Selects the names with this prefix', example: 'cpu_' }),
   after: afterName,
   limit: limitOf(NAMES_LIMIT_DEFAULT, NAMES_LIMIT_MAX),
 });
@@ -210,14 +222,16 @@ export const labelsQuery = z.strictObject({
 });
 
 const completeness = {
-  partial: z.boolean().meta({ description: 'True when something is missing' }),
-  missing: z.array(z.string()).meta({ description: 'What is missing, in words' }),
-  stalenessMs: z.number().meta({ description: 'Age of what the answer reflects, milliseconds' }),
+  partial: z.boolean().meta({ description: 'True if data is missing' }),
+  missing: z.array(z.string()).meta({ description: 'A description of each gap' }),
+  stalenessMs: z
+    .number()
+    .meta({ description: 'The age of the state that the response reflects, in milliseconds' }),
 };
 const clockWentBackFrom = z
   .number()
   .optional()
-  .meta({ description: "The host's clock went back: earlier reports were dated up to this, Unix seconds" });
+  .meta({ description: "Set if the host's clock went back: the highest earlier timestamp, in Unix seconds" });
 const labels = z.record(z.string(), z.string());
 const metrics = z
   .record(z.string(), z.number())
@@ -231,45 +245,48 @@ export const host = z
     lastSeen: z.number().meta({ description: 'When its newest report arrived, Unix seconds' }),
     intervalMs: z.number(),
     labels,
-    latestTimestamp: z.number().meta({ description: 'Of its newest report, Unix seconds' }),
+    latestTimestamp: z.number().meta({ description: 'The timestamp of its latest report, in Unix seconds' }),
     clockWentBackFrom,
   })
   .meta({ id: 'Host' });
 
-export const hostsAnswer = z
+export const hostsResponse = z
   .object({ hosts: z.array(host), nextAfter: z.string().optional(), total: z.number(), ...completeness })
   .meta({ id: 'Hosts' });
 
 const report = z
   .object({ timestamp: z.number(), metrics, late: z.boolean().optional() })
-  .meta({ id: 'Report', description: 'As it was reported' });
+  .meta({ id: 'Report', description: 'A report as the host sent it' });
 
-export const metricsAnswer = z
+export const metricsResponse = z
   .object({
     host: z.string(),
     reports: z.array(report),
-    nextStart: z.number().optional().meta({ description: 'Ask again from here; absent at the end' }),
+    nextStart: z
+      .number()
+      .optional()
+      .meta({ description: 'The start of the next page; absent on the last page' }),
     tier: z.string().optional().meta({
-      description: 'What steps were computed from: reports, or hours where summaries of whole hours would do',
+      description: 'The source of the steps: reports, or hours for hourly rollups',
     }),
     ...completeness,
   })
   .meta({ id: 'Metrics' });
 
-export const aggregateAnswer = z
+export const aggregateResponse = z
   .object({
     steps: z.array(
       z.object({
-        timestamp: z.number().meta({ description: 'When it begins, Unix seconds' }),
+        timestamp: z.number().meta({ description: 'The start of the step, in Unix seconds' }),
         value: z.number(),
         series: z.number().meta({ description: 'How many series have a value' }),
       }),
     ),
     ...completeness,
   })
-  .meta({ id: 'Aggregate', description: 'Steps that have any value, oldest first' });
+  .meta({ id: 'Aggregate', description: 'The steps that have a value, oldest first' });
 
-export const latestAnswer = z
+export const latestResponse = z
   .object({
     reports: z.array(
       z.object({
@@ -287,9 +304,11 @@ export const latestAnswer = z
   })
   .meta({ id: 'Latest' });
 
-const hostsWithName = z.number().meta({ description: 'Hosts whose newest report has it' });
+const hostsWithName = z
+  .number()
+  .meta({ description: 'The number of hosts whose latest report has this name' });
 
-export const metricNamesAnswer = z
+export const metricNamesResponse = z
   .object({
     metrics: z.array(
       z.object({ name: z.string().meta({ example: 'cpu_seconds_total' }), hosts: hostsWithName }),
@@ -299,12 +318,12 @@ export const metricNamesAnswer = z
   })
   .meta({ id: 'MetricNames' });
 
-export const labelsAnswer = z
+export const labelsResponse = z
   .object({
     labels: z.array(
       z.object({
         name: z.string().meta({ example: 'rack' }),
-        values: z.number().meta({ description: 'Different values that it has' }),
+        values: z.number().meta({ description: 'The number of distinct values' }),
         hosts: hostsWithName,
       }),
     ),
@@ -313,28 +332,33 @@ export const labelsAnswer = z
   })
   .meta({ id: 'Labels' });
 
-export const clusterAnswer = z
+export const clusterResponse = z
   .looseObject({})
-  .meta({ id: 'Cluster', description: 'What GET /api/v1/cluster of a broker answers, described there' });
+  .meta({
+    id: 'Cluster',
+    description: "The response of a broker's GET /api/v1/cluster; see the broker's OpenAPI document",
+  });
 
-export const limitsAnswer = z
+export const limitsResponse = z
   .object({
     uses: z
       .array(
         z.object({
-          client: z.string().meta({ description: 'Id of its token' }),
+          client: z.string().meta({ description: "The id of the client's token" }),
           name: z.string(),
-          limit: z.string().meta({ description: 'As the access rules name it', example: 'reportsPerSecond' }),
+          limit: z
+            .string()
+            .meta({ description: 'The name of the limit in the access rules', example: 'reportsPerSecond' }),
           used: z.number(),
           max: z.number(),
         }),
       )
-      .meta({ description: 'The nearest to its limit first' }),
-    missing: z.array(z.string()).meta({ description: 'Why brokers did not tell' }),
+      .meta({ description: 'Sorted by the used share of the limit, highest first' }),
+    missing: z.array(z.string()).meta({ description: 'The error of each broker that did not respond' }),
   })
   .meta({ id: 'Limits' });
 
-export const statusAnswer = z
+export const statusResponse = z
   .object({
     brokers: z.object({
       state: z.enum(['connecting', 'live', 'stale', 'unavailable']),
@@ -342,19 +366,20 @@ export const statusAnswer = z
       since: z.number().meta({ description: 'Use sinceMs. The same time in Unix seconds', deprecated: true }),
       missing: z.array(z.string()),
       httpAddress: z.string().nullable().meta({
-        description: 'Where the broker that is followed takes reports over HTTP; null until it said so',
+        description: "The address of the connected broker's HTTP ingest API; null until it is known",
         example: '127.0.0.1:7101',
       }),
       queries: z.record(z.string(), z.enum(['ok', 'failing', 'probing'])).meta({
-        description:
-          'By broker address. failing: left out for a while; probing: one query finds out if it is back',
+        description: 'By broker address. failing: skipped for now; probing: a trial query is in flight',
       }),
     }),
     live: z.object({
       viewers: z.number(),
       channels: z.number(),
-      hosts: z.number().meta({ description: 'Hosts that are shown' }),
-      hostsTotal: z.number().meta({ description: 'All that reported: more than shown at the limit' }),
+      hosts: z.number().meta({ description: 'The number of hosts in live updates' }),
+      hostsTotal: z
+        .number()
+        .meta({ description: 'The number of reporting hosts, including those beyond the limit' }),
       framesEncoded: z.number(),
       framesSent: z.number(),
     }),
@@ -362,22 +387,25 @@ export const statusAnswer = z
       intervalMs: z.number(),
       source: z
         .string()
-        .meta({ description: 'Where they come from: consul, embedded, redis, snapshot or none' }),
+        .meta({ description: 'The source of the settings: consul, embedded, redis, snapshot or none' }),
       version: z.string().meta({ description: 'epoch-index; greater means later', example: '1-7' }),
-      ageMs: z.number().nullable().meta({ description: 'null when no source ever answered' }),
+      ageMs: z.number().nullable().meta({ description: 'null if no source has responded yet' }),
     }),
     backends: z.record(z.string(), z.string()),
     client: z
-      .object({ name: z.string(), hasSession: z.boolean().meta({ description: 'It has signed in' }) })
+      .object({
+        name: z.string(),
+        hasSession: z.boolean().meta({ description: 'True if the client uses a session cookie' }),
+      })
       .nullable()
-      .meta({ description: 'Who asks; null where there are no access rules' }),
-    rights: z.array(z.enum([...RIGHTS, 'read:*'])).meta({ description: 'What the client that asks may do' }),
+      .meta({ description: 'The caller; null if authentication is off' }),
+    rights: z.array(z.enum([...RIGHTS, 'read:*'])).meta({ description: "The caller's rights" }),
   })
   .meta({ id: 'Status' });
 
 export const signInBody = z
   .object({
-    token: z.string().min(1).max(1_024).meta({ description: 'As `ringwatch access token` made it' }),
+    token: z.string().min(1).max(1_024).meta({ description: 'A token from `ringwatch access token`' }),
   })
   .meta({ id: 'SignIn' });
 
@@ -388,6 +416,8 @@ export const problem = z
     status: z.number(),
     detail: z.string(),
     code: z.enum(FAULT_CODES),
-    reason: z.string().meta({ description: 'Finer than the code, stable', example: 'host_not_found' }),
+    reason: z
+      .string()
+      .meta({ description: 'A stable identifier that refines the code', example: 'host_not_found' }),
   })
   .meta({ id: 'Problem', description: 'RFC 9457' });

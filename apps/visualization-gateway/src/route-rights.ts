@@ -1,21 +1,21 @@
 import type { RouteRights } from '@ringwatch/service/nest';
 import { API_PREFIX } from './prometheus/endpoints.ts';
 
-/** What clients need for each route of a gateway. */
+/** The right that each route of the gateway needs. */
 export const ROUTE_RIGHTS: RouteRights = {
-  // The page and its files, which have no secrets: it asks who looks.
+  // The dashboard's files contain no secrets, and the dashboard itself prompts for a token.
   'GET /*': 'open',
   'POST /api/v1/session': 'open',
   'DELETE /api/v1/session': 'open',
   'GET /api/*': 'unknown',
   'GET /api/v1/aggregate': 'read',
-  // Counts all hosts.
+  // The response counts all hosts.
   'GET /api/v1/cluster': 'read:*',
   'GET /api/v1/hosts': 'read',
   'GET /api/v1/hosts/:hostId': 'read',
   'GET /api/v1/labels': 'read',
   'GET /api/v1/latest': 'read',
-  // Of others to who may operate only.
+  // Only operators see the usage of other clients.
   'GET /api/v1/limits': 'read',
   'GET /api/v1/metric-names': 'read',
   'GET /api/v1/metrics': 'read',

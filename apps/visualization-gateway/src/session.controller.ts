@@ -6,7 +6,7 @@ import type { FastifyReply } from 'fastify';
 import { checkQuery } from './check-query.ts';
 import { signInBody } from './rest-schemas.ts';
 
-/** Signing in and out: a cookie takes the place of the token. */
+/** Sign-in and sign-out. A session cookie replaces the token. */
 @Controller('api/v1/session')
 export class SessionController {
   constructor(private readonly clients: Clients) {}
@@ -16,9 +16,13 @@ export class SessionController {
   signIn(@Body() body: unknown, @Res({ passthrough: true }) reply: FastifyReply): void {
     const { token } = checkQuery(signInBody, body);
     if (!keepsCookies(reply.request.headers.origin))
-      throw new Fault('failed_precondition', 'browsers keep a session over HTTPS only', {
-        reason: 'sign_in_needs_https',
-      });
+      throw new Fault(
+        'failed_precondition',
+        'cannot sign in over HTTP, because browsers keep the session cookie only over HTTPS; use an https:// address',
+        {
+          reason: 'sign_in_needs_https',
+        },
+      );
     void reply.header('set-cookie', this.#access.signIn(token, this.clients.addressOf(reply.request.raw)));
   }
 
@@ -30,12 +34,12 @@ export class SessionController {
 
   get #access(): Access {
     if (this.clients.access !== undefined) return this.clients.access;
-    const detail = 'this gateway has no access rules: every client may do everything';
+    const detail = 'cannot sign in or out: authentication is off, because the gateway runs without --access';
     throw new Fault('failed_precondition', detail, { reason: 'no_access_rules' });
   }
 }
 
-/** Of a session; programs may do as they like. */
+/** False if a browser at `origin` would drop the session cookie. Programs send no origin. */
 function keepsCookies(origin: string | undefined): boolean {
   if (origin === undefined || !URL.canParse(origin)) return true;
   const { protocol, hostname } = new URL(origin);

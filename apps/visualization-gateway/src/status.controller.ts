@@ -5,9 +5,9 @@ import { FleetViews } from './fleet-views.ts';
 import { GatewayStatus } from './gateway-status.ts';
 import { Admission } from './live-adapter.ts';
 import { openApiDocument } from './openapi.ts';
-import type { statusAnswer } from './rest-schemas.ts';
+import type { statusResponse } from './rest-schemas.ts';
 
-/** What the gateway says of itself and of its interfaces. */
+/** The gateway's status and its OpenAPI document. */
 @Controller('api/v1')
 export class StatusController {
   constructor(
@@ -17,7 +17,7 @@ export class StatusController {
   ) {}
 
   @Get('status')
-  async read(@Headers() headers: IncomingHttpHeaders): Promise<z.output<typeof statusAnswer>> {
+  async read(@Headers() headers: IncomingHttpHeaders): Promise<z.output<typeof statusResponse>> {
     return { ...this.status.read(await this.views.begun(headers)), ...this.admission.describe(headers) };
   }
 

@@ -22,11 +22,11 @@ export interface GatewayParts {
   readonly clients: Clients;
   readonly status: GatewayStatus;
   readonly prometheus: PrometheusApi;
-  /** Where it is registered; undefined: nowhere. */
+  /** The gateway's registration in Consul; undefined without Consul. */
   readonly consul: ConsulModuleOptions | undefined;
 }
 
-/** All the wiring of the gateway's interfaces. */
+/** Wires the gateway's controllers and providers. */
 @Module({})
 export class VisualizationGatewayModule {
   static of({ views, admission, clients, status, prometheus, consul }: GatewayParts): DynamicModule {
