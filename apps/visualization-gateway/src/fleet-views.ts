@@ -98,7 +98,7 @@ export class FleetViews {
 
   #open(scope: HostScope): FleetView {
     if (this.#views.size >= VIEWS_MAX) {
-      const detail = `cannot open a view for this token's hosts: the gateway's limit of ${VIEWS_MAX} host scopes is reached; retry later or use another gateway`;
+      const detail = `the gateway already serves its limit of ${VIEWS_MAX} host scopes; retry later`;
       throw new Fault('resource_exhausted', detail, {
         reason: 'too_many_views',
         retryAfterMs: IDLE_CHECK_MS,

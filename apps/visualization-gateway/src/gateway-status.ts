@@ -4,7 +4,7 @@ import type { GatewaySettings } from './gateway-settings.ts';
 import type { FleetView } from './fleet-view.ts';
 import type { FleetViews } from './fleet-views.ts';
 import type { QueryBrokers } from './queries.ts';
-import type { statusResponse } from './rest-schemas.ts';
+import type { statusResponse } from './response-schemas.ts';
 
 export interface GatewayStatusParts {
   readonly views: FleetViews;

@@ -17,7 +17,8 @@ import { checkQuery } from './check-query.ts';
 import { ClientSignal } from './client-signal.ts';
 import { FairTurns } from './fair-turns.ts';
 import { FleetViews } from './fleet-views.ts';
-import { hostPath, hostsQuery, type host, type hostsResponse } from './rest-schemas.ts';
+import type { host, hostsResponse } from './response-schemas.ts';
+import { hostPath, hostsQuery } from './rest-schemas.ts';
 
 /** Lists, returns and deletes hosts. */
 @UseInterceptors(FairTurns)

@@ -6,7 +6,8 @@ import { Fault } from '@ringwatch/kernel';
 import type { LatestTable } from '@ringwatch/live';
 import type { z } from 'zod';
 import type { ReportFeed } from './report-feed.ts';
-import type { labelsResponse, labelsQuery, metricNamesResponse, metricNamesQuery } from './rest-schemas.ts';
+import type { labelsResponse, metricNamesResponse } from './response-schemas.ts';
+import type { labelsQuery, metricNamesQuery } from './rest-schemas.ts';
 
 export class KnownNames {
   constructor(

@@ -6,7 +6,7 @@ import { brokerFault } from './broker-fault.ts';
 import { FairTurns } from './fair-turns.ts';
 import { FleetViews } from './fleet-views.ts';
 import { Admission } from './live-adapter.ts';
-import type { limitsResponse } from './rest-schemas.ts';
+import type { limitsResponse } from './response-schemas.ts';
 
 /** Clients' usage of their limits. A client sees its own usage, and an operator sees that of all clients. */
 @Controller('api/v1/limits')

@@ -20,7 +20,7 @@ import type { ServerOptions } from 'ws';
 import type { z } from 'zod';
 import { ClientCounts } from './client-counts.ts';
 import { countIn } from './count-in.ts';
-import type { statusResponse } from './rest-schemas.ts';
+import type { statusResponse } from './response-schemas.ts';
 
 export interface AdmissionOptions {
   /** The address that the gateway listens on. */

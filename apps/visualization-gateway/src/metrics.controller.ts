@@ -5,14 +5,8 @@ import { checkQuery } from './check-query.ts';
 import { ClientSignal } from './client-signal.ts';
 import { FairTurns } from './fair-turns.ts';
 import { FleetViews } from './fleet-views.ts';
-import {
-  aggregateQuery,
-  latestQuery,
-  metricsQuery,
-  type aggregateResponse,
-  type latestResponse,
-  type metricsResponse,
-} from './rest-schemas.ts';
+import type { aggregateResponse, latestResponse, metricsResponse } from './response-schemas.ts';
+import { aggregateQuery, latestQuery, metricsQuery } from './rest-schemas.ts';
 
 /** The typed queries over reports. */
 @UseInterceptors(FairTurns)

@@ -3,12 +3,8 @@ import { Controller, Get, Headers, Query } from '@nestjs/common';
 import type { z } from 'zod';
 import { checkQuery } from './check-query.ts';
 import { FleetViews } from './fleet-views.ts';
-import {
-  labelsQuery,
-  metricNamesQuery,
-  type labelsResponse,
-  type metricNamesResponse,
-} from './rest-schemas.ts';
+import type { labelsResponse, metricNamesResponse } from './response-schemas.ts';
+import { labelsQuery, metricNamesQuery } from './rest-schemas.ts';
 
 /** Lists metric names and host labels. */
 @Controller('api/v1')

@@ -230,7 +230,7 @@ describe('REST', () => {
     expect(String(body['detail']).length).toBeGreaterThan(5);
   });
 
-  test('without brokers, the latest reports are served from memory as partial, and past data fails', async () => {
+  test('without brokers, only the latest reports are served, marked as partial', async () => {
     broker.unavailable = true;
     const { status: code, body } = await get(`/api/v1/latest?metrics=${encodeURIComponent('load1{job=""}')}`);
     expect(code).toBe(200);

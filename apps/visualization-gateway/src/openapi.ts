@@ -4,24 +4,26 @@ import { createDocument, type ZodOpenApiOperationObject, type ZodOpenApiPathsObj
 import { PROMETHEUS_PATHS } from './prometheus/openapi-paths.ts';
 import {
   aggregateResponse,
-  aggregateQuery,
   clusterResponse,
   host,
-  hostPath,
   hostsResponse,
-  hostsQuery,
   labelsResponse,
-  labelsQuery,
   latestResponse,
-  latestQuery,
   limitsResponse,
   metricNamesResponse,
-  metricNamesQuery,
   metricsResponse,
-  metricsQuery,
   problem,
-  signInBody,
   statusResponse,
+} from './response-schemas.ts';
+import {
+  aggregateQuery,
+  hostPath,
+  hostsQuery,
+  labelsQuery,
+  latestQuery,
+  metricNamesQuery,
+  metricsQuery,
+  signInBody,
 } from './rest-schemas.ts';
 
 interface Operation {

@@ -23,16 +23,18 @@ import { answeredReports, askedSeriesKey, metricName, toPlain } from '@ringwatch
 import type { z } from 'zod';
 import type { ReportFeed } from './report-feed.ts';
 import { brokerFault } from './broker-fault.ts';
+import type {
+  aggregateResponse,
+  host,
+  hostsResponse,
+  latestResponse,
+  metricsResponse,
+} from './response-schemas.ts';
 import {
   REPORTS_LIMIT_DEFAULT,
-  type aggregateResponse,
   type aggregateQuery,
-  type host,
-  type hostsResponse,
   type hostsQuery,
-  type latestResponse,
   type latestQuery,
-  type metricsResponse,
   type metricsQuery,
 } from './rest-schemas.ts';
 

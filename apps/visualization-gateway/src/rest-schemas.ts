@@ -1,9 +1,7 @@
 /**
- * The schemas of REST requests and responses. They validate requests and generate the OpenAPI document, so
+ * The schemas of REST requests. They validate requests and generate the OpenAPI document, so
  * the two cannot disagree.
  */
-import { RIGHTS } from '@ringwatch/access';
-import { FAULT_CODES } from '@ringwatch/kernel';
 import { LIMITS_CEILING, timeUnitFault } from '@ringwatch/metrics';
 import { z } from 'zod';
 
@@ -36,7 +34,11 @@ function repeatable<T extends z.ZodType>(item: T, most: number) {
     .default([]);
 }
 
-const hostId = z.string().min(1).max(ID_LENGTH_MAX).meta({ description: 'Id of a host', example: 'web-1' });
+export const hostId = z
+  .string()
+  .min(1)
+  .max(ID_LENGTH_MAX)
+  .meta({ description: 'Id of a host', example: 'web-1' });
 /** A number in JSON syntax, so that values from a response are valid parameters. `Number()` accepts more. */
 const DECIMAL = /^\d+(\.\d+)?(e[+-]?\d+)?$/i;
 
@@ -75,7 +77,7 @@ const metricNames = repeatable(z.string().min(1).max(KEY_LENGTH_MAX), METRICS_MA
   description: 'Metric names or series keys. A name selects all its series. Default: all metrics',
   example: ['load1'],
 });
-const status = z.enum(['online', 'late', 'offline']).meta({
+export const status = z.enum(['online', 'late', 'offline']).meta({
   id: 'HostStatus',
   description: 'late: more than one and a half intervals without a report; offline: three or more',
 });
@@ -114,7 +116,8 @@ export const metricsQuery = z
       .optional()
       .meta({
         description:
-          'Returns one report per step of this many seconds, for at most 11,000 steps. Steps start at multiples of their length',
+          'Returns one report per step of this many seconds, for at most 11,000 steps. ' +
+          'Steps start at multiples of their length',
         example: 60,
       }),
     aggregate: repeatable(
@@ -221,203 +224,8 @@ export const labelsQuery = z.strictObject({
   limit: limitOf(NAMES_LIMIT_DEFAULT, NAMES_LIMIT_MAX),
 });
 
-const completeness = {
-  partial: z.boolean().meta({ description: 'True if data is missing' }),
-  missing: z.array(z.string()).meta({ description: 'A description of each gap' }),
-  stalenessMs: z
-    .number()
-    .meta({ description: 'The age of the state that the response reflects, in milliseconds' }),
-};
-const clockWentBackFrom = z
-  .number()
-  .optional()
-  .meta({ description: "Set if the host's clock went back: the highest earlier timestamp, in Unix seconds" });
-const labels = z.record(z.string(), z.string());
-const metrics = z
-  .record(z.string(), z.number())
-  .meta({ example: { load1: 0.25, 'cpu_seconds_total{cpu="0",mode="user"}': 12.5 } });
-
-export const host = z
-  .object({
-    hostId,
-    status,
-    firstSeen: z.number().meta({ description: 'When its first report arrived, Unix seconds' }),
-    lastSeen: z.number().meta({ description: 'When its newest report arrived, Unix seconds' }),
-    intervalMs: z.number(),
-    labels,
-    latestTimestamp: z.number().meta({ description: 'The timestamp of its latest report, in Unix seconds' }),
-    clockWentBackFrom,
-  })
-  .meta({ id: 'Host' });
-
-export const hostsResponse = z
-  .object({ hosts: z.array(host), nextAfter: z.string().optional(), total: z.number(), ...completeness })
-  .meta({ id: 'Hosts' });
-
-const report = z
-  .object({ timestamp: z.number(), metrics, late: z.boolean().optional() })
-  .meta({ id: 'Report', description: 'A report as the host sent it' });
-
-export const metricsResponse = z
-  .object({
-    host: z.string(),
-    reports: z.array(report),
-    nextStart: z
-      .number()
-      .optional()
-      .meta({ description: 'The start of the next page; absent on the last page' }),
-    tier: z.string().optional().meta({
-      description: 'The source of the steps: reports, or hours for hourly rollups',
-    }),
-    ...completeness,
-  })
-  .meta({ id: 'Metrics' });
-
-export const aggregateResponse = z
-  .object({
-    steps: z.array(
-      z.object({
-        timestamp: z.number().meta({ description: 'The start of the step, in Unix seconds' }),
-        value: z.number(),
-        series: z.number().meta({ description: 'How many series have a value' }),
-      }),
-    ),
-    ...completeness,
-  })
-  .meta({ id: 'Aggregate', description: 'The steps that have a value, oldest first' });
-
-export const latestResponse = z
-  .object({
-    reports: z.array(
-      z.object({
-        hostId,
-        timestamp: z.number(),
-        intervalMs: z.number().optional(),
-        labels: labels.optional(),
-        metrics,
-        clockWentBackFrom,
-        late: z.boolean().optional(),
-      }),
-    ),
-    nextAfter: z.string().optional(),
-    ...completeness,
-  })
-  .meta({ id: 'Latest' });
-
-const hostsWithName = z
-  .number()
-  .meta({ description: 'The number of hosts whose latest report has this name' });
-
-export const metricNamesResponse = z
-  .object({
-    metrics: z.array(
-      z.object({ name: z.string().meta({ example: 'cpu_seconds_total' }), hosts: hostsWithName }),
-    ),
-    nextAfter: z.string().optional(),
-    ...completeness,
-  })
-  .meta({ id: 'MetricNames' });
-
-export const labelsResponse = z
-  .object({
-    labels: z.array(
-      z.object({
-        name: z.string().meta({ example: 'rack' }),
-        values: z.number().meta({ description: 'The number of distinct values' }),
-        hosts: hostsWithName,
-      }),
-    ),
-    nextAfter: z.string().optional(),
-    ...completeness,
-  })
-  .meta({ id: 'Labels' });
-
-export const clusterResponse = z
-  .looseObject({})
-  .meta({
-    id: 'Cluster',
-    description: "The response of a broker's GET /api/v1/cluster; see the broker's OpenAPI document",
-  });
-
-export const limitsResponse = z
-  .object({
-    uses: z
-      .array(
-        z.object({
-          client: z.string().meta({ description: "The id of the client's token" }),
-          name: z.string(),
-          limit: z
-            .string()
-            .meta({ description: 'The name of the limit in the access rules', example: 'reportsPerSecond' }),
-          used: z.number(),
-          max: z.number(),
-        }),
-      )
-      .meta({ description: 'Sorted by the used share of the limit, highest first' }),
-    missing: z.array(z.string()).meta({ description: 'The error of each broker that did not respond' }),
-  })
-  .meta({ id: 'Limits' });
-
-export const statusResponse = z
-  .object({
-    brokers: z.object({
-      state: z.enum(['connecting', 'live', 'stale', 'unavailable']),
-      sinceMs: z.number().meta({ description: 'When the state began, Unix milliseconds' }),
-      since: z.number().meta({ description: 'Use sinceMs. The same time in Unix seconds', deprecated: true }),
-      missing: z.array(z.string()),
-      httpAddress: z.string().nullable().meta({
-        description: "The address of the connected broker's HTTP ingest API; null until it is known",
-        example: '127.0.0.1:7101',
-      }),
-      queries: z.record(z.string(), z.enum(['ok', 'failing', 'probing'])).meta({
-        description: 'By broker address. failing: skipped for now; probing: a trial query is in flight',
-      }),
-    }),
-    live: z.object({
-      viewers: z.number(),
-      channels: z.number(),
-      hosts: z.number().meta({ description: 'The number of hosts in live updates' }),
-      hostsTotal: z
-        .number()
-        .meta({ description: 'The number of reporting hosts, including those beyond the limit' }),
-      framesEncoded: z.number(),
-      framesSent: z.number(),
-    }),
-    settings: z.object({
-      intervalMs: z.number(),
-      source: z
-        .string()
-        .meta({ description: 'The source of the settings: consul, embedded, redis, snapshot or none' }),
-      version: z.string().meta({ description: 'epoch-index; greater means later', example: '1-7' }),
-      ageMs: z.number().nullable().meta({ description: 'null if no source has responded yet' }),
-    }),
-    backends: z.record(z.string(), z.string()),
-    client: z
-      .object({
-        name: z.string(),
-        hasSession: z.boolean().meta({ description: 'True if the client uses a session cookie' }),
-      })
-      .nullable()
-      .meta({ description: 'The caller; null if authentication is off' }),
-    rights: z.array(z.enum([...RIGHTS, 'read:*'])).meta({ description: "The caller's rights" }),
-  })
-  .meta({ id: 'Status' });
-
 export const signInBody = z
   .object({
     token: z.string().min(1).max(1_024).meta({ description: 'A token from `ringwatch access token`' }),
   })
   .meta({ id: 'SignIn' });
-
-export const problem = z
-  .object({
-    type: z.string(),
-    title: z.string(),
-    status: z.number(),
-    detail: z.string(),
-    code: z.enum(FAULT_CODES),
-    reason: z
-      .string()
-      .meta({ description: 'A stable identifier that refines the code', example: 'host_not_found' }),
-  })
-  .meta({ id: 'Problem', description: 'RFC 9457' });

@@ -16,13 +16,9 @@ export class SessionController {
   signIn(@Body() body: unknown, @Res({ passthrough: true }) reply: FastifyReply): void {
     const { token } = checkQuery(signInBody, body);
     if (!keepsCookies(reply.request.headers.origin))
-      throw new Fault(
-        'failed_precondition',
-        'cannot sign in over HTTP, because browsers keep the session cookie only over HTTPS; use an https:// address',
-        {
-          reason: 'sign_in_needs_https',
-        },
-      );
+      throw new Fault('failed_precondition', 'browsers keep a session cookie only over HTTPS; use https://', {
+        reason: 'sign_in_needs_https',
+      });
     void reply.header('set-cookie', this.#access.signIn(token, this.clients.addressOf(reply.request.raw)));
   }
 

@@ -5,7 +5,7 @@ import { FleetViews } from './fleet-views.ts';
 import { GatewayStatus } from './gateway-status.ts';
 import { Admission } from './live-adapter.ts';
 import { openApiDocument } from './openapi.ts';
-import type { statusResponse } from './rest-schemas.ts';
+import type { statusResponse } from './response-schemas.ts';
 
 /** The gateway's status and its OpenAPI document. */
 @Controller('api/v1')

@@ -137,7 +137,7 @@ export class IngestStream {
     if (this.#waiting.length >= WAITING_MAX) {
       throw new Fault(
         'resource_exhausted',
-        `cannot send: ${WAITING_MAX} calls are already waiting, which is the limit; await an earlier send first`,
+        `the limit of ${WAITING_MAX} waiting sends is reached; await an earlier send`,
       );
     }
     return new Promise<void>((resolve) => this.#waiting.push(resolve));

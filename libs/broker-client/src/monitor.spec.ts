@@ -172,7 +172,7 @@ describe('queries', () => {
     expect([refusing.asked.queries, queries.states[refusing.address]]).toEqual([6, 'closed']);
   });
 
-  test('a partial response is retried on other brokers, and returned if all responses are partial', async () => {
+  test('a partial response is retried elsewhere, and returned if none is complete', async () => {
     const completeness = { partial: true, missing: [], stalenessMs: 0 };
     const lacking = { listHosts: (answer: Answer) => answer(null, { ...REPLY, total: 3, completeness }) };
     const [one, other, whole] = [await brokerThat(lacking), await brokerThat(lacking), await brokerThat({})];
