@@ -10,4 +10,5 @@ export {
 } from './summary/rollup-record.ts';
 export { upgradeMetrics, upgradeReport, upgradeSeriesKey } from './legacy-keys.ts';
 export type { ChunkRange, StoredChunks } from './chunk/stored-chunks.ts';
+export { declaredRows } from './chunk/chunk.ts';
 export { ROWS_MAX } from './chunk/column-format.ts';

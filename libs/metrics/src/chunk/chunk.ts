@@ -164,6 +164,11 @@ export function chunkSchemaHash(bytes: Uint8Array): string {
   return String.fromCharCode(...digits);
 }
 
+/** The number of rows that a chunk's header states, for sizing buffers. The chunk is not verified. */
+export function declaredRows(bytes: Uint8Array): number {
+  return Math.min((bytes[2] ?? 0) | ((bytes[3] ?? 0) << 8), ROWS_MAX);
+}
+
 /** Returns the size of the chunk that starts at `at`. @throws {Fault} as {@link Chunk}. */
 export function chunkBytes(bytes: Uint8Array, at: number): number {
   if (bytes.length - at < CHUNK_HEADER_BYTES + CHECKSUM_BYTES) throw corrupt('it is shorter than its header');

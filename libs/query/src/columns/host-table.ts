@@ -7,6 +7,13 @@ import type { Chunk } from '@ringwatch/metrics';
 import { ROWS_MAX } from '@ringwatch/metrics/internal';
 import { RowRank } from '@ringwatch/replica/internal';
 
+interface TableMemory {
+  /** The bytes that all columns of the table hold. */
+  bytes: number;
+  /** The rows that the table will have when the current part is added. Columns grow to it in one step. */
+  expectedRows: number;
+}
+
 /** A growable column. It covers only the rows from `first` on, so a short-lived series stays small. */
 export class Column {
   values = EMPTY;
@@ -15,11 +22,13 @@ export class Column {
   length = 0;
 
   /** Makes room for `count` rows from `row` on, and marks skipped rows as absent. @returns their offset. */
-  reserve(row: number, count: number, memory: { bytes: number }): number {
+  reserve(row: number, count: number, memory: TableMemory): number {
     if (this.first < 0) this.first = row;
     const at = row - this.first;
     if (at + count > this.values.length) {
-      const grown = new Float64Array(Math.max(at + count, this.values.length * 4));
+      const grown = new Float64Array(
+        Math.max(at + count, memory.expectedRows - this.first, this.values.length * 2),
+      );
       grown.set(this.values.subarray(0, this.length));
       memory.bytes += grown.byteLength - this.values.byteLength;
       this.values = grown;
@@ -50,8 +59,7 @@ const scratch = new Float64Array(ROWS_MAX);
 const scratchTimes = new Float64Array(ROWS_MAX);
 
 export class HostTable {
-  /** The bytes that all columns of the table hold. */
-  readonly memory = { bytes: 0 };
+  readonly memory: TableMemory = { bytes: 0, expectedRows: 0 };
   /** Unix seconds. */
   readonly times = new Column();
   readonly intervals = new Column();
@@ -61,6 +69,11 @@ export class HostTable {
 
   /** @param needs which of the built-in columns to decode. */
   constructor(private readonly needs: { readonly intervals: boolean; readonly ranks: boolean }) {}
+
+  /** Announces that at most `rows` rows are about to be added. */
+  expect(rows: number): void {
+    this.memory.expectedRows = this.#rows + rows;
+  }
 
   /**
    * Adds the rows of a chunk with start <= timestamp < end. @returns their number.

@@ -1,6 +1,7 @@
 /** Runs a scan and decodes its batches into the columns of one host after another. */
 import { Fault } from '@ringwatch/kernel';
 import { chunkSchemaHash, justAfter, openChunk } from '@ringwatch/metrics';
+import { declaredRows } from '@ringwatch/metrics/internal';
 import type { ScanBatch, ScannedHost, ScannedSchema, ScanRequest } from '../port/scan-batch.ts';
 import type { QueryContext } from '../query-context.ts';
 import { Column, HostTable, type ColumnMap } from './host-table.ts';
@@ -68,8 +69,13 @@ class HostDecoder<T> {
   /** Decodes one part, and advances the cursor past its data. @returns the number of samples. */
   add({ bytes, cells, nowMs }: ScanBatch, part: ScannedHost, cursor: { byte: number; cell: number }): number {
     let samples = 0;
-    for (const size of part.chunkBytes)
-      samples += this.#addChunk(bytes.subarray(cursor.byte, (cursor.byte += size)), part.storeEnd, nowMs);
+    const chunks = part.chunkBytes.map((size) => bytes.subarray(cursor.byte, (cursor.byte += size)));
+    const chunkRows = chunks.reduce((sum, chunk) => sum + declaredRows(chunk), 0);
+    this.#table.expect(part.runs.reduce((sum, { rows }) => sum + rows, chunkRows));
+    for (const chunk of chunks) {
+      samples += this.#addChunk(chunk, part.storeEnd, nowMs);
+      this.context.checkMemory(this.#table.memory.bytes);
+    }
     for (const { schema: hash, rank, rows } of part.runs) {
       const schema = this.schemas.get(hash) as ScannedSchema;
       const [map, stride] = [this.#mapOf(schema), 2 + schema.columns.length];
