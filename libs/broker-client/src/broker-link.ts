@@ -93,7 +93,12 @@ export class BrokerLink {
             this.#received++;
             messages.push(message);
           },
-          error: (error) => settle(this.#faultOf(error)),
+          error: (error) => {
+            const fault = this.#faultOf(error);
+            // Keepalive may close the connection to a frozen broker before this call gives up on it.
+            const isFrozen = fault.code === 'unavailable' && isTransportError(error) && silentMs >= silenceMs;
+            settle(isFrozen ? this.#silentFault(silentMs) : fault);
+          },
           complete: () => settle(rpc.result(messages)),
         });
       } catch (error) {

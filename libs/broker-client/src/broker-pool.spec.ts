@@ -163,6 +163,13 @@ describe.each([
   });
 });
 
+test('a frozen broker is not tried again after keepalive has closed its connection', async () => {
+  const { queries, run, first, clock } = clusterOf(1, { isFrozen: true });
+  clock.after(4_000, () => first.running.forEach(({ error }) => error(grpcError(status.UNAVAILABLE))));
+  expect((await run(queries.query({}))).outcome).toMatchObject({ reason: 'broker_silent' });
+  expect(first.queries).toBe(1);
+});
+
 test('concurrent slow queries share their probes, and fast queries need none', async () => {
   const { queries, run, first } = clusterOf(1);
   await run(queries.query({}));

@@ -92,7 +92,7 @@ async function brokerThat(behaviour: Behaviour): Promise<Broker> {
 
 function streamTo(brokers: readonly Broker[], options: Partial<IngestStreamOptions> = {}): IngestStream {
   const addresses = brokers.map((broker) => broker.address);
-  // A key whose order of preference is the order given, so that tests can speak of the first and the second.
+  // Finds a sender key that prefers the brokers in the given order, so tests know which broker is first.
   const key = keyFor(addresses);
   const stream = new IngestStream({
     brokers: addresses,

@@ -61,7 +61,7 @@ export type SubscriptionEvent =
       readonly index: number;
       readonly reports: readonly Report[];
     }
-  /** Nothing has happened for a second. */
+  /** A heartbeat: the broker has had no other event to send for a second. */
   | { readonly kind: 'idle' }
   /** These hosts were deleted, with all their reports before this index. */
   | {

@@ -186,7 +186,7 @@ describe('a query is cancelled on the broker', () => {
     await vi.waitFor(() => expect(broker.stalled.size).toBe(1), WAIT);
     client.abort();
     await expect(response).rejects.toThrow('aborted');
-    // This is less than any deadline.
+    // The wait is shorter than any query deadline, so only cancellation can end the call in time.
     await vi.waitFor(() => expect(broker.stalled.size).toBe(0), { timeout: 2_500 });
   });
 });
