@@ -30,7 +30,7 @@ function opened(brokers = 1) {
 const batch = (sequence: number, reports: number): Batch =>
   batchOf(sequence, ...Array.from({ length: reports }, (_, i) => ({ hostId: `h${i}`, timestamp: 1 })));
 
-test('who sends twenty times its limit gets that, and learns when to come back', async () => {
+test('a client at twenty times its limit is throttled to the limit and gets a retry delay', async () => {
   const { clock, fair, stored } = opened();
   const answers: BatchAck[] = [];
   const sent = Array.from({ length: 200 }, (_, i) =>
@@ -38,7 +38,7 @@ test('who sends twenty times its limit gets that, and learns when to come back',
   );
   await clock.advance(10_000);
   await Promise.all(sent);
-  // 1,000 a second, for the five that they wait at most and one in advance, and one batch.
+  // 1,000 per second for the 5 s maximum wait, plus a burst of 1 s, plus one batch.
   expect(stored()).toBeLessThanOrEqual(6_100);
   expect(stored()).toBeGreaterThanOrEqual(5_900);
   const refused = answers.filter(({ faults }) => faults.length > 0);
@@ -48,7 +48,7 @@ test('who sends twenty times its limit gets that, and learns when to come back',
   expect(fair.heldBack).toBeGreaterThan(18_000);
 });
 
-test('others wait for nothing, and each broker has its part of a limit', async () => {
+test('other clients are not delayed, and each broker enforces its share of a limit', async () => {
   const { clock, fair, stored } = opened(5);
   void fair.storeBatch(batch(1, 1_000), reporter('flood', 400));
   void fair.storeBatch(batch(2, 1_000), reporter('flood', 400));
@@ -58,10 +58,10 @@ test('others wait for nothing, and each broker has its part of a limit', async (
   expect(stored()).toBe(1_010);
 });
 
-test('values count where they are limited, in messages as in JSON', async () => {
+test('the sample rate limit applies to gRPC batches and to JSON', async () => {
   const { clock, fair, stored } = opened();
   const limited = { ...reporter('wide'), limits: { samplesPerSecond: 160 } };
-  // Each report has two: 200 a second are allowed.
+  // Each report has two samples, and 200 samples per second are allowed.
   const sent = [1, 2, 3, 4].map((sequence) => fair.storeBatch(batch(sequence, 300), limited));
   await clock.advance(0);
   expect(stored()).toBe(300);
@@ -70,12 +70,12 @@ test('values count where they are limited, in messages as in JSON', async () => 
   await clock.advance(5_000);
   const answers = await Promise.all(sent);
   expect(stored()).toBe(900);
-  expect(answers[3]?.faults[0]?.detail).toBe('this client may send 160 values a second');
+  expect(answers[3]?.faults[0]?.detail).toBe('client exceeds its rate limit of 160 samples per second');
   const wide = [{ metrics: { a: 1, b: 2 } }, null, 7];
   await expect(fair.storeJson(wide, { ...limited, id: 'other' })).rejects.toThrow('no JSON here');
 });
 
-test('a block that says to have billions of reports costs no more than it has room for', async () => {
+test('a block that claims billions of reports is charged by its size', async () => {
   const { clock, fair } = opened();
   const block = Buffer.alloc(16, 0xff);
   const lying = (sequence: number): Batch => ({ sequence, schemas: [], reports: [], block });

@@ -1,8 +1,9 @@
 /**
- * Takes what clients report, each in its turn and within its limits, so that none keeps the others waiting.
+ * Applies per-client rate limits and fair queueing in front of ingest, so that one client cannot delay
+ * others.
  *
- * Who reports faster than its limit is held back: its reports wait for up to WAIT_MS_MAX, then they are
- * refused with the time after which there is room.
+ * A client over its rate limit is delayed for up to WAIT_MS_MAX. If that is not enough, its reports are
+ * rejected with a retry delay.
  *
  * Tested by fair-ingest.spec.ts.
  */
@@ -20,22 +21,22 @@ export interface FairIngestOptions {
 }
 
 const MIB = 1024 * 1024;
-const TURNS = { capacity: 8 * MIB, turn: 256 * 1024, waitingMax: 32 * MIB };
-/** Half of what clients wait for an answer. */
+const QUEUE_LIMITS = { capacity: 8 * MIB, turn: 256 * 1024, waitingMax: 32 * MIB };
+/** Half of the clients' acknowledgement timeout. */
 const WAIT_MS_MAX = 5_000;
-/** Of a report as JSON that was not read for its size. */
+/** The assumed size of a JSON report in the fair queue. */
 const JSON_REPORT_BYTES = 1_024;
 
 export class FairIngest {
   readonly #options: FairIngestOptions;
-  readonly #queue = new FairQueue(TURNS);
+  readonly #queue = new FairQueue(QUEUE_LIMITS);
   #heldBack = 0;
 
   constructor(options: FairIngestOptions) {
     this.#options = options;
   }
 
-  /** Reports that waited, or were refused, because their client has a limit. */
+  /** The number of reports that a client rate limit delayed or rejected. */
   get heldBack(): number {
     return this.#heldBack;
   }
@@ -45,14 +46,14 @@ export class FairIngest {
     const count = countOf(batch);
     const { ingest } = this.#options;
     ingest.checkCount(count);
-    const surplus = await this.#holdBack(reporter, { reports: count, samples: () => samplesIn(batch) });
-    if (surplus !== undefined) return refused(batch, count, surplus);
+    const overLimit = await this.#throttle(reporter, { reports: count, samples: () => samplesIn(batch) });
+    if (overLimit !== undefined) return rejectBatch(batch, count, overLimit);
     try {
       const store = (): Promise<BatchAck> => ingest.storeBatch(batch, this.#hostFaultFor(reporter));
-      return told(await this.#queue.run(reporter.id, bytesOf(batch), store), reporter);
+      return hidePositions(await this.#queue.run(reporter.id, bytesOf(batch), store), reporter);
     } catch (error) {
       const fault = toFault(error);
-      if (fault.reason === CLIENT_QUEUE_FULL) return refused(batch, count, fault);
+      if (fault.reason === CLIENT_QUEUE_FULL) return rejectBatch(batch, count, fault);
       throw error;
     }
   }
@@ -62,14 +63,17 @@ export class FairIngest {
     const count = Array.isArray(body) ? body.length : 1;
     const { ingest } = this.#options;
     ingest.checkCount(count);
-    const surplus = await this.#holdBack(reporter, { reports: count, samples: () => samplesInJson(body) });
-    if (surplus !== undefined) throw surplus;
+    const overLimit = await this.#throttle(reporter, { reports: count, samples: () => samplesInJson(body) });
+    if (overLimit !== undefined) throw overLimit;
     const work = (): Promise<IngestResult> => ingest.storeJson(body, this.#hostFaultFor(reporter));
-    return told(await this.#queue.run(reporter.id, count * JSON_REPORT_BYTES, work), reporter);
+    return hidePositions(await this.#queue.run(reporter.id, count * JSON_REPORT_BYTES, work), reporter);
   }
 
-  /** Waits as long as the client's limits say. @returns the fault when that would be too long. */
-  async #holdBack(reporter: Reporter, amounts: Amounts): Promise<Fault | undefined> {
+  /**
+   * Waits as long as the client's rate limits require.
+   * @returns a fault if that exceeds WAIT_MS_MAX.
+   */
+  async #throttle(reporter: Reporter, amounts: Amounts): Promise<Fault | undefined> {
     const { clock, limits } = this.#options;
     const waitMs = limits.take(reporter, amounts, WAIT_MS_MAX);
     if (waitMs === 0) return undefined;
@@ -79,15 +83,19 @@ export class FairIngest {
     const { reportsPerSecond, samplesPerSecond } = reporter.limits;
     const allowed = [
       ...(reportsPerSecond === undefined ? [] : [`${reportsPerSecond} reports`]),
-      ...(samplesPerSecond === undefined ? [] : [`${samplesPerSecond} values`]),
+      ...(samplesPerSecond === undefined ? [] : [`${samplesPerSecond} samples`]),
     ];
-    return new Fault('resource_exhausted', `this client may send ${allowed.join(' and ')} a second`, {
-      reason: 'too_many_reports_per_second',
-      retryAfterMs: Math.ceil(waitMs),
-    });
+    return new Fault(
+      'resource_exhausted',
+      `client exceeds its rate limit of ${allowed.join(' and ')} per second`,
+      {
+        reason: 'too_many_reports_per_second',
+        retryAfterMs: Math.ceil(waitMs),
+      },
+    );
   }
 
-  /** Undefined: it may report for all hosts, and begin as many as it likes. */
+  /** Returns the per-host admission check, or undefined if the client has no host scope or host quota. */
   #hostFaultFor(reporter: Reporter): HostFault | undefined {
     const { scope, limits } = reporter;
     if (scope.isAll && limits.newHostsPerHour === undefined) return undefined;
@@ -97,20 +105,23 @@ export class FairIngest {
   }
 }
 
-/** Places in the log tell how much others report: who may do so for some hosts only is not told of them. */
-function told<T extends IngestResult | BatchAck>(result: T, { scope }: Reporter): T {
+/** Hides log positions from clients with a host scope, because they reveal other clients' traffic. */
+function hidePositions<T extends IngestResult | BatchAck>(result: T, { scope }: Reporter): T {
   if (scope.isAll) return result;
   return { ...result, applied: [], ...('logIndex' in result ? { logIndex: 0 } : { index: 0 }) };
 }
 
-/** What a block says of itself is checked later: it has no more reports than there is room for. */
+/** Counts a batch's reports. A block's header is not validated yet, so its count is capped by its size. */
 function countOf({ block, reports }: Batch): number {
   if (block === undefined) return reports.length;
   if (block.length < BLOCK_HEADER_BYTES) return 0;
   return Math.min(block.readUInt32LE(4), Math.floor(block.length / RECORD_HEADER_BYTES));
 }
 
-/** Values in a batch. @throws {Fault} for a block that cannot be read. */
+/**
+ * Counts a batch's samples.
+ * @throws {Fault} if the block is malformed.
+ */
 function samplesIn({ block, reports }: Batch): number {
   if (block === undefined) return reports.reduce((sum, { values }) => sum + values.length / 8, 0);
   const read = new Block(block);
@@ -122,7 +133,7 @@ function samplesIn({ block, reports }: Batch): number {
 
 function samplesInJson(body: unknown): number {
   const items = (Array.isArray(body) ? body : [body]) as readonly ({ readonly metrics?: unknown } | null)[];
-  // A text has keys, too: one for each character.
+  // `Object.keys` of a string would count its characters.
   const isObject = (metrics: unknown): metrics is object => typeof metrics === 'object' && metrics !== null;
   return items.reduce(
     (sum, item) => sum + (isObject(item?.metrics) ? Object.keys(item.metrics).length : 0),
@@ -130,8 +141,8 @@ function samplesInJson(body: unknown): number {
   );
 }
 
-/** Each report by itself: the stream goes on. */
-function refused({ sequence }: Batch, count: number, fault: Fault): BatchAck {
+/** Rejects each report of a batch individually, so that the stream stays open. */
+function rejectBatch({ sequence }: Batch, count: number, fault: Fault): BatchAck {
   const faults = Array.from({ length: count }, (_, index) => toItemFault({ index, fault }));
   return { sequence, accepted: 0, duplicates: 0, late: 0, faults, applied: [] };
 }

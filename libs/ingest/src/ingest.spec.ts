@@ -51,7 +51,7 @@ test.each([1, -1, 48])('a wall clock jump of %d h does not reject a correct repo
 });
 
 describe('ingest', () => {
-  test('answers the outcome of each report in its place', async () => {
+  test('returns the outcome of each report by its index', async () => {
     const batch = batchOf(
       7,
       { hostId: 'a', timestamp: now() },
@@ -76,13 +76,13 @@ describe('ingest', () => {
     expect((await done(ingest.storeBatch(batchOf(2, { hostId: '', timestamp: now() })))).index).toBe(0);
   });
 
-  test('a report may be sent back as an answer has it, although that says it was late', async () => {
+  test('ignores the late flag of a report that is resent from a query response', async () => {
     const item = { hostId: 'a', timestamp: now(), metrics: { x: 1 } };
     await done(ingest.storeJson({ ...item, late: true }));
     expect(await done(ingest.storeJson(item))).toMatchObject({ duplicates: 1, refusals: [] });
   });
 
-  test('asks for the keys of a schema that it does not know, and then does not need them again', async () => {
+  test('requests the keys of an unknown schema once, then caches them', async () => {
     const keyless = { ...batchOf(1, { hostId: 'a', timestamp: now() }) };
     const unknown = { ...keyless, schemas: [{ hash: Buffer.from(schema.hash, 'hex'), keys: [] }] };
     expect((await done(ingest.storeBatch(unknown))).faults[0]).toMatchObject({ reason: 'unknown_schema' });
@@ -91,7 +91,7 @@ describe('ingest', () => {
     expect(await done(ingest.storeBatch(again))).toMatchObject({ accepted: 1 });
   });
 
-  test('takes as many reports as a request may have, in either form, and names the others', async () => {
+  test('accepts reports up to the request limit and rejects the rest, in both encodings', async () => {
     const most = DEFAULT_LIMITS.reportsPerRequestMax;
     const batch = batchOf(
       1,
@@ -109,7 +109,7 @@ describe('ingest', () => {
     expect(await done(ingest.storeBatch(blocks))).toMatchObject({ duplicates: most, faults: surplus });
   });
 
-  test('refuses what brings another schema when there are too many, and nothing else', async () => {
+  test('rejects only reports with a new schema when the schema table is full', async () => {
     const other = { hostId: 'b', timestamp: now(), metrics: { other: 1 } };
     const known = { hostId: 'a', timestamp: now(), metrics: { known: 1 } };
     await done(ingest.storeJson(known));
@@ -120,7 +120,7 @@ describe('ingest', () => {
     expect(result).toMatchObject({ accepted: 1, refusals: [{ index: 0, fault }] });
   });
 
-  test('answers every report when the log is broken, and says that it may be tried again', async () => {
+  test('rejects every report as retryable when the log has failed', async () => {
     log.fault = new Fault('data_loss', 'EIO', { reason: 'log_broken' });
     const batch = batchOf(1, { hostId: 'a', timestamp: now() }, { hostId: 'b', timestamp: now() });
     const ack = await done(ingest.storeBatch(batch));
@@ -131,7 +131,7 @@ describe('ingest', () => {
     ]);
   });
 
-  test('a JSON request fails as a whole only when nothing of it was stored', async () => {
+  test('a JSON request fails as a whole only if all its reports are rejected', async () => {
     const good = { hostId: 'a', timestamp: now(), metrics: { load1: 1 } };
     expect(await done(ingest.storeJson([good, {}]))).toMatchObject({ accepted: 1, refusals: [{ index: 1 }] });
     await expect(ingest.storeJson([{}, 7])).rejects.toMatchObject({ reason: 'host_id_invalid' });
@@ -146,7 +146,7 @@ describe('a block', () => {
   };
   const batch = (block: Buffer): Batch => ({ sequence: 1, schemas: [], reports: [], block });
 
-  test('is stored as reports are, and a bad record costs itself only', async () => {
+  test('is stored like reports, and an invalid record affects no other record', async () => {
     const sent = [report('a'), report(''), report('a'), report('b', now() + 1e6)];
     const ack = await done(ingest.storeBatch(batch(encodeBlock(sent))));
     expect(ack).toMatchObject({ accepted: 1, duplicates: 1 });
@@ -156,12 +156,12 @@ describe('a block', () => {
     ]);
   });
 
-  test('without the keys of its schema is asked for them', async () => {
+  test('without the keys of its schema is rejected with unknown_schema', async () => {
     const ack = await done(ingest.storeBatch(batch(encodeBlock([report('a')], () => true))));
     expect(ack.faults).toMatchObject([{ code: 'failed_precondition', reason: 'unknown_schema' }]);
   });
 
-  test('that is larger than an entry of a small log may be is taken in parts', async () => {
+  test('that exceeds the entry limit of a small log is split into parts', async () => {
     const wide = schemaOf(Array.from({ length: 2_000 }, (_, i) => `metric_${i}`));
     const values = Buffer.alloc(wide.keys.length * 8);
     const sent = Array.from({ length: 240 }, (_, i) => ({ ...report('a', now() - i), schema: wide, values }));
@@ -173,7 +173,7 @@ describe('a block', () => {
     expect(Math.max(...log.entries.map(({ data }) => data.length))).toBeLessThan(2 * 1024 * 1024);
   });
 
-  test('that cannot be read is refused as a whole', async () => {
+  test('that is malformed is rejected as a whole', async () => {
     await expect(ingest.storeBatch(batch(Buffer.alloc(40, 1)))).rejects.toMatchObject({
       reason: 'block_malformed',
     });

@@ -1,14 +1,14 @@
 /**
- * What HTTP and gRPC share for reports: check each report, hand what is good to its partition, answer the
- * outcome of each.
+ * The write path that HTTP and gRPC share: validates each report, submits valid reports to their partitions,
+ * and returns an outcome per report.
  *
- * 1. One bad report never costs another its place.
- * 2. Nothing is counted as accepted before it is durable.
- * 3. A clock of this machine that leaps refuses no report that was right before: see {@link Ingest.#limits}.
- * 4. What is accepted is stored: a report is refused when its host's store would not keep it any more.
- *    Restore mode is the exception, since a host may have no newer report to create it.
+ * 1. An invalid report does not affect the other reports of its request.
+ * 2. A report counts as accepted only after it is durable.
+ * 3. A jump of the local wall clock does not reject a correct report: see {@link Ingest.#limits}.
+ * 4. An accepted report is stored: a report older than its host's retention is rejected. Restore mode is the
+ *    exception, since a host may have no newer report to create it.
  *
- * Tested by broker-services.spec.ts (1 to 3) and ingest.spec.ts (4).
+ * Tested by ingest.spec.ts.
  */
 import { Fault, toFault, type Clock } from '@ringwatch/kernel';
 import type { Batch, BatchAck, LogPosition } from '@ringwatch/contracts';
@@ -38,11 +38,11 @@ export interface IngestResult {
   readonly accepted: number;
   /** Reports that were stored already with equal content. */
   readonly duplicates: number;
-  /** Reports that go to the history only, which keeps the first of each time. */
+  /** Reports older than the retained log. They go to the store only, which keeps the first per timestamp. */
   readonly late: number;
-  /** In the order of the items. */
+  /** Rejected reports, in request order. */
   readonly refusals: readonly ItemRefusal[];
-  /** Where in the logs the reports were applied. */
+  /** The log positions at which the reports were applied. */
   readonly applied: readonly LogPosition[];
   /** For the deprecated fields: the sum of all partitions' applied indexes; 0 if `applied` is empty. */
   readonly logIndex: number;
@@ -52,36 +52,39 @@ export interface IngestOptions {
   readonly partitions: IngestPartitions;
   readonly settings: IngestSettings;
   readonly clock: Clock;
-  /** Told of each request's outcome. */
+  /** Called with the outcome of each request. */
   readonly onResult: (result: IngestResult) => void;
 }
 
-/** Records of a request with what is wrong with some. */
+/** The records of a request after validation. */
 interface Checked {
   readonly block: Block;
   readonly schemas: readonly (Schema | Fault)[];
-  /** Of each record, its item in the request; undefined: the same place. */
+  /** Maps a record's index to its index in the request. Undefined if they are equal. */
   readonly positions: readonly number[] | undefined;
-  /** Of each item; those of good records are written when they are known. */
+  /** The fault of each request item. Faults from partitions are added after submission. */
   readonly outcomes: (Fault | undefined)[];
   readonly hostFault: HostFault | undefined;
 }
 
-/** Why a client may not report for a host. @param state of its partition. */
+/**
+ * Returns a fault if the client may not report for a host.
+ * @param state the host's partition.
+ */
 export type HostFault = (hostId: string, state: Pick<PartitionState, 'hosts'>) => Fault | undefined;
 
 type Selected = ReturnType<typeof selectRecords> extends Map<number, infer S> ? S : never;
 
 export const SURPLUS_FACTOR = 2;
-/** Schemas that are remembered from requests, besides those in the log. */
+/** Size of the cache of schemas from requests, which is separate from the schemas in the log. */
 const REQUEST_SCHEMAS_MAX = 20_000;
-/** Records that are submitted together: the smallest log takes entries of 2 MiB, and others gather beside. */
+/** Bytes per submission. The smallest log accepts 2 MiB entries, and an entry may batch other requests. */
 const SUBMITTED_BYTES_MAX = 1024 * 1024;
 
 export class Ingest {
   readonly #schemas = new SchemaTable(REQUEST_SCHEMAS_MAX);
   readonly #json: JsonReportDecoder;
-  /** Goes on without the leaps of the wall clock that senders do not confirm. */
+  /** A clock that ignores wall clock jumps unless the senders' timestamps confirm them. */
   readonly #steady: LeaderClock;
 
   constructor(private readonly options: IngestOptions) {
@@ -91,8 +94,8 @@ export class Ingest {
   }
 
   /**
-   * A request may have a few reports too many, which are refused each by itself; to look at millions would
-   * take all the time and memory that there is.
+   * Rejects a request with far too many reports, which would be too expensive to validate. A smaller excess
+   * is rejected report by report.
    * @throws {Fault} `invalid_argument` / `too_many_reports`.
    */
   checkCount(reports: number): void {
@@ -100,7 +103,10 @@ export class Ingest {
     if (reports > SURPLUS_FACTOR * reportsPerRequestMax) throw surplusFault(reportsPerRequestMax);
   }
 
-  /** A batch of the protocol; every item has its own answer. @throws {Fault} for a block that is damaged. */
+  /**
+   * Stores a gRPC batch and returns an outcome per report.
+   * @throws {Fault} if the block is malformed.
+   */
   async storeBatch(batch: Batch, hostFault?: HostFault): Promise<BatchAck> {
     const { refusals, applied, logIndex: index, ...counts } = await this.#storeMessages(batch, hostFault);
     return {
@@ -113,8 +119,8 @@ export class Ingest {
   }
 
   /**
-   * A parsed JSON body: one report or an array of them.
-   * @throws {Fault} the first refusal when nothing was stored.
+   * Stores a parsed JSON body: one report or an array of reports.
+   * @throws {Fault} the first report's fault if all reports were rejected.
    */
   async storeJson(body: unknown, hostFault?: HostFault): Promise<IngestResult> {
     const items = Array.isArray(body) ? body : [body];
@@ -135,8 +141,8 @@ export class Ingest {
   }
 
   /**
-   * The limits at `nowMs` of the wall clock. While that has leapt, either time may be the right one, so a
-   * report may have the age that either allows.
+   * Returns the limits at wall clock time `nowMs`. After a clock jump, either the old or the new time may be
+   * correct, so a timestamp is accepted if it is valid by either.
    */
   #limits(nowMs: number): Limits {
     const { limits } = this.options.settings.current;
@@ -150,7 +156,7 @@ export class Ingest {
     };
   }
 
-  /** Reports of every other form become a block, but for those that are refused. */
+  /** Validates decoded reports, encodes the valid ones as a block, and stores it. */
   async #storeReports(items: readonly (Report | Fault)[], hostFault?: HostFault): Promise<IngestResult> {
     const nowMs = this.options.clock.nowMs();
     const limits = this.#limits(nowMs);
@@ -181,7 +187,7 @@ export class Ingest {
     return this.#store({ block, schemas, positions: undefined, outcomes, hostFault });
   }
 
-  /** Hands each record that has no fault yet to its partition. */
+  /** Submits each record that has no fault yet to its partition. */
   async #store({ block, schemas, positions, outcomes, hostFault }: Checked): Promise<IngestResult> {
     const { partitions, onResult } = this.options;
     const { replicas } = partitions;
@@ -211,13 +217,13 @@ export class Ingest {
             outcomes[itemOf(selection.positions[i] as number)] = statusFault(status);
         });
       } catch (error) {
-        const fault = refusalOf(toFault(error));
+        const fault = toClientFault(toFault(error));
         for (const i of selection.positions) outcomes[itemOf(i)] = fault;
       }
     };
     const submitted: Promise<void>[] = [];
     for (const [partition, selection] of selected)
-      for (const part of partsOf(selection)) submitted.push(submit(partition, part));
+      for (const part of splitSelection(selection)) submitted.push(submit(partition, part));
     await Promise.all(submitted);
     const refusals: ItemRefusal[] = [];
     outcomes.forEach((fault, index) => fault !== undefined && refusals.push({ index, fault }));
@@ -233,13 +239,13 @@ export class Ingest {
     if (ageMs <= settings.keptMsMin) return undefined;
     const keptMs = settings.keptMsOf(block.hostIdAt(at));
     if (ageMs <= keptMs) return undefined;
-    const message = `reports of this host are kept for ${keptMs / 1_000} s, and this one is older`;
+    const message = `report is older than the retention of its host (${keptMs / 1_000} s)`;
     return new Fault('out_of_range', message, { reason: 'timestamp_too_old' });
   }
 
   #decode(item: unknown, nowSeconds: number): Report | Fault {
     try {
-      // What an answer says of a report may be sent back: whether it is late is found out here.
+      // A client may resend a report from a query response. Ignore its `late` flag: the partition decides.
       return { ...this.#json.decode(item, nowSeconds), late: false };
     } catch (error) {
       if (error instanceof Fault) return error;
@@ -248,8 +254,8 @@ export class Ingest {
   }
 }
 
-/** The records of a large request in their order, in parts that each fit an entry. */
-function partsOf(selection: Selected): readonly Selected[] {
+/** Splits a large selection, in order, into parts that each fit a log entry. */
+function splitSelection(selection: Selected): readonly Selected[] {
   const { block, records, positions } = selection;
   if (block.bytes.length <= SUBMITTED_BYTES_MAX) return [selection];
   const parts: Selected[] = [];
@@ -263,20 +269,20 @@ function partsOf(selection: Selected): readonly Selected[] {
   return parts;
 }
 
-/** A broken log is our trouble; to the client it means: not stored, try again, perhaps elsewhere. */
-function refusalOf(fault: Fault): Fault {
+/** Maps a failed log to `unavailable`: the client should retry, possibly on another broker. */
+function toClientFault(fault: Fault): Fault {
   if (fault.code !== 'data_loss') return fault;
   return new Fault('unavailable', 'the log cannot be written', { cause: fault, reason: 'log_broken' });
 }
 
 export function surplusFault(reportsMax: number): Fault {
-  const message = `more than ${reportsMax} reports in a request`;
+  const message = `request has more than ${reportsMax} reports; split it into smaller requests`;
   return new Fault('invalid_argument', message, { reason: 'too_many_reports' });
 }
 
-/** Room comes back as old reports leave the retained log. */
+/** Capacity is freed as old reports leave the retained log. */
 function schemasFullFault(): Fault {
-  const message = 'the series of too many different kinds of reports are at hand already';
+  const message = "the partition's schema table is full; retry in 60 s or reduce series churn";
   return new Fault('resource_exhausted', message, { reason: 'schemas_full', retryAfterMs: 60_000 });
 }
 

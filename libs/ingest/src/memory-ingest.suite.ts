@@ -56,7 +56,7 @@ export class MemoryIngest {
     return this.clock.nowMs() / 1_000;
   }
 
-  /** Lets staging and log do their work. */
+  /** Advances the clock so that staged reports are committed. */
   async done<T>(promise: Promise<T>): Promise<T> {
     await this.clock.advance(5);
     return promise;

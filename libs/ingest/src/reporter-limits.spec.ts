@@ -17,12 +17,12 @@ function opened(brokers = 1) {
   return { clock, limits: new ReporterLimits({ clock, brokers: () => brokers }) };
 }
 
-test('a client begins as many hosts in an hour as it may, each counted once', async () => {
+test('a client can create hosts up to its hourly quota, and each host counts once', async () => {
   const { clock, limits } = opened();
   const client = reporter({ newHostsPerHour: 4 });
   const begin = (...hostIds: string[]) =>
     hostIds.map((hostId) => limits.newHostFault(client, hostId)?.reason);
-  // With a quarter more, which it has when it uses brokers unevenly.
+  // The quota includes 25 % headroom for uneven load balancing.
   expect(begin('a', 'b', 'a', 'c', 'd', 'e')).toEqual(Array(6).fill(undefined));
   await clock.advance(HOUR_MS / 4);
   expect(limits.newHostFault(client, 'f')).toMatchObject({
@@ -36,7 +36,7 @@ test('a client begins as many hosts in an hour as it may, each counted once', as
   expect(begin('f')).toEqual([undefined]);
 });
 
-test('it tells what clients use of their limits, and nothing of others', async () => {
+test('usage is reported only for clients that have limits', async () => {
   const { clock, limits } = opened(2);
   const client = reporter({ reportsPerSecond: 100, samplesPerSecond: 5_000, newHostsPerHour: 10 });
   limits.newHostFault(client, 'a');
@@ -53,7 +53,7 @@ test('it tells what clients use of their limits, and nothing of others', async (
   ]);
 });
 
-test('changed limits hold at once', async () => {
+test('changed limits apply immediately', async () => {
   const { limits } = opened();
   const amounts = { reports: 1_000, samples: () => 0 };
   expect(limits.take(reporter({ reportsPerSecond: 100 }), amounts, 0)).toBe(0);

@@ -1,7 +1,7 @@
 /**
- * What clients with limits have used of them at this broker.
+ * Tracks each client's usage of its limits on this broker.
  *
- * A client has 1.25 times its limit over all brokers, in equal parts: it need not use them evenly.
+ * Each broker allows an equal share of 1.25 times the limit. The headroom tolerates uneven load balancing.
  *
  * Tested by reporter-limits.spec.ts.
  */
@@ -10,17 +10,17 @@ import type { ClientUse } from '@ringwatch/contracts';
 import { Fault, type Clock } from '@ringwatch/kernel';
 import { QUOTA_RETRY_MS } from '@ringwatch/partition';
 
-/** Who reports, as far as it matters here. */
+/** A client that sends reports. */
 export interface Reporter {
-  /** The same for all that it sends. */
+  /** A stable key for rate limiting and fair queueing. */
   readonly id: string;
-  /** For people. */
+  /** The display name. */
   readonly name: string;
   readonly scope: HostScope;
   readonly limits: RoleLimits;
 }
 
-/** What there is of a batch. */
+/** The size of a batch. Samples are counted only if a limit needs them. */
 export interface Amounts {
   readonly reports: number;
   readonly samples: () => number;
@@ -28,12 +28,12 @@ export interface Amounts {
 
 export interface ReporterLimitsOptions {
   readonly clock: Clock;
-  /** The brokers that share each limit: see {@link countLive}. */
+  /** Returns the number of brokers that share each limit: see {@link countLive}. */
   readonly brokers: () => number;
 }
 
-interface Used {
-  /** With the limits of now. */
+interface Usage {
+  /** The client with its current limits. */
   reporter: Reporter;
   readonly reports: Meter | undefined;
   readonly samples: Meter | undefined;
@@ -41,25 +41,25 @@ interface Used {
   readonly hourEndsMs: number;
 }
 
-const SPARE = 1.25;
+const HEADROOM = 1.25;
 const CLIENTS_MAX = 10_000;
 const HOUR_MS = 3_600_000;
 
 export class ReporterLimits {
   readonly #options: ReporterLimitsOptions;
-  /** By the client's id, the oldest first. */
-  readonly #used = new Map<string, Used>();
+  /** Usage by client id. */
+  readonly #usage = new Map<string, Usage>();
 
   constructor(options: ReporterLimitsOptions) {
     this.#options = options;
   }
 
   /**
-   * Takes what a client wants to send, if that is there within `waitMaxMs`.
-   * @returns after how many milliseconds it is.
+   * Charges a batch to the client's token buckets, unless the wait would exceed `waitMaxMs`.
+   * @returns the required wait in milliseconds.
    */
   take(reporter: Reporter, { reports, samples }: Amounts, waitMaxMs: number): number {
-    const used = this.#usedBy(reporter);
+    const used = this.#usageOf(reporter);
     if (used === undefined) return 0;
     const nowMs = this.#options.clock.monotonicMs();
     const waitMs = Math.max(used.reports?.waitMs(nowMs) ?? 0, used.samples?.waitMs(nowMs) ?? 0);
@@ -69,43 +69,52 @@ export class ReporterLimits {
     return waitMs;
   }
 
-  /** Why a client may not begin a host now; undefined when it may, which is counted. */
+  /**
+   * Charges a new host to the client's hourly quota.
+   * @returns a fault if the quota is exhausted.
+   */
   newHostFault(reporter: Reporter, hostId: string): Fault | undefined {
     const { newHostsPerHour } = reporter.limits;
-    const used = this.#usedBy(reporter);
+    const used = this.#usageOf(reporter);
     if (newHostsPerHour === undefined || used === undefined || used.newHosts.has(hostId)) return undefined;
-    if (used.newHosts.size < this.#partOf(newHostsPerHour)) {
+    if (used.newHosts.size < this.#shareOf(newHostsPerHour)) {
       used.newHosts.add(hostId);
       return undefined;
     }
-    return new Fault('resource_exhausted', `this client may begin ${newHostsPerHour} hosts an hour`, {
-      reason: 'new_hosts_quota',
-      retryAfterMs: QUOTA_RETRY_MS,
-    });
+    return new Fault(
+      'resource_exhausted',
+      `client exceeds its quota of ${newHostsPerHour} new hosts per hour`,
+      {
+        reason: 'new_hosts_quota',
+        retryAfterMs: QUOTA_RETRY_MS,
+      },
+    );
   }
 
-  /** What clients use of their limits now. */
+  /** Returns each client's current usage of each of its limits. */
   uses(): ClientUse[] {
     const nowMs = this.#options.clock.monotonicMs();
-    return Array.from(this.#used.values()).flatMap(({ reporter, reports, samples, newHosts, hourEndsMs }) => {
-      const { id, name, limits } = reporter;
-      const { reportsPerSecond, samplesPerSecond, newHostsPerHour } = limits;
-      const use = (limit: keyof RoleLimits, used: number, max: number): ClientUse[] =>
-        max > 0 ? [{ client: id, name, limit, used, max }] : [];
-      return [
-        ...use('reportsPerSecond', reports?.rate(nowMs) ?? 0, reportsPerSecond ?? 0),
-        ...use('samplesPerSecond', samples?.rate(nowMs) ?? 0, samplesPerSecond ?? 0),
-        ...use('newHostsPerHour', hourEndsMs > nowMs ? newHosts.size : 0, newHostsPerHour ?? 0),
-      ];
-    });
+    return Array.from(this.#usage.values()).flatMap(
+      ({ reporter, reports, samples, newHosts, hourEndsMs }) => {
+        const { id, name, limits } = reporter;
+        const { reportsPerSecond, samplesPerSecond, newHostsPerHour } = limits;
+        const use = (limit: keyof RoleLimits, used: number, max: number): ClientUse[] =>
+          max > 0 ? [{ client: id, name, limit, used, max }] : [];
+        return [
+          ...use('reportsPerSecond', reports?.rate(nowMs) ?? 0, reportsPerSecond ?? 0),
+          ...use('samplesPerSecond', samples?.rate(nowMs) ?? 0, samplesPerSecond ?? 0),
+          ...use('newHostsPerHour', hourEndsMs > nowMs ? newHosts.size : 0, newHostsPerHour ?? 0),
+        ];
+      },
+    );
   }
 
-  #usedBy(reporter: Reporter): Used | undefined {
+  #usageOf(reporter: Reporter): Usage | undefined {
     const { reportsPerSecond, samplesPerSecond, newHostsPerHour } = reporter.limits;
     if (reportsPerSecond === undefined && samplesPerSecond === undefined && newHostsPerHour === undefined)
       return undefined;
     const nowMs = this.#options.clock.monotonicMs();
-    const known = this.#used.get(reporter.id);
+    const known = this.#usage.get(reporter.id);
     const reports = this.#meter(reportsPerSecond, known?.reports, nowMs);
     const samples = this.#meter(samplesPerSecond, known?.samples, nowMs);
     const isSameHour = known !== undefined && nowMs < known.hourEndsMs;
@@ -115,21 +124,21 @@ export class ReporterLimits {
     }
     const hour = isSameHour ? known : { newHosts: new Set<string>(), hourEndsMs: nowMs + HOUR_MS };
     const used = { reporter, reports, samples, newHosts: hour.newHosts, hourEndsMs: hour.hourEndsMs };
-    this.#used.set(reporter.id, used);
-    const [oldest] = this.#used.keys();
-    if (this.#used.size > CLIENTS_MAX && oldest !== undefined) this.#used.delete(oldest);
+    this.#usage.set(reporter.id, used);
+    const [oldest] = this.#usage.keys();
+    if (this.#usage.size > CLIENTS_MAX && oldest !== undefined) this.#usage.delete(oldest);
     return used;
   }
 
   #meter(limit: number | undefined, known: Meter | undefined, nowMs: number): Meter | undefined {
     if (limit === undefined) return undefined;
-    const perSecond = this.#partOf(limit);
+    const perSecond = this.#shareOf(limit);
     return known?.perSecond === perSecond ? known : new Meter(perSecond, nowMs);
   }
 
-  /** Of a limit over all brokers, what this one allows. */
-  #partOf(limit: number): number {
-    return Math.ceil((SPARE * limit) / Math.max(1, this.#options.brokers()));
+  /** Returns this broker's share of a cluster-wide limit. */
+  #shareOf(limit: number): number {
+    return Math.ceil((HEADROOM * limit) / Math.max(1, this.#options.brokers()));
   }
 }
 

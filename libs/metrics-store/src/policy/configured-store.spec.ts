@@ -5,7 +5,7 @@ import { rootCertificates } from 'node:tls';
 import { silentLogger } from '@ringwatch/kernel';
 import { expect, test, vi } from 'vitest';
 import { RedisStore } from '../index.ts';
-import { ConfiguredStore, placeOf } from './configured-store.ts';
+import { ConfiguredStore, redisUrlOf } from './configured-store.ts';
 import type { StorageCluster } from './ports.ts';
 
 const URL = 'redis://app:p%40ss@first:6379/2?password-file=/run/redis';
@@ -29,19 +29,19 @@ test.each([
     },
     'redis-cluster://app:p%40ss@c:3,d:4?password-file=%2Frun%2Fredis',
   ],
-] as const)('%j', (storage, place) => {
-  expect(placeOf(URL, storage)).toBe(place);
+] as const)('%j', (storage, url) => {
+  expect(redisUrlOf(URL, storage)).toBe(url);
 });
 
-test('a document does not take TLS away', () => {
+test('a configuration document cannot turn TLS off', () => {
   const storage = { mode: 'standalone', addresses: ['other:1'], tls: false };
-  expect(placeOf('rediss://app:secret@first:6379', storage as never)).toMatch(/^rediss:.*@other:1/);
+  expect(redisUrlOf('rediss://app:secret@first:6379', storage as never)).toMatch(/^rediss:.*@other:1/);
 });
 
 test.each([
   ['storage_cluster_unknown', undefined],
   ['storage_cluster_invalid', { mode: 'standalone', addresses: ['127.0.0.1:70000'] }],
-])('refuses each call by %s, and is opened all the same', async (reason, document) => {
+])('the store opens despite %s, and rejects each call with that reason', async (reason, document) => {
   const store = new ConfiguredStore({
     isPacked: false,
     windowSeconds: 600,
@@ -59,7 +59,7 @@ test.each([
   await store.close();
 });
 
-test('files for TLS that are missing at first are taken once they are there', async () => {
+test('TLS files that are missing at first are loaded once they exist', async () => {
   const file = join(mkdtempSync(join(tmpdir(), 'ringwatch-tls-')), 'ca.pem');
   const store = new ConfiguredStore({
     isPacked: false,

@@ -1,8 +1,7 @@
 /**
- * The Redis of one storage cluster, with its raw reports or its packed history. Configuration may say that
- * it is elsewhere, or that its standby is used from now on: another store then takes the place of this one.
- * It has another identity, so the log writes it again as far as it reaches, and what lies before is told to
- * be missing.
+ * One storage tier (raw or packed) of a Redis storage cluster. When configuration changes the cluster's
+ * address or switches to its standby, the underlying store is replaced. The new store has a different
+ * identity, so the retained log is flushed to it again, and queries report older data as a gap.
  */
 import { Fault, toFault, type Logger } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
@@ -23,18 +22,15 @@ import {
 import type { ClusterSettings, StorageCluster } from './ports.ts';
 
 export interface ConfiguredStoreOptions {
-  /** Key of its document in the family `storage-clusters`. */
+  /** Key of the cluster's document in the family `storage-clusters`. */
   readonly cluster: string;
-  /**
-   * Where the main one is while configuration does not say so, and with which user and password all are
-   * reached.
-   */
+  /** Address of the main cluster unless a document overrides it. Its credentials apply to all clusters. */
   readonly url: string;
-  /** With packed history, not with raw reports. */
+  /** True for the packed tier, false for the raw tier. */
   readonly isPacked: boolean;
   /** See {@link RedisHistoryOptions.windowSeconds}. */
   readonly windowSeconds: number;
-  /** How raw reports are written where no route says so. */
+  /** Codec of raw reports for hosts whose route sets none. */
   readonly codec: CodecName;
   readonly settings: ClusterSettings;
   readonly logger: Logger;
@@ -45,21 +41,21 @@ const TLS_FILES = 'redis_tls_files';
 export class ConfiguredStore implements MetricsStore {
   readonly kind = 'redis';
   readonly #options: ConfiguredStoreOptions;
-  /** What configuration said of it last. */
-  #place: string;
-  /** Or why there is none: what configuration says must not keep partitions from applying their logs. */
+  /** The last seen document as JSON, used to detect changes. */
+  #document: string;
+  /** The store, or the fault that prevented opening it. Bad configuration must not stop log application. */
   #store: RedisStore | RedisHistory | Fault;
   #isClosed = false;
 
   constructor(options: ConfiguredStoreOptions) {
     this.#options = options;
     const configured = options.settings.storageCluster(options.cluster);
-    this.#place = JSON.stringify(configured ?? '');
+    this.#document = JSON.stringify(configured ?? '');
     this.#store = this.#openAt(configured);
     options.settings.onChange(() => this.#follow());
   }
 
-  /** True when it has packed history. */
+  /** True for the packed tier. */
   get isPacked(): boolean {
     return this.#options.isPacked;
   }
@@ -69,7 +65,7 @@ export class ConfiguredStore implements MetricsStore {
     return this.#options.windowSeconds;
   }
 
-  /** What log lines call it. */
+  /** The tier's name in log messages. */
   get name(): string {
     const { cluster, isPacked } = this.#options;
     const name = cluster === MAIN_CLUSTER ? this.kind : cluster;
@@ -84,8 +80,8 @@ export class ConfiguredStore implements MetricsStore {
     return this.#open.point(hostId, timestamp);
   }
 
-  range(...asked: Parameters<RedisHistory['range']>): Promise<StoredRange> {
-    return (this.#open as MetricsStore).range(...asked);
+  range(...request: Parameters<RedisHistory['range']>): Promise<StoredRange> {
+    return (this.#open as MetricsStore).range(...request);
   }
 
   /** @throws {Fault} `unimplemented` for the raw tier, which has no chunks. */
@@ -103,15 +99,18 @@ export class ConfiguredStore implements MetricsStore {
     return this.#open.hostIds(offset, limit);
   }
 
-  forget(...forgotten: Parameters<RedisStore['forget']>): Promise<void> {
-    return this.#open.forget(...forgotten);
+  forget(...request: Parameters<RedisStore['forget']>): Promise<void> {
+    return this.#open.forget(...request);
   }
 
   identity(isFresh?: boolean): Promise<StoreIdentity> {
     return this.#open.identity(isFresh);
   }
 
-  /** Of packed history. @throws {Fault} why there are none. */
+  /**
+   * Returns a partition's summaries.
+   * @throws {Fault} for the raw tier, or if the store cannot be opened.
+   */
   summariesOf(partition: number, log: string): Summaries {
     const store = this.#open;
     if (store instanceof RedisHistory) return store.summariesOf(partition, log);
@@ -137,10 +136,10 @@ export class ConfiguredStore implements MetricsStore {
     if (!(this.#store instanceof Fault)) await this.#store.close();
   }
 
-  /** @throws {Fault} why there is none. */
+  /** @throws {Fault} if the store cannot be opened. */
   get #open(): RedisStore | RedisHistory {
     const { cluster, settings } = this.#options;
-    // Files may be there by now.
+    // Missing TLS files may have appeared since the last attempt.
     if (this.#store instanceof Fault && this.#store.reason === TLS_FILES && !this.#isClosed)
       this.#store = this.#openAt(settings.storageCluster(cluster));
     if (this.#store instanceof Fault) throw this.#store;
@@ -150,29 +149,33 @@ export class ConfiguredStore implements MetricsStore {
   #follow(): void {
     const { cluster, settings, logger } = this.#options;
     const configured = settings.storageCluster(cluster);
-    const place = JSON.stringify(configured ?? '');
-    if (place === this.#place || this.#isClosed) return;
+    const document = JSON.stringify(configured ?? '');
+    if (document === this.#document || this.#isClosed) return;
     const before = this.#store;
-    this.#place = place;
+    this.#document = document;
     this.#store = this.#openAt(configured);
     if (before instanceof Fault) return;
-    const { detail = 'reports go to another Redis' } = this.#store instanceof Fault ? this.#store : {};
+    const { detail = 'storage cluster configuration changed; switching to the new Redis' } =
+      this.#store instanceof Fault ? this.#store : {};
     logger.warn({ cluster, configured }, detail);
-    // What it was given last fails, and is written again to the other one.
+    // Writes in flight fail and are retried on the new store.
     void before.close().catch(() => undefined);
   }
 
-  /** Or why that cannot be. */
+  /**
+   * Opens the configured Redis.
+   * @returns a fault instead of throwing it.
+   */
   #openAt(configured: StorageCluster | undefined): RedisStore | RedisHistory | Fault {
     const { cluster, isPacked, windowSeconds, url, codec, settings, logger } = this.#options;
     if (configured === undefined && cluster !== MAIN_CLUSTER) {
-      const detail = `configuration does not say where the storage cluster ${cluster} is`;
+      const detail = `storage cluster "${cluster}" is not configured: add its storage-clusters document`;
       return new Fault('unavailable', detail, { reason: 'storage_cluster_unknown' });
     }
     const { prefix, reads } = configured ?? {};
     const codecOf = (hostId: string): CodecName => settings.codecOf(hostId) ?? codec;
     try {
-      const at = placeOf(cluster === MAIN_CLUSTER ? url : withoutDatabase(url), configured);
+      const at = redisUrlOf(cluster === MAIN_CLUSTER ? url : withoutDatabase(url), configured);
       const options = { url: at, prefix, reads, logger };
       return isPacked
         ? RedisHistory.open({ ...options, windowSeconds })
@@ -180,27 +183,27 @@ export class ConfiguredStore implements MetricsStore {
     } catch (error) {
       if (error instanceof Fault && error.reason === TLS_FILES)
         return new Fault('unavailable', error.detail, { reason: TLS_FILES, cause: error });
-      const detail = `where configuration says that the storage cluster ${cluster} is, none can be`;
+      const detail = `storage cluster "${cluster}" has an invalid address`;
       const options = { reason: 'storage_cluster_invalid', cause: error };
       return new Fault('unavailable', `${detail}: ${toFault(error).detail}`, options);
     }
   }
 }
 
-/** The number is that of the main one's database. */
+/** The database number in the URL applies to the main cluster only. */
 function withoutDatabase(url: string): string {
   return formatRedisUrl({ ...parseRedisUrl(url), database: 0 });
 }
 
-/** `url`, at the place that configuration names. */
-export function placeOf(url: string, storage: StorageCluster | undefined): string {
+/** Returns `url` with the servers of the document `storage`, keeping the URL's credentials. */
+export function redisUrlOf(url: string, storage: StorageCluster | undefined): string {
   if (storage === undefined) return url;
   const { mode, addresses, masterName, tls = false } = (storage.usesStandby && storage.standby) || storage;
   const { primary: _, database, ...login } = parseRedisUrl(url);
   return formatRedisUrl({
     ...login,
     mode,
-    // A document cannot have the password sent in the clear.
+    // A document cannot turn TLS off, which would send the password in clear text.
     isTls: tls || login.isTls,
     nodes: addresses.flatMap((address) => parseRedisUrl(`redis://${address}`).nodes),
     database: mode === 'cluster' ? 0 : database,

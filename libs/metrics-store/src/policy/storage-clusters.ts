@@ -1,4 +1,4 @@
-/** The places that reports go to, each opened when it is first needed. */
+/** The Redis storage tiers of a broker. Each tier is opened on first use. */
 import { Semaphore } from '@ringwatch/kernel';
 import { clusterOf } from '@ringwatch/partition';
 import type { MetricsStore } from '../index.ts';
@@ -7,7 +7,7 @@ import { REDIS_WRITES_MAX } from './store-target.ts';
 
 export interface OpenTier<Store extends MetricsStore = MetricsStore> {
   readonly store: Store;
-  /** Its writes take turns with one another, not with those to other places. */
+  /** Limits concurrent writes to this tier, so that a slow tier does not block the others. */
   readonly slots: Semaphore;
 }
 
@@ -16,20 +16,20 @@ export class StorageClusters {
 
   constructor(private readonly options: Omit<ConfiguredStoreOptions, 'cluster' | 'isPacked'>) {}
 
-  /** A place as the log names it: raw reports of a cluster, or its packed history. */
-  get(place: string): OpenTier<ConfiguredStore> {
-    const known = this.#open.get(place);
+  /** Returns a tier by its name in the log: `CLUSTER` for raw reports, `CLUSTER/packed` for history. */
+  get(tier: string): OpenTier<ConfiguredStore> {
+    const known = this.#open.get(tier);
     if (known !== undefined) return known;
-    const cluster = clusterOf(place);
-    const store = new ConfiguredStore({ ...this.options, cluster, isPacked: place !== cluster });
+    const cluster = clusterOf(tier);
+    const store = new ConfiguredStore({ ...this.options, cluster, isPacked: tier !== cluster });
     const open = { store, slots: new Semaphore(REDIS_WRITES_MAX) };
-    this.#open.set(place, open);
+    this.#open.set(tier, open);
     return open;
   }
 
-  /** Of each cluster that was needed so far the one that knows all hosts. */
+  /** The raw tiers that are open. A cluster's raw tier lists all of its hosts. */
   get stores(): readonly MetricsStore[] {
-    return [...this.#open].flatMap(([place, { store }]) => (place === clusterOf(place) ? [store] : []));
+    return [...this.#open].flatMap(([tier, { store }]) => (tier === clusterOf(tier) ? [store] : []));
   }
 
   async close(): Promise<void> {

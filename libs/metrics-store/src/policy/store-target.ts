@@ -1,50 +1,45 @@
-/** The configured store as the target that one partition is flushed to. */
+/** Adapts a store to the storage target that one partition flushes to. */
 import { Semaphore } from '@ringwatch/kernel';
 import { EmbeddedStore, type Summaries } from '../index.ts';
 import { ConfiguredStore } from './configured-store.ts';
 import type { FormerCluster, PartitionTarget, RetentionSettings, StoredMark } from './ports.ts';
 import type { OpenTier } from './storage-clusters.ts';
 
-/**
- * Writes to the embedded store that run at once, all partitions together: more would take the time in which
- * reports come in.
- */
+/** Limit on concurrent writes to the embedded store, across partitions. More would take CPU from ingest. */
 export const WRITES_MAX = 2;
-/** As {@link WRITES_MAX}, to a Redis, which works while this process does: with fewer both wait in turn. */
+/** Limit on concurrent writes to a Redis tier. With fewer, the broker and Redis wait for each other. */
 export const REDIS_WRITES_MAX = 8;
 
 /**
- * Packed reports are written together when their window ends, or when so much of a partition's part of the
- * log's limit waits: the more of a host there are, the less each takes. What is not in the store yet is found
- * in the log. From a quarter on senders are slowed down. Redis takes a third of the reports that the embedded
- * store does, so that a part of the same size would wait three times as long.
+ * Packed reports are flushed when their window ends, or when the unflushed bytes reach this fraction of the
+ * partition's share of the log limit. Larger batches compress better, and queries read unflushed reports from
+ * the log. Backpressure starts at a quarter. Redis has a third of the embedded store's throughput, so the
+ * same fraction would triple its lag.
  */
-const PACKED_PART = { local: 3 / 16, shared: 1 / 16 };
+const PACKED_FRACTION = { local: 3 / 16, shared: 1 / 16 };
 
-/**
- * Of the log, in one write of raw reports: what waits is written together by host, which halves its cost.
- */
+/** Log bytes per write of raw reports. A large write is grouped by host, which halves its cost. */
 const RAW_BYTES = 8 * 1024 * 1024;
 
-/** The partition whose reports a target gets. */
+/** The partition that a target serves. */
 export interface TargetScope {
   readonly partition: number;
   readonly partitions: number;
   readonly clusterId: string;
-  /** Of all partitions together. */
+  /** The log limit of all partitions together. */
   readonly logBytesMax: number;
   readonly settings: RetentionSettings;
-  /** The cluster whose snapshot this one began with, while it is known. */
+  /** Present during the first start after a restore from a snapshot. */
   readonly before?: FormerCluster | undefined;
 }
 
 type SummarisedStore = EmbeddedStore | ConfiguredStore;
 
-/** Summaries are made one after the other, that of all partitions: each reads what hundreds of hosts have. */
+/** Summaries are built one at a time across all partitions, because each reads hundreds of hosts. */
 const summarySlots = new Semaphore(1);
 
-/** What is written removes the summaries that it makes untrue. */
-function summarised(
+/** Returns the summary operations, and a `write` that invalidates the summaries of the written windows. */
+function withSummaries(
   store: SummarisedStore,
   { partition, partitions, clusterId }: TargetScope,
 ): Required<Pick<PartitionTarget, 'write' | 'summaries'>> {
@@ -62,20 +57,24 @@ function summarised(
       make: (made) => summarySlots.run(() => summaries().make(made)),
       makeHour: (made) => summarySlots.run(() => summaries().makeHour(made)),
       read: (windows, select) => summaries().read(windows, select),
-      hours: (...asked) => summaries().hours(...asked),
-      readRollups: (...asked) => summaries().readRollups(...asked),
-      mergeRollups: (...asked) => summaries().mergeRollups(...asked),
+      hours: (...request) => summaries().hours(...request),
+      readRollups: (...request) => summaries().readRollups(...request),
+      mergeRollups: (...request) => summaries().mergeRollups(...request),
     },
   };
 }
 
-/** Redis is shared by all brokers; the embedded store is this broker's own, and remembers how far it got. */
+/**
+ * Returns a partition's storage target. Redis is shared by all brokers and stores a watermark. The embedded
+ * store is local to this broker and stores its flush marks.
+ */
 export function targetOf({ store, slots }: OpenTier, scope: TargetScope): PartitionTarget {
   const { partition, partitions, logBytesMax, settings, before } = scope;
   const packed = (store: SummarisedStore): Partial<PartitionTarget> => ({
-    ...summarised(store, scope),
+    ...withSummaries(store, scope),
     chunks: (hostId, range) => store.chunks(hostId, range),
-    writeBytes: (logBytesMax / partitions) * PACKED_PART[store instanceof EmbeddedStore ? 'local' : 'shared'],
+    writeBytes:
+      (logBytesMax / partitions) * PACKED_FRACTION[store instanceof EmbeddedStore ? 'local' : 'shared'],
     gatherMs: store.windowSeconds * 1_000,
     retentionMs: (hostId: string) => settings.historyRetentionMsOf(hostId),
   });
@@ -89,7 +88,7 @@ export function targetOf({ store, slots }: OpenTier, scope: TargetScope): Partit
     forget: (hostIds, deleted, to) => store.forget(hostIds, deleted, to),
     identity: (isFresh) => store.identity(isFresh),
     point: (hostId, timestamp) => store.point(hostId, timestamp),
-    range: (...asked) => store.range(...asked),
+    range: (...request) => store.range(...request),
   };
   if (store instanceof ConfiguredStore) {
     return {
@@ -117,7 +116,10 @@ export function targetOf({ store, slots }: OpenTier, scope: TargetScope): Partit
   };
 }
 
-/** The store of a snapshot has what that cluster's log had, and perhaps more than was saved of the log. */
+/**
+ * Copies the flush marks of the cluster that a snapshot was taken from to the restored cluster. The store is
+ * copied after the log and may be ahead of it, so each mark is capped at the snapshot's last log index.
+ */
 export function adoptMarks(store: EmbeddedStore, before: FormerCluster, clusterId: string): void {
   for (const [partition, lastIndex] of before.lastIndexes.entries()) {
     const note = store.recall(keyOf(before.clusterId, partition));
