@@ -1,6 +1,6 @@
 /**
- * What it costs to know who asks: ingest by mutual TLS, and with a token, beside ingest without, in turn; a
- * check of a token; the memory of many; how long others wait beside one that sends far too much.
+ * Measures the cost of authentication: ingest with mutual TLS, with a token and with neither; the latency of
+ * a token check; the memory of many tokens; and the latency of other clients while one client floods.
  *
  * usage: npm run bench -- access [MiB of reports per run, default 400] [rounds, default 5]
  */
@@ -26,14 +26,14 @@ const TOKENS = 2_000;
 const ROLES = 200;
 const CHECKS = 200_000;
 const CHECK_RUNS = 9;
-/** A slow disk decides one wait in a hundred: it takes more rounds until it has decided both alike. */
+/** Disk stalls dominate the p99, so this measurement needs more rounds to affect both cases equally. */
 const TIMES_ROUNDS = 5;
 
 const [mib = 400, rounds = 5] = process.argv.slice(2).map(Number);
 
-function print(name: string, value: number, unit: string, against?: string, yardstick = Number.NaN): void {
+function print(name: string, value: number, unit: string, against?: string, baseline = Number.NaN): void {
   const round = (number: number): number => Number(number.toPrecision(4));
-  const beside = against === undefined ? {} : { against, ratio: round(value / yardstick) };
+  const beside = against === undefined ? {} : { against, ratio: round(value / baseline) };
   console.log(JSON.stringify({ bench: 'access', name, value: round(value), unit, ...beside }));
 }
 
@@ -57,7 +57,7 @@ async function rateOf(start: () => Promise<TargetServer>): Promise<number> {
   }
 }
 
-/** Rules with many tokens and roles, and one of the tokens. */
+/** Returns access rules with many tokens and roles, and one of the tokens. */
 function manyRules(): { readonly rules: AccessRules; readonly token: string } {
   const given = Array.from({ length: TOKENS }, () => tokenOf(randomBytes(TOKEN_BYTES)));
   const tokens = given.map((token, i): [string, TokenRule] => {

@@ -1,4 +1,4 @@
-/** How long clients wait for a broker while one of them sends twenty times its share, and while none does. */
+/** Measures acknowledgement latency with and without a client that sends twenty times its rate limit. */
 import { spawn } from 'node:child_process';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
@@ -13,10 +13,10 @@ const CLIENTS = 10;
 const SHARE_PER_SECOND = 500;
 const TIMES_ITS_SHARE = 20;
 const WINDOW_MS = 5_000;
-/** What gathered while the flood was stopped comes at once. */
+/** Time for the burst to pass that follows when the flood resumes. */
 const SETTLE_MS = 1_500;
 
-/** Of all rounds the 99th percentile from sent to acknowledged, milliseconds. */
+/** The p99 acknowledgement latency over all rounds, in milliseconds. */
 export interface Waits {
   readonly aloneMs: number;
   readonly besideFloodMs: number;
@@ -39,7 +39,7 @@ export async function besideFlood(rounds: number): Promise<Waits> {
     await waitsMs(connections, requests);
     const waits = { alone: [] as number[], beside: [] as number[] };
     for (let round = 0; round < rounds; round++) {
-      // A broker's memory grows, and the time that collecting it takes: neither may always come last.
+      // Alternate the order, because the broker's heap and garbage collection time grow during the run.
       for (const kind of round % 2 === 0 ? (['alone', 'beside'] as const) : (['beside', 'alone'] as const)) {
         flood.kill(kind === 'alone' ? 'SIGSTOP' : 'SIGCONT');
         waits[kind].push(...(await waitsMs(connections, requests)));
@@ -53,7 +53,7 @@ export async function besideFlood(rounds: number): Promise<Waits> {
   }
 }
 
-/** Each client sends its share, one request after the other. */
+/** Each client sends at its rate limit, one request at a time. Returns the latencies. */
 async function waitsMs(
   connections: readonly Connection[],
   requests: readonly ReportRequest[],

@@ -1,4 +1,4 @@
-/** The same question to a Prometheus: an hour of one host, over HTTP in JSON. */
+/** The baseline query on Prometheus: one hour of one host, as JSON over HTTP. */
 import { startPrometheus } from '../../../tools/services/index.mjs';
 import { connectRemoteWrite } from './connections.ts';
 import { METRICS, remoteWriteRequests, type ReportRequest } from './samples.ts';
@@ -8,7 +8,7 @@ const HOUR = 3_600;
 const STEP_SECONDS = 10;
 const READS = 30;
 
-/** @returns milliseconds, the median; undefined where there is no Prometheus. */
+/** @returns the median latency in milliseconds, or undefined if Prometheus is not installed. */
 export async function hourInPrometheus(end: number): Promise<number | undefined> {
   const server = await startPrometheus();
   if (server.reason !== undefined) {

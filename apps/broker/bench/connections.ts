@@ -1,4 +1,4 @@
-/** How the client reaches a server: by one stream of ours, or by requests of remote write. */
+/** The benchmark's client connections: a ringwatch Push stream, or remote write requests. */
 import { once } from 'node:events';
 import { Agent, request, type IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
@@ -12,13 +12,13 @@ interface Pending {
   readonly reject: (error: Error) => void;
 }
 
-/** Refusals that pass: another broker is about to lead, or did not answer in time. */
-const PASSING: ReadonlySet<string> = new Set(['unavailable', 'deadline_exceeded']);
+/** Transient faults: a leader change or a timeout. */
+const TRANSIENT_CODES: ReadonlySet<string> = new Set(['unavailable', 'deadline_exceeded']);
 const RETRY_MS_MIN = 10;
 
 /**
- * One stream `Push` to `host:port`. Reports that are refused for now are sent again, after the time that the
- * broker names, and count when they are taken; any other refusal is an error.
+ * Opens one `Push` stream to `host:port`. Retryable rejections are resent after the broker's retry delay, and
+ * count once they are accepted. Any other rejection is an error.
  */
 export function connectPush(address: string, credentials = ChannelCredentials.createInsecure()): Connection {
   const { path, responseDeserialize } = IngestServiceService.push;
@@ -40,7 +40,9 @@ export function connectPush(address: string, credentials = ChannelCredentials.cr
       for (;;) {
         const { faults } = await sendOnce(bytes);
         if (faults.length === 0) return;
-        const final = faults.find(({ code, retryAfterMs }) => retryAfterMs === 0 && !PASSING.has(code));
+        const final = faults.find(
+          ({ code, retryAfterMs }) => retryAfterMs === 0 && !TRANSIENT_CODES.has(code),
+        );
         if (final !== undefined) throw new Error(`a report was refused: ${JSON.stringify(final)}`);
         for (const { reason } of faults) refusals.set(reason, (refusals.get(reason) ?? 0) + 1);
         await delay(Math.max(RETRY_MS_MIN, ...faults.map(({ retryAfterMs }) => retryAfterMs)));
@@ -55,8 +57,8 @@ export function connectPush(address: string, credentials = ChannelCredentials.cr
   };
 }
 
-/** One connection out of several: each request goes to the next. */
-export function inTurn(connections: readonly Connection[]): Connection {
+/** Distributes requests over several connections, round-robin. */
+export function roundRobin(connections: readonly Connection[]): Connection {
   let turn = 0;
   return {
     send: (request) => (connections[turn++ % connections.length] as Connection).send(request),
@@ -66,7 +68,7 @@ export function inTurn(connections: readonly Connection[]): Connection {
   };
 }
 
-/** Requests to a server's `/api/v1/write`, each on a connection that is kept. */
+/** Sends requests to a server's `/api/v1/write` over keep-alive connections. */
 export function connectRemoteWrite(url: string): Connection {
   const agent = new Agent({ keepAlive: true });
   const headers = {

@@ -1,4 +1,4 @@
-/** Questions about all hosts, answered from the summaries of their windows. */
+/** Measures aggregations over all hosts, which are served from window summaries. */
 import { joinTotals, MetricSelection, togetherOf, type Report, type StepTotal } from '@ringwatch/metrics';
 import { madeUpReports, madeUpSchema } from '@ringwatch/metrics/fake';
 import type { RedisHistory } from '@ringwatch/metrics-store';
@@ -6,17 +6,17 @@ import type { HostRecord } from '@ringwatch/partition';
 import { FleetQuery, type StorageTarget } from '@ringwatch/replica';
 
 export const LOG = 'bench';
-/** A day more than is read: nothing expires meanwhile. */
+/** One day longer than the longest query, so that nothing expires during the run. */
 export const RETENTION_MS = 16 * 86_400_000;
 const HOUR = 3_600;
 const WINDOW = 600;
 const STEP_SECONDS = 10;
 const PARTITIONS = 64;
-/** Hosts are this many, over and over. */
+/** The number of distinct histories, which hosts reuse. */
 const HISTORIES = 50;
 const WRITTEN_TOGETHER = 100;
 const READS = 21;
-/** Milliseconds, by the number of hosts. */
+/** Target latency in milliseconds, by number of hosts. */
 const TARGETS = new Map([
   [1_000, 30],
   [10_000, 50],
@@ -25,12 +25,12 @@ const TARGETS = new Map([
 export interface SummarisedSpan {
   readonly hostIds: readonly string[];
   readonly partitions: number;
-  /** Unix seconds of whole windows. */
+  /** Unix seconds, aligned to windows. */
   readonly start: number;
   readonly end: number;
 }
 
-/** Makes the summaries of all windows, as partitions do. */
+/** Builds the summaries of all windows, as partitions do. */
 export async function summarise(store: RedisHistory, span: SummarisedSpan): Promise<void> {
   const { hostIds, partitions, start, end } = span;
   const common = { index: 1, lifetimeMs: RETENTION_MS };
@@ -49,7 +49,7 @@ export async function summarise(store: RedisHistory, span: SummarisedSpan): Prom
 
 export type Print = (name: string, value: number, unit: string, against?: string, reference?: number) => void;
 
-/** What the average of a metric over an hour costs. */
+/** Prints the latency of averaging one metric over an hour. */
 export async function printFleets(
   store: RedisHistory,
   end: number,

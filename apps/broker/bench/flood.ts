@@ -1,7 +1,7 @@
 /**
- * Sends as many requests a second as it is told, whatever becomes of them.
+ * Sends requests at a fixed rate, regardless of their outcome.
  *
- * usage: node flood.ts ADDRESS TOKEN_FILE AUTHORITY REQUESTS_PER_SECOND
+ * usage: node flood.ts ADDRESS TOKEN_FILE CA_FILE REQUESTS_PER_SECOND
  */
 import { setInterval } from 'node:timers';
 import { systemClock } from '@ringwatch/kernel/system';
@@ -10,7 +10,7 @@ import { connectPush } from './connections.ts';
 import { pushRequests } from './samples.ts';
 
 const EVERY_MS = 10;
-/** Reports of each are under way once at a time. */
+/** Each host has at most one report in flight. */
 const HOSTS = 2_000;
 const [address = '', tokenFile = '', authority = '', perSecond = ''] = process.argv.slice(2);
 const connection = connectPush(address, guestCredentials({ tokenFile, authority, clock: systemClock }));

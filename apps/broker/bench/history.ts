@@ -1,7 +1,8 @@
 /**
- * What packed history takes in Redis with its summaries and hourly rollups, beside VictoriaMetrics with the
- * same samples, and what it costs to read. The hosts are made up: 100 with 50 metrics each, every 10 s.
- * CHUNK_DATA_DIR names a folder whose real.ndjson has the reports of a real one.
+ * Measures the size of packed history in Redis, including summaries and hourly rollups, against
+ * VictoriaMetrics with the same samples. It also measures read latency. The data is synthetic: 100 hosts with
+ * 50 metrics each, every 10 s. CHUNK_DATA_DIR names a directory whose real.ndjson holds a real host's
+ * reports.
  *
  * usage: npm run bench -- history [hours, default 24] [without VictoriaMetrics: alone]
  */
@@ -27,16 +28,16 @@ import { printFleets, summarise } from './fleets.ts';
 import { printLongRange } from './long-range.ts';
 
 const HOSTS = 100;
-/** Made and written together. */
+/** Hosts that are generated and written together. */
 const GROUP = 10;
 const STEP_SECONDS = 10;
 const HOUR = 3_600;
 const RETENTION_MS = 15 * 86_400_000;
 const READS = 30;
-/** Chunks whose memory is asked for: one of so many. */
+/** The memory usage of one in this many chunks is sampled. */
 const SAMPLED = 20;
 const TARGETS = { all: 1.45, chunks: 1.3, beside: 1.2, chunksBeside: 1.1, real: 1.15, hourMs: 5, dayMs: 40 };
-/** Of the cluster that the hosts are spread over. */
+/** The partition count of the simulated cluster. */
 const PARTITIONS = 4;
 
 type Shape = (report: Report, host: number) => Report;
@@ -58,7 +59,7 @@ const SHAPES: Readonly<Record<string, Shape>> = {
   },
 };
 
-preferSpeed(); // As a broker does, whose reads these are.
+preferSpeed(); // Use the same V8 flags as a broker.
 const hours = Number(process.argv[2] ?? 24);
 const end = chunkWindowStart(Date.now() / 1_000);
 const server = await startRedis();
@@ -104,7 +105,7 @@ client.disconnect();
 await server.stop();
 process.exit(0);
 
-/** What a store takes for each sample, in all and in its chunks; begins with an empty Redis. */
+/** Returns a store's bytes per sample, in total and for chunks only. It empties Redis first. */
 async function measure(
   store: MetricsStore,
   ofHours: number,
@@ -144,7 +145,7 @@ function samplesIn(ofHours: number): number {
   return (HOSTS * METRICS * ofHours * HOUR) / STEP_SECONDS;
 }
 
-/** A store of a Redis that was emptied has a new identity, which it has to see first. */
+/** Waits until the store has read the new identity of the emptied Redis. */
 async function untilItAnswers(store: MetricsStore): Promise<void> {
   while (!(await store.identity(true).catch(() => undefined))) await delay(10);
 }
@@ -187,7 +188,7 @@ async function printReads(): Promise<void> {
   }
 }
 
-/** Windows of a real host, each with what Redis adds for a key that expires. */
+/** Prints the bytes per sample of a real host, including Redis' overhead for an expiring key. */
 async function printRealHost(): Promise<void> {
   const folder = process.env['CHUNK_DATA_DIR'];
   if (folder === undefined) return;
@@ -221,7 +222,7 @@ async function importInto(url: string, reports: readonly Report[]): Promise<void
   }
 }
 
-/** What VictoriaMetrics takes on disk once all its parts are merged, with its index. */
+/** Returns the disk usage of VictoriaMetrics, including its index, after all parts are merged. */
 async function mergedBytes(url: string): Promise<number> {
   await fetch(`${url}/internal/force_flush`);
   await fetch(`${url}/internal/force_merge`);

@@ -1,12 +1,13 @@
 /**
- * Durable ingest of one broker, sustained: a run fills the log several times over. Beside it, in the same
- * rounds, the transport alone and servers that take the same samples by remote write.
+ * Measures the sustained durable ingest of a broker: a run fills the log several times. The same rounds
+ * measure the transport alone, and servers that receive the same samples by remote write.
  *
- * 1. Requests of 100 reports × 50 metrics are made beforehand; only the times in them are replaced.
- * 2. Each run begins with an empty folder. Client and server share the machine; the CPU is the server's.
- * 3. What a server promises when it acknowledges differs: see docs/benchmarks.md.
- * 4. Redis keeps all reports of a run: about 5 MB of memory per MiB.
- * 5. A single broker's store is watched during the run, and read back after it.
+ * 1. Requests of 100 reports × 50 metrics are encoded in advance and patched for each send.
+ * 2. Each run starts with an empty directory. Client and server share the machine; CPU figures are the
+ *    server's.
+ * 3. The servers' acknowledgements give different durability guarantees: see docs/benchmarks.md.
+ * 4. Redis keeps all reports of a run, in about 5 MB of memory per MiB.
+ * 5. A single broker's flush lag is sampled during the run, and its data is read back afterwards.
  *
  * usage: npm run bench -- ingest [MiB of reports per run, default 3300] [rounds, default 3]
  *        [systems, default transport,victoria-metrics,victoria-metrics-1000,prometheus,round-trip,memory,
@@ -21,12 +22,12 @@ import * as servers from './servers.ts';
 import { readBack, storeLag, type StoreLag } from './store-checks.ts';
 
 const MIB = 1024 * 1024;
-const BATCHES_IN_FLIGHT = 60; // A broker works on 64 of a stream at a time.
+const BATCHES_IN_FLIGHT = 60; // A broker processes up to 64 batches per stream.
 const WRITES_IN_FLIGHT = 8;
 const WARM_UP_PART = 0.1;
-/** Yardsticks keep their pace, so they need not take as much as a broker, whose log has to fill. */
-const YARDSTICK_SECONDS_MAX = 20;
-/** A server that meets a series for the first time indexes it; only later samples count. */
+/** Baselines have a steady rate, so they need a shorter run than a broker, whose log must fill. */
+const BASELINE_SECONDS_MAX = 20;
+/** A server indexes a series on its first sample, so only later samples are measured. */
 const WARM_UP_REPORTS_PER_HOST = 3;
 const ROUND_TRIP = { warmUpReports: 50_000, secondsMax: 5, targetMs: 2 };
 const LAG_TARGET_SECONDS = 10;
@@ -69,7 +70,7 @@ function loadOf({ kind, hosts = HOSTS }: System, reports: number): Omit<LoadOpti
     case 'broker':
       return sustained;
     case 'transport':
-      return { ...sustained, secondsMax: YARDSTICK_SECONDS_MAX };
+      return { ...sustained, secondsMax: BASELINE_SECONDS_MAX };
     case 'round-trip': {
       const { secondsMax } = ROUND_TRIP;
       return {
@@ -81,13 +82,13 @@ function loadOf({ kind, hosts = HOSTS }: System, reports: number): Omit<LoadOpti
     }
     case 'remote-write': {
       const first = hosts * WARM_UP_REPORTS_PER_HOST;
-      const secondsMax = YARDSTICK_SECONDS_MAX;
+      const secondsMax = BASELINE_SECONDS_MAX;
       return { inFlight: WRITES_IN_FLIGHT, warmUpReports: first, reports: first + reports, secondsMax };
     }
   }
 }
 
-/** One run of one system: started, loaded, stopped. Undefined when it cannot be had. */
+/** Starts, loads and stops one system. Returns undefined if the system is not installed. */
 async function measure(system: System, mib: number): Promise<Figures | undefined> {
   const blocks = pushRequests();
   const requests = system.kind === 'remote-write' ? remoteWriteRequests(system.hosts ?? HOSTS) : blocks;
@@ -114,7 +115,7 @@ async function measure(system: System, mib: number): Promise<Figures | undefined
   }
 }
 
-/** Bundles the program of one system: Node cannot run the broker's sources as they are. */
+/** Bundles the in-memory broker, because Node cannot run the broker's sources directly. */
 async function bundleMemoryBroker(): Promise<void> {
   await build({
     input: fileURLToPath(new URL('./memory-broker.ts', import.meta.url)),
@@ -162,9 +163,9 @@ function printAll(results: Results): void {
   }
 }
 
-function print(name: string, value: number, unit: string, against?: string, yardstick = Number.NaN): void {
+function print(name: string, value: number, unit: string, against?: string, baseline = Number.NaN): void {
   const round = (number: number): number => Number(number.toPrecision(4));
-  const beside = against === undefined ? {} : { against, ratio: round(value / yardstick) };
+  const beside = against === undefined ? {} : { against, ratio: round(value / baseline) };
   console.log(JSON.stringify({ bench: 'ingest', name, value: round(value), unit, ...beside }));
 }
 
@@ -182,10 +183,10 @@ async function main(mib: number, rounds: number, names: readonly string[]): Prom
       }
     }
   } finally {
-    printAll(results); // A run takes minutes: one that fails does not cost the others.
+    printAll(results); // Print the completed runs even if one fails.
   }
 }
 
-preferSpeed(); // What the client's collections take, the server lacks.
+preferSpeed(); // The client's garbage collection takes CPU from the server.
 const [mib = 3_300, rounds = 3, names = Object.keys(SYSTEMS).join(',')] = process.argv.slice(2);
 await main(Number(mib), Number(rounds), names.split(','));

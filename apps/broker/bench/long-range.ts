@@ -1,4 +1,4 @@
-/** One metric of one host over all the time that reports are kept by default. */
+/** Measures reading one metric of one host over the whole default retention. */
 import { MetricSelection, ReportAggregator } from '@ringwatch/metrics';
 import { madeUpReports, madeUpSchema } from '@ringwatch/metrics/fake';
 import type { RedisHistory } from '@ringwatch/metrics-store';
@@ -52,7 +52,7 @@ async function medianOf(read: (turn: number) => Promise<boolean>): Promise<numbe
   const took: number[] = [];
   for (let i = 0; i < READS; i++) {
     const begunMs = performance.now();
-    if (!(await read(i))) throw new Error('not all was found');
+    if (!(await read(i))) throw new Error('the read returned incomplete data');
     took.push(performance.now() - begunMs);
   }
   return took.sort((a, b) => a - b)[READS >> 1] as number;

@@ -1,8 +1,8 @@
 /**
- * What a broker does for a report until it is acknowledged, and nothing besides: check, split, log, apply.
- * Its store is in memory, and keeps what was written last.
+ * A broker reduced to the acknowledgement path: validate, route, append and apply. Its in-memory store keeps
+ * only the last write.
  *
- * Bundled and started by ingest.ts, with the folder of its log.
+ * ingest.ts bundles it and starts it with the log directory as its argument.
  */
 import { Founder, type Founding } from '@ringwatch/cluster';
 import { ConfigReader } from '@ringwatch/config-store';

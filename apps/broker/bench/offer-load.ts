@@ -1,6 +1,6 @@
 /**
- * Load on one server: as many requests under way as are allowed, never two of the same hosts. What is counted
- * begins after a warm-up.
+ * Generates load on one server with a fixed number of requests in flight, never two for the same hosts.
+ * Measurement starts after a warm-up.
  */
 import { readFileSync } from 'node:fs';
 import { METRICS, REPORTS_PER_REQUEST, type ReportRequest } from './samples.ts';
@@ -13,11 +13,11 @@ export interface Connection {
 
 export interface LoadOptions {
   readonly inFlight: number;
-  /** Acknowledged before anything is counted. */
+  /** Reports to acknowledge before measurement starts. */
   readonly warmUpReports: number;
-  /** Acknowledged in all when the load ends. */
+  /** The total of acknowledged reports at which the load ends. */
   readonly reports: number;
-  /** The load ends earlier after this much counted time. */
+  /** The load also ends after this much measured time. */
   readonly secondsMax: number;
   /** The server's processes by name, whose CPU time is counted. */
   readonly pids: Readonly<Record<string, number>>;
@@ -25,7 +25,7 @@ export interface LoadOptions {
 
 export interface LoadFigures {
   readonly reportsPerSecond: number;
-  /** Median from sent to acknowledged. */
+  /** Median acknowledgement latency. */
   readonly p50Ms: number;
   /** CPU time of each process per sample, microseconds. */
   readonly cpuMicros: Readonly<Record<string, number>>;
@@ -37,7 +37,10 @@ interface Moment {
   readonly cpuMs: readonly number[];
 }
 
-/** Sends `requests` over and over. @throws what {@link Connection.send} throws. */
+/**
+ * Sends `requests` repeatedly.
+ * @throws the errors of {@link Connection.send}.
+ */
 export async function offerLoad(
   connection: Connection,
   requests: readonly ReportRequest[],
@@ -61,8 +64,9 @@ export async function offerLoad(
   const sendInTurn = async (): Promise<void> => {
     while (counted.until === undefined) {
       const next = free.shift();
-      if (next === undefined) throw new Error(`${inFlight} requests under way, only ${requests.length} made`);
-      // None is repeated.
+      if (next === undefined)
+        throw new Error(`${inFlight} requests in flight need more than ${requests.length} prepared`);
+      // Never repeat a timestamp.
       next.timeMs = Math.max(next.timeMs + 1, Date.now());
       next.request.advance(next.timeMs);
       const sentMs = performance.now();
@@ -92,9 +96,9 @@ export function median(values: readonly number[]): number {
   return values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? Number.NaN;
 }
 
-/** What the kernel counts CPU time in for `/proc`, on every Linux that Node runs on. */
+/** The unit of CPU time in `/proc`, on every Linux that Node supports. */
 const TICK_MS = 10;
-/** Fields behind the program's name, which may hold spaces and ends with the last bracket. */
+/** Field indexes after the program name, which may contain spaces and ends at the last parenthesis. */
 const FIELD = { user: 11, system: 12 } as const;
 
 /** CPU time that a process has used so far, all threads, user and system. Source: proc_pid_stat(5). */

@@ -1,8 +1,8 @@
 /**
- * What every server of the benchmark is sent: 10,000 hosts with 50 series each, a request per 100 hosts. A
- * request is made once; for the next reports of its hosts only times and values in it are replaced, so that
- * the client, which shares the machine with the server, costs little. All hosts go through the same made-up
- * history, each from another row on.
+ * The workload of every server in the benchmark: 10,000 hosts with 50 series each, 100 hosts per request. A
+ * request is encoded once, and only its timestamps and values are replaced for each send. This keeps the
+ * client cheap, because it shares the machine with the server. All hosts replay the same synthetic history,
+ * each from a different row.
  */
 import { Batch } from '@ringwatch/contracts';
 import { Block, encodeBlock, type Report } from '@ringwatch/metrics';
@@ -16,22 +16,22 @@ const ROWS = 10_000;
 const schema = madeUpSchema;
 const HISTORY = madeUpReports({ host: 0, start: 0, rows: ROWS, stepSeconds: 1 }).map(({ values }) => values);
 
-/** A report of each of 100 hosts. Not to be changed while it is under way. */
+/** One report for each of 100 hosts. It must not change while it is in flight. */
 export interface ReportRequest {
   readonly bytes: Buffer;
-  /** Makes it the next one. */
+  /** Replaces the timestamps and values with those of the next reports. */
   advance(timeMs: number): void;
 }
 
 export interface PushRequest extends ReportRequest {
-  /** What it has said so far of the host at `place`, oldest first. */
+  /** Returns the reports sent so far for the host at index `place`, oldest first. */
   sentBy(place: number): {
     readonly hostId: string;
     readonly reports: readonly Pick<Report, 'timestamp' | 'values'>[];
   };
 }
 
-/** What the next report of each host says, by its place in the request. */
+/** Generates the values of each host's next report, by its index in the request. */
 function valuesOf(sequence: number): () => (place: number) => Buffer {
   let row = sequence * REPORTS_PER_REQUEST;
   return () => {
@@ -40,7 +40,7 @@ function valuesOf(sequence: number): () => (place: number) => Buffer {
   };
 }
 
-/** Messages of our protocol. Their sequence is their place in the list. */
+/** Returns ringwatch batches. A batch's sequence number is its index in the list. */
 export function pushRequests(hosts = HOSTS, name?: string): PushRequest[] {
   return hostGroups(hosts, name).map(pushRequest);
 }
@@ -84,15 +84,15 @@ function pushRequest(hostIds: readonly string[], sequence: number): PushRequest 
   return { bytes, advance, sentBy };
 }
 
-/** Bytes of a present time in milliseconds as a varint. */
+/** The size of a current millisecond timestamp as a varint. */
 const TIME_BYTES = 6;
-/** A literal of snappy whose length follows in three bytes. */
+/** The tag of a Snappy literal with a three-byte length. */
 const LONG_LITERAL = 62 << 2;
 
 function remoteWriteRequest(hostIds: readonly string[], sequence: number): ReportRequest {
   const series = hostIds.flatMap((hostId) => schema.keys.map((key, i) => timeSeries(nameOf(key, i), hostId)));
   const message = Buffer.concat(series);
-  // Snappy's block format, uncompressed: the times stay where they are.
+  // Snappy's block format without compression, so that timestamps have fixed offsets.
   const literal = Buffer.alloc(4, LONG_LITERAL);
   literal.writeUIntLE(message.length - 1, 1, 3);
   const header = Buffer.concat([varint(message.length), literal]);
@@ -107,7 +107,7 @@ function remoteWriteRequest(hostIds: readonly string[], sequence: number): Repor
     for (const [n, at] of places.entries()) {
       for (let i = 0; i < TIME_BYTES; i++) bytes[at + i] = time[i] as number;
       const column = n % METRICS;
-      // Between them stands the time's tag.
+      // The timestamp's tag lies between the value and the timestamp.
       valuesAt((n - column) / METRICS).copy(bytes, at - 9, column * 8, column * 8 + 8);
     }
   };
@@ -129,7 +129,7 @@ function timeSeries(name: string, host: string): Buffer {
   return field(1, label('__name__', name), label('host', host), field(2, sample));
 }
 
-/** A field of Protocol Buffers that holds bytes. */
+/** Encodes a length-delimited protobuf field. */
 function field(number: number, ...parts: readonly Buffer[]): Buffer {
   const content = Buffer.concat(parts);
   return Buffer.concat([varint((number << 3) | 2), varint(content.length), content]);

@@ -17,14 +17,14 @@ import { Certificates } from '@ringwatch/tls';
 import { Authority, writeCertificates } from '@ringwatch/tls/authority';
 import { channelCredentials, guestCredentials } from '@ringwatch/tls/grpc';
 import * as services from '../../../tools/services/index.mjs';
-import { connectPush, connectRemoteWrite, inTurn } from './connections.ts';
+import { connectPush, connectRemoteWrite, roundRobin } from './connections.ts';
 import type { Connection } from './offer-load.ts';
 
 export interface TargetServer {
   readonly connect: () => Connection;
   /** Its processes by name. */
   readonly pids: Readonly<Record<string, number>>;
-  /** Of a single broker that answers queries: its URL, and `host:port` of its gRPC. */
+  /** The URL and gRPC `host:port`, for a single broker that serves queries. */
   readonly listeners?: Listeners;
   stop(): Promise<void>;
 }
@@ -35,19 +35,19 @@ interface Listeners {
 }
 
 interface OurServer extends TargetServer {
-  /** Of its gRPC, `host:port`. */
+  /** The gRPC `host:port`. */
   readonly address: string;
 }
 
-/** Why a server cannot be had. */
+/** The reason why a server is unavailable. */
 export type Missing = services.Missing;
 
 const BUNDLE = new URL('../bundle/', import.meta.url);
 const FREE_PORTS = ['--http-port', '0', '--grpc-port', '0'];
 const CLUSTER_SIZE = 3;
-/** Each broker leads its part of the partitions once all have been there for so long. */
+/** Leadership is balanced once all brokers have been up for this long. */
 const HOLD_DOWN_MS = 1_000;
-const LOOK_EVERY_MS = 200;
+const POLL_EVERY_MS = 200;
 const UNREACHED_REPORTS_PER_SECOND = 1_000_000;
 
 export function startTransport(): Promise<TargetServer> {
@@ -63,7 +63,7 @@ export function startBroker(): Promise<TargetServer> {
   return startBrokerWith(FREE_PORTS);
 }
 
-/** Client and broker know each other by certificates. */
+/** Starts a broker with mutual TLS. */
 export async function startCertifiedBroker(): Promise<TargetServer> {
   const { folder, args } = await certified();
   const own = Certificates.open(join(folder, 'agent'), { clock: systemClock, readsOnce: true });
@@ -71,9 +71,9 @@ export async function startCertifiedBroker(): Promise<TargetServer> {
   return { ...broker, stop: () => stopIn(folder, broker) };
 }
 
-/** Its clients are known by tokens, and each may send so many reports a second. */
+/** A broker whose clients authenticate with tokens and have a rate limit. */
 export interface GuardedBroker extends OurServer {
-  /** How the client with a number connects. */
+  /** Returns the token file and CA file of a client. */
   readonly keysOf: (client: number) => { readonly tokenFile: string; readonly authority: string };
 }
 
@@ -95,7 +95,7 @@ export async function startGuardedBroker(clients: number, reportsPerSecond: numb
   return { ...broker, keysOf, stop: () => stopIn(folder, broker) };
 }
 
-/** Its client shows a token over TLS, and is counted against a limit that it never reaches. */
+/** Starts a broker whose client presents a token over TLS and has a rate limit that it never reaches. */
 export async function startBrokerForToken(): Promise<TargetServer> {
   const broker = await startGuardedBroker(1, UNREACHED_REPORTS_PER_SECOND);
   const credentials = guestCredentials({ ...broker.keysOf(0), clock: systemClock, readsOnce: true });
@@ -124,7 +124,7 @@ function startBrokerWith(args: readonly string[], credentials?: ChannelCredentia
   return startOurs(argsIn, credentials);
 }
 
-/** Brokers that replicate to each other; requests go to one after the other. */
+/** Starts a replicated cluster. Requests go to its brokers round-robin. */
 export async function startCluster(): Promise<TargetServer> {
   const ports: number[] = [];
   while (ports.length < 4 * CLUSTER_SIZE) ports.push(await services.freePort());
@@ -143,7 +143,7 @@ export async function startCluster(): Promise<TargetServer> {
   const brokers = await Promise.all(started);
   await ledAsWanted(`http://127.0.0.1:${ports[0]}/api/v1/cluster`);
   return {
-    connect: () => inTurn(brokers.map((broker) => broker.connect())),
+    connect: () => roundRobin(brokers.map((broker) => broker.connect())),
     pids: Object.fromEntries(brokers.map(({ pids }, i) => [`broker ${i + 1}`, pids['server'] as number])),
     stop: async () => void (await Promise.all(brokers.map((broker) => broker.stop()))),
   };
@@ -154,7 +154,7 @@ async function ledAsWanted(url: string): Promise<void> {
   for (;;) {
     const { partitions } = (await (await fetch(url)).json()) as Cluster;
     if (partitions.every(({ leader, wanted }) => leader !== undefined && leader === wanted[0])) return;
-    await delay(LOOK_EVERY_MS);
+    await delay(POLL_EVERY_MS);
   }
 }
 
@@ -180,13 +180,13 @@ export async function startPrometheus(): Promise<TargetServer | Missing> {
 function writtenRemotely(server: services.Server | services.Missing): TargetServer | Missing {
   if (server.reason !== undefined) return server;
   const stop = async (): Promise<void> => {
-    await server.kill(); // What it has not written yet is not needed.
+    await server.kill(); // Its unwritten data is not needed.
     await server.stop();
   };
   return { connect: () => connectRemoteWrite(server.url), pids: { server: server.pid }, stop };
 }
 
-/** A program of Node that says where it listens; what it warns of goes to stderr. */
+/** Starts a Node program that logs its listening address. Its warnings go to stderr. */
 async function startOurs(
   argsIn: (folder: string) => readonly string[],
   credentials?: ChannelCredentials,
@@ -201,7 +201,7 @@ async function startOurs(
     await rm(folder, { recursive: true });
   };
   const [address, http] = await new Promise<readonly [string, string | undefined]>((resolve, reject) => {
-    child.once('close', (code) => reject(new Error(`a server ended with ${code}`)));
+    child.once('close', (code) => reject(new Error(`a server exited with code ${code}`)));
     createInterface({ input: child.stdout }).on('line', (line) => {
       const { msg, grpc, http, level } = JSON.parse(line) as Partial<Listeners> & {
         msg: string;

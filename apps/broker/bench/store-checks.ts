@@ -1,58 +1,59 @@
-/** Whether a broker's store kept up with a load, and has what was sent: its log alone would hide both. */
+/** Checks that a broker's store keeps up with the load and holds the sent data. The log would hide both. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { BrokerQueries } from '@ringwatch/broker-client';
 import type { StatusAnswer } from '../src/rest-schemas.ts';
 import type { PushRequest } from './samples.ts';
 
-const LOOK_EVERY_MS = 250;
+const POLL_EVERY_MS = 250;
 const QUERY_MS_MAX = 30_000;
 
 type Partition = StatusAnswer['partitions'][number];
 
-interface Look {
+interface StatusSample {
   readonly atMs: number;
   readonly partitions: readonly Partition[];
 }
 
 /**
- * How far behind what was applied, at most, in any partition during the second half of a load; seconds, too
- * long by up to the time between two looks.
+ * The largest flush lag of any partition during the second half of a load, in seconds. It overestimates by up
+ * to one polling interval.
  */
 export interface StoreLag {
-  /** Packed history. */
+  /** The lag of the packed tier. */
   readonly packedSeconds: number;
-  /** All that the store is to have: with Redis raw reports, too. */
+  /** The lag of all tiers, which with Redis includes the raw tier. */
   readonly allSeconds: number;
 }
 
 /** @param http the broker's URL. */
 export async function storeLag(http: string, load: Promise<unknown>): Promise<StoreLag> {
-  const looks: Look[] = [];
+  const samples: StatusSample[] = [];
   const over = load.then(() => true);
   do {
     const { partitions } = (await (await fetch(`${http}/api/v1/status`)).json()) as StatusAnswer;
-    looks.push({ atMs: performance.now(), partitions });
-  } while (!(await Promise.race([over, delay(LOOK_EVERY_MS, false)])));
+    samples.push({ atMs: performance.now(), partitions });
+  } while (!(await Promise.race([over, delay(POLL_EVERY_MS, false)])));
   return {
-    packedSeconds: lagSecondsOf(looks, ({ packedIndex, flushedIndex }) => packedIndex ?? flushedIndex),
-    allSeconds: lagSecondsOf(looks, ({ flushedIndex }) => flushedIndex),
+    packedSeconds: lagSecondsOf(samples, ({ packedIndex, flushedIndex }) => packedIndex ?? flushedIndex),
+    allSeconds: lagSecondsOf(samples, ({ flushedIndex }) => flushedIndex),
   };
 }
 
-function lagSecondsOf(looks: readonly Look[], cursorOf: (partition: Partition) => number): number {
-  const first = looks[0] as Look;
-  const halfMs = (first.atMs + (looks.at(-1) as Look).atMs) / 2;
-  const lagMsOf = ({ atMs, partitions }: Look): number => {
-    const isStored = (look: Look): boolean =>
-      look.partitions.every(({ appliedIndex }, i) => appliedIndex <= cursorOf(partitions[i] as Partition));
-    return atMs - (looks.findLast(isStored) ?? first).atMs;
+function lagSecondsOf(samples: readonly StatusSample[], cursorOf: (partition: Partition) => number): number {
+  const first = samples[0] as StatusSample;
+  const halfMs = (first.atMs + (samples.at(-1) as StatusSample).atMs) / 2;
+  const lagMsOf = ({ atMs, partitions }: StatusSample): number => {
+    const isStored = (sample: StatusSample): boolean =>
+      sample.partitions.every(({ appliedIndex }, i) => appliedIndex <= cursorOf(partitions[i] as Partition));
+    return atMs - (samples.findLast(isStored) ?? first).atMs;
   };
-  return Math.max(0, ...looks.filter(({ atMs }) => atMs >= halfMs).map(lagMsOf)) / 1_000;
+  return Math.max(0, ...samples.filter(({ atMs }) => atMs >= halfMs).map(lagMsOf)) / 1_000;
 }
 
 /**
- * Reads back all that one host of each request has sent; of a whole run five sixths are in the store only.
- * @returns how many reports. @throws when one is missing, or another one.
+ * Reads back all reports of one host per request. After a full run, five sixths are only in the store.
+ * @returns the number of reports.
+ * @throws if a report is missing or differs.
  */
 export async function readBack(address: string, requests: readonly PushRequest[]): Promise<number> {
   const queries = new BrokerQueries({ brokers: [address], deadlineMs: QUERY_MS_MAX });

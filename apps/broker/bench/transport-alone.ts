@@ -1,4 +1,4 @@
-/** Started by ingest.ts as a yardstick: a gRPC server that acknowledges each batch and does nothing else. */
+/** A baseline for ingest.ts: a gRPC server that acknowledges each batch and does nothing else. */
 import { Server, ServerCredentials, type ServerDuplexStream } from '@grpc/grpc-js';
 import { IngestServiceService, type Batch, type BatchAck } from '@ringwatch/contracts';
 import { widenWindows } from '@ringwatch/service';

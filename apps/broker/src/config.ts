@@ -17,9 +17,9 @@ const MIB = 1024 * 1024;
 const hostPort = z.string().regex(/^[^\s:]+:\d{1,5}$|^\[[0-9a-f:]+\]:\d{1,5}$/i, 'expected host:port');
 
 const HISTORY_WINDOW =
-  'Reports of so many seconds are packed together; all brokers need the same, and it cannot change later';
+  'Width of a history window in seconds; must be equal on all brokers and cannot change later';
 
-/** The broker's configuration. What operators change at run time is in the settings document instead. */
+/** The broker's startup configuration. Settings that change at run time are in the settings document. */
 export const brokerConfig = z.object({
   ...commonFields({ httpPort: 7101 }),
   grpcPort: portField(7102, 'gRPC port: ingest, queries, subscriptions'),
@@ -27,60 +27,73 @@ export const brokerConfig = z.object({
     .array(hostPort)
     .max(REPLICAS_MAX - 1)
     .default([])
-    .describe('The other brokers of the cluster, host:port of their --cluster-port; none: this one is alone'),
+    .describe('The other brokers, each as host:port of its --cluster-port; if unset, the broker runs alone'),
   bootstrapExpect: z
     .number()
     .int()
     .min(1)
     .max(REPLICAS_MAX)
     .optional()
-    .describe(
-      'Find the other brokers in Consul, not by --peers; the first so many empty ones found the cluster',
-    ),
+    .describe('Discover brokers in Consul instead of --peers; this many empty brokers bootstrap the cluster'),
   advertise: z
     .string()
     .regex(/^[^\s/]+$/, 'expected a host name or address')
     .optional()
     .meta({
-      description: 'Where the other brokers reach this one, without a port',
-      defaultText: 'that of --listen, or an address of this machine where that means all',
+      description: 'Host name or address at which other brokers reach this broker, without a port',
+      defaultText: 'the --listen address, or an address of this machine if --listen is a wildcard',
     }),
-  clusterPort: portField(7103, 'Port where other brokers ask this one who it is'),
-  raftPort: portField(7104, 'Port where other brokers replicate their logs to this one'),
-  zone: z.string().max(64).default('').describe('Where this broker stands; leaders are spread over zones'),
-  offlineAfterMs: durationMsField(15_000, 'How long a broker may be silent before it counts as down', {
+  clusterPort: portField(
+    7103,
+    'Port for membership traffic between brokers: discovery, joining and heartbeats',
+  ),
+  raftPort: portField(7104, 'Port for Raft replication between brokers'),
+  zone: z
+    .string()
+    .max(64)
+    .default('')
+    .describe('Availability zone of this broker; leaders are spread across zones'),
+  offlineAfterMs: durationMsField(15_000, 'Time without a heartbeat after which a broker is marked down', {
     minMs: 1_000,
   }),
-  holdDownMs: durationMsField(60_000, 'How long its partitions then wait for it before others take them'),
+  holdDownMs: durationMsField(
+    60_000,
+    'Time that a broker may stay down before its partitions are reassigned',
+  ),
   dataDir: z
     .string()
     .min(1)
     .default('.ringwatch/broker')
-    .describe('Folder of the log and, without Redis, of the store'),
+    .describe('Directory for the log and, without Redis, the embedded store'),
   restore: z
     .string()
     .min(1)
     .optional()
-    .describe('Folder of a snapshot to begin with, as a cluster of one; only for an empty data folder'),
-  redisUrl: parsedField(parseRedisUrl, 'Redis for reports; absent means the embedded store').meta({
+    .describe(
+      'Snapshot directory to restore as a single-broker cluster; applies only to an empty --data-dir',
+    ),
+  redisUrl: parsedField(
+    parseRedisUrl,
+    'URL of the Redis that stores reports; if unset, the embedded store is used',
+  ).meta({
     secret: true,
   }),
-  redisCodec: z.enum(['json', 'columns']).default('json').describe('How reports are written to Redis'),
+  redisCodec: z.enum(['json', 'columns']).default('json').describe('Encoding of raw reports in Redis'),
   consulUrl: urlsField(
     ['http', 'https'],
-    'Consul, or a config-sync with the embedded one; absent means default settings',
+    'URL of Consul, or of a config-sync with embedded Consul; if unset, default settings apply',
   ),
   ...consulTokenFields(),
   configRedisUrl: parsedField(
     parsePrimaryUrl,
-    'Redis that holds the fast copy of the configuration; default: that of --redis-url, if it is no cluster',
+    'URL of the Redis copy of the configuration; defaults to --redis-url unless that is a Redis Cluster',
   ).meta({ secret: true }),
   partitions: z.number().int().min(1).max(1_024).optional().meta({
-    description: 'Partitions of the cluster, which are fixed when it is founded',
+    description: 'Number of partitions; fixed when the cluster is bootstrapped',
     defaultText: '16 in a new cluster',
   }),
-  retainedMs: durationMsField(15 * 60_000, 'How long the log keeps reports at hand', { minMs: 1_000 }),
-  hostRetentionMs: durationMsField(15 * 86_400_000, 'How long a host may be silent before it is forgotten', {
+  retainedMs: durationMsField(15 * 60_000, 'How long reports stay in the retained log', { minMs: 1_000 }),
+  hostRetentionMs: durationMsField(15 * 86_400_000, 'Time without a report after which a host is deleted', {
     minMs: 60_000,
   }),
   historyWindowSeconds: z
@@ -95,26 +108,26 @@ export const brokerConfig = z.object({
     .int()
     .min(16 * MIB)
     .default(32 * 1024 * MIB)
-    .describe('Bytes that the embedded store may take; beyond them the oldest history goes'),
+    .describe('Size limit of the embedded store in bytes; at the limit, the oldest history is dropped'),
   logBytesMax: z
     .number()
     .int()
     .min(16 * MIB)
     .default(1024 * MIB)
-    .describe('Bytes the log may take'),
+    .describe('Size limit of the log on disk, in bytes'),
   cacheBytesMax: z
     .number()
     .int()
     .min(MIB)
     .default(256 * MIB)
-    .describe('Bytes of the log kept in memory'),
+    .describe('Size of the in-memory cache of log entries, in bytes'),
   ...queryConfig.shape,
-  drainMs: durationMsField(5_000, 'How long a stopping broker goes on flushing to the store'),
+  drainMs: durationMsField(5_000, 'How long a broker keeps flushing to the store during shutdown'),
 });
 
 export type BrokerConfig = z.output<typeof brokerConfig>;
 
-/** True for a broker that may have others beside it. */
+/** Returns true if the broker is configured to run with other brokers. */
 export function hasOthers({
   peers,
   bootstrapExpect,
@@ -122,7 +135,7 @@ export function hasOthers({
   return peers.length > 0 || bootstrapExpect !== undefined;
 }
 
-/** Folders under the data folder. */
+/** Returns the subdirectories of the data directory. */
 export function foldersOf(dataDir: string): { store: string; config: string } {
   return {
     store: join(dataDir, 'store'),

@@ -1,4 +1,4 @@
-/** What a broker does for clients, over one partition in memory, for tests. */
+/** Test fixture: the broker's ingest and query services over one in-memory partition. */
 import { ConfigReader } from '@ringwatch/config-store';
 import type { Batch, BatchAck } from '@ringwatch/contracts';
 import { createIngest, unrestrictedReporter } from '@ringwatch/ingest';
@@ -21,7 +21,7 @@ export class FakeServices {
   readonly replica: Replica;
   readonly ingest: { storeBatch(batch: Batch): Promise<BatchAck> };
   readonly monitor: Monitor;
-  /** What the partitions may lack. */
+  /** The gaps that `catchUp` returns. */
   behind: readonly Missing[] = [];
 
   constructor() {
@@ -67,7 +67,7 @@ export class FakeServices {
     return this.clock.nowMs() / 1_000;
   }
 
-  /** Lets staging and log do their work. */
+  /** Advances the clock so that staged reports are committed. */
   async done<T>(promise: Promise<T>): Promise<T> {
     await this.clock.advance(5);
     return promise;

@@ -1,4 +1,4 @@
-/** Opens the broker's store, its log, and the groups in there, everything in their logs applied. */
+/** Opens the broker's store, its log and its Raft groups, and applies their logs. */
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import type { ChannelCredentials } from '@grpc/grpc-js';
@@ -36,7 +36,7 @@ import type { SettingsHolder } from './settings.ts';
 import { startMigration } from './storage/start-migration.ts';
 
 const WORK_EVERY_MS = 500;
-/** The Raft worker lies beside a bundled broker; else the library finds its own. */
+/** A bundled broker has its worker files beside it. Otherwise the library uses its own worker. */
 const WORKER = new URL('./raft-worker.js', import.meta.url);
 const PACK_WORKER = new URL('./pack-worker.js', import.meta.url);
 
@@ -45,9 +45,9 @@ export interface OpenedPartitions {
   readonly control: ControlGroup;
   readonly store: MetricsStore;
   readonly raft: RaftThread;
-  /** Present if the data folder is of release 529322a. */
+  /** Present if release 529322a wrote the data directory, which must then be migrated. */
   readonly migration: Migration | undefined;
-  /** Flushes for a while, closes log and store. */
+  /** Flushes for up to `--drain-ms`, then closes the log and the store. */
   close(): Promise<void>;
 }
 
@@ -59,17 +59,17 @@ export interface OpenPartitionsOptions {
   readonly settings: SettingsHolder;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Log or embedded store can no longer be written: the process should end. */
+  /** Called when the log or the embedded store can no longer be written. The process should exit. */
   readonly onBroken: (fault: Fault) => void;
 }
 
 /**
- * @throws {Fault} `data_loss` when the log is damaged, `unavailable` when the embedded store does not open.
+ * @throws {Fault} `data_loss` if the log is corrupt, `unavailable` if the embedded store cannot be opened.
  */
 export async function openPartitions(options: OpenPartitionsOptions): Promise<OpenedPartitions> {
   const { config, membership, legacyFolder, settings, clock, logger } = options;
   const { logBytesMax, cacheBytesMax, retainedMs, hostRetentionMs } = config;
-  const { founding, nodeId, keepLog, others, before } = membership;
+  const { founding, nodeId, recordLogExists, others, before } = membership;
   const clusters = openClusters(options);
   const main = clusters?.get(MAIN_STORAGE_KEY) ?? {
     store: await openEmbedded(options),
@@ -112,10 +112,10 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
         ),
       clusterGap,
     });
-    await keepLog();
+    await recordLogExists();
     const migration = legacyFolder && (await startMigration(legacyFolder, { ...options, partitions, store }));
-    const stopWork = workForCluster(control, partitions, migration, options);
-    others.tellLack(() => partitions.lacksUntil);
+    const stopWork = startReconciliation(control, partitions, migration, options);
+    others.setGapSource(() => partitions.lacksUntil);
     const history = copyHistory(control, partitions, credentials, options);
     // A migration adds the hosts itself, with their reports in order.
     const stores = (): readonly MetricsStore[] => (clusterGap() ? [] : (clusters?.stores ?? [store]));
@@ -136,7 +136,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
   }
 }
 
-/** Has a store of this broker's own get from the others what it lacks. */
+/** Starts filling gaps in this broker's embedded store from other brokers. */
 function copyHistory(
   control: ControlGroup,
   partitions: Partitions,
@@ -175,13 +175,13 @@ async function openLog(options: OpenPartitionsOptions): Promise<RaftThread> {
     onBroken,
     ...(existsSync(WORKER) && { workerUrl: WORKER }),
   });
-  // A node refuses those that it does not know, and they wait before they try again.
+  // Set the peers first: a node rejects unknown peers, which then back off before they reconnect.
   await raft.setPeers(others.raftAddresses);
-  // Refused when Raft has ended, and for addresses that are none.
+  // The call fails if Raft has stopped or an address is invalid.
   others.watch((addresses) => {
     raft
       .setPeers(addresses)
-      .catch((error: unknown) => logger.debug({ fault: toFault(error).message }, 'peers stay as they were'));
+      .catch((error: unknown) => logger.debug({ fault: toFault(error).message }, 'cannot update Raft peers'));
   });
   return raft;
 }
@@ -195,8 +195,11 @@ async function openControl(raft: RaftThread, options: OpenPartitionsOptions): Pr
   }
 }
 
-/** @returns how to stop. */
-function workForCluster(
+/**
+ * Runs the periodic cluster reconciliation.
+ * @returns a function that stops it.
+ */
+function startReconciliation(
   control: ControlGroup,
   partitions: Partitions,
   migration: Migration | undefined,
@@ -220,7 +223,9 @@ function workForCluster(
     cancel = clock.after(WORK_EVERY_MS, () => {
       void work
         .turn()
-        .catch((error: unknown) => logger.debug({ fault: toFault(error).message }, 'the cluster has to wait'))
+        .catch((error: unknown) =>
+          logger.debug({ fault: toFault(error).message }, 'cluster reconciliation failed'),
+        )
         .then(() => {
           if (!isOver) schedule();
         });
@@ -233,7 +238,7 @@ function workForCluster(
   };
 }
 
-/** Undefined: reports go to the embedded store. */
+/** Returns undefined if the broker uses the embedded store. */
 function openClusters({ config, settings, logger }: OpenPartitionsOptions): StorageClusters | undefined {
   const { redisUrl: url, redisCodec: codec, historyWindowSeconds: windowSeconds } = config;
   if (url === undefined) return undefined;
@@ -248,8 +253,8 @@ async function openEmbedded({ config, logger, onBroken }: OpenPartitionsOptions)
 }
 
 /**
- * What partitions obey in a cluster of `version`. Without a Redis, which brokers share, each has a store of
- * its own, and all hosts are in there.
+ * Returns the partition settings that cluster version `version` supports. Without Redis, each broker stores
+ * all hosts in its embedded store, so only the rounding part of routes applies.
  */
 function partitionSettings(settings: SettingsHolder, isShared: boolean, version: number): PartitionSettings {
   const { newHostsPerHourMax, newSchemasPerHostHourMax } = settings.current.limits;

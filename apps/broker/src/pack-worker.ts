@@ -1,2 +1,2 @@
-/** The thread of a bundled broker that packs history: that of the library. */
+/** The bundle's entry point for the thread that packs history. */
 import '@ringwatch/metrics-store/worker';

@@ -1,8 +1,8 @@
-/** The Raft thread of a bundled broker: that of the library, which gives back what only starting needed. */
+/** The bundle's entry point for the Raft thread. It also releases the memory that only startup needs. */
 import '@ringwatch/raft-node/worker';
 import { releaseStartMemory } from '@ringwatch/service';
 
-/** By then the logs are read, unless they are long. */
+/** Logs of a typical size are read within this time. */
 const STARTED_MS = 2_000;
 
 setTimeout(releaseStartMemory, STARTED_MS).unref();

@@ -1,15 +1,15 @@
-/** What the HTTP handlers take and give, as schemas: the OpenAPI document is made from them. */
+/** The request and response schemas of the HTTP API. The OpenAPI document is generated from them. */
 import { FAULT_CODES } from '@ringwatch/kernel';
 import { DEFAULT_LIMITS, type Limits } from '@ringwatch/metrics';
 import { z } from 'zod';
 
 const count = z.number().int().min(0);
 const bytes = count.meta({ description: 'Bytes' });
-const logIndex = count.meta({ description: 'Index in the log' });
-const partition = count.meta({ description: 'Number of the partition' });
+const logIndex = count.meta({ description: 'Log index' });
+const partition = count.meta({ description: 'Partition number' });
 const milliseconds = z.number().min(0).meta({ description: 'Milliseconds' });
 
-/** A report as the default limits take it; operators may raise or lower these. */
+/** A report under the default limits, which operators can change. */
 export const report = z
   .strictObject({
     hostId: z
@@ -24,7 +24,7 @@ export const report = z
         example: 1_700_000_000,
       }),
     intervalMs: count.max(86_400_000).optional().meta({
-      description: 'How often this host reports, milliseconds; absent or 0: not stated',
+      description: 'Reporting interval of the host in milliseconds; absent or 0 if unknown',
       example: 1_000,
     }),
     labels: z
@@ -41,19 +41,20 @@ export const report = z
 export const reportsBody = z.union([report, z.array(report).max(DEFAULT_LIMITS.reportsPerRequestMax)]);
 
 const code = z.enum(FAULT_CODES);
-const reason = z.string().meta({ description: 'Finer than the code, stable', example: 'host_id_invalid' });
+const reason = z
+  .string()
+  .meta({ description: 'Stable identifier, more specific than code', example: 'host_id_invalid' });
 
 export const reportsAnswer = z
   .object({
     accepted: count,
     duplicates: count.meta({ description: 'Reports that were stored already, with equal content' }),
     late: count.meta({
-      description:
-        'Reports that came later than the log reaches back: the history keeps the first of each time',
+      description: 'Reports older than the retained log; the store keeps the first report per timestamp',
     }),
     applied: z
       .array(z.object({ partition, index: logIndex }))
-      .meta({ description: 'Where in the logs the reports were applied' }),
+      .meta({ description: 'Log positions at which the reports were applied' }),
     logIndex: logIndex.meta({
       description: 'Use applied. The sum of the applied indexes of all partitions; 0 when applied is empty',
       deprecated: true,
@@ -61,14 +62,14 @@ export const reportsAnswer = z
     items: z
       .array(
         z.object({
-          index: count.meta({ description: 'Place in the request, from 0' }),
+          index: count.meta({ description: 'Zero-based index in the request' }),
           code,
           reason,
           detail: z.string(),
           retryAfterMs: milliseconds.optional(),
         }),
       )
-      .meta({ description: 'The reports that were refused' }),
+      .meta({ description: 'The rejected reports' }),
   })
   .meta({ id: 'ReportsAnswer' });
 
@@ -76,22 +77,24 @@ export type ReportsAnswer = z.output<typeof reportsAnswer>;
 
 export const hostStorageAnswer = z
   .object({
-    cluster: z.string().meta({ description: 'The storage cluster that its new reports go to' }),
+    cluster: z.string().meta({ description: "The storage cluster that receives the host's new reports" }),
     identity: z
       .object({ server: z.string(), data: z.string() })
       .nullable()
-      .meta({ description: 'Who that is, as its Redis says; null: it was not reached yet' }),
-    before: z.array(z.string()).meta({ description: 'Those that may have older ones' }),
+      .meta({ description: "Identity of that cluster's Redis; null until it has been reached" }),
+    before: z
+      .array(z.string())
+      .meta({ description: 'Storage clusters that may hold older reports of the host' }),
     settled: z
       .object({ log: z.string(), index: count, appliedIndex: count })
       .nullable()
       .meta({
         description:
-          'All have what the log has up to index, none has more than up to appliedIndex, and nothing more ' +
-          'will come to those of before; null: not yet',
+          'Present once the previous clusters receive no more writes: all clusters have the log up to ' +
+          'index, and none has entries after appliedIndex; null until then',
       }),
     digits: count.nullable().meta({
-      description: 'Significant digits that its new values are rounded to; null: they are not',
+      description: 'Significant digits that new values are rounded to; null if they are not rounded',
     }),
   })
   .meta({ id: 'HostStorage' });
@@ -102,17 +105,17 @@ const storedReport = report.extend({ timestamp: z.number().min(0).meta({ descrip
 
 export const refusedAnswer = z
   .object({
-    count: count.meta({ description: 'Acknowledged reports of the host that the store did not take' }),
+    count: count.meta({ description: 'Acknowledged reports of the host that the store rejected' }),
     last: z
       .array(
         z.object({
           refused: storedReport,
           kept: storedReport.optional().meta({
-            description: 'What the store has of that time instead; absent when it has nothing readable',
+            description: 'The stored report with the same timestamp; absent if none is readable',
           }),
         }),
       )
-      .meta({ description: 'The last of them, oldest first' }),
+      .meta({ description: 'The most recent rejected reports, oldest first' }),
   })
   .meta({ id: 'RefusedReports' });
 export type RefusedAnswer = z.output<typeof refusedAnswer>;
@@ -127,10 +130,10 @@ const settings = z.object({
     },
   ),
   source: z.enum(['authority', 'redis', 'snapshot', 'none']).meta({
-    description: 'Where they are known from; none: the defaults',
+    description: 'Source of the settings; authority is Consul, none means the defaults',
   }),
   version: z.string().meta({ description: 'epoch-index; greater means later', example: '1-7' }),
-  ageMs: milliseconds.nullable().meta({ description: 'null when no source ever answered' }),
+  ageMs: milliseconds.nullable().meta({ description: 'null if no source has ever responded' }),
 });
 export type SettingsAnswer = z.output<typeof settings>;
 
@@ -160,14 +163,14 @@ export const statusAnswer = z
       z.object({
         partition,
         isLeading: z.boolean(),
-        term: count.meta({ description: 'Of the broker that leads; at most one does in each' }),
+        term: count.meta({ description: 'Raft term; each term has at most one leader' }),
         hosts: count,
-        firstIndex: logIndex.meta({ description: 'The log is retained from here on' }),
+        firstIndex: logIndex.meta({ description: 'First index of the retained log' }),
         appliedIndex: logIndex,
-        flushedIndex: logIndex.meta({ description: 'Everything up to here is in the store' }),
+        flushedIndex: logIndex.meta({ description: 'Last index that is flushed to the store' }),
         packedIndex: logIndex.optional().meta({
           description:
-            'With Redis: everything up to here is in the packed history of the main storage cluster',
+            'With Redis: last index that is flushed to the packed tier of the main storage cluster',
         }),
         retainedBytes: bytes,
         unflushedBytes: bytes,
@@ -178,45 +181,46 @@ export const statusAnswer = z
   .meta({ id: 'Status' });
 export type StatusAnswer = z.output<typeof statusAnswer>;
 
-const memberId = z.string().meta({ description: 'Id of a broker: that of its data folder' });
+const memberId = z.string().meta({ description: 'Broker id, stored in its data directory' });
 
 export const clusterAnswer = z
   .object({
     id: z.string(),
-    version: count.meta({ description: 'What brokers may write to each other; raised by hand' }),
-    movesPaused: z.boolean().meta({ description: 'Partitions stay where they are, whatever is wanted' }),
+    version: count.meta({ description: 'Cluster version, which gates new formats; an operator raises it' }),
+    movesPaused: z.boolean().meta({ description: 'True while partition moves are paused' }),
     copyBytesPerSecond: bytes.meta({
-      description: 'Brokers copy history from each other no faster; 0: half of their time at most',
+      description:
+        'Rate limit for copying history between brokers; at 0, copying runs up to half of the time',
     }),
-    epoch: count.meta({ description: 'Of the plan which brokers should decide for which partition' }),
-    leader: memberId.optional().meta({ description: 'The broker that looks after the others' }),
+    epoch: count.meta({ description: 'Version of the assignment of voters to partitions' }),
+    leader: memberId.optional().meta({ description: 'Leader of the control group' }),
     members: z.array(
       z.object({
         id: memberId,
         state: z.string().meta({ description: 'active, leaving or down' }),
-        sinceMs: milliseconds.meta({ description: 'When it came to this state, Unix milliseconds' }),
-        silentMs: milliseconds.meta({ description: 'For how long the one that answers has not heard of it' }),
+        sinceMs: milliseconds.meta({ description: 'Time of the last state change, Unix milliseconds' }),
+        silentMs: milliseconds.meta({
+          description: 'Time since the responding broker received its last heartbeat',
+        }),
         zone: z.string(),
         weight: z.number().min(0),
-        inMaintenance: z.boolean().meta({ description: 'It should lead nothing' }),
-        version: count.meta({ description: 'The latest version of the cluster that it knows' }),
+        inMaintenance: z.boolean().meta({ description: 'True if the broker should lead no partition' }),
+        version: count.meta({ description: 'Highest cluster version that the broker supports' }),
         lacksUntil: z.number().optional().meta({
-          description: 'Unix seconds: its own store lacks reports up to then, and copies them from others',
+          description: "End of the gap that the broker's embedded store is copying from others, Unix seconds",
         }),
         addresses: z.record(z.string(), z.string()).meta({
-          description: 'host:port of what it listens on',
+          description: 'host:port of each listener',
           example: { http: '10.0.0.1:7101', grpc: '10.0.0.1:7102' },
         }),
       }),
     ),
-    voters: z
-      .array(memberId)
-      .meta({ description: 'Brokers whose majority decides about the cluster itself' }),
+    voters: z.array(memberId).meta({ description: 'Voters of the control group' }),
     partitions: z.array(
       z.object({
         leader: memberId.optional(),
-        replicas: z.array(memberId).meta({ description: 'Brokers whose majority decides' }),
-        wanted: z.array(memberId).meta({ description: 'Brokers whose majority should' }),
+        replicas: z.array(memberId).meta({ description: 'Current voters' }),
+        wanted: z.array(memberId).meta({ description: 'Planned voters' }),
         hosts: count,
       }),
     ),
@@ -225,21 +229,21 @@ export const clusterAnswer = z
 
 export const recoveryAnswer = z
   .object({
-    gone: z.array(memberId).meta({ description: 'Brokers that nothing is heard of' }),
+    gone: z.array(memberId).meta({ description: 'Brokers that send no heartbeats' }),
     isOpen: z
       .boolean()
-      .meta({ description: 'Something has no leader, and it is too early to say who is gone' }),
-    isClusterStuck: z.boolean().meta({ description: 'Too few are left to decide about the cluster itself' }),
+      .meta({ description: 'A group has no leader, but it is too early to tell which brokers are lost' }),
+    isClusterStuck: z.boolean().meta({ description: 'The control group has lost its quorum' }),
     partitions: z
       .array(
         z.object({
           partition,
           term: count,
-          lastIndex: logIndex.meta({ description: 'What came after it is lost, if there was any' }),
-          lastMs: milliseconds.meta({ description: 'When that was written, Unix milliseconds' }),
+          lastIndex: logIndex.meta({ description: 'Last index on this broker; any later entries are lost' }),
+          lastMs: milliseconds.meta({ description: 'Time of that entry, Unix milliseconds' }),
         }),
       )
-      .meta({ description: 'Partitions that too few are left to decide for' }),
+      .meta({ description: 'Partitions that have lost their quorum' }),
   })
   .meta({ id: 'Recovery' });
 export type RecoveryAnswer = z.output<typeof recoveryAnswer>;
@@ -247,13 +251,12 @@ export type RecoveryAnswer = z.output<typeof recoveryAnswer>;
 export const snapshotAnswer = z
   .object({
     name: z.string(),
-    folder: z
-      .string()
-      .meta({ description: 'On the disk of the broker; another cluster begins with --restore' }),
+    folder: z.string().meta({ description: "Directory on the broker's disk; pass it to --restore" }),
     takenAtMs: milliseconds,
     bytes,
     lostUntil: z.number().optional().meta({
-      description: 'It lacks history that is dated up to this, Unix seconds: save one of another broker, too',
+      description:
+        'The snapshot has a gap up to this time, Unix seconds; also take a snapshot on another broker',
     }),
   })
   .meta({ id: 'Snapshot' });
@@ -262,10 +265,10 @@ export type SnapshotAnswer = z.output<typeof snapshotAnswer>;
 export const changesAnswer = z
   .array(
     z.looseObject({
-      by: z.string().meta({ description: 'The client, by the name of its token' }),
+      by: z.string().meta({ description: "Name of the client's token" }),
       timeMs: z.number().meta({ description: 'Unix milliseconds' }),
-      kind: z.string().meta({ description: 'What changed; the fields beside it say how' }),
-      refusal: z.string().optional().meta({ description: 'Why it changed nothing' }),
+      kind: z.string().meta({ description: 'Kind of change; the other fields depend on it' }),
+      refusal: z.string().optional().meta({ description: 'Why the change was rejected' }),
     }),
   )
   .meta({ id: 'Changes' });
@@ -275,15 +278,15 @@ export const planAnswer = z
     changes: z.array(
       z.object({
         partition,
-        add: z.array(memberId).meta({ description: 'Brokers that will decide for it, too' }),
-        remove: z.array(memberId).meta({ description: 'Brokers that will not any more' }),
-        lead: memberId.optional().meta({ description: 'The broker that will take its reports' }),
+        add: z.array(memberId).meta({ description: 'Brokers that become voters' }),
+        remove: z.array(memberId).meta({ description: 'Brokers that stop being voters' }),
+        lead: memberId.optional().meta({ description: 'The new leader' }),
       }),
     ),
     limits: z.array(z.enum(['few_members', 'few_zones', 'uneven'])).meta({
       description:
-        'few_members: partitions have fewer brokers than they should; few_zones: several in one zone; ' +
-        'uneven: zones or weights forbid an even spread',
+        'few_members: partitions have too few voters; few_zones: several voters share a zone; ' +
+        'uneven: zones or weights prevent an even distribution',
     }),
   })
   .meta({ id: 'Plan' });

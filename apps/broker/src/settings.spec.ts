@@ -18,12 +18,12 @@ beforeEach(async () => {
   await reader.start();
 });
 
-test('the defaults are in force, and said to be, when there is no document', () => {
+test('the defaults apply, and are reported as such, when there is no document', () => {
   expect(settings.describe()).toMatchObject({ intervalMs: 1_000, source: 'none', version: '0-0' });
   expect(settings.check()).toEqual({ state: 'ok' });
 });
 
-test('a route that keeps less says so for its own hosts only', async () => {
+test("a route's shorter retention applies to its own hosts only", async () => {
   const writer = new ConfigWriter({ authority: new Authority(kv), copy: new MemoryCopy() });
   await writer.put('brokers', 'settings', { historyRetentionMs: 7_200_000 });
   await expect.poll(() => settings.keptMsMin).toBe(7_200_000);
@@ -31,11 +31,11 @@ test('a route that keeps less says so for its own hosts only', async () => {
   await expect.poll(() => settings.keptMsMin).toBe(900_000);
   expect([settings.keptMsOf('db-1'), settings.keptMsOf('web-1')]).toEqual([900_000, 7_200_000]);
   expect(settings.current.limits.pastMaxMs).toBe(86_400_000);
-  // A broker's own store knows no layouts and keeps all hosts as long.
+  // The embedded store ignores layouts and has one retention for all hosts.
   expect(new SettingsHolder(reader, false).keptMsOf('db-1')).toBe(7_200_000);
 });
 
-test('routes say how values are rounded, also where each broker has a store of its own', async () => {
+test('routes set the rounding of values, for the embedded store too', async () => {
   const writer = new ConfigWriter({ authority: new Authority(kv), copy: new MemoryCopy() });
   const [route, all] = [
     { hosts: 'db-*', storageCluster: 'second' },
@@ -48,12 +48,12 @@ test('routes say how values are rounded, also where each broker has a store of i
   await writer.put('routes', 'databases', { ...route, digits: 6 });
   await expect.poll(() => settings.rounding?.routes).toEqual([{ hosts: 'db-*', cluster: 'main', digits: 6 }]);
   expect(settings.routing(all).routes).toEqual([{ hosts: 'db-*', cluster: 'second', digits: 6 }]);
-  // Brokers of an earlier release know of no digits.
+  // Brokers of an earlier release do not support `digits`.
   const { routes } = settings.routing({ ...all, isRounding: false });
   expect(routes).toEqual([{ hosts: 'db-*', cluster: 'second' }]);
 });
 
-test('a document that cannot be read is named by readiness, and the last good settings stay', async () => {
+test('readiness names an unreadable document, and the last valid settings stay in force', async () => {
   const writer = new ConfigWriter({ authority: new Authority(kv), copy: new MemoryCopy() });
   await writer.put('brokers', 'settings', { intervalMs: 500 });
   await expect.poll(() => settings.describe()).toMatchObject({ intervalMs: 500, source: 'authority' });

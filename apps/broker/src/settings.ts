@@ -1,6 +1,6 @@
 /**
- * What operators change at run time through config-sync: the settings document over the defaults. Readers
- * take the current value each time, so that a change holds from the next request on.
+ * The run-time settings: the settings document from config-sync, merged over the defaults. Callers read the
+ * current value on each use, so a change applies from the next request.
  */
 import {
   formatVersion,
@@ -19,7 +19,7 @@ import type { Check } from '@ringwatch/service';
 import type { SettingsAnswer } from './rest-schemas.ts';
 
 export interface Settings {
-  /** How long Redis keeps a raw report after its own time, milliseconds. */
+  /** Retention of a raw report in Redis, counted from its timestamp, in milliseconds. */
   readonly rawRetentionMs: number;
   /** How long packed history is kept, milliseconds. */
   readonly historyRetentionMs: number;
@@ -29,18 +29,18 @@ export interface Settings {
 }
 
 const INTERVAL_MS = 1_000;
-/** Of hosts without a route. */
+/** The storage layout of hosts without a route. */
 const LAYOUT = 'raw+packed';
 
 export class SettingsHolder {
   #current = withDefaults({});
   #keptMsMin = DEFAULT_RETENTION.historyMs;
-  /** Of those that match a host the first counts. */
+  /** Sorted by priority. The first route that matches a host applies. */
   #routes: readonly (Route & { readonly matches: (hostId: string) => boolean })[] = [];
   #areLimitsLifted = false;
   readonly #listeners: (() => void)[] = [];
 
-  /** @param isShared whether reports go to Redis; a broker's own store keeps all hosts as long. */
+  /** @param isShared whether reports go to Redis. The embedded store has one retention for all hosts. */
   constructor(
     private readonly reader: ConfigReader,
     readonly isShared = true,
@@ -53,12 +53,12 @@ export class SettingsHolder {
     return this.#current;
   }
 
-  /** Where a storage cluster is, if configuration says so. */
+  /** Returns the document of a storage cluster, if there is one. */
   storageCluster(name: string): StorageCluster | undefined {
     return this.reader.get('storage-clusters', name).value;
   }
 
-  /** Which storage cluster has which hosts, and what of their routes a cluster obeys. */
+  /** Returns the host-to-cluster routes, with only the features that the cluster version supports. */
   routing({ isPacked, isRounding }: Readonly<Record<'isPacked' | 'isRounding', boolean>>): StorageRouting {
     const routes = this.#routes.map(({ hosts, storageCluster: cluster, layout, digits }) => {
       return {
@@ -74,7 +74,7 @@ export class SettingsHolder {
     return { routes, historyMs: Math.max(historyRetentionMs, ...retentions), layout: LAYOUT };
   }
 
-  /** How values of which hosts are rounded, where each broker has a store of its own; undefined: none are. */
+  /** The rounding rules for the embedded store, or undefined if no route rounds values. */
   get rounding(): StorageRouting | undefined {
     if (this.#routes.every(({ digits }) => digits === undefined)) return undefined;
     const routes = this.#routes.map(({ hosts, digits }) => {
@@ -93,12 +93,12 @@ export class SettingsHolder {
     return this.#routeOf(hostId)?.historyRetentionMs ?? this.#current.historyRetentionMs;
   }
 
-  /** How long anything is kept of a host, milliseconds: what is older would be gone at once. */
+  /** Returns a host's longest retention in milliseconds. An older report would expire immediately. */
   keptMsOf(hostId: string): number {
     return this.#keptMsBy(this.#routeOf(hostId));
   }
 
-  /** Reports up to this age need no check against {@link keptMsOf}: its minimum, unless limits are lifted. */
+  /** The minimum of {@link keptMsOf}, or Infinity while limits are lifted. Newer reports need no check. */
   get keptMsMin(): number {
     return this.#areLimitsLifted ? Infinity : this.#keptMsMin;
   }
@@ -126,7 +126,7 @@ export class SettingsHolder {
     this.#read();
   }
 
-  /** How reports of a host are written to Redis, if its route says so. */
+  /** Returns the Redis codec for a host, if its route sets one. */
   codecOf(hostId: string): Route['codec'] {
     return this.#routeOf(hostId)?.codec;
   }
@@ -140,20 +140,20 @@ export class SettingsHolder {
     this.#listeners.push(listener);
   }
 
-  /** Where the settings in force come from. */
+  /** Returns the current settings with their source, version and age. */
   describe(): SettingsAnswer {
     const { source, version, ageMs } = this.reader.get('brokers', SETTINGS_KEY);
     const age = Number.isFinite(ageMs) ? Math.round(ageMs) : null;
     return { ...this.#current, source, version: formatVersion(version), ageMs: age };
   }
 
-  /** Ready with any settings; degraded while a source fails, holds something back or cannot be read. */
+  /** The readiness check: degraded while a source fails, withholds a document or is unreadable. */
   check(): Check {
-    const said = this.reader.sources.flatMap((status) => {
+    const problems = this.reader.sources.flatMap((status) => {
       const trouble = troubleOf(status);
       return trouble === undefined ? [] : [`${status.source}: ${trouble}`];
     });
-    return said.length === 0 ? { state: 'ok' } : { state: 'degraded', detail: said.join('; ') };
+    return problems.length === 0 ? { state: 'ok' } : { state: 'degraded', detail: problems.join('; ') };
   }
 
   #keptMsBy(route: Route | undefined): number {

@@ -1,6 +1,6 @@
 /**
- * The broker without its configuration: lock, settings, membership, partitions, listeners, in this order, and
- * the end of each.
+ * Starts a broker in this order: directory lock, settings, membership, partitions, listeners. Each step
+ * registers its own shutdown hook.
  */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -44,23 +44,23 @@ import { Reporters } from './ingest/reporters.ts';
 import { SettingsHolder } from './settings.ts';
 import { restoreSnapshot, Snapshots } from './backup/snapshots.ts';
 
-/** Who may call what, of processes with certificates. */
+/** Returns the certificate roles that may call a gRPC method. */
 function rolesOf(path: string): readonly Role[] {
   if (path.startsWith(`/${PACKAGE}.PeerService/`)) return ['broker'];
   return /\/(DeleteHost|GetClientUses)$/.test(path) ? ['gateway', 'operator'] : ROLES;
 }
 
-/** What `/readyz` says before a broker takes reports. */
+/** The readiness check that fails until the broker accepts reports. */
 const STARTING = 'start';
 /** How long the listeners wait for a migration. A longer one continues in the background. */
 const MIGRATION_WAIT_MS = 10_000;
 const MIGRATION_POLL_MS = 50;
 
 /**
- * Resolves when all listeners are open. While store or configuration are unavailable it takes reports, and
- * `/readyz` says so.
- * @throws {Fault} `failed_precondition` when another process has the data folder, `data_loss` when log or
- *   snapshot are damaged.
+ * Resolves when all listeners are open. The broker accepts reports even while the store or the configuration
+ * is unavailable; `/readyz` reports that state.
+ * @throws {Fault} `failed_precondition` if another process has locked the data directory, `data_loss` if the
+ *   log or the snapshot is corrupt.
  */
 export async function startBroker(service: ServiceProcess<BrokerConfig>): Promise<RunningApp> {
   const { config, logger, lifecycle, metrics, readiness } = service;
@@ -71,7 +71,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const legacyFolder = await lockFolder(service);
   const certificates = processCertificates(config.certificates, 'broker', service, clock);
   readiness.set(STARTING, 'failed', 'waiting for the other brokers');
-  const stopProbes = await answerProbes(service, httpsOf(config.https, certificates));
+  const stopProbes = await serveProbes(service, httpsOf(config.https, certificates));
   if (legacyFolder !== undefined) await legacyFolder.begin();
   else if (restore !== undefined) await restoreSnapshot(restore, dataDir, certificates?.current.member.name);
   const folder = foldersOf(dataDir).config;
@@ -80,7 +80,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   lifecycle.on('close', 'settings', () => reader.close());
   followAccess(service.access, reader);
   const settings = new SettingsHolder(reader, redisUrl !== undefined);
-  const onBroken = (fault: Fault): void => endAtOnce(logger, fault);
+  const onBroken = (fault: Fault): void => exitImmediately(logger, fault);
   const directory = openDirectory(service, consul);
   if (directory !== undefined) lifecycle.on('close', 'directory', () => directory.close());
   const membership = await openMembership({ config, certificates, clock, logger, directory, legacyFolder });
@@ -93,7 +93,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   lifecycle.on('stop-accepting', 'leaders', () => partitions.handOver());
   const status = new BrokerStatus(partitions, store, settings);
   status.publish(metrics, readiness);
-  const { member, others, foundBy, nodeId, before, forgetBefore } = membership;
+  const { member, others, foundBy, nodeId, before, clearFormerCluster } = membership;
   const view = new ClusterView(member.id, control, partitions, others, foundBy);
   const { offlineAfterMs: offlineMs } = config;
   publishCluster({ view, control, others, offlineMs }, metrics, readiness);
@@ -101,8 +101,8 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const httpPort = (): number => port;
   const recovery = new Recovery({ nodeId, control, partitions, others, clock, offlineMs });
   if (before !== undefined) {
-    await recovery.goOnAlone();
-    await forgetBefore();
+    await recovery.removeOtherMembers();
+    await clearFormerCluster();
   }
   await watchMigration(service, control, migration);
   const snapshots = new Snapshots({ dataDir, partitions, raft, store });
@@ -134,7 +134,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   return running;
 }
 
-/** Takes the data folder's lock. A folder to migrate is verified first, so that a refusal changes nothing. */
+/** Locks the data directory. A directory to migrate is verified first, so a rejection changes nothing. */
 async function lockFolder(service: ServiceProcess<BrokerConfig>): Promise<LegacyFolder | undefined> {
   const { dataDir } = service.config;
   const legacyFolder = await withProgress(service, () => inspectLegacyFolder(dataDir, hasRawReports));
@@ -174,20 +174,23 @@ function openDirectory(
 ): ConsulDirectory | undefined {
   const { bootstrapExpect, peers } = config;
   if (bootstrapExpect !== undefined && (consul === undefined || peers.length > 0)) {
-    const detail = '--bootstrap-expect needs --consul-url, and goes without --peers';
+    const detail = '--bootstrap-expect requires --consul-url and cannot be combined with --peers';
     throw new Fault('failed_precondition', detail, { reason: 'bootstrap_without_consul' });
   }
   if (consul === undefined) return undefined;
   return new ConsulDirectory({ consul, health: () => healthOf(readiness), logger, readiness });
 }
 
-/** Answers those who ask how it is while the other listeners are closed, for that may take long. */
-async function answerProbes(
+/**
+ * Serves health probes during startup, which may take long.
+ * @returns a function that stops the server.
+ */
+async function serveProbes(
   service: ServiceProcess<BrokerConfig>,
   https: Https | undefined,
 ): Promise<() => Promise<void>> {
   const { listen, httpPort } = service.config;
-  // A port that is free by chance is not known to any prober yet.
+  // No prober knows an ephemeral port yet.
   if (httpPort === 0) return () => Promise.resolve();
   const starting = new Fault('unavailable', 'this broker is starting', {
     reason: 'starting',
@@ -197,12 +200,12 @@ async function answerProbes(
   return () => server.close();
 }
 
-/** Ends the process so that nothing more is acknowledged. */
-function endAtOnce(logger: ProcessLogger, fault: Fault): void {
-  logger.error({ error: fault, cause: String(fault.cause) }, 'log or store is broken: ending at once');
+/** Kills the process, so that no further report is acknowledged. */
+function exitImmediately(logger: ProcessLogger, fault: Fault): void {
+  logger.error({ error: fault, cause: String(fault.cause) }, 'log or store has failed; exiting immediately');
   logger.flushSync();
   // An orderly exit waits for native stores, which may hang on the very disk that failed.
   process.kill(process.pid, 'SIGKILL');
-  // As process 1 of a container it is spared that signal, but not its own abort.
+  // PID 1 in a container ignores its own SIGKILL, but not an abort.
   process.abort();
 }

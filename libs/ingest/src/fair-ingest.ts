@@ -41,7 +41,7 @@ export class FairIngest {
     return this.#heldBack;
   }
 
-  /** As {@link Ingest.storeBatch}. */
+  /** Stores a gRPC batch and returns an outcome per report. */
   async storeBatch(batch: Batch, reporter: Reporter): Promise<BatchAck> {
     const count = countOf(batch);
     const { ingest } = this.#options;
@@ -58,7 +58,7 @@ export class FairIngest {
     }
   }
 
-  /** As {@link Ingest.storeJson}. @throws {Fault} `resource_exhausted` / `too_many_reports_per_second`. */
+  /** Stores a JSON body. @throws {Fault} `resource_exhausted` / `too_many_reports_per_second`. */
   async storeJson(body: unknown, reporter: Reporter): Promise<IngestResult> {
     const count = Array.isArray(body) ? body.length : 1;
     const { ingest } = this.#options;

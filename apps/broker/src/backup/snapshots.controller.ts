@@ -4,7 +4,7 @@ import { checkLocal } from '../check-local.ts';
 import type { SnapshotAnswer } from '../rest-schemas.ts';
 import { Snapshots } from './snapshots.ts';
 
-/** Snapshots on this broker's disk; only asked for on its own machine, for they take room and time. */
+/** Snapshots on this broker's disk. They cost disk space and time, so only local requests are allowed. */
 @Controller('api/v1/snapshots')
 export class SnapshotsController {
   constructor(@Inject(Snapshots) private readonly snapshots: Snapshots) {}

@@ -1,15 +1,14 @@
 /**
- * Snapshots of a cluster, each a folder on the disk of the broker that takes it: its log, its own store, and
- * who it is; what is in Redis is not in it. Each broker has everything, so one is enough. Another cluster can
- * begin with it (`--restore`).
+ * Cluster snapshots. A snapshot is a directory on one broker's disk with that broker's log, embedded store
+ * and identity. It does not include data in Redis. Every broker replicates every partition, so one snapshot
+ * covers the cluster. `--restore` starts a new cluster from it.
  *
- *     snapshot.json   {version, takenAtMs, broker, lastIndexes, lostUntil, files: [{path, bytes, sha256}, …]}
- *     raft/, store/   as in a data folder
+ *     snapshot.json  {version, takenAtMs, broker, lastIndexes, lostUntil, files: [{path, bytes, sha256}, …]}
+ *     raft/, store/  as in a data directory
  *
- * 1. The log is copied as it is at one moment; the other brokers lead meanwhile.
- * 2. A snapshot is there when it is whole: its folder gets its name last.
- * 3. A cluster that begins with one has another id, and its broker goes on alone: the others of before are
- *    no members of it.
+ * 1. The log is copied at one point in time. Other brokers lead the partitions meanwhile.
+ * 2. A snapshot is visible only when complete, because its directory is renamed last.
+ * 3. A restored cluster has a new id and one member. The former members are removed.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { createReadStream, existsSync } from 'node:fs';
@@ -32,11 +31,11 @@ interface SnapshotFile {
 interface Manifest {
   readonly version: 1;
   readonly takenAtMs: number;
-  /** Of the folder that it was taken of. */
+  /** The identity of the broker that took the snapshot. */
   readonly broker: ClusterFile;
-  /** Of the log, by partition: the store may have more. */
+  /** The last log index of each partition. The store may be ahead of it. */
   readonly lastIndexes: readonly number[];
-  /** The store lacked reports that are dated up to this; Unix seconds. */
+  /** The store had a gap up to this time, in Unix seconds. */
   readonly lostUntil?: number;
   readonly files: readonly SnapshotFile[];
 }
@@ -56,10 +55,10 @@ export class Snapshots {
 
   constructor(private readonly options: SnapshotsOptions) {}
 
-  /** @throws {Fault} `unavailable` while another one is taken, this broker is behind, or there is no room. */
+  /** @throws {Fault} `unavailable` if a snapshot is in progress, this broker lags, or the disk is full. */
   async save(): Promise<SnapshotAnswer> {
     if (this.#isBusy)
-      throw new Fault('unavailable', 'a snapshot is being taken', { reason: 'snapshot_busy' });
+      throw new Fault('unavailable', 'a snapshot is already in progress', { reason: 'snapshot_busy' });
     this.#isBusy = true;
     const name = new Date().toISOString().replaceAll(/\W/g, '-').slice(0, -1);
     const part = this.#folderOf(`${name}.part`);
@@ -75,11 +74,14 @@ export class Snapshots {
     }
   }
 
-  /** Reads a snapshot again. @throws {Fault} `not_found`; `data_loss` when it is not what it was. */
+  /**
+   * Verifies a snapshot's checksums.
+   * @throws {Fault} `not_found`; `data_loss` if it is corrupt.
+   */
   async verify(name: string): Promise<SnapshotAnswer> {
     const folder = this.#folderOf(name);
     if (!NAME.test(name) || !existsSync(folder))
-      throw new Fault('not_found', `there is no snapshot ${name}`, { reason: 'unknown_snapshot' });
+      throw new Fault('not_found', `snapshot ${name} does not exist`, { reason: 'unknown_snapshot' });
     const { takenAtMs, files, lostUntil } = await verified(folder);
     const bytes = files.reduce((sum, file) => sum + file.bytes, 0);
     return { name, folder, takenAtMs, bytes, ...(lostUntil !== undefined && { lostUntil }) };
@@ -97,7 +99,7 @@ export class Snapshots {
     await mkdir(join(folder, 'store'), { recursive: true });
     await partitions.handOver();
     const indexes = await raft.copyTo(join(folder, 'raft'));
-    // After the log: of what a trim takes it the store has everything.
+    // Copy the store after the log, so that it holds every entry that was truncated from the log.
     if (store instanceof EmbeddedStore) await store.copyTo(join(folder, 'store'));
     const { lostUntil } = partitions;
     const manifest: Manifest = {
@@ -116,19 +118,18 @@ export class Snapshots {
 }
 
 /**
- * Fills the data folder of a broker that starts for the first time with what a snapshot has; one in use
- * stays as it is.
- * @throws {Fault} `data_loss` when the snapshot is damaged, `failed_precondition` for one of another version.
+ * Restores a snapshot into an empty data directory. A directory in use is left unchanged.
+ * @throws {Fault} `data_loss` if the snapshot is corrupt, `failed_precondition` if it has another version.
  */
 export async function restoreSnapshot(folder: string, dataDir: string, name?: string): Promise<void> {
   const begun = join(dataDir, 'restoring');
   const isUsed = existsSync(join(dataDir, 'cluster.json')) || existsSync(join(dataDir, 'raft', 'wal'));
-  // One that did not come to its end begins anew.
+  // An interrupted restore starts again.
   if (isUsed && !existsSync(begun)) return;
   const { broker, lastIndexes } = await verified(folder);
   checkName(folder, broker, name);
   const { founding } = broker;
-  if (founding === undefined) throw damaged(folder, 'it names no cluster');
+  if (founding === undefined) throw corruptFault(folder, 'it names no cluster');
   await writeFile(begun, '');
   for (const part of ['raft', 'store'])
     await cp(join(folder, part), join(dataDir, part), { recursive: true });
@@ -143,15 +144,15 @@ async function verified(folder: string): Promise<Manifest> {
   try {
     manifest = JSON.parse(await readFile(join(folder, MANIFEST), 'utf8')) as Manifest;
   } catch (error) {
-    throw damaged(folder, `its ${MANIFEST} cannot be read: ${toFault(error).detail}`);
+    throw corruptFault(folder, `its ${MANIFEST} cannot be read: ${toFault(error).detail}`);
   }
   if ((manifest.version as number) !== 1) {
-    const detail = `the snapshot in ${folder} has version ${String(manifest.version)}, this broker knows 1`;
+    const detail = `the snapshot in ${folder} has version ${String(manifest.version)}; expected 1`;
     throw new Fault('failed_precondition', detail, { reason: 'snapshot_version' });
   }
   const found = new Map((await filesOf(folder)).map((file) => [file.path, file.sha256]));
   for (const { path, sha256 } of manifest.files)
-    if (found.get(path) !== sha256) throw damaged(folder, `${path} is not what it was`);
+    if (found.get(path) !== sha256) throw corruptFault(folder, `${path} is missing or fails its checksum`);
   return manifest;
 }
 
@@ -168,8 +169,8 @@ async function filesOf(folder: string): Promise<readonly SnapshotFile[]> {
   return files;
 }
 
-function damaged(folder: string, detail: string): Fault {
-  return new Fault('data_loss', `the snapshot in ${folder} is damaged: ${detail}`, {
+function corruptFault(folder: string, detail: string): Fault {
+  return new Fault('data_loss', `the snapshot in ${folder} is corrupt: ${detail}`, {
     reason: 'snapshot_damaged',
   });
 }

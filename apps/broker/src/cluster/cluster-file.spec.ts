@@ -8,7 +8,7 @@ const newFolder = (): string => mkdtempSync(join(tmpdir(), 'ringwatch-cluster-fi
 
 const founding = { clusterId: 'c', partitions: 16, members: [], replicas: [] };
 
-/** A folder as a broker leaves it that has written a log. */
+/** Creates the data directory of a broker that has written a log. */
 async function usedFolder(): Promise<string> {
   const folder = newFolder();
   const file = await openClusterFile(folder);
@@ -17,21 +17,21 @@ async function usedFolder(): Promise<string> {
   return folder;
 }
 
-test('a folder with a log stays the same broker of the same cluster', async () => {
+test('a directory with a log keeps its broker id and cluster', async () => {
   const folder = await usedFolder();
   const file = await openClusterFile(folder);
   expect(file).toMatchObject({ version: 1, founding });
   expect(await openClusterFile(folder)).toEqual(file);
 });
 
-test('a broker that ended before it had a log goes on where it was', async () => {
+test('a broker that exited before it created a log keeps its identity', async () => {
   const folder = newFolder();
   const file = { ...(await openClusterFile(folder)), founding };
   await saveClusterFile(folder, file);
   expect(await openClusterFile(folder)).toEqual(file);
 });
 
-test('a log that was moved aside is followed by another broker, of no cluster yet', async () => {
+test('a directory whose log was removed gets a new broker id and no cluster', async () => {
   const folder = await usedFolder();
   const { brokerId } = await openClusterFile(folder);
   rmSync(join(folder, 'raft'), { recursive: true });
@@ -39,13 +39,13 @@ test('a log that was moved aside is followed by another broker, of no cluster ye
   expect([file.brokerId === brokerId, file.founding]).toEqual([false, undefined]);
 });
 
-test('an empty disk of its own for the log is none', async () => {
+test('an empty disk mounted for the log does not count as a log', async () => {
   const folder = newFolder();
   mkdirSync(join(folder, 'raft', 'lost+found'), { recursive: true });
   expect(await openClusterFile(folder)).toMatchObject({ version: 1 });
 });
 
-test('a log without the file that says whose it is founds no other cluster', async () => {
+test('a log without cluster.json is rejected instead of bootstrapping a new cluster', async () => {
   const folder = newFolder();
   mkdirSync(join(folder, 'raft', 'wal'), { recursive: true });
   await expect(openClusterFile(folder)).rejects.toMatchObject({ reason: 'cluster_file_damaged' });
@@ -58,7 +58,7 @@ test.each([
   { text: '{"version":1,"brokerId":"a"}', reason: 'cluster_file_damaged' },
   { text: '{"version":1,"brokerId":"a","founding":{}}', reason: 'cluster_file_damaged' },
   { text: '{"version":2,"brokerId":"a"}', reason: 'data_folder_version' },
-])('$text is refused as $reason', async ({ text, reason }) => {
+])('$text is rejected as $reason', async ({ text, reason }) => {
   const folder = newFolder();
   mkdirSync(join(folder, 'raft', 'wal'), { recursive: true });
   writeFileSync(join(folder, 'cluster.json'), text);

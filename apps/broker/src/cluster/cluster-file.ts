@@ -1,4 +1,4 @@
-/** Who a data folder is, and which cluster it belongs to. */
+/** The contents of `cluster.json`: the identity of a data directory and its cluster. */
 import { randomBytes, randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -10,44 +10,45 @@ import type { FormerCluster } from '@ringwatch/metrics-store/internal';
 
 export interface ClusterFile {
   readonly version: 1;
-  /** Of one with a certificate it begins with the name there: see {@link nameIn}. */
+  /** With certificates, the id starts with the certificate's name: see {@link nameIn}. */
   readonly brokerId: string;
-  /** The cluster as it was founded; absent before. */
+  /** The cluster's bootstrap record. Absent until the broker has bootstrapped or joined a cluster. */
   readonly founding?: Founding;
-  /** Its number in Raft there; absent for founding members of older versions. */
+  /** The broker's Raft node id. Absent for bootstrap members of older versions. */
   readonly nodeId?: number;
-  /** There has been a log: without it this is another broker. */
+  /** True once a log was created. If the log is then missing, the directory gets a new broker id. */
   readonly hasLog?: boolean;
-  /** It was filled from a snapshot, and has not gone on alone yet. */
+  /** Present after a restore from a snapshot, until the former members are removed. */
   readonly before?: FormerCluster;
 }
 
 /**
- * By which certificate a broker is known. An empty folder is another broker under the same name, so the id
- * says more than that. Brokers that were there before certificates have ids without a point: these are names.
+ * Returns the certificate name in a broker id. An id is `NAME.RANDOM`, because an empty directory with the
+ * same certificate is a new broker. An id without a dot predates certificates and is itself the name.
  */
 export function nameIn(brokerId: string): string {
-  const point = brokerId.lastIndexOf('.');
-  return point === -1 ? brokerId : brokerId.slice(0, point);
+  const dot = brokerId.lastIndexOf('.');
+  return dot === -1 ? brokerId : brokerId.slice(0, dot);
 }
 
 /**
- * Reads who `folder` is; one without a log is a new broker. It is another one also where a file is left of a
- * log that was moved aside: what the others and the stores remember of it is void.
- * @param name that of its certificate, if it has one.
- * @throws {Fault} `failed_precondition` for a folder of another version, or of a broker with another name,
- *   `data_loss` when the file is damaged or missing beside a log.
+ * Reads the identity of `folder`. A directory without a log gets a new broker id. This includes a directory
+ * whose log was removed, because the state that peers and stores hold for the old id is no longer valid.
+ * @param name the name in the broker's certificate, if it has one.
+ * @throws {Fault} `failed_precondition` if the directory has another version or another broker name,
+ *   `data_loss` if the file is corrupt, or is missing although a log exists.
  */
 export async function openClusterFile(folder: string, name?: string): Promise<ClusterFile> {
   const path = join(folder, 'cluster.json');
-  const isThere = (name: string): boolean => existsSync(join(folder, name));
-  // Not raft/ itself, which may be the mount point of a disk of its own.
-  const hasLog = isThere('raft/wal');
-  if (hasLog && !isThere('cluster.json'))
-    throw damaged(`${path} is missing, and the log in ${folder} cannot be read without it`);
-  if (isThere('cluster.json')) {
-    const known = parsed(path, await readFile(path, 'utf8'));
-    if (hasLog && known.founding === undefined) throw damaged(`${path} names no cluster, and there is a log`);
+  const exists = (name: string): boolean => existsSync(join(folder, name));
+  // Check raft/wal, because raft/ may be the mount point of an empty disk.
+  const hasLog = exists('raft/wal');
+  if (hasLog && !exists('cluster.json'))
+    throw corruptFault(`${path} is missing, and the log in ${folder} cannot be read without it`);
+  if (exists('cluster.json')) {
+    const known = parseClusterFile(path, await readFile(path, 'utf8'));
+    if (hasLog && known.founding === undefined)
+      throw corruptFault(`${path} names no cluster, although a log exists`);
     if (hasLog || known.founding !== undefined) checkName(folder, known, name);
     if (hasLog || (known.hasLog !== true && isNamed(known, name))) return known;
   }
@@ -57,7 +58,7 @@ export async function openClusterFile(folder: string, name?: string): Promise<Cl
   return file;
 }
 
-/** Durable when it resolves. */
+/** Resolves when the file is durable. */
 export async function saveClusterFile(folder: string, file: ClusterFile): Promise<void> {
   await replaceFile(join(folder, 'cluster.json'), `${JSON.stringify(file)}\n`);
 }
@@ -65,25 +66,25 @@ export async function saveClusterFile(folder: string, file: ClusterFile): Promis
 const isNamed = ({ brokerId }: ClusterFile, name: string | undefined): boolean =>
   name === undefined || nameIn(brokerId) === name;
 
-/** @throws {Fault} when the certificate is of another broker than `folder`. */
+/** @throws {Fault} if the certificate's name differs from the broker name in `folder`. */
 export function checkName(folder: string, file: ClusterFile, name: string | undefined): void {
   if (isNamed(file, name)) return;
-  const whose = `${folder} has the data of the broker ${nameIn(file.brokerId)}`;
-  const detail = `${whose}, and the certificate names ${name}`;
+  const whose = `${folder} belongs to the broker ${nameIn(file.brokerId)}`;
+  const detail = `${whose}, but the certificate names ${name}`;
   throw new Fault('failed_precondition', detail, { reason: 'other_name' });
 }
 
-function parsed(path: string, text: string): ClusterFile {
+function parseClusterFile(path: string, text: string): ClusterFile {
   let file: Partial<Record<keyof ClusterFile, unknown>>;
   try {
     file = (JSON.parse(text) ?? {}) as typeof file;
   } catch {
-    throw damaged(`${path} is damaged`);
+    throw corruptFault(`${path} is corrupt`);
   }
   const { version, brokerId, founding } = file;
-  if (version !== 1) throw otherVersion(`${path} has version ${String(version)}, this broker knows 1`);
+  if (version !== 1) throw otherVersion(`${path} has version ${String(version)}; this broker supports 1`);
   const isFounded = founding === undefined || Array.isArray((founding as Founding | null)?.replicas);
-  if (typeof brokerId !== 'string' || !isFounded) throw damaged(`${path} is damaged`);
+  if (typeof brokerId !== 'string' || !isFounded) throw corruptFault(`${path} is corrupt`);
   return file as ClusterFile;
 }
 
@@ -91,6 +92,6 @@ function otherVersion(detail: string): Fault {
   return new Fault('failed_precondition', detail, { reason: 'data_folder_version' });
 }
 
-function damaged(detail: string): Fault {
+function corruptFault(detail: string): Fault {
   return new Fault('data_loss', detail, { reason: 'cluster_file_damaged' });
 }

@@ -4,18 +4,18 @@ import type { ClusterView } from './cluster-view.ts';
 import type { ControlGroup } from './control-group.ts';
 import type { OtherBrokers } from './other-brokers.ts';
 
-/** Reports carry the clocks of their hosts, and brokers forget by theirs. */
+/** Clock skew matters because hosts set report timestamps, while brokers expire data by their own clocks. */
 const CLOCK_OFFSET_MAX_MS = 1_000;
 
 export interface ClusterParts {
   readonly view: ClusterView;
   readonly control: ControlGroup;
   readonly others: OtherBrokers;
-  /** Members that were not heard for so long count as down, whether the cluster has found it or not. */
+  /** A member without a heartbeat for this long counts as down, even before the control group marks it. */
   readonly offlineMs: number;
 }
 
-/** What this broker knows of its cluster, as gauges and as readiness. */
+/** Publishes this broker's view of the cluster as gauges and readiness checks. */
 export function publishCluster(
   { view, control, others, offlineMs }: ClusterParts,
   metrics: Metrics,
@@ -26,22 +26,22 @@ export function publishCluster(
   gauge('ringwatch_brokers', 'Members of the cluster', ({ members }) => members.length);
   const downOf = ({ members }: Cluster): readonly string[] =>
     members.flatMap(({ id, state, silentMs }) => (state === 'down' || silentMs >= offlineMs ? [id] : []));
-  gauge('ringwatch_brokers_down', 'Members that have been silent for too long', (cluster) => {
+  gauge('ringwatch_brokers_down', 'Members that are down or have missed their heartbeats', (cluster) => {
     return downOf(cluster).length;
   });
-  gauge('ringwatch_partitions_leaderless', 'Partitions that take no reports', ({ partitions }) => {
+  gauge('ringwatch_partitions_leaderless', 'Partitions without a leader', ({ partitions }) => {
     return partitions.filter(({ leader }) => leader === undefined).length;
   });
-  gauge('ringwatch_partitions_under_replicated', 'Partitions some of whose brokers are down', (cluster) => {
+  gauge('ringwatch_partitions_under_replicated', 'Partitions with a voter that is down', (cluster) => {
     const down = downOf(cluster);
     return cluster.partitions.filter(({ replicas }) => replicas.some((id) => down.includes(id))).length;
   });
-  gauge('ringwatch_partitions_moving', 'Partitions that are not where they should be', ({ partitions }) => {
+  gauge('ringwatch_partitions_moving', 'Partitions with a pending change of voters', ({ partitions }) => {
     return partitions.filter(({ replicas, wanted }) => wanted.some((id) => !replicas.includes(id))).length;
   });
   metrics.gauge(
     'ringwatch_clock_offset_seconds',
-    'How far the clocks of most brokers are ahead of this one',
+    "Offset of the median broker clock from this broker's clock",
     [],
     () => others.clockOffsetMs / 1_000,
   );

@@ -6,7 +6,7 @@ import type { Membership } from './membership.ts';
 import type { OtherBrokers } from './other-brokers.ts';
 import type { Partitions } from '../storage/partitions.ts';
 
-/** The cluster as this broker knows it. */
+/** This broker's view of the cluster. */
 export class ClusterView {
   constructor(
     /** Id of this broker. */
@@ -17,7 +17,10 @@ export class ClusterView {
     private readonly foundBy: Membership['foundBy'],
   ) {}
 
-  /** With all that was changed before the call. @throws {Fault} `unavailable` while no majority is there. */
+  /**
+   * A linearizable read of the cluster state.
+   * @throws {Fault} `unavailable` without a quorum.
+   */
   async readConsistent(): Promise<Cluster> {
     await this.control.group.readIndex();
     return this.read();

@@ -9,12 +9,12 @@ import { ClusterView } from './cluster-view.ts';
 import { ControlGroup } from './control-group.ts';
 import { Partitions } from '../storage/partitions.ts';
 
-/** Brokers hear of each other each second. */
+/** Three missed heartbeats: brokers exchange one per second. */
 const SILENT_MS = 3_000;
 
 /**
- * The cluster over HTTP, as any of its brokers knows it. To GET what changes it says what the change would
- * move.
+ * The cluster administration API, which every broker serves. A GET on the path of a change is a dry run: it
+ * returns the partition moves that the change would cause.
  */
 @Controller('api/v1/cluster')
 export class ClusterController {
@@ -30,7 +30,7 @@ export class ClusterController {
     return consistent === 'true' ? this.view.readConsistent() : this.view.read();
   }
 
-  /** What clients have asked for, the newest first. */
+  /** Lists the changes that clients requested, newest first. */
   @Get('changes')
   changes(): readonly (NamedChange | DeletedHost)[] {
     const deletions = this.partitions.replicas.flatMap(({ state }) =>
@@ -45,8 +45,8 @@ export class ClusterController {
   }
 
   /**
-   * Others take its partitions; then it is forgotten. The same for one that is gone for good. By `force` also
-   * while another one lacks history.
+   * Reassigns a member's partitions and then removes it. This also works for a permanently lost broker.
+   * `force` skips the check that no other broker is still copying history.
    */
   @Post('members/:id/leave')
   @HttpCode(204)
@@ -64,7 +64,7 @@ export class ClusterController {
     return this.#plan({ kind: 'weight', id, weight: numberIn(weight) });
   }
 
-  /** Its share beside the others'. With 0 it decides for nothing, and goes on having everything. */
+  /** Sets a member's relative share of partitions. With weight 0 it is a learner of every partition. */
   @Put('members/:id/weight/:weight')
   @HttpCode(204)
   weigh(
@@ -75,7 +75,7 @@ export class ClusterController {
     return this.#change(headers, { kind: 'weight', id, weight: numberIn(weight) });
   }
 
-  /** While it is on others lead, and the broker goes on having everything. */
+  /** A broker in maintenance leads no partition, but keeps replicating. */
   @Put('members/:id/maintenance')
   @HttpCode(204)
   beginMaintenance(@Headers() headers: IncomingHttpHeaders, @Param('id') id: string): Promise<void> {
@@ -88,7 +88,7 @@ export class ClusterController {
     return this.#change(headers, { kind: 'maintenance', id, isOn: false });
   }
 
-  /** It has to be one that decides for the partition. */
+  /** Transfers a partition's leadership. The broker must be a voter of the partition. */
   @Put('partitions/:partition/leader/:id')
   @HttpCode(204)
   async lead(
@@ -100,7 +100,7 @@ export class ClusterController {
     await this.control.propose({ ...entry, by: this.clients.nameOf(headers) });
   }
 
-  /** Partitions stay where they are, until they may move again. */
+  /** Pauses partition moves until they are resumed. */
   @Put('moves/paused')
   @HttpCode(204)
   pauseMoves(@Headers() headers: IncomingHttpHeaders): Promise<void> {
@@ -113,7 +113,7 @@ export class ClusterController {
     return this.#change(headers, { kind: 'moves', arePaused: false });
   }
 
-  /** How fast brokers copy history from each other. */
+  /** Sets the rate limit for copying history between brokers. */
   @Put('moves/rate/:bytesPerSecond')
   @HttpCode(204)
   limitCopying(
@@ -123,22 +123,22 @@ export class ClusterController {
     return this.#change(headers, { kind: 'copying', bytesPerSecond: numberIn(bytesPerSecond) });
   }
 
-  /** After an upgrade of all brokers: from now on none of an earlier release can be a member. */
+  /** Raises the cluster version after all brokers are upgraded. Older releases can then no longer join. */
   @Put('version/:version')
   @HttpCode(204)
   raiseVersion(@Headers() headers: IncomingHttpHeaders, @Param('version') version: string): Promise<void> {
     return this.#change(headers, { kind: 'version', version: numberIn(version) });
   }
 
-  /** @throws {Fault} while another broker still copies what the one that is to leave may have. */
+  /** @throws {Fault} while another broker is copying history that the leaving broker may hold. */
   #checkHistory(id: string): void {
     const { members } = this.view.read();
     const leaving = members.find((member) => member.id === id);
-    // One that lacks some itself, or is gone, has nothing to wait for.
+    // A broker that has a gap itself, or is unreachable, need not wait.
     if (leaving?.lacksUntil !== undefined || (leaving?.silentMs ?? Infinity) > SILENT_MS) return;
     const copying = members.find(({ state, lacksUntil }) => state === 'active' && lacksUntil !== undefined);
     if (copying === undefined) return;
-    const detail = `${copying.id} still copies history from others; then this broker can leave`;
+    const detail = `cannot remove this broker while ${copying.id} still copies history; wait, or use force`;
     throw new Fault('failed_precondition', detail, { reason: 'history_incomplete' });
   }
 
@@ -147,14 +147,14 @@ export class ClusterController {
   }
 
   async #change(headers: IncomingHttpHeaders, entry: ControlEntry): Promise<void> {
-    planOf(this.control.state, entry); // Throws what is wrong with it.
+    planOf(this.control.state, entry); // Throws if the change is invalid.
     await this.control.propose({ ...entry, by: this.clients.nameOf(headers) });
   }
 }
 
-/** @throws {Fault} `invalid_argument`: JSON has no other numbers. */
+/** @throws {Fault} `invalid_argument` unless `text` is finite and non-negative. JSON cannot store NaN. */
 function numberIn(text: string): number {
   const number = Number(text);
   if (text.trim() !== '' && Number.isFinite(number) && number >= 0) return number;
-  throw new Fault('invalid_argument', `${text} is no number from 0 on`, { reason: 'no_number' });
+  throw new Fault('invalid_argument', `"${text}" is not a non-negative number`, { reason: 'no_number' });
 }

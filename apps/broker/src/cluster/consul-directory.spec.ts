@@ -40,7 +40,7 @@ const foundingOf = (clusterId: string): Founding => ({
   replicas: [['a']],
 });
 
-test('brokers find each other while none of them is ready, and not themselves', async () => {
+test('brokers discover each other before they are ready, and exclude themselves', async () => {
   const [first, second] = [open(), open()];
   first.enter(profileOf('a'), true);
   second.enter(profileOf('b'), true);
@@ -48,7 +48,7 @@ test('brokers find each other while none of them is ready, and not themselves', 
   await expect.poll(() => second.addresses).toEqual([profileOf('a').addresses.cluster]);
 });
 
-test('of many that found a cluster at once one does', async () => {
+test('exactly one of many concurrent bootstraps succeeds', async () => {
   const all = Array.from({ length: 10 }, open);
   expect(await all[0]?.founding()).toBeUndefined();
   await Promise.all(all.map((directory, i) => directory.found(foundingOf(`cluster ${i}`))));
@@ -56,7 +56,7 @@ test('of many that found a cluster at once one does', async () => {
   expect(new Set(seen.map((founding) => founding?.clusterId)).size).toBe(1);
 });
 
-test('a Consul that has lost the cluster is told of it again, and another one is reported', async () => {
+test('a lost bootstrap key is rewritten, and the key of another cluster causes a warning', async () => {
   const logger = new MemoryLogger();
   const directory = open(logger);
   await directory.found(foundingOf('ours'));
@@ -69,7 +69,7 @@ test('a Consul that has lost the cluster is told of it again, and another one is
   await consul.close();
 });
 
-test('a broker whose cluster is not the one that Consul names is not found there', async () => {
+test('a broker is deregistered while Consul names another cluster', async () => {
   const directory = open();
   directory.enter(profileOf('a'), true);
   const consul = new Consul({ url: served.url });
@@ -84,7 +84,7 @@ test('a broker whose cluster is not the one that Consul names is not found there
   await consul.close();
 });
 
-test.each(['hello', 'null', '{}', '"x"'])('a key that has %s is said to be no cluster', async (value) => {
+test.each(['hello', 'null', '{}', '"x"'])('a bootstrap key with the value %s is invalid', async (value) => {
   await embedded.put(FOUNDING_KEY, value);
   await expect(open().founding()).rejects.toMatchObject({ reason: 'founding_damaged' });
 });

@@ -1,10 +1,10 @@
 /**
- * The brokers that Consul knows, and the cluster that the first of them founded.
+ * Broker discovery and cluster bootstrap through Consul.
  *
- * 1. Which cluster there is, is decided by one write to a key that is not there yet: it succeeds once, so two
- *    groups of empty brokers cannot both found one.
- * 2. A cluster needs Consul for brokers that are new, or have moved, and for nothing else. Its members write
- *    the key again when Consul has lost it.
+ * 1. One check-and-set write creates the bootstrap key. It succeeds only once, so two groups of empty brokers
+ *    cannot both bootstrap a cluster.
+ * 2. A running cluster needs Consul only to find new or moved brokers. Members rewrite the key if Consul
+ *    loses it.
  *
  * Tested by consul-directory.spec.ts and apps/e2e/src/chaos/short.e2e.spec.ts.
  */
@@ -37,7 +37,7 @@ export interface DirectoryOptions {
 export class ConsulDirectory {
   readonly #consul: Consul;
   readonly #end = new AbortController();
-  /** Where each other broker is asked who it is, by id. */
+  /** The cluster port address of each other broker, by id. */
   #others: ReadonlyMap<string, string> = new Map();
   #register = (): void => undefined;
   #registered: Promise<ServiceRegistration> | undefined;
@@ -46,14 +46,15 @@ export class ConsulDirectory {
     this.#consul = new Consul(options.consul);
   }
 
-  /** `host:port` of the other brokers, where they are asked who they are; as Consul said last. */
+  /** The last known `host:port` of each other broker's cluster port. */
   get addresses(): readonly string[] {
     return [...this.#others.values()];
   }
 
   /**
-   * Follows the other brokers, and registers this one: at once where others look for it to found a cluster,
-   * else when it has one ({@link keep}). It waits for nothing.
+   * Starts watching the other brokers, and returns immediately. With `isSought`, this broker registers now,
+   * so that others can find it for the bootstrap. Otherwise it registers once it has a cluster
+   * ({@link keep}).
    */
   enter({ id, addresses, zone }: MemberProfile, isSought: boolean): void {
     const { logger, health } = this.options;
@@ -73,7 +74,7 @@ export class ConsulDirectory {
       this.#registered = registered;
       registered.catch((error: unknown) => {
         const fault = toFault(error).message;
-        if (!signal.aborted) logger.warn({ fault }, 'Consul does not register this broker');
+        if (!signal.aborted) logger.warn({ fault }, 'cannot register this broker in Consul');
       });
     };
     if (isSought) this.#register();
@@ -81,22 +82,25 @@ export class ConsulDirectory {
   }
 
   /**
-   * The cluster that was founded; undefined while there is none. @throws {Fault} `unavailable`, or
-   *   `failed_precondition` when the key has something else.
+   * Returns the bootstrap record, or undefined if there is none.
+   * @throws {Fault} `unavailable`, or `failed_precondition` if the key's value is invalid.
    */
   async founding(): Promise<Founding | undefined> {
     const entry = await this.#consul.kv.get(FOUNDING_KEY, this.#end.signal);
     return entry && foundingIn(entry);
   }
 
-  /** Founds a cluster, unless there is one. @throws {Fault} `unavailable`: it may be founded all the same. */
+  /**
+   * Writes the bootstrap record unless one exists.
+   * @throws {Fault} `unavailable`: the outcome is unknown.
+   */
   async found(founding: Founding): Promise<void> {
     await this.#consul.kv.put(FOUNDING_KEY, JSON.stringify(founding), { cas: 0 });
   }
 
   /**
-   * From now on Consul is told of this cluster, and again when it has lost that. While it names another one,
-   * this broker is not to be found there.
+   * Keeps this cluster's bootstrap record in Consul, and rewrites it if it is lost. While the key names a
+   * different cluster, this broker is deregistered.
    */
   async keep(founding: Founding): Promise<void> {
     const states = this.#watch('bootstrap', (options) => this.#consul.watches.key(FOUNDING_KEY, options));
@@ -108,8 +112,8 @@ export class ConsulDirectory {
   }
 
   /**
-   * The `host:port` of a registered config-sync. Without one it is that of Consul itself, which is right when
-   * config-sync embeds it.
+   * Returns the `host:port` of a registered config-sync. Falls back to Consul's own address, which is correct
+   * when config-sync embeds Consul.
    */
   async findConfigSync(): Promise<string | undefined> {
     const found = await this.#consul.discovery
@@ -126,7 +130,7 @@ export class ConsulDirectory {
     await this.#consul.close();
   }
 
-  /** Tries until the key is there: it may be that of another broker. */
+  /** Retries until the key exists. Another broker may write it first. */
   async #restore(founding: Founding): Promise<void> {
     const { signal } = this.#end;
     while (!signal.aborted) {
@@ -139,8 +143,8 @@ export class ConsulDirectory {
   }
 
   async #leave({ clusterId }: Founding): Promise<void> {
-    const detail = `the key ${FOUNDING_KEY} in Consul names another cluster: this broker is not found there`;
-    this.options.logger.warn({ clusterId }, `${detail}; delete it if that cluster is gone for good`);
+    const detail = `Consul key ${FOUNDING_KEY} names another cluster, so this broker is not registered`;
+    this.options.logger.warn({ clusterId }, `${detail}; delete the key if that cluster no longer exists`);
     const registered = await this.#registered?.catch(() => undefined);
     this.#registered = undefined;
     await registered?.deregister();
@@ -174,11 +178,11 @@ export class ConsulDirectory {
   }
 }
 
-/** @throws {Fault} `failed_precondition` when it is no cluster. */
+/** @throws {Fault} `failed_precondition` if the value is not a bootstrap record. */
 function foundingIn({ value }: KvEntry): Founding {
   const damaged = new Fault(
     'failed_precondition',
-    `the key ${FOUNDING_KEY} in Consul has no cluster: delete it`,
+    `Consul key ${FOUNDING_KEY} is not a valid bootstrap record: delete it`,
     {
       reason: 'founding_damaged',
     },

@@ -1,8 +1,8 @@
 /**
- * The control group on this broker: who belongs to the cluster, and which of them decide for which partition.
+ * This broker's replica of the control group, which holds the membership and the voters of each partition.
  *
- * 1. Any broker takes a change and hands it to the one that leads, once.
- * 2. Nothing that this broker does for reports waits for it.
+ * 1. Any broker accepts a change and forwards it to the leader. A change is forwarded at most once.
+ * 2. Ingest never waits for the control group.
  */
 import {
   controlVotersOf,
@@ -18,7 +18,7 @@ import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
 import type { RaftThread, ThreadGroup } from '@ringwatch/raft-node';
 import type { Check } from '@ringwatch/service';
-import type { Asker, Proposal } from './greetings.ts';
+import type { GreetingRequest, Proposal } from './greetings.ts';
 import type { Membership } from './membership.ts';
 
 export interface ControlGroupOptions {
@@ -27,7 +27,7 @@ export interface ControlGroupOptions {
   readonly logger: Logger;
 }
 
-/** Far above the partitions' numbers, which begin at 1. */
+/** Far above the partitions' group ids, which start at 1. */
 const GROUP_ID = 1_000_000;
 
 export class ControlGroup implements ControlPort {
@@ -36,9 +36,9 @@ export class ControlGroup implements ControlPort {
   #group!: ThreadGroup;
   #failed: Fault | undefined;
   readonly #leaving = new AbortController();
-  /** Aborted once this broker has to leave the cluster: from then on it may lack what is new. */
+  /** Aborted when this broker starts to leave the cluster. Its data may be stale from then on. */
   readonly leaving: AbortSignal;
-  /** When this broker began to lead, by both clocks. */
+  /** The wall and monotonic times at which this broker became the leader. */
   #ledSince: { readonly wallMs: number; readonly monotonicMs: number } | undefined;
 
   private constructor(options: ControlGroupOptions) {
@@ -77,7 +77,7 @@ export class ControlGroup implements ControlPort {
     return this.#group;
   }
 
-  /** Goes on from the wall clock's by the monotonic one: a leap forgets no member. */
+  /** The leader's time. It advances by the monotonic clock, so a wall clock jump cannot expire a member. */
   readonly timeMs = (): number => {
     const { clock } = this.#options;
     if (this.#ledSince === undefined) return clock.nowMs();
@@ -85,24 +85,27 @@ export class ControlGroup implements ControlPort {
     return Math.round(wallMs + clock.monotonicMs() - monotonicMs);
   };
 
-  /** For `/readyz`. */
+  /** The readiness check. */
   check(): Check {
     if (this.#options.membership.others.forgotten.aborted)
       return { state: 'failed', detail: 'this broker has left the cluster, and can be stopped' };
     if (this.leaving.aborted) return { state: 'failed', detail: 'this broker is leaving the cluster' };
     if (this.#failed !== undefined)
-      return { state: 'degraded', detail: `the control group has stopped here: ${this.#failed.detail}` };
-    if (this.#group.lead === 0) return { state: 'degraded', detail: 'no broker leads the control group' };
+      return {
+        state: 'degraded',
+        detail: `the control group has stopped on this broker: ${this.#failed.detail}`,
+      };
+    if (this.#group.lead === 0) return { state: 'degraded', detail: 'the control group has no leader' };
     return { state: 'ok' };
   }
 
-  readonly numberOf = ({ member, nodeId }: Asker): NodeId | undefined => {
+  readonly numberOf = ({ member, nodeId }: GreetingRequest): NodeId | undefined => {
     const { members, nextNodeId } = this.state;
     const known = members.get(member.id)?.nodeId;
     return known ?? (nodeId !== undefined && nodeId < nextNodeId ? 0 : undefined);
   };
 
-  /** @throws {Fault} why nothing has changed; `deadline_exceeded` when that is open. */
+  /** @throws {Fault} if the change is rejected; `deadline_exceeded` if the outcome is unknown. */
   readonly propose = async (entry: ControlEntry): Promise<void> => {
     this.#checkVersion(entry);
     const { founding, nodeId, others, greeter } = this.#options.membership;
@@ -113,11 +116,13 @@ export class ControlGroup implements ControlPort {
     await greeter.propose(address, { clusterId: founding.clusterId, entry, isHandedOn: true });
   };
 
-  /** Another broker has handed a change to this one. */
+  /** Handles a proposal from another broker. */
   readonly proposed = async ({ clusterId, entry, isHandedOn }: Proposal): Promise<void> => {
     const own = this.#options.membership.founding.clusterId;
     if (clusterId !== own)
-      throw new Fault('failed_precondition', `this broker is of ${own}`, { reason: 'other_cluster' });
+      throw new Fault('failed_precondition', `this broker belongs to cluster ${own}`, {
+        reason: 'other_cluster',
+      });
     await (isHandedOn ? this.#proposeHere(entry) : this.propose(entry));
   };
 
@@ -128,11 +133,11 @@ export class ControlGroup implements ControlPort {
     if (refusal !== undefined) throw refusal;
   }
 
-  /** Here and by the leader: either may know less than the other. */
+  /** Runs on both the proposer and the leader, because either may have the older state. */
   #checkVersion(entry: ControlEntry): void {
     const { clusterVersion } = this.state;
     if (versionFor(entry) <= clusterVersion) return;
-    const detail = `the cluster has version ${clusterVersion}, and this needs a later one`;
+    const detail = `this change needs a cluster version above ${clusterVersion}; run ringwatch finalise`;
     throw new Fault('failed_precondition', detail, { reason: 'old_cluster_version' });
   }
 
@@ -144,11 +149,11 @@ export class ControlGroup implements ControlPort {
 
   readonly #fail = (fault: Fault): void => {
     this.#failed = fault;
-    this.#options.logger.error({ fault: fault.message }, 'the control group has stopped here');
+    this.#options.logger.error({ fault: fault.message }, 'the control group has stopped on this broker');
   };
 }
 
 function noLeader(): Fault {
-  const detail = 'no broker leads the control group now';
+  const detail = 'the control group has no leader';
   return new Fault('unavailable', detail, { reason: 'no_leader', retryAfterMs: 1_000 });
 }

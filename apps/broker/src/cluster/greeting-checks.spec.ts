@@ -1,10 +1,10 @@
 import { profileOf } from '@ringwatch/cluster/fake';
 import { expect, test } from 'vitest';
-import { checkAsker, checkGreeting, checkProposal } from './greeting-checks.ts';
+import { checkGreetingRequest, checkGreeting, checkProposal } from './greeting-checks.ts';
 
 const member = profileOf('a');
 
-test('what brokers say is taken as it is, with fields of later releases', () => {
+test('valid messages are accepted unchanged, including fields of later releases', () => {
   const asker = {
     member: { ...member, later: 1 },
     clusterId: 'c',
@@ -12,9 +12,9 @@ test('what brokers say is taken as it is, with fields of later releases', () => 
     silentMs: { b: 7 },
     lacksUntil: 1.5,
   };
-  expect(checkAsker(asker)).toEqual(asker);
-  // What JSON makes of a number that is none, and of nothing.
-  expect(checkAsker({ member, silentMs: { b: null }, lacksUntil: null }).member).toEqual(member);
+  expect(checkGreetingRequest(asker)).toEqual(asker);
+  // JSON encodes NaN and Infinity as null.
+  expect(checkGreetingRequest({ member, silentMs: { b: null }, lacksUntil: null }).member).toEqual(member);
   const greeting = { member, sees: [], nodeId: 1, yours: 0, timeMs: 5 };
   expect(checkGreeting(greeting)).toEqual(greeting);
   const proposal = {
@@ -33,8 +33,9 @@ test.each([
   { member: { ...member, addresses: { ...member.addresses, raft: 'b@host:1' } } },
   { member: { ...member, addresses: { ...member.addresses, http: 'host:70000' } } },
   { member, nodeId: -1 },
-])('%j is said by none', (value) => {
-  for (const check of [checkAsker, checkGreeting]) expect(() => check(value)).toThrow('[invalid_argument]');
+])('%j is rejected as a greeting', (value) => {
+  for (const check of [checkGreetingRequest, checkGreeting])
+    expect(() => check(value)).toThrow('[invalid_argument]');
 });
 
 test.each([
@@ -43,6 +44,6 @@ test.each([
   { kind: 'map', epoch: 1, replicas: null },
   { kind: 'moved', partition: 0, term: 1, replicas: [7] },
   { kind: 'weight', id: 'a', weight: 'much' },
-])('%j does not come into the log that all brokers apply', (entry) => {
+])('%j is rejected before it reaches the control log', (entry) => {
   expect(() => checkProposal({ clusterId: 'c', isHandedOn: true, entry })).toThrow('[invalid_argument]');
 });

@@ -1,11 +1,11 @@
 /**
- * What other brokers may say: they are of other releases, or forged. Fields that are not known here are kept,
- * for an entry of the control log may have some.
+ * Validates membership messages, which may come from another release or be forged. Unknown fields are kept,
+ * because a control log entry of a later release may have them.
  */
 import type { ControlEntry, Greeting, MemberProfile } from '@ringwatch/cluster';
 import { Fault } from '@ringwatch/kernel';
 import { z } from 'zod';
-import type { Asker, Proposal } from './greetings.ts';
+import type { GreetingRequest, Proposal } from './greetings.ts';
 
 const PORT_MAX = 65_535;
 const id = z.string().min(1).max(255);
@@ -68,7 +68,7 @@ const greeting = z.looseObject({
   yours: count.nullish(),
 });
 
-/** @throws {Fault} `invalid_argument` with the first thing that is wrong. */
+/** @throws {Fault} `invalid_argument` with the first validation error. */
 function checked(schema: z.ZodType, value: unknown): unknown {
   const { success, error, data } = schema.safeParse(value);
   if (success) return data;
@@ -77,6 +77,7 @@ function checked(schema: z.ZodType, value: unknown): unknown {
   throw new Fault('invalid_argument', detail, { reason: 'bad_greeting' });
 }
 
-export const checkAsker = (value: unknown): Asker => checked(asker, value) as Asker;
+export const checkGreetingRequest = (value: unknown): GreetingRequest =>
+  checked(asker, value) as GreetingRequest;
 export const checkProposal = (value: unknown): Proposal => checked(proposal, value) as Proposal;
 export const checkGreeting = (value: unknown): Greeting => checked(greeting, value) as Greeting;

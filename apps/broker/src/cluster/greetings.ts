@@ -1,7 +1,7 @@
 /**
- * Brokers ask each other who they are, by small commands over Nest's TCP transport: to found a cluster, to
- * join one, and from then on to know where the others are reached and who is silent. With certificates each
- * speaks for itself, and hands on what another one has asked of it.
+ * The membership protocol, over Nest's TCP transport. Brokers exchange greetings to bootstrap or join a
+ * cluster, and afterwards as heartbeats that carry their addresses. With certificates, a broker may greet and
+ * join only under its own name, but may forward another broker's proposal.
  */
 import 'reflect-metadata';
 import type { PeerCertificate, Server } from 'node:tls';
@@ -33,36 +33,36 @@ import {
 } from '@ringwatch/tls';
 import { firstValueFrom, timeout } from 'rxjs';
 import { nameIn } from './cluster-file.ts';
-import { checkAsker, checkGreeting, checkProposal } from './greeting-checks.ts';
+import { checkGreetingRequest, checkGreeting, checkProposal } from './greeting-checks.ts';
 
 const GREET = 'greet';
 const PROPOSE = 'propose';
 /** The cluster port accepts broker certificates only. */
 const PATTERN_RIGHTS = { 'PATTERN /greet': 'member', 'PATTERN /propose': 'member' } as const;
-const ANSWER_TIMEOUT_MS = 1_000;
-/** A change is answered when a majority has it, or the proposal has timed out. */
+const GREETING_TIMEOUT_MS = 1_000;
+/** A proposal is answered when a quorum has committed it, or when it times out. */
 const PROPOSAL_TIMEOUT_MS = 10_000;
-/** A greeting names each partition's replicas. */
+/** Large enough for a greeting, which lists the replicas of every partition. */
 const MESSAGE_CHARS_MAX = 4 * 1024 * 1024;
 
-/** Who asks: a broker that has moved is not known by the address that the others ask. */
-export interface Asker {
+/** The sender of a greeting. It carries its own addresses, because they may have changed. */
+export interface GreetingRequest {
   readonly member: MemberProfile;
-  /** The cluster that it belongs to. */
+  /** The sender's cluster. */
   readonly clusterId?: string | undefined;
-  /** Its number there. */
+  /** The sender's Raft node id. */
   readonly nodeId?: NodeId;
-  /** For how long it has not heard of each other member, by id, milliseconds. */
+  /** Milliseconds since the sender last heard from each other member, by id. */
   readonly silentMs?: Readonly<Record<string, number>>;
-  /** Unix seconds: its own store lacks reports up to then. */
+  /** The sender's embedded store has a gap up to this time, in Unix seconds. */
   readonly lacksUntil?: number | undefined;
 }
 
-/** A change to the cluster, on its way to the broker that leads the control group. */
+/** A cluster change that is sent to the leader of the control group. */
 export interface Proposal {
   readonly clusterId: string;
   readonly entry: ControlEntry;
-  /** It came from a member, which knew who leads: it is not handed on again. */
+  /** True if a member has already forwarded the proposal. It is not forwarded again. */
   readonly isHandedOn: boolean;
 }
 
@@ -70,10 +70,10 @@ interface ProposalAnswer {
   readonly fault?: { readonly code: string; readonly reason: string; readonly detail: string };
 }
 
-/** What this broker says of itself, and does for the others. */
+/** Handles membership requests from other brokers. */
 export interface GreetingHandler {
-  readonly greet: (asker: Asker) => Greeting;
-  /** @throws {Fault} why nothing has changed. */
+  readonly greet: (asker: GreetingRequest) => Greeting;
+  /** @throws {Fault} if the change is rejected. */
   readonly propose: (proposal: Proposal) => Promise<void>;
 }
 
@@ -95,16 +95,16 @@ class GreetingController {
   ) {}
 
   @MessagePattern(GREET)
-  greet(@Payload() said: unknown, @Ctx() context: TcpContext): Greeting {
-    const asker = checkAsker(said);
+  greet(@Payload() message: unknown, @Ctx() context: TcpContext): Greeting {
+    const asker = checkGreetingRequest(message);
     checkSender(context, this.options, asker.member);
     return this.handler.greet(asker);
   }
 
   @MessagePattern(PROPOSE)
-  async propose(@Payload() said: unknown, @Ctx() context: TcpContext): Promise<ProposalAnswer> {
+  async propose(@Payload() message: unknown, @Ctx() context: TcpContext): Promise<ProposalAnswer> {
     try {
-      const proposal = checkProposal(said);
+      const proposal = checkProposal(message);
       const { entry, isHandedOn } = proposal;
       if (entry.kind === 'join' && !isHandedOn) checkSender(context, this.options, entry.member);
       await this.handler.propose(proposal);
@@ -116,7 +116,7 @@ class GreetingController {
   }
 }
 
-/** @throws when the certificate of who asks is not that of `member`; without one, of any broker. */
+/** @throws unless the sender's certificate belongs to `member`, or to any broker if `member` is absent. */
 function checkSender(context: TcpContext, { certificates }: GreetingOptions, member?: MemberProfile): void {
   if (certificates === undefined) return;
   const name = member === undefined ? undefined : nameIn(member.id);
@@ -133,7 +133,7 @@ class GreetingModule {
     return {
       module: GreetingModule,
       controllers: [GreetingController],
-      // Wrapped, for Nest calls what looks like one of its own lifecycle methods.
+      // Wrapped, because Nest calls provider methods that are named like its lifecycle hooks.
       providers: [
         { provide: HANDLER, useValue: { greet: handler.greet, propose: handler.propose } },
         { provide: OPTIONS, useValue: options },
@@ -142,7 +142,10 @@ class GreetingModule {
   }
 }
 
-/** Answers the other brokers. @returns how to stop. */
+/**
+ * Listens on the cluster port.
+ * @returns a function that closes the listener.
+ */
 export async function listenForGreetings(
   handler: GreetingHandler,
   options: GreetingOptions,
@@ -154,7 +157,7 @@ export async function listenForGreetings(
   const strategy = new PatternListener(listening, PATTERN_RIGHTS);
   if (certificates !== undefined) guardServer(strategy.unwrap<Server>(), certificates, BROKERS);
   const app = await NestFactory.createMicroservice<MicroserviceOptions>(module, { strategy, logger: false });
-  // With each message, too: a certificate may expire while its connection lasts.
+  // Check every message too, because a certificate may expire during a connection.
   const canActivate = (context: ExecutionContext): boolean => {
     checkSender(context.switchToRpc().getContext<TcpContext>(), options);
     return true;
@@ -164,43 +167,50 @@ export async function listenForGreetings(
   return () => app.close();
 }
 
-/** A greeting, and how far its broker's clock is ahead of this one's: milliseconds, NaN where unknown. */
+/** A greeting with the offset of its sender's clock from ours, in milliseconds; NaN if unknown. */
 export type Answer = Greeting & { readonly offsetMs: number };
 
 const BROKERS = { roles: ['broker'] } as const;
 
 interface Contact {
   readonly client: ClientProxy;
-  /** Whom the certificate at the other end names; undefined without one. */
+  /** The name in the peer's certificate; undefined without certificates. */
   name?: string | undefined;
 }
 
-/** Asks other brokers. */
+/** The client side of the membership protocol. */
 export class Greeter {
   readonly #contacts = new Map<string, Contact>();
 
   constructor(private readonly certificates?: Certificates) {}
 
-  /** What each of `addresses` (`host:port`) answers `asker` within a second; undefined for none. */
-  async ask(asker: Asker, addresses: readonly string[]): Promise<ReadonlyMap<string, Answer | undefined>> {
+  /** Greets each `host:port`. The result is undefined for a broker without a valid response in 1 s. */
+  async ask(
+    asker: GreetingRequest,
+    addresses: readonly string[],
+  ): Promise<ReadonlyMap<string, Answer | undefined>> {
     const answers = Array.from(new Set(addresses), async (address) => {
-      const askedMs = Date.now();
-      const answer = this.#send<unknown>(address, GREET, asker, ANSWER_TIMEOUT_MS);
-      const said = await answer.then(checkGreeting).catch(() => undefined);
-      const greeting = said !== undefined && this.#isOf(address, said.member) ? said : undefined;
-      const offsetMs = (greeting?.timeMs ?? Number.NaN) - (askedMs + Date.now()) / 2;
+      const sentMs = Date.now();
+      const answer = this.#send<unknown>(address, GREET, asker, GREETING_TIMEOUT_MS);
+      const message = await answer.then(checkGreeting).catch(() => undefined);
+      const greeting =
+        message !== undefined && this.#matchesCertificate(address, message.member) ? message : undefined;
+      const offsetMs = (greeting?.timeMs ?? Number.NaN) - (sentMs + Date.now()) / 2;
       return [address, greeting && { ...greeting, offsetMs }] as const;
     });
     return new Map(await Promise.all(answers));
   }
 
-  /** Has the broker at `address` change the cluster. @throws {Fault} why nothing came of it, if it knows. */
+  /**
+   * Sends a proposal to `address`.
+   * @throws {Fault} its rejection, or `deadline_exceeded` on no response.
+   */
   async propose(address: string, proposal: Proposal): Promise<void> {
     let answer: ProposalAnswer;
     try {
       answer = await this.#send<ProposalAnswer>(address, PROPOSE, proposal, PROPOSAL_TIMEOUT_MS);
     } catch (error) {
-      const detail = `${address} has not answered`;
+      const detail = `broker ${address} did not respond`;
       throw new Fault('deadline_exceeded', detail, { reason: 'peer_silent', cause: error });
     }
     if (answer.fault === undefined) return;
@@ -209,10 +219,10 @@ export class Greeter {
   }
 
   close(): void {
-    for (const address of this.#contacts.keys()) this.#hangUp(address);
+    for (const address of this.#contacts.keys()) this.#disconnect(address);
   }
 
-  #isOf(address: string, { id }: MemberProfile): boolean {
+  #matchesCertificate(address: string, { id }: MemberProfile): boolean {
     return this.certificates === undefined || this.#contacts.get(address)?.name === nameIn(id);
   }
 
@@ -223,12 +233,12 @@ export class Greeter {
       this.#contacts.set(address, contact);
     }
     const answer = firstValueFrom(contact.client.send<T>(pattern, message).pipe(timeout(timeoutMs)));
-    // After a while without the network TCP waits for longer than another connection takes.
-    answer.catch(() => this.#hangUp(address));
+    // Reconnect after a failure: after a network outage, TCP backoff takes longer than a new connection.
+    answer.catch(() => this.#disconnect(address));
     return answer;
   }
 
-  #hangUp(address: string): void {
+  #disconnect(address: string): void {
     void this.#contacts.get(address)?.client.close();
     this.#contacts.delete(address);
   }

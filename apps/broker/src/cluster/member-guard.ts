@@ -2,13 +2,13 @@ import { Inject, Injectable, type CanActivate } from '@nestjs/common';
 import { Fault } from '@ringwatch/kernel';
 import { ControlGroup } from './control-group.ts';
 
-/** A broker that leaves its cluster may lack what is new: those who ask go to another one. */
+/** Rejects queries while this broker leaves its cluster. Its data may be stale, so clients fail over. */
 @Injectable()
 export class MemberGuard implements CanActivate {
   constructor(@Inject(ControlGroup) private readonly control: ControlGroup) {}
 
   canActivate(): boolean {
     if (!this.control.leaving.aborted) return true;
-    throw new Fault('unavailable', 'this broker leaves the cluster', { reason: 'leaving_cluster' });
+    throw new Fault('unavailable', 'this broker is leaving the cluster', { reason: 'leaving_cluster' });
   }
 }

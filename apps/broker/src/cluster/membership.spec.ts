@@ -9,7 +9,7 @@ import { systemClock } from '@ringwatch/kernel/system';
 import { afterEach, expect, test } from 'vitest';
 import { saveClusterFile } from './cluster-file.ts';
 import { brokerConfig } from '../config.ts';
-import { Greeter, listenForGreetings, type Asker, type Proposal } from './greetings.ts';
+import { Greeter, listenForGreetings, type GreetingRequest, type Proposal } from './greetings.ts';
 import { numberOf, openMembership, type Membership } from './membership.ts';
 
 const closers: (() => Promise<void>)[] = [];
@@ -40,14 +40,17 @@ async function openAs(founding: Founding, peers: readonly number[], clusterPort 
   return membership;
 }
 
-/** Another broker that is of `founding`. @returns the port where it is asked. */
+/**
+ * Starts another broker of the cluster `founding`.
+ * @returns its cluster port.
+ */
 async function answerAs(
   id: string,
   founding: Founding,
   numbers = new Map<string, number>(),
 ): Promise<number> {
   const port = await freePort();
-  const greet = ({ member }: Asker): Greeting => ({
+  const greet = ({ member }: GreetingRequest): Greeting => ({
     member: profileOf(id),
     sees: [],
     founding,
@@ -61,20 +64,20 @@ async function answerAs(
   return port;
 }
 
-test('a folder among brokers of another cluster is refused', async () => {
+test('a broker whose peers belong to another cluster does not start', async () => {
   const port = await answerAs('b', foundingOf('theirs', 'b', 'c'));
   const opened = openAs(foundingOf('ours', 'a', 'b'), [port]);
   await expect(opened).rejects.toMatchObject({ code: 'failed_precondition', reason: 'other_cluster' });
 });
 
-test('a broker starts among its own, and while the others cannot be asked', async () => {
+test('a member starts whether its peers are reachable or not', async () => {
   const ours = foundingOf('ours', 'a', 'b');
   const port = await answerAs('b', ours);
   expect(await openAs(ours, [port])).toMatchObject({ nodeId: 1 });
   expect(await openAs(ours, [await freePort()])).toMatchObject({ nodeId: 1 });
 });
 
-test('a member that has moved is known from where it asks', async () => {
+test("a moved member's new address is learned from its greeting", async () => {
   const founding = foundingOf('ours', 'a', 'b');
   const port = await freePort();
   const { others } = await openAs(founding, [await freePort()], port);
@@ -85,7 +88,7 @@ test('a member that has moved is known from where it asks', async () => {
   expect([...others.raftAddresses]).toEqual([[2, 'elsewhere:7104']]);
 });
 
-test('an empty broker that meets a cluster joins it', async () => {
+test('an empty broker joins an existing cluster', async () => {
   const port = await answerAs('b', foundingOf('ours', 'b', 'c'));
   const dataDir = mkdtempSync(join(tmpdir(), 'ringwatch-membership-'));
   const config = brokerConfig.parse({ dataDir, peers: [`127.0.0.1:${port}`], clusterPort: 0 });
@@ -98,13 +101,13 @@ test('an empty broker that meets a cluster joins it', async () => {
   expect(await open()).toMatchObject({ nodeId: 3 });
 });
 
-test('a broker that its cluster has forgotten does not start', async () => {
+test('a removed broker does not start', async () => {
   const ours = foundingOf('ours', 'a', 'b');
   const port = await answerAs('b', ours, new Map([['a', 0]]));
   await expect(openAs(ours, [port])).rejects.toMatchObject({ reason: 'forgotten_member' });
 });
 
-test('a broker that is named among its own peers is refused', async () => {
+test('a broker that is listed in its own --peers does not start', async () => {
   const port = await freePort();
   const dataDir = mkdtempSync(join(tmpdir(), 'ringwatch-membership-'));
   const config = brokerConfig.parse({ dataDir, peers: [`127.0.0.1:${port}`], clusterPort: port });
@@ -112,11 +115,11 @@ test('a broker that is named among its own peers is refused', async () => {
   await expect(opened).rejects.toMatchObject({ reason: 'own_peer' });
 });
 
-test('another number of partitions than the cluster has is refused, before the broker joins it', async () => {
+test('a different partition count is rejected before the broker joins', async () => {
   const port = await answerAs('b', foundingOf('ours', 'b', 'c'));
   const dataDir = mkdtempSync(join(tmpdir(), 'ringwatch-membership-'));
   const config = brokerConfig.parse({ dataDir, peers: [`127.0.0.1:${port}`], clusterPort: 0, partitions: 2 });
   const opened = openMembership({ config, clock: systemClock, logger: new MemoryLogger() });
-  const detail = 'the cluster was founded with 1 partitions, and --partitions says 2';
+  const detail = '--partitions is 2, but the cluster has 1; omit the flag';
   await expect(opened).rejects.toMatchObject({ reason: 'other_partitions', detail });
 });

@@ -1,10 +1,10 @@
 /**
- * Which cluster this broker is of, and its number there.
+ * Determines this broker's cluster and Raft node id.
  *
- * 1. A broker without peers is a cluster by itself. Others found one together, once all see each other, or by
- *    a write to Consul; one that meets a cluster joins it.
- * 2. Which cluster a folder belongs to, and as which member, is on disk before its log is opened, and stays:
- *    with peers of another cluster, or when its own has forgotten it, the broker does not start.
+ * 1. A broker without peers forms its own cluster. Brokers with peers bootstrap one once all see each other,
+ *    or by a write to Consul. A broker that finds an existing cluster joins it.
+ * 2. The cluster id and node id are saved before the log is opened, and never change. The broker does not
+ *    start if its peers belong to another cluster, or if its cluster has removed it.
  *
  * Tested by membership.spec.ts.
  */
@@ -26,37 +26,37 @@ import type { Certificates } from '@ringwatch/tls';
 import { openClusterFile, saveClusterFile, type ClusterFile } from './cluster-file.ts';
 import { hasOthers, type BrokerConfig } from '../config.ts';
 import type { ConsulDirectory } from './consul-directory.ts';
-import { Greeter, listenForGreetings, type Asker, type Proposal } from './greetings.ts';
+import { Greeter, listenForGreetings, type GreetingRequest, type Proposal } from './greetings.ts';
 import { OtherBrokers } from './other-brokers.ts';
 
-/** What the control group has to say to other brokers. */
+/** The control group's part in responding to other brokers. */
 export interface Control {
-  /** The number of a broker that asks: 0 for one that was forgotten, undefined for one that is new. */
-  readonly numberOf: (asker: Asker) => NodeId | undefined;
-  /** @throws {Fault} why nothing has changed. */
+  /** Returns the sender's node id: 0 for a removed member, undefined for a new broker. */
+  readonly numberOf: (asker: GreetingRequest) => NodeId | undefined;
+  /** @throws {Fault} if the change is rejected. */
   readonly proposed: (proposal: Proposal) => Promise<void>;
 }
 
-/** Where a broker learned of the others; '' for one that is alone. */
+/** How the broker discovers its peers; '' for a single broker. */
 export type FoundBy = 'consul' | 'peers' | '';
 
 export interface Membership {
   readonly founding: Founding;
-  /** This broker's number in Raft. */
+  /** This broker's Raft node id. */
   readonly nodeId: NodeId;
-  /** This broker, and where it is reached now. */
+  /** This broker's profile, with its current addresses. */
   readonly member: MemberProfile;
   readonly greeter: Greeter;
   readonly others: OtherBrokers;
   readonly foundBy: FoundBy;
-  /** From now on the others are answered by what the control group knows. */
+  /** Connects the control group, which then handles greetings and proposals. */
   readonly attach: (control: Control) => void;
-  /** From now on a folder without a log is another broker. */
-  readonly keepLog: () => Promise<void>;
-  /** What the folder was filled with, while the members of then are still in the log. */
+  /** Records that a log exists. If the log later disappears, the directory gets a new broker id. */
+  readonly recordLogExists: () => Promise<void>;
+  /** The cluster that the directory was restored from, while its members are still in the log. */
   readonly before: FormerCluster | undefined;
-  /** From now on they are not. */
-  readonly forgetBefore: () => Promise<void>;
+  /** Records that the former cluster's members have been removed. */
+  readonly clearFormerCluster: () => Promise<void>;
   readonly close: () => Promise<void>;
 }
 
@@ -65,23 +65,22 @@ export interface MembershipOptions {
   readonly certificates?: Certificates | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Where Consul is: this broker is registered there, and others are found. */
+  /** Present with Consul, where this broker registers and discovers its peers. */
   readonly directory?: ConsulDirectory | undefined;
   /** Present if this broker migrates a folder; its profile then announces that. */
   readonly legacyFolder?: LegacyFolder | undefined;
 }
 
-const ASK_EVERY_MS = 250;
-const TELL_EVERY_MS = 5_000;
-const TELL_FIRST_MS = 1_000;
+const POLL_EVERY_MS = 250;
+const LOG_EVERY_MS = 5_000;
+const LOG_FIRST_MS = 1_000;
 const PARTITIONS = 16;
-const OTHER_OPTIONS =
-  'no cluster is founded: others were started with another number of brokers or of --partitions';
+const OTHER_OPTIONS = 'cannot bootstrap: brokers disagree on the cluster size or on --partitions';
 
 /**
- * Resolves when this broker is a member: at once for one that is alone, or was one already.
- * @throws {Fault} as {@link openClusterFile}; `failed_precondition` when the folder belongs to a cluster that
- *   `--peers` does not name, or that has forgotten it.
+ * Resolves when this broker is a member. A single broker or an existing member does not wait.
+ * @throws {Fault} as {@link openClusterFile}; `failed_precondition` if `--peers` names another cluster than
+ *   the directory's, or if the cluster has removed this broker.
  */
 export async function openMembership(options: MembershipOptions): Promise<Membership> {
   const { config, certificates, clock, directory } = options;
@@ -94,7 +93,7 @@ export async function openMembership(options: MembershipOptions): Promise<Member
   const founder = new Founder(member, { expect: size, partitions, replicas: size });
   const greeter = new Greeter(certificates);
   const own: { founded?: Greeting; others?: OtherBrokers; control?: Control } = {};
-  const greet = (asker: Asker): Greeting => {
+  const greet = (asker: GreetingRequest): Greeting => {
     if (own.founded === undefined) return founder.greeting;
     const yours = own.control?.numberOf(asker);
     if (asker.clusterId === own.founded.founding?.clusterId && yours !== 0) own.others?.asked(asker);
@@ -132,34 +131,34 @@ export async function openMembership(options: MembershipOptions): Promise<Member
     const saved: ClusterFile = { ...file, founding, nodeId };
     if (file.founding === undefined) await saveClusterFile(dataDir, saved);
     void directory?.keep(founding);
-    const keepLog = async (): Promise<void> => {
+    const recordLogExists = async (): Promise<void> => {
       if (file.hasLog !== true) await saveClusterFile(dataDir, { ...saved, hasLog: true });
     };
     const attach = (control: Control): void => void (own.control = control);
     const { before, ...settled } = saved;
-    const forgetBefore = (): Promise<void> => saveClusterFile(dataDir, settled);
+    const clearFormerCluster = (): Promise<void> => saveClusterFile(dataDir, settled);
     const foundBy: FoundBy = bootstrapExpect !== undefined ? 'consul' : peers.length > 0 ? 'peers' : '';
-    const told = { founding, nodeId, member, greeter, others, foundBy };
-    return { ...told, attach, keepLog, before, forgetBefore, close };
+    const identity = { founding, nodeId, member, greeter, others, foundBy };
+    return { ...identity, attach, recordLogExists, before, clearFormerCluster, close };
   } catch (error) {
     await close();
     throw error;
   }
 }
 
-/** Where others may be asked who they are, as far as is known at a time. */
+/** Returns a function that lists the currently known cluster port addresses of other brokers. */
 function addressesFor(
   { config: { peers, bootstrapExpect }, directory }: MembershipOptions,
   { founding, brokerId }: ClusterFile,
 ): () => readonly string[] {
   if (bootstrapExpect === undefined) return () => peers;
-  // Members of then may be there still, and Consul away.
-  const atFirst = founding?.members.filter(({ id }) => id !== brokerId) ?? [];
-  const known = atFirst.map(({ addresses }) => addresses.cluster);
+  // Include the bootstrap members, which may be reachable while Consul is down.
+  const bootstrapMembers = founding?.members.filter(({ id }) => id !== brokerId) ?? [];
+  const known = bootstrapMembers.map(({ addresses }) => addresses.cluster);
   return () => [...new Set([...(directory?.addresses ?? []), ...known])];
 }
 
-/** A founding member's number in Raft; 0 for none. */
+/** Returns the Raft node id of a bootstrap member, or 0 for any other broker. */
 export function numberOf({ members }: Founding, brokerId: string): NodeId {
   return members.findIndex(({ id }) => id === brokerId) + 1;
 }
@@ -168,11 +167,11 @@ interface Entering extends MembershipOptions {
   readonly founder: Founder;
   readonly greeter: Greeter;
   readonly member: MemberProfile;
-  /** Where others may be asked, as far as is known now. */
+  /** Returns the currently known cluster port addresses of other brokers. */
   readonly addresses: () => readonly string[];
 }
 
-/** Resolves when this broker is a member of a cluster, with its number there. */
+/** Bootstraps or joins a cluster if necessary. Resolves with the cluster and this broker's node id. */
 async function enter(
   entering: Entering,
   file: ClusterFile,
@@ -184,26 +183,28 @@ async function enter(
     if (named !== undefined && named.clusterId !== file.founding.clusterId)
       throw otherCluster(
         file.founding.clusterId,
-        `Consul names ${named.clusterId}: an empty folder joins that one`,
+        `Consul names ${named.clusterId}; use an empty data directory to join that cluster`,
       );
   }
   for (;;) {
     const founding =
       file.founding ??
-      (isInConsul ? await foundInConsul(entering) : (founder.heard(new Map()) ?? (await found(entering))));
+      (isInConsul
+        ? await bootstrapInConsul(entering)
+        : (founder.heard(new Map()) ?? (await bootstrapWithPeers(entering))));
     checkPartitions(config, founding);
     const nodeId = file.nodeId ?? (numberOf(founding, file.brokerId) || (await join(entering, founding)));
     if (nodeId !== undefined) return { founding, nodeId };
   }
 }
 
-/** Resolves when Consul names a cluster, founded by this broker or by others. */
-async function foundInConsul(entering: Entering): Promise<Founding> {
+/** Resolves when Consul has a bootstrap record, written by this broker or by another. */
+async function bootstrapInConsul(entering: Entering): Promise<Founding> {
   const { clock, logger, founder, greeter, member, addresses } = entering;
   const directory = entering.directory as ConsulDirectory;
   const options = founder.greeting.options as FoundingOptions;
-  // The first word comes soon.
-  let toldMs = clock.monotonicMs() - TELL_EVERY_MS + TELL_FIRST_MS;
+  // Log the first warning early.
+  let loggedMs = clock.monotonicMs() - LOG_EVERY_MS + LOG_FIRST_MS;
   for (;;) {
     let waitsFor: string;
     try {
@@ -211,9 +212,9 @@ async function foundInConsul(entering: Entering): Promise<Founding> {
       if (decided !== undefined) return decided;
       const answers = [...(await greeter.ask({ member }, addresses())).values()];
       const greetings = answers.filter((answer) => answer !== undefined);
-      // Consul may have lost what it was told of a cluster that is there.
-      const there = greetings.find(({ founding }) => founding !== undefined)?.founding;
-      const founding = there ?? proposedFounding([founder.greeting, ...greetings], options);
+      // Consul may have lost the record of a running cluster.
+      const existing = greetings.find(({ founding }) => founding !== undefined)?.founding;
+      const founding = existing ?? proposedFounding([founder.greeting, ...greetings], options);
       if (founding !== undefined) {
         await directory.found(founding);
         continue;
@@ -226,42 +227,52 @@ async function foundInConsul(entering: Entering): Promise<Founding> {
         ? `${OTHER_OPTIONS} (${theirs.join('; ')})`
         : `waiting for ${options.expect - greetings.length - 1} more brokers`;
     } catch (error) {
-      waitsFor = `waiting for Consul, which names the other brokers: ${toFault(error).detail}`;
+      waitsFor = `waiting for Consul to discover the other brokers: ${toFault(error).detail}`;
     }
-    if (clock.monotonicMs() - toldMs >= TELL_EVERY_MS) {
-      toldMs = clock.monotonicMs();
+    if (clock.monotonicMs() - loggedMs >= LOG_EVERY_MS) {
+      loggedMs = clock.monotonicMs();
       logger.warn({}, waitsFor);
     }
-    await sleep(clock, ASK_EVERY_MS);
+    await sleep(clock, POLL_EVERY_MS);
   }
 }
 
-async function found({ clock, logger, config, founder, greeter, member }: Entering): Promise<Founding> {
-  let toldMs = clock.monotonicMs();
+async function bootstrapWithPeers({
+  clock,
+  logger,
+  config,
+  founder,
+  greeter,
+  member,
+}: Entering): Promise<Founding> {
+  let loggedMs = clock.monotonicMs();
   for (;;) {
     const answers = await greeter.ask({ member }, config.peers);
     if ([...answers.values()].some((one) => one?.member.id === member.id)) throw ownPeer();
     const founding = founder.heard(answers);
     if (founding !== undefined) return founding;
-    if (clock.monotonicMs() - toldMs >= TELL_EVERY_MS) {
-      toldMs = clock.monotonicMs();
+    if (clock.monotonicMs() - loggedMs >= LOG_EVERY_MS) {
+      loggedMs = clock.monotonicMs();
       const silent = config.peers.filter((address) => answers.get(address) === undefined);
       const { differing } = founder;
       if (differing.length === 0) logger.info({ silent }, 'waiting for the other brokers');
       else logger.warn({ silent, differing }, OTHER_OPTIONS);
     }
-    await sleep(clock, ASK_EVERY_MS);
+    await sleep(clock, POLL_EVERY_MS);
   }
 }
 
-/** Asks the members to take this broker in. @returns its number; undefined when Consul names them no more. */
+/**
+ * Requests membership.
+ * @returns the node id, or undefined if Consul no longer names this cluster.
+ */
 async function join(
   { clock, logger, config, directory, addresses, greeter, member }: Entering,
   founding: Founding,
 ): Promise<NodeId | undefined> {
   const { clusterId } = founding;
   logger.info({ clusterId }, 'joining a cluster');
-  let toldMs = clock.monotonicMs();
+  let loggedMs = clock.monotonicMs();
   for (;;) {
     const answers = await greeter.ask({ member }, addresses());
     for (const [address, greeting] of answers) {
@@ -269,38 +280,38 @@ async function join(
       if (greeting.yours !== undefined) return greeting.yours;
       const proposal = { clusterId, entry: { kind: 'join', member }, isHandedOn: false } as const;
       await greeter.propose(address, proposal).catch((error: unknown) => {
-        logger.warn({ address, fault: toFault(error).message }, 'not taken in yet');
+        logger.warn({ address, fault: toFault(error).message }, 'join request failed; will retry');
       });
     }
-    const isThere = [...answers.values()].some((greeting) => greeting?.founding?.clusterId === clusterId);
-    if (isThere) toldMs = clock.monotonicMs();
-    else if (clock.monotonicMs() - toldMs >= TELL_EVERY_MS) {
-      toldMs = clock.monotonicMs();
+    const isReachable = [...answers.values()].some((greeting) => greeting?.founding?.clusterId === clusterId);
+    if (isReachable) loggedMs = clock.monotonicMs();
+    else if (clock.monotonicMs() - loggedMs >= LOG_EVERY_MS) {
+      loggedMs = clock.monotonicMs();
       logger.warn(
         { clusterId },
-        'no broker answers of the cluster to join; if it is gone for good, delete its key in Consul',
+        'no broker of the cluster to join responds; if it no longer exists, delete its key in Consul',
       );
       const named = await directory?.founding().catch(() => founding);
       if (config.bootstrapExpect !== undefined && named?.clusterId !== clusterId) return undefined;
     }
-    await sleep(clock, ASK_EVERY_MS);
+    await sleep(clock, POLL_EVERY_MS);
   }
 }
 
-/** @throws {Fault} when `--partitions` asks for what the cluster cannot have any more. */
+/** @throws {Fault} if `--partitions` differs from the cluster's partition count, which is fixed. */
 function checkPartitions({ partitions: asked }: BrokerConfig, { partitions }: Founding): void {
   if (asked === undefined || asked === partitions) return;
-  const detail = `the cluster was founded with ${partitions} partitions, and --partitions says ${asked}`;
+  const detail = `--partitions is ${asked}, but the cluster has ${partitions}; omit the flag`;
   throw new Fault('failed_precondition', detail, { reason: 'other_partitions' });
 }
 
-/** @throws {Fault} when all that answer are of another cluster, or this one has forgotten the broker. */
+/** @throws {Fault} if all responding peers are in another cluster, or this broker was removed. */
 function checkOthers(answers: Iterable<Greeting | undefined>, { clusterId }: Founding): void {
   const others = [...answers].filter((one) => one?.founding !== undefined);
   const ours = others.filter((one) => one?.founding?.clusterId === clusterId);
-  const whose = `the data folder belongs to the cluster ${clusterId}`;
+  const whose = `the data directory belongs to cluster ${clusterId}`;
   if (ours.some((one) => one?.yours === 0)) {
-    const detail = `${whose}, which has forgotten it; an empty folder joins it as another broker`;
+    const detail = `${whose}, which has removed this broker; use an empty directory to join as a new broker`;
     throw new Fault('failed_precondition', detail, { reason: 'forgotten_member' });
   }
   const [other] = others;
@@ -309,7 +320,7 @@ function checkOthers(answers: Iterable<Greeting | undefined>, { clusterId }: Fou
 }
 
 function otherCluster(clusterId: string, named: string): Fault {
-  const detail = `the data folder belongs to the cluster ${clusterId}, and ${named}`;
+  const detail = `the data directory belongs to cluster ${clusterId}, but ${named}`;
   return new Fault('failed_precondition', detail, { reason: 'other_cluster' });
 }
 
@@ -336,6 +347,6 @@ function profileOf({ config, legacyFolder }: MembershipOptions, id: string): Mem
 }
 
 function ownPeer(): Fault {
-  const detail = '--peers names this broker itself; it takes the others only';
+  const detail = '--peers includes this broker itself; list only the other brokers';
   return new Fault('failed_precondition', detail, { reason: 'own_peer' });
 }

@@ -10,30 +10,30 @@ const memberOf = (id: string, nodeId: number): ClusterMember => {
 };
 const [self, other] = [memberOf('a', 1), memberOf('b', 2)];
 
-test('a broker may lack all up to now until it says what it lacks', () => {
+test('a broker is assumed to lack all history until it reports its gap', () => {
   const clock = new FakeClock();
   const now = clock.nowMs() / 1_000;
   const options = { clusterId: 'c', peers: () => [], greeter: {} as Greeter, clock };
   const others = new OtherBrokers({ ...options, self: { nodeId: 1, member: self } });
   others.know(new Map([self, other].map((member) => [member.id, member])), 3);
   expect(others.lacksUntil).toEqual({ a: now, b: now });
-  others.tellLack(() => undefined);
-  // It answers before its store is open, and asks.
+  others.setGapSource(() => undefined);
+  // A broker sends heartbeats before its store is open.
   const second = new OtherBrokers({ ...options, self: { nodeId: 2, member: other } });
   others.asked(second.asker);
   expect(others.lacksUntil).toEqual({ a: undefined, b: now });
-  second.tellLack(() => 5);
+  second.setGapSource(() => 5);
   others.asked(second.asker);
   expect(others.lacksUntil).toEqual({ a: undefined, b: 5 });
-  second.tellLack(() => undefined);
+  second.setGapSource(() => undefined);
   others.asked(second.asker);
   expect(others.lacksUntil).toEqual({ a: undefined, b: undefined });
 });
 
-test('a number is that of the member which the control log gave it to', () => {
+test('a member cannot claim a node id that the control log assigned to another', () => {
   const options = { clusterId: 'c', peers: () => [], greeter: {} as Greeter, clock: new FakeClock() };
   const others = new OtherBrokers({ ...options, self: { nodeId: 1, member: self } });
-  // Before that log is read a broker believes the others, for it needs them to read it.
+  // Until the control log is read, claims are trusted, because reading it requires the peers.
   others.asked({ member: memberOf('forged', 2), nodeId: 2 });
   expect(others.addressOf(2, 'raft')).toBe('forged:4');
   others.know(new Map([self, other].map((member) => [member.id, member])), 3);

@@ -1,24 +1,24 @@
 /**
- * The other members of the cluster: where each is reached, and when it was last heard of. They are asked each
- * second, and say it when they ask.
+ * Tracks the address and last heartbeat of every other member. Brokers greet each other once per second, and
+ * both requests and responses count as heartbeats.
  *
- * 1. What a member says of itself counts more than what the control group has of it: it may have moved.
- * 2. Who has a number is told by the control log: no other member can claim it.
- * 3. The control log tells a member nothing of its own end: the others do, when it asks.
+ * 1. The addresses that a member reports override those in the control group, because it may have moved.
+ * 2. The control log assigns node ids. A member cannot claim another member's id.
+ * 3. A removed member no longer receives the control log, so it learns of its removal from a greeting.
  */
 import type { ClusterMember, MemberAddresses, MemberProfile, Sight } from '@ringwatch/cluster';
 import type { Clock } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
 import { nameIn } from './cluster-file.ts';
-import type { Answer, Asker, Greeter } from './greetings.ts';
+import type { Answer, GreetingRequest, Greeter } from './greetings.ts';
 
 export interface OtherBrokersOptions {
   readonly clusterId: string;
   readonly self: { readonly nodeId: NodeId; readonly member: MemberProfile };
   readonly greeter: Greeter;
-  /** Addresses that are asked besides those of the members, as they are now. */
+  /** Returns addresses to greet in addition to those of known members. */
   readonly peers: () => readonly string[];
-  /** Brokers have certificates, and are reached by the names in there. */
+  /** True if brokers have certificates. Raft addresses then include the certificate name. */
   readonly areCertified?: boolean;
   readonly clock: Clock;
 }
@@ -26,59 +26,59 @@ export interface OtherBrokersOptions {
 interface OtherBroker {
   readonly profile: MemberProfile;
   readonly heardMs: number;
-  /** Of its clock, milliseconds; NaN before it has answered. */
+  /** The offset of its clock from ours, in milliseconds; NaN until its first response. */
   readonly offsetMs: number;
   readonly lacksUntil?: number | undefined;
 }
 
-/** Told where the Raft of the others is reached, by node. */
+/** Called with the Raft address of each other node when an address changes. */
 type OnMoved = (addresses: ReadonlyMap<NodeId, string>) => void;
 
-const ASK_EVERY_MS = 1_000;
+const HEARTBEAT_EVERY_MS = 1_000;
 
 export class OtherBrokers {
   readonly #others = new Map<NodeId, OtherBroker>();
   readonly #sights = new Map<string, Sight>();
   readonly #forgotten = new AbortController();
-  /** Numbers of members by the control log; undefined before that was read. */
+  /** The node ids in the control log; undefined until that log is read. */
   #numbers: ReadonlySet<NodeId> | undefined;
   #onMoved: OnMoved = () => undefined;
-  #ownLack: () => number | undefined;
+  #ownGap: () => number | undefined;
   #cancel = (): void => undefined;
   #isClosed = false;
 
   constructor(private readonly options: OtherBrokersOptions) {
-    this.#ownLack = this.#unknownLack;
+    this.#ownGap = this.#unknownGap;
   }
 
-  /** Until a broker has said what its store lacks, that may be all up to now. */
-  readonly #unknownLack = (): number => this.options.clock.nowMs() / 1_000;
+  /** Until a broker reports its gap, all history up to now is assumed to be missing from its store. */
+  readonly #unknownGap = (): number => this.options.clock.nowMs() / 1_000;
 
-  /** Begins to ask. */
+  /** Starts the heartbeats. */
   watch(onMoved: OnMoved): void {
     this.#onMoved = onMoved;
     onMoved(this.raftAddresses);
-    void this.#look();
+    void this.#sendHeartbeats();
   }
 
-  /** What this broker says of itself. */
-  get asker(): Asker {
+  /** This broker's heartbeat. */
+  get asker(): GreetingRequest {
     const { clusterId, self } = this.options;
-    return { clusterId, ...self, silentMs: this.silentMs, lacksUntil: this.#ownLack() };
+    return { clusterId, ...self, silentMs: this.silentMs, lacksUntil: this.#ownGap() };
   }
 
-  /** Up to when this broker's own store lacks reports, Unix seconds: the others are told. */
-  tellLack(until: () => number | undefined): void {
-    this.#ownLack = until;
+  /** Sets the source of the end of this broker's gap (Unix seconds), which heartbeats carry. */
+  setGapSource(until: () => number | undefined): void {
+    this.#ownGap = until;
   }
 
-  /** As {@link tellLack}, of each member that lacks anything, by id; this one included. */
+  /** The end of each member's gap in Unix seconds, by id, including this broker. */
   get lacksUntil(): Readonly<Record<string, number | undefined>> {
     const others = Array.from(this.#others.values(), ({ profile, lacksUntil }) => [profile.id, lacksUntil]);
-    return Object.fromEntries([...others, [this.options.self.member.id, this.#ownLack()]]);
+    return Object.fromEntries([...others, [this.options.self.member.id, this.#ownGap()]]);
   }
 
-  /** Aborted once another member says that the cluster has forgotten this one. */
+  /** Aborted when another member reports that the cluster has removed this broker. */
   get forgotten(): AbortSignal {
     return this.#forgotten.signal;
   }
@@ -89,19 +89,19 @@ export class OtherBrokers {
     return new Map(Array.from(this.#others, ([node, { profile }]) => [node, addressOf(profile)]));
   }
 
-  /** Where a node is reached, `host:port`; undefined before that is known. */
+  /** Returns a node's `host:port`, or undefined if it is not known yet. */
   addressOf(node: NodeId, of: keyof MemberAddresses): string | undefined {
     return this.#others.get(node)?.profile.addresses[of];
   }
 
-  /** What the members said of each other when they last asked, by their ids; this one included. */
+  /** Each member's latest liveness report about the others, by id, including this broker's. */
   get sights(): ReadonlyMap<string, Sight> {
     const nowMs = this.options.clock.monotonicMs();
     const own = new Map(Object.entries(this.silentMs));
     return new Map([...this.#sights, [this.options.self.member.id, { atMs: nowMs, silentMs: own }]]);
   }
 
-  /** Takes in whom the control group knows; numbers below `nextNodeId` that are not there were forgotten. */
+  /** Applies the control group's member list. An absent node id below `nextNodeId` was removed. */
   know(members: ReadonlyMap<string, ClusterMember>, nextNodeId: NodeId): void {
     const nodes = new Set(Array.from(members.values(), ({ nodeId }) => nodeId));
     this.#numbers = nodes;
@@ -119,30 +119,30 @@ export class OtherBrokers {
         profile,
         heardMs: this.options.clock.monotonicMs(),
         offsetMs: Number.NaN,
-        lacksUntil: this.#unknownLack(),
+        lacksUntil: this.#unknownGap(),
       });
       hasChanged = true;
     }
     if (hasChanged) this.#onMoved(this.raftAddresses);
   }
 
-  /** A member has asked this broker. */
-  asked({ member, nodeId, silentMs = {}, lacksUntil }: Asker): void {
+  /** Records a heartbeat request from a member. */
+  asked({ member, nodeId, silentMs = {}, lacksUntil }: GreetingRequest): void {
     if (nodeId === undefined) return;
     this.#sights.set(member.id, {
       atMs: this.options.clock.monotonicMs(),
       silentMs: new Map(Object.entries(silentMs)),
     });
-    this.#heard(nodeId, member, { lacksUntil });
+    this.#recordHeartbeat(nodeId, member, { lacksUntil });
   }
 
-  /** Those that were asked have answered. Another cluster may answer at an address by now. */
+  /** Records heartbeat responses. It ignores other clusters, which may have taken over an address. */
   answered(answers: Iterable<Answer | undefined>): void {
     for (const answer of answers) {
       const { founding, nodeId, member, offsetMs, yours } = answer ?? {};
       if (founding?.clusterId !== this.options.clusterId || nodeId === undefined) continue;
       if (yours === 0) this.#forgotten.abort();
-      this.#heard(nodeId, member as MemberProfile, { offsetMs });
+      this.#recordHeartbeat(nodeId, member as MemberProfile, { offsetMs });
     }
   }
 
@@ -151,19 +151,19 @@ export class OtherBrokers {
     this.#cancel();
   }
 
-  #heard(node: NodeId, profile: MemberProfile, told: Partial<OtherBroker>): void {
+  #recordHeartbeat(node: NodeId, profile: MemberProfile, update: Partial<OtherBroker>): void {
     if (node === this.options.self.nodeId) return;
     const known = this.#others.get(node);
     const isClaimed =
       known === undefined ? this.#numbers?.has(node) === false : known.profile.id !== profile.id;
     if (isClaimed) return;
     const heardMs = this.options.clock.monotonicMs();
-    const unknown = { offsetMs: Number.NaN, lacksUntil: this.#unknownLack() };
-    this.#others.set(node, { ...unknown, ...known, ...told, profile, heardMs });
+    const unknown = { offsetMs: Number.NaN, lacksUntil: this.#unknownGap() };
+    this.#others.set(node, { ...unknown, ...known, ...update, profile, heardMs });
     if (known?.profile.addresses.raft !== profile.addresses.raft) this.#onMoved(this.raftAddresses);
   }
 
-  /** For how long each other member has not been heard of, by id, milliseconds. */
+  /** Milliseconds since the last heartbeat of each other member, by id. */
   get silentMs(): Readonly<Record<string, number>> {
     const nowMs = this.options.clock.monotonicMs();
     const silences = Array.from(this.#others.values(), ({ profile, heardMs }) => {
@@ -173,8 +173,8 @@ export class OtherBrokers {
   }
 
   /**
-   * How far the clocks of most brokers are ahead of this one's, milliseconds; that of the other one, where
-   * there are two; 0 where that is open.
+   * The offset of the median broker clock from ours, in milliseconds. With two brokers it is the other
+   * broker's offset. It is 0 if unknown.
    */
   get clockOffsetMs(): number {
     const others = Array.from(this.#others.values(), ({ offsetMs }) => offsetMs).filter(Number.isFinite);
@@ -184,10 +184,10 @@ export class OtherBrokers {
     return Math.abs(low as number) < Math.abs(high as number) ? (low as number) : (high as number);
   }
 
-  async #look(): Promise<void> {
+  async #sendHeartbeats(): Promise<void> {
     const { greeter, peers, clock } = this.options;
     const known = Array.from(this.#others.values(), ({ profile }) => profile.addresses.cluster);
     this.answered((await greeter.ask(this.asker, [...peers(), ...known])).values());
-    if (!this.#isClosed) this.#cancel = clock.after(ASK_EVERY_MS, () => void this.#look());
+    if (!this.#isClosed) this.#cancel = clock.after(HEARTBEAT_EVERY_MS, () => void this.#sendHeartbeats());
   }
 }

@@ -16,7 +16,7 @@ import { Lifecycle } from '@ringwatch/service';
 import { Partitions } from '../storage/partitions.ts';
 import { serveInOrder } from '../ingest/push-stream.ts';
 
-/** What other brokers ask of this one for the partitions that it leads. */
+/** Serves requests from other brokers: forwarded writes and deletions, and reads of hourly rollups. */
 @Controller()
 export class PeerController {
   constructor(

@@ -4,7 +4,7 @@ import { checkLocal } from '../check-local.ts';
 import { Recovery } from './recovery.ts';
 import type { RecoveryAnswer } from '../rest-schemas.ts';
 
-/** What is left of a cluster goes on without the rest; only asked for on the machine of the broker itself. */
+/** Recovery from quorum loss. Only a request from the broker's own machine may perform it. */
 @Controller('api/v1/recovery')
 export class RecoveryController {
   constructor(@Inject(Recovery) private readonly recovery: Recovery) {}

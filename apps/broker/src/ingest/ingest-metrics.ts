@@ -8,14 +8,14 @@ export class IngestMetrics {
   readonly #refused: Counter<'reason'>;
 
   constructor(private readonly metrics: Metrics) {
-    this.#reports = metrics.counter('ringwatch_reports_total', 'Reports by what became of them', ['outcome']);
+    this.#reports = metrics.counter('ringwatch_reports_total', 'Received reports by outcome', ['outcome']);
     this.#refused = metrics.counter('ringwatch_reports_refused_total', 'Refused reports by reason', [
       'reason',
     ]);
   }
 
   publishHeldBack(read: () => number): void {
-    const help = 'Reports that waited, or were refused, because their client has a limit';
+    const help = 'Reports that were delayed or rejected by a client rate limit';
     this.metrics.counter('ringwatch_reports_held_back_total', help, [], read);
   }
 

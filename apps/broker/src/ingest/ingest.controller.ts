@@ -8,7 +8,7 @@ import { Lifecycle } from '@ringwatch/service';
 import { Reporters } from './reporters.ts';
 import { servePushStream } from './push-stream.ts';
 
-/** Acknowledgements that one Upload answers at most; the answer is a single message. */
+/** Limit on the batches of one Upload, whose acknowledgements are returned in a single message. */
 const UPLOAD_BATCHES_MAX = 10_000;
 
 /** The gRPC methods for reports. */
@@ -35,7 +35,10 @@ export class IngestController {
     const caller = this.reporters.ofCall(call);
     for await (const batch of call as AsyncIterable<Batch>) {
       if (acks.length >= UPLOAD_BATCHES_MAX)
-        throw new Fault('out_of_range', `more than ${UPLOAD_BATCHES_MAX} batches`);
+        throw new Fault(
+          'out_of_range',
+          `upload has more than ${UPLOAD_BATCHES_MAX} batches; split it, or use Push`,
+        );
       acks.push(await this.ingest.storeBatch(batch, caller));
     }
     answer(null, { acks });

@@ -12,12 +12,12 @@ test.each(['gzip', 'GZIP', 'Gzip', 'x-gzip', 'X-GZip', ' gzip '])('coding %j is 
   expect(await parse(gzipSync(plain), encoding)).toEqual(value);
 });
 
-test.each([undefined, '', 'identity', 'Identity'])('coding %j is none', async (encoding) => {
+test.each([undefined, '', 'identity', 'Identity'])('coding %j is uncompressed', async (encoding) => {
   expect(await parse(plain, encoding)).toEqual(value);
 });
 
 test.each(['br', 'deflate', 'zstd', 'gzip, gzip', 'gzip2', 'xgzip'])(
-  'coding %j is refused',
+  'coding %j is rejected',
   async (encoding) => {
     await expect(parse(plain, encoding)).rejects.toMatchObject({ reason: 'unsupported_media_type' });
   },
@@ -28,7 +28,7 @@ test.each([
   ['too_deep', '['.repeat(8_000_000)],
   ['too_many_items', `[[${'{},'.repeat(2_700_000)}`],
   ['too_many_items', `{"metrics":{${'"a":1,'.repeat(1_000_000)}`],
-])('a small gzip body is refused as %s before it is parsed', async (reason, text) => {
+])('a small gzip body is rejected as %s before it is parsed', async (reason, text) => {
   // The texts are truncated, so parsing them would give malformed_json.
   await expect(parse(gzipSync(text), 'gzip')).rejects.toMatchObject({ reason });
 });
@@ -43,7 +43,7 @@ test.each(['utf8', 'utf16le'] as const)('a body in %s may start with a BOM', asy
   expect(await parse(Buffer.from(`\uFEFF${plain.toString()}`, encoding), undefined)).toEqual(value);
 });
 
-test('a trailing comma is refused with its line and column', async () => {
+test('a trailing comma is rejected with its line and column', async () => {
   await expect(parse(Buffer.from('{\n"hostId":"a",\n}'), undefined)).rejects.toThrow(
     'line 2, column 13: remove the trailing comma',
   );

@@ -23,7 +23,7 @@ const PARSERS = {
   'application/jsonl': parseJsonLines,
 };
 
-/** A report has three objects. The fourth lets a report with a nested value be refused by itself. */
+/** A report has three objects. The fourth lets a report with a nested value be rejected individually. */
 const CONTAINERS_PER_REPORT = 4;
 
 export function useReportBodyParsers(app: NestFastifyApplication, limits: () => Limits): void {
@@ -71,14 +71,14 @@ async function inflate(body: Buffer, encoding: string | undefined, maxBytes: num
   if (coding !== 'gzip' && coding !== 'x-gzip') {
     throw invalid(
       'unsupported_media_type',
-      `content encoding ${JSON.stringify(coding.slice(0, 40))} is not gzip`,
+      `content encoding ${JSON.stringify(coding.slice(0, 40))} is not supported; use gzip`,
     );
   }
   try {
     return await gunzipAsync(body, { maxOutputLength: maxBytes });
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') throw tooLarge(maxBytes);
-    throw invalid('malformed_gzip', 'the body is not gzip', error);
+    throw invalid('malformed_gzip', 'the body is not valid gzip', error);
   }
 }
 

@@ -6,7 +6,7 @@ import { settle } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
 import { servePushStream } from './push-stream.ts';
 
-/** A call as the gRPC server hands it over, with a reader that can be slow. */
+/** A fake gRPC server call whose reader can be slow. */
 class FakeCall extends EventEmitter {
   cancelled = false;
   paused = false;
@@ -28,7 +28,7 @@ class FakeCall extends EventEmitter {
   }
 }
 
-/** Takes a turn of the event loop for each batch; one without a number cannot be read. */
+/** Takes one event-loop tick per batch. A batch with sequence 0 is malformed. */
 const ingest = {
   storeBatch: async ({ sequence }: Batch): Promise<BatchAck> => {
     if (sequence === 0) throw new Fault('invalid_argument', '', { reason: 'block_malformed' });
@@ -44,7 +44,7 @@ function serve(call: FakeCall, draining = new AbortController()): Promise<void> 
   return servePushStream(stream, (batch) => ingest.storeBatch(batch), draining.signal);
 }
 
-test('acknowledges in the order the batches came, then ends', async () => {
+test('acknowledges batches in arrival order, then ends the stream', async () => {
   const call = new FakeCall();
   const served = serve(call);
   for (let i = 1; i <= 5; i++) call.emit('data', batchOf(i));
@@ -54,7 +54,7 @@ test('acknowledges in the order the batches came, then ends', async () => {
   expect(call.ended).toBe(true);
 });
 
-test('holds a sender back that does not read its acknowledgements', async () => {
+test('applies backpressure to a sender that does not read its acknowledgements', async () => {
   const call = new FakeCall();
   call.slow = true;
   const served = serve(call);
@@ -69,7 +69,7 @@ test('holds a sender back that does not read its acknowledgements', async () => 
   await served;
 });
 
-test('answers what came before a drain and then says that it is going', async () => {
+test('acknowledges batches received before a drain, then fails with draining', async () => {
   const call = new FakeCall();
   const draining = new AbortController();
   const refusal = serve(call, draining).catch((error: unknown) => error);
@@ -79,7 +79,7 @@ test('answers what came before a drain and then says that it is going', async ()
   expect(call.acks).toHaveLength(1);
 });
 
-test('ends with the fault of a batch that cannot be read, after what came before is answered', async () => {
+test('ends with the fault of a malformed batch, after earlier batches are acknowledged', async () => {
   const call = new FakeCall();
   const refusal = serve(call).catch((error: unknown) => error);
   call.emit('data', batchOf(1));

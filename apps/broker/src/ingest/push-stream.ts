@@ -1,11 +1,10 @@
 /**
- * A stream of batches, of an agent or another broker: an acknowledgement per batch, in the order they came.
+ * Serves a stream of batches from an agent or another broker. Each batch is acknowledged, in arrival order.
  *
- * 1. At most {@link IN_FLIGHT_MAX} batches and about {@link IN_FLIGHT_BYTES} are worked on; then the stream
- *    is paused, and HTTP/2 holds the sender back.
- * 2. When the broker drains, batches that came are still acknowledged, then the stream ends with
- *    `unavailable`.
- * 3. A batch that cannot be read ends the stream with its fault, when those before it are acknowledged.
+ * 1. At most {@link IN_FLIGHT_MAX} batches and about {@link IN_FLIGHT_BYTES} are in flight. Beyond that the
+ *    stream is paused, and HTTP/2 flow control applies backpressure.
+ * 2. When the broker drains, received batches are still acknowledged, and the stream ends with `unavailable`.
+ * 3. A malformed batch ends the stream with its fault, after earlier batches are acknowledged.
  */
 import { once } from 'node:events';
 import type { ServerDuplexStream } from '@grpc/grpc-js';
@@ -31,8 +30,8 @@ export interface Answers<Request, Answer> {
 }
 
 /**
- * Serves the stream until either side ends it. @throws {Fault} `unavailable` / `draining` when `draining`
- * aborts; what `answer` says of a request.
+ * Serves the stream until either side ends it.
+ * @throws {Fault} `unavailable` / `draining` when `draining` aborts, or the fault that `answer` throws.
  */
 export async function serveInOrder<Request, Answer>(
   call: ServerDuplexStream<Request, Answer>,
@@ -59,7 +58,7 @@ export async function serveInOrder<Request, Answer>(
     inFlightBytes += bytes;
     if (isFull()) call.pause();
     const ack = answer(request);
-    // Batches before it may still wait for the log.
+    // The rejection is handled later, in order: earlier batches may still be waiting for the log.
     ack.catch(() => undefined);
     acks = acks.then(() => acknowledge(ack, bytes));
     acks.catch(end);
@@ -72,7 +71,7 @@ export async function serveInOrder<Request, Answer>(
   call.end();
 }
 
-/** Resolves when acknowledgements leave again, or need not any more. */
+/** Resolves when the stream is writable again or is cancelled. */
 function drained<Request, Answer>(call: ServerDuplexStream<Request, Answer>): Promise<void> {
   return new Promise((resolve) => {
     const done = (): void => {

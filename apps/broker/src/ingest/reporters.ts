@@ -8,38 +8,38 @@ import { memberIn } from '@ringwatch/tls';
 
 type Call = Pick<ServerUnaryCall<unknown, unknown>, 'metadata' | 'getAuthContext' | 'getPeer'>;
 
-/** Who sends reports, and for which hosts it may. */
+/** Identifies the client that sends reports, and the hosts that it may report for. */
 export class Reporters {
-  /** @param isCertified whether calls come over TLS: others are of this machine, and not looked at. */
+  /** @param isCertified whether gRPC uses TLS. Without TLS, callers are local and are not authenticated. */
   constructor(
     private readonly clients: Clients,
     private readonly isCertified: boolean,
   ) {}
 
-  /** Over HTTP. */
+  /** Identifies the client of an HTTP request. */
   of(request: IncomingMessage): Reporter {
     const identity = this.clients.identify(request.headers);
     return identity === undefined ? unrestrictedReporter(this.clients.keyOf(request)) : reporterOf(identity);
   }
 
-  /** Over gRPC: those with a certificate may report for all hosts. */
+  /** Identifies the client of a gRPC call. A client with a certificate may report for all hosts. */
   ofCall(call: Call): Reporter {
-    const guest = this.#guestIn(call);
-    if (guest !== undefined) return reporterOf(guest);
+    const identity = this.#tokenIdentityOf(call);
+    if (identity !== undefined) return reporterOf(identity);
     const member = memberIn(call.getAuthContext().sslPeerCertificate?.subjectaltname);
     const address = call.getPeer().replace(/:\d+$/, '');
     return unrestrictedReporter(member === undefined ? address : `${member.role}/${member.name}`);
   }
 
-  /** Who asks over gRPC for a change; a gateway says for which client it asks. */
-  askerOf(call: Call, said: string | undefined): string {
-    return this.#guestIn(call)?.name ?? said ?? this.ofCall(call).name;
+  /** Returns the name to record for a change. A gateway passes its own client's name as `clientName`. */
+  askerOf(call: Call, clientName: string | undefined): string {
+    return this.#tokenIdentityOf(call)?.name ?? clientName ?? this.ofCall(call).name;
   }
 
-  /** One without a certificate, where others have one. */
-  #guestIn(call: Call): Identity | undefined {
-    const isGuest = this.isCertified && call.getAuthContext().sslPeerCertificate === undefined;
-    return isGuest ? this.clients.identify(headersOf(call.metadata)) : undefined;
+  /** Returns the token identity of a TLS client that presented no certificate. */
+  #tokenIdentityOf(call: Call): Identity | undefined {
+    const lacksCertificate = this.isCertified && call.getAuthContext().sslPeerCertificate === undefined;
+    return lacksCertificate ? this.clients.identify(headersOf(call.metadata)) : undefined;
   }
 }
 

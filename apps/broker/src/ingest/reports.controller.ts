@@ -4,7 +4,7 @@ import type { FastifyRequest } from 'fastify';
 import { Reporters } from './reporters.ts';
 import type { ReportsAnswer } from '../rest-schemas.ts';
 
-/** Reports over HTTP: one or an array, JSON, gzip welcome. */
+/** Accepts one report or an array of reports as JSON, optionally compressed with gzip. */
 @Controller('api/v1/reports')
 export class ReportsController {
   constructor(

@@ -24,11 +24,11 @@ afterEach(async () => {
   for (const bench of open.splice(0)) await bench.close();
 });
 
-/** A call whose reader decodes what comes, as a gateway does. */
+/** A fake call whose reader decodes each message, as a gateway does. */
 class FakeCall extends EventEmitter {
   readonly hostIds: string[] = [];
   readonly #schemas = new SchemaTable();
-  /** Microtasks until the reader takes more after a write; 0: it does at once. */
+  /** Returns the number of microtasks until the stream drains after a write; 0 for no backpressure. */
   drainsAfter = (): number => 0;
   write({ event }: SubscribeEvent): boolean {
     if (event?.$case === 'applied' || event?.$case === 'reset') {
@@ -45,7 +45,7 @@ class FakeCall extends EventEmitter {
 }
 
 function newBenches(count: number): ReplicaBench[] {
-  // Some read what is old from the log, which takes them longer.
+  // Every second replica has no cache and reads from the log, which is slower.
   const benches = Array.from({ length: count }, (_, i) => {
     return new ReplicaBench(i % 2 === 0 ? {} : { cache: new EntryCache(1) });
   });
@@ -53,7 +53,7 @@ function newBenches(count: number): ReplicaBench[] {
   return benches;
 }
 
-/** Serves `call` from the first entry of each partition on, although all have stopped. */
+/** Serves `call` from the first entry of each partition. All partitions are marked as stopped. */
 function serve(
   call: FakeCall,
   benches: readonly ReplicaBench[],
@@ -63,7 +63,7 @@ function serve(
     count: benches.length,
     replicas: benches.map(({ replica }) => replica),
     replica: () => {
-      throw new Fault('unavailable', 'this partition has stopped here');
+      throw new Fault('unavailable', 'this partition has stopped on this broker');
     },
   } as unknown as Partitions;
   const stream = call as unknown as ServerWritableStream<SubscribeRequest, SubscribeEvent>;
@@ -88,7 +88,7 @@ function reportOf(hostId: string, timestamp: number, key: string): Report {
   };
 }
 
-test('a schema is known to the reader although a duplicate named it first', async () => {
+test('the subscriber receives a schema that first appeared in a duplicate', async () => {
   const [bench] = newBenches(1) as [ReplicaBench];
   const { now } = bench;
   await bench.submit(reportOf('a', now, 'load1'));
@@ -103,7 +103,7 @@ test('a schema is known to the reader although a duplicate named it first', asyn
   expect(call.hostIds).toEqual(['b', 'c']);
 });
 
-test('what comes with reports whose schema is lost is told', async () => {
+test('reports are delivered although another report of their entry has a lost schema', async () => {
   const [bench] = newBenches(1) as [ReplicaBench];
   const reports = [reportOf('a', bench.now, 'load1'), reportOf('b', bench.now, 'load5')];
   const block = encodeBlock(reports, (hash) => hash === schemaOf(['load1']).hash);
@@ -117,7 +117,7 @@ test('what comes with reports whose schema is lost is told', async () => {
 });
 
 test.each([5, 7, 8, 9, 10])(
-  'the keys of a schema come before what leaves them out, seed %i',
+  'schema keys arrive before any message that omits them, seed %i',
   async (seed) => {
     const random = new SeededRandom(seed);
     const benches = newBenches(6);
@@ -138,7 +138,7 @@ test.each([5, 7, 8, 9, 10])(
   },
 );
 
-test('a reader that is behind goes on with the replica of a snapshot', async () => {
+test('a lagging subscriber continues on the replica of an installed snapshot', async () => {
   const [before, after] = [new ReplicaBench({ cache: new EntryCache(1) }), new ReplicaBench()];
   open.push(before, after);
   for (const bench of [before, after]) await bench.submit(reportOf('a', bench.now, 'load1'));

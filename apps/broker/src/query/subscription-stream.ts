@@ -1,7 +1,6 @@
 /**
- * One gateway's subscription: the events of all partitions in one stream, as fast as the reader takes them. A
- * slow reader holds only its own cursors back; where one falls out of the retained log, that partition gets a
- * reset.
+ * One gateway's subscription: the events of all partitions on one stream, with backpressure. A slow reader
+ * delays only its own cursors. If a cursor falls behind the retained log, its partition gets a reset.
  */
 import { once } from 'node:events';
 import type { ServerWritableStream } from '@grpc/grpc-js';
@@ -28,17 +27,20 @@ import {
 import { FROM_RESET, readMergedFeed } from './merged-feed.ts';
 import type { Partitions } from '../storage/partitions.ts';
 
-/** Readers at a time; each may hold a message or two that it does not take. */
+/** Limit on concurrent subscriptions. Each may buffer one or two unread messages. */
 const SUBSCRIPTIONS_MAX = 64;
 
 /** Counts the subscriptions of one broker. */
 export class SubscriptionLimit {
   #open = 0;
 
-  /** Runs `serve` in a place of its own. @throws {Fault} `resource_exhausted` / `too_many_subscriptions`. */
+  /**
+   * Runs `serve` in a subscription slot.
+   * @throws {Fault} `resource_exhausted` / `too_many_subscriptions`.
+   */
   async hold(serve: () => Promise<void>): Promise<void> {
     if (this.#open >= SUBSCRIPTIONS_MAX) {
-      const detail = `this broker serves ${SUBSCRIPTIONS_MAX} subscriptions already`;
+      const detail = `this broker has reached its limit of ${SUBSCRIPTIONS_MAX} subscriptions`;
       throw new Fault('resource_exhausted', detail, {
         reason: 'too_many_subscriptions',
         retryAfterMs: 5_000,
@@ -55,11 +57,14 @@ export class SubscriptionLimit {
 
 export interface SubscriptionSource {
   readonly partitions: Partitions;
-  /** Port of this broker's HTTP listener, for people; 0 before it listens. */
+  /** Returns the port of this broker's HTTP listener, for display; 0 before it listens. */
   readonly httpPort: () => number;
 }
 
-/** Serves until the client is gone. @throws {Fault} `unavailable` / `draining` when `draining` aborts. */
+/**
+ * Serves until the client disconnects.
+ * @throws {Fault} `unavailable` / `draining` on shutdown.
+ */
 export async function serveSubscription(
   { cursors, blocks }: SubscribeRequest,
   call: ServerWritableStream<SubscribeRequest, SubscribeEvent>,
@@ -74,13 +79,13 @@ export async function serveSubscription(
   let lastMs = 0;
   const write = async (messages: Iterator<SubscribeEvent>): Promise<void> => {
     for (;;) {
-      // All partitions wait for the reader together, and go on in turn.
+      // All partitions wait for the same drain event, then continue one at a time.
       for (let before = drained; ; before = drained) {
         await before;
         if (before === drained) break;
       }
       if (signal.aborted) return;
-      // Made when it leaves: the keys that it leaves out have left before.
+      // Encode just before sending, so that any schema keys that the message omits were already sent.
       const next = messages.next();
       if (next.done === true) return;
       lastMs = performance.now();
@@ -89,24 +94,24 @@ export async function serveSubscription(
   };
   const serve = async (partition: number): Promise<void> => {
     let cursor: FeedCursor = cursors.find((one) => one.partition === partition) ?? FROM_RESET;
-    const place = { partition, partitions: partitions.count, httpPort: httpPort() };
+    const resetFields = { partition, partitions: partitions.count, httpPort: httpPort() };
     let replica: Replica | undefined;
-    // Another node's snapshot brings a replica of its own, and ends the feed of the one before.
+    // Installing a snapshot replaces the replica and ends the previous replica's feed.
     while (!signal.aborted && replica !== partitions.replicas[partition]) {
-      // A partition that has stopped here tells what it had, and the others go on.
+      // A stopped partition sends the events that it has, and the other partitions continue.
       replica = partitions.replicas[partition] as Replica;
       for await (const event of replica.feed.read(cursor, signal)) {
-        if (event.kind !== 'idle') await write(messagesOf(event, sent, place, blocks));
+        if (event.kind !== 'idle') await write(messagesOf(event, sent, resetFields, blocks));
         else if (performance.now() - lastMs >= IDLE_MS) await write([IDLE].values());
         cursor = { logId: partitions.clusterId, fromIndex: event.index + 1 };
       }
     }
   };
   const serveMerged = async (): Promise<void> => {
-    const place = { partition: 0, partitions: 1, httpPort: httpPort() };
+    const resetFields = { partition: 0, partitions: 1, httpPort: httpPort() };
     for await (const event of readMergedFeed(partitions, signal)) {
       const idle = { $case: 'idle', value: { index: event.index } } as const;
-      if (event.kind !== 'idle') await write(messagesOf(event, sent, place, blocks));
+      if (event.kind !== 'idle') await write(messagesOf(event, sent, resetFields, blocks));
       else if (performance.now() - lastMs >= IDLE_MS) await write([{ event: idle }].values());
     }
   };
@@ -120,31 +125,31 @@ export async function serveSubscription(
 const IDLE: SubscribeEvent = { event: { $case: 'idle', value: {} } };
 const noop = (): void => undefined;
 
-/** What a reset tells besides its reports. */
-interface Place {
+/** The fields of a reset event other than its reports. */
+interface ResetFields {
   readonly partition: number;
   readonly partitions: number;
   readonly httpPort: number;
 }
 
-/** Reports as a message has them: as messages, or as a block for who asked for it. */
+/** The reports of an event: as messages, or as a block if the subscriber requested blocks. */
 type Contents = Pick<Applied, 'schemas' | 'reports' | 'block'>;
 
-/** An event as messages that each fit the transport; only the last one says that it is complete. */
+/** Splits an event into messages that fit the transport. Only the last message is marked complete. */
 function* messagesOf(
   event: Exclude<FeedEvent, { kind: 'idle' }>,
   sent: SentSchemas,
-  place: Place,
+  resetFields: ResetFields,
   blocks: boolean,
 ): Generator<SubscribeEvent> {
   const { kind, index } = event;
-  const { partition } = place;
+  const { partition } = resetFields;
   if (kind === 'forgotten') {
     yield { event: { $case: 'forgotten', value: { partition, index, hostIds: [...event.hostIds] } } };
     return;
   }
   if (kind === 'applied' && blocks && fitsMessage(event.entry)) {
-    // What only duplicates name is not in the block.
+    // Schemas that only duplicates use are not in the block, so they must not be marked as sent.
     const named = new Set<string>();
     const knows = (hash: string): boolean => {
       named.add(hash);
@@ -165,7 +170,7 @@ function* messagesOf(
       yield { event: { $case: 'applied', value: { partition, index, ...contents, complete: last } } };
     } else {
       const { logId, complete } = event;
-      const value = { ...place, logId, index, ...contents, complete: complete && last };
+      const value = { ...resetFields, logId, index, ...contents, complete: complete && last };
       yield { event: { $case: 'reset', value } };
     }
   }
@@ -179,16 +184,16 @@ function contentsOf(page: readonly Report[], sent: SentSchemas, blocks: boolean)
   return contents;
 }
 
-/** Also with the keys of all its schemas. */
+/** Returns true if the entry fits one message together with the keys of all its schemas. */
 function fitsMessage({ entry, schemas }: RetainedEntry): boolean {
   const recordBytes = entry.kind === 'reports' ? entry.block.bytes.length : 0;
   return schemas.reduce((bytes, schema) => bytes + keyBytesOf(schema), recordBytes) <= PAGE_BYTES_MAX;
 }
 
-/** Keys that a reader is expected to remember, bytes; half of what its table holds. */
+/** Bytes of schema keys that a subscriber is expected to cache: half the size of its table. */
 const SENT_KEY_BYTES_MAX = 16 * 1024 * 1024;
 
-/** The keys of a schema travel once per stream, and again when much has travelled since. */
+/** Tracks the schemas sent on a stream. Keys are sent once, and again after SENT_KEY_BYTES_MAX of others. */
 class SentSchemas {
   readonly hashes = new Set<string>();
   #keyBytes = 0;

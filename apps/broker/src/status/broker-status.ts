@@ -8,7 +8,7 @@ import type { SettingsHolder } from '../settings.ts';
 
 const PACKED = packedPlaceOf(MAIN_CLUSTER);
 
-/** What the broker tells about itself: as a document, as metrics and as readiness. */
+/** Exposes the broker's state as a status document, metrics and readiness checks. */
 export class BrokerStatus {
   constructor(
     private readonly partitions: Partitions,
@@ -55,36 +55,36 @@ export class BrokerStatus {
     };
   }
 
-  /** Registers the gauges of all partitions together, and the readiness checks. */
+  /** Registers the gauges, which aggregate all partitions, and the readiness checks. */
   publish(metrics: Metrics, readiness: Readiness): void {
     const gauge = (name: string, help: string, read: () => number): unknown =>
       metrics.gauge(name, help, [], read);
     const sum = (of: (replica: Partitions['replicas'][number]) => number) => (): number => this.#sum(of);
     gauge(
       'ringwatch_hosts',
-      'Hosts in the table',
+      'Hosts in the host table',
       sum(({ state }) => state.hosts.size),
     );
     gauge('ringwatch_log_bytes', 'Bytes of the log on disk', () => this.partitions.logBytes);
     gauge(
       'ringwatch_log_retained_bytes',
-      'Bytes of the reports at hand',
+      'Bytes of reports in the retained log',
       sum(({ retainedBytes }) => retainedBytes),
     );
     gauge(
       'ringwatch_log_reach_seconds',
-      'How far back the log has everything, of the partition that reaches least far, or --retained-ms',
+      'Shortest time span that the retained log of any partition covers, capped at --retained-ms',
       () =>
         Math.min(this.partitions.retainedMs, ...this.partitions.replicas.map((one) => one.reachMs)) / 1_000,
     );
     gauge(
       'ringwatch_log_unflushed_bytes',
-      'Bytes of the log not in the store',
+      'Bytes of the log that are not flushed to the store',
       sum((one) => one.unflushedBytes),
     );
     gauge(
       'ringwatch_log_unflushed_entries',
-      'Indices between the newest entry and the last in the store, of the partition that is furthest behind',
+      'Unflushed log entries of the partition with the largest flush lag',
       () => {
         const flushing = this.partitions.replicas.filter(({ isFlushing }) => isFlushing);
         return Math.max(0, ...flushing.map(({ state, flushed }) => state.appliedIndex - flushed));
@@ -92,12 +92,12 @@ export class BrokerStatus {
     );
     gauge(
       'ringwatch_report_conflicts',
-      'Reports refused because another was stored',
+      'Reports rejected because a different report has the same host and timestamp',
       sum((one) => one.state.conflicts),
     );
     gauge(
       'ringwatch_store_refused_reports',
-      'Late reports of which the store has another already, and reports that it cannot hold',
+      'Late reports that conflict with a stored report, and reports that the store cannot hold',
       sum(({ refused }) => refused.count),
     );
     gauge(
@@ -116,7 +116,7 @@ export class BrokerStatus {
     readiness.watch('log', () => this.#logCheck());
   }
 
-  /** By storage cluster, why it does not take its reports; what another broker writes is its to tell. */
+  /** Write errors by storage cluster. Covers only the partitions that this broker flushes. */
   get #failing(): ReadonlyMap<string, string> {
     const failing = this.partitions.replicas.flatMap((replica) => replica.failing);
     return new Map(failing.map(([cluster, { detail }]) => [cluster, detail]));
@@ -133,27 +133,27 @@ export class BrokerStatus {
       failed,
       ([partition, fault]) => `partition ${partition} has stopped: ${fault.detail}`,
     );
-    if (leaderless.length > 0) reasons.push(`no broker leads the partitions ${leaderless.join(', ')}`);
+    if (leaderless.length > 0) reasons.push(`partitions without a leader: ${leaderless.join(', ')}`);
     const isOut = failed.size === count || leaderless.length === count;
     return { state: isOut ? 'failed' : 'degraded', detail: reasons.join('; ') };
   }
 
-  /** One that is alone refuses reports then; of several another one leads. */
+  /** With a full disk, a single broker rejects reports. In a cluster, another broker becomes the leader. */
   #logCheck(): Check {
     if (!this.partitions.isDiskFull) return { state: 'ok' };
-    return { state: 'degraded', detail: 'the disk of the log is full: this broker takes no reports' };
+    return { state: 'degraded', detail: "the log's disk is full: this broker cannot append reports" };
   }
 
   #storeCheck(): Check {
     const { kind, caveat } = this.store;
     const { replicas } = this.partitions;
     if (replicas.some(({ isFull }) => isFull))
-      return { state: 'failed', detail: `${kind} is too far behind; reports are refused` };
+      return { state: 'failed', detail: `${kind} is too far behind the log; reports are rejected` };
     const failing = Array.from(this.#failing, ([cluster, why]) => {
       return `${cluster === MAIN_CLUSTER ? kind : `the storage cluster ${cluster}`}: ${why}`;
     });
     if (failing.length > 0) {
-      const detail = `reports do not get everywhere, the log keeps them; ${failing.join('; ')}`;
+      const detail = `flushing fails, and the log retains the reports; ${failing.join('; ')}`;
       return { state: 'degraded', detail };
     }
     return caveat === undefined ? { state: 'ok', detail: kind } : { state: 'degraded', detail: caveat };

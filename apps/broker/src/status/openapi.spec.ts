@@ -23,7 +23,7 @@ const CONTROLLERS = [
 ];
 const VERBS = ['get', 'post', 'put', 'delete'];
 
-test('every route stands in the document', () => {
+test('the document lists every route', () => {
   const routes = CONTROLLERS.flatMap(routesOf);
   const { paths } = openApiDocument() as { readonly paths: Readonly<Record<string, object>> };
   const documented = Object.entries(paths).flatMap(([path, item]) =>
@@ -32,7 +32,7 @@ test('every route stands in the document', () => {
   expect(documented.sort()).toEqual(routes.filter((route) => !route.endsWith('openapi.json')).sort());
 });
 
-test('its example of a report is taken', () => {
+test("the document's example report is valid", () => {
   const { shape } = report;
   const example = Object.fromEntries(
     Object.entries(shape).map(([name, field]) => [name, field.meta()?.['example']]),

@@ -1,4 +1,4 @@
-/** The HTTP API in OpenAPI 3.1, made from the schemas of requests and answers. */
+/** The OpenAPI 3.1 document of the HTTP API, generated from the request and response schemas. */
 import { z } from 'zod';
 import { createDocument, type ZodOpenApiOperationObject, type ZodOpenApiPathsObject } from 'zod-openapi';
 import {
@@ -26,22 +26,22 @@ import {
 const onMember = { requestParams: { path: z.object({ id: z.string() }) } };
 const onWeight = { requestParams: { path: z.object({ id: z.string(), weight: z.number().min(0) }) } };
 
-const force = z.boolean().meta({ description: 'Also while another broker still copies history' });
+const force = z.boolean().meta({ description: 'Proceed even if another broker is still copying history' });
 const consistent = z.boolean().meta({
-  description: 'With all that was changed before, or not at all: a majority of brokers has to be there',
+  description: 'Make the read linearizable; it fails without a quorum of brokers',
 });
 
 let made: object | undefined;
 
-/** The document; the same object each time. */
+/** Returns the document, which is built on the first call and cached. */
 export function openApiDocument(): object {
   made ??= createDocument({
     openapi: '3.1.0',
-    info: { title: 'ringwatch broker', version: '1', description: 'Takes reports; tells how it stands.' },
+    info: { title: 'ringwatch broker', version: '1', description: 'Ingest and administration.' },
     paths: {
       '/api/v1/reports': {
         post: {
-          ...operation('postReports', 'Stores one report or several', reportsAnswer),
+          ...operation('postReports', 'Stores one or more reports', reportsAnswer),
           requestBody: {
             required: true,
             content: {
@@ -53,108 +53,105 @@ export function openApiDocument(): object {
       },
       '/api/v1/hosts/{hostId}': {
         delete: {
-          ...operation('deleteHost', 'Forgets a host, its reports and its history'),
+          ...operation('deleteHost', 'Deletes a host with its reports and history'),
           requestParams: { path: z.object({ hostId: z.string() }) },
         },
       },
       '/api/v1/hosts/{hostId}/storage': {
         get: {
-          ...operation('getHostStorage', 'Which storage clusters have its reports', hostStorageAnswer),
+          ...operation('getHostStorage', 'Lists the storage clusters that hold a host', hostStorageAnswer),
           requestParams: { path: z.object({ hostId: z.string() }) },
         },
       },
       '/api/v1/hosts/{hostId}/refused': {
         get: {
-          ...operation('getRefused', 'Reports that came late and differ from what is stored', refusedAnswer),
+          ...operation('getRefused', 'Lists late reports that conflict with stored ones', refusedAnswer),
           requestParams: { path: z.object({ hostId: z.string() }) },
         },
       },
       ...clusterPaths(),
       ...recoveryPaths(),
       ...backupPaths(),
-      '/api/v1/status': { get: operation('getStatus', 'How log, store and settings stand', statusAnswer) },
+      '/api/v1/status': {
+        get: operation('getStatus', 'Returns log, store and settings status', statusAnswer),
+      },
     },
   });
   return made;
 }
 
-/** What operators ask of a cluster. */
+/** The cluster administration routes. */
 function clusterPaths(): ZodOpenApiPathsObject {
   return {
     '/api/v1/cluster': {
       get: {
-        ...operation('getCluster', 'Its brokers and partitions', clusterAnswer),
+        ...operation('getCluster', 'Lists the brokers and partitions', clusterAnswer),
         requestParams: { query: z.object({ consistent: consistent.optional() }) },
       },
     },
     '/api/v1/cluster/changes': {
       get: operation(
         'listChanges',
-        'What clients with a name have asked for, the newest first',
+        'Lists the changes that authenticated clients requested, newest first',
         changesAnswer,
       ),
     },
     '/api/v1/cluster/members/{id}/leave': {
-      get: { ...operation('planLeave', 'What would move if a broker left', planAnswer), ...onMember },
+      get: { ...operation('planLeave', 'Previews the moves if a broker leaves', planAnswer), ...onMember },
       post: {
-        ...operation('leave', 'Has others take over from a broker, then forgets it'),
+        ...operation('leave', "Reassigns a broker's partitions, then removes it"),
         requestParams: { ...onMember.requestParams, query: z.object({ force: force.optional() }) },
       },
     },
     '/api/v1/cluster/members/{id}/weight/{weight}': {
-      get: { ...operation('planWeight', 'What another weight would move', planAnswer), ...onWeight },
-      put: { ...operation('setWeight', "A broker's share beside the others'"), ...onWeight },
+      get: { ...operation('planWeight', 'Previews the moves for a new weight', planAnswer), ...onWeight },
+      put: { ...operation('setWeight', "Sets a broker's relative share of partitions"), ...onWeight },
     },
     '/api/v1/cluster/members/{id}/maintenance': {
-      put: { ...operation('beginMaintenance', 'Has others lead what a broker leads'), ...onMember },
+      put: { ...operation('beginMaintenance', 'Moves all leadership off a broker'), ...onMember },
       delete: { ...operation('endMaintenance', 'Lets a broker lead again'), ...onMember },
     },
     '/api/v1/cluster/partitions/{partition}/leader/{id}': {
       put: {
-        ...operation('setLeader', 'Has one of the brokers that decide for a partition lead it'),
+        ...operation('setLeader', "Transfers a partition's leadership to one of its voters"),
         requestParams: { path: z.object({ partition: z.number().int(), id: z.string() }) },
       },
     },
     '/api/v1/cluster/moves/paused': {
-      put: operation('pauseMoves', 'Leaves partitions on the brokers that they are on'),
-      delete: operation('resumeMoves', 'Lets partitions move again'),
+      put: operation('pauseMoves', 'Pauses partition moves'),
+      delete: operation('resumeMoves', 'Resumes partition moves'),
     },
     '/api/v1/cluster/moves/rate/{bytesPerSecond}': {
       put: {
-        ...operation('setCopyRate', 'How fast brokers copy history from each other; 0: as they see fit'),
+        ...operation(
+          'setCopyRate',
+          'Sets the rate limit for copying history between brokers; 0 means no limit',
+        ),
         requestParams: { path: z.object({ bytesPerSecond: z.number().min(0) }) },
       },
     },
     '/api/v1/cluster/version/{version}': {
       put: {
-        ...operation('setVersion', 'Lets brokers write what all of them know after an upgrade'),
+        ...operation('setVersion', 'Raises the cluster version after all brokers are upgraded'),
         requestParams: { path: z.object({ version: z.number().int() }) },
       },
     },
   };
 }
 
-/** What they ask of what it has. */
+/** The recovery and snapshot routes. */
 function recoveryPaths(): ZodOpenApiPathsObject {
   return {
     '/api/v1/recovery': {
-      get: operation('planRecovery', 'What too few brokers are left to decide for', recoveryAnswer),
-      post: operation('recover', 'Goes on without the brokers that are gone, for good', recoveryAnswer),
+      get: operation('planRecovery', 'Lists the Raft groups that have lost their quorum', recoveryAnswer),
+      post: operation('recover', 'Permanently removes lost brokers to restore the quorum', recoveryAnswer),
     },
     '/api/v1/snapshots': {
-      post: operation(
-        'saveSnapshot',
-        'Saves all that the cluster has, on the disk of this broker',
-        snapshotAnswer,
-      ),
+      post: operation('saveSnapshot', "Saves a cluster snapshot on this broker's disk", snapshotAnswer),
     },
     '/api/v1/snapshots/{name}': {
       get: {
-        ...operation(
-          'verifySnapshot',
-          'Reads a snapshot again, and whether it is what it was',
-          snapshotAnswer,
-        ),
+        ...operation('verifySnapshot', 'Verifies the checksums of a snapshot', snapshotAnswer),
         requestParams: { path: z.object({ name: z.string() }) },
       },
     },
@@ -165,7 +162,7 @@ function recoveryPaths(): ZodOpenApiPathsObject {
 function backupPaths(): ZodOpenApiPathsObject {
   return {
     '/api/v1/backup': {
-      get: operation('describeBackup', 'Retention, the kind of store and where config-sync is', backupAnswer),
+      get: operation('describeBackup', 'Returns retention, store kind and config-sync address', backupAnswer),
     },
     '/api/v1/backup/rollups': {
       get: {
@@ -179,7 +176,7 @@ function backupPaths(): ZodOpenApiPathsObject {
     },
     '/api/v1/backup/restore-mode': {
       put: operation('renewRestoreMode', "Lifts this broker's ingest limits for 60 s", restoreModeAnswer),
-      delete: operation('endRestoreMode', 'Puts the ingest limits back in force'),
+      delete: operation('endRestoreMode', 'Restores the ingest limits'),
     },
   };
 }

@@ -3,7 +3,7 @@ import { Readiness } from '@ringwatch/service';
 import { ClusterView } from '../cluster/cluster-view.ts';
 import { statusPage } from './status-page.ts';
 
-/** The broker's own page. */
+/** Serves the broker's HTML status page. */
 @Controller()
 export class StatusPageController {
   constructor(

@@ -2,7 +2,7 @@ import type { Cluster } from '@ringwatch/contracts';
 import { expect, test } from 'vitest';
 import { statusPage } from './status-page.ts';
 
-test('the page names brokers, partitions and what is wrong, and takes no markup from them', () => {
+test('the page lists brokers, partitions and failed checks, and escapes markup', () => {
   const member = { state: 'active', sinceMs: 0, silentMs: 0, weight: 1, version: 1, inMaintenance: true };
   const cluster: Cluster = {
     id: 'ours',

@@ -1,7 +1,7 @@
-/** A page without scripts that says how a broker and its cluster are, for when no gateway runs. */
+/** A status page without scripts for a broker and its cluster, for use when no gateway runs. */
 import type { Cluster } from '@ringwatch/contracts';
 
-/** What `/readyz` says. */
+/** The readiness checks of `/readyz`. */
 export type Checks = Readonly<Record<string, { readonly state: string; readonly detail?: string }>>;
 
 const STYLE = `:root{color-scheme:light dark}body{font:14px/1.5 system-ui,sans-serif;margin:2rem}
@@ -26,7 +26,7 @@ export function statusPage(self: string, { members, partitions }: Cluster, check
 <title>ringwatch broker</title><style>${STYLE}</style>
 <h1>Broker ${escaped(addressOf(self))}</h1>${table(['part', 'state', ''], parts)}
 <h2>Brokers</h2>${table(['address', 'state', 'zone', 'leads', 'votes'], brokers)}
-<h2>Partitions</h2>${table(['partition', 'leader', 'decide', 'hosts'], places)}</html>`;
+<h2>Partitions</h2>${table(['partition', 'leader', 'voters', 'hosts'], places)}</html>`;
 }
 
 function table(head: readonly string[], rows: readonly (readonly string[])[]): string {

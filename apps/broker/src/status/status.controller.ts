@@ -2,7 +2,7 @@ import { Controller, Get } from '@nestjs/common';
 import { BrokerStatus } from './broker-status.ts';
 import type { StatusAnswer } from '../rest-schemas.ts';
 
-/** What the broker says of itself and of its HTTP API. */
+/** Serves the broker's status and its OpenAPI document. */
 @Controller('api/v1')
 export class StatusController {
   constructor(private readonly status: BrokerStatus) {}
@@ -12,7 +12,7 @@ export class StatusController {
     return this.status.read();
   }
 
-  /** Loaded when it is asked for: a broker at rest does without its memory. */
+  /** The module is loaded on demand, to save memory in an idle broker. */
   @Get('openapi.json')
   async openApi(): Promise<object> {
     const { openApiDocument } = await import('./openapi.ts');

@@ -2,12 +2,12 @@ import { assert } from '@ringwatch/kernel';
 import type { ThreadGroup } from '@ringwatch/raft-node';
 import type { LogEntry, ReplicaLog } from '@ringwatch/replica';
 
-/** The log of a Raft group, as its replica uses it. */
+/** Adapts a Raft group to the log interface of a replica. */
 export class GroupReplicaLog implements ReplicaLog {
-  /** Set when the group is open; until then nothing is asked but to hold what is held anyway. */
+  /** Set when the group is open. Until then only `hold` is called, for entries that are already held. */
   group: ThreadGroup | undefined;
 
-  /** @param logId of the cluster: the groups of another one have other entries at the same indices. */
+  /** @param logId the cluster id. Log indexes of different clusters are not comparable. */
   constructor(readonly logId: string) {}
 
   async propose(data: Buffer, relieves = false): Promise<number> {
@@ -26,7 +26,7 @@ export class GroupReplicaLog implements ReplicaLog {
   }
 
   get #open(): ThreadGroup {
-    assert(this.group !== undefined, 'a replica works when its group is open');
+    assert(this.group !== undefined, 'the replica used its log before the group was open');
     return this.group;
   }
 }

@@ -38,7 +38,7 @@ const reportAt = (hostId: string, timestamp: number): Report => {
 
 type Change = (reply: GetMetricsReply, calls: number) => GetMetricsReply;
 
-/** A broker that has `timestamps` of each host, and answers one at a time. */
+/** Starts a broker that has reports at `timestamps` for each host, and returns one per page. */
 async function brokerWith(
   timestamps: readonly number[],
   change: Change = (reply) => reply,
@@ -93,8 +93,8 @@ const lacking =
   });
 
 /**
- * Copies from `others` to a replica whose store has lost what came of `hosts` until {@link LOST_UNTIL}.
- * @returns what the store was given, by then, and how long it took, milliseconds.
+ * Copies from `others` to a replica whose store has a gap for `hosts` up to {@link LOST_UNTIL}.
+ * @returns the copied data, the remaining gap, and the duration in milliseconds.
  */
 async function copyFrom(
   others: readonly string[] | (() => readonly string[]),
@@ -139,18 +139,18 @@ async function copyFrom(
   return { given, merged, forMs: clock.monotonicMs() - begunMs, lostUntil, stillUntil };
 }
 
-test('a store gets what it lacks from the first broker that lacks nothing', async () => {
+test('a gap is filled from the first broker that has no gap', async () => {
   const others = [await brokerWith(KEPT, lacking('history')), await brokerWith([...KEPT, LOST_UNTIL + 5])];
   expect((await copyFrom(others)).given).toEqual(KEPT);
 });
 
-test('when all others lack something, too, each gives what it has once, and that is told', async () => {
+test('if all brokers have gaps, each is copied once and the gap stays reported', async () => {
   const others = await Promise.all(KEPT.map((time) => brokerWith([time], lacking('history'))));
   const { given, lostUntil } = await copyFrom(others, { forMsMax: 30_000 });
   expect([given, lostUntil]).toEqual([KEPT, LOST_UNTIL]);
 });
 
-test('what one broker had no room for the others are asked for', async () => {
+test('a range that one broker dropped is requested from the others', async () => {
   const times = [2, 1].map((days) => LOST_UNTIL - days * DAY_SECONDS - 60);
   const dropped = { what: 'dropped', to: LOST_UNTIL - DAY_SECONDS, why: 'the store had no room' };
   const small = (): Promise<string> =>
@@ -165,7 +165,7 @@ test('what one broker had no room for the others are asked for', async () => {
   expect(none).toMatchObject({ given: [LOST_UNTIL], stillUntil: dropped.to });
 });
 
-test('what one broker had no room for is not given up while the others are away', async () => {
+test('a range that one broker dropped stays pending while the others are unreachable', async () => {
   const dropped = { what: 'dropped', to: LOST_UNTIL - DAY_SECONDS, why: 'the store had no room' };
   const completeness = { partial: true, missing: [dropped], stalenessMs: 0 };
   const small = await brokerWith([LOST_UNTIL], (reply) => ({ ...reply, completeness }));
@@ -175,31 +175,31 @@ test('what one broker had no room for is not given up while the others are away'
   expect(looks).toBeGreaterThan(1);
 });
 
-test('a broker whose store cannot be read just now is asked again', async () => {
+test('a broker whose store is temporarily unreadable is retried', async () => {
   const unread = lacking('history', 0);
   const broker = await brokerWith(KEPT, (reply, calls) => (calls < 4 ? unread(reply, calls) : reply));
   const { given, lostUntil } = await copyFrom([broker], { forMsMax: 60_000 });
   expect([given, lostUntil]).toEqual([KEPT, undefined]);
 });
 
-test('the newest day comes first, of all hosts', async () => {
+test('the newest day is copied first, for all hosts', async () => {
   const times = [LOST_UNTIL - 2 * DAY_SECONDS, LOST_UNTIL - DAY_SECONDS - 5, LOST_UNTIL];
   const { given } = await copyFrom([await brokerWith(times)], { hosts: ['a', 'b'] });
   expect(given).toEqual(times.toReversed().flatMap((time) => [time, time]));
 });
 
-test('a report that the other broker cannot read is not asked for again', async () => {
+test('a report that the source cannot read is not requested again', async () => {
   expect((await copyFrom([await brokerWith(KEPT, lacking('report'))])).given).toEqual(KEPT);
 });
 
-test('what does not arrive as it was sent is not written, and hosts that came before it stay', async () => {
+test('a corrupt page is not written, and completed hosts are not copied again', async () => {
   // The second page of the second host.
   const broker = await brokerWith(KEPT, (reply, calls) => (calls === 5 ? damaged(reply) : reply));
   const { given } = await copyFrom([broker], { hosts: ['a', 'b'] });
   expect(given).toEqual([...KEPT, KEPT[0], ...KEPT]);
 });
 
-test('the operator says how fast, and may think better of it', async () => {
+test('the rate limit applies, and can be changed during a copy', async () => {
   const bytes = packAnswer([reportAt('a', LOST_UNTIL)]).chunks[0]?.length as number;
   const slow = await copyFrom([await brokerWith(KEPT)], { bytesPerSecond: () => bytes });
   expect(slow.forMs).toBeGreaterThanOrEqual(3_000);

@@ -1,17 +1,17 @@
 /**
- * Brings from other brokers what this one's own store lacks: reports that the log had let go before it
- * joined, or that went with its disk.
+ * Fills gaps in this broker's embedded store from other brokers. A gap arises when the log was truncated
+ * before the broker joined, or when its disk was lost.
  *
- * 1. It works for half of the time at most, and no faster than the operator allows: what comes in goes first.
- * 2. What is there already stays, so it can begin anew at any moment; hosts that it has go on counting.
- * 3. What does not arrive as it was sent is not written.
- * 4. The newest day comes first, of all hosts, then the one before.
- * 5. A partition lacks nothing more once one broker has answered for each host, and lacked nothing itself. A
- *    report that a broker cannot read is no reason to ask for ever. For what it had no room the others are
- *    asked.
- * 6. If all others lack something, too, what each of them has is taken. Whether that is everything is not
- *    known: answers go on telling that something may be missing.
- * 7. Hourly rollups follow the reports, which they outlive.
+ * 1. The copy runs at most half of the time and within the operator's rate limit, so ingest has priority.
+ * 2. Stored reports are kept, so the copy can restart at any time. Completed hosts are not copied again.
+ * 3. Data that fails its checksum is not written.
+ * 4. Days are copied newest first, each day for all hosts.
+ * 5. A partition's gap is closed once a broker without a gap has responded for every host. An unreadable
+ *    report is skipped. A range that the source dropped for lack of space is requested from the other
+ *    brokers.
+ * 6. If all other brokers have gaps too, the data of each is copied. The result may be incomplete, so queries
+ *    keep reporting the gap.
+ * 7. Hourly rollups, which outlive reports, are copied after the reports.
  *
  * Tested by history-copy.spec.ts.
  */
@@ -32,46 +32,45 @@ import type { Replica } from '@ringwatch/replica';
 
 export interface HistoryCopyOptions {
   readonly replicas: () => readonly Replica[];
-  /** gRPC of the other brokers, `host:port`. */
+  /** Returns the gRPC `host:port` of each other broker. */
   readonly others: () => readonly string[];
   readonly credentials: ChannelCredentials;
-  /** How much to copy at most; 0: no limit. */
+  /** Returns the rate limit; 0 means no limit. */
   readonly bytesPerSecond: () => number;
-  /** How long reports are kept, milliseconds. */
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
-/** What a partition lacks, up to `until`, Unix seconds. */
-interface Lack {
+/** The progress of filling a partition's gap, which ends at `until` (Unix seconds). */
+interface Gap {
   readonly until: number;
-  /** What begins then is there by now. */
+  /** Reports from this time on are copied. */
   since: number;
-  /** Hosts whose reports of the day before are there, too. */
+  /** Hosts whose reports of the day before `since` are copied too. */
   readonly done: Set<string>;
   /** Hosts whose rollups are copied. */
   readonly rolledUp: Set<HostRecord>;
-  /** The broker that is asked had no room for what is dated up to this, Unix seconds. */
+  /** The current source dropped reports up to this time for lack of space, in Unix seconds. */
   droppedUntil?: number;
-  /** Nor had the others that were asked. */
+  /** All previous sources dropped reports up to this time. */
   readonly noRoomUntil?: number;
-  /** What a broker has is taken, although it has lost something. */
-  readonly takesParts?: boolean;
+  /** Accept a source's data even if that source has a gap. */
+  readonly acceptsPartial?: boolean;
 }
 
-const LACKS_TOO = 'history_lost';
-const LOOK_EVERY_MS = 5_000;
+const SOURCE_HAS_GAP = 'history_lost';
+const POLL_EVERY_MS = 5_000;
 const DAY_SECONDS = 86_400;
-const ANSWER_MS = 10_000;
-/** The rate is looked at this often while it is waited for. */
-const REST_MS_MAX = 1_000;
+const REQUEST_TIMEOUT_MS = 10_000;
+/** The longest sleep before the rate limit is read again. */
+const PAUSE_MS_MAX = 1_000;
 
 export class HistoryCopy {
   readonly #over = new AbortController();
-  readonly #lacks = new Map<number, Lack>();
-  /** Of a partition up to when no other broker has its reports any more. */
+  readonly #gaps = new Map<number, Gap>();
+  /** By partition, the time up to which no other broker has reports any more. */
   readonly #gone = new Map<number, number>();
-  /** By partition and broker up to when its part was taken. */
+  /** By partition and source broker, the end of the gap for which its partial data was copied. */
   readonly #parts = new Map<string, number>();
   #running: Promise<void> = Promise.resolve();
 
@@ -81,7 +80,7 @@ export class HistoryCopy {
     this.#running = this.#run();
   }
 
-  /** Resolves when nothing is written any more. */
+  /** Resolves after the last write. */
   async stop(): Promise<void> {
     this.#over.abort();
     await this.#running;
@@ -91,7 +90,7 @@ export class HistoryCopy {
     const { clock, replicas } = this.options;
     while (!this.#over.signal.aborted) {
       for (const [partition, replica] of replicas().entries()) await this.#fill(partition, replica);
-      await sleep(clock, LOOK_EVERY_MS, this.#over.signal);
+      await sleep(clock, POLL_EVERY_MS, this.#over.signal);
     }
   }
 
@@ -99,40 +98,43 @@ export class HistoryCopy {
     const { others } = this.options;
     const { lostUntil } = replica;
     if (lostUntil === undefined || lostUntil === this.#gone.get(partition)) return;
-    const known = this.#lacks.get(partition);
-    let lack = known?.until === lostUntil ? known : lackUntil(lostUntil);
+    const known = this.#gaps.get(partition);
+    let gap = known?.until === lostUntil ? known : gapUntil(lostUntil);
     const lacking: string[] = [];
     const addresses = others();
-    // Without any other nothing is told of what they have.
+    // With no other broker, nothing is known about the missing data.
     let haveAnswered = addresses.length > 0;
     for (const address of addresses) {
-      this.#lacks.set(partition, lack);
-      const fault = await this.#copyFrom(address, partition, replica, lack);
+      this.#gaps.set(partition, gap);
+      const fault = await this.#copyFrom(address, partition, replica, gap);
       if (this.#over.signal.aborted) return;
-      if (fault?.reason === LACKS_TOO) lacking.push(address);
+      if (fault?.reason === SOURCE_HAS_GAP) lacking.push(address);
       else if (fault !== undefined) haveAnswered = false;
-      else if (lack.droppedUntil === undefined) {
+      else if (gap.droppedUntil === undefined) {
         await this.#filled(partition, replica, lostUntil);
         return;
       }
-      lack = restOf(lack, fault === undefined);
+      gap = remainingGap(gap, fault === undefined);
     }
-    this.#lacks.set(partition, lack);
-    const haveGiven = haveAnswered && (await this.#takeParts(lacking, partition, replica, lostUntil));
-    if (haveGiven && lack.noRoomUntil !== undefined)
-      await this.#filled(partition, replica, lostUntil, lack.noRoomUntil);
+    this.#gaps.set(partition, gap);
+    const haveGiven = haveAnswered && (await this.#copyPartial(lacking, partition, replica, lostUntil));
+    if (haveGiven && gap.noRoomUntil !== undefined)
+      await this.#filled(partition, replica, lostUntil, gap.noRoomUntil);
   }
 
-  /** @param stillUntil what is dated up to this no broker had room for. */
+  /** @param stillUntil all brokers dropped the reports up to this time, so that part of the gap remains. */
   async #filled(partition: number, replica: Replica, lostUntil: number, stillUntil?: number): Promise<void> {
     if (stillUntil !== undefined) this.#gone.set(partition, stillUntil);
     await replica.filled(lostUntil, stillUntil);
-    this.#lacks.delete(partition);
-    this.options.logger.info({ partition, stillUntil }, 'the store has the history that it lacked');
+    this.#gaps.delete(partition);
+    this.options.logger.info({ partition, stillUntil }, 'history copy is complete');
   }
 
-  /** Invariant 6. @returns whether all gave what they have. */
-  async #takeParts(
+  /**
+   * Implements invariant 6.
+   * @returns whether the data of every source was copied.
+   */
+  async #copyPartial(
     addresses: readonly string[],
     partition: number,
     replica: Replica,
@@ -142,8 +144,8 @@ export class HistoryCopy {
     for (const address of addresses) {
       const part = `${partition} ${address}`;
       if (this.#parts.get(part) === lostUntil) continue;
-      const lack: Lack = { ...lackUntil(lostUntil), takesParts: true };
-      const fault = await this.#copyFrom(address, partition, replica, lack);
+      const gap: Gap = { ...gapUntil(lostUntil), acceptsPartial: true };
+      const fault = await this.#copyFrom(address, partition, replica, gap);
       if (this.#over.signal.aborted) return false;
       if (fault === undefined) this.#parts.set(part, lostUntil);
       else haveGiven = false;
@@ -151,55 +153,58 @@ export class HistoryCopy {
     return haveGiven;
   }
 
-  /** @returns why not everything came. */
+  /** @returns the fault that interrupted the copy, if any. */
   async #copyFrom(
     address: string,
     partition: number,
     replica: Replica,
-    lack: Lack,
+    gap: Gap,
   ): Promise<Fault | undefined> {
     const { logger, credentials } = this.options;
-    const broker = new BrokerQueries({ brokers: [address], credentials, deadlineMs: ANSWER_MS });
+    const broker = new BrokerQueries({ brokers: [address], credentials, deadlineMs: REQUEST_TIMEOUT_MS });
     try {
-      await this.#copyDays(broker, replica, lack);
-      await this.#copyRollups(address, replica, lack);
+      await this.#copyDays(broker, replica, gap);
+      await this.#copyRollups(address, replica, gap);
       return undefined;
     } catch (error) {
       const fault = toFault(error);
-      logger.debug({ partition, from: address, fault: fault.message }, 'no history from there');
+      logger.debug(
+        { partition, from: address, fault: fault.message },
+        'cannot copy history from this broker',
+      );
       return fault;
     } finally {
       broker.close();
     }
   }
 
-  /** @throws {Fault} when the other broker lacks something, too. */
-  async #copyDays(broker: BrokerQueries, replica: Replica, lack: Lack): Promise<void> {
+  /** @throws {Fault} if the source has a gap too. */
+  async #copyDays(broker: BrokerQueries, replica: Replica, gap: Gap): Promise<void> {
     const { hosts } = replica.state;
     const oldestOf = ({ hostId }: HostRecord): number =>
       (this.options.clock.nowMs() - replica.retentionMsOf(hostId)) / 1_000;
     for (let isMore = true; isMore && !this.#over.signal.aborted;) {
       isMore = false;
       for (const host of hosts.values()) {
-        if (lack.since <= oldestOf(host)) continue;
+        if (gap.since <= oldestOf(host)) continue;
         isMore = true;
-        // One that was forgotten and came again is another one.
+        // A host that was deleted and created again counts as a different host.
         const name = `${host.sinceIndex} ${host.hostId}`;
-        if (lack.done.has(name)) continue;
-        await this.#copyDay(broker, replica, host, lack);
+        if (gap.done.has(name)) continue;
+        await this.#copyDay(broker, replica, host, gap);
         if (this.#over.signal.aborted) return;
-        lack.done.add(name);
+        gap.done.add(name);
       }
-      lack.since -= DAY_SECONDS;
-      lack.done.clear();
+      gap.since -= DAY_SECONDS;
+      gap.done.clear();
     }
   }
 
-  /** What a host reported on the day before `lack.since`. */
-  async #copyDay(broker: BrokerQueries, replica: Replica, host: HostRecord, lack: Lack): Promise<void> {
+  /** Copies a host's reports of the day before `gap.since`. */
+  async #copyDay(broker: BrokerQueries, replica: Replica, host: HostRecord, gap: Gap): Promise<void> {
     const { clock } = this.options;
     const { hostId } = host;
-    const end = lack.since;
+    const end = gap.since;
     let start: number | undefined = Math.max(0, end - DAY_SECONDS);
     while (start !== undefined && start < end && !this.#over.signal.aborted) {
       const begunMs = clock.monotonicMs();
@@ -213,21 +218,25 @@ export class HistoryCopy {
         packed: true,
       });
       for (const { what, from, to } of reply.completeness?.missing ?? []) {
-        // What a store has lost has an end only; else it cannot be read just now.
+        // A permanent gap has only an end. A gap with a start is a range that is temporarily unreadable.
         const isLost = what === 'history' && from === undefined;
-        if (what === 'dropped') lack.droppedUntil = Math.max(lack.droppedUntil ?? 0, to ?? 0);
-        else if (what !== 'report' && !(isLost && lack.takesParts))
-          throw new Fault('unavailable', 'it lacks something itself', isLost ? { reason: LACKS_TOO } : {});
+        if (what === 'dropped') gap.droppedUntil = Math.max(gap.droppedUntil ?? 0, to ?? 0);
+        else if (what !== 'report' && !(isLost && gap.acceptsPartial))
+          throw new Fault(
+            'unavailable',
+            'the source broker has a gap too',
+            isLost ? { reason: SOURCE_HAS_GAP } : {},
+          );
       }
       const { reports, bytes } = reportsIn(hostId, reply);
       await replica.fill(host, reports);
       start = reply.nextStart;
-      await this.#rest(bytes, begunMs);
+      await this.#throttle(bytes, begunMs);
     }
   }
 
-  /** Invariant 7. A broker of a release without `GetRollups` is passed over with a warning. */
-  async #copyRollups(address: string, replica: Replica, { rolledUp }: Lack): Promise<void> {
+  /** Implements invariant 7. A broker whose release lacks `GetRollups` is skipped with a warning. */
+  async #copyRollups(address: string, replica: Replica, { rolledUp }: Gap): Promise<void> {
     const { clock, credentials, logger } = this.options;
     const { hosts } = replica.state;
     const peer = new PeerServiceClient(address, credentials, CHANNEL_OPTIONS);
@@ -244,7 +253,7 @@ export class HistoryCopy {
           await replica.rollups.merge(hostId, page.records);
           start = page.next;
           const bytes = page.records.reduce((sum, { data }) => sum + data.length, 0);
-          await this.#rest(bytes, begunMs);
+          await this.#throttle(bytes, begunMs);
         }
         rolledUp.add(host);
       }
@@ -253,8 +262,8 @@ export class HistoryCopy {
     }
   }
 
-  /** For as long as a page has taken, or until the rate allows the next one. */
-  async #rest(bytes: number, begunMs: number): Promise<void> {
+  /** Pauses for as long as the page took, or longer if the rate limit requires it. */
+  async #throttle(bytes: number, begunMs: number): Promise<void> {
     const { clock, bytesPerSecond } = this.options;
     const doneMs = clock.monotonicMs();
     for (;;) {
@@ -262,7 +271,7 @@ export class HistoryCopy {
       const dueMs = Math.max(2 * doneMs - begunMs, rate === 0 ? 0 : begunMs + (bytes / rate) * 1_000);
       const leftMs = dueMs - clock.monotonicMs();
       if (leftMs <= 0 || this.#over.signal.aborted) return;
-      await sleep(clock, Math.min(leftMs, REST_MS_MAX), this.#over.signal);
+      await sleep(clock, Math.min(leftMs, PAUSE_MS_MAX), this.#over.signal);
     }
   }
 }
@@ -274,7 +283,7 @@ function getRollups(
   request: GetRollupsRequest,
 ): Promise<GetRollupsReply | undefined> {
   return new Promise((resolve, reject) => {
-    const deadline = systemClock.nowMs() + ANSWER_MS;
+    const deadline = systemClock.nowMs() + REQUEST_TIMEOUT_MS;
     peer.getRollups(request, new Metadata(), { deadline }, (error, reply) => {
       if (error === null) resolve(reply);
       else if (error.code === status.UNIMPLEMENTED) resolve(undefined);
@@ -283,9 +292,9 @@ function getRollups(
   });
 }
 
-/** @param noRoomUntil see {@link Lack}. */
-function lackUntil(until: number, noRoomUntil?: number): Lack {
-  // Its end is not in a range.
+/** @param noRoomUntil see {@link Gap}. */
+function gapUntil(until: number, noRoomUntil?: number): Gap {
+  // The end of a range is exclusive.
   const since = (noRoomUntil ?? until) + 1;
   return {
     until,
@@ -296,14 +305,14 @@ function lackUntil(until: number, noRoomUntil?: number): Lack {
   };
 }
 
-/** What the next broker is asked for after one that may have had no room for all, and may have broken off. */
-function restOf(lack: Lack, hasEnded: boolean): Lack {
-  const { until, droppedUntil, noRoomUntil } = lack;
-  if (droppedUntil === undefined) return lack;
-  return lackUntil(until, hasEnded ? Math.min(droppedUntil, noRoomUntil ?? Infinity) : noRoomUntil);
+/** Returns the range to request from the next source, after one that dropped data or was interrupted. */
+function remainingGap(gap: Gap, hasEnded: boolean): Gap {
+  const { until, droppedUntil, noRoomUntil } = gap;
+  if (droppedUntil === undefined) return gap;
+  return gapUntil(until, hasEnded ? Math.min(droppedUntil, noRoomUntil ?? Infinity) : noRoomUntil);
 }
 
-/** @throws {Fault} `data_loss` when it did not arrive as it was sent. */
+/** @throws {Fault} `data_loss` on a checksum mismatch. */
 function reportsIn(
   hostId: string,
   reply: GetMetricsReply,
@@ -313,6 +322,6 @@ function reportsIn(
   if (chunks.length > 0) return { reports, bytes: chunks.reduce((sum, chunk) => sum + chunk.length, 0) };
   const block = encodeBlock(reports);
   if (checksum !== undefined && checksum !== crc32(block))
-    throw new Fault('data_loss', 'it did not arrive as it was sent');
+    throw new Fault('data_loss', 'copied reports do not match their checksum');
   return { reports, bytes: block.length };
 }

@@ -1,6 +1,6 @@
 /**
- * Finds hosts again that a store knows and a log does not, because it was lost and began anew: each by its
- * newest report, as if that came once more.
+ * Rebuilds the host table after the log was lost. Each host that a store knows and the new log does not is
+ * restored by submitting its newest report again.
  */
 import { toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import { Block, encodeBlock } from '@ringwatch/metrics';
@@ -10,24 +10,24 @@ import type { Partitions } from './partitions.ts';
 
 export interface HostFinderOptions {
   readonly partitions: Pick<Partitions, 'replicas' | 'partitionOf' | 'submitHere'>;
-  /** Those that may have hosts. */
+  /** Returns the stores to search. */
   readonly stores: () => readonly MetricsStore[];
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
-const LOOK_EVERY_MS = 2_000;
-/** Stores that are unreachable, or named later, are searched for so long after the start. */
-const LOOK_MS_MAX = 600_000;
+const SEARCH_EVERY_MS = 2_000;
+/** How long after startup the search is retried, for stores that are unreachable or configured later. */
+const SEARCH_MS_MAX = 600_000;
 const PAGE = 100;
 
 export class HostFinder {
   readonly #options: HostFinderOptions;
   readonly #startedMs: number;
-  /** By partition whose log is new, the stores in which its hosts were looked for. */
+  /** For each partition with a new log, the stores that were already searched. */
   readonly #searched = new Map<number, Set<MetricsStore>>();
   #cancel = (): void => undefined;
-  #looking: Promise<void> | undefined;
+  #searching: Promise<void> | undefined;
   #isOver = false;
 
   constructor(options: HostFinderOptions) {
@@ -36,25 +36,25 @@ export class HostFinder {
     this.#schedule();
   }
 
-  /** Resolves when nothing is read or logged any more. */
+  /** Resolves after the last read and submission. */
   async stop(): Promise<void> {
     this.#isOver = true;
     this.#cancel();
-    await this.#looking;
+    await this.#searching;
   }
 
   #schedule(): void {
     const { clock } = this.#options;
-    if (this.#isOver || clock.nowMs() - this.#startedMs > LOOK_MS_MAX) return;
-    this.#cancel = clock.after(LOOK_EVERY_MS, () => {
-      this.#looking = this.#look().then(() => this.#schedule());
+    if (this.#isOver || clock.nowMs() - this.#startedMs > SEARCH_MS_MAX) return;
+    this.#cancel = clock.after(SEARCH_EVERY_MS, () => {
+      this.#searching = this.#searchStores().then(() => this.#schedule());
     });
   }
 
-  async #look(): Promise<void> {
+  async #searchStores(): Promise<void> {
     const { partitions, stores, logger } = this.#options;
     for (const [partition, { isLeading, state }] of partitions.replicas.entries())
-      if (isLeading && !this.#searched.has(partition) && this.#hasJustBegun(state))
+      if (isLeading && !this.#searched.has(partition) && this.#isNewLog(state))
         this.#searched.set(partition, new Set());
     for (const store of stores()) {
       const lost = [...this.#searched].flatMap(([partition, known]) => (known.has(store) ? [] : [partition]));
@@ -62,9 +62,9 @@ export class HostFinder {
       try {
         const found = await this.#search(store, new Set(lost));
         for (const partition of lost) this.#searched.get(partition)?.add(store);
-        if (found > 0) logger.warn({ found }, 'the log had begun anew: hosts were found in the store');
+        if (found > 0) logger.warn({ found }, 'the log is new; restored hosts from the store');
       } catch (error) {
-        logger.debug({ error: toFault(error).message }, 'hosts are looked for later');
+        logger.debug({ error: toFault(error).message }, 'host search failed; will retry');
       }
     }
   }
@@ -75,20 +75,20 @@ export class HostFinder {
     for (let offset = 0, more = true; more && !this.#isOver; offset += PAGE) {
       const hostIds = await store.hostIds(offset, PAGE);
       more = hostIds.length === PAGE;
-      const taken = await Promise.all(hostIds.map((hostId) => this.#find(hostId, store, lost)));
-      found += taken.filter(Boolean).length;
+      const restored = await Promise.all(hostIds.map((hostId) => this.#find(hostId, store, lost)));
+      found += restored.filter(Boolean).length;
     }
     return found;
   }
 
-  /** All that is in the log came since this process began. */
-  #hasJustBegun({ firstIndex, hosts }: PartitionState): boolean {
+  /** Returns true if the whole log was written after this process started. */
+  #isNewLog({ firstIndex, hosts }: PartitionState): boolean {
     if (firstIndex > 1) return false;
     for (const { firstSeenMs } of hosts.values()) if (firstSeenMs < this.#startedMs) return false;
     return true;
   }
 
-  /** False when it is known, or not this broker's matter. */
+  /** Restores one host. Returns false if it is known, deleted, or in a partition that is not searched. */
   async #find(hostId: string, store: MetricsStore, lost: ReadonlySet<number>): Promise<boolean> {
     const { partitions } = this.#options;
     const partition = partitions.partitionOf(hostId);

@@ -10,8 +10,8 @@ import { HostedPartition } from './hosted-partition.ts';
 const settings = { newHostsPerHourMax: 1, newSchemasPerHostHourMax: 1 };
 
 /**
- * Opens a partition of three nodes on node 1. @returns it, what it did, and how to tell it a role or give it
- * the state of another node.
+ * Opens a three-node partition on node 1.
+ * @returns the partition, its recorded calls, and functions that signal a role change or install a snapshot.
  */
 async function openOver(group: object, clock = new FakeClock()) {
   const done: string[] = [];
@@ -55,7 +55,7 @@ async function openOver(group: object, clock = new FakeClock()) {
   return { partition, done, onRole, install };
 }
 
-test('a broker plays the role that its group has, once it knows of a leader', async () => {
+test("a replica adopts its group's role once a leader is known", async () => {
   const group = { lead: 0, term: 1, readIndex: async () => 1 };
   const { done, onRole } = await openOver(group);
   await settle();
@@ -70,7 +70,7 @@ test('a broker plays the role that its group has, once it knows of a leader', as
   expect(done.slice(4)).toEqual(['follow']);
 });
 
-test('the replica of a snapshot begins when the one before has ended', async () => {
+test('the replica of a snapshot starts after the previous replica has stopped', async () => {
   const { done, install } = await openOver({ lead: 2, term: 1, readIndex: async () => 1 });
   await settle();
   done.length = 0;
@@ -80,7 +80,7 @@ test('the replica of a snapshot begins when the one before has ended', async () 
   expect(done).toEqual(['stopped', 'start 2']);
 });
 
-test('a partition that has stopped plays no role, and says so to those who wait for it', async () => {
+test('a stopped partition ignores role changes, and catchUp reports its fault', async () => {
   const group = { lead: 2, term: 1, readIndex: async () => 1 };
   const { partition, done, onRole } = await openOver(group);
   await settle();
@@ -101,7 +101,7 @@ test('a broker that is deposed while it applies its log does not lead', async ()
   Object.assign(group, { lead: 1, term: 2 });
   onRole();
   await settle();
-  // The worker's answer and its news come in one message.
+  // The worker's response and the role change arrive in one message.
   confirm();
   group.lead = 0;
   onRole();
@@ -109,7 +109,7 @@ test('a broker that is deposed while it applies its log does not lead', async ()
   expect(done).not.toContain('lead');
 });
 
-test('a broker that is elected again leads when it has applied what came between', async () => {
+test('a re-elected broker leads only after it has applied the intervening entries', async () => {
   const confirms: (() => void)[] = [];
   const readIndex = () => new Promise<number>((resolve) => confirms.push(() => resolve(1)));
   const group = { lead: 0, term: 1, readIndex };
@@ -128,7 +128,7 @@ test('a broker that is elected again leads when it has applied what came between
   expect(done).toContain('lead');
 });
 
-test('a leader that stops asks those who are there, the one with most of the log first', async () => {
+test('a stopping leader tries the active members, longest log first', async () => {
   const asked: number[] = [];
   const group = {
     lead: 1,

@@ -1,9 +1,9 @@
 /**
- * One partition on this broker: its Raft group, and the replica that works in the role that the group has.
+ * One partition on this broker: its Raft group, and a replica that follows the group's role.
  *
- * 1. A replica leads only after everything was applied that the log held when its node was elected.
- * 2. A store of this broker's own is written only once the log is known to have what the store has.
- * 3. An entry or a snapshot that cannot be read stops this partition here, and nothing else.
+ * 1. A replica leads only after it has applied every entry that the log held at the election.
+ * 2. The embedded store is written only after the log has caught up with the store.
+ * 3. An unreadable entry or snapshot stops only this partition, and only on this broker.
  */
 import { Fault, sleep, toFault, type Clock } from '@ringwatch/kernel';
 import type { PartitionSettings, PartitionState } from '@ringwatch/partition';
@@ -24,13 +24,13 @@ export interface HostedPartitionOptions {
 }
 
 const APPLIED_POLL_MS = 5;
-/** Why a read is refused while a member is elected, or applies its log. */
-const PASSING = new Set(['no_leader', 'not_leader', 'raft_busy']);
-/** How long another member may take to lead before the next one is asked. */
+/** Transient reasons for a rejected read, during an election or while the log is applied. */
+const TRANSIENT_REASONS = new Set(['no_leader', 'not_leader', 'raft_busy']);
+/** Timeout of a leadership transfer, after which the next member is tried. */
 const HAND_OVER_MS = 500;
 
 export class HostedPartition {
-  /** Why it has stopped here. */
+  /** The fault that stopped the partition on this broker. */
   failed: Fault | undefined;
   readonly #options: HostedPartitionOptions;
   readonly #log: GroupReplicaLog;
@@ -45,24 +45,24 @@ export class HostedPartition {
     this.#machine = new PartitionMachine(options.settings, this.#fail, (state) => this.#replace(state));
   }
 
-  /** Opens the group here. A lone member leads when this resolves, with all that its log holds applied. */
+  /** Opens the group. When this resolves, a sole voter is the leader and has applied its whole log. */
   static async open(raft: RaftThread, options: HostedPartitionOptions): Promise<HostedPartition> {
     const partition = new HostedPartition(options);
     const group = await raft.open({
       ...options.group,
       machine: partition.#machine,
-      // Refused only when the group has ended.
-      onRole: () => void partition.#play().catch(() => undefined),
+      // This fails only if the group has stopped.
+      onRole: () => void partition.#applyRole().catch(() => undefined),
       onFailed: partition.#fail,
     });
     partition.#group = group;
     partition.#log.group = group;
     if (group.members?.voters.length === 1) {
-      // It need not wait for others to speak.
+      // A sole voter need not wait for an election timeout.
       await group.campaign();
       await applied(group, options.clock, () => partition.failed !== undefined);
-      await partition.#play();
-    } else void partition.#play().catch(() => undefined);
+      await partition.#applyRole();
+    } else void partition.#applyRole().catch(() => undefined);
     return partition;
   }
 
@@ -70,7 +70,7 @@ export class HostedPartition {
     return this.#replica;
   }
 
-  /** The node that leads, as far as is known; 0 for none. */
+  /** The last known leader, or 0 if there is none. */
   get leader(): NodeId {
     return this.#group?.lead ?? 0;
   }
@@ -79,12 +79,12 @@ export class HostedPartition {
     return this.#group as ThreadGroup;
   }
 
-  /** See `Partitions.catchUp`. */
+  /** Waits until all acknowledged entries are applied. Returns a gap if that cannot be confirmed. */
   async catchUp(): Promise<Missing | undefined> {
     const { partition } = this.#options;
     if (this.failed !== undefined)
       return { what: 'recent', why: `partition ${partition} has stopped: ${this.failed.detail}` };
-    // A lone member has it all.
+    // A sole voter is always up to date.
     if (this.#group?.members?.voters.length === 1) return undefined;
     try {
       await this.#group?.readIndex();
@@ -95,14 +95,14 @@ export class HostedPartition {
     }
   }
 
-  /** Has another member lead, if this one does and any is there. */
+  /** Transfers leadership to an active member, if this broker is the leader. */
   async handOver(): Promise<void> {
     const { nodeId, clock } = this.#options;
     const group = this.#group;
     if (group?.lead !== nodeId || group.members?.voters.length === 1) return;
     const { progress } = await group.status();
     const others = progress.filter(({ id, isActive }) => id !== nodeId && isActive);
-    // One that has only just come back may not be reached yet.
+    // A member that has just restarted may still be unreachable, so try each in turn.
     for (const { id } of others.toSorted((a, b) => b.match - a.match)) {
       await group.transferLeadership(id);
       const untilMs = clock.monotonicMs() + HAND_OVER_MS;
@@ -116,7 +116,7 @@ export class HostedPartition {
     this.#options.onFailed(fault);
   };
 
-  /** Makes the replica of a state: the first one, or that of a snapshot that another node sent. */
+  /** Creates the replica for the initial state, or for a snapshot that the leader sent. */
   #replace(state: PartitionState): Replica {
     const before = this.#replica as Replica | undefined;
     this.#replica = this.#options.replicaOf(state, this.#log);
@@ -125,8 +125,8 @@ export class HostedPartition {
     return this.#replica;
   }
 
-  /** Takes on the role that the group has now. */
-  async #play(): Promise<void> {
+  /** Makes the replica follow or lead, according to the group's current role. */
+  async #applyRole(): Promise<void> {
     const group = this.#group;
     if (group === undefined) return;
     const { term, lead } = group;
@@ -135,7 +135,7 @@ export class HostedPartition {
     if (lead === 0) return;
     const isOver = (): boolean => this.failed !== undefined || group.term !== term || group.lead !== lead;
     await applied(group, this.#options.clock, isOver);
-    // It must not write to a log that it cannot read.
+    // A replica must not write to a log that it cannot read.
     if (isOver()) return;
     if (!this.#isStarted) {
       this.#isStarted = true;
@@ -147,8 +147,8 @@ export class HostedPartition {
 }
 
 /**
- * Waits until this node has applied all that is committed now, or `isOver`. A full log takes longer than one
- * read may.
+ * Waits until this node has applied all committed entries, or until `isOver`. It retries, because applying a
+ * full log takes longer than the timeout of one read.
  */
 export async function applied(
   group: Pick<ThreadGroup, 'readIndex'>,
@@ -161,7 +161,7 @@ export async function applied(
       return;
     } catch (error) {
       if (isOver()) return;
-      if (!(error instanceof Fault && PASSING.has(error.reason))) throw error;
+      if (!(error instanceof Fault && TRANSIENT_REASONS.has(error.reason))) throw error;
       await sleep(clock, APPLIED_POLL_MS);
     }
   }

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { RaftThread, type RaftThreadOptions } from '@ringwatch/raft-node';
 
-/** A small log has small segments, so that it can free some. */
+/** Segments scale with the log limit, so that a small log can still free whole segments. */
 const SEGMENT_BYTES_MAX = 64 * 1024 * 1024;
 const SEGMENT_PART = 1 / 8;
-/** Clients ask another broker after a second: by then a query is answered with what this one has. */
+/** Clients fail over after 1 s. A shorter timeout lets this broker respond with its local data first. */
 const READ_TIMEOUT_MS = 700;
 
 export interface OpenRaftOptions extends Pick<

@@ -4,7 +4,7 @@ import { FakeClock } from '@ringwatch/kernel/fake';
 import { applied } from './hosted-partition.ts';
 import { partOf, shareOf } from './partitions.ts';
 
-test('a log that takes longer to apply than a read may is waited for', async () => {
+test('waiting for the log to be applied outlasts read timeouts', async () => {
   const refusals = ['no_leader', 'raft_busy', 'raft_busy'];
   const readIndex = (): Promise<number> => {
     const reason = refusals.shift();
@@ -21,7 +21,7 @@ test('a log that takes longer to apply than a read may is waited for', async () 
   await expect(applied({ readIndex }, clock, () => false)).rejects.toMatchObject({ reason: 'closed' });
 });
 
-test('a partition that stops while its log is applied is not waited for', async () => {
+test('waiting for the log to be applied ends when the partition stops', async () => {
   const readIndex = (): Promise<number> =>
     Promise.reject(new Fault('unavailable', '', { reason: 'raft_busy' }));
   let hasStopped = false;
@@ -33,7 +33,7 @@ test('a partition that stops while its log is applied is not waited for', async 
   await expect(waiting).resolves.toBeUndefined();
 });
 
-test('partitions admit new hosts for the whole cluster, and a little more each', () => {
+test('each partition gets a share of the new-host quota, with headroom', () => {
   const settings = (max: number) => ({ newHostsPerHourMax: max, newSchemasPerHostHourMax: 60 });
   expect(partOf(settings(10_000), 16)).toEqual({ newHostsPerHourMax: 846, newSchemasPerHostHourMax: 60 });
   expect(partOf(settings(5), 16)).toEqual(settings(5));
@@ -41,9 +41,9 @@ test('partitions admit new hosts for the whole cluster, and a little more each',
 });
 
 test.each([
-  { title: 'an even part where all need more', sizes: [500, 900], share: 200 },
-  { title: 'what others leave', sizes: [500, 20, 900, 80], share: 150 },
-  { title: 'as much as is free where all have enough', sizes: [50, 20, 30], share: 350 },
+  { title: 'an equal share if all need more', sizes: [500, 900], share: 200 },
+  { title: 'the bytes that smaller partitions leave unused', sizes: [500, 20, 900, 80], share: 150 },
+  { title: 'all free bytes if no partition is over its share', sizes: [50, 20, 30], share: 350 },
 ])('a partition may keep $title', ({ sizes, share }) => {
   expect(shareOf(400, sizes)).toBe(share);
 });

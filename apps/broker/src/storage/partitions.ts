@@ -1,11 +1,11 @@
 /**
- * The partitions of this broker: a Raft group each, in the Raft thread. Listeners see them through this
- * object only.
+ * The partitions of this broker, each with a Raft group in the Raft thread. Controllers reach partitions only
+ * through this class.
  *
- * 1. A host belongs to one partition for ever: xxh32 of its id modulo their number, which is fixed when the
- *    data folder is made.
- * 2. The log's limit is shared: partitions that keep more than their even part are trimmed first.
- * 3. A partition whose log cannot be read any more stops alone; `/readyz` names it.
+ * 1. A host's partition never changes: it is xxh32 of the host id modulo the partition count, which is fixed
+ *    at bootstrap.
+ * 2. Partitions share the log limit. Those that retain more than an equal share are truncated first.
+ * 3. A partition whose log is unreadable stops without affecting the others, and `/readyz` names it.
  */
 import { membersAtFirst, type Founding } from '@ringwatch/cluster';
 import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
@@ -24,32 +24,32 @@ export interface PartitionsOptions {
   /** Closed with the partitions. */
   readonly raft: RaftThread;
   readonly founding: Founding;
-  /** This broker's number in Raft. */
+  /** This broker's Raft node id. */
   readonly nodeId: NodeId;
-  /** The other brokers, where there are any. */
+  /** Absent for a single broker. */
   readonly peers?: Peers;
   readonly logBytesMax: number;
   readonly cacheBytesMax: number;
   readonly retainedMs: number;
   readonly hostRetentionMs: number;
   readonly target: (partition: number) => StorageTarget;
-  /** That of another storage cluster than the main one; absent: there are none. */
+  /** Returns the target for any tier except the main one. Absent if there are no other tiers. */
   readonly otherTarget?: (partition: number, cluster: string) => StorageTarget;
-  /** Of all partitions together. */
+  /** Returns the cluster-wide settings, before quotas are divided among partitions. */
   readonly settings: () => PartitionSettings;
-  /** The history that every partition lacks for now, if any. */
+  /** Returns a temporary gap that affects every partition, if there is one. */
   readonly clusterGap?: () => Missing | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
 const MAINTAIN_EVERY_MS = 1_000;
-/** Partitions together keep this part of the log's limit; the rest is room to move in. */
-const KEPT_PART = 0.5;
-/** Of what a partition may keep, the bytes between two snapshots. */
-const SNAPSHOT_PART = 0.25;
+/** The fraction of the log limit that partitions retain together. The rest is headroom. */
+const RETAINED_FRACTION = 0.5;
+/** The bytes between two snapshots, as a fraction of a partition's retained share. */
+const SNAPSHOT_FRACTION = 0.25;
 
-/** Where in the log a host was forgotten. */
+/** The log position of a host's deletion. */
 export interface HostDeletion {
   readonly partition: number;
   readonly index: number;
@@ -76,8 +76,9 @@ export class Partitions {
   }
 
   /**
-   * Opens all partitions. When this broker is alone, they take reports and have applied all that their logs
-   * hold when this resolves. @throws {Fault} why one cannot be opened; Raft is closed then.
+   * Opens all partitions. On a single broker, they have applied their logs and accept reports when this
+   * resolves.
+   * @throws {Fault} if a partition cannot be opened. Raft is then closed.
    */
   static async open(options: PartitionsOptions): Promise<Partitions> {
     const partitions = new Partitions(options);
@@ -86,19 +87,19 @@ export class Partitions {
     try {
       partitions.#hosted = await Promise.all(opened);
     } catch (error) {
-      await partitions.#giveUp(opened);
+      await partitions.#abortOpen(opened);
       throw error;
     }
     partitions.#scheduleMaintenance();
     return partitions;
   }
 
-  /** How far the log should reach back. */
+  /** The target time span of the retained log. */
   get retainedMs(): number {
     return this.#options.retainedMs;
   }
 
-  /** By partition. */
+  /** Indexed by partition number. */
   get hosted(): readonly HostedPartition[] {
     return this.#hosted;
   }
@@ -112,12 +113,12 @@ export class Partitions {
     return this.#failed;
   }
 
-  /** Partitions that no broker leads, as far as this one knows. */
+  /** Partitions without a known leader. */
   get leaderless(): readonly number[] {
     return this.#hosted.flatMap(({ leader }, partition) => (leader === 0 ? [partition] : []));
   }
 
-  /** Which partition a host belongs to. */
+  /** Returns a host's partition. */
   partitionOf(hostId: string): number {
     return xxh32(hostId) % this.count;
   }
@@ -127,17 +128,17 @@ export class Partitions {
     return xxh32Bytes(hostId) % this.count;
   }
 
-  /** @throws {Fault} why the partition stopped, if it did. */
+  /** @throws {Fault} `unavailable` if the partition has stopped. */
   replica(partition: number): Replica {
     const fault = this.#failed.get(partition);
     if (fault !== undefined)
-      throw new Fault('unavailable', 'this partition has stopped here', { cause: fault });
+      throw new Fault('unavailable', 'this partition has stopped on this broker', { cause: fault });
     return (this.#hosted[partition] as HostedPartition).replica;
   }
 
   /**
-   * Stores reports of one partition, by way of the broker that leads it. @throws {Fault} as {@link
-   * Replica.submit}; `deadline_exceeded` when the outcome is unknown.
+   * Stores reports of one partition through its leader.
+   * @throws {Fault} as {@link Replica.submit}; `deadline_exceeded` if the outcome is unknown.
    */
   submit(partition: number, selection: Selection): Promise<Outcome> {
     const leader = this.#otherLeader(partition);
@@ -146,12 +147,15 @@ export class Partitions {
       : leader.peers.forward(leader.node, partition, selection);
   }
 
-  /** As {@link submit}, but refused when this broker does not lead the partition. */
+  /** Like {@link submit}, but fails if this broker is not the partition's leader. */
   async submitHere(partition: number, selection: Selection): Promise<Outcome> {
     return this.replica(partition).submit(selection);
   }
 
-  /** Forgets a host, by way of the leader. @throws {Fault} as {@link Replica.deleteHost}. */
+  /**
+   * Deletes a host through its partition's leader.
+   * @throws {Fault} as {@link Replica.deleteHost}.
+   */
   deleteHost(hostId: string, by: string): Promise<HostDeletion> {
     const leader = this.#otherLeader(this.partitionOf(hostId));
     return leader === undefined
@@ -168,23 +172,23 @@ export class Partitions {
     return this.replica(this.partitionOf(hostId));
   }
 
-  /** Bytes of the log on disk, a second ago. */
+  /** The size of the log on disk, sampled once per second. */
   get logBytes(): number {
     return this.#logBytes;
   }
 
-  /** The log's disk has no room, a second ago. */
+  /** Whether the log's disk is full, sampled once per second. */
   get isDiskFull(): boolean {
     return this.#isDiskFull;
   }
 
-  /** The other brokers lead from now on, those that are there. */
+  /** Transfers the leadership of all partitions to other active brokers. */
   async handOver(): Promise<void> {
-    // What does not work out costs the others an election.
+    // A failed transfer only costs an election.
     await Promise.allSettled(this.#hosted.map((hosted) => hosted.handOver()));
   }
 
-  /** Flushes for at most `drainMs`, then ends everything. */
+  /** Flushes for at most `drainMs`, then stops the replicas and Raft. */
   async close(drainMs: number): Promise<void> {
     this.#isClosing = true;
     this.#cancelMaintenance();
@@ -192,29 +196,30 @@ export class Partitions {
     await this.#raft.close();
   }
 
-  /** What is open already must not go on with a log and a store that close. */
-  async #giveUp(opened: readonly Promise<HostedPartition>[]): Promise<void> {
+  /** Stops the partitions that did open, because the log and the store are about to close. */
+  async #abortOpen(opened: readonly Promise<HostedPartition>[]): Promise<void> {
     this.#isClosing = true;
     await this.#raft.close();
     for (const one of await Promise.allSettled(opened))
       if (one.status === 'fulfilled') await one.value.replica.stop(0);
   }
 
-  /** Unix seconds: this broker's own store lacks reports up to then; undefined when it has all. */
+  /** The end of the gap in this broker's embedded store, in Unix seconds; undefined if it has no gap. */
   get lostUntil(): number | undefined {
     const lost = this.replicas.flatMap(({ lostUntil }) => lostUntil ?? []);
     return lost.length === 0 ? undefined : Math.max(...lost);
   }
 
-  /** As {@link lostUntil}; while it is not known yet, all up to now may be lacking. */
+  /** Like {@link lostUntil}, but returns the current time until the state of the store is known. */
   get lacksUntil(): number | undefined {
     const isKnown = this.replicas.every(({ knowsTarget }) => knowsTarget);
     return isKnown ? this.lostUntil : this.#options.clock.nowMs() / 1_000;
   }
 
   /**
-   * Waits until this broker has everything of a partition, or of all, that any broker acknowledged before.
-   * @returns what it may lack, where that cannot be known.
+   * Waits until this broker has applied every report acknowledged before the call, in one partition or in
+   * all.
+   * @returns a gap for each partition where that cannot be confirmed.
    */
   async catchUp(partition?: number): Promise<readonly Missing[]> {
     const asked = partition === undefined ? this.#hosted : [this.#hosted[partition] as HostedPartition];
@@ -224,7 +229,7 @@ export class Partitions {
     return [...behind, gap].filter((missing) => missing !== undefined);
   }
 
-  /** Undefined when this broker leads, or none does as far as is known. */
+  /** Returns the remote leader, or undefined if this broker leads or no leader is known. */
   #otherLeader(partition: number): { readonly node: NodeId; readonly peers: Peers } | undefined {
     const { nodeId, peers } = this.#options;
     const node = (this.#hosted[partition] as HostedPartition).leader;
@@ -248,7 +253,7 @@ export class Partitions {
         id: partition + 1,
         holds: true,
         ...(members && { members }),
-        snapshotEveryBytes: Math.ceil(((logBytesMax * KEPT_PART) / this.count) * SNAPSHOT_PART),
+        snapshotEveryBytes: Math.ceil(((logBytesMax * RETAINED_FRACTION) / this.count) * SNAPSHOT_FRACTION),
       },
       onFailed: (fault) => {
         if (this.#isClosing) return;
@@ -273,7 +278,7 @@ export class Partitions {
     });
   }
 
-  /** All partitions together at the end of the turn: then what they propose shares a message and a sync. */
+  /** Runs all partitions' work in one event-loop tick, so their proposals share a message and an fsync. */
   #defer(run: () => void): void {
     if (this.#deferred.push(run) > 1) return;
     setImmediate(() => {
@@ -290,24 +295,24 @@ export class Partitions {
           this.#logBytes = wal.sizeBytes;
           this.#isDiskFull = isDiskFull;
         },
-        () => undefined, // A disk that hangs is told elsewhere.
+        () => undefined, // A stalled disk is reported elsewhere.
       );
       this.#scheduleMaintenance();
     });
   }
 
-  /** A log beyond its limit takes no reports, and only a trim can free it: then all that is stored goes. */
+  /** A log over its limit rejects reports until it is truncated, so all flushed entries are then dropped. */
   #shareBytes(): number {
     const { logBytesMax } = this.#options;
     if (this.#logBytes > logBytesMax) return 1;
     const sizes = this.replicas.map(({ retainedBytes }) => retainedBytes);
-    return shareOf(logBytesMax * KEPT_PART, sizes);
+    return shareOf(logBytesMax * RETAINED_FRACTION, sizes);
   }
 }
 
 /**
- * What each partition may keep, so that together they keep at most `bytes`: those that need less leave it to
- * the others. `sizes` is what they keep now.
+ * Returns the max-min fair share: the bytes that each partition may retain so that the total is at most
+ * `bytes`. `sizes` holds the bytes that they retain now.
  */
 export function shareOf(bytes: number, sizes: readonly number[]): number {
   let left = bytes;
@@ -320,7 +325,7 @@ export function shareOf(bytes: number, sizes: readonly number[]): number {
   return left + (ascending.at(-1) ?? 0);
 }
 
-/** A partition's part of what a cluster admits, with headroom: hosts spread by chance. */
+/** Returns a partition's share of the cluster's quotas, with headroom for uneven hashing of hosts. */
 export function partOf(all: PartitionSettings, partitions: number): PartitionSettings {
   const { newHostsPerHourMax: max } = all;
   return { ...all, newHostsPerHourMax: Math.min(max, Math.ceil((1.25 * max) / partitions) + 64) };

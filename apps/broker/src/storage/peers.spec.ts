@@ -12,7 +12,7 @@ afterEach(() => {
   for (const close of closers.splice(0)) close();
 });
 
-/** Another broker, which does `serve` with each part. */
+/** Starts a peer that calls `serve` for each part. */
 async function newPeers(
   serve: (part: Part, call: Call) => void,
 ): Promise<{ peers: Peers; clock: FakeClock }> {
@@ -38,7 +38,7 @@ async function newPeers(
   return { peers, clock };
 }
 
-/** A report of each metric. */
+/** Returns one report per metric name. */
 function selectionOf(hostId: string, names: readonly string[] = ['load1']): Selection {
   const schemas = names.map((name) => schemaOf([name]));
   const values = packValues([1]);
@@ -55,7 +55,7 @@ const stored = ({ sequence }: Part): PartOutcome => {
   return { sequence, index: 9, statuses: Buffer.of(0), fault: undefined };
 };
 
-test('the leader’s outcome comes back, and the keys of a schema go over once', async () => {
+test("the leader's outcome is returned, and schema keys are sent once", async () => {
   const keys: number[] = [];
   const { peers } = await newPeers((part, call) => {
     keys.push((new Block(part.block).schemas[0] as { keys: readonly string[] }).keys.length);
@@ -67,7 +67,7 @@ test('the leader’s outcome comes back, and the keys of a schema go over once',
   expect(await peers.deleteHost(2, 'a', 'me')).toMatchObject({ partition: 3, index: 7 });
 });
 
-test('a leader that forgot a schema gets its keys again', async () => {
+test('a leader that evicted a schema receives its keys again', async () => {
   let parts = 0;
   const { peers } = await newPeers((part, call) => {
     const fault = {
@@ -86,7 +86,7 @@ test('a leader that forgot a schema gets its keys again', async () => {
   expect(parts).toBe(3);
 });
 
-test('the outcome is unknown when the stream ends, and the next part goes over another one', async () => {
+test('the outcome is unknown when the stream ends, and the next part uses a new stream', async () => {
   let isBroken = true;
   const { peers } = await newPeers((part, call) => {
     if (isBroken) call.emit('error', { code: 14, details: 'gone' });
@@ -97,7 +97,7 @@ test('the outcome is unknown when the stream ends, and the next part goes over a
   expect(await peers.forward(2, 3, selectionOf('a'))).toMatchObject({ index: 9 });
 });
 
-test('a leader that answers nothing is given up after two seconds', async () => {
+test('a request to an unresponsive leader times out after two seconds', async () => {
   let parts = 0;
   const { peers, clock } = await newPeers(() => parts++);
   const waiting = peers.forward(2, 3, selectionOf('a'));
@@ -107,7 +107,7 @@ test('a leader that answers nothing is given up after two seconds', async () => 
   await expect(waiting).rejects.toMatchObject({ code: 'deadline_exceeded', reason: 'peer_silent' });
 });
 
-test('a stream that was given up late does not end the one after it', async () => {
+test('a late error of a timed-out stream does not end its successor', async () => {
   const calls = new Set<Call>();
   const { peers, clock } = await newPeers((part, call) => {
     calls.add(call);
@@ -122,7 +122,7 @@ test('a stream that was given up late does not end the one after it', async () =
   expect(calls.size).toBe(2);
 });
 
-test('the keys of a schema go over again when very many others have', async () => {
+test('schema keys are sent again after many other schemas', async () => {
   const keys: number[] = [];
   const { peers } = await newPeers((part, call) => {
     keys.push((new Block(part.block).schemas[0] as { keys: readonly string[] }).keys.length);
@@ -137,7 +137,7 @@ test('the keys of a schema go over again when very many others have', async () =
   expect(keys).toEqual([1, 1, 1, 1, 1]);
 });
 
-test('a node that has not said where it is may be tried again', async () => {
+test('forwarding to a node with an unknown address fails with peer_unknown', async () => {
   const { peers } = await newPeers(() => undefined);
   await expect(peers.forward(3, 0, selectionOf('a'))).rejects.toMatchObject({ reason: 'peer_unknown' });
 });

@@ -1,10 +1,10 @@
 /**
- * What this broker asks of those that lead partitions: a stream of parts to each, and what is rare.
+ * Forwards writes to the leaders of partitions: reports on one stream per broker, deletions as unary calls.
  *
- * 1. A part whose stream ends has an unknown outcome, as one that a client loses: it sends again, and
- *    (host, timestamp) is the key.
- * 2. A broker that answers nothing for {@link ANSWER_TIMEOUT_MS} is given up; the next part tries it anew.
- * 3. At most {@link WAITING_BYTES_MAX} wait for each broker.
+ * 1. If a stream ends, the outcome of its pending parts is unknown. The client retries, which is idempotent
+ *    because (host, timestamp) is the key.
+ * 2. A stream without a response for {@link RESPONSE_TIMEOUT_MS} is closed. The next part opens a new stream.
+ * 3. At most {@link WAITING_BYTES_MAX} are pending per broker.
  */
 import { Metadata, type ChannelCredentials, type ClientDuplexStream } from '@grpc/grpc-js';
 import { CHANNEL_OPTIONS, faultCodeOf, faultOfGrpc } from '@ringwatch/broker-client';
@@ -14,15 +14,15 @@ import { gatherBlock, selectedBytes, type Selection } from '@ringwatch/metrics';
 import type { NodeId } from '@ringwatch/raft';
 import { Submissions, type Outcome } from '@ringwatch/replica';
 
-/** What a frozen leader costs senders; another one is elected by then. */
-const ANSWER_TIMEOUT_MS = 2_000;
+/** The longest delay that a frozen leader causes for senders. A new leader is elected within this time. */
+const RESPONSE_TIMEOUT_MS = 2_000;
 const WAITING_BYTES_MAX = 16 * 1024 * 1024;
-/** Half of what the other broker remembers of a stream. */
+/** Half the size of the receiver's schema table for a stream. */
 const SENT_SCHEMAS_MAX = 50_000;
 
 export interface PeersOptions {
   readonly clock: Clock;
-  /** Where a node's gRPC is reached, `host:port`; undefined when that is not known. */
+  /** Returns a node's gRPC `host:port`, or undefined if it is not known. */
   readonly addressOf: (node: NodeId) => string | undefined;
   readonly credentials: ChannelCredentials;
 }
@@ -32,7 +32,10 @@ export class Peers {
 
   constructor(private readonly options: PeersOptions) {}
 
-  /** Has reports of one partition stored by the node that leads it. @throws {Fault} why it did not. */
+  /**
+   * Forwards reports of one partition to its leader.
+   * @throws {Fault} if the leader does not confirm them.
+   */
   async forward(leader: NodeId, partition: number, selection: Selection): Promise<Outcome> {
     return this.#to(leader).forward(partition, selection);
   }
@@ -49,7 +52,7 @@ export class Peers {
   #to(node: NodeId): PeerStream {
     const address = this.options.addressOf(node);
     if (address === undefined) {
-      const detail = `where node ${node} is reached is not known yet`;
+      const detail = `the address of node ${node} is not known yet`;
       throw new Fault('unavailable', detail, { reason: 'peer_unknown', retryAfterMs: 100 });
     }
     let stream = this.#streams.get(address);
@@ -69,10 +72,10 @@ interface Waiting {
 class PeerStream {
   readonly #client: PeerServiceClient;
   readonly #call: ClientDuplexStream<Part, PartOutcome>;
-  /** By partition: what several batches have for it goes over together. */
+  /** One queue per partition, which merges concurrent batches into one part. */
   readonly #submissions = new Map<number, Submissions>();
   readonly #waiting = new Map<number, Waiting>();
-  /** Schemas whose keys have gone over. */
+  /** Hashes of the schemas whose keys were sent on this stream. */
   readonly #sent = new Set<string>();
   #sequence = 0;
   #waitingBytes = 0;
@@ -86,7 +89,7 @@ class PeerStream {
   ) {
     this.#client = new PeerServiceClient(address, options.credentials, CHANNEL_OPTIONS);
     this.#call = this.#client.forward();
-    this.#call.on('data', (outcome: PartOutcome) => this.#answered(outcome));
+    this.#call.on('data', (outcome: PartOutcome) => this.#handleOutcome(outcome));
     this.#call.on('error', (error) => this.end(faultOfGrpc(error, address)));
     this.#call.on('end', () => this.end(new Fault('unavailable', `${address} ended the stream`)));
   }
@@ -94,7 +97,7 @@ class PeerStream {
   async forward(partition: number, selection: Selection): Promise<Outcome> {
     const bytes = selectedBytes(selection);
     if (this.#waitingBytes > 0 && this.#waitingBytes + bytes > WAITING_BYTES_MAX) {
-      const detail = `too much waits for ${this.address}`;
+      const detail = `forwarding queue to ${this.address} is full (limit ${WAITING_BYTES_MAX} bytes)`;
       throw new Fault('unavailable', detail, { reason: 'peer_busy', retryAfterMs: 1_000 });
     }
     this.#waitingBytes += bytes;
@@ -129,7 +132,7 @@ class PeerStream {
   }
 
   deleteHost(hostId: string, by: string): Promise<DeleteHostReply> {
-    const deadline = Date.now() + ANSWER_TIMEOUT_MS;
+    const deadline = Date.now() + RESPONSE_TIMEOUT_MS;
     return new Promise((resolve, reject) => {
       this.#client.deleteHost({ hostId, by }, new Metadata(), { deadline }, (error, reply) => {
         if (error === null) resolve(reply);
@@ -139,7 +142,7 @@ class PeerStream {
   }
 
   end(fault: Fault): void {
-    // Its own cancellation comes back as an error, when there may be another stream already.
+    // Cancelling the call raises an error event later, when a new stream may already exist.
     if (this.#isOver) return;
     this.#isOver = true;
     this.#cancelTimer();
@@ -151,7 +154,7 @@ class PeerStream {
     this.#waiting.clear();
   }
 
-  #answered({ sequence, index, statuses, fault }: PartOutcome): void {
+  #handleOutcome({ sequence, index, statuses, fault }: PartOutcome): void {
     const waiting = this.#waiting.get(sequence);
     if (waiting === undefined) return;
     this.#waiting.delete(sequence);
@@ -162,16 +165,16 @@ class PeerStream {
       return;
     }
     const { code, reason, detail, retryAfterMs } = fault;
-    // It has forgotten some: all keys go along again.
+    // The receiver has evicted schemas, so send all keys again.
     if (reason === 'unknown_schema') this.#sent.clear();
     const known = reason === 'unknown_schema' ? 'unavailable' : faultCodeOf(code);
     waiting.reject(new Fault(known, detail, { reason, retryAfterMs }));
   }
 
-  /** From the last sign of life on. */
+  /** Starts the response timeout. Each response restarts it. */
   #armTimer(): void {
-    this.#cancelTimer = this.options.clock.after(ANSWER_TIMEOUT_MS, () => {
-      const detail = `${this.address} has not answered for ${ANSWER_TIMEOUT_MS} ms`;
+    this.#cancelTimer = this.options.clock.after(RESPONSE_TIMEOUT_MS, () => {
+      const detail = `broker ${this.address} has not responded for ${RESPONSE_TIMEOUT_MS} ms`;
       this.end(new Fault('deadline_exceeded', detail, { reason: 'peer_silent' }));
     });
   }

@@ -1,4 +1,4 @@
-/** Connects the migration of a folder of release 529322a to this broker's stores and partitions. */
+/** Starts importing a data directory that release 529322a wrote into this broker's partitions. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Clock, Logger } from '@ringwatch/kernel';

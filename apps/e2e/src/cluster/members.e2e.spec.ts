@@ -124,7 +124,7 @@ describe('what an operator does to one cluster, in this order', () => {
     const before = await clusterAt(broker(0));
     await cluster.plan(1);
     cpSync(elsewhere, cluster.folderOf(3), { recursive: true });
-    await expect(cluster.restart(3)).rejects.toThrow('the data folder belongs to the cluster');
+    await expect(cluster.restart(3)).rejects.toThrow('the data directory belongs to cluster');
     rmSync(cluster.folderOf(3), { recursive: true });
     const { flags } = cluster;
     cluster.flags = ['--partitions', '2'];
@@ -142,7 +142,7 @@ describe('what an operator does to one cluster, in this order', () => {
     expect(await ringwatch(broker(0), 'recover', '--unsafe')).toMatch(gone);
     await settled(broker(0), 1);
     expect(await history.check(broker(0).grpc)).toMatchObject({ missing: 0 });
-    await expect(cluster.restart(1)).rejects.toThrow('forgotten');
+    await expect(cluster.restart(1)).rejects.toThrow('has removed this broker');
     rmSync(cluster.folderOf(2), { recursive: true });
     await settled(await cluster.restart(2), 2);
   }, 180_000);

@@ -18,7 +18,7 @@ test('a full disk under the store costs no acknowledged report and does not end 
     });
     const readiness = async (): Promise<string> => (await fetch(`${broker.http}/readyz`)).text();
     const history = await load(broker, async () => {
-      await expect.poll(readiness, { timeout: 10_000 }).toContain('the log keeps them');
+      await expect.poll(readiness, { timeout: 10_000 }).toContain('the log retains the reports');
     });
     const { checked, missing } = await history.check(broker.grpc);
     expect({ checked: checked >= 10_000, missing }).toEqual({ checked: true, missing: 0 });

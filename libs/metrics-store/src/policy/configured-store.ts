@@ -28,7 +28,7 @@ export interface ConfiguredStoreOptions {
   readonly url: string;
   /** True for the packed tier, false for the raw tier. */
   readonly isPacked: boolean;
-  /** See {@link RedisHistoryOptions.windowSeconds}. */
+  /** Width of a window of the packed tier, in seconds. */
   readonly windowSeconds: number;
   /** Codec of raw reports for hosts whose route sets none. */
   readonly codec: CodecName;
@@ -117,12 +117,12 @@ export class ConfiguredStore implements MetricsStore {
     throw new Fault('unimplemented', 'raw reports have no summaries');
   }
 
-  /** See `RedisStore.readWatermark`. */
+  /** Returns the log index up to which Redis has all of a partition; undefined if unknown. */
   readWatermark(partition: number, logId: string): Promise<number | undefined> {
     return this.#open.readWatermark(partition, logId);
   }
 
-  /** See `RedisStore.keepWatermark`. */
+  /** Stores a watermark in Redis. Returns false if the caller should try again later. */
   keepWatermark(partition: number, logId: string, index: number): boolean {
     return this.#store instanceof Fault ? false : this.#store.keepWatermark(partition, logId, index);
   }
