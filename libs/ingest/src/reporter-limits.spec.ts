@@ -65,3 +65,15 @@ test('changed limits apply immediately', async () => {
 test('a broker that is down has no share of a limit', () => {
   expect(countLive(['down', 'active', 'down', 'leaving'].map((state) => ({ state })))).toBe(2);
 });
+
+test('usage is kept for 10,000 clients, and an active client keeps its debt', () => {
+  const { limits } = opened();
+  const take = (id: string): number =>
+    limits.take(reporter({ reportsPerSecond: 100 }, id), { reports: 1_000, samples: () => 0 }, 0);
+  take('active');
+  for (let i = 0; i < 10_100; i++) {
+    take(`idle-${i}`);
+    expect(take('active')).toBeGreaterThan(0);
+  }
+  expect(limits.uses()).toHaveLength(10_000);
+});

@@ -9,6 +9,7 @@ import { HostScope, Meter, type RoleLimits } from '@ringwatch/access';
 import type { ClientUse } from '@ringwatch/contracts';
 import { Fault, type Clock } from '@ringwatch/kernel';
 import { QUOTA_RETRY_MS } from '@ringwatch/partition';
+import { LRUCache } from 'lru-cache';
 
 /** A client that sends reports. */
 export interface Reporter {
@@ -47,8 +48,8 @@ const HOUR_MS = 3_600_000;
 
 export class ReporterLimits {
   readonly #options: ReporterLimitsOptions;
-  /** Usage by client id. */
-  readonly #usage = new Map<string, Usage>();
+  /** Usage by client id. The least recently active client is evicted first. */
+  readonly #usage = new LRUCache<string, Usage>({ max: CLIENTS_MAX });
 
   constructor(options: ReporterLimitsOptions) {
     this.#options = options;
@@ -125,8 +126,6 @@ export class ReporterLimits {
     const hour = isSameHour ? known : { newHosts: new Set<string>(), hourEndsMs: nowMs + HOUR_MS };
     const used = { reporter, reports, samples, newHosts: hour.newHosts, hourEndsMs: hour.hourEndsMs };
     this.#usage.set(reporter.id, used);
-    const [oldest] = this.#usage.keys();
-    if (this.#usage.size > CLIENTS_MAX && oldest !== undefined) this.#usage.delete(oldest);
     return used;
   }
 
