@@ -65,8 +65,7 @@ const MIGRATION_POLL_MS = 50;
 export async function startBroker(service: ServiceProcess<BrokerConfig>): Promise<RunningApp> {
   const { config, logger, lifecycle, metrics, readiness } = service;
   const { redisUrl, dataDir, restore } = config;
-  const isCluster = redisUrl !== undefined && parseRedisUrl(redisUrl).mode === 'cluster';
-  const { configRedisUrl = isCluster ? undefined : redisUrl } = config;
+  const configRedisUrl = configRedisUrlOf(config);
   const clock = systemClock;
   const legacyFolder = await lockFolder(service);
   const certificates = processCertificates(config.certificates, 'broker', service, clock);
@@ -132,6 +131,12 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   });
   port = Number(new URL(running.http).port);
   return running;
+}
+
+/** The Redis copy of the configuration defaults to the reports' Redis, unless that is a Redis Cluster. */
+function configRedisUrlOf({ configRedisUrl, redisUrl }: BrokerConfig): string | undefined {
+  const isCluster = redisUrl !== undefined && parseRedisUrl(redisUrl).mode === 'cluster';
+  return configRedisUrl ?? (isCluster ? undefined : redisUrl);
 }
 
 /** Locks the data directory. A directory to migrate is verified first, so a rejection changes nothing. */
