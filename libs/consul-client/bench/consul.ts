@@ -1,6 +1,6 @@
 /**
- * The client of Consul: choosing instances, how soon a dead one is out, reading a key beside the bare HTTP
- * call, and what a thousand watches take. A Consul is started for it.
+ * Benchmarks the Consul client: instance selection, time to eject a dead instance, key read latency compared
+ * with a bare HTTP call, and the cost of 1,000 watches. Starts its own Consul.
  *
  * usage: npm run bench -- consul [rounds, default 5]
  */
@@ -11,7 +11,7 @@ import { Consul, type ServiceGroup } from '@ringwatch/consul-client';
 import { startConsul } from '../../../tools/services/index.mjs';
 
 const PICKS = 5_000_000;
-/** The first quarter only warms the engine up. */
+/** The first quarter of the reads only warms up the JIT. */
 const READS = 8_000;
 const WATCHES = 1_000;
 const INSTANCES = 10;
@@ -65,7 +65,7 @@ function pick(group: ServiceGroup): { readonly perSecond: number; readonly bytes
   return { perSecond: PICKS / seconds, bytes: Math.max(0, process.memoryUsage().heapUsed - heap) / PICKS };
 }
 
-/** From the moment at which the agent knows that an instance is critical until it gets no more calls. */
+/** Measures the time from the agent marking an instance critical until the instance gets no more calls. */
 async function failing(): Promise<void> {
   await consul.services.register({ name: 'failing', id: 'alive' });
   const times: number[] = [];
@@ -133,7 +133,7 @@ async function watching(): Promise<void> {
   print('sockets of 1,000 watches', sockets() - socketsBefore, 'sockets');
   const begunMs = performance.now();
   await other.kv.put(`bench/watched/${WATCHES - 1}`, '1');
-  print('a request beside them', performance.now() - begunMs, 'ms');
+  print('a request during the watches', performance.now() - begunMs, 'ms');
   await other.close();
 }
 
@@ -143,7 +143,7 @@ function sockets(): number {
     try {
       return readlinkSync(`${folder}/${fd}`).startsWith('socket:');
     } catch {
-      return false; // The folder itself, closed by now.
+      return false; // The descriptor of the directory listing itself, which is closed by now.
     }
   }).length;
 }

@@ -1,4 +1,4 @@
-/** What an operator does with an agent of Consul: the calls behind its command line. */
+/** Operator calls to a Consul agent: the API equivalents of the `consul` commands. */
 import { randomBytes } from 'node:crypto';
 import { PassThrough } from 'node:stream';
 import { createInterface } from 'node:readline';
@@ -24,27 +24,27 @@ export interface AgentInfo {
   readonly dataCenter: string;
   readonly version: string;
   readonly isServer: boolean;
-  /** Figures by group, as `consul info` prints them. */
+  /** Statistics by section, as `consul info` prints them. */
   readonly stats: Readonly<Record<string, Readonly<Record<string, string>>>>;
 }
 
-/** As Serf numbers them. */
+/** Indexed by Serf's numeric member status. */
 const STATUSES: readonly MemberStatus[] = ['unknown', 'alive', 'leaving', 'left', 'failed'];
 const GOSSIP_KEY_BYTES = 32;
 const LEVELS: readonly string[] = ['trace', 'debug', 'info', 'warn', 'err', 'error'];
-/** A stream of log lines has no end, and needs a timeout all the same. */
+/** The log stream is endless, but every request needs a timeout. */
 const MONITOR_MS_MAX = 2 ** 31 - 1;
 
 export class ConsulAgent {
   readonly #link: ConsulLink;
   readonly #close: () => void;
 
-  /** @throws {Fault} as `ConsulLink`. */
+  /** @throws {Fault} `invalid_argument` for an invalid URL or timeout. */
   constructor(options: LinkOptions) {
     [this.#link, this.#close] = linkOf(options);
   }
 
-  /** Members that the agent knows by gossip: of its data center, or servers of all. */
+  /** Lists the agent's gossip members: those of its data center, or the servers of all data centers. */
   async members(of: 'data-center' | 'all-servers' = 'data-center'): Promise<readonly ConsulMember[]> {
     type Item = Record<'Name' | 'Addr', string> & {
       readonly Port: number;
@@ -63,7 +63,7 @@ export class ConsulAgent {
     }));
   }
 
-  /** The agent itself, its version and figures. */
+  /** Returns the agent's identity, version and statistics. */
   async info(): Promise<AgentInfo> {
     const { Config, Stats } = (await this.#get({ path: '/agent/self' })) as {
       readonly Config: {
@@ -83,27 +83,30 @@ export class ConsulAgent {
     await this.#put({ path: `/agent/join/${encodeURIComponent(address)}` });
   }
 
-  /** The agent leaves its cluster and ends. */
+  /** Makes the agent leave its cluster and exit. */
   async leave(): Promise<void> {
     await this.#put({ path: '/agent/leave' });
   }
 
-  /** Declares a failed node as left. @throws {Fault} `not_found`. */
+  /**
+   * Moves a failed node to the `left` state.
+   * @throws {Fault} `not_found`.
+   */
   async forceLeave(node: string): Promise<void> {
     await this.#put({ path: `/agent/force-leave/${encodeURIComponent(node)}` });
   }
 
-  /** The agent reads its configuration again. */
+  /** Makes the agent reload its configuration. */
   async reload(): Promise<void> {
     await this.#put({ path: '/agent/reload' });
   }
 
-  /** All services of the agent's node are out of discovery for a `reason`; without one they are back. */
+  /** With a `reason`, hides all services of the agent's node from discovery. Without one, restores them. */
   async setMaintenance(reason?: string): Promise<void> {
     await this.#put({ path: '/agent/maintenance', query: { enable: String(reason !== undefined), reason } });
   }
 
-  /** Tells all agents of an event. At most 512 bytes arrive for certain. */
+  /** Broadcasts a user event to all agents. Only events of up to 512 bytes are sure to fit. */
   async fire(name: string, payload: string | Buffer = ''): Promise<UserEvent> {
     const send = byPath({
       method: 'PUT',
@@ -113,18 +116,19 @@ export class ConsulAgent {
     return eventOf((await this.#link.write(send)) as Parameters<typeof eventOf>[0]);
   }
 
-  /** The last events that the agent knows, the newest at the end. */
+  /** Lists the agent's most recent events, oldest first. */
   async events(name?: string): Promise<readonly UserEvent[]> {
     const items = await this.#get({ path: '/event/list', query: { name } });
     return ((items ?? []) as Parameters<typeof eventOf>[0][]).map(eventOf);
   }
 
-  /** The agent's log from now on, a line at a time, until the signal aborts or the agent ends. */
+  /** Streams the agent's log line by line, until the signal aborts or the agent exits. */
   monitor(
     options: { readonly level?: string; readonly signal?: AbortSignal } = {},
   ): AsyncIterableIterator<string> {
     const { level = 'info', signal } = options;
-    if (!LEVELS.includes(level)) throw new Fault('invalid_argument', `there is no log level ${level}`);
+    if (!LEVELS.includes(level))
+      throw new Fault('invalid_argument', `unknown log level ${level}: expected one of ${LEVELS.join(', ')}`);
     const link = this.#link;
     return endable(async function* (ended) {
       const pipe = new PassThrough();
@@ -147,7 +151,7 @@ export class ConsulAgent {
     }, signal);
   }
 
-  /** Where people look at the cluster. */
+  /** URL of Consul's web UI. */
   get uiUrl(): string {
     return `${this.#link.urls[0]}/ui/`;
   }
@@ -165,7 +169,7 @@ export class ConsulAgent {
   }
 }
 
-/** A key for the gossip of a new cluster, as `consul keygen` makes it. */
+/** Generates a gossip encryption key, like `consul keygen`. */
 export function gossipKey(): string {
   return randomBytes(GOSSIP_KEY_BYTES).toString('base64');
 }

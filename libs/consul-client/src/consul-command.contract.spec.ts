@@ -1,6 +1,4 @@
-/**
- * The command line of Consul 1.8.7, and a stranger's program with npm `consul`, against the embedded Consul.
- */
+/** Runs the Consul 1.8.7 CLI and a plain npm `consul` client against the embedded Consul. */
 import { EmbeddedConsul, serveConsul } from './index.ts';
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -34,7 +32,7 @@ describe.skipIf(path === '')(`consul ${program.reason ?? 'on the embedded Consul
   const environment = (): NodeJS.ProcessEnv => ({ ...process.env, CONSUL_HTTP_ADDR: served.url });
   const consul = async (...args: readonly string[]): Promise<string> =>
     (await run(path, args, { env: environment() })).stdout.trim();
-  /** A command that goes on, and what it has written. */
+  /** Starts a long-running command and collects its output. */
   const start = (...args: readonly string[]): { readonly child: ChildProcess; lines: () => string[] } => {
     const child = spawn(path, args, {
       env: environment(),
@@ -79,7 +77,7 @@ describe.skipIf(path === '')(`consul ${program.reason ?? 'on the embedded Consul
     expect(await consul('catalog', 'services')).toBe('');
   });
 
-  test('each watch tells its handler of five changes, over a restart of the embedded Consul', async () => {
+  test('each watch calls its handler for five changes, across a restart of the embedded Consul', async () => {
     const log = join(folder, 'handled-');
     const kinds = {
       key: ['-type=key', '-key=watched/a'],
@@ -112,17 +110,17 @@ describe.skipIf(path === '')(`consul ${program.reason ?? 'on the embedded Consul
     }
   }, 60_000);
 
-  test('a lock whose holder is killed goes to the next one', async () => {
+  test('a lock passes to the next waiter when its holder is killed', async () => {
     const args = ['lock', 'locks/nightly', 'echo mine; exec sleep 60'];
     const first = start(...args);
     await expect.poll(first.lines, soon).toContain('mine');
     const second = start(...args);
     first.child.kill('SIGKILL');
-    // Its session ends after 15 s, and the key is kept back for as long.
+    // The session expires after 15 s, and the lock delay takes another 15 s.
     await expect.poll(second.lines, { timeout: 45_000 }).toContain('mine');
   }, 60_000);
 
-  test('npm consul has sessions too', async () => {
+  test('sessions work through npm consul', async () => {
     const { hostname, port } = new URL(served.url);
     const stranger = new Consul({ host: hostname, port: Number(port) });
     const { ID } = await stranger.session.create({ ttl: '10s', lockdelay: '0s' });

@@ -1,4 +1,4 @@
-/** Two data centers of Consul, and discovery through its DNS. */
+/** Failover between two Consul data centers, and discovery through Consul DNS. */
 import { Consul, DnsDiscovery } from './index.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import {
@@ -10,7 +10,7 @@ import {
   testServer,
 } from '../../../tools/services/index.mjs';
 
-// Where one server can be had, several can.
+// If one server is available, the binary exists and more servers can be started.
 const { available } = testServer('consul');
 const soon = { timeout: 15_000 };
 
@@ -35,7 +35,7 @@ describe.skipIf(!available)('two data centers', () => {
     await group.stop();
   });
 
-  test('calls go to the second one while the first has no instance, and come back', async () => {
+  test('calls fail over while the first data center has no instance, and fail back', async () => {
     const service = { name: 'web', id: 'near', port: 1 };
     const first = await near.services.register(service);
     await far.services.register({ name: 'web', id: 'far', port: 2 });
@@ -48,7 +48,7 @@ describe.skipIf(!available)('two data centers', () => {
     expect(instances).toMatchObject([{ id: 'far', dataCenter: 'dc2' }]);
     const again = await near.services.register(service);
     await expect.poll(called, soon).toBe('near');
-    // With the second one gone, too, the last good instances are used.
+    // When the second data center is down too, the last good instances are used.
     await group.servers[1]?.kill();
     await again.deregister();
     await expect.poll(() => web.isStale, soon).toBe(true);
@@ -62,7 +62,7 @@ describe.skipIf(!available)('discovery through DNS', () => {
   const COUNT = 40;
   const servers: Server[] = [];
 
-  /** An agent with many instances of `web`, and one that is critical. */
+  /** Starts an agent with many instances of `web`, one of them critical. */
   const agentWith = async (
     settings: string,
   ): Promise<{ readonly consul: Consul; readonly dns: DnsDiscovery }> => {
@@ -84,7 +84,7 @@ describe.skipIf(!available)('discovery through DNS', () => {
   };
   afterAll(async () => void (await Promise.all(servers.map((server) => server.stop()))));
 
-  test('finds what HTTP finds where the agent lets a resolver ask for all', async () => {
+  test('finds the same instances as HTTP when the agent allows a retry over TCP', async () => {
     const { consul, dns } = await agentWith('enable_truncate = true, only_passing = true');
     const byHttp = (await consul.discovery.find('web')).instances.map(
       ({ address, port }) => `${address}:${port}`,
@@ -97,7 +97,7 @@ describe.skipIf(!available)('discovery through DNS', () => {
     await consul.close();
   }, 60_000);
 
-  test('says that an answer may be a sample where it is one', async () => {
+  test('marks an incomplete response as a sample', async () => {
     const { consul, dns } = await agentWith('enable_truncate = false');
     const { instances, isSample } = await dns.find('web');
     expect([instances.length, isSample]).toEqual([3, true]);

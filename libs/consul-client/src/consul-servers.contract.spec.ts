@@ -1,4 +1,6 @@
-/** Three servers of Consul that allow nothing without a token: the same contract, and what only they do. */
+/**
+ * The contract suites and multi-server tests, against three Consul servers with a default-deny ACL policy.
+ */
 import { Consul, ConsulKv } from './index.ts';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -8,7 +10,7 @@ import { startConsulServers, testServer } from '../../../tools/services/index.mj
 import { consulContract, consulUnderTest } from './consul.suite.ts';
 import { kvStoreContract } from './kv/kv-store.suite.ts';
 
-// Where one server can be had, several can.
+// If one server is available, the binary exists and more servers can be started.
 const { available } = testServer('consul');
 const group = available ? await startConsulServers() : { reason: 'no consul' };
 
@@ -32,10 +34,10 @@ describe.skipIf(group.reason !== undefined)('three servers of Consul', () => {
     const kv = new ConsulKv(own);
     return { kv, prefix: `contract-${runs++}/`, close: async () => kv.close() };
   });
-  // A registration stays with one agent, so this is about the first one.
+  // A registration belongs to one agent, so these suites use only the first server.
   consulContract(consulUnderTest('three servers', { ...own, url: servers[0]?.url as string }, true));
 
-  test('what a token does not allow is denied, and a new one in its file is taken', async () => {
+  test('a forbidden request is denied, and a new token in the file takes effect', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'ringwatch-token-'));
     const tokenFile = join(folder, 'token');
     const policy = { Name: 'app', Rules: 'key_prefix "app/" { policy = "write" }' };
@@ -56,7 +58,7 @@ describe.skipIf(group.reason !== undefined)('three servers of Consul', () => {
     await rm(folder, { recursive: true });
   });
 
-  /** One of them may be lost: a server that was restarted votes again after ten seconds. */
+  /** Waits until the cluster tolerates one failure. A restarted server becomes a voter after 10 s. */
   const steady = async (): Promise<void> => {
     const headers = { 'x-consul-token': token };
     const tolerance = async (): Promise<number> => {
@@ -66,7 +68,7 @@ describe.skipIf(group.reason !== undefined)('three servers of Consul', () => {
     await expect.poll(() => tolerance().catch(() => 0), { timeout: 60_000 }).toBe(1);
   };
 
-  test('a service moves to another agent when its own is gone for long, and counts once', async () => {
+  test('a service moves to another agent after a long outage, and is listed once', async () => {
     const consul = new Consul({ ...own, timeoutMs: 1_000 });
     const checks = [{ kind: 'ttl', ttlMs: 1_500 }] as const;
     const web = await consul.services.register({ name: 'moving', checks }, { moveAfterMs: 2_000 });
@@ -87,7 +89,7 @@ describe.skipIf(group.reason !== undefined)('three servers of Consul', () => {
     await consul.close();
   }, 120_000);
 
-  test('a write waits for the next leader, and no acknowledged one is lost', async () => {
+  test('a write waits for the next leader, and no acknowledged write is lost', async () => {
     await steady();
     const consul = new Consul(own);
     const acknowledged: string[] = [];
@@ -114,7 +116,7 @@ describe.skipIf(group.reason !== undefined)('three servers of Consul', () => {
   }, 120_000);
 });
 
-/** Which of the servers leads. */
+/** Returns the index of the leader in `urls`. */
 async function leaderOf(urls: readonly string[], token: string): Promise<number> {
   const states = urls.map(async (url) => {
     const consul = new Consul({ url, token });

@@ -6,7 +6,7 @@ export interface ConsulUnderTest {
   readonly options: ConsulOptions;
   /** An agent runs checks, carries events and has a log; the embedded Consul does not. */
   readonly isAgent: boolean;
-  /** A request beside the client under test. */
+  /** Sends a raw request that bypasses the client under test. */
   readonly ask: (method: string, path: string, body?: string) => Promise<Response>;
 }
 

@@ -5,7 +5,7 @@ import { watchesContract } from './watch/watches.suite.ts';
 
 export { consulUnderTest, type ConsulUnderTest } from './consul-subject.suite.ts';
 
-/** All suites over one Consul. */
+/** Runs all contract suites against one Consul. */
 export function consulContract(subject: ConsulUnderTest): void {
   locksContract(subject);
   servicesContract(subject);

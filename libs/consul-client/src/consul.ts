@@ -1,4 +1,4 @@
-/** All that a service needs of Consul, over connections that its parts share. */
+/** A Consul client: KV, watches, locks, services, discovery and agent calls over shared connections. */
 import { ConsulAgent } from './consul-agent.ts';
 import { ConsulKv } from './kv/consul-kv.ts';
 import { ConsulLink } from './link/consul-link.ts';
@@ -17,7 +17,10 @@ export class Consul {
   readonly agent: ConsulAgent;
   readonly #link: ConsulLink;
 
-  /** Connects when it is first asked. @throws {Fault} `invalid_argument` when a URL is none. */
+  /**
+   * Connects on the first request.
+   * @throws {Fault} `invalid_argument` for an invalid URL.
+   */
   constructor(options: ConsulOptions) {
     this.#link = new ConsulLink(options);
     this.kv = new ConsulKv(this.#link);
@@ -28,7 +31,7 @@ export class Consul {
     this.agent = new ConsulAgent(this.#link);
   }
 
-  /** Deregisters its services, gives its locks back, and ends all watches and connections. */
+  /** Deregisters the client's services, releases its locks, and closes all watches and connections. */
   async close(): Promise<void> {
     this.watches.close();
     this.discovery.close();

@@ -1,34 +1,30 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { runReadmeExamples } from '../../../tools/services/index.mjs';
 import { Consul, EmbeddedConsul, serveConsul } from './index.ts';
 
-const ROOM = fileURLToPath(new URL('..', import.meta.url));
-const readme = readFileSync(join(ROOM, 'README.md'), 'utf8');
+const README = new URL('../README.md', import.meta.url);
 
-/**
- * `typecheck` compiles the examples in `testdata` under strict. They run as they stand, against the embedded
- * Consul.
- */
+/** The examples run from the Markdown. `testdata` has identical copies, which `typecheck` compiles. */
 test.each([
-  { name: 'config', prints: ['Welcome'] },
-  { name: 'service', prints: [['8080 is passing']] },
-  { name: 'call', prints: ['a page'] },
-  { name: 'lock', prints: ['the report'] },
-  { name: 'embedded', prints: ['Welcome'] },
-])('the example $name of the README does what it says', async ({ name, prints }) => {
-  const example = readFileSync(join(ROOM, 'testdata', `${name}.ts`), 'utf8');
-  expect(readme).toContain(`\`\`\`ts\n${example}\`\`\``);
+  { position: 0, name: 'config', prints: ['Welcome'] },
+  { position: 1, name: 'service', prints: [['8080 is passing']] },
+  { position: 2, name: 'call', prints: ['a page'] },
+  { position: 3, name: 'lock', prints: ['the report'] },
+  { position: 4, name: 'embedded', prints: ['Welcome'] },
+])('the README example $name prints the expected output', async ({ position, name, prints }) => {
+  const copy = readFileSync(new URL(`../testdata/${name}.ts`, import.meta.url), 'utf8');
+  expect(readFileSync(README, 'utf8')).toContain(`\`\`\`ts\n${copy}\`\`\``);
   const embedded = await EmbeddedConsul.open();
   const served = await serveConsul(embedded);
   const consul = new Consul({ url: served.url });
   const shop = createServer((_, response) => void response.end('a page'));
   await new Promise<void>((resolve) => shop.listen(0, '127.0.0.1', resolve));
-  mkdirSync(join(ROOM, 'test-results'), { recursive: true });
-  const folder = mkdtempSync(join(ROOM, 'test-results', 'readme-'));
+  const folder = mkdtempSync(join(tmpdir(), 'readme-'));
   const log = vi.spyOn(console, 'log').mockReturnValue();
   onTestFinished(async () => {
     log.mockRestore();
@@ -43,9 +39,9 @@ test.each([
     await consul.services.register({ name: 'shop', id: 'alive', port });
     await consul.services.register({ name: 'shop', id: 'dead', port: 1 });
   }
-  const path = join(folder, 'example.ts');
-  const here = example.replace('http://127.0.0.1:8500', served.url);
-  writeFileSync(path, here.replace("'data/consul'", JSON.stringify(join(folder, 'consul'))));
-  await import(path);
+  await runReadmeExamples(README, {
+    only: [position],
+    replace: { 'http://127.0.0.1:8500': served.url, "'data/consul'": JSON.stringify(join(folder, 'consul')) },
+  });
   expect(log.mock.calls).toEqual(prints.map((print) => [print]));
 });

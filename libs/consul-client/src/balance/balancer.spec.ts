@@ -5,7 +5,7 @@ import { Balancer, type ServiceInstance } from '../index.ts';
 
 let clock: FakeClock;
 let balancer: Balancer;
-/** Instances that do not answer. */
+/** IDs of the instances that fail every call. */
 let dead: Set<string>;
 let called: string[];
 
@@ -40,13 +40,13 @@ async function callMany(count: number): Promise<void> {
   for (let i = 0; i < count; i++) await balancer.call(work);
 }
 
-test('a call that fails goes to the next instance, and none is lost', async () => {
+test('a failed call is retried on the next instance, and no call is lost', async () => {
   dead.add('b');
   await callMany(30);
   expect(called.filter((id) => id === 'b')).toHaveLength(3);
 });
 
-test('an instance that is out gets no call until its time is over, and then one', async () => {
+test('an ejected instance gets no calls until its ejection ends, and then gets one', async () => {
   dead.add('b');
   await callMany(30);
   await callMany(300);
@@ -63,7 +63,7 @@ test('an instance that is out gets no call until its time is over, and then one'
   expect(called.filter((id) => id === 'b')).toHaveLength(100);
 });
 
-test('at most half of them are out', async () => {
+test('at most half of the instances are ejected', async () => {
   for (const id of ['a', 'b', 'c']) dead.add(id);
   for (let i = 0; i < 30; i++) await expect(balancer.call(work)).rejects.toThrow('does not answer');
   dead.clear();
@@ -71,7 +71,7 @@ test('at most half of them are out', async () => {
   expect(new Set(called).size).toBe(2);
 });
 
-test('the caller’s own fault is thrown at once, and held against no one', async () => {
+test('a non-retryable fault is thrown immediately and does not count against the instance', async () => {
   const refusing = async ({ id }: ServiceInstance): Promise<never> => {
     called.push(id);
     throw new Fault('invalid_argument', 'no such page');
@@ -82,7 +82,7 @@ test('the caller’s own fault is thrown at once, and held against no one', asyn
   expect(new Set(called).size).toBe(3);
 });
 
-test('a call that its caller aborted is not repeated, and held against no one', async () => {
+test('an aborted call is not retried and does not count against the instance', async () => {
   const end = new AbortController();
   const aborted = async ({ id }: ServiceInstance): Promise<never> => {
     called.push(id);
@@ -96,7 +96,7 @@ test('a call that its caller aborted is not repeated, and held against no one', 
   expect(new Set(called).size).toBe(3);
 });
 
-test('a call whose instance was replaced meanwhile goes to the new one', async () => {
+test('a call is retried on the new instance when its instance was replaced in flight', async () => {
   balancer.update(instancesOf('old'));
   const answer = balancer.call(async ({ id }) => {
     if (id === 'new') return id;
@@ -106,7 +106,7 @@ test('a call whose instance was replaced meanwhile goes to the new one', async (
   expect(await answer).toBe('new');
 });
 
-test('one without weight gets calls only when there is no other', async () => {
+test('an instance with weight 0 gets calls only when there is no other instance', async () => {
   const [a, b] = instancesOf('a', 'b') as [ServiceInstance, ServiceInstance];
   balancer.update([a, { ...b, weight: 0 }]);
   await callMany(10);
@@ -119,7 +119,7 @@ test.each([0, Number.NaN])('%d attempts are refused', async (attempts) => {
   await expect(balancer.call(work, { attempts })).rejects.toMatchObject({ code: 'invalid_argument' });
 });
 
-test('one that stays on the list keeps what is known of it', async () => {
+test('an instance keeps its failure state across list updates', async () => {
   dead.add('b');
   await callMany(30);
   balancer.update(instancesOf('b', 'c', 'd'));
@@ -127,7 +127,7 @@ test('one that stays on the list keeps what is known of it', async () => {
   expect(new Set(called)).toEqual(new Set(['c', 'd']));
 });
 
-test('calls that run count', async () => {
+test('in-flight calls count as outstanding', async () => {
   const busy = new Balancer({ strategy: 'least-outstanding', clock, random: new SeededRandom(1) });
   busy.update(instancesOf('a', 'b'));
   let end = (): void => undefined;
@@ -137,13 +137,13 @@ test('calls that run count', async () => {
   expect(others).not.toContain(await long);
 });
 
-test('without an instance a call is refused', async () => {
+test('a call is rejected when there is no instance', async () => {
   balancer.update([]);
   expect(() => balancer.pick()).toThrow(expect.objectContaining({ reason: 'no_instance' }));
   await expect(balancer.call(work)).rejects.toMatchObject({ code: 'unavailable' });
 });
 
-test('its end leaves no timer', async () => {
+test('close leaves no timer', async () => {
   dead.add('b');
   await callMany(30);
   balancer.close();

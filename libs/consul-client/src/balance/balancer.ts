@@ -1,11 +1,11 @@
 /**
- * Chooses instances for calls, and leaves out those that do not answer.
+ * A client-side load balancer that ejects failing instances.
  *
- * 1. An instance that failed several times in a row gets no call for a while, longer each time; after that
- *    one failure is enough.
- * 2. At most half of the instances are out at a time: when all fail, it is not theirs.
- * 3. With no instance it says so. It is not asked for one that was taken off the list, except by who lists
- *    them (`ServiceGroup` keeps the last good list).
+ * 1. An instance is ejected after several consecutive failures, for longer each time. After it returns, a
+ *    single failure ejects it again.
+ * 2. At most half of the instances are ejected at once: if all fail, the cause lies elsewhere.
+ * 3. A pick throws when there is no instance. An instance that was removed from the list is never picked
+ *    (`ServiceGroup` keeps the last good list).
  *
  * Tested by balancer.spec.ts.
  */
@@ -22,30 +22,30 @@ const ATTEMPTS = 3;
 export interface BalancerOptions {
   /** Default `round-robin`. */
   readonly strategy?: Strategy;
-  /** An instance is out after so many failures in a row. Default 3. */
+  /** Number of consecutive failures that eject an instance. Default 3. */
   readonly failuresMax?: number;
-  /** For so long the first time, milliseconds, and twice as long each time after. Default 5,000. */
+  /** Duration of the first ejection in milliseconds; it doubles with each further one. Default 5,000. */
   readonly outMs?: number;
-  /** Default the machine's. */
+  /** Defaults to the system clock. */
   readonly clock?: Clock;
   readonly random?: Random;
 }
 
 export interface CallOptions {
-  /** The strategy `ring` sends equal keys to one instance. */
+  /** Routing key for the `ring` strategy, which sends equal keys to the same instance. */
   readonly key?: string;
-  /** Instances that are tried. Default 3. */
+  /** Maximum number of instances to try. Default 3. */
   readonly attempts?: number;
-  /** The caller gives up: no other instance is tried, and none has failed. */
+  /** Aborts the call. No further instance is tried, and no failure is counted. */
   readonly signal?: AbortSignal;
 }
 
 class Member implements Candidate {
   outstanding = 0;
   failures = 0;
-  /** How often it was out, since it last answered. */
+  /** Number of ejections since the last successful call. */
   outs = 0;
-  /** Until then it gets no calls. */
+  /** The instance is ejected until this time. */
   outUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(public instance: ServiceInstance) {}
@@ -62,19 +62,22 @@ class Member implements Candidate {
 export class Balancer {
   readonly #options: Required<BalancerOptions>;
   #members: readonly Member[] = [];
-  /** Those that get calls. */
+  /** The members that currently get calls. */
   #rotation: readonly Member[] = [];
   #pick: Pick = () => 0;
   #cancelReturn = (): void => undefined;
   #isClosed = false;
 
-  /** @throws {Fault} `invalid_argument` for numbers that are none. */
+  /** @throws {Fault} `invalid_argument` for an unknown strategy or a number that is out of range. */
   constructor(options: BalancerOptions = {}) {
     const { failuresMax = FAILURES_MAX, outMs = OUT_MS } = options;
     checkIntegers({ failuresMax, outMs }, { failuresMax: { min: 1 }, outMs: { min: 1, max: TIMER_MAX_MS } });
     const { strategy = 'round-robin' } = options;
     if (!STRATEGIES.includes(strategy))
-      throw new Fault('invalid_argument', `there is no strategy ${strategy}`);
+      throw new Fault(
+        'invalid_argument',
+        `unknown strategy ${strategy}: expected one of ${STRATEGIES.join(', ')}`,
+      );
     this.#options = {
       failuresMax,
       outMs,
@@ -84,7 +87,7 @@ export class Balancer {
     };
   }
 
-  /** Those that may be chosen now; one that stays keeps what is known of it. */
+  /** Replaces the list of instances. An instance that stays on the list keeps its failure state. */
   update(instances: readonly ServiceInstance[]): void {
     const known = new Map(this.#members.map((member) => [member.id, member]));
     this.#members = instances.map((instance) => {
@@ -92,11 +95,11 @@ export class Balancer {
       member.instance = instance;
       return member;
     });
-    this.#turn();
+    this.#rebuildRotation();
   }
 
   /**
-   * The next instance. For calls that it need not know of; see {@link call}.
+   * Picks the next instance without tracking the call's outcome; {@link call} tracks it.
    * @throws {Fault} `unavailable`, reason `no_instance`.
    */
   pick(key = ''): ServiceInstance {
@@ -104,9 +107,9 @@ export class Balancer {
   }
 
   /**
-   * Calls an instance by `work`, and the next one when that throws. A fault that is not retryable, and a call
-   * that was aborted, are the caller's: they are thrown, and not held against the instance.
-   * @throws what `work` threw last, or as {@link pick}.
+   * Runs `work` on an instance, and on the next instance if it throws. A non-retryable fault or an abort is
+   * thrown immediately and does not count against the instance.
+   * @throws the last error of `work`, or the fault of {@link pick}.
    */
   async call<T>(work: (instance: ServiceInstance) => Promise<T>, options: CallOptions = {}): Promise<T> {
     checkIntegers(options, { attempts: { min: 1 } });
@@ -122,7 +125,7 @@ export class Balancer {
         member.outs = 0;
         return answer;
       } catch (error) {
-        if (signal?.aborted || isCallersOwn(error)) throw error;
+        if (signal?.aborted || isCallerError(error)) throw error;
         this.#failed(member);
         const isOther = this.#members.some((other) => !tried.has(other));
         if (tried.size >= attempts || !isOther) throw error;
@@ -132,7 +135,7 @@ export class Balancer {
     }
   }
 
-  /** Ends its timer, and starts no other. */
+  /** Cancels the ejection timer for good. */
   close(): void {
     this.#isClosed = true;
     this.#cancelReturn();
@@ -164,11 +167,11 @@ export class Balancer {
     if (!isOften || member.outUntilMs > nowMs || (out + 1) * 2 > this.#members.length) return;
     member.outUntilMs = nowMs + Math.min(outMs * 2 ** member.outs, OUT_MS_MAX);
     member.outs++;
-    this.#turn();
+    this.#rebuildRotation();
   }
 
-  /** Who gets calls from now on, until the next one is back. */
-  #turn(): void {
+  /** Rebuilds the rotation, and schedules the next rebuild for when an ejection ends. */
+  #rebuildRotation(): void {
     const { clock, strategy, random } = this.#options;
     this.#cancelReturn();
     const nowMs = clock.monotonicMs();
@@ -181,18 +184,18 @@ export class Balancer {
     this.#pick = this.#rotation.length === 0 ? () => 0 : pickerOf(strategy, this.#rotation, random);
     const returns = this.#members.filter(isOut).map(({ outUntilMs }) => outUntilMs - nowMs);
     if (returns.length > 0 && !this.#isClosed)
-      this.#cancelReturn = clock.after(Math.ceil(Math.min(...returns)), () => this.#turn());
+      this.#cancelReturn = clock.after(Math.ceil(Math.min(...returns)), () => this.#rebuildRotation());
   }
 }
 
-/** Those that are as wanted, or all where none is. */
+/** Returns the members that match, or all members if none matches. */
 function preferred(members: readonly Member[], isWanted: (member: Member) => boolean): readonly Member[] {
   const wanted = members.filter(isWanted);
   return wanted.length > 0 ? wanted : members;
 }
 
-/** What no other instance would do either. */
-function isCallersOwn(error: unknown): boolean {
+/** True if the caller caused the error, so that another instance would fail too. */
+function isCallerError(error: unknown): boolean {
   if (error instanceof Fault) return !error.retryable;
   return error instanceof Error && error.name === 'AbortError';
 }

@@ -15,7 +15,7 @@ function countsOf(strategy: Strategy, weights: readonly number[], seed: number):
   return counts;
 }
 
-/** Pearson's: how far `counts` are from what `weights` promise. */
+/** Pearson's chi-square statistic of `counts` against the distribution that `weights` define. */
 function chiSquare(counts: readonly number[], weights: readonly number[]): number {
   const sum = weights.reduce((a, b) => a + b, 0);
   return counts.reduce((total, count, i) => {
@@ -24,35 +24,38 @@ function chiSquare(counts: readonly number[], weights: readonly number[]): numbe
   }, 0);
 }
 
-describe('shares of the calls', () => {
+describe('distribution of calls', () => {
   const weights = [1, 2, 3, 4, 0, 10];
   const equal = weights.map(() => 1);
-  /** Of five degrees of freedom: random choices exceed it once in a thousand times. */
+  /** Critical value for five degrees of freedom at p = 0.001. */
   const LIMIT = 20.5;
 
-  test.each([1, 2, 3])('random choices are spread as promised, seed %i', (seed) => {
+  test.each([1, 2, 3])('random picks follow the expected distribution, seed %i', (seed) => {
     expect(chiSquare(countsOf('random', weights, seed), equal)).toBeLessThan(LIMIT);
     expect(chiSquare(countsOf('weighted-random', weights, seed), weights)).toBeLessThan(LIMIT);
-    // And the test can tell one from the other.
+    // The statistic rejects a distribution that ignores the weights.
     expect(chiSquare(countsOf('random', weights, seed), weights)).toBeGreaterThan(1_000);
   });
 
-  test.each([1, 2, 3])('turns are exact, seed %i', (seed) => {
+  test.each([1, 2, 3])('round-robin shares are exact, seed %i', (seed) => {
     expect(countsOf('round-robin', weights, seed)).toEqual(equal.map(() => PICKS / 6));
     expect(countsOf('weighted-round-robin', weights, seed)).toEqual([3_000, 6_000, 9_000, 12_000, 0, 30_000]);
   });
 });
 
-test('weighted turns are spread evenly', () => {
+test('weighted round robin interleaves instances evenly', () => {
   const pick = pickerOf('weighted-round-robin', candidatesOf([5, 1, 1]), new SeededRandom(1));
   expect(Array.from({ length: 7 }, () => pick(''))).toEqual([0, 0, 1, 0, 2, 0, 0]);
 });
 
-test.each(['weighted-round-robin', 'weighted-random'] as const)('%s without weights uses all', (strategy) => {
-  expect(countsOf(strategy, [0, 0, 0], 1).every((count) => count > PICKS / 4)).toBe(true);
-});
+test.each(['weighted-round-robin', 'weighted-random'] as const)(
+  '%s uses all instances when none has a weight',
+  (strategy) => {
+    expect(countsOf(strategy, [0, 0, 0], 1).every((count) => count > PICKS / 4)).toBe(true);
+  },
+);
 
-test('the one with the fewest calls is chosen, and idle ones in turn', () => {
+test('the instance with the fewest outstanding calls is picked, and idle instances rotate', () => {
   const candidates = [3, 0, 1].map((outstanding, i) => ({ id: `web-${i}`, weight: 1, outstanding }));
   const pick = pickerOf('least-outstanding', candidates, new SeededRandom(1));
   expect([pick(''), pick(''), pick('')]).toEqual([1, 1, 1]);
@@ -61,7 +64,7 @@ test('the one with the fewest calls is chosen, and idle ones in turn', () => {
   expect(countsOf('least-outstanding', [1, 1, 1], 1)).toEqual([20_000, 20_000, 20_000]);
 });
 
-test('a key keeps its instance while that is there', () => {
+test('a key maps to the same instance while that instance exists', () => {
   const five = pickerOf('ring', candidatesOf([1, 1, 1, 1, 1]), new SeededRandom(1));
   const four = pickerOf('ring', candidatesOf([1, 1, 1, 1]), new SeededRandom(2));
   const keys = Array.from({ length: 1_000 }, (_, i) => `user ${i}`);

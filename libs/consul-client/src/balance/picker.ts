@@ -1,6 +1,6 @@
 /**
- * Ways to choose one of several instances. Each makes a function that is called for every request: it makes
- * no objects, and knows neither time nor health.
+ * Load-balancing strategies. Each builds a function that runs for every request, allocates nothing, and does
+ * not depend on time or health.
  *
  * Their distributions are tested by picker.spec.ts.
  */
@@ -10,28 +10,28 @@ import { HashRing } from '@ringwatch/hash-ring';
 export const STRATEGIES = [
   'round-robin',
   'random',
-  /** In turn, as often as their weights say, and spread evenly. */
+  /** Round robin in proportion to the weights, evenly interleaved. */
   'weighted-round-robin',
   'weighted-random',
-  /** The one with the fewest calls that run. */
+  /** The instance with the fewest in-flight calls. */
   'least-outstanding',
-  /** The same one for the same key, for as long as it is there (consistent hashing). */
+  /** Consistent hashing: a key maps to the same instance while that instance exists. */
   'ring',
 ] as const;
 export type Strategy = (typeof STRATEGIES)[number];
 
 export interface Candidate {
   readonly id: string;
-  /** 0: only when there is no other. */
+  /** A candidate with weight 0 is picked only when there is no other. */
   readonly weight: number;
-  /** Calls that run. */
+  /** Number of in-flight calls. */
   readonly outstanding: number;
 }
 
-/** The place of the chosen one. */
+/** Returns the index of the picked candidate. */
 export type Pick = (key: string) => number;
 
-/** @param candidates at least one. */
+/** @param candidates must not be empty. */
 export function pickerOf(strategy: Strategy, candidates: readonly Candidate[], random: Random): Pick {
   const count = candidates.length;
   const isWeighted = candidates.some(({ weight }) => weight > 0);
@@ -39,7 +39,7 @@ export function pickerOf(strategy: Strategy, candidates: readonly Candidate[], r
     case 'random':
       return () => randomBelow(random, count);
     case 'weighted-round-robin':
-      return isWeighted ? smoothly(candidates) : inTurn(count, random);
+      return isWeighted ? smoothWeighted(candidates) : roundRobin(count, random);
     case 'weighted-random':
       return isWeighted ? byWeight(candidates, random) : () => randomBelow(random, count);
     case 'least-outstanding':
@@ -47,18 +47,21 @@ export function pickerOf(strategy: Strategy, candidates: readonly Candidate[], r
     case 'ring':
       return byKey(candidates);
     case 'round-robin':
-      return inTurn(count, random);
+      return roundRobin(count, random);
   }
 }
 
-/** Begins anywhere: else each change of the instances would begin with the first one. */
-function inTurn(count: number, random: Random): Pick {
+/** Starts at a random index; otherwise every list update would send the next call to the first instance. */
+function roundRobin(count: number, random: Random): Pick {
   let last = randomBelow(random, count);
   return () => (last = last + 1 < count ? last + 1 : 0);
 }
 
-/** Smooth weighted round robin, as in nginx: each gains its weight, the richest is taken and pays for all. */
-function smoothly(candidates: readonly Candidate[]): Pick {
+/**
+ * Smooth weighted round robin, as in nginx: each candidate gains its weight in credit, and the one with the
+ * most credit is picked and loses the total weight.
+ */
+function smoothWeighted(candidates: readonly Candidate[]): Pick {
   const weights = Float64Array.from(candidates, ({ weight }) => weight);
   const credits = new Float64Array(weights.length);
   const total = weights.reduce((sum, weight) => sum + weight, 0);
@@ -89,9 +92,9 @@ function byWeight(candidates: readonly Candidate[], random: Random): Pick {
 }
 
 function leastOutstanding(candidates: readonly Candidate[], random: Random): Pick {
-  const next = inTurn(candidates.length, random);
+  const next = roundRobin(candidates.length, random);
   return () => {
-    // Of several the next in turn, else an idle service would use one instance alone.
+    // Ties rotate; otherwise an idle service would always use the same instance.
     const first = next('');
     let best = first;
     for (let i = first + 1; i < first + candidates.length; i++) {

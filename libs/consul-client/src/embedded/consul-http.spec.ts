@@ -30,7 +30,7 @@ const web = { Name: 'web', Check: { CheckID: 'web-check', TTL: '10s' } };
 const passing = async (): Promise<number> =>
   ((await ask('GET', 'health/service/web?passing'))[1] as unknown[]).length;
 
-test('a check passes for as long as it is renewed, however often it is registered', async () => {
+test('a check passes while it is renewed, even when it is registered repeatedly', async () => {
   await ask('PUT', 'agent/service/register', web);
   expect(await passing()).toBe(0);
   await ask('PUT', 'agent/check/pass/web-check');
@@ -44,7 +44,7 @@ test('a check passes for as long as it is renewed, however often it is registere
   expect(await passing()).toBe(0);
 });
 
-test('a service that was critical for long is forgotten', async () => {
+test('a service that stays critical is deregistered', async () => {
   const check = { ...web.Check, DeregisterCriticalServiceAfter: '1h' };
   await ask('PUT', 'agent/service/register', { ...web, Check: check });
   await clock.advance(3_599_999);
@@ -53,7 +53,7 @@ test('a service that was critical for long is forgotten', async () => {
   expect(await ask('GET', 'catalog/services')).toEqual([200, {}]);
 });
 
-test('a time beyond what timers take is kept, too', async () => {
+test('a duration beyond the timer limit is honoured', async () => {
   const check = { ...web.Check, TTL: '1000h', Status: 'passing' };
   expect(await ask('PUT', 'agent/service/register', { ...web, Check: check })).toEqual([200, '']);
   await clock.advance(1_000 * 3_600_000 - 1);
@@ -62,7 +62,7 @@ test('a time beyond what timers take is kept, too', async () => {
   expect(await passing()).toBe(0);
 });
 
-test('a session that is not renewed loses its keys, which are then kept back for a while', async () => {
+test('an expired session loses its keys, and a lock delay applies to them', async () => {
   const create = async (body: object): Promise<string> =>
     ((await ask('PUT', 'session/create', body))[1] as { readonly ID: string }).ID;
   const id = await create({ TTL: '10s', LockDelay: 5 });
@@ -79,7 +79,7 @@ test('a session that is not renewed loses its keys, which are then kept back for
   expect((await ask('PUT', `session/renew/${id}`))[0]).toBe(404);
 });
 
-test('names of fields may be written in any case, and null is nothing', async () => {
+test('field names are case-insensitive, and null means absent', async () => {
   const service = { name: 'web', tags: null, check: { check_id: 'c', ttl: '10s', status: 'passing' } };
   expect(await ask('PUT', 'agent/service/register', service)).toEqual([200, '']);
   expect(await passing()).toBe(1);
@@ -97,12 +97,12 @@ test.each([
   ['kv/a?cas=0&acquire=x', '', 400],
   ['kv/a/../b', '', 301],
   ['acl/bootstrap', {}, 501],
-] as const)('PUT %s of %j is answered %i', async (target, body, status) => {
+] as const)('PUT %s with %j returns %i', async (target, body, status) => {
   expect((await ask('PUT', target, body))[0]).toBe(status);
   expect(await ask('GET', 'agent/services')).toEqual([200, {}]);
 });
 
-test('sessions have a limit, and the others are kept', async () => {
+test('a session beyond the limit is rejected, and existing sessions are kept', async () => {
   const name = 'x'.repeat(1024 * 1024);
   const answers = [];
   for (let i = 0; i < 10; i++) answers.push((await ask('PUT', 'session/create', { Name: name }))[0]);
@@ -110,7 +110,7 @@ test('sessions have a limit, and the others are kept', async () => {
   expect((await ask('PUT', 'kv/a', 'x'))[0]).toBe(200);
 });
 
-test('sessions, locks and services are there after a restart, with their whole time', async () => {
+test('sessions, locks and services survive a restart with their full TTL', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-embedded-'));
   const reopen = async (): Promise<void> => {
     await consul.close();

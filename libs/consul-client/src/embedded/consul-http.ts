@@ -1,9 +1,9 @@
 /**
- * Consul's HTTP API (1.8) over the embedded Consul, so that one client speaks to both: KV and transactions,
- * sessions, services with TTL checks, catalog and health, and what clients ask an agent about itself.
- * The mount hands a request in and sends the answer out; this room knows no HTTP server.
+ * Consul's HTTP API (1.8) over the embedded Consul, so that one client works with both: KV and transactions,
+ * sessions, services with TTL checks, catalog, health and agent information. The caller supplies the HTTP
+ * server, passes in each request and sends the response.
  *
- * What is not supported is refused with 501 and a sentence, never ignored.
+ * An unsupported feature is rejected with status 501 and an explanation, never ignored.
  *
  * Tested by libs/consul-client/src/embedded/consul-api.spec.ts and kv-store-differential.contract.spec.ts.
  */
@@ -16,10 +16,10 @@ import { text, unsupported, type ConsulRequest, type ConsulResponse } from './re
 import { answerService } from './service-http.ts';
 import { answerSession } from './session-http.ts';
 
-/** Path under which all of it is mounted. */
+/** Path prefix of the whole API. */
 export const CONSUL_PATH = '/v1/';
 
-/** Answers one request as Consul would; never rejects. */
+/** Handles one request as Consul would. Never rejects. */
 export async function handleConsulRequest(
   consul: EmbeddedConsul,
   request: ConsulRequest,
@@ -48,7 +48,7 @@ export async function handleConsulRequest(
   }
 }
 
-/** Consul's router takes `//`, `/./` and `/../` out of paths, encoded ones too, and sends clients there. */
+/** Consul's router removes `//`, `/./` and `/../` from a path, even when encoded, and redirects there. */
 function cleanPath(path: string): string {
   const decoded = decodeURIComponent(path);
   const cleaned = posix.normalize(decoded);
@@ -61,5 +61,5 @@ function statusOf({ code, reason }: Fault): number {
   if (code === 'not_found') return 404;
   if (code === 'unimplemented') return 501;
   if (code === 'resource_exhausted') return 429;
-  return 500; // Consul answers 500 for everything that may pass.
+  return 500; // Consul returns 500 for every transient failure.
 }

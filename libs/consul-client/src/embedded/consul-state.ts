@@ -1,14 +1,14 @@
 /**
- * All that the embedded Consul knows. Pure; its owner changes a copy, makes that durable and then shows it.
+ * The state of the embedded Consul, without I/O. The owner changes a copy, persists it and then publishes it.
  */
 import { KvTable } from './kv-table.ts';
 import { ServiceTable } from './service-table.ts';
 import { SessionTable } from './session-table.ts';
 
-/** What ends by time, unless it is renewed. */
+/** An item that expires unless it is renewed. */
 export interface Expiring {
   readonly kind: 'session' | 'lock-delay' | 'check' | 'critical-service';
-  /** Of the session or check, or the key. */
+  /** The session ID, check ID, service ID or key, depending on `kind`. */
   readonly id: string;
   readonly afterMs: number;
 }
@@ -20,7 +20,7 @@ export class ConsulState {
     readonly services = ServiceTable.of(),
   ) {}
 
-  /** Rises with every change. */
+  /** Increases with every change. */
   get revision(): number {
     return this.kv.index + this.sessions.index + this.services.index;
   }
@@ -30,7 +30,10 @@ export class ConsulState {
     return new ConsulState(this.kv.clone(sessions), sessions, this.services.clone());
   }
 
-  /** Ends a session, and what it held. @returns false when there is none. */
+  /**
+   * Ends a session and releases its keys.
+   * @returns false if the session does not exist.
+   */
   endSession(id: string): boolean {
     const session = this.sessions.get(id);
     if (session === undefined) return false;

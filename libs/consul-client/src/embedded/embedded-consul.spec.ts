@@ -40,7 +40,7 @@ describe('durability', () => {
     await again.close();
   });
 
-  test('indices go on rising after a restart, also behind a removal', async () => {
+  test('indices keep increasing after a restart, even when the last write was a deletion', async () => {
     const kv = await EmbeddedConsul.open({ path });
     await kv.put('a', '1');
     await kv.delete('a');
@@ -51,7 +51,7 @@ describe('durability', () => {
     await again.close();
   });
 
-  test('a part of a file that a crash left behind is ignored', async () => {
+  test('a partial file left by a crash is ignored', async () => {
     const kv = await EmbeddedConsul.open({ path });
     await kv.put('a', '1');
     await kv.close();
@@ -85,7 +85,7 @@ describe('durability', () => {
     expect(readFileSync(path, 'utf8')).toBe(damaged);
   });
 
-  test('a write that the disk refuses fails, changes nothing, and the store goes on', async () => {
+  test('a write that fails on disk changes nothing, and the store keeps working', async () => {
     const kv = await EmbeddedConsul.open({ path });
     await kv.put('a', '1');
     mkdirSync(`${path}.next`); // Opening the next file now fails, also for root.
@@ -114,7 +114,7 @@ describe('durability', () => {
 });
 
 describe('bounds', () => {
-  test('the thousand-and-first waiting write is refused', async () => {
+  test('the 1,001st queued write is rejected', async () => {
     const kv = await EmbeddedConsul.open({ path });
     const writes = Array.from({ length: 1_001 }, () => kv.put('a', 'x'));
     const refused = (await Promise.allSettled(writes)).filter(({ status }) => status === 'rejected');
@@ -131,7 +131,7 @@ describe('bounds', () => {
     await kv.close();
   });
 
-  test('a full store refuses more bytes, and takes them when something was removed', async () => {
+  test('a full store rejects writes, and accepts them again after a deletion', async () => {
     const kv = await EmbeddedConsul.open({ path });
     const value = Buffer.alloc(512 * 1024);
     const writes = Array.from({ length: 16 }, (_, n) => kv.put(`k${n}`, value));
@@ -146,7 +146,7 @@ describe('bounds', () => {
 });
 
 describe('waiting', () => {
-  test('ends by the clock, without news', async () => {
+  test('returns unchanged when the wait time elapses', async () => {
     const clock = new FakeClock();
     const kv = await EmbeddedConsul.open({ path, clock });
     let answered = false;
@@ -159,7 +159,7 @@ describe('waiting', () => {
     await kv.close();
   });
 
-  test('an index of a lost state is answered at once', async () => {
+  test('returns immediately for an index from a lost state', async () => {
     const kv = await EmbeddedConsul.open({ path, clock: new FakeClock() });
     expect((await kv.list('p', { index: 99, waitMs: 1_000 })).index).toBe(1);
     await kv.close();

@@ -1,13 +1,13 @@
 /**
- * Consul embedded in one process, kept in a file: for deployments without one. In the process it is a KV
- * store; over HTTP (`handleConsulRequest`) it has sessions, locks and services too.
+ * An in-process, file-backed Consul for deployments without a Consul cluster. In the process it is a KV
+ * store; over HTTP (`handleConsulRequest`) it also provides sessions, locks and services.
  *
- * 1. A write is acknowledged after it is durable, and only then seen by readers and waiters.
- * 2. Writes that arrive while one is being synced share the next sync, in order of arrival.
- * 3. When the disk refuses, the writes of that sync fail and the state stays as it was.
- * 4. One process holds the file; a second is refused.
- * 5. Waiters and queued writes are bounded; beyond that they are refused as `resource_exhausted`.
- * 6. Sessions and checks that no client renews end by time, which begins anew with the process.
+ * 1. A write is acknowledged, and visible to readers, only after it is durable.
+ * 2. Writes that arrive during a sync share the next sync, in arrival order (group commit).
+ * 3. When a disk write fails, all writes of that sync fail and the state is unchanged.
+ * 4. One process locks the file; a second process is rejected.
+ * 5. Blocking queries and queued writes are bounded; the excess is rejected as `resource_exhausted`.
+ * 6. Sessions and checks expire unless renewed. Their TTLs restart when the process restarts.
  *
  * Tested by embedded-consul.spec.ts and consul-http.spec.ts.
  */
@@ -36,24 +36,24 @@ const WAITERS_MAX = 1_000;
 
 export interface EmbeddedConsulOptions {
   /**
-   * The file; its folder is made. `PATH.lock` and `PATH.next` belong to it. Absent: nothing is kept, for
-   * tests and trials.
+   * Path of the state file; its directory is created. `PATH.lock` and `PATH.next` are used too. If unset, the
+   * state is kept only in memory.
    */
   readonly path?: string;
-  /** Default the machine's. */
+  /** Defaults to the system clock. */
   readonly clock?: Clock;
 }
 
 interface QueuedWrite {
-  /** Changes the next state. @returns how to tell of it once that is durable. */
+  /**
+   * Changes the next state.
+   * @returns a callback that settles the write once that state is durable.
+   */
   readonly apply: (next: ConsulState) => () => void;
   readonly reject: (fault: Fault) => void;
 }
 
-/**
- * A durable key-value store with Consul's semantics. Open it with {@link EmbeddedConsul.open}, end it with
- * `close`.
- */
+/** A durable key-value store with Consul's semantics. Open it with {@link EmbeddedConsul.open}. */
 export class EmbeddedConsul implements KvStore {
   readonly #path: string | undefined;
   readonly #clock: Clock;
@@ -119,8 +119,8 @@ export class EmbeddedConsul implements KvStore {
   }
 
   /**
-   * Reads a table by `read` as soon as what it returns is newer than the index in `options`, or when the wait
-   * is over.
+   * A blocking query: returns the result of `read` once its index exceeds `options.index`, or when the wait
+   * time elapses.
    */
   async waitFor<K extends 'kv' | 'sessions' | 'services', T extends { readonly index: number }>(
     table: K,
@@ -134,7 +134,7 @@ export class EmbeddedConsul implements KvStore {
       this.#checkOpen();
       const answer = read(this.#state[table]);
       const leftMs = deadlineMs - this.#clock.monotonicMs();
-      // An index beyond the table's is of another state: waiting for it would miss what happens now.
+      // An index beyond the table's comes from a lost state. Waiting for it would miss current changes.
       const news = index === undefined || answer.index > index || index > this.#state[table].index;
       if (news || leftMs <= 0) return answer;
       await this.#nextWrite(leftMs, signal);
@@ -143,7 +143,7 @@ export class EmbeddedConsul implements KvStore {
   }
 
   async transact(operations: readonly KvOperation[]): Promise<readonly KvRefusal[]> {
-    encodeOperations(operations); // What Consul refuses is refused here.
+    encodeOperations(operations); // Enforces Consul's transaction limits.
     const steps = operations.map(stepOf);
     return (await this.take(steps)).refusals;
   }
@@ -158,24 +158,31 @@ export class EmbeddedConsul implements KvStore {
     return this.change(({ kv }) => kv.transact(steps));
   }
 
-  /** Rises with every change of anything. */
+  /** Increases with every change of any table. */
   get revision(): number {
     return this.#state.revision;
   }
 
-  /** What ends by time is renewed. */
+  /** Restarts the item's TTL. */
   renew(expiring: Expiring): void {
     this.#expiry.renew(expiring);
   }
 
-  /** Changes the state durably; resolves to what `change` returned. @throws {Fault} what it threw. */
+  /**
+   * Changes the state durably and resolves to the result of `change`.
+   * @throws {Fault} any fault that `change` throws.
+   */
   change<T>(change: (next: ConsulState) => T): Promise<T> {
     this.#checkOpen();
     if (this.#queue.length >= QUEUED_WRITES_MAX) {
-      const full = new Fault('resource_exhausted', 'too many writes wait', {
-        reason: 'kv_busy',
-        retryAfterMs: 1_000,
-      });
+      const full = new Fault(
+        'resource_exhausted',
+        `write queue is full (limit ${QUEUED_WRITES_MAX}); retry later`,
+        {
+          reason: 'kv_busy',
+          retryAfterMs: 1_000,
+        },
+      );
       return Promise.reject(full);
     }
     const written = new Promise<T>((resolve, reject) => {
@@ -185,12 +192,12 @@ export class EmbeddedConsul implements KvStore {
       };
       this.#queue.push({ apply, reject });
     });
-    // Not by the promise: it is settled later than the last write.
+    // Check the flag, not the promise, which settles later than the last write.
     if (!this.#isWriting) this.#writing = this.#drain();
     return written;
   }
 
-  /** Ends waits, finishes queued writes and gives the lock back. */
+  /** Ends blocking queries, finishes queued writes and releases the file lock. */
   async close(): Promise<void> {
     if (this.#closed) return;
     this.#closed = true;
@@ -202,7 +209,7 @@ export class EmbeddedConsul implements KvStore {
 
   async #drain(): Promise<void> {
     this.#isWriting = true;
-    // What comes in the same turn shares the first step.
+    // Writes from the same event-loop tick share the first sync.
     await Promise.resolve();
     while (this.#queue.length > 0) {
       const batch = this.#queue;
@@ -228,7 +235,7 @@ export class EmbeddedConsul implements KvStore {
     try {
       await this.change((next) => next.expire(expired));
     } catch {
-      // The disk refuses, or the store is closed: the next start finds it, and the timer begins anew.
+      // The disk write failed or the store is closed. Restart the TTL, here or at the next start.
       if (!this.#closed) this.#expiry.renew(expired);
     }
   }
@@ -236,10 +243,14 @@ export class EmbeddedConsul implements KvStore {
   #nextWrite(timeoutMs: number, signal: AbortSignal | undefined): Promise<void> {
     if (signal?.aborted) return Promise.resolve();
     if (this.#waiters.size >= WAITERS_MAX) {
-      const full = new Fault('resource_exhausted', 'too many queries wait', {
-        reason: 'kv_busy',
-        retryAfterMs: 1_000,
-      });
+      const full = new Fault(
+        'resource_exhausted',
+        `too many blocking queries (limit ${WAITERS_MAX}); retry later`,
+        {
+          reason: 'kv_busy',
+          retryAfterMs: 1_000,
+        },
+      );
       return Promise.reject(full);
     }
     return new Promise((resolve) => {
@@ -264,7 +275,7 @@ export class EmbeddedConsul implements KvStore {
   }
 }
 
-/** Applies one write to the next state and returns how to settle it once that state is durable. */
+/** Applies one write to the next state. Returns a callback that settles it once that state is durable. */
 function outcomeOf(next: ConsulState, { apply, reject }: QueuedWrite): () => void {
   try {
     return apply(next);

@@ -1,12 +1,12 @@
 /**
- * Ends what no client renews. Time begins anew when the process starts: what was renewed before it ended has
- * its whole time again.
+ * Expires items that no client renews. Timers are not persisted, so every item gets its full TTL again after
+ * a restart.
  */
 import { TIMER_MAX_MS, type Clock } from '@ringwatch/kernel';
 import type { Expiring } from './consul-state.ts';
 
 export class Expiry {
-  /** What ends each wait, by name. */
+  /** The cancel function of each timer, by item name. */
   readonly #timers = new Map<string, () => void>();
 
   constructor(
@@ -14,7 +14,7 @@ export class Expiry {
     private readonly onExpired: (expired: Expiring) => void,
   ) {}
 
-  /** These end by time from now on, and nothing else; those that are known go on. */
+  /** Sets the complete list of tracked items. Timers of items that are already tracked keep running. */
   follow(expiring: readonly Expiring[]): void {
     const names = new Set(expiring.map(nameOf));
     for (const [name, cancel] of this.#timers) {
@@ -25,7 +25,7 @@ export class Expiry {
     for (const one of expiring) if (!this.#timers.has(nameOf(one))) this.renew(one);
   }
 
-  /** It has its whole time again. */
+  /** Restarts the item's TTL. */
   renew(expiring: Expiring): void {
     this.#timers.get(nameOf(expiring))?.();
     this.#wait(expiring, expiring.afterMs);
@@ -35,7 +35,7 @@ export class Expiry {
     this.follow([]);
   }
 
-  /** A timer alone would not take more than some weeks. */
+  /** Waits in steps, because a single timer is limited to about 25 days. */
   #wait(expiring: Expiring, leftMs: number): void {
     const name = nameOf(expiring);
     const stepMs = Math.min(leftMs, TIMER_MAX_MS);
@@ -48,7 +48,7 @@ export class Expiry {
   }
 }
 
-/** With another time it is another one. */
+/** The name includes the TTL, so that a changed TTL starts a new timer. */
 function nameOf({ kind, id, afterMs }: Expiring): string {
   return `${kind} ${id} ${afterMs}`;
 }

@@ -1,7 +1,7 @@
 /**
- * An object in a request, read as Consul reads it: names in any case, with underscores or not, and null as if
- * it were not there. A value of another type is refused. @throws {Fault} `invalid_argument` from every
- * method.
+ * A JSON object of a request, decoded as Consul does: field names ignore case and underscores, and null means
+ * absent. A value of the wrong type is rejected.
+ * @throws {Fault} `invalid_argument` from every method.
  */
 import { Fault } from '@ringwatch/kernel';
 import { decodeText, parseJson } from '@ringwatch/kernel/internal/text';
@@ -16,10 +16,10 @@ export class Fields {
 
   static of(value: unknown): Fields {
     if (typeof value === 'object' && value !== null && !Array.isArray(value)) return new Fields(value);
-    throw refused('an object is missing');
+    throw refused('expected an object');
   }
 
-  /** Of a body; without one there are no fields. */
+  /** Parses a request body. An empty body has no fields. */
   static in(body: Buffer | undefined): Fields {
     return body === undefined || body.length === 0 ? new Fields({}) : Fields.of(parsed(body));
   }
@@ -28,23 +28,23 @@ export class Fields {
     return this.#values.get(plain(name));
   }
 
-  /** '' when it is not there. */
+  /** Returns '' if the field is absent. */
   text(name: string): string {
     const value = this.raw(name) ?? '';
     if (typeof value === 'string') return value;
-    throw refused(`${name} is no text`);
+    throw refused(`${name} must be a string`);
   }
 
   number(name: string): number | undefined {
     const value = this.raw(name);
     if (value === undefined || (typeof value === 'number' && Number.isSafeInteger(value))) return value;
-    throw refused(`${name} is no number`);
+    throw refused(`${name} must be an integer`);
   }
 
   texts(name: string): readonly string[] {
     const value = this.raw(name) ?? [];
     if (Array.isArray(value) && value.every((one): one is string => typeof one === 'string')) return value;
-    throw refused(`${name} is no list of texts`);
+    throw refused(`${name} must be a list of strings`);
   }
 
   textsByName(name: string): Readonly<Record<string, string>> {
@@ -52,7 +52,7 @@ export class Fields {
     const isMap = typeof value === 'object' && !Array.isArray(value);
     if (isMap && Object.values(value).every((one) => typeof one === 'string'))
       return value as Readonly<Record<string, string>>;
-    throw refused(`${name} has something else than texts`);
+    throw refused(`${name} must contain only strings`);
   }
 
   object(name: string): Fields | undefined {
@@ -63,11 +63,14 @@ export class Fields {
   objects(name: string): readonly Fields[] {
     const value = this.raw(name) ?? [];
     if (Array.isArray(value)) return value.map(Fields.of);
-    throw refused(`${name} is no list`);
+    throw refused(`${name} must be a list`);
   }
 }
 
-/** The JSON of a body. @throws {Fault} `invalid_argument`. */
+/**
+ * Parses a body as JSON.
+ * @throws {Fault} `invalid_argument`.
+ */
 export function parsed(body: Buffer): unknown {
   const options = { source: 'Request decode failed: the body' };
   return parseJson(decodeText(body, options), options);

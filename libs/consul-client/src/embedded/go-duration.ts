@@ -1,4 +1,4 @@
-/** Durations as Go writes them, which Consul's API takes: `15s`, `1m30s`; a number is nanoseconds. */
+/** Durations in Go's syntax, which Consul's API uses: `15s`, `1m30s`. A number means nanoseconds. */
 import { Fault } from '@ringwatch/kernel';
 
 const UNITS_MS: Readonly<Record<string, number>> = {
@@ -12,7 +12,10 @@ const UNITS_MS: Readonly<Record<string, number>> = {
 };
 const PART = /(\d{1,9}(?:\.\d{1,9})?)(ns|us|µs|ms|s|m|h)/g;
 
-/** Milliseconds. @throws {Fault} `invalid_argument` for `value`, which the caller knows as `name`. */
+/**
+ * Parses `value` to milliseconds.
+ * @throws {Fault} `invalid_argument`, naming the field `name`.
+ */
 export function durationMs(name: string, value: unknown): number {
   if (typeof value === 'number' && value >= 0) return value / 1e6;
   const parts = typeof value === 'string' ? [...value.matchAll(PART)] : [];

@@ -39,16 +39,16 @@ test.each([
   ['PUT', 'a?acquire=session', 500],
   ['GET', 'a?dc=elsewhere', 501],
   ['POST', 'a', 405],
-])('%s %s is answered %i', async (method, target, status) => {
+])('%s %s returns %i', async (method, target, status) => {
   expect((await send(method, target)).status).toBe(status);
 });
 
-test('a body above 512 KiB is answered 413 and not kept', async () => {
+test('a body above 512 KiB returns 413 and is not stored', async () => {
   expect((await send('PUT', 'a', Buffer.alloc(512 * 1024 + 1))).status).toBe(413);
   expect((await send('GET', 'a')).status).toBe(404);
 });
 
-test('answers carry index, leader and contact, as clients of Consul expect', async () => {
+test('responses carry the index, leader and last-contact headers that Consul clients expect', async () => {
   await send('PUT', 'a', 'x');
   const { headers, body } = await send('GET', 'a');
   expect(headers).toMatchObject({
@@ -60,17 +60,17 @@ test('answers carry index, leader and contact, as clients of Consul expect', asy
   expect(JSON.parse(String(body))).toEqual([item]);
 });
 
-test('raw is the value alone', async () => {
+test('raw returns only the value', async () => {
   await send('PUT', 'a', 'x\u0000y');
   expect((await send('GET', 'a?raw')).body.toString()).toBe('x\u0000y');
 });
 
-test('keys are cut behind the first separator after the prefix', async () => {
+test('keys are truncated after the first separator that follows the prefix', async () => {
   for (const key of ['d/a', 'd/b/x', 'd/b/y']) await send('PUT', key, '');
   expect(JSON.parse(String((await send('GET', 'd/?keys&separator=/')).body))).toEqual(['d/a', 'd/b/']);
 });
 
-test('a closed store answers 500, which clients may retry', async () => {
+test('a closed store returns 500, which clients may retry', async () => {
   await kv.close();
   expect((await send('GET', 'a')).status).toBe(500);
 });
@@ -79,11 +79,11 @@ const KV = { Verb: 'set', Key: 'a', Value: 'eA==' };
 
 test.each([
   ['no JSON', 'x', 400],
-  ['no list', '{}', 400],
+  ['a body that is not a list', '{}', 400],
   ['another kind of operation', [{ Node: {} }], 501],
   ['null', [{ KV: null }], 501],
   ['an unknown verb', [{ KV: { ...KV, Verb: 'fly' } }], 501],
-  ['an index that is none', [{ KV: { ...KV, Index: 'x' } }], 400],
+  ['an invalid index', [{ KV: { ...KV, Index: 'x' } }], 400],
   ['no key', [{ KV: { Verb: 'set' } }], 409],
   ['too many operations', Array.from({ length: 65 }, () => ({ KV })), 413],
 ])('a transaction with %s changes nothing', async (_, operations, status) => {
@@ -93,7 +93,7 @@ test.each([
   expect((await send('GET', 'a')).status).toBe(404);
 });
 
-test('a transaction answers what it wrote, and the values that it read', async () => {
+test('a transaction returns the entries that it wrote and the values that it read', async () => {
   const steps = [{ KV }, { KV: { Verb: 'get', Key: 'a' } }];
   const body = Buffer.from(JSON.stringify(steps));
   const request = { method: 'PUT', path: '/v1/txn', query: new URLSearchParams(), body };

@@ -3,7 +3,7 @@
  *
  * 1. Supported: GET (recurse, keys, separator, raw, index, wait), PUT (cas, flags, acquire, release), DELETE
  *    (cas, recurse).
- * 2. A transaction has all operations on keys that Consul knows.
+ * 2. Transactions support all of Consul's KV verbs.
  *
  * Tested by kv-http.spec.ts.
  */
@@ -62,13 +62,13 @@ export async function transact(
   return itemsJson({ Results: results, Errors: null });
 }
 
-/** @throws {Fault} `invalid_argument` for what is no list, `unimplemented` for anything but keys. */
+/** @throws {Fault} `invalid_argument` if the body is not a list, `unimplemented` for a non-KV operation. */
 function operationsOf(body: Buffer): readonly Fields[] {
   const steps = parsed(body);
-  if (!Array.isArray(steps)) throw new Fault('invalid_argument', 'Failed to parse body: it is no list');
+  if (!Array.isArray(steps)) throw new Fault('invalid_argument', 'Failed to parse body: expected a list');
   return steps.map((step) => {
     const operation = Fields.of(step).object('KV');
-    if (operation === undefined) throw unsupported('transactions on anything but keys');
+    if (operation === undefined) throw unsupported('transaction operations other than KV');
     return operation;
   });
 }
@@ -108,7 +108,7 @@ function stepOf(fields: Fields): KvStep {
     case 'check-not-exists':
       return { kind: 'absent', key };
   }
-  throw unsupported(`transactions with ${JSON.stringify(verb)}`);
+  throw unsupported(`the transaction verb ${JSON.stringify(verb)}`);
 }
 
 async function read(kv: EmbeddedConsul, key: string, request: ConsulRequest): Promise<ConsulResponse> {
@@ -159,7 +159,9 @@ function tooLarge(bytes: number, max: number): Fault {
   return new Fault('invalid_argument', detail, { reason: 'value_too_large' });
 }
 
-/** JSON with the flags as numbers: those of 64 bits are none of JavaScript's. */
+/**
+ * Serializes flags as JSON numbers. They arrive as strings, because 64 bits do not fit a JavaScript number.
+ */
 function itemsJson(body: unknown): ConsulResponse {
   const answer = json(200, body);
   return { ...answer, body: String(answer.body).replace(/"Flags":"(\d+)"/g, '"Flags":$1') };
@@ -177,7 +179,7 @@ function itemOf({ key, value, flags, createIndex, modifyIndex, lockIndex, sessio
   };
 }
 
-/** Keys, each cut behind the first separator after the prefix, without repetition. */
+/** Returns the distinct keys, each truncated after the first separator that follows the prefix. */
 function keysOf(entries: readonly KvEntry[], prefix: string, separator: string | null): readonly string[] {
   const keys = entries.map(({ key }) => {
     const end = separator === null || separator === '' ? -1 : key.indexOf(separator, prefix.length);
@@ -186,7 +188,10 @@ function keysOf(entries: readonly KvEntry[], prefix: string, separator: string |
   return [...new Set(keys)];
 }
 
-/** Flags have 64 bits; `consul lock` marks its keys by such ones. @throws {Fault} `invalid_argument`. */
+/**
+ * Parses 64-bit flags; `consul lock` uses the full width.
+ * @throws {Fault} `invalid_argument`.
+ */
 function flagsOf(text: string): number | bigint {
   if (!/^\d{1,20}$/.test(text) || BigInt(text) >= 2n ** 64n)
     throw new Fault('invalid_argument', `Invalid flags: ${text.slice(0, 40)}`);

@@ -1,10 +1,11 @@
 /**
- * The state of the embedded store: entries under Consul's rules, checked against Consul 1.8.7 by a
- * differential test. Pure; the owner clones it, changes the clone, makes it durable and only then shows it.
+ * The KV table of the embedded Consul, checked against Consul 1.8.7 by a differential test. It does no I/O:
+ * the owner changes a clone, persists it and then publishes it.
  *
- * 1. The index rises by one with every mutation that changes something, and only then.
- * 2. Putting an entry's own value and flags again succeeds and changes nothing.
- * 3. A removed key leaves a tombstone with its index, so that waiters on its prefix see the removal.
+ * 1. The index increases by one for every mutation that changes something, and only then.
+ * 2. Writing an entry's current value and flags again succeeds and changes nothing.
+ * 3. A deleted key leaves a tombstone with its index, so that blocking queries on its prefix see the
+ * deletion.
  *    Tombstones are bounded; a listing without any entry or tombstone has the index of the whole store.
  *
  * Tested by libs/consul-client/src/kv/kv-store-differential.contract.spec.ts.
@@ -13,15 +14,15 @@ import { Fault } from '@ringwatch/kernel';
 import { SessionTable, type Session } from './session-table.ts';
 import { VALUE_BYTES_MAX, type KvEntry, type KvListing, type KvRefusal } from '../kv/kv-store.ts';
 
-/** Entries in the store. */
+/** Maximum number of entries. */
 export const ENTRIES_MAX = 10_000;
-/** Keys and values together, bytes. */
+/** Maximum total size of all keys and values. */
 export const TOTAL_BYTES_MAX = 8 * 1024 * 1024;
-/** One key, bytes of UTF-8. */
+/** Maximum size of one key in UTF-8. */
 export const KEY_BYTES_MAX = 1_024;
 const TOMBSTONES_MAX = 4_096;
 
-/** One change, as Consul's API knows it. `cas` as in {@link KvStore}. */
+/** One mutation of Consul's KV API. `cas` works as in {@link KvStore}. */
 export type KvMutation =
   | {
       readonly kind: 'put';
@@ -32,7 +33,7 @@ export type KvMutation =
     }
   | { readonly kind: 'delete'; readonly key: string; readonly cas?: number }
   | { readonly kind: 'delete-tree'; readonly prefix: string }
-  /** Writes it for a session that holds it then, or held it until then. */
+  /** Writes the entry and acquires or releases its lock for a session. */
   | {
       readonly kind: 'lock' | 'unlock';
       readonly key: string;
@@ -41,24 +42,24 @@ export type KvMutation =
       readonly session: string;
     };
 
-/** What has to be so for a transaction to be done: an entry is as it was, there is one, there is none. */
+/** A precondition of a transaction: an entry is unchanged, is held by a session, exists or is absent. */
 type KvCondition =
   | { readonly kind: 'check'; readonly key: string; readonly index: number }
   | { readonly kind: 'check-session'; readonly key: string; readonly session: string }
   | { readonly kind: 'get'; readonly key: string }
   | { readonly kind: 'absent'; readonly key: string };
 
-/** A part of a transaction. */
+/** One operation of a transaction. */
 export type KvStep = KvMutation | KvCondition;
 
-/** What a transaction has come to: nothing was done when there are refusals. */
+/** The result of a transaction. If there are refusals, nothing was applied. */
 export interface KvOutcome {
   readonly refusals: readonly KvRefusal[];
-  /** Of each step that has one, the entry as it was then. */
+  /** For each step that yields an entry, the entry as of that step. */
   readonly entries: readonly { readonly step: KvStep; readonly entry: KvEntry }[];
 }
 
-/** A key as it was before a transaction. */
+/** The state of a key before a transaction, for rollback. */
 interface Touched {
   readonly entry: KvEntry | undefined;
   readonly tombstone: number | undefined;
@@ -71,7 +72,7 @@ export class KvTable {
   readonly #entries = new Map<string, KvEntry>();
   readonly #tombstones = new Map<string, number>();
 
-  /** @param sessions those that may hold keys. */
+  /** @param sessions the sessions that may lock keys. */
   constructor(
     index = 1,
     entries: Iterable<KvEntry> = [],
@@ -81,7 +82,7 @@ export class KvTable {
     for (const entry of entries) this.#set(entry);
   }
 
-  /** Index of the last change; 1 before the first, because clients take 0 for "do not wait". */
+  /** Index of the last change. It starts at 1, because clients interpret 0 as "do not block". */
   get index(): number {
     return this.#index;
   }
@@ -96,7 +97,7 @@ export class KvTable {
     return copy;
   }
 
-  /** One entry, with the index to wait on: its own, or the store's when there is none. */
+  /** Returns an entry and the index to block on: that of the entry, its tombstone or the whole store. */
   get(key: string): { readonly entry: KvEntry | undefined; readonly index: number } {
     const entry = this.#entries.get(key);
     return { entry, index: entry?.modifyIndex ?? this.#tombstones.get(key) ?? this.#index };
@@ -111,9 +112,9 @@ export class KvTable {
   }
 
   /**
-   * Applies one mutation. Returns whether its condition held, as Consul answers.
-   * @throws {Fault} `invalid_argument` for what Consul refuses too, `resource_exhausted` when the store is
-   *   full.
+   * Applies one mutation and returns whether its condition held, as Consul does.
+   * @throws {Fault} `invalid_argument` for input that Consul rejects, `resource_exhausted` when the store is
+   * full.
    */
   apply(mutation: KvMutation): boolean {
     switch (mutation.kind) {
@@ -122,7 +123,7 @@ export class KvTable {
         const existing = this.#entries.get(key);
         checkEntry(key, mutation.value);
         if (cas !== undefined && cas !== (existing?.modifyIndex ?? 0)) return false;
-        // Who holds it still does, but Consul counts its locks anew.
+        // The session keeps the lock, but Consul resets the lock index.
         return this.#put(mutation, existing, { ...existing, lockIndex: 0 });
       }
       case 'lock':
@@ -135,7 +136,7 @@ export class KvTable {
       }
       case 'delete': {
         const entry = this.#entries.get(mutation.key);
-        if (entry === undefined) return true; // Gone already, whatever the condition was.
+        if (entry === undefined) return true; // An absent key counts as deleted, whatever `cas` is.
         if (mutation.cas !== undefined && mutation.cas !== entry.modifyIndex) return false;
         this.#remove([entry]);
         return true;
@@ -146,7 +147,10 @@ export class KvTable {
     }
   }
 
-  /** Takes from a session what it holds, as one change. @returns the keys. */
+  /**
+   * Releases or deletes all keys of a session as one change.
+   * @returns the keys.
+   */
   releaseAll({ id, behavior }: Session): readonly string[] {
     const held = [...this.#entries.values()].filter(({ session }) => session === id);
     if (behavior === 'delete') this.#remove(held);
@@ -157,7 +161,10 @@ export class KvTable {
     return held.map(({ key }) => key);
   }
 
-  /** Applies all steps as one change, or none. @throws {Fault} `resource_exhausted` as {@link apply}. */
+  /**
+   * Applies all steps atomically.
+   * @throws {Fault} `resource_exhausted`, like {@link apply}.
+   */
   transact(steps: readonly KvStep[]): KvOutcome {
     const before = this.#index;
     const touched = new Map<string, Touched>();
@@ -203,7 +210,10 @@ export class KvTable {
     if (tombstone !== undefined) this.#tombstones.set(key, tombstone);
   }
 
-  /** Applies a step. @returns why it does not hold, in Consul's words. */
+  /**
+   * Applies a step.
+   * @returns Consul's error text if the step fails.
+   */
   #refusalOf(step: KvStep): string | undefined {
     if (isCondition(step)) return unmet(step, this.#entries.get(step.key));
     try {
@@ -228,7 +238,7 @@ export class KvTable {
     return this.#put(mutation, existing, { lockIndex: (existing?.lockIndex ?? 0) + 1, session });
   }
 
-  /** Writes an entry with the lock that it has, or another one. */
+  /** Writes an entry with the given lock state. */
   #put(
     { key, value, flags }: Pick<KvEntry, 'key' | 'value' | 'flags'>,
     existing: KvEntry | undefined,
@@ -243,7 +253,11 @@ export class KvTable {
       (existing === undefined && this.#entries.size >= ENTRIES_MAX) ||
       this.#bytes + growth > TOTAL_BYTES_MAX
     ) {
-      throw new Fault('resource_exhausted', 'the embedded store is full', { reason: 'kv_store_full' });
+      throw new Fault(
+        'resource_exhausted',
+        `KV store is full (limit ${ENTRIES_MAX} entries, ${TOTAL_BYTES_MAX} bytes); delete unused keys`,
+        { reason: 'kv_store_full' },
+      );
     }
     this.#index += 1;
     this.#tombstones.delete(key);
@@ -283,7 +297,7 @@ function isCondition(step: KvStep): step is KvCondition {
   return ['check', 'check-session', 'get', 'absent'].includes(step.kind);
 }
 
-/** Why a mutation was not done, in Consul's words. */
+/** Consul's error text for a failed mutation. */
 function refusalText(mutation: KvMutation): string {
   if (mutation.kind === 'delete-tree') return '';
   const key = `key "${mutation.key}"`;
@@ -299,7 +313,7 @@ function refusalText(mutation: KvMutation): string {
   }
 }
 
-/** Why a condition does not hold, in Consul's words. */
+/** Consul's error text if the condition does not hold. */
 function unmet(condition: KvCondition, entry: KvEntry | undefined): string | undefined {
   const key = `key "${condition.key}"`;
   switch (condition.kind) {
@@ -325,12 +339,12 @@ function unmet(condition: KvCondition, entry: KvEntry | undefined): string | und
 function checkEntry(key: string, value: Buffer): void {
   const keyBytes = Buffer.byteLength(key);
   if (keyBytes === 0 || keyBytes > KEY_BYTES_MAX) {
-    throw new Fault('invalid_argument', `a key has 1 to ${KEY_BYTES_MAX} bytes, this has ${keyBytes}`, {
+    throw new Fault('invalid_argument', `key has ${keyBytes} bytes: expected 1 to ${KEY_BYTES_MAX}`, {
       reason: 'kv_key_size',
     });
   }
   if (value.length > VALUE_BYTES_MAX) {
-    const detail = `a value has at most ${VALUE_BYTES_MAX} bytes, this has ${value.length}`;
+    const detail = `value has ${value.length} bytes, which exceeds the limit of ${VALUE_BYTES_MAX}`;
     throw new Fault('invalid_argument', detail, { reason: 'value_too_large' });
   }
 }

@@ -1,16 +1,14 @@
-/**
- * What clients ask an agent about itself and its cluster: the embedded Consul is one node in one data center.
- */
+/** Agent and cluster information endpoints. The embedded Consul is one node in one data center. */
 import { json, type ConsulRequest, type ConsulResponse } from './request.ts';
 import type { EmbeddedConsul } from './embedded-consul.ts';
 
 export const NODE = 'ringwatch';
 export const DATA_CENTER = 'dc1';
 export const ADDRESS = '127.0.0.1';
-/** The check that says that the node is there. */
+/** ID of the node's liveness check. */
 export const NODE_CHECK = 'serfHealth';
 const PORT = 8300;
-/** The release whose API this is. */
+/** The Consul release whose API is implemented. */
 const VERSION = '1.8.7';
 const ID = '00000000-0000-0000-0000-000000000001';
 
@@ -46,7 +44,7 @@ const MEMBER = {
   DelegateCur: 4,
 };
 
-/** Undefined when the request is for something else. */
+/** Returns undefined if the request matches none of these routes. */
 export function answerNode(
   consul: EmbeddedConsul,
   { method }: ConsulRequest,

@@ -1,4 +1,4 @@
-/** Requests to the embedded Consul, and its answers: what all parts of its API share. */
+/** Request and response types of the embedded Consul, and the functions that its endpoints share. */
 import { Fault, TIMER_MAX_MS } from '@ringwatch/kernel';
 import type { KvListOptions } from '../kv/kv-store.ts';
 import { durationMs } from './go-duration.ts';
@@ -8,7 +8,7 @@ const WAIT_MAX_MS = 10 * 60_000;
 
 export interface ConsulRequest {
   readonly method: string;
-  /** Path as it came, still percent-encoded, without the query: `/v1/kv/a%2Fb`. */
+  /** The path as received, still percent-encoded and without the query string: `/v1/kv/a%2Fb`. */
   readonly path: string;
   readonly query: URLSearchParams;
   readonly body?: Buffer;
@@ -23,10 +23,13 @@ export interface ConsulResponse {
 }
 
 export function unsupported(what: string): Fault {
-  return new Fault('unimplemented', `the embedded Consul does not know ${what}`);
+  return new Fault('unimplemented', `the embedded Consul does not support ${what}`);
 }
 
-/** What a request waits for. @throws {Fault} `invalid_argument`. */
+/**
+ * Parses the blocking-query parameters of a request.
+ * @throws {Fault} `invalid_argument`.
+ */
 export function waitOf({ query, signal }: ConsulRequest): KvListOptions {
   const index = query.get('index');
   const wait = query.get('wait');

@@ -1,10 +1,13 @@
-/** The embedded Consul behind a bare HTTP server: for tests, and where it has a process of its own. */
+/** A minimal HTTP server for the embedded Consul, for tests and for running it as its own process. */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { handleConsulRequest } from './consul-http.ts';
 import type { EmbeddedConsul } from './embedded-consul.ts';
 
-/** Serves `consul` to this machine, on a free port unless told otherwise. @throws when the port is taken. */
+/**
+ * Serves `consul` on the loopback interface, by default on a free port.
+ * @throws if the port is in use.
+ */
 export async function serveConsul(
   consul: EmbeddedConsul,
   port = 0,
@@ -32,10 +35,10 @@ async function answer(
 ): Promise<void> {
   const gone = new AbortController();
   response.on('close', () => gone.abort());
-  // As it came: a URL's parser would take `..` out of a key.
+  // Split the raw URL, because a URL parser would remove `..` from a key.
   const [path = '/', query = ''] = (request.url ?? '').split('?', 2);
   const chunks = await request.toArray().catch(() => undefined);
-  if (chunks === undefined) return; // The client left.
+  if (chunks === undefined) return; // The client disconnected.
   const { status, headers, body } = await handleConsulRequest(consul, {
     method: request.method ?? 'GET',
     path,

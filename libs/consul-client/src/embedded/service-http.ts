@@ -20,9 +20,9 @@ type Item = Readonly<Record<string, unknown>>;
 
 const STATUSES: readonly unknown[] = ['passing', 'warning', 'critical'] satisfies HealthStatus[];
 const TOLD: Readonly<Record<string, HealthStatus>> = { pass: 'passing', warn: 'warning', fail: 'critical' };
-/** Consul keeps as much of what a check says. */
+/** Consul truncates the output of a check to this length. */
 const OUTPUT_CHARS_MAX = 4_096;
-/** What only an agent could do, which runs checks. */
+/** Check types that need a real agent to run them. */
 const PROBES = [
   'HTTP',
   'TCP',
@@ -34,7 +34,7 @@ const PROBES = [
   'AliasNode',
 ];
 
-/** Undefined when the request is for something else. */
+/** Returns undefined if the request matches none of these routes. */
 export async function answerService(
   consul: EmbeddedConsul,
   request: ConsulRequest,
@@ -59,7 +59,7 @@ export async function answerService(
   return area === 'agent' ? json(200, body) : indexed(json(200, body), index);
 }
 
-/** What is read, by its request; undefined when there is none. */
+/** Read handlers by route. A handler returns undefined if the item does not exist. */
 const READS: Readonly<
   Record<string, (services: ServiceTable, name: string, query: URLSearchParams) => unknown>
 > = {
@@ -165,7 +165,7 @@ async function changeCheck(
   return text(200, '');
 }
 
-/** A check that is critical for as long as people want the service, or all of the node, out of discovery. */
+/** Maintenance mode is a critical check that hides the service, or the whole node, from discovery. */
 function setMaintenance(services: ServiceTable, serviceId: string, query: URLSearchParams): void {
   const enable = query.get('enable');
   if (enable !== 'true' && enable !== 'false')
@@ -193,14 +193,14 @@ function newService(fields: Fields): Omit<StoredService, 'createIndex' | 'modify
   };
 }
 
-/** @param place behind the service's id, where it has several. */
+/** @param place suffix of the default check ID, for a service with several checks. */
 function newCheck(
   fields: Fields,
   service: Pick<StoredService, 'id' | 'name'> | undefined,
   place: string,
 ): NewCheck {
   const probe = PROBES.find((name) => ![undefined, ''].includes(fields.raw(name) as undefined));
-  if (probe !== undefined) throw unsupported(`checks that an agent runs (${probe}): tell it by a TTL check`);
+  if (probe !== undefined) throw unsupported(`checks that an agent runs (${probe}): use a TTL check`);
   const [ttl, after, status] = ['TTL', 'DeregisterCriticalServiceAfter', 'Status'].map((name) =>
     fields.text(name),
   );
@@ -287,7 +287,7 @@ function checkItem(table: ServiceTable, check: StoredCheck): CheckItem {
   };
 }
 
-const NODE_IS_THERE: CheckItem = {
+const NODE_ALIVE_CHECK: CheckItem = {
   Node: NODE,
   CheckID: NODE_CHECK,
   Name: 'Serf Health Status',
@@ -304,11 +304,11 @@ const NODE_IS_THERE: CheckItem = {
 };
 
 function allChecks(table: ServiceTable): readonly CheckItem[] {
-  return [NODE_IS_THERE, ...table.checks.map((check) => checkItem(table, check))];
+  return [NODE_ALIVE_CHECK, ...table.checks.map((check) => checkItem(table, check))];
 }
 
-/** Those that decide whether a service is healthy: its own and its node's. */
+/** Returns the checks that determine a service's health: its own and its node's. */
 function checksOf(table: ServiceTable, serviceId: string): readonly CheckItem[] {
   const own = table.checks.filter((check) => check.serviceId === serviceId || check.serviceId === '');
-  return [NODE_IS_THERE, ...own.map((check) => checkItem(table, check))];
+  return [NODE_ALIVE_CHECK, ...own.map((check) => checkItem(table, check))];
 }

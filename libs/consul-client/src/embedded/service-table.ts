@@ -1,6 +1,5 @@
 /**
- * Services of the embedded Consul and their checks, all on its one node. Pure: who owns it says when time is
- * over.
+ * The services and checks of the embedded Consul's single node. It has no timers: the owner expires items.
  */
 import { BoundedMap } from './bounded-map.ts';
 import type { HealthStatus } from '../service/instance.ts';
@@ -24,9 +23,11 @@ export interface StoredCheck {
   readonly output: string;
   /** '' for a check of the node. */
   readonly serviceId: string;
-  /** It is critical when nothing is told of it for so long, milliseconds; absent: never. */
+  /** The check turns critical after this many milliseconds without an update. Unset means never. */
   readonly ttlMs?: number;
-  /** Its service is forgotten when it was critical for so long, milliseconds; absent: never. */
+  /**
+   * The service is deregistered after the check is critical for this many milliseconds. Unset means never.
+   */
   readonly deregisterAfterMs?: number;
   readonly createIndex: number;
   readonly modifyIndex: number;
@@ -34,7 +35,7 @@ export interface StoredCheck {
 
 type New<T> = Omit<T, 'createIndex' | 'modifyIndex'>;
 
-/** A check without a status keeps that which it has; a new one is critical. */
+/** If `status` is omitted, an existing check keeps its status and a new check starts as critical. */
 export type NewCheck = Omit<New<StoredCheck>, 'status' | 'output'> &
   Partial<Pick<StoredCheck, 'status' | 'output'>>;
 
@@ -60,7 +61,7 @@ export class ServiceTable {
     return table;
   }
 
-  /** Of the last change. */
+  /** Index of the last change. */
   get index(): number {
     return this.#index;
   }
@@ -87,8 +88,8 @@ export class ServiceTable {
   }
 
   /**
-   * Registers a service with its checks. One that is known is as it was; those that it had besides stay,
-   * unless `isReplacing`.
+   * Registers a service with its checks. An existing check keeps its status. Other existing checks of the
+   * service are kept unless `isReplacing` is set.
    */
   register(service: New<StoredService>, checks: readonly NewCheck[], isReplacing = false): void {
     this.#index++;
@@ -106,7 +107,7 @@ export class ServiceTable {
     this.#renew(check);
   }
 
-  /** @returns false when there is none. */
+  /** @returns false if the service does not exist. */
   deregister(id: string): boolean {
     if (!this.#services.delete(id)) return false;
     this.#index++;
@@ -118,7 +119,10 @@ export class ServiceTable {
     if (this.#checks.delete(id)) this.#index++;
   }
 
-  /** @returns false when there is no such check. */
+  /**
+   * Updates a check's status and output.
+   * @returns false if the check does not exist.
+   */
   tell(id: string, status: HealthStatus, output: string): boolean {
     const check = this.#checks.get(id);
     if (check === undefined) return false;

@@ -22,7 +22,7 @@ const LOCK_DELAY = '15s';
 const LOCK_DELAY_MS_MAX = 60_000;
 const SECONDS_BELOW = 1_000;
 
-/** Undefined when the request is for something else. */
+/** Returns undefined if the request matches none of these routes. */
 export async function answerSession(
   consul: EmbeddedConsul,
   request: ConsulRequest,
@@ -65,14 +65,14 @@ export async function answerSession(
   return undefined;
 }
 
-/** @throws {Fault} `invalid_argument` for what Consul refuses too. */
+/** @throws {Fault} `invalid_argument` for input that Consul rejects. */
 function sessionOf(fields: Fields): Omit<Session, 'createIndex'> {
   const behavior = fields.text('Behavior') || 'release';
   if ((fields.text('Node') || NODE) !== NODE) throw new Fault('internal', 'Missing node registration');
   if (behavior !== 'release' && behavior !== 'delete')
     throw new Fault('invalid_argument', `Invalid Behavior setting '${behavior}'`);
   const checks = [...fields.texts('Checks'), ...fields.texts('NodeChecks')];
-  if (checks.some((name) => name !== NODE_CHECK)) throw unsupported('sessions with checks of services');
+  if (checks.some((name) => name !== NODE_CHECK)) throw unsupported('sessions with service checks');
   const ttl = fields.text('TTL');
   const ttlMs = ttl === '' ? undefined : durationMs('Session TTL', ttl);
   if (ttlMs !== undefined && (ttlMs < TTL_MS_MIN || ttlMs > TTL_MS_MAX))
@@ -87,7 +87,7 @@ function sessionOf(fields: Fields): Omit<Session, 'createIndex'> {
   };
 }
 
-/** A small number is seconds, a large one nanoseconds. */
+/** As in Consul, a small number means seconds and a large number means nanoseconds. */
 function lockDelayOf(value: unknown = LOCK_DELAY): number {
   const isSeconds = typeof value === 'number' && value < SECONDS_BELOW;
   return durationMs('lock delay', isSeconds ? `${value}s` : value);

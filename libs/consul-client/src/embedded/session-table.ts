@@ -1,24 +1,24 @@
 /**
- * Sessions of the embedded Consul, and the keys that no client may lock for a while because a session was
- * lost. Pure: who owns it says when time is over.
+ * The sessions of the embedded Consul, and the lock delays of keys whose session was lost. It has no timers:
+ * the owner expires items.
  */
 import { BoundedMap } from './bounded-map.ts';
 
 export interface Session {
   readonly id: string;
   readonly name: string;
-  /** It is over when it is not renewed for so long, milliseconds; absent: never. */
+  /** The session expires after this many milliseconds without a renewal. Unset means never. */
   readonly ttlMs?: number;
-  /** As it was given, `15s`. */
+  /** The TTL as the client sent it, such as `15s`. */
   readonly ttl: string;
-  /** What it held is given to no one for so long after its end, milliseconds. */
+  /** After the session ends, its keys cannot be locked for this many milliseconds. */
   readonly lockDelayMs: number;
-  /** What becomes of the keys that it holds. */
+  /** Whether the session's keys are released or deleted when it ends. */
   readonly behavior: 'release' | 'delete';
   readonly createIndex: number;
 }
 
-/** For how long a key is kept back, milliseconds. */
+/** A key that cannot be locked, and the delay in milliseconds. */
 export type LockDelay = readonly [key: string, delayMs: number];
 
 export class SessionTable {
@@ -40,7 +40,7 @@ export class SessionTable {
     return table;
   }
 
-  /** Of the last change. */
+  /** Index of the last change. */
   get index(): number {
     return this.#index;
   }
@@ -49,7 +49,7 @@ export class SessionTable {
     return this.#sessions.values;
   }
 
-  /** Keys that are kept back, each with how long, milliseconds. */
+  /** The active lock delays. */
   get delays(): readonly LockDelay[] {
     return this.#delays.values;
   }
@@ -72,7 +72,7 @@ export class SessionTable {
     this.#index++;
   }
 
-  /** @param keys what it held. */
+  /** @param keys the keys that the session held. */
   end({ id, lockDelayMs }: Session, keys: readonly string[]): void {
     this.#index++;
     this.#sessions.delete(id);

@@ -1,13 +1,14 @@
 /**
- * The file of the embedded Consul: a whole state per write, replaced in one step. Configuration is small and
- * rare, so simplicity wins over an append log; a crash leaves the old file or the new one, never a part.
+ * The state file of the embedded Consul. Every write atomically replaces the whole file: configuration is
+ * small and rarely changes, so this is simpler than an append-only log. A crash leaves the old file or the
+ * new one.
  *
  * Line 1 is a header `{"format","version","index","sessions","services","sha256"}` with the index of each
- * table, each further line an entry (an array), or an object with one of `session`, `delay`, `service`,
- * `check`; the hash covers those lines. Version 1 had entries only.
+ * table. Each further line is an entry (an array), or an object with one of `session`, `delay`, `service` and
+ * `check`. The hash covers those lines. Version 1 has only entries.
  *
- * 1. A write is durable when `writeTable` resolves: data synced, renamed, folder synced.
- * 2. What does not match its hash, its format or its version is refused and left alone, never overwritten.
+ * 1. A write is durable when `writeState` resolves: data synced, file renamed, directory synced.
+ * 2. A file with a wrong hash, format or version is rejected and never overwritten.
  *
  * Tested by embedded-consul.spec.ts.
  */
@@ -50,8 +51,8 @@ type Line =
   | { readonly check: StoredCheck };
 
 /**
- * The stored state; an absent file is an empty store.
- * @throws {Fault} `data_loss` when the file is damaged, `failed_precondition` when a newer version wrote it.
+ * Reads the state. A missing file is an empty store.
+ * @throws {Fault} `data_loss` if the file is corrupt, `failed_precondition` if a newer version wrote it.
  */
 export async function readState(path: string): Promise<ConsulState> {
   let text: string;
@@ -64,9 +65,9 @@ export async function readState(path: string): Promise<ConsulState> {
   }
   const end = text.indexOf('\n');
   const header = parse(path, text.slice(0, Math.max(0, end))) as Header;
-  if (header.format !== FORMAT) throw damaged(path, 'it is no store');
+  if (header.format !== FORMAT) throw damaged(path, 'it is not a state file');
   if (header.version > VERSION) {
-    const detail = `${path} has version ${header.version}, this program reads ${VERSION}`;
+    const detail = `${path} has format version ${header.version} (supported: ${VERSION}); upgrade`;
     throw new Fault('failed_precondition', detail, { reason: 'kv_file_version' });
   }
   const body = text.slice(end + 1);
@@ -96,8 +97,8 @@ function stateOf(header: Header, lines: readonly (EntryLine | Line)[]): ConsulSt
 }
 
 /**
- * Replaces the file by `state`. @throws {Fault} `unavailable` when the disk refuses; the old file then
- * stands.
+ * Replaces the file with `state`.
+ * @throws {Fault} `unavailable` if the disk write fails; the old file remains.
  */
 export async function writeState(path: string, { kv, sessions, services }: ConsulState): Promise<void> {
   const lines: readonly (EntryLine | Line)[] = [
@@ -142,12 +143,12 @@ function parse(path: string, line: string): unknown {
   try {
     return JSON.parse(line) as unknown;
   } catch {
-    throw damaged(path, 'it does not parse');
+    throw damaged(path, 'it cannot be parsed');
   }
 }
 
 function damaged(path: string, why: string): Fault {
-  const detail = `${path} is damaged: ${why}. Restore it or move it away`;
+  const detail = `${path} is corrupt: ${why}. Restore it or move it away`;
   return new Fault('data_loss', detail, { reason: 'kv_file_damaged' });
 }
 

@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { ConsulKv } from '../index.ts';
 
-/** A client of a server that answers by `listener`; both end with the test. */
+/** Starts a server that runs `listener` and returns its client. Both are closed after the test. */
 async function clientOf(listener: RequestListener, timeoutMs = 100): Promise<ConsulKv> {
   const server = createServer(listener);
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -32,7 +32,7 @@ test.each([
     reason: 'consul_no_leader',
   },
   {
-    title: 'a lost call',
+    title: 'a lost RPC',
     status: 500,
     body: 'rpc error making call: EOF',
     code: 'unavailable',
@@ -77,16 +77,16 @@ test('an address without a listener is unavailable', async () => {
 });
 
 test.each([
-  { title: 'never answers', listener: (() => undefined) as RequestListener },
+  { title: 'never responds', listener: (() => undefined) as RequestListener },
   {
-    title: 'dies in the middle of its answer',
+    title: 'dies in the middle of its response',
     listener: ((_, response) => {
       response.writeHead(200, { ...consul, 'content-length': '100' }).write('[{');
       setImmediate(() => response.destroy());
     }) as RequestListener,
   },
   {
-    title: 'drips its answer',
+    title: 'trickles its response',
     listener: ((_, response) => {
       response.writeHead(200, consul).write('[');
       const drip = setInterval(() => response.write(' '), 10);
@@ -98,7 +98,7 @@ test.each([
   await expect(kv.get('a')).rejects.toMatchObject({ code: 'unavailable' });
 });
 
-test('an answer without an index is not taken for an empty store', async () => {
+test('a response without an index is not mistaken for an empty store', async () => {
   const kv = await clientOf((_, response) => response.writeHead(404).end());
   await expect(kv.list('p/')).rejects.toMatchObject({
     code: 'unavailable',
@@ -106,14 +106,14 @@ test('an answer without an index is not taken for an empty store', async () => {
   });
 });
 
-test('an empty answer of a server without a leader is not taken for an empty store', async () => {
+test('an empty response from a leaderless server is not mistaken for an empty store', async () => {
   const kv = await clientOf((_, response) =>
     response.writeHead(404, { ...consul, 'x-consul-knownleader': 'false' }).end(),
   );
   await expect(kv.list('p/')).rejects.toMatchObject({ code: 'unavailable', reason: 'consul_no_leader' });
 });
 
-test('a null value is an empty one, and the token goes with every request', async () => {
+test('a null value reads as empty, and every request carries the token', async () => {
   const tokens: unknown[] = [];
   const kv = await clientOf((request, response) => {
     tokens.push(request.headers['x-consul-token']);
@@ -124,12 +124,15 @@ test('a null value is an empty one, and the token goes with every request', asyn
   expect(tokens).toEqual(['secret', 'secret']);
 });
 
-test.each(['false', '', 'null', '"true"', '1'])('a write answered by %j did not happen', async (body) => {
-  const kv = await clientOf((_, response) => response.writeHead(200, consul).end(body));
-  expect(await kv.put('a', '1', { cas: 5 })).toBe(false);
-});
+test.each(['false', '', 'null', '"true"', '1'])(
+  'a write with the response %j counts as not applied',
+  async (body) => {
+    const kv = await clientOf((_, response) => response.writeHead(200, consul).end(body));
+    expect(await kv.put('a', '1', { cas: 5 })).toBe(false);
+  },
+);
 
-test('a blocking list may take its wait beyond the timeout of a request', async () => {
+test('a blocking list may wait longer than the request timeout', async () => {
   const kv = await clientOf((_, response) => {
     setTimeout(() => response.writeHead(200, consul).end(JSON.stringify([ITEM])), 150);
   });
@@ -142,6 +145,6 @@ test.each([0, -1, NaN, 2 ** 31, '5', null])('the timeout %j is refused', (timeou
   );
 });
 
-test('what is no URL is refused at once', () => {
+test('an invalid URL is rejected immediately', () => {
   expect(() => new ConsulKv({ url: '127.0.0.1' })).toThrow('not a Consul URL');
 });

@@ -1,7 +1,7 @@
 /**
  * Consul's KV store.
  *
- * 1. A refused CAS resolves to undefined or false, so success is `=== true` and nothing else.
+ * 1. npm `consul` resolves a failed CAS to undefined or false, so only `=== true` means success.
  * 2. A missing key or prefix is a valid result. A listing that ACLs filtered is a fault.
  *
  * Tested by consul-kv.spec.ts and libs/consul-client/src/kv/kv-store.contract.spec.ts.
@@ -27,7 +27,7 @@ export class ConsulKv implements KvStore {
   readonly #link: ConsulLink;
   readonly #close: () => void;
 
-  /** @throws {Fault} `invalid_argument` as {@link ConsulLink}. */
+  /** @throws {Fault} `invalid_argument` for an invalid URL or timeout. */
   constructor(options: LinkOptions) {
     [this.#link, this.#close] = linkOf(options);
   }
@@ -51,9 +51,9 @@ export class ConsulKv implements KvStore {
   }
 
   /**
-   * The keys under `prefix`, without their values.
-   * @param separator each is cut behind the first one after the prefix, and told once: `/` for the next
-   * folders.
+   * Lists the keys under `prefix`, without their values.
+   * @param separator truncates each key after the first separator that follows the prefix, and removes
+   * duplicates. Use `/` to list one folder level.
    */
   async keys(prefix: string, separator?: string): Promise<readonly string[]> {
     const path = `/kv/${prefix.split('/').map(encodeURIComponent).join('/')}`;
@@ -96,7 +96,7 @@ export class ConsulKv implements KvStore {
     }
   }
 
-  /** Ends its connections; requests that run fail as `unavailable`. */
+  /** Closes the connections. In-flight requests fail as `unavailable`. */
   close(): void {
     this.#close();
   }
@@ -112,7 +112,7 @@ interface ConsulItem {
   readonly Session?: string;
 }
 
-/** What Consul says of a transaction that it did not do; undefined for any other failure. */
+/** Returns Consul's reasons for rolling back a transaction, or undefined for any other failure. */
 function refusalsOf(error: unknown): readonly KvRefusal[] | undefined {
   const { cause, reason } = error as Fault;
   const { response } = (cause ?? {}) as {
@@ -127,7 +127,7 @@ interface ConsulRefusal {
   readonly What: string;
 }
 
-/** An entry as Consul writes it. */
+/** Decodes an entry of a Consul response. */
 export function entryOf(body: unknown): KvEntry {
   const item = body as ConsulItem;
   return {

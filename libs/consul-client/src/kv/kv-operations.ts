@@ -1,24 +1,24 @@
-/** Transactions as `/v1/txn` takes them, and Consul's limits of one. */
+/** Encodes transactions for `/v1/txn` and enforces Consul's limits on them. */
 import { Fault } from '@ringwatch/kernel';
 import { checkKvOptions, type KvOperation } from './kv-store.ts';
 
 export const OPERATIONS_MAX = 64;
-/** Of its JSON, in which values are base64. */
+/** Limit on the JSON body, in which values are base64. */
 export const TRANSACTION_BYTES_MAX = 512 * 1024;
 
 /**
- * The body of a request. @throws {Fault} `invalid_argument` for numbers that are none, and for more than
- *   Consul takes.
+ * Builds the request body.
+ * @throws {Fault} `invalid_argument` for an invalid number, or a transaction beyond Consul's limits.
  */
 export function encodeOperations(operations: readonly KvOperation[]): readonly object[] {
   if (operations.length > OPERATIONS_MAX) {
-    const detail = `a transaction has at most ${OPERATIONS_MAX} operations, this has ${operations.length}`;
+    const detail = `transaction has ${operations.length} operations (limit ${OPERATIONS_MAX}); split it`;
     throw new Fault('invalid_argument', detail, { reason: 'kv_operations_many' });
   }
   const steps = operations.map((operation) => ({ KV: stepOf(operation) }));
   const bytes = Buffer.byteLength(JSON.stringify(steps));
   if (bytes > TRANSACTION_BYTES_MAX) {
-    const detail = `a transaction has at most ${TRANSACTION_BYTES_MAX} bytes as JSON, this has ${bytes}`;
+    const detail = `transaction has ${bytes} bytes as JSON (limit ${TRANSACTION_BYTES_MAX}); split it`;
     throw new Fault('invalid_argument', detail, { reason: 'value_too_large' });
   }
   return steps;

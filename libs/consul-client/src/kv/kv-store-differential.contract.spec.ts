@@ -1,7 +1,7 @@
 /**
- * The embedded store against Consul, by the same requests to both: equal answers, and equal order of indices.
- * Consul's own numbers differ (its index counts all Raft entries), so indices are compared by what they say
- * about each other.
+ * Differential test: sends the same requests to the embedded store and to Consul, and expects equal
+ * responses. Consul's index counts all Raft entries, so indices are compared by their order, not their
+ * values.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -29,7 +29,7 @@ const VERBS = [
   'unlock',
   'check-session',
 ];
-/** Sessions by name; there is none of the last one. */
+/** Session names. The last one never exists. */
 const SESSIONS = ['one', 'two', 'none'];
 const PREFIXES = ['', 'd', 'd/', 'd/e/', 'none/'];
 
@@ -46,9 +46,9 @@ interface Request {
   readonly body?: string;
   /** Name of a stored index to pass as `cas`. */
   readonly casOf?: string;
-  /** A transaction instead. */
+  /** If set, the request is a transaction of these steps. */
   readonly steps?: readonly Step[];
-  /** What is done for a session: with the key, or its end and a new one of the name. */
+  /** A session operation: acquire or release the key, or replace the session with a new one. */
   readonly session?: { readonly name: string; readonly action: 'acquire' | 'release' | 'renew' };
 }
 
@@ -60,10 +60,10 @@ interface Step {
   readonly session: string;
 }
 
-/** One side of the comparison: remembers the index of each key, because the two sides number differently. */
+/** One side of the comparison. It tracks the index of each key, because the two sides number differently. */
 class Side {
   readonly #indices = new Map<string, number>();
-  /** Id by name. */
+  /** Session IDs by name. */
   readonly #sessions = new Map<string, string>();
   constructor(
     readonly url: string,
@@ -111,7 +111,7 @@ class Side {
     return { status: answer.status, Results, Errors };
   }
 
-  /** Ends the session of a name, and begins another one. */
+  /** Destroys the named session and creates a new one. */
   async #renew(name: string): Promise<void> {
     await fetch(`${this.url}/v1/session/destroy/${this.#idOf(name)}`, { method: 'PUT' });
     const body = JSON.stringify({ LockDelay: '0s', Behavior: name === 'one' ? 'release' : 'delete' });
@@ -129,7 +129,7 @@ class Side {
     return named;
   }
 
-  /** The body with keys without prefix, and indices by their rank within the answer. */
+  /** Normalizes a body: strips the key prefix and replaces each index with its rank in the response. */
   #comparable(body: unknown): unknown {
     if (!Array.isArray(body)) return body;
     if (typeof body[0] === 'string') return body.map((key: string) => key.slice(this.prefix.length));
@@ -175,7 +175,7 @@ function randomRequest(random: SeededRandom): Request {
 describe.skipIf(!server.available)(
   `embedded store and Consul ${server.available ? '' : server.reason}`,
   () => {
-    test.each([1, 2, 3, 4])('answer alike to the requests of seed %i', async (seed) => {
+    test.each([1, 2, 3, 4])('respond identically to the requests of seed %i', async (seed) => {
       const folder = await mkdtemp(join(tmpdir(), 'ringwatch-kv-'));
       const kv = await EmbeddedConsul.open({ path: join(folder, 'kv') });
       const embedded = await serveConsul(kv);
@@ -189,7 +189,7 @@ describe.skipIf(!server.available)(
       try {
         for (let step = 0; step < STEPS; step++) {
           const request = randomRequest(random);
-          // A listing after each step, so that every effect is compared, and each side knows its indices.
+          // List after each step, to compare every effect and to update each side's indices.
           for (const next of [request, { method: 'GET', key: '', query: 'recurse' }]) {
             const [consul, own] = [await sides[0].send(next), await sides[1].send(next)];
             expect({ step, next, answer: own }).toEqual({ step, next, answer: consul });

@@ -18,7 +18,7 @@ async function openEmbedded(): Promise<{ readonly kv: EmbeddedConsul; close(): P
 
 kvStoreContract('the embedded store', async () => ({ ...(await openEmbedded()), prefix: '' }));
 
-kvStoreContract('the embedded store behind HTTP, by the Consul client', async () => {
+kvStoreContract('the embedded store over HTTP, through the Consul client', async () => {
   const embedded = await openEmbedded();
   const server = await serveConsul(embedded.kv);
   const kv = new ConsulKv({ url: server.url });

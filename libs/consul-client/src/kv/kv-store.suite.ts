@@ -1,11 +1,11 @@
 /**
- * What every {@link KvStore} does, wherever the data are kept. Runs over the embedded store, the embedded
- * store behind HTTP, and a real Consul.
+ * The contract of {@link KvStore}. It runs against the embedded store, the embedded store over HTTP, and a
+ * real Consul.
  */
 import { watchPrefix, type KvListing, type KvStore } from '../index.ts';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 
-/** A store under test; `prefix` is its own, so that suites can share a server. */
+/** A store under test. Its `prefix` is unique, so that suites can share a server. */
 export interface KvStoreUnderTest {
   readonly kv: KvStore;
   readonly prefix: string;
@@ -81,13 +81,13 @@ function keepsEntries(current: Current): void {
   test.each([
     { title: 'empty', value: Buffer.alloc(0) },
     { title: 'binary', value: Buffer.from([0, 255, 128, 10]) },
-    { title: 'of the greatest size', value: Buffer.alloc(512 * 1024, 'x') },
+    { title: 'of the maximum size', value: Buffer.alloc(512 * 1024, 'x') },
   ])('keeps a value that is $title', async ({ value }) => {
     await current().kv.put(key('v'), value);
     expect((await current().kv.get(key('v')))?.value.equals(value)).toBe(true);
   });
 
-  test('refuses a value above 512 KiB for good', async () => {
+  test('rejects a value above 512 KiB as not retryable', async () => {
     const put = current().kv.put(key('v'), Buffer.alloc(512 * 1024 + 1));
     await expect(put).rejects.toMatchObject({ code: 'invalid_argument', reason: 'value_too_large' });
   });
@@ -112,7 +112,7 @@ function keepsEntries(current: Current): void {
 function comparesAndSets(current: Current): void {
   const key = (name: string): string => `${current().prefix}${name}`;
 
-  test('cas 0 writes only where nothing is', async () => {
+  test('cas 0 writes only if the key is absent', async () => {
     expect(await current().kv.put(key('a'), '1', { cas: 0 })).toBe(true);
     expect(await current().kv.put(key('a'), '2', { cas: 0 })).toBe(false);
     expect(await textOf(current(), 'a')).toBe('1');
@@ -127,7 +127,7 @@ function comparesAndSets(current: Current): void {
     expect(await textOf(current(), 'a')).toBe('2');
   });
 
-  test('of racing cas writers exactly one wins', async () => {
+  test('exactly one of several concurrent cas writers wins', async () => {
     await current().kv.put(key('a'), 'start');
     const cas = (await current().kv.get(key('a')))?.modifyIndex ?? 0;
     const wins = await Promise.all(
@@ -151,7 +151,7 @@ function comparesAndSets(current: Current): void {
 function transacts(current: Current): void {
   const key = (name: string): string => `${current().prefix}${name}`;
 
-  test('a transaction is done as one change', async () => {
+  test('a transaction is applied atomically', async () => {
     const { kv, prefix } = current();
     await kv.put(key('old'), 'x');
     const before = await kv.get(key('old'));
@@ -174,7 +174,7 @@ function transacts(current: Current): void {
     expect(await kv.transact([])).toEqual([]);
   });
 
-  test('of a transaction that does not hold nothing is done, and each reason is told', async () => {
+  test('a failed transaction changes nothing and reports every reason', async () => {
     const { kv } = current();
     await kv.put(key('a'), 'x');
     const refusals = await kv.transact([
@@ -193,7 +193,7 @@ function transacts(current: Current): void {
     expect(await textOf(current(), 'a')).toBe('x');
   });
 
-  test('writes that come together, or that change nothing, all end', async () => {
+  test('concurrent writes and no-op writes all complete', async () => {
     const { kv } = current();
     expect(await Promise.all([kv.put(key('a'), '1', { cas: 77 }), kv.put(key('b'), '2')])).toEqual([
       false,
@@ -203,7 +203,7 @@ function transacts(current: Current): void {
     expect(await Promise.all([kv.put(key('d'), '1'), kv.put(key('e'), '2')])).toEqual([true, true]);
   });
 
-  test('a transaction larger than Consul takes is refused', async () => {
+  test('a transaction above the size limit is rejected', async () => {
     const half = Buffer.alloc(300 * 1024);
     const operations = [key('a'), key('b')].map((name) => ({ kind: 'put', key: name, value: half }) as const);
     await expect(current().kv.transact(operations)).rejects.toMatchObject({ reason: 'value_too_large' });
@@ -223,7 +223,7 @@ function transacts(current: Current): void {
 function listsAndWaits(current: Current): void {
   const key = (name: string): string => `${current().prefix}${name}`;
 
-  test('lists everything under a prefix in the byte order of keys, and nothing beside it', async () => {
+  test('lists exactly the entries under a prefix, in byte order of their keys', async () => {
     for (const name of ['dir/b', 'dir/a', 'dir/é', 'dir/a/x', 'dirt', 'other'])
       await current().kv.put(key(name), name);
     const names = (await current().kv.list(key('dir/'))).entries.map((entry) =>
@@ -232,7 +232,7 @@ function listsAndWaits(current: Current): void {
     expect(names).toEqual(['dir/a', 'dir/a/x', 'dir/b', 'dir/é']);
   });
 
-  test('a blocking list answers after the wait when nothing changed', async () => {
+  test('a blocking list returns after the wait time when nothing changed', async () => {
     await current().kv.put(key('w/a'), '1');
     const { index } = await current().kv.list(key('w/'));
     const again = await current().kv.list(key('w/'), { index, waitMs: SHORT_WAIT_MS });
@@ -243,7 +243,7 @@ function listsAndWaits(current: Current): void {
   test.each([
     { title: 'a write', change: (kv: KvStore, at: string) => kv.put(`${at}b`, '2'), left: 2 },
     { title: 'a removal', change: (kv: KvStore, at: string) => kv.delete(`${at}a`), left: 0 },
-  ])('a blocking list answers at once on $title below its prefix', async ({ change, left }) => {
+  ])('a blocking list returns immediately on $title under its prefix', async ({ change, left }) => {
     await current().kv.put(key('w/a'), '1');
     const { index } = await current().kv.list(key('w/'));
     const waiting = current().kv.list(key('w/'), { index, waitMs: LONG_WAIT_MS });
@@ -253,7 +253,7 @@ function listsAndWaits(current: Current): void {
     expect(seen.index).toBeGreaterThan(index);
   });
 
-  test('a blocking list is not woken by a write beside its prefix', async () => {
+  test('a blocking list is not woken by a write outside its prefix', async () => {
     await current().kv.put(key('w/a'), '1');
     const { index } = await current().kv.list(key('w/'));
     const waiting = current().kv.list(key('w/'), { index, waitMs: SHORT_WAIT_MS * 4 });

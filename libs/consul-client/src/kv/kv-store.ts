@@ -1,37 +1,34 @@
 /**
- * A key-value store with Consul's semantics: the port that configuration needs. Implemented by {@link
- * ConsulKv} (a real Consul, or anything that speaks its KV API) and {@link EmbeddedConsul} (a file). One
- * contract suite runs over both.
+ * A key-value store with Consul's semantics. {@link ConsulKv} (any server with Consul's KV API) and {@link
+ * EmbeddedConsul} (a file) implement it, and one contract suite runs against both.
  *
- * 1. Every change of an entry gives it a greater `modifyIndex` than any entry had before; a failed one
- *    changes nothing.
- * 2. A `cas` write happens only if the entry still has that `modifyIndex`; 0 means only if there is none.
- * 3. `list` with an index answers when something under the prefix changed after it, or when the wait is over.
- *    Its own index may go back when the server lost its state, so use {@link watchPrefix}, which handles
- *    that.
- * 4. Of a transaction all is done, as one change, or nothing.
- * 5. Failures are faults: `unavailable` may be tried again. The outcome of a write that ended so is unknown.
+ * 1. Every change gives the entry a `modifyIndex` above all earlier ones. A failed write changes nothing.
+ * 2. A `cas` write succeeds only if the entry still has that `modifyIndex`; 0 requires an absent key.
+ * 3. `list` with an index blocks until the prefix changes after that index or the wait time elapses. The
+ *    returned index can decrease when the server loses its state; {@link watchPrefix} handles that.
+ * 4. A transaction is atomic.
+ * 5. Failures are faults. `unavailable` is retryable, and leaves the outcome of a write unknown.
  *
  * Tested by libs/consul-client/src/kv/kv-store.suite.ts.
  */
 
 import { checkIntegers, TIMER_MAX_MS } from '@ringwatch/kernel';
 
-/** One entry, as Consul keeps it. */
+/** One KV entry. */
 export interface KvEntry {
   readonly key: string;
   readonly value: Buffer;
-  /** A bigint from 2^53 on, in the embedded Consul; npm `consul` rounds such numbers. */
+  /** The embedded Consul returns a bigint from 2^53 upwards; npm `consul` rounds such numbers. */
   readonly flags: number | bigint;
   readonly createIndex: number;
   readonly modifyIndex: number;
-  /** How often it was locked. */
+  /** Number of times the entry was locked. */
   readonly lockIndex: number;
-  /** The session that holds it. */
+  /** The session that holds the entry's lock. */
   readonly session?: string;
 }
 
-/** All entries under a prefix, in the byte order of their keys, at one moment. */
+/** A snapshot of all entries under a prefix, in byte order of their keys. */
 export interface KvListing {
   readonly entries: readonly KvEntry[];
   /** Pass it to the next `list` to wait for a change. */
@@ -40,7 +37,7 @@ export interface KvListing {
 
 export interface KvPutOptions {
   /**
-   * Write only if the entry's `modifyIndex` is this; 0: only if there is no entry. Absent: whatever is there.
+   * Write only if the entry has this `modifyIndex`; 0 requires an absent key. Unset writes unconditionally.
    */
   readonly cas?: number;
   /** Opaque number kept with the entry. Default 0. */
@@ -49,14 +46,14 @@ export interface KvPutOptions {
 }
 
 export interface KvListOptions {
-  /** Answer only when something under the prefix changed after this index. Absent: at once. */
+  /** Block until the prefix changes after this index. If unset, return immediately. */
   readonly index?: number;
   /** How long to wait for a change, milliseconds. */
   readonly waitMs?: number;
   readonly signal?: AbortSignal;
 }
 
-/** A part of a transaction: a write as {@link KvStore} does it, or a condition. */
+/** One operation of a transaction: a write or a precondition. */
 export type KvOperation =
   | {
       readonly kind: 'put';
@@ -67,12 +64,12 @@ export type KvOperation =
     }
   | { readonly kind: 'delete'; readonly key: string; readonly cas?: number }
   | { readonly kind: 'delete-tree'; readonly prefix: string }
-  /** The entry has this `modifyIndex`; 0: there is none. */
+  /** Requires the entry to have this `modifyIndex`; 0 requires an absent key. */
   | { readonly kind: 'check'; readonly key: string; readonly index: number };
 
-/** Why an operation does not hold. */
+/** The reason why an operation of a transaction failed. */
 export interface KvRefusal {
-  /** Its place in the transaction. */
+  /** Index of the operation in the transaction. */
   readonly operation: number;
   readonly detail: string;
 }
@@ -80,7 +77,7 @@ export interface KvRefusal {
 const RANGES = { cas: {}, flags: {}, index: {}, waitMs: { max: TIMER_MAX_MS } };
 
 /**
- * The numbers in the options of a call, checked: every implementation does so first.
+ * Validates the numeric options of a call. Every implementation calls this first.
  * @throws {Fault} `invalid_argument`, reason `number_out_of_range`.
  */
 export function checkKvOptions(options: KvPutOptions | KvListOptions): void {
@@ -90,18 +87,19 @@ export function checkKvOptions(options: KvPutOptions | KvListOptions): void {
 export interface KvStore {
   /** The entry, or undefined when there is none. */
   get(key: string, signal?: AbortSignal): Promise<KvEntry | undefined>;
-  /** Everything under `prefix`; no entries is an answer, not a fault. */
+  /** Lists all entries under `prefix`. An empty listing is not a fault. */
   list(prefix: string, options?: KvListOptions): Promise<KvListing>;
   /** True when it was written, false when `cas` did not hold. */
   put(key: string, value: string | Buffer, options?: KvPutOptions): Promise<boolean>;
   /** True when the key is gone, false when `cas` did not hold. */
   delete(key: string, options?: { readonly cas?: number; readonly signal?: AbortSignal }): Promise<boolean>;
   /**
-   * Does all `operations`, or none when one of them does not hold. @returns why not, of each such one; none:
-   * it was done. @throws {Fault} `invalid_argument` for more than 64, or 512 KiB as JSON.
+   * Applies all `operations` atomically, or none if one of them fails.
+   * @returns one refusal per failed operation; an empty array means success.
+   * @throws {Fault} `invalid_argument` for more than 64 operations or 512 KiB of JSON.
    */
   transact(operations: readonly KvOperation[], signal?: AbortSignal): Promise<readonly KvRefusal[]>;
 }
 
-/** Consul's limit of one value. */
+/** Consul's size limit for one value. */
 export const VALUE_BYTES_MAX = 512 * 1024;

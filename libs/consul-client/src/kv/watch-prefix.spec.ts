@@ -3,7 +3,7 @@ import { FakeClock, SeededRandom, settle } from '@ringwatch/kernel/fake';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { watchPrefix, type KvEntry, type KvListing, type KvListOptions, type KvStore } from '../index.ts';
 
-/** A store whose `list` answers what the test says, when it says so. */
+/** A store whose `list` results and their timing are scripted by the test. */
 class ScriptedStore implements Pick<KvStore, 'list'> {
   readonly asked: (number | undefined)[] = [];
   #answer: (listing: KvListing | Fault) => void = () => undefined;
@@ -55,7 +55,7 @@ describe('watch', () => {
       onFault: ({ reason }: Fault): void => void faults.push(reason),
     };
     const options = { signal: abort.signal, waitMs: 10_000, clock, random: new SeededRandom(1) };
-    watching = watchPrefix(store as unknown as KvStore, 'p/', listener, options);
+    watching = watchPrefix(store, 'p/', listener, options);
     await settle();
   });
 
@@ -65,7 +65,7 @@ describe('watch', () => {
     expect(store.asked).toEqual([undefined, 7]);
   });
 
-  test('does not deliver an equal listing again, and pauses before it asks again', async () => {
+  test('does not deliver an unchanged listing, and pauses before the next query', async () => {
     await store.answer(listing(7, { a: '1' }));
     await store.answer({ ...listing(7, { a: '1' }), index: 9 });
     expect(seen).toEqual([7]);
@@ -74,7 +74,7 @@ describe('watch', () => {
     expect(store.asked).toEqual([undefined, 7, 9]);
   });
 
-  test('asks without an index after a failure, because the store may have lost its state', async () => {
+  test('queries without an index after a failure, because the store may have lost its state', async () => {
     await store.answer(listing(46, { a: '1' }));
     await store.answer(down);
     await clock.advance(2_000);
@@ -84,7 +84,7 @@ describe('watch', () => {
     expect(faults).toEqual(['unavailable']);
   });
 
-  test('delivers another value under the same index', async () => {
+  test('delivers a changed value that has the same index', async () => {
     await store.answer(listing(12, { a: '1' }));
     await store.answer(listing(12, { a: '2' }));
     expect(seen).toEqual([12, 12]);
@@ -96,12 +96,12 @@ describe('watch', () => {
     expect(store.asked).toEqual([undefined, 46, undefined]);
   });
 
-  test('an index of 0 never becomes a query that does not wait', async () => {
+  test('an index of 0 never causes a non-blocking query', async () => {
     await store.answer(listing(0));
     expect(store.asked).toEqual([undefined, 1]);
   });
 
-  test('gives a silent query up after 1.5 times its wait', async () => {
+  test('abandons an unanswered query after 1.5 times its wait time', async () => {
     await store.answer(listing(7));
     await clock.advance(14_999);
     expect(faults).toEqual([]);

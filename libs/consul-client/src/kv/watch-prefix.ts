@@ -1,6 +1,6 @@
 /**
- * Follows everything under a prefix over any {@link KvStore}, as `follow` does. A query that does not settle
- * within 1.5 times its wait is given up.
+ * Watches a prefix of any {@link KvStore}, using `follow`. A query that does not settle within 1.5 times its
+ * wait time is abandoned.
  */
 import { checkIntegers, Fault, TIMER_MAX_MS, type Clock, type Random } from '@ringwatch/kernel';
 import { systemClock, systemRandom } from '@ringwatch/kernel/system';
@@ -10,13 +10,13 @@ import type { KvEntry, KvListing, KvStore } from './kv-store.ts';
 const WATCHDOG_FACTOR = 1.5;
 const WATCHDOG_MIN_MS = 3_000;
 
-/** What a watch tells its owner. */
+/** The callbacks of a watch. */
 export interface KvListener {
-  /** The first listing, and each that differs from the one before; awaited before the next query. */
+  /** Called with the first result and with each change. It is awaited before the next query. */
   readonly onListing: (listing: KvListing) => void | Promise<void>;
-  /** The store answered, with or without news. */
+  /** Called after every successful query, whether or not anything changed. */
   readonly onContact?: () => void;
-  /** An attempt failed; the watch goes on. */
+  /** Called when a query fails. The watch continues. */
   readonly onFault?: (fault: Fault) => void;
 }
 
@@ -24,15 +24,15 @@ export interface WatchOptions {
   readonly signal: AbortSignal;
   /** How long one query waits for a change, milliseconds. Default 10,000. */
   readonly waitMs?: number;
-  /** Default the machine's. */
+  /** Defaults to the system clock. */
   readonly clock?: Clock;
-  /** Default the machine's. */
+  /** Defaults to the system's random source. */
   readonly random?: Random;
 }
 
 /**
- * Watches `prefix` until the signal aborts; never rejects but for its options.
- * @throws {Fault} `invalid_argument` for a wait that is no time.
+ * Watches `prefix` until the signal aborts. Rejects only for invalid options.
+ * @throws {Fault} `invalid_argument` for an invalid `waitMs`.
  */
 export async function watchPrefix(
   kv: Pick<KvStore, 'list'> & Partial<KvStore>,
@@ -53,7 +53,7 @@ export async function watchPrefix(
   );
 }
 
-/** One query under its watchdog. */
+/** Runs one query with a watchdog timeout. */
 async function listWithin(
   kv: Pick<KvStore, 'list'>,
   prefix: string,
@@ -69,7 +69,7 @@ async function listWithin(
   const silence = new Promise<never>((_, reject) => {
     const limitMs = Math.max(waitMs * WATCHDOG_FACTOR, WATCHDOG_MIN_MS);
     cancelWatchdog = clock.after(limitMs, () => {
-      reject(new Fault('unavailable', `no answer within ${limitMs} ms`, { reason: 'watch_silent' }));
+      reject(new Fault('unavailable', `no response within ${limitMs} ms`, { reason: 'watch_silent' }));
     });
     attempt.signal.addEventListener('abort', () => reject(new Fault('cancelled', 'the watch ended')), {
       once: true,
@@ -85,18 +85,18 @@ async function listWithin(
   } finally {
     cancelWatchdog();
     signal.removeEventListener('abort', abort);
-    attempt.abort(); // Ends a query that the watchdog gave up.
+    attempt.abort(); // Cancels the query if the watchdog fired.
     silence.catch(() => undefined);
   }
 }
 
-/** True when both have the same entries, each as it was. */
+/** True if both lists have the same entries at the same versions. */
 export function sameEntries(a: readonly KvEntry[], b: readonly KvEntry[]): boolean {
   return a.length === b.length && a.every((one, at) => sameEntry(one, b[at]));
 }
 
 export function sameEntry(a: KvEntry | undefined, b: KvEntry | undefined): boolean {
   if (a === undefined || b === undefined) return a === b;
-  // The value too: a server that lost its state may give another value the same index.
+  // Compare the value too: a server that lost its state may reuse an index for a different value.
   return a.key === b.key && a.modifyIndex === b.modifyIndex && a.value.equals(b.value);
 }

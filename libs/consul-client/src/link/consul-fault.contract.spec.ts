@@ -1,4 +1,4 @@
-/** What a real Consul says of requests that it does not do, as faults. */
+/** Checks how the errors of a real Consul map to faults. */
 import { afterAll, expect, test } from 'vitest';
 import { ConsulLink } from './consul-link.ts';
 import { byPath, type PathRequest } from './npm-consul.ts';

@@ -1,19 +1,24 @@
 /**
- * Consul's failures as faults. What a caller may simply try again is `unavailable`; everything else needs a
- * change.
+ * Maps Consul's errors to faults. Retryable errors become `unavailable`; for all others the caller must
+ * change the request.
  */
 import { Fault, type FaultCode } from '@ringwatch/kernel';
 
-/** Reason of a fault while Consul has no leader, or none is reached: nothing was done, and it passes. */
+/**
+ * Fault reason while Consul has no reachable leader. The request had no effect, and the state is transient.
+ */
 export const NO_LEADER = 'consul_no_leader';
-/** What Consul 1.8.7 says then. `rpc error making call: EOF` is not among it: the call may have arrived. */
+/**
+ * Consul 1.8.7's messages for a missing leader. `rpc error making call: EOF` is excluded, because that call
+ * may have arrived.
+ */
 const LEADERLESS =
   /No cluster leader|node is not the leader|rpc error getting client|No known Consul servers/;
-/** Reason of a fault when Consul has too much to do, or too many connections from here. */
+/** Fault reason when Consul is overloaded or this client has too many connections. */
 const BUSY = 'consul_busy';
 /**
- * What a 500 of Consul 1.8.7 means by its text; any other may pass by itself. Later versions answer some of
- * these with 400 or 404.
+ * Classifies Consul 1.8.7's 500 responses by their text; any other 500 counts as transient. Later versions
+ * return 400 or 404 for some of these.
  */
 const MEANINGS: readonly (readonly [text: RegExp, code: FaultCode, reason: string])[] = [
   [LEADERLESS, 'unavailable', NO_LEADER],
@@ -42,7 +47,7 @@ interface ConsulError {
 
 const BODY_CHARS_MAX = 200;
 
-/** `error`, thrown by a request to Consul, as a fault. */
+/** Converts an error from a Consul request to a fault. */
 export function consulFault(error: unknown): Fault {
   if (error instanceof Fault) return error;
   const { message = String(error), statusCode, response } = error as ConsulError;
@@ -57,26 +62,26 @@ export function consulFault(error: unknown): Fault {
   const said = bodyText(response?.body);
   const detail =
     statusCode === 301
-      ? 'Consul has no such key: no part of it may be empty, but the last one, nor . or ..'
+      ? 'invalid Consul key: a path segment must not be . or .., and only the last may be empty'
       : `Consul answered ${statusCode}${said === '' ? '' : `: ${said}`}`;
   const [code, reason] = meaningOf(statusCode, said);
   return new Fault(code, detail, { cause: error, reason });
 }
 
-/** True when the request that ended with `fault` has changed nothing for certain. */
-export function isUndone(fault: Fault): boolean {
+/** True if the request that failed with `fault` certainly had no effect. */
+export function hadNoEffect(fault: Fault): boolean {
   const { cause: socketError } = (fault.cause ?? {}) as ConsulError;
   const { code } = (socketError ?? {}) as { readonly code?: string };
-  return willPass(fault) || (code !== undefined && NOT_CONNECTED.has(code));
+  return isTransient(fault) || (code !== undefined && NOT_CONNECTED.has(code));
 }
 
-/** True when the same request will soon be answered, by the same address too. */
-export function willPass({ reason }: Fault): boolean {
+/** True if the failure is transient, so that a retry on the same address will soon succeed. */
+export function isTransient({ reason }: Fault): boolean {
   return reason === NO_LEADER || reason === BUSY;
 }
 
 function meaningOf(statusCode: number, said: string): readonly [FaultCode, string] {
-  // Its router cleans paths: `/a`, `a//b` and `a/../b` are no keys.
+  // Consul's router redirects to a normalized path, so `/a`, `a//b` and `a/../b` are not valid keys.
   if (statusCode === 301) return ['invalid_argument', 'consul_key_invalid'];
   if (statusCode === 400) return ['invalid_argument', 'consul_bad_request'];
   if (statusCode === 403) return ['permission_denied', 'consul_forbidden'];
@@ -95,7 +100,7 @@ function meaningOf(statusCode: number, said: string): readonly [FaultCode, strin
   return ['internal', 'consul_unexpected_status'];
 }
 
-/** What the body says; of a transaction that was not done each reason. */
+/** Returns the error text of a body, or all reasons of a rolled-back transaction. */
 function bodyText(body: unknown): string {
   const { Errors: errors } = (body ?? {}) as { readonly Errors?: readonly { readonly What?: string }[] };
   const reasons = Array.isArray(errors) ? errors.map(({ What }) => What).join('; ') : '';

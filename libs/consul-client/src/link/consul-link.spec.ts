@@ -6,7 +6,7 @@ import { ConsulKv } from '../index.ts';
 const consul = { 'content-type': 'application/json', 'x-consul-index': '4', 'x-consul-knownleader': 'true' };
 const CLOSED = 'http://127.0.0.1:1';
 
-/** A server that answers by `listener`, and counts what it is asked. */
+/** Starts a server that runs `listener` and counts its requests. */
 async function serverOf(listener: RequestListener): Promise<{ readonly url: string; asked: number }> {
   const seen = { url: '', asked: 0 };
   const server = createServer((request, response) => {
@@ -35,7 +35,7 @@ const says =
   (_, response) =>
     void response.writeHead(status).end(text);
 
-test('the next address is asked when one is not reached, and from then on first', async () => {
+test('the client fails over to the next address and keeps using it', async () => {
   const second = await serverOf(good);
   const kv = clientOf(CLOSED, second.url);
   expect((await kv.list('p/')).index).toBe(4);
@@ -43,7 +43,7 @@ test('the next address is asked when one is not reached, and from then on first'
   expect(second.asked).toBe(2);
 });
 
-test('a write whose answer was lost is not sent again, a read is', async () => {
+test('a read is retried after a lost response, but a write is not', async () => {
   const first = await serverOf((_, response) => void response.destroy());
   const second = await serverOf(good);
   await expect(clientOf(first.url, second.url).put('a', '1')).rejects.toMatchObject({ code: 'unavailable' });
@@ -63,7 +63,7 @@ test.each(['No cluster leader', 'rpc error making call: No cluster leader', 'rpc
   },
 );
 
-test('without a leader a request ends within its time, after a bounded number of attempts', async () => {
+test('without a leader a request fails within its timeout, after a bounded number of attempts', async () => {
   const server = await serverOf(says(500, 'No cluster leader'));
   const startedMs = performance.now();
   await expect(clientOf(server.url).put('a', '1')).rejects.toMatchObject({ reason: 'consul_no_leader' });
@@ -72,7 +72,7 @@ test('without a leader a request ends within its time, after a bounded number of
   expect(server.asked).toBeLessThan(40);
 });
 
-test('a silent address takes its share of the time, and then the next one is asked', async () => {
+test('an unresponsive address uses only its share of the timeout before failover', async () => {
   const first = await serverOf(() => undefined);
   const second = await serverOf(good);
   const kv = clientOf(first.url, second.url);
@@ -81,14 +81,14 @@ test('a silent address takes its share of the time, and then the next one is ask
   expect([first.asked, second.asked]).toEqual([1, 2]);
 });
 
-test('a wait is as long at the next address', async () => {
+test('a blocking query gets its full wait time at the next address', async () => {
   const first = await serverOf((_, response) => void setTimeout(() => response.destroy(), 500));
   const second = await serverOf((...asked) => void setTimeout(() => good(...asked), 1_500));
   const listing = clientOf(first.url, second.url).list('p/', { index: 4, waitMs: 1_500 });
   expect((await listing).index).toBe(4);
 });
 
-test('no request goes without a timeout, however long a pause took', async () => {
+test('every request has a timeout, even after a long pause', async () => {
   const server = await serverOf((request, response) => {
     if (server.asked === 1) says(500, 'No cluster leader')(request, response);
   });
@@ -102,7 +102,7 @@ test('no request goes without a timeout, however long a pause took', async () =>
   expect(await ended).toMatchObject({ code: 'unavailable' });
 });
 
-test('what runs and what comes after the end is refused', async () => {
+test('close rejects in-flight and later requests', async () => {
   const silent = await serverOf(() => undefined);
   const kv = new ConsulKv({ url: `${silent.url},${silent.url}` });
   const waiting = kv.list('p/', { index: 4, waitMs: 60_000 }).catch((error: unknown) => error);
@@ -113,7 +113,7 @@ test('what runs and what comes after the end is refused', async () => {
   expect(silent.asked).toBe(1);
 });
 
-test('a transaction without permission is no conflict', async () => {
+test('a denied transaction is not reported as a conflict', async () => {
   const errors = { Results: null, Errors: [{ OpIndex: 0, What: 'Permission denied' }] };
   const server = await serverOf(
     (_, response) => void response.writeHead(409, consul).end(JSON.stringify(errors)),
@@ -122,7 +122,7 @@ test('a transaction without permission is no conflict', async () => {
   await expect(refused).rejects.toMatchObject({ code: 'permission_denied' });
 });
 
-test('what is the caller’s fault is said once, and of the address that said it', async () => {
+test('a client error is not retried, and names the address that returned it', async () => {
   const first = await serverOf(says(403, 'Permission denied'));
   const second = await serverOf(good);
   await expect(clientOf(first.url, second.url).list('p/')).rejects.toMatchObject({

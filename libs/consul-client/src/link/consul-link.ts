@@ -1,17 +1,15 @@
 /**
- * Requests to Consul by npm `consul`, whose request layer needs care in the first three points:
+ * Sends requests to Consul through npm `consul`. Points 1 to 3 work around that package's request layer.
  *
- * 1. Every request has a timeout: without one, a server that dies inside an answer leaves the promise pending
- *    for ever.
- * 2. The package knows no AbortSignal; its own way to cancel is an event on the request's context.
- * 3. Sockets are bounded, and blocking queries have agents of their own, so that they cannot starve requests.
- *    With more of them than sockets they take turns, and wait for less.
- * 4. Of several addresses the one that answered last is asked, and the next one when it fails: a silent one
- *    takes its share of the time. While Consul has no leader, or is too busy, a request is tried again until
- *    that is over.
- * 5. A write is sent again only when the first one did nothing for certain.
- * 6. An answer without X-Consul-Index is not from Consul, and one without a known leader may be empty
- *    although there is something: neither is taken for an answer.
+ * 1. Every request has a timeout. Without one, a server that dies mid-response leaves the promise pending.
+ * 2. The package does not support AbortSignal; a request is cancelled by an event on its context.
+ * 3. Sockets are bounded, and blocking queries have their own pool, so that they cannot starve requests.
+ *    When queries outnumber sockets, they queue and use a shorter wait time.
+ * 4. A request goes to the address that last responded and fails over to the next. An unresponsive address
+ *    uses only its share of the timeout. A request is retried while Consul is leaderless or overloaded.
+ * 5. A write is retried only if the previous attempt certainly had no effect.
+ * 6. A response without X-Consul-Index is not from Consul, and one without a known leader may be falsely
+ *    empty. Both are faults.
  *
  * Tested by consul-link.spec.ts and consul-kv.spec.ts.
  */
@@ -28,7 +26,7 @@ import {
 } from '@ringwatch/kernel';
 import { systemClock, systemRandom } from '@ringwatch/kernel/system';
 import type { ConsulOptions } from './consul-options.ts';
-import { consulFault, willPass, isUndone, NO_LEADER } from './consul-fault.ts';
+import { consulFault, isTransient, hadNoEffect, NO_LEADER } from './consul-fault.ts';
 import { openConsul, type ConsulAnswer, type ConsulHeaders, type NpmConsul } from './npm-consul.ts';
 import { TokenFile } from './token-file.ts';
 
@@ -37,16 +35,19 @@ export const CLOSED = 'consul_closed';
 const TIMEOUT_MS = 2_000;
 const REQUEST_SOCKETS_MAX = 16;
 const BLOCKING_SOCKETS_MAX = 48;
-/** How long a query waits for news while others wait for a socket. */
+/** Wait time of a blocking query while other queries are queued for a socket. */
 const CROWDED_WAIT_MS = 1_000;
 /** Consul adds up to a sixteenth to a wait, so that waiters do not all return at once. */
 const WAIT_JITTER = 1 / 16;
-/** With less of its time left a request is not sent again: it would end by that, and say less. */
-const LAST_PART = 0.1;
+/**
+ * A request is not retried with less than this fraction of its timeout left, because the resulting timeout
+ * would hide the real error.
+ */
+const RETRY_FRACTION_MIN = 0.1;
 const BACKOFF_BASE_MS = 50;
 const BACKOFF_MAX_MS = 500;
 
-/** What belongs to every request: its context, timeout and token, and what it waits for. */
+/** Options of every request: context, timeout, token and blocking-query parameters. */
 export interface CommonOptions {
   readonly ctx: EventEmitter;
   readonly timeout: number;
@@ -55,20 +56,20 @@ export interface CommonOptions {
   readonly wait?: string;
 }
 
-/** Sends a request; `common` belongs into its options. */
+/** Sends a request. It must include `common` in the request options. */
 export type Send = (client: NpmConsul, common: CommonOptions) => Promise<ConsulAnswer>;
 
 export interface CallOptions {
   readonly signal?: AbortSignal | undefined;
-  /** Consul holds the answer back until there is news after this index, and at most for `waitMs`. */
+  /** Consul blocks until there is a change after this index, for at most `waitMs`. */
   readonly index?: number | string | undefined;
   readonly waitMs?: number | undefined;
-  /** It is for this address alone, by its place among those of the URL. */
+  /** Pins the request to the address with this index in `urls`. */
   readonly at?: number | undefined;
 }
 
 interface Call extends CallOptions {
-  /** It may be sent again whatever became of it. */
+  /** A read is idempotent, so it may be retried after any failure. */
   readonly isRead: boolean;
 }
 
@@ -77,7 +78,7 @@ interface Address {
   readonly blocking: NpmConsul;
 }
 
-/** What npm `consul` takes as the context: emits 'cancel', and asks for the response beside the body. */
+/** The request context of npm `consul`: it emits 'cancel', and requests the response along with the body. */
 class RequestContext extends EventEmitter {
   readonly includeResponse = true;
 }
@@ -89,18 +90,20 @@ export class ConsulLink {
   readonly #addresses: readonly Address[];
   readonly #tokenFile: TokenFile | undefined;
   readonly #waits = new Slots(BLOCKING_SOCKETS_MAX);
-  /** The address that answered last. */
+  /** Index of the address that last responded. */
   #current = 0;
   readonly #running = new Set<RequestContext>();
   #isClosed = false;
 
-  /** @throws {Fault} `invalid_argument` when a URL is none, or the timeout no time. */
+  /** @throws {Fault} `invalid_argument` for an invalid URL or timeout. */
   constructor(options: ConsulOptions) {
     const { url, timeoutMs = TIMEOUT_MS, clock = systemClock, random = systemRandom, tls } = options;
     checkIntegers({ timeoutMs }, { timeoutMs: { min: 1, max: TIMER_MAX_MS } });
     this.#options = { ...options, timeoutMs, clock, random };
     if (typeof url !== 'string')
-      throw new Fault('invalid_argument', 'the URL of Consul is missing', { reason: 'consul_url_invalid' });
+      throw new Fault('invalid_argument', 'the Consul URL is missing: set the option url', {
+        reason: 'consul_url_invalid',
+      });
     this.urls = url.split(',').map((one) => one.replace(/\/+$/, ''));
     this.#addresses = this.urls.map((one) => ({
       requests: openConsul(one, REQUEST_SOCKETS_MAX, tls),
@@ -117,7 +120,10 @@ export class ConsulLink {
     return this.#options.random;
   }
 
-  /** Reads; `index` is what a next, blocking read waits by. @throws {Fault} see `consulFault`. */
+  /**
+   * Sends a read. Pass the returned `index` to the next blocking read.
+   * @throws {Fault} see `consulFault`.
+   */
   async read(
     send: Send,
     options: CallOptions = {},
@@ -132,7 +138,10 @@ export class ConsulLink {
     return { body, index, headers };
   }
 
-  /** Reads what an agent knows itself: such an answer has no index. @throws {Fault} as {@link read}. */
+  /**
+   * Reads agent-local state, whose responses have no index.
+   * @throws {Fault} like {@link read}.
+   */
   async ask(
     send: Send,
     options: CallOptions = {},
@@ -141,7 +150,10 @@ export class ConsulLink {
     return { body, headers };
   }
 
-  /** Writes. @throws {Fault} as {@link read}; after `unavailable` it may have been done all the same. */
+  /**
+   * Sends a write.
+   * @throws {Fault} like {@link read}. After `unavailable`, the write may have been applied.
+   */
   async write(send: Send, options: Pick<CallOptions, 'signal' | 'at'> = {}): Promise<unknown> {
     const [, body] = await this.#call(send, { ...options, isRead: false });
     return body;
@@ -161,14 +173,21 @@ export class ConsulLink {
     const { index, waitMs = 0 } = options;
     if (index === undefined || waitMs === 0)
       return this.#call(send, { ...options, index: undefined, waitMs: 0, isRead: true });
-    return this.#inTurn(waitMs, options.signal, () => {
+    return this.#withBlockingSocket(waitMs, options.signal, () => {
       const longest = this.#waits.waiting > 0 ? CROWDED_WAIT_MS : Infinity;
       return this.#call(send, { ...options, waitMs: Math.min(waitMs, longest), isRead: true });
     });
   }
 
-  /** @throws {Fault} `unavailable` when it has no turn within its own time. */
-  async #inTurn<T>(waitMs: number, signal: AbortSignal | undefined, work: () => Promise<T>): Promise<T> {
+  /**
+   * Runs `work` once a blocking-query socket is free.
+   * @throws {Fault} `unavailable` if none is free in time.
+   */
+  async #withBlockingSocket<T>(
+    waitMs: number,
+    signal: AbortSignal | undefined,
+    work: () => Promise<T>,
+  ): Promise<T> {
     const late = new AbortController();
     const limitMs = waitMs + this.#options.timeoutMs;
     const cancel = this.clock.after(limitMs, () => late.abort());
@@ -181,7 +200,7 @@ export class ConsulLink {
       return await this.#waits.run(begun, AbortSignal.any(signals));
     } catch (error) {
       if (!late.signal.aborted) throw error;
-      const detail = `${BLOCKING_SOCKETS_MAX} other queries wait for Consul`;
+      const detail = `all ${BLOCKING_SOCKETS_MAX} sockets for blocking Consul queries are busy; retry later`;
       throw new Fault('unavailable', detail, { reason: 'consul_crowded' });
     } finally {
       cancel();
@@ -197,7 +216,8 @@ export class ConsulLink {
     let leftMs = wholeMs;
     for (let failures = 1; ; failures++) {
       const at = call.at ?? this.#current;
-      // A write that timed out is not sent again, and a wait is as long at the next address.
+      // Only plain reads split the timeout: a timed-out write is not retried, and a blocking query needs its
+      // full wait time at every address.
       const share = isRead && waitMs === 0 ? count - ((failures - 1) % count) : 1;
       const timeoutMs = waitMs === 0 ? leftMs / share : wholeMs;
       let fault: Fault;
@@ -206,18 +226,18 @@ export class ConsulLink {
       } catch (error) {
         fault = this.#isClosed ? closedFault() : consulFault(error);
       }
-      if ((fault.code !== 'unavailable' && !willPass(fault)) || this.#isClosed) throw fault;
-      // Another request may have gone on already.
+      if ((fault.code !== 'unavailable' && !isTransient(fault)) || this.#isClosed) throw fault;
+      // A concurrent request may have failed over already.
       if (this.#current === at) this.#current = (at + 1) % this.#addresses.length;
       const isRoundOver = failures % count === 0;
-      if (!isRead && !isUndone(fault)) throw fault;
+      if (!isRead && !hadNoEffect(fault)) throw fault;
       if (isRoundOver) {
-        if (!willPass(fault)) throw fault;
+        if (!isTransient(fault)) throw fault;
         const pauseMs = backoffMs(random, failures / count, BACKOFF_BASE_MS, BACKOFF_MAX_MS);
         await sleep(clock, pauseMs, signal);
       }
       leftMs = untilMs - clock.monotonicMs();
-      if (leftMs < LAST_PART * longestMs) throw fault;
+      if (leftMs < RETRY_FRACTION_MIN * longestMs) throw fault;
     }
   }
 
@@ -249,31 +269,31 @@ export class ConsulLink {
   }
 }
 
-/** What a client is made of: options for a link of its own, or a link that several share. */
+/** Options for a new link, or an existing link to share. */
 export type LinkOptions = ConsulOptions | ConsulLink;
 
-/** The link, and how its user ends: one that is shared stays open. */
+/** Returns the link and a function that closes it. A shared link stays open. */
 export function linkOf(options: LinkOptions): readonly [link: ConsulLink, close: () => void] {
   if (options instanceof ConsulLink) return [options, () => undefined];
   const link = new ConsulLink(options);
   return [link, () => link.close()];
 }
 
-/** Of what comes after {@link ConsulLink.close}. */
+/** The fault for requests after {@link ConsulLink.close}. */
 export function closedFault(): Fault {
-  return new Fault('unavailable', 'the client of Consul was closed', { reason: CLOSED });
+  return new Fault('unavailable', 'the Consul client is closed', { reason: CLOSED });
 }
 
 function indexOf(headers: ConsulHeaders): number {
   const index = Number(headers['x-consul-index']);
   if (!Number.isSafeInteger(index) || index < 0) {
-    throw new Fault('unavailable', 'the answer carries no Consul index', {
+    throw new Fault('unavailable', 'the response has no X-Consul-Index header', {
       reason: 'consul_unexpected_answer',
     });
   }
   // The streaming backend (Consul 1.10 and later) does not track the leader and always reports false.
   const isStreaming = headers['x-consul-query-backend'] === 'streaming';
   if (headers['x-consul-knownleader'] === 'false' && !isStreaming)
-    throw new Fault('unavailable', 'the answer comes from a server without a leader', { reason: NO_LEADER });
+    throw new Fault('unavailable', 'the responding Consul server has no leader', { reason: NO_LEADER });
   return index;
 }

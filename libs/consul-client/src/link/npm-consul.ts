@@ -1,4 +1,4 @@
-/** The part of npm `consul` 2.0.1 that is used here, as it behaves; its own types miss these options. */
+/** Types for the part of npm `consul` 2.0.1 that this package uses. Its own types omit these options. */
 import { Agent, type ClientRequest } from 'node:http';
 import { Agent as TlsAgent, type AgentOptions } from 'node:https';
 import type { Writable } from 'node:stream';
@@ -18,7 +18,7 @@ export interface NpmConsul {
   readonly transaction: {
     readonly create: (operations: readonly object[], options: object) => Promise<ConsulAnswer>;
   };
-  /** The request of its base class, for what the package has no call for, or drops fields of. */
+  /** The base class's request method, for endpoints that the package lacks or whose fields it drops. */
   _request(options: object, ...steps: Respond[]): Promise<ConsulAnswer>;
   destroy(): void;
 }
@@ -28,24 +28,24 @@ interface Exchange {
   readonly err?: Error;
 }
 
-/** Ends a request: `next(false, error)`, or `next(false, undefined, answer)`. */
+/** Completes a request with `next(false, error)` or `next(false, undefined, answer)`. */
 type Respond = (exchange: Exchange, next: (stop: false, error?: Error, answer?: unknown) => void) => void;
 
 export interface PathRequest {
   /** Default `GET`. */
   readonly method?: 'GET' | 'PUT';
-  /** Below `/v1`, its parts encoded. */
+  /** Path relative to `/v1`, with percent-encoded segments. */
   readonly path: string;
-  /** What is undefined is left out. */
+  /** Undefined parameters are omitted. */
   readonly query?: Readonly<Record<string, string | number | readonly string[] | undefined>>;
   /** Sent as JSON. */
   readonly body?: unknown;
   readonly headers?: Readonly<Record<string, string>>;
-  /** Takes the answer's body as it comes. */
+  /** Receives the response body as a stream. */
   readonly pipe?: Writable;
 }
 
-/** A request by its path. */
+/** Builds a request for an arbitrary API path. */
 export function byPath({ method = 'GET', query = {}, body, headers, ...request }: PathRequest): Send {
   return (client, { token, index, wait, ...common }) => {
     const asked = Object.entries({ ...query, index, wait }).filter(([, value]) => value !== undefined);
@@ -58,7 +58,7 @@ export function byPath({ method = 'GET', query = {}, body, headers, ...request }
       ...(body !== undefined && { body, type: 'json' }),
     };
     return client._request(options, ({ err, res }, next) => {
-      // A 404 that has an index is an answer: there is nothing.
+      // A 404 with an index is a valid empty result.
       const isNothing = res?.statusCode === 404 && res.headers['x-consul-index'] !== undefined;
       if (isNothing) next(false, undefined, [res, undefined]);
       else if (err === undefined && res !== undefined) next(false, undefined, [res, res.body]);
@@ -67,7 +67,7 @@ export function byPath({ method = 'GET', query = {}, body, headers, ...request }
   };
 }
 
-/** @throws {Fault} `invalid_argument` when `url` is none. */
+/** @throws {Fault} `invalid_argument` for an invalid `url`. */
 export function openConsul(url: string, maxSockets: number, tls: ConsulOptions['tls']): NpmConsul {
   if (!/^https?:/.test(url) || !URL.canParse(url))
     throw new Fault('invalid_argument', `not a Consul URL: ${url}`, { reason: 'consul_url_invalid' });
@@ -93,10 +93,12 @@ function catching(respond: Respond): Respond {
   };
 }
 
-/** Node pools connections and sessions by their certificate, so none of a former one is used again. */
+/**
+ * Node pools connections and TLS sessions by certificate, so those of a replaced certificate are not reused.
+ */
 function tlsAgent(sockets: AgentOptions, tls: ConsulOptions['tls']): TlsAgent {
   if (typeof tls !== 'function') return new TlsAgent({ ...sockets, ...tls });
-  // Every request comes by this method, which Node's types leave out.
+  // Every request passes through this method, which Node's types omit.
   const agent = new TlsAgent(sockets) as TlsAgent & {
     addRequest(request: ClientRequest, options: object): void;
   };

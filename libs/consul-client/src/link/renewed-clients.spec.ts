@@ -1,4 +1,4 @@
-/** Connections that were made with a certificate, when that is renewed or ends. */
+/** Tests existing connections when their certificate is renewed or expires. */
 import { once } from 'node:events';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
@@ -12,7 +12,7 @@ import { certify, closeMembers, memberOf, newAuthority } from '@ringwatch/tls/in
 
 afterAll(closeMembers);
 
-test('the next request to Consul has the renewed certificate, though connections are kept', async () => {
+test('the next Consul request uses the renewed certificate despite keep-alive connections', async () => {
   const authority = await newAuthority();
   const own = await authority.issue({ role: 'config-sync', name: 'c', addresses: ['127.0.0.1'] });
   const shown: (string | undefined)[] = [];
@@ -35,7 +35,7 @@ test('the next request to Consul has the renewed certificate, though connections
   expect(shown).toEqual(['before', 'renewed']);
 });
 
-test('a connection for gRPC ends with the certificate that it was accepted with', async () => {
+test('a gRPC connection is closed when its certificate expires', async () => {
   const authority = await newAuthority();
   const agent = await memberOf(authority, 'agent');
   const clock = new FakeClock(agent.current.expiresAtMs - 200);

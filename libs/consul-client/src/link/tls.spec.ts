@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { ConsulKv } from '../index.ts';
 
-test('a Consul is trusted by its certificate, and sees that of the client', async () => {
+test('the client verifies the server certificate and presents its own', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-tls-'));
   const files = ['-keyout', 'key.pem', '-out', 'cert.pem'];
   const subject = ['-subj', '/CN=localhost', '-addext', 'subjectAltName=DNS:localhost'];

@@ -15,8 +15,9 @@ export class TokenFile {
   ) {}
 
   /**
-   * At most a second old; the one before while the file is being written.
-   * @throws {Fault} `unavailable` when there was none yet.
+   * Returns the token, cached for at most a second. While the file is being rewritten, returns the previous
+   * token.
+   * @throws {Fault} `unavailable` if no token has been read yet.
    */
   async read(): Promise<string> {
     const nowMs = this.clock.monotonicMs();
@@ -31,7 +32,7 @@ export class TokenFile {
     const token = text.trim();
     if (token !== '') [this.#token, this.#readAtMs] = [token, nowMs];
     if (this.#token !== '') return this.#token;
-    const detail = `the file with the token of Consul has none: ${why}`;
+    const detail = `cannot read a token from the Consul token file: ${why}`;
     throw new Fault('unavailable', detail, { reason: 'consul_token_missing' });
   }
 }

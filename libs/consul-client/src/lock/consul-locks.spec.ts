@@ -6,7 +6,7 @@ import { EmbeddedConsul } from '../embedded/embedded-consul.ts';
 import { serveConsul } from '../embedded/serve-consul.ts';
 import { ConsulLocks } from './consul-locks.ts';
 
-test('a lock is free again when an older copy of Consul has a holder that gave it back', async () => {
+test('a lock is freed when a restored Consul lists a holder that has released it', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-locks-'));
   const path = join(folder, 'consul');
   let consul = await EmbeddedConsul.open({ path });

@@ -1,16 +1,16 @@
 /**
- * Locks in Consul, with fencing tokens.
+ * Distributed locks with fencing tokens.
  *
- * 1. Consul gives a lock to one holder at a time. A holder may notice late that it has lost it, so what the
- *    lock guards compares tokens, and refuses one that is lower than another it has seen.
- * 2. Each holder's token is greater than all before. It is a time: so that holds too when the key was
- *    deleted, or Consul restored from an older copy, as long as the holders' clocks differ by less than lay
- *    between.
- * 3. `lost` aborts within a quarter of `ttlMs` when the session is gone or the key another's, and no later
- *    than `ttlMs` after Consul was heard of last.
- * 4. The key stays when the lock is free: it remembers the last token.
- * 5. Consul restored from an older copy may have the lock with a holder of then: one of this client's that is
- *    over is not waited for.
+ * 1. Consul grants a lock to one holder at a time. A holder may notice a loss late, so the guarded resource
+ *    must reject any token below the highest it has seen.
+ * 2. Each holder's token exceeds all earlier tokens. Tokens are timestamps, so this also holds after the key
+ *    is deleted or Consul is restored, provided that clock skew is less than the time between two holders.
+ * 3. `lost` aborts within `ttlMs / 4` after the session ends or the key changes owner, and at most `ttlMs`
+ *    after the last contact with Consul.
+ * 4. The key remains after a release, and stores the last token.
+ * 5. A restored Consul may list a past holder. If that is an ended session of this client, the client
+ * destroys
+ *    it instead of waiting.
  *
  * Tested by consul-locks.spec.ts and libs/consul-client/src/lock/locks.suite.ts.
  */
@@ -23,38 +23,38 @@ const TTL_MS_MIN = 10_000;
 const TTL_MS_MAX = 86_400_000;
 const LOCK_DELAY_MS_MAX = 60_000;
 const WAIT_MS = 10_000;
-/** The key of a lock that is held is looked at so often within its `ttlMs`. */
-const LOOKS = 4;
-/** Between two attempts that fail, about. */
+/** Number of times per `ttlMs` that a holder polls the lock's key. */
+const POLLS_PER_TTL = 4;
+/** Approximate delay between failed attempts. */
 const RETRY_MS = 500;
-/** As many sessions that are over are remembered. */
+/** Maximum number of ended sessions to remember. */
 const ENDED_MAX = 1_000;
 
 export interface LockOptions {
   /**
-   * A holder that Consul does not hear of for so long has lost the lock, milliseconds, 10 s to a day; Consul
-   * may wait for twice as long before it gives it away. Default 15,000.
+   * Session TTL in milliseconds, from 10 s to one day. A holder that does not renew in time loses the lock;
+   * Consul may take twice the TTL to reassign it. Default 15,000.
    */
   readonly ttlMs?: number;
   /**
-   * A lock that was lost, and not released, is given away after so long: time for a holder that does not know
-   * yet. Milliseconds, at most a minute. Default 1,000.
+   * Delay in milliseconds before a lost (not released) lock can be acquired again, which gives the old holder
+   * time to notice. At most one minute. Default 1,000.
    */
   readonly lockDelayMs?: number;
-  /** Ends the wait. */
+  /** Cancels the wait for the lock. */
   readonly signal?: AbortSignal;
 }
 
 export interface HeldLock {
-  /** Greater than that of every holder before. */
+  /** The fencing token, greater than that of every earlier holder. */
   readonly token: number;
   /** Aborts when the lock is lost, or was released. */
   readonly lost: AbortSignal;
-  /** Gives it to the next one at once. Never rejects. */
+  /** Releases the lock without a lock delay. Never rejects. */
   release(): Promise<void>;
 }
 
-/** The key of a lock, as Consul has it. */
+/** The KV entry of a lock, as Consul returns it. */
 interface LockItem {
   readonly Value: string | null;
   readonly ModifyIndex: number;
@@ -65,22 +65,22 @@ export class ConsulLocks {
   readonly #link: ConsulLink;
   readonly #close: () => void;
   readonly #clock: Clock;
-  /** Those that live, each with what gives back what it holds, and ends it. */
+  /** Live sessions, each with a function that releases its lock and ends it. */
   readonly #sessions = new Map<ConsulSession, () => Promise<void>>();
-  /** Those that are over, by their ids, the latest last. */
+  /** Ended sessions by ID, oldest first. */
   readonly #ended = new Map<string, ConsulSession>();
   readonly #end = new AbortController();
 
-  /** @throws {Fault} as `ConsulLink`. */
+  /** @throws {Fault} `invalid_argument` for an invalid URL or timeout. */
   constructor(options: LinkOptions) {
     [this.#link, this.#close] = linkOf(options);
     this.#clock = this.#link.clock;
   }
 
   /**
-   * Waits until the lock is this caller's, however long, also while Consul does not answer.
-   * @throws {Fault} `cancelled` by the signal, `invalid_argument`, `permission_denied`, `failed_precondition`
-   *   when the key has something else than a token, `unavailable` after {@link close}.
+   * Waits without a time limit until the lock is acquired, even while Consul is unreachable.
+   * @throws {Fault} `cancelled`, `invalid_argument`, `permission_denied`, `failed_precondition` if the key's
+   * value is not a token, `unavailable` after {@link close}.
    */
   async acquire(key: string, options: LockOptions = {}): Promise<HeldLock> {
     checkIntegers(options, {
@@ -91,7 +91,7 @@ export class ConsulLocks {
     const signal = AbortSignal.any([this.#end.signal, ...(options.signal ? [options.signal] : [])]);
     const about = { link: this.#link, clock: this.#clock, name: key, ttlMs, lockDelayMs };
     for (;;) {
-      const session = await this.#persist(() => ConsulSession.begin(about), signal);
+      const session = await this.#retry(() => ConsulSession.begin(about), signal);
       this.#sessions.set(session, () => session.end());
       session.over.addEventListener('abort', () => this.#forget(session), { once: true });
       try {
@@ -104,9 +104,9 @@ export class ConsulLocks {
     }
   }
 
-  /** Gives all locks back, and ends all connections and waits. */
+  /** Releases all locks, cancels pending acquisitions and closes the connections. */
   async close(): Promise<void> {
-    // Else one that waits would take what is given back here.
+    // Abort first, or a pending acquisition would get a lock that is released here.
     this.#end.abort();
     await Promise.all(Array.from(this.#sessions.values(), (release) => release()));
     this.#close();
@@ -119,36 +119,36 @@ export class ConsulLocks {
     if (oldest !== undefined && this.#ended.size > ENDED_MAX) this.#ended.delete(oldest);
   }
 
-  /** The token once the lock is the session's; undefined when that is over before. */
+  /** Returns the token once the session holds the lock, or undefined if the session ends first. */
   async #take(key: string, session: ConsulSession, signal: AbortSignal): Promise<number | undefined> {
     let index: number | undefined;
-    /** As the key was when the lock was refused. */
+    /** The key's modify index at the last rejected attempt. */
     let refusedAt: number | undefined;
     while (!session.over.aborted) {
-      const { item, index: now } = await this.#persist(
-        // After a failure it may be an older copy of Consul, which has not come as far as `index`.
+      const { item, index: now } = await this.#retry(
+        // After a failure, Consul may have been restored to a state before `index`.
         (isAgain) => this.#read(key, isAgain ? undefined : index, signal),
         signal,
       );
-      // An attempt whose answer was lost may have been taken.
+      // An attempt whose response was lost may have succeeded.
       if (item?.Session === session.id) return tokenOf(item);
       const ended = this.#ended.get(item?.Session ?? '');
-      if (ended !== undefined) await this.#persist(() => ended.destroy(), signal);
+      if (ended !== undefined) await this.#retry(() => ended.destroy(), signal);
       index = item?.Session === undefined ? undefined : now;
       if (index !== undefined) continue;
       const modifyIndex = item?.ModifyIndex ?? 0;
-      // Another one was not faster: Consul keeps the lock back, for a holder was lost just now.
+      // The key is unchanged, so no other client won: a lock delay is in effect.
       if (modifyIndex === refusedAt) await sleep(this.#clock, RETRY_MS, signal);
       refusedAt = modifyIndex;
       const token = Math.max(tokenOf(item) + 1, this.#clock.nowMs());
-      if (!Number.isSafeInteger(token)) throw notOurs(key);
-      const isTaken = await this.#persist(() => this.#lock(key, session, item, token), signal);
+      if (!Number.isSafeInteger(token)) throw notALockFault(key);
+      const isTaken = await this.#retry(() => this.#lock(key, session, item, token), signal);
       if (isTaken) return token;
     }
     return undefined;
   }
 
-  /** False when the key has changed since `item`, or Consul keeps the lock back. */
+  /** Returns false if the key has changed since `item` or a lock delay is in effect. */
   async #lock(
     key: string,
     session: ConsulSession,
@@ -186,13 +186,13 @@ export class ConsulLocks {
   }
 
   #hold(key: string, session: ConsulSession, token: number, ttlMs: number): HeldLock {
-    void this.#watch(key, session, ttlMs / LOOKS);
+    void this.#watch(key, session, ttlMs / POLLS_PER_TTL);
     const released = new AbortController();
     const release = async (): Promise<void> => {
-      // Before another one can have it.
+      // Notify the holder before another client can acquire the lock.
       released.abort();
       const unlock = [{ KV: { Verb: 'unlock', Key: key, Session: session.id, Value: valueOf(token) } }];
-      // Else it would be kept back for the delay; without an answer the session's end will do.
+      // Unlock explicitly to avoid the lock delay. If that fails, ending the session frees the lock.
       await this.#link
         .write(({ transaction }, common) => transaction.create(unlock, common))
         .catch(() => undefined);
@@ -202,7 +202,7 @@ export class ConsulLocks {
     return { token, lost: AbortSignal.any([session.over, released.signal]), release };
   }
 
-  /** Ends the session when the key is another's, or gone. */
+  /** Ends the session when the key is deleted or held by another session. */
   async #watch(key: string, session: ConsulSession, everyMs: number): Promise<void> {
     for (;;) {
       await sleep(this.#clock, everyMs, session.over);
@@ -212,8 +212,8 @@ export class ConsulLocks {
     }
   }
 
-  /** Tries again what failed because Consul did not answer. */
-  async #persist<T>(work: (isAgain: boolean) => Promise<T>, signal: AbortSignal): Promise<T> {
+  /** Retries `work` while Consul is unavailable. */
+  async #retry<T>(work: (isAgain: boolean) => Promise<T>, signal: AbortSignal): Promise<T> {
     for (let isAgain = false; ; isAgain = true) {
       if (this.#end.signal.aborted) throw closedFault();
       if (signal.aborted) throw new Fault('cancelled', 'the wait for a lock was cancelled');
@@ -233,12 +233,12 @@ function valueOf(token: number): string {
   return Buffer.from(String(token)).toString('base64');
 }
 
-/** Not a number, or none that can grow, where the key is not a lock's. */
+/** Returns NaN or an unsafe integer if the key does not belong to a lock. */
 function tokenOf(item: LockItem | undefined): number {
   return Number(item?.Value ?? 0);
 }
 
-function notOurs(key: string): Fault {
-  const detail = `the key ${key} has something else than the token of a lock`;
+function notALockFault(key: string): Fault {
+  const detail = `cannot lock the key ${key}: its value is not a fencing token; use another key`;
   return new Fault('failed_precondition', detail, { reason: 'lock_key_taken' });
 }

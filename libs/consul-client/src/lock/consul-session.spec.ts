@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { ConsulLink } from '../link/consul-link.ts';
 import { ConsulSession } from './consul-session.ts';
 
-test('a session is over with its lifetime, although a renewal still waits for its answer', async () => {
+test('a session expires with its TTL even while a renewal is in flight', async () => {
   const silent = createServer(({ url }, response) => {
     if (url?.includes('/session/create'))
       response.writeHead(200, { 'content-type': 'application/json' }).end('{"ID":"1"}');

@@ -1,20 +1,20 @@
 /**
- * A session of Consul, which proves that this process lives: locks belong to one. It is over when its node
- * fails, when it is destroyed, and when Consul has not heard of it for its lifetime.
+ * A Consul session, which proves that this process is alive and owns its locks. It ends when its node fails,
+ * when it is destroyed, or when it is not renewed within its TTL.
  *
- * 1. Here it is over no later than at Consul: its lifetime counts from when the last confirmed renewal was
- *    sent.
- * 2. Once over it stays over, and Consul is told as soon as it answers.
+ * 1. It expires locally no later than in Consul: the TTL counts from when the last confirmed renewal was
+ * sent.
+ * 2. An ended session never resumes. It is destroyed in Consul as soon as Consul is reachable.
  *
  * Tested by consul-session.spec.ts and libs/consul-client/src/lock/locks.suite.ts.
  */
 import { sleep, toFault, type Clock } from '@ringwatch/kernel';
 import { CLOSED, type ConsulLink } from '../link/consul-link.ts';
 
-/** It is renewed so often within its lifetime. */
+/** Number of renewals per TTL. */
 const RENEWALS = 4;
 const RETRY_MS = 500;
-/** Consul may end a session after twice its lifetime. */
+/** Consul may take twice the TTL to expire a session. */
 const LATEST = 2;
 
 export interface SessionOptions {
@@ -22,9 +22,9 @@ export interface SessionOptions {
   readonly clock: Clock;
   /** Shown by Consul's own tools. */
   readonly name: string;
-  /** Milliseconds; Consul takes 10 s to a day, and may wait for twice as long. */
+  /** Consul accepts 10 s to one day, and may take twice the TTL to expire the session. */
   readonly ttlMs: number;
-  /** What it held is given to no one else for so long after it was lost, milliseconds. */
+  /** After the session is lost, its locks cannot be acquired for this many milliseconds. */
   readonly lockDelayMs: number;
 }
 
@@ -53,24 +53,27 @@ export class ConsulSession {
     return new ConsulSession((created as { readonly ID: string }).ID, options, sentMs);
   }
 
-  /** Aborts when it is over. */
+  /** Aborts when the session ends. */
   get over(): AbortSignal {
     return this.#over.signal;
   }
 
-  /** Ends it; never rejects. A Consul that does not answer is told later. */
+  /** Ends the session. Never rejects: if Consul is unreachable, the session is destroyed later. */
   async end(): Promise<void> {
     if (this.#over.signal.aborted) return;
     this.#over.abort();
     if (!(await this.#isDestroyed())) void this.#destroyLater();
   }
 
-  /** Tells Consul that it is over. @throws {Fault} as `ConsulLink.write`. */
+  /**
+   * Destroys the session in Consul.
+   * @throws {Fault} like `ConsulLink.write`.
+   */
   async destroy(): Promise<void> {
     await this.#options.link.write(({ session }, common) => session.destroy({ id: this.id, ...common }));
   }
 
-  /** False when it may be there still. */
+  /** Tries to destroy the session. Returns false if it may still exist. */
   async #isDestroyed(): Promise<boolean> {
     try {
       await this.destroy();
@@ -107,7 +110,7 @@ export class ConsulSession {
     }
   }
 
-  /** Ends it with its lifetime, also while a renewal waits for its answer. */
+  /** Ends the session when its TTL elapses, even while a renewal is in flight. */
   async #expire(): Promise<void> {
     const { clock, ttlMs } = this.#options;
     const { signal } = this.#over;

@@ -1,4 +1,4 @@
-/** Locks of a Consul whose sessions are destroyed and whose keys are deleted under them. */
+/** The contract of locks, including destroyed sessions and deleted keys. */
 import { ConsulLocks } from '../index.ts';
 import { randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
@@ -14,7 +14,7 @@ export function locksContract({ name, options, ask }: ConsulUnderTest): void {
     const prefix = `lock-${process.pid}/`;
     const locks = new ConsulLocks(options);
     const short = { lockDelayMs: 0, ttlMs: 10_000 };
-    /** A quarter of `ttlMs`, and some time. */
+    /** A quarter of `ttlMs`, plus a margin. */
     const noticed = { timeout: 5_000 };
 
     afterAll(async () => {
@@ -29,7 +29,7 @@ export function locksContract({ name, options, ask }: ConsulUnderTest): void {
     const destroy = async (key: string): Promise<unknown> =>
       ask('PUT', `/v1/session/destroy/${await sessionOf(key)}`);
 
-    test('one at a time holds it, in turn, with tokens that rise', async () => {
+    test('a lock has one holder at a time, and tokens increase', async () => {
       const key = `${prefix}turns`;
       const first = await locks.acquire(key, short);
       const waiting = locks.acquire(key, short);
@@ -43,7 +43,7 @@ export function locksContract({ name, options, ask }: ConsulUnderTest): void {
       expect(await sessionOf(key)).toBeUndefined();
     });
 
-    test('a holder whose session is gone is told, and the next one gets it', async () => {
+    test('a destroyed session notifies its holder and frees the lock', async () => {
       const key = `${prefix}lost`;
       const first = await locks.acquire(key, short);
       const waiting = locks.acquire(key, short);
@@ -55,7 +55,7 @@ export function locksContract({ name, options, ask }: ConsulUnderTest): void {
       await second.release();
     });
 
-    test('a key that was deleted costs the lock, and tokens rise all the same', async () => {
+    test('deleting the key ends the lock, and tokens still increase', async () => {
       const key = `${prefix}deleted`;
       const first = await locks.acquire(key, short);
       await ask('DELETE', `/v1/kv/${key}`);
@@ -65,7 +65,7 @@ export function locksContract({ name, options, ask }: ConsulUnderTest): void {
       await second.release();
     });
 
-    test('a wait ends by its signal, and leaves nothing behind', async () => {
+    test('an aborted wait leaves nothing behind', async () => {
       const key = `${prefix}signal`;
       const held = await locks.acquire(key, short);
       const end = new AbortController();
@@ -84,7 +84,7 @@ export function locksContract({ name, options, ask }: ConsulUnderTest): void {
       await expect.poll(named).toBe(0);
     });
 
-    test('each gets a greater token, however many want it at once', async () => {
+    test('tokens increase under contention', async () => {
       const tokens: number[] = [];
       const work = async (): Promise<void> => {
         while (tokens.length < 300) {
@@ -97,12 +97,12 @@ export function locksContract({ name, options, ask }: ConsulUnderTest): void {
       expect(tokens).toEqual([...new Set(tokens)].sort((a, b) => a - b));
     });
 
-    test('holders that go on after they lost it are told apart by their tokens', async () => {
+    test('tokens fence off holders that continue after losing the lock', async () => {
       const key = `${prefix}fenced`;
       const random = new SeededRandom(5);
       const holders: number[] = [];
       let [highest, late] = [0, 0];
-      /** What the lock guards, used by one that never asks whether it still holds it. */
+      /** Uses the guarded resource without ever checking whether the lock is still held. */
       const use = async (token: number): Promise<void> => {
         for (let i = 0; i < 5; i++) {
           await delay(randomBelow(random, 30));
@@ -125,7 +125,7 @@ export function locksContract({ name, options, ask }: ConsulUnderTest): void {
       expect(late).toBeGreaterThan(0);
     });
 
-    test('what is closed gives its locks back, and waits no more', async () => {
+    test('close releases locks and cancels pending acquisitions', async () => {
       const others = new ConsulLocks(options);
       const lock = await others.acquire(`${prefix}closed`, short);
       const waiting = others.acquire(`${prefix}closed`, short).catch((error: unknown) => error);
@@ -135,7 +135,7 @@ export function locksContract({ name, options, ask }: ConsulUnderTest): void {
       await (await locks.acquire(`${prefix}closed`, short)).release();
     });
 
-    test('a lock of a client that is closed is free at once, and its holder is told before', async () => {
+    test('close frees a lock immediately, after notifying its holder', async () => {
       const others = new ConsulLocks(options);
       const lock = await others.acquire(`${prefix}at-once`, { lockDelayMs: 10_000 });
       const closing = others.close();
@@ -145,7 +145,7 @@ export function locksContract({ name, options, ask }: ConsulUnderTest): void {
       await next.release();
     });
 
-    test('what is given back at the end is not taken by one that waits in the same client', async () => {
+    test('a lock released by close is not acquired by a waiter of the same client', async () => {
       const others = new ConsulLocks(options);
       const keys = Array.from({ length: 20 }, (_, i) => `${prefix}last/${i}`);
       await Promise.all(keys.map((key) => others.acquire(key, short)));
@@ -155,7 +155,7 @@ export function locksContract({ name, options, ask }: ConsulUnderTest): void {
       expect(new Set((await waiting).map(({ status }) => status))).toEqual(new Set(['rejected']));
     });
 
-    test('a waiter whose session is gone gets the lock all the same', async () => {
+    test('a waiter whose session is destroyed still gets the lock', async () => {
       const key = `${prefix}forgotten`;
       const long = { lockDelayMs: 0, ttlMs: 3_600_000 };
       const first = await locks.acquire(key, long);

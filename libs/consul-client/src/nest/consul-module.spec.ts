@@ -5,7 +5,7 @@ import { Consul, EmbeddedConsul, type ServiceGroup, serveConsul } from '../index
 import { ConsulModule, InjectService } from './index.ts';
 import { expect, onTestFinished, test } from 'vitest';
 
-test('an application is registered while it runs, and calls others', async () => {
+test('an application is registered while it runs, and can call other services', async () => {
   const embedded = await EmbeddedConsul.open();
   const { url, close } = await serveConsul(embedded);
   const consul = new Consul({ url });

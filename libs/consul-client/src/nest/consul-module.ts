@@ -1,6 +1,6 @@
 /**
- * Consul in a Nest application: its own service is registered while it runs, and others are injected as
- * groups of instances. Nest is an optional peer; everything else of this package works without it.
+ * A Nest module that registers the application's service while it runs, and injects other services as groups
+ * of instances. Nest is an optional peer dependency; the rest of this package works without it.
  */
 import {
   Inject,
@@ -17,16 +17,14 @@ import { registrationOf, type ServiceDefinition } from '../service/definition.ts
 import type { ServiceGroup } from '../service/service-group.ts';
 
 export interface ConsulModuleOptions extends ConsulOptions {
-  /** What this application is registered as, if it is. */
+  /** The service to register for this application, if any. */
   readonly service?: ServiceDefinition;
 }
 
 type DiscoverOptions = Parameters<Consul['discovery']['follow']>[1];
 
-/**
- * Registers while the application runs. It starts without Consul, too, and is registered when that is there.
- */
-class RegisteredWhileItRuns implements OnApplicationBootstrap, BeforeApplicationShutdown {
+/** Keeps the service registered. The application starts even if Consul is down, and registers later. */
+class RegistrationLifecycle implements OnApplicationBootstrap, BeforeApplicationShutdown {
   readonly #end = new AbortController();
 
   constructor(
@@ -57,8 +55,9 @@ class RegisteredWhileItRuns implements OnApplicationBootstrap, BeforeApplication
 @Module({})
 export class ConsulModule {
   /**
-   * Once, in the root module: {@link Consul} can be injected everywhere. The service is deregistered at the
-   * application's end, which needs `enableShutdownHooks`. @throws {Fault} `invalid_argument` for the service.
+   * Import once, in the root module, to make {@link Consul} injectable everywhere. The service is
+   * deregistered at shutdown, which requires `enableShutdownHooks`.
+   * @throws {Fault} `invalid_argument` for an invalid service definition.
    */
   static register({ service, ...options }: ConsulModuleOptions): DynamicModule {
     if (service !== undefined) registrationOf(service);
@@ -68,16 +67,16 @@ export class ConsulModule {
       providers: [
         { provide: Consul, useFactory: () => new Consul(options) },
         {
-          provide: RegisteredWhileItRuns,
+          provide: RegistrationLifecycle,
           inject: [Consul],
-          useFactory: (consul: Consul) => new RegisteredWhileItRuns(consul, service),
+          useFactory: (consul: Consul) => new RegistrationLifecycle(consul, service),
         },
       ],
       exports: [Consul],
     };
   }
 
-  /** Where a service is called: its instances are injected by {@link InjectService}. */
+  /** Import in a module that calls `service`, then inject its instances with {@link InjectService}. */
   static discover(service: string, options?: DiscoverOptions): DynamicModule {
     const provide = groupToken(service);
     return {

@@ -1,8 +1,8 @@
 /**
- * Finds the instances of services through Consul's health endpoints.
+ * Finds service instances through Consul's health endpoints.
  *
- * 1. Equal questions at the same time are one request.
- * 2. Of several data centers the first one counts that has instances.
+ * 1. Identical concurrent queries share one request.
+ * 2. With several data centers, the first one that has instances is used.
  *
  * Tested by libs/consul-client/src/service/services.suite.ts.
  */
@@ -15,15 +15,17 @@ import { instancesOf, instancesRequest, type InstanceSelection, type ServiceInst
 import { ServiceGroup, type ServiceGroupOptions } from './service-group.ts';
 
 export interface FindOptions extends Omit<InstanceSelection, 'dataCenter'> {
-  /** In the order in which they are asked. Default that of the agent alone. */
+  /** Data centers in order of preference. Defaults to the agent's own. */
   readonly dataCenters?: readonly string[];
-  /** The agent may answer from memory what is at most so old, whole seconds. Default: it asks the servers. */
+  /**
+   * Allows a response from the agent's cache up to this age in whole seconds. By default the servers respond.
+   */
   readonly maxAgeSeconds?: number;
 }
 
 export interface FoundInstances {
   readonly instances: readonly ServiceInstance[];
-  /** How old the answer is, seconds; 0 unless the agent had it in memory. */
+  /** Age of the response in seconds; 0 unless it came from the agent's cache. */
   readonly ageSeconds: number;
 }
 
@@ -34,16 +36,15 @@ export class ConsulDiscovery {
   readonly #reads = new SharedReads<FoundInstances>();
   readonly #groups = new Set<ServiceGroup>();
 
-  /** @throws {Fault} as `ConsulLink`. */
+  /** @throws {Fault} `invalid_argument` for an invalid URL or timeout. */
   constructor(options: LinkOptions) {
     [this.#link, this.#close] = linkOf(options);
     this.#watches = new ConsulWatches(this.#link);
   }
 
   /**
-   * Asks once. No instances are an answer. @throws {Fault} when no data center answers, and
-   * `invalid_argument`
-   *   for a filter that is none.
+   * Queries the instances once. An empty list is not a fault.
+   * @throws {Fault} if no data center responds; `invalid_argument` for an invalid filter.
    */
   async find(service: string, options: FindOptions = {}): Promise<FoundInstances> {
     checkDataCenters(options);
@@ -70,8 +71,9 @@ export class ConsulDiscovery {
   }
 
   /**
-   * Follows a service, and chooses among its instances for calls. Resolves when Consul has answered, or does
-   * not: then it has no instances yet. @throws {Fault} what only the caller can change.
+   * Watches a service and balances calls over its instances. Resolves after Consul responds or fails to
+   * respond; in the latter case the group has no instances yet.
+   * @throws {Fault} a non-retryable fault.
    */
   async follow(
     service: string,
@@ -93,7 +95,7 @@ export class ConsulDiscovery {
     }
   }
 
-  /** Ends what follows services, too. */
+  /** Closes the client and all service groups. */
   close(): void {
     for (const group of this.#groups) group.close();
     this.#watches.close();
@@ -119,5 +121,5 @@ export class ConsulDiscovery {
 }
 
 function checkDataCenters({ dataCenters }: Pick<FindOptions, 'dataCenters'>): void {
-  if (dataCenters?.length === 0) throw new Fault('invalid_argument', 'no data center is named');
+  if (dataCenters?.length === 0) throw new Fault('invalid_argument', 'dataCenters must not be empty');
 }

@@ -1,6 +1,4 @@
-/**
- * A service that is registered and deregistered while things go wrong, with the embedded Consul as agents.
- */
+/** Registration and deregistration under failures, with embedded Consuls as agents. */
 import { createServer, request as send, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -14,13 +12,13 @@ afterEach(async () => {
 
 interface Agent {
   readonly url: string;
-  /** Ids of its services. */
+  /** Lists the IDs of the agent's services. */
   readonly services: () => Promise<readonly string[]>;
 }
 
 /**
- * @param onAnswer what happens to an answer on its way: false loses it.
- * @param onRequest what a request waits for on its way.
+ * @param onAnswer intercepts each response; returning false drops it.
+ * @param onRequest delays each request until it resolves.
  */
 async function agent(
   onAnswer: (path: string) => Promise<boolean> | boolean = () => true,
@@ -60,7 +58,7 @@ const often = (health?: Extract<CheckDefinition, { kind: 'ttl' }>['health']): re
   { kind: 'ttl', ttlMs: 300, ...(health && { health }) },
 ];
 
-test('an end that overtakes the registration leaves nothing behind', async () => {
+test('a deregistration that overtakes the registration leaves nothing behind', async () => {
   const only = await agent(async (path) => delay(path.includes('register') ? 200 : 0, true));
   const consul = clientOf(only);
   const registering = consul.services.register({ name: 'web', id: 'web' }).catch(() => undefined);
@@ -70,7 +68,7 @@ test('an end that overtakes the registration leaves nothing behind', async () =>
   expect(await only.services()).toEqual([]);
 });
 
-test('an agent whose answer was lost is told of the end, too', async () => {
+test('a service is also deregistered from an agent whose response was lost', async () => {
   const first = await agent((path) => !path.includes('/register'));
   const second = await agent();
   const consul = clientOf(first, second);
@@ -80,7 +78,7 @@ test('an agent whose answer was lost is told of the end, too', async () => {
   expect([await first.services(), await second.services()]).toEqual([[], []]);
 });
 
-test('a process that does not say how it is counts as critical, and can end', async () => {
+test('a health callback that hangs counts as critical and does not block deregistration', async () => {
   const only = await agent();
   const consul = clientOf(only);
   await consul.services.register({
@@ -94,7 +92,7 @@ test('a process that does not say how it is counts as critical, and can end', as
   expect(await only.services()).toEqual([]);
 });
 
-test('a listener that throws disturbs nothing', async () => {
+test('a listener that throws does not affect the registration', async () => {
   let isDown = false;
   const only = await agent(() => !isDown);
   const consul = clientOf(only);
@@ -115,7 +113,7 @@ test('a listener that throws disturbs nothing', async () => {
   expect(await only.services()).toEqual([]);
 });
 
-test('what follows a service ends with the client, and refuses what Consul never takes', async () => {
+test('a service group closes with the client, and rejects a query that is permanently invalid', async () => {
   const consul = clientOf(await agent());
   await expect(consul.discovery.follow('web', { filter: 'x' })).rejects.toMatchObject({
     code: 'unimplemented',
@@ -127,7 +125,7 @@ test('what follows a service ends with the client, and refuses what Consul never
   await expect(consul.discovery.follow('web')).rejects.toMatchObject({ reason: 'consul_closed' });
 });
 
-test('a reader may ask several times at once, and leave while it waits', async () => {
+test('a reader may call next concurrently, and return while it waits', async () => {
   const consul = clientOf(await agent());
   const states = consul.watches.key('a');
   await states.next();
@@ -138,7 +136,7 @@ test('a reader may ask several times at once, and leave while it waits', async (
   expect(await waiting[1]).toMatchObject({ done: true });
 });
 
-test('maintenance that ends while the agent gets the service again is over', async () => {
+test('maintenance that ends during re-registration stays ended', async () => {
   const only = await agent(async (path) => delay(path.includes('enable=false') ? 300 : 0, true));
   const consul = clientOf(only);
   const web = await consul.services.register({ name: 'web', id: 'web', checks: often() });
@@ -151,7 +149,7 @@ test('maintenance that ends while the agent gets the service again is over', asy
   await expect.poll(healthy, { timeout: 3_000 }).toEqual(['web']);
 });
 
-test('of two calls for maintenance the last one wins, however long the first one takes', async () => {
+test('the last of two maintenance calls wins, however slow the first is', async () => {
   const only = await agent(undefined, (path) => (path.includes('enable=true') ? delay(200) : undefined));
   const consul = clientOf(only);
   const web = await consul.services.register({ name: 'web', id: 'web' });
@@ -159,7 +157,7 @@ test('of two calls for maintenance the last one wins, however long the first one
   expect((await consul.discovery.find('web')).instances).toHaveLength(1);
 });
 
-test('a check that is slow to say how it is lets no other expire', async () => {
+test('a slow health callback does not let other checks expire', async () => {
   const consul = clientOf(await agent());
   const health = (): Promise<Health> => delay(600, { status: 'passing' });
   await consul.services.register({
@@ -173,7 +171,7 @@ test('a check that is slow to say how it is lets no other expire', async () => {
   expect([...seen]).toEqual(['passing']);
 });
 
-test('a service that reports seldom stays with its agent', async () => {
+test('a service with a long report interval stays with its agent', async () => {
   const first = await agent();
   const asked: string[] = [];
   const second = await agent((path) => asked.push(path) > 0);

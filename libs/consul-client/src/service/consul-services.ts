@@ -1,19 +1,19 @@
 /**
- * Registers services with an agent of Consul, and keeps them registered.
+ * Registers services with a Consul agent and keeps them registered.
  *
- * 1. A service stays with one agent. Of several addresses the next one gets it when its own was not reached
- *    for a while; the old one is told to forget it when it is back, and until then discovery counts it once.
- * 2. An agent that has forgotten it, as after a restart without its data, gets it again.
- * 3. What the caller has to change is thrown at once; what passes by itself is waited for.
- * 4. Each TTL check is asked and reported by itself: one that is slow to answer lets no other expire.
+ * 1. A service belongs to one agent, and moves to the next address if that agent stays unreachable. It is
+ *    deregistered from the old agent when that returns; until then, discovery removes the duplicate.
+ * 2. A service is registered again if its agent loses it, for example in a restart without data.
+ * 3. Non-retryable faults are thrown immediately; transient faults are retried.
+ * 4. Each TTL check is evaluated and reported independently, so a slow check cannot let another expire.
  *
  * Tested by consul-services.spec.ts and libs/consul-client/src/service/services.suite.ts.
  */
 import { checkIntegers, Fault, sleep, TIMER_MAX_MS, toFault } from '@ringwatch/kernel';
-import { isUndone } from '../link/consul-fault.ts';
+import { hadNoEffect } from '../link/consul-fault.ts';
 import { CLOSED, linkOf, type ConsulLink, type LinkOptions } from '../link/consul-link.ts';
 import { byPath, type PathRequest } from '../link/npm-consul.ts';
-import { tell } from '../watch/follow.ts';
+import { notify } from '../watch/follow.ts';
 import {
   checksWithIds,
   registrationOf,
@@ -24,21 +24,22 @@ import {
   type TtlCheck,
 } from './definition.ts';
 
-/** A process tells how it is so often within its shortest TTL. */
+/** Number of health updates per shortest TTL. */
 const REPORTS = 3;
-/** Without a TTL its agent is asked whether it knows the service still, milliseconds. */
-const LOOK_EVERY_MS = 5_000;
+/** For a service without a TTL check, the interval for verifying that the agent still has it. */
+const VERIFY_INTERVAL_MS = 5_000;
 const RETRY_MS = 1_000;
 const MOVE_AFTER_MS = 30_000;
 
 export interface RegisterOptions {
-  /** Ends the wait for the first registration. */
+  /** Cancels the wait for the first registration. */
   readonly signal?: AbortSignal;
   /**
-   * Another agent gets the service when its own was not reached for so long, milliseconds. Default 30,000.
+   * The service moves to another agent after its own is unreachable for this many milliseconds. Default
+   * 30,000.
    */
   readonly moveAfterMs?: number;
-  /** An agent did not answer, or did not take what it was told; it is told again. */
+  /** Called when a request to the agent fails. The request is retried. */
   readonly onFault?: (fault: Fault) => void;
 }
 
@@ -47,21 +48,24 @@ export class ConsulServices {
   readonly #close: () => void;
   readonly #registrations = new Set<ServiceRegistration>();
 
-  /** @throws {Fault} as `ConsulLink`. */
+  /** @throws {Fault} `invalid_argument` for an invalid URL or timeout. */
   constructor(options: LinkOptions) {
     [this.#link, this.#close] = linkOf(options);
   }
 
   /**
-   * Resolves when an agent has it, however long that takes. @throws {Fault} `invalid_argument`,
-   * `already_exists`,
-   *   `permission_denied`, `failed_precondition` for a script that the agent does not allow, `cancelled`.
+   * Waits without a time limit until an agent has registered the service.
+   * @throws {Fault} `invalid_argument`, `already_exists`, `permission_denied`, `cancelled`, or
+   * `failed_precondition` for a script check that the agent does not allow.
    */
   async register(definition: ServiceDefinition, options: RegisterOptions = {}): Promise<ServiceRegistration> {
     checkIntegers(options, { moveAfterMs: { max: TIMER_MAX_MS } });
     const id = serviceIdOf(definition);
     if (Array.from(this.#registrations).some((other) => other.id === id))
-      throw new Fault('already_exists', `${id} is registered here already: give each an id of its own`);
+      throw new Fault(
+        'already_exists',
+        `service ${id} is already registered by this client: use a unique id`,
+      );
     const registration = new ServiceRegistration(this.#link, definition, options, () =>
       this.#registrations.delete(registration),
     );
@@ -70,7 +74,7 @@ export class ConsulServices {
     return registration;
   }
 
-  /** Deregisters what is registered here. */
+  /** Deregisters all services of this client. */
   async close(): Promise<void> {
     await Promise.all(Array.from(this.#registrations, (registration) => registration.deregister()));
     this.#close();
@@ -82,18 +86,18 @@ export class ServiceRegistration {
   readonly #end = new AbortController();
   readonly #body: object;
   readonly #ttlChecks: readonly (readonly [id: string, check: TtlCheck])[];
-  /** What each TTL check said last, by its id. */
+  /** The last result of each TTL check, by check ID. */
   readonly #healths = new Map<string, Health>();
-  /** The agent that has it or gets it, by its place among the addresses. */
+  /** Index in `link.urls` of the current agent. */
   #at = 0;
   #isRegistered = false;
-  /** Other agents that may have it. */
+  /** Indices of other agents that may still have the service. */
   readonly #left = new Set<number>();
-  /** When its agent first did not answer; undefined while it does. */
+  /** Start of the current agent's outage; undefined while it responds. */
   #silentSinceMs: number | undefined;
   #maintenance: string | undefined;
   #keeping: Promise<void> = Promise.resolve();
-  /** Ends when all changes of the registration so far have ended. */
+  /** Settles when all queued changes of the registration have finished. */
   #changing: Promise<unknown> = Promise.resolve();
 
   constructor(
@@ -109,7 +113,7 @@ export class ServiceRegistration {
     );
   }
 
-  /** Address of the agent that has it. */
+  /** URL of the agent that has the service. */
   get agentUrl(): string {
     return this.link.urls[this.#at] as string;
   }
@@ -117,7 +121,7 @@ export class ServiceRegistration {
   /** See {@link ConsulServices.register}. */
   async begin(): Promise<void> {
     const begun = this.#begin();
-    // Its end waits for what is under way here.
+    // Deregistration waits for the work that is in flight here.
     this.#keeping = begun.then(
       () => this.#keep(),
       () => undefined,
@@ -134,7 +138,7 @@ export class ServiceRegistration {
     const { clock, urls } = this.link;
     const signal = AbortSignal.any([this.#end.signal, ...(this.options.signal ? [this.options.signal] : [])]);
     for (;;) {
-      // Before it is registered: else a check could expire while another one is asked.
+      // Evaluate all checks before registering, so that none expires while another is evaluated.
       await Promise.all(this.#ttlChecks.map(([id, check]) => this.#askHealth(id, check)));
       if (signal.aborted) throw new Fault('cancelled', 'the registration was cancelled');
       try {
@@ -142,27 +146,24 @@ export class ServiceRegistration {
       } catch (error) {
         const fault = toFault(error);
         if (!fault.retryable || fault.reason === CLOSED) throw fault;
-        tell(() => this.options.onFault?.(fault));
-        // It may have been taken, and the answer lost.
-        if (!isUndone(fault)) this.#left.add(this.#at);
+        notify(() => this.options.onFault?.(fault));
+        // The registration may have succeeded although the response was lost.
+        if (!hadNoEffect(fault)) this.#left.add(this.#at);
         this.#at = (this.#at + 1) % urls.length;
         await sleep(clock, RETRY_MS, signal);
       }
     }
   }
 
-  /**
-   * Takes it out of discovery for a `reason` that people read; without one it is back. Of several calls the
-   * last one wins.
-   */
+  /** With a `reason`, hides the service from discovery. Without one, restores it. The last call wins. */
   setMaintenance(reason?: string): Promise<void> {
     return this.#change(async () => {
-      await this.#tellMaintenance(reason);
+      await this.#sendMaintenance(reason);
       this.#maintenance = reason;
     });
   }
 
-  /** Never rejects: what cannot be told is found out by Consul when its checks fail. */
+  /** Never rejects. If the agent is unreachable, Consul notices when the service's checks fail. */
   async deregister(): Promise<void> {
     if (this.#end.signal.aborted) return;
     this.#end.abort();
@@ -172,10 +173,10 @@ export class ServiceRegistration {
     this.onEnd();
   }
 
-  /** Tells its agent how it is, for as long as it is registered. */
+  /** Reports health to the agent until the service is deregistered. */
   async #keep(): Promise<void> {
     const ttls = this.#ttlChecks.map(([, { ttlMs = TTL_MS }]) => ttlMs);
-    if (ttls.length === 0) return this.#repeat(LOOK_EVERY_MS, () => this.#look());
+    if (ttls.length === 0) return this.#repeat(VERIFY_INTERVAL_MS, () => this.#verifyRegistered());
     const everyMs = Math.min(...ttls) / REPORTS;
     const reports = this.#ttlChecks.map(([id, check]) => async (): Promise<void> => {
       await this.#askHealth(id, check);
@@ -197,7 +198,7 @@ export class ServiceRegistration {
         pauseMs = everyMs;
       } catch (error) {
         const fault = toFault(error);
-        tell(() => this.options.onFault?.(fault));
+        notify(() => this.options.onFault?.(fault));
         if (fault.code === 'unavailable') this.#silentSinceMs ??= clock.monotonicMs();
         else this.#silentSinceMs = undefined;
         pauseMs = Math.min(everyMs, RETRY_MS);
@@ -205,7 +206,7 @@ export class ServiceRegistration {
     }
   }
 
-  /** Does `work`, and registers the service again when its agent has forgotten it, or was silent for long. */
+  /** Runs `work`, and registers the service again if its agent has lost it or stays unreachable. */
   async #confirm(work: () => Promise<void>): Promise<void> {
     if (this.#isAgentLost) await this.#change(() => this.#move());
     try {
@@ -221,7 +222,7 @@ export class ServiceRegistration {
       );
   }
 
-  /** True when another agent is to have the service. */
+  /** True if the service should move to another agent. */
   get #isAgentLost(): boolean {
     const { moveAfterMs = MOVE_AFTER_MS } = this.options;
     const { urls, clock } = this.link;
@@ -230,7 +231,7 @@ export class ServiceRegistration {
   }
 
   async #move(): Promise<void> {
-    // Another check may have moved it by now.
+    // Another check may have moved the service already.
     if (!this.#isAgentLost) return;
     this.#left.add(this.#at);
     this.#at = (this.#at + 1) % this.link.urls.length;
@@ -238,7 +239,7 @@ export class ServiceRegistration {
     await this.#register();
   }
 
-  /** Changes of the registration are sent one after the other: else an earlier one might arrive last. */
+  /** Serializes changes of the registration, so that an earlier change cannot arrive last. */
   #change(work: () => Promise<void>): Promise<void> {
     const changed = this.#changing.then(work);
     this.#changing = changed.catch(() => undefined);
@@ -246,18 +247,18 @@ export class ServiceRegistration {
   }
 
   async #register(): Promise<void> {
-    // Else checks of a predecessor that crashed would stay, and turn critical. Not during maintenance, which
-    // is itself such a check: the service would be found until that is told again.
+    // Replace the checks of a crashed predecessor, which would otherwise turn critical. Skip this during
+    // maintenance, which is itself a check: removing it would briefly expose the service.
     const query = { 'replace-existing-checks': String(this.#maintenance === undefined) };
     await this.#put({ path: '/agent/service/register', query, body: this.#body });
     this.#isRegistered = true;
     this.#silentSinceMs = undefined;
-    // Before its health, or it would be found for a moment.
-    if (this.#maintenance !== undefined) await this.#tellMaintenance(this.#maintenance);
+    // Set maintenance before health, or the service would briefly be discoverable.
+    if (this.#maintenance !== undefined) await this.#sendMaintenance(this.#maintenance);
     await Promise.all(this.#ttlChecks.map(([id]) => this.#report(id)));
   }
 
-  async #look(): Promise<void> {
+  async #verifyRegistered(): Promise<void> {
     await this.link.ask(byPath({ path: `/agent/service/${this.#encodedId}` }), { at: this.#at });
   }
 
@@ -271,13 +272,13 @@ export class ServiceRegistration {
     this.#healths.set(id, await this.#healthOf(check));
   }
 
-  /** What the process says of itself; critical when it says nothing for long. */
+  /** Runs the health callback. The result is critical if the callback times out. */
   async #healthOf({ health, ttlMs = TTL_MS }: TtlCheck): Promise<Health> {
     if (health === undefined) return { status: 'passing' };
     const told = new AbortController();
     const signal = AbortSignal.any([told.signal, this.#end.signal]);
     const late = sleep(this.link.clock, ttlMs / REPORTS, signal).then((): Health => {
-      return { status: 'critical', output: 'it does not say how it is' };
+      return { status: 'critical', output: 'the health callback timed out' };
     });
     try {
       return await Promise.race([health(), late]);
@@ -288,7 +289,7 @@ export class ServiceRegistration {
     }
   }
 
-  async #tellMaintenance(reason: string | undefined): Promise<void> {
+  async #sendMaintenance(reason: string | undefined): Promise<void> {
     const query = { enable: String(reason !== undefined), reason };
     await this.#put({ path: `/agent/service/maintenance/${this.#encodedId}`, query });
   }

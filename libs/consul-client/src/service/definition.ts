@@ -1,4 +1,4 @@
-/** A service as it is registered, and what checks its health. */
+/** The definition of a service and its health checks. */
 import { hostname } from 'node:os';
 import { checkInteger, checkIntegers, Fault, TIMER_MAX_MS } from '@ringwatch/kernel';
 import type { HealthStatus } from './instance.ts';
@@ -6,26 +6,27 @@ import type { HealthStatus } from './instance.ts';
 export interface ServiceDefinition {
   readonly name: string;
   /**
-   * Unique on its agent, and better everywhere. Default made of the name, the host's name and the port, or
-   * the process.
+   * Must be unique per agent, ideally globally. The default combines the name, hostname and port or process
+   * ID.
    */
   readonly id?: string;
-  /** Where it is reached; default its agent's node. */
+  /** Defaults to the address of the agent's node. */
   readonly address?: string;
   readonly port?: number;
   readonly tags?: readonly string[];
   readonly meta?: Readonly<Record<string, string>>;
-  /** Its share of calls beside other instances, by its health. Default 1 each. */
+  /** Relative share of calls for each health status. Default 1 each. */
   readonly weights?: { readonly passing: number; readonly warning: number };
-  /** Default one of kind `ttl`. */
+  /** Defaults to a single `ttl` check. */
   readonly checks?: readonly CheckDefinition[];
   /**
-   * Consul forgets it when it was critical for so long, milliseconds, at least a minute. Default a minute.
+   * Consul deregisters the service after it is critical for this many milliseconds. Minimum and default
+   * 60,000.
    */
   readonly deregisterAfterMs?: number;
 }
 
-/** How a service is now. */
+/** The current health of a service. */
 export interface Health {
   readonly status: HealthStatus;
   /** Shown by Consul's own tools. */
@@ -35,27 +36,27 @@ export interface Health {
 interface Probe {
   /** Milliseconds. Default 10,000. */
   readonly intervalMs?: number;
-  /** Milliseconds. Default that of Consul, 10,000. */
+  /** Milliseconds. Defaults to Consul's 10,000. */
   readonly timeoutMs?: number;
 }
 
 export type CheckDefinition =
   /**
-   * This process tells the agent how it is; when it is silent for `ttlMs`, default 15,000, it is critical.
+   * The process reports its own health. The check turns critical after `ttlMs` (default 15,000) of silence.
    */
   | { readonly kind: 'ttl'; readonly ttlMs?: number; readonly health?: () => Health | Promise<Health> }
-  /** The agent asks; 2xx is passing, 429 warning, all else critical. */
+  /** The agent sends an HTTP request: 2xx is passing, 429 is warning, anything else is critical. */
   | ({
       readonly kind: 'http';
       readonly url: string;
       readonly method?: string;
       readonly headers?: Readonly<Record<string, string>>;
     } & Probe)
-  /** The standard health service at `host:port`, or `host:port/service`. */
+  /** The agent calls the standard gRPC health service at `host:port` or `host:port/service`. */
   | ({ readonly kind: 'grpc'; readonly address: string; readonly tls?: boolean } & Probe)
-  /** Something listens at `host:port`. */
+  /** The agent opens a TCP connection to `host:port`. */
   | ({ readonly kind: 'tcp'; readonly address: string } & Probe)
-  /** The agent runs a program: 0 is passing, 1 warning. Only where the agent allows it. */
+  /** The agent runs a program: exit code 0 is passing, 1 is warning. The agent must allow script checks. */
   | ({ readonly kind: 'script'; readonly args: readonly string[] } & Probe);
 
 export type TtlCheck = Extract<CheckDefinition, { kind: 'ttl' }>;
@@ -69,7 +70,7 @@ export function serviceIdOf({ id, name, port }: ServiceDefinition): string {
   return id ?? [name, hostname(), port ?? `process-${process.pid}`].join('-');
 }
 
-/** Its checks, with the id of each. */
+/** Returns the service's checks with their IDs. */
 export function checksWithIds(
   definition: ServiceDefinition,
 ): readonly (readonly [id: string, check: CheckDefinition])[] {
@@ -77,7 +78,10 @@ export function checksWithIds(
   return checks.map((check, i) => [`service:${serviceIdOf(definition)}:${i + 1}`, check]);
 }
 
-/** The body of a registration. @throws {Fault} `invalid_argument` for numbers that are none. */
+/**
+ * Builds the body of a registration request.
+ * @throws {Fault} `invalid_argument` for an invalid definition.
+ */
 export function registrationOf(definition: ServiceDefinition): object {
   const { name, address, port, tags, meta, weights, deregisterAfterMs = DEREGISTER_AFTER_MS } = definition;
   checkInteger('deregisterAfterMs', deregisterAfterMs, { min: DEREGISTER_AFTER_MS });
@@ -100,7 +104,8 @@ export function registrationOf(definition: ServiceDefinition): object {
 }
 
 function checkOf(check: CheckDefinition): object {
-  if (!KINDS.includes(check.kind)) throw refused(`there are no checks of kind ${check.kind as string}`);
+  if (!KINDS.includes(check.kind))
+    throw refused(`unknown check kind ${check.kind as string}: expected one of ${KINDS.join(', ')}`);
   if (check.kind === 'http' && !/^https?:\/\//.test(check.url))
     throw refused(`not an HTTP URL: ${check.url}`);
   if (check.kind === 'ttl') {

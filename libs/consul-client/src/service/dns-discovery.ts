@@ -1,22 +1,20 @@
 /**
- * Finds instances through Consul's DNS: for networks where nothing else is reached. It tells neither tags nor
- * metadata, and an agent with its defaults answers with three instances of many.
+ * Finds instances through Consul DNS, for networks where the HTTP API is unreachable. DNS returns neither
+ * tags nor metadata, and an agent with default settings returns at most three instances.
  */
 import { Resolver } from 'node:dns/promises';
 import { checkIntegers, Fault, TIMER_MAX_MS } from '@ringwatch/kernel';
 
-/**
- * What an agent puts into an answer by UDP, unless `enable_truncate` lets the resolver ask by TCP for all.
- */
+/** Number of records in a UDP response, unless `enable_truncate` lets the resolver retry over TCP. */
 const SAMPLE = 3;
 const TIMEOUT_MS = 2_000;
 
 export interface DnsDiscoveryOptions {
-  /** `127.0.0.1:8600`. */
+  /** Address of the DNS server, such as `127.0.0.1:8600`. */
   readonly server: string;
   /** Default `consul`. */
   readonly domain?: string;
-  /** Of a whole `find`, milliseconds. Default 2,000. */
+  /** Timeout of a whole `find` in milliseconds. Default 2,000. */
   readonly timeoutMs?: number;
 }
 
@@ -30,7 +28,7 @@ export class DnsDiscovery {
   readonly #options: Required<DnsDiscoveryOptions>;
   readonly #running = new Set<Resolver>();
 
-  /** @throws {Fault} `invalid_argument` when the server is no address. */
+  /** @throws {Fault} `invalid_argument` for an invalid server address. */
   constructor({ server, domain = 'consul', timeoutMs = TIMEOUT_MS }: DnsDiscoveryOptions) {
     checkIntegers({ timeoutMs }, { timeoutMs: { min: 1, max: TIMER_MAX_MS } });
     this.#options = { server, domain, timeoutMs };
@@ -38,8 +36,9 @@ export class DnsDiscovery {
   }
 
   /**
-   * The healthy instances of a service; none are an answer.
-   * @returns `isSample` when there may be more of them. @throws {Fault} `unavailable`.
+   * Finds the healthy instances of a service. An empty list is not a fault.
+   * @returns `isSample` is true if the list may be incomplete.
+   * @throws {Fault} `unavailable`.
    */
   async find(
     service: string,
@@ -64,7 +63,7 @@ export class DnsDiscovery {
     }
   }
 
-  /** Ends requests that run. */
+  /** Cancels in-flight queries. */
   close(): void {
     for (const resolver of this.#running) resolver.cancel();
   }
@@ -76,7 +75,9 @@ function resolverOf({ server, timeoutMs }: Required<DnsDiscoveryOptions>): Resol
     resolver.setServers([server]);
     return resolver;
   } catch (cause) {
-    throw new Fault('invalid_argument', `no address of a DNS server: ${server}`, { cause });
+    throw new Fault('invalid_argument', `invalid DNS server address ${server}: expected IP or IP:port`, {
+      cause,
+    });
   }
 }
 
@@ -86,6 +87,6 @@ async function ask<T>(request: () => Promise<readonly T[]>): Promise<readonly T[
   } catch (cause) {
     const { code } = cause as NodeJS.ErrnoException;
     if (code === 'ENOTFOUND' || code === 'ENODATA') return [];
-    throw new Fault('unavailable', `Consul's DNS did not answer: ${code}`, { cause, reason: 'dns_failed' });
+    throw new Fault('unavailable', `Consul DNS query failed: ${code}`, { cause, reason: 'dns_failed' });
   }
 }

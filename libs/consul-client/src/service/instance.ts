@@ -1,4 +1,4 @@
-/** Instances of services, as Consul's health endpoints tell them. */
+/** Service instances, as Consul's health endpoints return them. */
 import type { PathRequest } from '../link/npm-consul.ts';
 
 export type HealthStatus = 'passing' | 'warning' | 'critical';
@@ -8,33 +8,31 @@ export interface ServiceInstance {
   readonly id: string;
   readonly service: string;
   readonly node: string;
-  /** Of the service, or of its node when it named none. */
+  /** The service's address, or the node's address if the service has none. */
   readonly address: string;
   readonly port: number;
   readonly tags: readonly string[];
   readonly meta: Readonly<Record<string, string>>;
   readonly dataCenter: string;
-  /** The worst of its checks and of its node's. */
+  /** The worst status among the checks of the service and its node. */
   readonly status: HealthStatus;
-  /** Its share of the calls beside others, as it is now. */
+  /** Relative share of calls at the current health status. */
   readonly weight: number;
 }
 
-/** Which instances of a service are wanted. */
+/** Selects instances of a service. */
 export interface InstanceSelection {
-  /** Only with all of these. */
+  /** An instance must have all of these tags. */
   readonly tags?: readonly string[];
-  /** Only with all of these, equal. */
+  /** An instance must have all of these metadata values. */
   readonly meta?: Readonly<Record<string, string>>;
   /** An expression that Consul evaluates: `Service.Port != 80`. */
   readonly filter?: string;
-  /**
-   * `usable` (default): passing, or warning with its lower weight; `passing` alone; `any`: critical ones too.
-   */
+  /** `usable` (default) selects passing and warning instances, `passing` only passing ones, and `any` all. */
   readonly health?: 'usable' | 'passing' | 'any';
-  /** The nearest to this node first; `_agent`: to the agent that is asked. */
+  /** Sorts by round-trip time from this node. `_agent` means the queried agent. */
   readonly near?: string;
-  /** Default that of the agent. */
+  /** Defaults to the agent's data center. */
   readonly dataCenter?: string;
 }
 
@@ -62,12 +60,12 @@ export function instancesRequest(service: string, selection: InstanceSelection):
   };
 }
 
-/** What tells an instance from others: ids may be the same on several nodes. */
+/** A unique key for an instance. The ID alone is not enough, because it can repeat across nodes. */
 export function identityOf({ id, address, port }: ServiceInstance): string {
   return `${id} ${address} ${port}`;
 }
 
-/** The instances in its answer, each once: after a move to another agent the old one may have it still. */
+/** Decodes and deduplicates the instances of a response. After a move, the old agent may still list one. */
 export function instancesOf(body: unknown, selection: InstanceSelection): readonly ServiceInstance[] {
   const { health = 'usable', meta = {} } = selection;
   const found = new Map<string, readonly [HealthEntry, ServiceInstance]>();

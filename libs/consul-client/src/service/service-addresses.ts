@@ -1,4 +1,4 @@
-/** Where a service is reached, for clients that choose among addresses by themselves. */
+/** The addresses of a service, for clients that do their own load balancing. */
 import { sleep, type Fault } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { Consul } from '../consul.ts';
@@ -6,12 +6,12 @@ import type { ConsulOptions } from '../link/consul-options.ts';
 import type { ServiceGroup } from './service-group.ts';
 
 export interface ServiceAddressesOptions {
-  /** `host:port`; when these are given, Consul is not asked. */
+  /** Static `host:port` addresses. If set, Consul is not queried. */
   readonly given?: readonly string[] | undefined;
-  /** Where Consul is, if there is one. */
+  /** Connection options, if Consul is used. */
   readonly consul?: ConsulOptions | undefined;
   readonly service: string;
-  /** What is used until Consul has named any. */
+  /** Addresses to use while Consul has returned none. */
   readonly fallback: readonly string[];
   /** Gets the check `discovery`, degraded, while Consul denies the listing. */
   readonly readiness?: {
@@ -20,7 +20,7 @@ export interface ServiceAddressesOptions {
   };
 }
 
-/** A process starts without Consul, too. */
+/** Limits the startup wait, so that a process can start while Consul is down. */
 const WAIT_MS = 5_000;
 const RETRY_MS = 1_000;
 const CHECK = 'discovery';
@@ -34,7 +34,7 @@ export class ServiceAddresses {
     private readonly consul: Consul | undefined,
   ) {}
 
-  /** Resolves when Consul has answered, where it is asked, and after five seconds at the latest. */
+  /** Resolves after Consul's first response, if Consul is used, and after five seconds at the latest. */
   static async open(options: ServiceAddressesOptions): Promise<ServiceAddresses> {
     const { given, consul: where } = options;
     const consul = given === undefined && where !== undefined ? new Consul(where) : undefined;
@@ -47,14 +47,14 @@ export class ServiceAddresses {
     return addresses;
   }
 
-  /** As they are now; can be handed on. */
+  /** Returns the current addresses. The function is bound, so it can be passed as a callback. */
   readonly list = (): readonly string[] => {
     const { given, fallback } = this.options;
     const found = this.#group?.instances ?? [];
     return given ?? (found.length > 0 ? found.map(authorityOf) : fallback);
   };
 
-  /** False while Consul is asked and has named none: {@link list} is the fallback then. */
+  /** False while Consul is used but has returned no address; {@link list} then returns the fallback. */
   get areKnown(): boolean {
     return (
       this.options.given !== undefined ||

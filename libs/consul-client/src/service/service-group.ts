@@ -1,10 +1,10 @@
 /**
- * The instances of a service as they are now, and a balancer over them.
+ * The current instances of a service, with a load balancer over them.
  *
- * 1. An instance gets no more calls as soon as Consul tells that it is critical.
- * 2. Of several data centers the first one is used that answers and has instances; when an earlier one has
- *    some again, it is that one.
- * 3. When nothing is left the last good instances are used: they may work still, and no others would.
+ * 1. An instance gets no more calls once Consul reports it as critical.
+ * 2. The first data center that responds and has instances is used. The group fails back when an earlier
+ *    data center has instances again.
+ * 3. When no instance is left, the last good instances are used, because they may still work.
  *
  * Tested by libs/consul-client/src/service/services.suite.ts.
  */
@@ -15,27 +15,27 @@ import type { InstanceSelection, ServiceInstance } from './instance.ts';
 
 export interface ServiceGroupOptions extends Omit<InstanceSelection, 'dataCenter'>, BalancerOptions {
   readonly dataCenters?: readonly string[];
-  /** Consul did not answer, or not what was asked; it is asked again. */
+  /** Called when a query to Consul fails. The query is retried. */
   readonly onFault?: (fault: Fault) => void;
-  /** Consul responded to a query, with or without changes. */
+  /** Called after every successful query, whether or not anything changed. */
   readonly onContact?: () => void;
 }
 
-/** A data center that did not answer so often in a row is passed over. */
+/** A data center is skipped after this many consecutive failures. */
 const FAILURES_MAX = 3;
 
-/** A data center, as far as it is known. */
-interface Place {
-  /** Undefined before it has answered. */
+/** The last known state of a data center. */
+interface DataCenterState {
+  /** Undefined until the first response. */
   instances: readonly ServiceInstance[] | undefined;
   failures: number;
 }
 
 export class ServiceGroup {
-  /** Resolves when it is known which instances are used; rejects for what only the caller can change. */
+  /** Resolves once the initial instances are known. Rejects with a non-retryable fault. */
   readonly ready: Promise<void>;
   readonly #balancer: Balancer;
-  readonly #places: readonly Place[];
+  readonly #dataCenterStates: readonly DataCenterState[];
   readonly #end = new AbortController();
   readonly #onFault: ServiceGroupOptions['onFault'];
   readonly #onContact: ServiceGroupOptions['onContact'];
@@ -52,25 +52,30 @@ export class ServiceGroup {
     const { dataCenters = [undefined], tags, meta, filter, health, near } = options;
     this.#balancer = new Balancer(options);
     this.ready = new Promise((isReady, failed) => (this.#settle = { isReady, failed }));
-    this.ready.catch(() => undefined); // It may be that no one waits for it.
+    this.ready.catch(() => undefined); // The promise may never be awaited.
     this.#onFault = options.onFault;
     this.#onContact = options.onContact;
     const selection = Object.fromEntries(
       Object.entries({ tags, meta, filter, health, near }).filter(([, value]) => value !== undefined),
     ) as InstanceSelection;
-    this.#places = dataCenters.map(() => ({ instances: undefined, failures: 0 }));
+    this.#dataCenterStates = dataCenters.map(() => ({ instances: undefined, failures: 0 }));
     for (const [i, dataCenter] of dataCenters.entries()) {
-      const place = this.#places[i] as Place;
-      void this.#follow(watches, service, { ...selection, ...(dataCenter && { dataCenter }) }, place);
+      const dataCenterState = this.#dataCenterStates[i] as DataCenterState;
+      void this.#follow(
+        watches,
+        service,
+        { ...selection, ...(dataCenter && { dataCenter }) },
+        dataCenterState,
+      );
     }
   }
 
-  /** Those that calls go to. */
+  /** The instances that currently get calls. */
   get instances(): readonly ServiceInstance[] {
     return this.#instances;
   }
 
-  /** True while Consul has none, and the last good ones are used. */
+  /** True while Consul lists no instance and the last good instances are used. */
   get isStale(): boolean {
     return this.#isStale;
   }
@@ -95,37 +100,37 @@ export class ServiceGroup {
     watches: ConsulWatches,
     service: string,
     selection: InstanceSelection,
-    place: Place,
+    dataCenterState: DataCenterState,
   ): Promise<void> {
     const { signal } = this.#end;
     const onFault = (fault: Fault): void => {
       if (!fault.retryable) this.#settle.failed(fault);
       this.#onFault?.(fault);
-      if (++place.failures === FAILURES_MAX) this.#choose();
+      if (++dataCenterState.failures === FAILURES_MAX) this.#choose();
     };
     const onContact = (): void => {
-      const wasLost = place.failures >= FAILURES_MAX;
-      place.failures = 0;
+      const wasLost = dataCenterState.failures >= FAILURES_MAX;
+      dataCenterState.failures = 0;
       if (wasLost) this.#choose();
       this.#onContact?.();
     };
     try {
       for await (const { value } of watches.service(service, selection, { signal, onFault, onContact })) {
-        place.instances = value;
+        dataCenterState.instances = value;
         this.#choose();
       }
     } catch {
-      // Told by `onFault`. Another data center may have what is wanted.
-      place.failures = FAILURES_MAX;
+      // `onFault` has reported the error. Another data center may have instances.
+      dataCenterState.failures = FAILURES_MAX;
       this.#choose();
     }
-    this.#settle.failed(new Fault('unavailable', 'it was closed', { reason: 'consul_closed' }));
+    this.#settle.failed(new Fault('unavailable', 'the service group is closed', { reason: 'consul_closed' }));
   }
 
   #choose(): void {
-    for (const { instances, failures } of this.#places) {
+    for (const { instances, failures } of this.#dataCenterStates) {
       if (failures >= FAILURES_MAX || instances?.length === 0) continue;
-      // It may be the one.
+      // This data center is preferred and has not responded yet.
       if (instances === undefined) return;
       this.#isStale = false;
       if (instances !== this.#instances) this.#balancer.update(instances);

@@ -1,4 +1,4 @@
-/** Services and discovery of a Consul, and an agent's own calls. */
+/** The contract of service registration, discovery and agent calls. */
 import { Consul, type CheckDefinition, type HealthStatus } from '../index.ts';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -17,7 +17,7 @@ export function servicesContract({ name: title, options, ask, isAgent }: ConsulU
 
     afterAll(() => consul.close());
 
-    test('a service is found with all that was said of it, until it is deregistered', async () => {
+    test('a service is found with all its attributes until it is deregistered', async () => {
       const name = newName();
       const web = await consul.services.register({
         name,
@@ -42,7 +42,7 @@ export function servicesContract({ name: title, options, ask, isAgent }: ConsulU
       expect(await healthy(name)).toEqual([]);
     });
 
-    test('the health that a process tells decides who finds it', async () => {
+    test('the reported health decides which selections find a service', async () => {
       const name = newName();
       let status: HealthStatus = 'passing';
       const check = { kind: 'ttl', ttlMs: 1_500, health: () => ({ status, output: 'as told' }) } as const;
@@ -58,7 +58,7 @@ export function servicesContract({ name: title, options, ask, isAgent }: ConsulU
       expect((await consul.discovery.find(name, { health: 'any' })).instances).toHaveLength(1);
     });
 
-    test('an agent that has forgotten a service gets it again, with its maintenance', async () => {
+    test('a service is registered again, with its maintenance state, when its agent loses it', async () => {
       const name = newName();
       const checks: readonly CheckDefinition[] = [{ kind: 'ttl', ttlMs: 1_500 }];
       const web = await consul.services.register({ name, checks });
@@ -72,7 +72,7 @@ export function servicesContract({ name: title, options, ask, isAgent }: ConsulU
       await expect.poll(() => healthy(name), soon).toEqual([web.id]);
     });
 
-    test('checks of a predecessor that crashed are gone when a service takes its place', async () => {
+    test('registration removes the checks of a crashed predecessor', async () => {
       const name = newName();
       const Checks = [1, 2].map((i) => ({ CheckID: `service:${name}:${i}`, Name: 'old', TTL: '1m' }));
       await ask('PUT', '/v1/agent/service/register', JSON.stringify({ ID: name, Name: name, Checks }));
@@ -81,7 +81,7 @@ export function servicesContract({ name: title, options, ask, isAgent }: ConsulU
       await expect.poll(() => healthy(name), soon).toEqual([name]);
     });
 
-    test.runIf(isAgent)('the agent asks by HTTP, TCP and gRPC', async () => {
+    test.runIf(isAgent)('the agent runs HTTP, TCP and gRPC checks', async () => {
       const listener = createServer((_, response) => void response.end('fine'));
       await new Promise<void>((resolve) => listener.listen(0, '127.0.0.1', resolve));
       const address = `127.0.0.1:${(listener.address() as AddressInfo).port}`;
@@ -94,7 +94,7 @@ export function servicesContract({ name: title, options, ask, isAgent }: ConsulU
       await consul.services.register({ name: tcp, checks: [{ kind: 'tcp', address, ...often }] });
       await consul.services.register({ name: grpc, checks: [{ kind: 'grpc', address, ...often }] });
       for (const name of [http, tcp]) await expect.poll(() => healthy(name), soon).toHaveLength(1);
-      expect(await healthy(grpc)).toEqual([]); // It speaks HTTP only.
+      expect(await healthy(grpc)).toEqual([]); // The server speaks only HTTP.
       listener.closeAllConnections();
       listener.close();
       for (const name of [http, tcp]) await expect.poll(() => healthy(name), soon).toEqual([]);
@@ -112,21 +112,21 @@ export function servicesContract({ name: title, options, ask, isAgent }: ConsulU
       });
     });
 
-    test.runIf(isAgent)('a filter that is none is the caller’s fault', async () => {
+    test.runIf(isAgent)('an invalid filter is a client error', async () => {
       await expect(consul.discovery.find('web', { filter: 'Service.Port = 80' })).rejects.toMatchObject({
         code: 'invalid_argument',
         reason: 'consul_filter_invalid',
       });
     });
 
-    test.runIf(isAgent)('an agent answers from memory when it may, and tells how old that is', async () => {
+    test.runIf(isAgent)('an agent responds from its cache when allowed, and reports the age', async () => {
       const name = newName();
       await consul.services.register({ name });
       const found = async (): Promise<readonly [count: number, ageSeconds: number]> => {
         const { instances, ageSeconds } = await consul.discovery.find(name, { maxAgeSeconds: 60 });
         return [instances.length, ageSeconds];
       };
-      // It may be from before the registration; from then on the agent keeps it fresh.
+      // The cached response may predate the registration; the agent refreshes it in the background.
       await expect.poll(found, soon).toEqual([1, 0]);
     });
 
@@ -152,7 +152,7 @@ export function servicesContract({ name: title, options, ask, isAgent }: ConsulU
     });
 
     test.runIf(isAgent)(
-      'an agent tells of itself and its members, and an unknown node is not found',
+      'an agent reports its info and members, and an unknown node is not found',
       async () => {
         const { node, version, isServer, stats } = await consul.agent.info();
         expect([version.split('.')[0], isServer, stats['raft']?.['state']]).toEqual([
@@ -167,7 +167,7 @@ export function servicesContract({ name: title, options, ask, isAgent }: ConsulU
       },
     );
 
-    test.runIf(isAgent)('the log of an agent comes line by line', async () => {
+    test.runIf(isAgent)('the agent log is streamed line by line', async () => {
       const lines: string[] = [];
       const end = new AbortController();
       const reading = (async () => {

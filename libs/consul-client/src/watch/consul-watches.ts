@@ -1,10 +1,10 @@
 /**
- * Watches of what Consul knows, as async iterators over states.
+ * Consul watches as async iterators over states.
  *
- * 1. They go on while Consul is unreachable, restarts or loses its state, and end at what it has then.
- * 2. Equal watches share a query, and so do those of many keys in one folder.
- * 3. A listing of keys or of one service that ACLs filtered is a fault. Catalog-wide listings contain what
- *    the token may read.
+ * 1. A watch survives outages, restarts and state loss of Consul, and converges on Consul's current state.
+ * 2. Identical watches share a query, as do watches of many keys in one folder.
+ * 3. A listing of keys or of one service that ACLs filtered is a fault. Catalog-wide listings contain only
+ *    the items that the token may read.
  *
  * Tested by libs/consul-client/src/watch/watches.suite.ts.
  */
@@ -27,8 +27,8 @@ import { keyQuery, prefixQuery } from './entry-queries.ts';
 import { SharedQuery, type State, type View, type WatchStatesOptions } from './states.ts';
 import { eventsOf, newEvents, type UserEvent } from './user-events.ts';
 
-/** From so many keys of a folder on, their watches share a listing of it. */
-const KEYS_OF_THEIR_OWN = 8;
+/** Beyond this many watched keys in a folder, further watches share one listing of the folder. */
+const UNSHARED_KEYS_MAX = 8;
 
 export interface ConsulNode {
   readonly id: string;
@@ -43,7 +43,7 @@ export interface ServiceCheck {
   readonly node: string;
   readonly name: string;
   readonly status: HealthStatus;
-  /** What it said last. */
+  /** The check's latest output. */
   readonly output: string;
   /** '' for a check of the node. */
   readonly serviceId: string;
@@ -59,7 +59,7 @@ export class ConsulWatches {
   readonly #readers = new Map<string, number>();
   readonly #end = new AbortController();
 
-  /** @throws {Fault} as `ConsulLink`. */
+  /** @throws {Fault} `invalid_argument` for an invalid URL or timeout. */
   constructor(options: LinkOptions) {
     [this.#link, this.#close] = linkOf(options);
   }
@@ -68,7 +68,7 @@ export class ConsulWatches {
   key(key: string, options: WatchStatesOptions = {}): States<KvEntry | undefined> {
     const folder = key.slice(0, key.lastIndexOf('/') + 1);
     const ofFolder = `folder ${folder}`;
-    const isShared = folder !== '' && (this.#readers.get(ofFolder) ?? 0) >= KEYS_OF_THEIR_OWN;
+    const isShared = folder !== '' && (this.#readers.get(ofFolder) ?? 0) >= UNSHARED_KEYS_MAX;
     this.#count(ofFolder, 1);
     const select = ({ value, index }: Answer<readonly KvEntry[]>): Answer<KvEntry | undefined> => {
       const entry = value.find((one) => one.key === key);
@@ -122,8 +122,8 @@ export class ConsulWatches {
   }
 
   /**
-   * User events from now on, each once; of many at a time some may be missed, as Consul keeps the last 256.
-   * @param name only these.
+   * Yields each future user event once. A burst may lose events, because Consul keeps only the last 256.
+   * @param name selects events with this name.
    */
   events(name?: string, options: WatchStatesOptions = {}): AsyncIterableIterator<UserEvent> {
     const view = { select: (answer: Answer<readonly UserEvent[]>) => answer, isSame: Object.is };
@@ -171,7 +171,7 @@ export class ConsulWatches {
     return this.#follow(name, { ask, isSame: isDeepStrictEqual }, view, options);
   }
 
-  /** The states of the query of this name: of the one that runs, if there is one. */
+  /** Subscribes to the query with this name, and starts it unless it is already running. */
   #follow<T, V>(
     name: string,
     query: Query<T>,
@@ -191,7 +191,7 @@ export class ConsulWatches {
     });
   }
 
-  /** How many read something, after a change of that. */
+  /** Adjusts and returns the reader count for `name`. */
   #count(name: string, change: 1 | -1): number {
     const readers = (this.#readers.get(name) ?? 0) + change;
     if (readers === 0) this.#readers.delete(name);

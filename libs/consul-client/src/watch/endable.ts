@@ -1,7 +1,7 @@
 /**
- * What a generator gives, ended at once by `return()`: a generator alone would first wait for what it is
- * asked.
- * @param generate is to end when its signal aborts.
+ * Wraps a generator so that `return()` ends it immediately. A plain generator would first finish a pending
+ * `next()`.
+ * @param generate must finish when its signal aborts.
  */
 export function endable<T>(
   generate: (signal: AbortSignal) => AsyncGenerator<T, void>,

@@ -1,4 +1,4 @@
-/** What watches of keys ask Consul. */
+/** The blocking queries behind KV watches. */
 import { toFault } from '@ringwatch/kernel';
 import { ConsulKv, entryOf } from '../kv/consul-kv.ts';
 import type { KvEntry } from '../kv/kv-store.ts';
@@ -20,8 +20,8 @@ export function prefixQuery(link: ConsulLink, prefix: string): Query<readonly Kv
 }
 
 /**
- * The entry of one key, if there is one. Where there is none, Consul tells of each write to any key; so it is
- * then asked for all that begins with this one.
+ * Queries one key. While the key is absent, Consul would wake the query on every write to any key, so the
+ * query then uses the key as a prefix.
  */
 export function keyQuery(link: ConsulLink, key: string): Query<readonly KvEntry[]> {
   const { ask: askAll, isSame } = prefixQuery(link, key);

@@ -1,47 +1,47 @@
 /**
- * Follows what a blocking query answers, for as long as a signal lives: the loop under every watch.
+ * The loop behind every watch: repeats a blocking query until a signal aborts.
  *
- * 1. The first state is told at once, then every change that is seen. A state equal to the last one is not
- *    told again.
- * 2. After a failure, and when the index goes back, it asks again without an index: the server that answers
- *    may have lost its state, and a wait for an index that this state has not reached yet would miss changes.
- * 3. Nothing stops it but its signal.
- * 4. Attempts are spaced by jittered backoff of at most 2 s, and answers without news by a pause. What never
- *    rests is told some 20 times a second.
- * 5. An `onState` that throws counts as a failure and gets the state again; what the others throw is ignored.
+ * 1. The first state is delivered immediately, then every observed change. Unchanged states are skipped.
+ * 2. After a failure or an index decrease, the next query has no index. The server may have lost its state,
+ *    and waiting for an index that it has not reached would miss changes.
+ * 3. Only the signal stops the loop.
+ * 4. Retries use jittered backoff of at most 2 s, and an unchanged response is followed by a pause. A value
+ *    that changes constantly is delivered about 20 times a second.
+ * 5. If `onState` throws, the attempt fails and the state is redelivered. Other callbacks' errors are
+ * ignored.
  *
  * Tested by libs/consul-client/src/kv/watch-prefix.spec.ts.
  */
 import { backoffMs, sleep, toFault, type Clock, type Fault, type Random } from '@ringwatch/kernel';
 
-/** How long a query waits for news, unless told otherwise. */
+/** Default wait time of a blocking query. */
 export const WAIT_MS = 10_000;
 const BACKOFF_BASE_MS = 100;
 const BACKOFF_MAX_MS = 2_000;
 const PAUSE_MS = 50;
-/** States that may follow each other without a pause. */
+/** Number of consecutive states that may be delivered without a pause. */
 const BURST = 10;
 
-/** What a query answered. */
+/** The result of a query. */
 export interface Answer<T> {
   readonly value: T;
-  /** To wait by. */
+  /** The index for the next blocking query. */
   readonly index: number;
 }
 
-/** What is asked, and how its answers are compared. */
+/** A blocking query and the equality of its results. */
 export interface Query<T> {
-  /** Answers when there is news after `index`, or after some time; without one at once. */
+  /** Blocks until a change after `index` or a timeout. Returns immediately if `index` is undefined. */
   readonly ask: (index: number | undefined, signal: AbortSignal) => Promise<Answer<T>>;
   readonly isSame: (a: T, b: T) => boolean;
 }
 
 export interface FollowListener<T> {
-  /** The first state, and each that differs from the one before; awaited before the next query. */
+  /** Called with the first result and with each change. It is awaited before the next query. */
   readonly onState: (state: Answer<T>) => void | Promise<void>;
-  /** There was an answer, with or without news. */
+  /** Called after every successful query, whether or not anything changed. */
   readonly onContact?: (() => void) | undefined;
-  /** An attempt failed; it goes on. */
+  /** Called when a query fails. The watch continues. */
   readonly onFault?: ((fault: Fault) => void) | undefined;
 }
 
@@ -51,12 +51,12 @@ export interface FollowOptions {
   readonly random: Random;
 }
 
-/** Calls a listener that is told of trouble; its own is not ours. */
-export function tell(listener: () => void): void {
+/** Calls a listener and ignores its errors. */
+export function notify(listener: () => void): void {
   try {
     listener();
   } catch {
-    // There is no one else to tell.
+    // There is nowhere to report a failure of the error listener.
   }
 }
 
@@ -73,7 +73,7 @@ export async function follow<T>(
   while (!signal.aborted) {
     try {
       const answer = await query.ask(index, signal);
-      tell(() => listener.onContact?.());
+      notify(() => listener.onContact?.());
       const wentBack: boolean = index !== undefined && answer.index < index;
       let pauseMs = PAUSE_MS;
       if (told === undefined || !query.isSame(told.value, answer.value)) {
@@ -84,12 +84,12 @@ export async function follow<T>(
         pauseMs = freeAtMs - nowMs;
       }
       if (pauseMs > 0) await sleep(clock, pauseMs, signal);
-      index = wentBack ? undefined : Math.max(1, answer.index); // 0 would not wait at all.
+      index = wentBack ? undefined : Math.max(1, answer.index); // Index 0 would not block.
       failures = 0;
     } catch (error) {
       if (signal.aborted) return;
       index = undefined;
-      tell(() => listener.onFault?.(toFault(error, 'unavailable')));
+      notify(() => listener.onFault?.(toFault(error, 'unavailable')));
       await sleep(clock, backoffMs(random, failures++, BACKOFF_BASE_MS, BACKOFF_MAX_MS), signal);
     }
   }

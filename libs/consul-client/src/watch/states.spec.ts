@@ -3,7 +3,7 @@ import { Consul } from '../consul.ts';
 import { EmbeddedConsul } from '../embedded/embedded-consul.ts';
 import { serveConsul } from '../embedded/serve-consul.ts';
 
-test('who begins to watch while Consul does not answer gets what others had last', async () => {
+test('a watch that starts during a Consul outage gets the last state of the other readers', async () => {
   const embedded = await EmbeddedConsul.open();
   const served = await serveConsul(embedded);
   const consul = new Consul({ url: served.url });

@@ -1,22 +1,23 @@
 /**
- * The states of what is watched, one after the other, as an async iterator: who reads slowly gets the newest
- * state, not each. Several may follow one query.
+ * An async iterator over the states of a watch. A slow reader gets the newest state and skips the others.
+ * Several readers can share one query.
  *
- * 1. No state is given twice, and none before another that is older: versions rise.
- * 2. What is given last is what the authority has.
- * 3. The first state was asked for after its reader began, so it is not older than what the reader knows. Who
- *    begins while Consul does not answer gets what other readers had last.
+ * 1. Versions strictly increase, so no state is repeated or reordered.
+ * 2. The last state delivered is Consul's current state.
+ * 3. A reader's first state is queried after the reader started, so it reflects the reader's earlier writes.
+ * A
+ *    reader that starts during an outage gets the last state of the other readers.
  *
  * Tested by states.spec.ts and libs/consul-client/src/watch/watches.suite.ts.
  */
 import type { Fault, FaultCode } from '@ringwatch/kernel';
-import { follow, tell, type Answer, type FollowOptions, type Query } from './follow.ts';
+import { follow, notify, type Answer, type FollowOptions, type Query } from './follow.ts';
 
 /** Orders the states of one watch: by generation, then by index. */
 export interface Version {
-  /** Rises when Consul's index went back, or came with other content: it has lost its state. */
+  /** Increases when Consul loses its state: the index decreased, or was reused for different content. */
   readonly generation: number;
-  /** Consul's index of what is watched. */
+  /** Consul's index of the watched data. */
   readonly index: number;
 }
 
@@ -26,21 +27,21 @@ export interface State<T> {
 }
 
 export interface WatchStatesOptions {
-  /** Ends the watch. So does leaving the loop that reads it. */
+  /** Ends the watch. Leaving the `for await` loop ends it too. */
   readonly signal?: AbortSignal;
-  /** An attempt failed; the watch goes on. */
+  /** Called when a query fails. The watch continues. */
   readonly onFault?: (fault: Fault) => void;
-  /** Consul answered, with or without news. */
+  /** Called after every successful query, whether or not anything changed. */
   readonly onContact?: () => void;
 }
 
-/** What one reader sees of a query's answers. */
+/** One reader's projection of a query's results. */
 export interface View<T, V> {
   readonly select: (answer: Answer<T>) => Answer<V>;
   readonly isSame: (a: V, b: V) => boolean;
 }
 
-const HOPELESS: readonly FaultCode[] = ['invalid_argument', 'unimplemented'];
+const PERMANENT_CODES: readonly FaultCode[] = ['invalid_argument', 'unimplemented'];
 
 /** The states for one reader. */
 class States<T, V> implements AsyncIterableIterator<State<V>> {
@@ -63,7 +64,7 @@ class States<T, V> implements AsyncIterableIterator<State<V>> {
     return this;
   }
 
-  /** True until there was a first answer. */
+  /** True until the reader has received a first result. */
   get isNew(): boolean {
     return this.#given === undefined && this.#next === undefined;
   }
@@ -75,13 +76,13 @@ class States<T, V> implements AsyncIterableIterator<State<V>> {
     if (!isOld) this.#wake();
   }
 
-  /** Ends it by what no later attempt would cure. */
+  /** Ends the iterator with a permanent fault. */
   fail(fault: Fault): void {
     this.#fault = fault;
     this.#end();
   }
 
-  /** @throws {Fault} `invalid_argument` or `unimplemented`: Consul will never answer this. */
+  /** @throws {Fault} `invalid_argument` or `unimplemented` if the query can never succeed. */
   async next(): Promise<IteratorResult<State<V>>> {
     while (this.#next === undefined && !this.#isOver)
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
@@ -114,14 +115,14 @@ class States<T, V> implements AsyncIterableIterator<State<V>> {
   };
 }
 
-/** A query that is asked while its states are read. */
+/** A query that runs while it has readers. */
 export class SharedQuery<T> {
   readonly #readers = new Set<States<T, never>>();
-  /** Those that had begun when the query was asked last: its answer is for them. */
+  /** The readers that existed when the current query was sent. Only they receive its result. */
   #asking: readonly States<T, never>[] = [];
   #latest: Answer<T> | undefined;
   #end = new AbortController();
-  /** Ends the wait for news. */
+  /** Interrupts the current blocking query. */
   #wait = new AbortController();
 
   constructor(
@@ -146,7 +147,7 @@ export class SharedQuery<T> {
     this.#end = new AbortController();
     const query: Query<T> = {
       ask: (index, signal) => this.#ask(index, signal),
-      // To a new reader each answer is news.
+      // A new reader needs the result even if it is unchanged.
       isSame: (a, b) => !this.#asking.some(({ isNew }) => isNew) && this.query.isSame(a, b),
     };
     const onState = (answer: Answer<T>): void => {
@@ -155,20 +156,20 @@ export class SharedQuery<T> {
     };
     const onFault = (fault: Fault): void => {
       // A query that has succeeded before is valid, so its failure comes from a proxy or the server.
-      const isHopeless = this.#latest === undefined && HOPELESS.includes(fault.code);
+      const isPermanent = this.#latest === undefined && PERMANENT_CODES.includes(fault.code);
       for (const reader of this.#readers) {
-        tell(() => reader.options.onFault?.(fault));
-        if (isHopeless) reader.fail(fault);
+        notify(() => reader.options.onFault?.(fault));
+        if (isPermanent) reader.fail(fault);
         else if (reader.isNew && this.#latest !== undefined) reader.take(this.#latest);
       }
     };
     const onContact = (): void => {
-      for (const { options } of this.#readers) tell(() => options.onContact?.());
+      for (const { options } of this.#readers) notify(() => options.onContact?.());
     };
     void follow(query, { onState, onFault, onContact }, { ...this.options, signal: this.#end.signal });
   }
 
-  /** Waits for news after `index` only while no reader is new; one that comes meanwhile ends the wait. */
+  /** Blocks on `index` only while no reader is new. A reader that joins interrupts the wait. */
   async #ask(index: number | undefined, signal: AbortSignal): Promise<Answer<T>> {
     this.#asking = [...this.#readers];
     if (index === undefined || this.#asking.some(({ isNew }) => isNew))

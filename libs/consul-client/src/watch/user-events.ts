@@ -1,4 +1,4 @@
-/** Consul's user events, which gossip carries: each comes once, soon, or not at all. */
+/** Consul's user events. Gossip delivers each event promptly and at most once. */
 import type { ConsulLink } from '../link/consul-link.ts';
 import { byPath } from '../link/npm-consul.ts';
 import { WAIT_MS, type Query } from './follow.ts';
@@ -20,8 +20,8 @@ export function eventOf({ ID, Name, Payload }: EventItem): UserEvent {
 }
 
 /**
- * The last events that an agent knows. Their index is a number of 64 bits without an order, of which only the
- * text is kept; an own one counts the answers.
+ * Queries an agent's recent events. Their index is an unordered 64-bit number, so it is kept as an opaque
+ * string, and a local response counter serves as the index.
  */
 export function eventsOf(link: ConsulLink, name: string | undefined): Query<readonly UserEvent[]> {
   let answers = 0;
@@ -40,7 +40,7 @@ export function eventsOf(link: ConsulLink, name: string | undefined): Query<read
   };
 }
 
-/** Those of `now` that are not among `before`. */
+/** Returns the events in `now` that are not in `before`. */
 export function newEvents(before: readonly UserEvent[], now: readonly UserEvent[]): readonly UserEvent[] {
   const known = new Set(before.map(({ id }) => id));
   return now.filter(({ id }) => !known.has(id));

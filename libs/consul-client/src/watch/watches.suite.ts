@@ -1,4 +1,4 @@
-/** Watches of a Consul: each ends at what Consul has, in the order in which it was so. */
+/** The contract of watches: each delivers states in order and converges on Consul's current state. */
 import { Consul, type State } from '../index.ts';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, describe, expect, test } from 'vitest';
@@ -16,7 +16,7 @@ export function watchesContract({ name, options, ask, isAgent }: ConsulUnderTest
       await consul.close();
     });
 
-    /** What a watch gives, as it comes. */
+    /** Collects the states of a watch as they arrive. */
     const statesOf = <T>(states: AsyncIterable<State<T>>): State<T>[] => {
       const seen: State<T>[] = [];
       void (async () => {
@@ -45,7 +45,7 @@ export function watchesContract({ name, options, ask, isAgent }: ConsulUnderTest
       expect(inOrder(seen)).toBe(true);
     });
 
-    test('keys alone, also the next folders, and none', async () => {
+    test('keys lists all keys, one folder level, or nothing', async () => {
       for (const name of ['a b', 'd/1', 'd/2']) await consul.kv.put(`${prefix}keys/${name}`, 'x');
       const below = (keys: readonly string[]): readonly string[] =>
         keys.map((key) => key.slice(`${prefix}keys/`.length));
@@ -54,7 +54,7 @@ export function watchesContract({ name, options, ask, isAgent }: ConsulUnderTest
       expect(await consul.kv.keys(`${prefix}none/`)).toEqual([]);
     });
 
-    test('a reader who joins others begins with no older state than it knows', async () => {
+    test('a reader that joins a shared query never starts with a stale state', async () => {
       const key = `${prefix}joined`;
       const seen = statesOf(consul.watches.key(key));
       for (let i = 0; i < 20; i++) {
@@ -67,7 +67,7 @@ export function watchesContract({ name, options, ask, isAgent }: ConsulUnderTest
       expect(inOrder(seen)).toBe(true);
     });
 
-    test('who reads slowly gets the newest state', async () => {
+    test('a slow reader gets the newest state', async () => {
       const states = consul.watches.prefix(`${prefix}slow/`);
       await states.next();
       for (let i = 0; i <= 20; i++) await consul.kv.put(`${prefix}slow/a`, String(i));
@@ -77,7 +77,7 @@ export function watchesContract({ name, options, ask, isAgent }: ConsulUnderTest
       await states.return?.();
     });
 
-    test('what never rests is told some 20 times a second, and its last state at the end', async () => {
+    test('a hot key is delivered about 20 times a second, and its final state arrives', async () => {
       const seen = statesOf(consul.watches.prefix(`${prefix}busy/`));
       const untilMs = performance.now() + 2_000;
       let writes = 0;
@@ -87,7 +87,7 @@ export function watchesContract({ name, options, ask, isAgent }: ConsulUnderTest
       expect(inOrder(seen)).toBe(true);
     });
 
-    test('many keys of a folder share a query, and each is told of its own changes alone', async () => {
+    test('many keys of a folder share a query, and each watch sees only its own changes', async () => {
       const keys = Array.from({ length: 200 }, (_, i) => `${prefix}many/${i}`);
       const seen = keys.map((key) => statesOf(consul.watches.key(key)));
       await expect.poll(() => seen.every(({ length }) => length === 1), soon).toBe(true);
@@ -97,7 +97,7 @@ export function watchesContract({ name, options, ask, isAgent }: ConsulUnderTest
       expect(seen.filter(({ length }) => length > 1)).toHaveLength(1);
     });
 
-    test('more queries than sockets take their turns, and leave room for a request', async () => {
+    test('queries queue when they outnumber sockets, and do not starve requests', async () => {
       const others = new Consul(options);
       const folders = Array.from({ length: 150 }, (_, i) => `${prefix}folder-${i}/`);
       const seen = folders.map((folder) => statesOf(others.watches.prefix(folder)));

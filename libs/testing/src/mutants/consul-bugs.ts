@@ -14,8 +14,8 @@ export const CONSUL_BUGS: readonly PlantedBug[] = [
       },
       {
         file: 'libs/consul-client/src/watch/follow.ts',
-        find: 'index = undefined; tell(() => listener.onFault',
-        replace: 'tell(() => listener.onFault',
+        find: 'index = undefined; notify(() => listener.onFault',
+        replace: 'notify(() => listener.onFault',
       },
     ],
   },
