@@ -1,4 +1,4 @@
 import { vitestConfig } from '../../vitest.shared.ts';
 
-// Contract specs wait for their servers more than they compute.
+// Contract specs mostly wait for their servers, so two workers fit.
 export default vitestConfig({ maxWorkers: 2 });

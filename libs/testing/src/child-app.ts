@@ -1,10 +1,10 @@
 /**
- * An app of ours as a child process, the way an operator starts it: its bundle, its flags, its log lines.
+ * Runs an app as a child process, as an operator would: from its bundle, with flags, observed through its
+ * log.
  *
- * 1. It is stopped by its own process id, never by name; whatever happens, {@link stopAll} leaves nothing
- *    behind.
- * 2. Its addresses are read from its `listening` line, so it may take free ports.
- * 3. No line may tell a secret: {@link stopAll} fails where one did.
+ * 1. The process is stopped by PID, never by name. {@link stopAll} kills any that are left.
+ * 2. Its addresses are read from its `listening` log line, so it can listen on free ports.
+ * 3. {@link stopAll} throws if any log line contained a secret.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -13,15 +13,15 @@ import { constants } from 'node:os';
 import { createInterface } from 'node:readline';
 
 export interface ChildAppOptions {
-  /** The program: a bundle's main.js. */
+  /** Path of the bundle's main.js. */
   readonly main: string;
   readonly args?: readonly string[];
-  /** A program to run node under: `['strace', '-f', …]`. */
+  /** A wrapper command for node, such as `['strace', '-f', …]`. */
   readonly under?: readonly string[];
   readonly cwd?: string;
-  /** How long it may take to listen. Default 20 s. */
+  /** Time allowed until the app listens. Default 20 s. */
   readonly startTimeoutMs?: number;
-  /** A file that all its lines are added to. */
+  /** A file to which all log lines are appended. */
   readonly log?: string;
 }
 
@@ -30,14 +30,14 @@ const STOP_TIMEOUT_MS = 15_000;
 /** Log lines kept for a failing test to show. */
 const LINES_MAX = 500;
 
-/** Tokens of ours and of others, cookies of sessions, keys. */
+/** Matches ringwatch tokens, JWTs, session cookies and private keys. */
 const SECRET = /rw_[0-9a-f]{12}_[\w-]{20}|\beyJ[\w-]{10,}\.[\w-]+\.|__Host-ringwatch=\w|PRIVATE KEY/;
-const told: string[] = [];
+const leakedLines: string[] = [];
 
 const running = new Set<ChildApp>();
 
 export class ChildApp {
-  /** Its newest log lines. */
+  /** The most recent log lines. */
   readonly lines: string[] = [];
   /** Resolves with the exit code, or 128 + the signal's number as shells do. */
   readonly ended: Promise<number>;
@@ -58,8 +58,8 @@ export class ChildApp {
   }
 
   /**
-   * Starts the app and resolves when it listens. @throws when it ends or stays silent instead, with its last
-   * lines.
+   * Starts the app and resolves when it listens.
+   * @throws with its last log lines if it exits or times out first.
    */
   static async start(options: ChildAppOptions): Promise<ChildApp> {
     const { main, args = [], under = [], cwd, startTimeoutMs = START_TIMEOUT_MS, log } = options;
@@ -79,7 +79,7 @@ export class ChildApp {
     throw new Error(`${main} did not start (${String(outcome)}):\n${app.lines.slice(-20).join('\n')}`);
   }
 
-  /** SIGTERM, then SIGKILL if it does not end in time; resolves with the exit code. */
+  /** Sends SIGTERM, then SIGKILL after a timeout. Resolves to the exit code. */
   async stop(): Promise<number> {
     this.signal('SIGTERM');
     const timer = setTimeout(() => this.signal('SIGKILL'), STOP_TIMEOUT_MS);
@@ -88,7 +88,7 @@ export class ChildApp {
     return code;
   }
 
-  /** SIGKILL; resolves when it is gone. */
+  /** Sends SIGKILL and resolves when the process has exited. */
   async kill(): Promise<void> {
     this.signal('SIGKILL');
     await this.ended;
@@ -99,7 +99,7 @@ export class ChildApp {
     try {
       process.kill(this.pid || (this.child.pid as number), signal);
     } catch {
-      // It ended between the check and the signal.
+      // The process exited between the check and the signal.
     }
   }
 
@@ -107,7 +107,7 @@ export class ChildApp {
     for (const stream of [this.child.stdout, this.child.stderr]) {
       createInterface({ input: stream as NodeJS.ReadableStream }).on('line', (line) => {
         this.lines.push(line);
-        if (SECRET.test(line)) told.push(line);
+        if (SECRET.test(line)) leakedLines.push(line);
         if (this.log !== undefined) appendFileSync(this.log, `${line}\n`);
         if (this.lines.length > LINES_MAX) this.lines.shift();
         this.#learn(line, onListening);
@@ -126,8 +126,12 @@ export class ChildApp {
   }
 }
 
-/** Kills whatever {@link ChildApp.start} started and is still there. @throws for a secret in its output. */
+/**
+ * Kills every app that {@link ChildApp.start} started.
+ * @throws if an app logged a secret.
+ */
 export async function stopAll(): Promise<void> {
   await Promise.all([...running].map((app) => app.kill()));
-  if (told.length > 0) throw new Error(`a process has told a secret:\n${told.splice(0).join('\n')}`);
+  if (leakedLines.length > 0)
+    throw new Error(`a process logged a secret:\n${leakedLines.splice(0).join('\n')}`);
 }

@@ -1,7 +1,6 @@
 /**
- * The simulated store, over which `replica:simulate` shows that nothing is lost, and the scripts of Redis
- * do the same with the same calls, in whatever order these come: also late ones of a leader that is none
- * any more.
+ * Checks that the simulated store of `replica:simulate` matches the Redis scripts for any order of calls,
+ * including late calls from a deposed leader.
  */
 import { sameReport } from '@ringwatch/metrics';
 import { RedisHistory, RedisStore } from '@ringwatch/metrics-store';
@@ -52,7 +51,7 @@ describe.runIf(server.available)('the simulated store and Redis', () => {
     redis.disconnect();
   });
 
-  test.each(['raw', 'packed'])('answer alike, and keep the same: %s', { timeout: 60_000 }, async (layout) => {
+  test.each(['raw', 'packed'])('return and store the same data: %s', { timeout: 60_000 }, async (layout) => {
     const store = layout === 'raw' ? raw : packed;
     const alike = fc.asyncProperty(
       fc.array(fc.oneof({ weight: 3, arbitrary: write }, forget)),

@@ -1,7 +1,7 @@
 /**
- * The program behind the targets `simulate`: many runs of a simulation, one per seed, on all cores. `--seeds
- * N` (default 2,000), `--from S` (default 1), `--seed S` for one, `--first` to stop at the first failure.
- * Exits 1 when a run breaks a promise, and when too few runs have tried one of the things that they are for.
+ * The runner behind the `simulate` targets: one run per seed, on all cores. Options: `--seeds N` (default
+ * 2,000), `--from S` (default 1), `--seed S` for a single run, and `--first` to stop at the first failure.
+ * Exits with 1 if a run violates an invariant, or if too few runs exercise a required event.
  */
 import { availableParallelism } from 'node:os';
 import { argv, exit, stdout } from 'node:process';
@@ -9,11 +9,11 @@ import { parseArgs } from 'node:util';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
 import { systemClock } from '@ringwatch/kernel/system';
 
-/** How a run went. */
+/** The result of one run. */
 export interface SeedResult {
   readonly seed: number;
   readonly counters: object;
-  /** The first promise that was broken. */
+  /** The first violated invariant. */
   readonly violation: string | undefined;
 }
 
@@ -21,12 +21,12 @@ export interface Simulation {
   /** `import.meta.url` of the program, which is run in workers too. */
   readonly url: string;
   readonly simulate: (seed: number) => SeedResult | Promise<SeedResult>;
-  /** Counters that must not be zero, and in which part of the runs. */
+  /** Counters that must be non-zero in more than `neededRatio` of the runs. */
   readonly needed: readonly string[];
   readonly neededRatio?: number;
 }
 
-/** Every `step`-th seed from `from` on, before `to`. */
+/** Every `step`-th seed in `[from, to)`. */
 interface Share {
   readonly from: number;
   readonly to: number;
@@ -35,7 +35,7 @@ interface Share {
 
 export async function simulateSeeds(simulation: Simulation): Promise<void> {
   if (isMainThread) exit(await simulateAll(simulation));
-  // Refusals are made by the million here, and their stacks are not looked at.
+  // Runs create millions of faults whose stack traces are never read.
   Error.stackTraceLimit = 0;
   const { from, to, step } = workerData as Share;
   for (let seed = from; seed < to; seed += step) parentPort?.postMessage(await simulation.simulate(seed), []);
@@ -78,7 +78,7 @@ async function simulateAll({ url, needed, neededRatio = 0 }: Simulation): Promis
   const events = totals.get('events');
   const rate = events === undefined ? `${done} runs` : `${Math.round(events / seconds)} events/s`;
   stdout.write(`${rate} in ${seconds.toFixed(1)} s\n`);
-  // One run, or one that was stopped, need not have tried everything.
+  // A single run or an interrupted batch need not exercise everything.
   const isWhole = done === seeds && seeds > 1;
   const untried = isWhole ? needed.filter((name) => (tried.get(name) ?? 0) <= neededRatio * seeds) : [];
   for (const name of untried) stdout.write(`${tried.get(name) ?? 0} runs of ${seeds} had any ${name}\n`);
@@ -86,7 +86,7 @@ async function simulateAll({ url, needed, neededRatio = 0 }: Simulation): Promis
   return failed + untried.length === 0 ? 0 : 1;
 }
 
-/** Hands each result to `take` until all have come or it returns false. */
+/** Passes each result to `take` until all runs finish or it returns false. */
 async function simulateOnAllCores(
   url: string,
   from: number,

@@ -1,4 +1,4 @@
-/** What has to hold of a simulated cluster beside what holds in each of its Raft groups. */
+/** The invariants of a simulated cluster, beyond those of its individual Raft groups. */
 import {
   dutiesOf,
   type ClusterMember,
@@ -19,94 +19,96 @@ export interface InvariantsWorld {
   readonly control: GroupId;
   readonly partitions: readonly GroupId[];
   readonly brokers: ReadonlyMap<NodeId, SimulatedBroker>;
-  /** The newest state that any broker has. */
+  /** The newest cluster state that any broker has. */
   readonly state: () => ControlState;
   readonly nowMs: () => number;
 }
 
-/** No member of the control group loses its vote while fewer others have one. */
+/** A voter of the control group is not demoted if that would leave fewer voters than this. */
 const VOTERS_MIN = 3;
 const REPLICAS = 3;
-/** An entry that was on its way for longer says nothing of what is now. */
+/** An entry that was in flight for longer is too old to compare with the current state. */
 const ENTRY_MS = 500;
-/** Entries that may be committed between a look and the change that follows from it. */
+/** Number of entries that may commit between a lag check and the resulting membership change. */
 const LAG_SLACK = 3;
 
 export class ClusterInvariants {
-  /** Kept, not thrown: it is found within the code under test. */
+  /** Stored instead of thrown, because violations are detected inside the code under test. */
   violation: Violation | undefined;
   promotions = 0;
-  /** Nodes whose machines are gone. They may stay members, as long as they are down and have no vote. */
+  /**
+   * Nodes whose machines are destroyed. They may remain members if they are marked down and are not voters.
+   */
   readonly destroyed = new Set<NodeId>();
   /** By epoch. */
   readonly #maps: string[] = [];
-  /** Time of the last entry by which a broker was found to be down. */
+  /** Time of the last entry that marked a broker down. */
   #downMs = 0;
 
   constructor(private readonly world: InvariantsWorld) {}
 
-  /** The leader of a group is about to change its members. */
+  /** Called before a group's leader changes its membership. */
   changes(raft: RaftGroup, { type, nodeId }: MemberChange): void {
     const { voters } = raft.status().confState;
     if (type !== 'ConfChangeAddNode') {
       const left = voters.filter((id) => id !== nodeId).length;
-      // Fewer are wanted while fewer are there.
+      // The map requires fewer voters while the cluster has fewer members.
       const { partitions, state } = this.world;
       const wanted = state().map.replicas[partitions.indexOf(raft.id)]?.length ?? VOTERS_MIN;
       if (left < Math.min(wanted, voters.length))
-        this.#fail(`${nodeId} loses its vote in group ${raft.id}, and ${left} are left`);
+        this.#fail(`demoting ${nodeId} in group ${raft.id} leaves only ${left} voters`);
       return;
     }
     this.promotions++;
     const learner = this.world.brokers.get(nodeId)?.node.group(raft.id);
     const lag = raft.committed - (learner?.lastIndex ?? raft.committed);
     if (lag > this.world.settings.lagMax + LAG_SLACK)
-      this.#fail(`${nodeId} gets a vote in group ${raft.id}, and lacks ${lag} entries`);
+      this.#fail(`${nodeId} is promoted in group ${raft.id} while ${lag} entries behind`);
   }
 
-  /** A broker has applied that another one is down. */
+  /** Called when a broker applies an entry that marks a member down. */
   isDown({ id, sinceMs }: ClusterMember): void {
     const { brokers, state, settings, nowMs } = this.world;
-    // Others apply it later; and it may have come back while the entry was on its way.
+    // Skip repeats by other brokers, and old entries: the member may have returned while they were in flight.
     if (sinceMs <= this.#downMs || nowMs() - sinceMs > ENTRY_MS) return;
     this.#downMs = sinceMs;
     const others = Array.from(state().members.keys()).filter((other) => other !== id);
     const hearing = Array.from(brokers.values()).filter(({ member, silentMs }) => {
       return others.includes(member.id) && (silentMs.get(id) ?? Infinity) < settings.offlineMs / 2;
     });
-    if (hearing.length > others.length / 2) this.#fail(`${id} is said to be down, and most others hear it`);
+    if (hearing.length > others.length / 2) this.#fail(`${id} is marked down although most others reach it`);
   }
 
-  /** A broker has applied that another one is forgotten: it does not connect to it any more. */
+  /** Called when a broker applies the removal of a member and stops connecting to it. */
   isForgotten({ id, nodeId, state }: ClusterMember): void {
     const { control, partitions } = this.world;
-    // The votes of one that was down are missed already.
+    // A member that was down was not voting anyway.
     for (const group of state === 'leaving' ? [control, ...partitions] : partitions) {
       const groups = Array.from(this.world.brokers.values()).flatMap(({ node }) => node.group(group) ?? []);
-      // An older one that is cut off does not know that it was deposed.
+      // Use the highest term, because an isolated old leader does not know that it was deposed.
       const [leader] = groups.filter(({ isLeader }) => isLeader).toSorted((a, b) => b.term - a.term);
       if (leader?.status().confState.voters.includes(nodeId) === true)
-        this.#fail(`${id} is forgotten, and has a vote in group ${group}`);
+        this.#fail(`${id} is removed but still a voter of group ${group}`);
     }
   }
 
-  /** A broker is about to propose a map that follows from `state`. */
+  /** Called before a broker proposes a map that it computed from the given state. */
   isPlanned({ replicas }: Pick<PartitionMap, 'replicas'>, { members }: ControlState): void {
     const able = Array.from(members.values()).filter(({ state }) => state === 'active').length;
     const short = replicas.findIndex((ids) => ids.length < Math.min(able, REPLICAS));
     if (short >= 0)
-      this.#fail(`partition ${short} gets too few replicas, and ${able} brokers could hold one`);
+      this.#fail(`partition ${short} gets too few replicas although ${able} brokers are active`);
   }
 
-  /** A broker has this map now. */
+  /** Called when a broker applies a map. */
   isMapped({ epoch, replicas }: PartitionMap): void {
     const text = JSON.stringify(replicas);
     this.#maps[epoch] ??= text;
     if (this.#maps[epoch] !== text) this.#fail(`there are two maps of epoch ${epoch}`);
   }
 
-  /** Why the cluster has not come to rest; undefined when it has. */
-  unrest(): string | undefined {
+  /** Returns the reason why the cluster has not converged, or undefined if it has. */
+  pendingReason(): string | undefined {
     const { brokers, partitions, settings, nowMs } = this.world;
     const state = this.world.state();
     const { members, map, places } = state;
@@ -115,9 +117,9 @@ export class ClusterInvariants {
       if (this.destroyed.has(nodeId) && present === 'down') continue;
       if (!isUp || present !== 'active') return `${id} is ${present}, and ${isUp ? 'up' : 'not up'}`;
     }
-    // Some are only due when members have stayed for a while.
+    // Some proposals become due only after the hold-down time.
     if (dutiesOf(state, [], nowMs() + settings.holdDownMs, settings).length > 0)
-      return 'there is something to propose';
+      return 'proposals are pending';
     const nodesOf = (ids: readonly string[] = []): string =>
       sorted(ids.map((id) => members.get(id)?.nodeId ?? 0));
     for (const [partition, group] of partitions.entries()) {
@@ -130,14 +132,15 @@ export class ClusterInvariants {
       const able = (map.replicas[partition] ?? []).flatMap((id) => members.get(id) ?? []);
       const first = (able.find(({ inMaintenance }) => inMaintenance !== true) ?? able[0])?.nodeId;
       if (leader.lead !== first) return `group ${group} is led by ${leader.lead}, not by ${first}`;
-      if (voters.length + learners.length !== members.size) return `group ${group} has not all members`;
-      if (nodesOf(places[partition]?.replicas) !== wanted) return `where group ${group} is has not been told`;
+      if (voters.length + learners.length !== members.size) return `group ${group} lacks some members`;
+      if (nodesOf(places[partition]?.replicas) !== wanted)
+        return `the placement of group ${group} is not published`;
     }
-    return this.#controlUnrest();
+    return this.#controlPendingReason();
   }
 
-  /** The control group is at rest when it would survive the loss of any one more machine. */
-  #controlUnrest(): string | undefined {
+  /** The control group has converged when it would survive the loss of one more machine. */
+  #controlPendingReason(): string | undefined {
     const { brokers, control } = this.world;
     const groups = Array.from(brokers.values()).flatMap(({ node }) => node.group(control) ?? []);
     const [leader] = groups.filter(({ isLeader }) => isLeader).toSorted((a, b) => b.term - a.term);

@@ -1,4 +1,4 @@
-/** `nx run cluster:simulate`: many runs of a cluster whose brokers come and go; see `simulateSeeds`. */
+/** `nx run cluster:simulate`: simulates many clusters with changing membership; see `simulateSeeds`. */
 import { systemClock } from '@ringwatch/kernel/system';
 import { simulateSeeds } from '../simulate-seeds.ts';
 import { simulateCluster } from './simulate-cluster.ts';

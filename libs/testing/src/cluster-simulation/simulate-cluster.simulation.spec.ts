@@ -4,7 +4,7 @@ import { simulateCluster } from './simulate-cluster.ts';
 
 const SEEDS = Array.from({ length: 6 }, (_, i) => i + 1);
 
-test.each(SEEDS)('brokers come and go, and the cluster keeps its promises, seed %i', async (seed) => {
+test.each(SEEDS)('the cluster invariants hold under membership changes, seed %i', async (seed) => {
   const { violation, counters } = await simulateCluster({ seed, clock: systemClock });
   expect(violation).toBeUndefined();
   expect(counters.operations).toBeGreaterThan(300);

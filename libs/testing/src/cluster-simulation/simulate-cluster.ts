@@ -1,14 +1,14 @@
 /**
- * A simulated cluster whose brokers come and go: Raft's own simulation, with members that the production code
- * changes instead of chance. Beside Raft's invariants, in every group:
+ * Simulates a cluster whose brokers join and leave. It is the Raft simulation, with membership changes made
+ * by the production code. In addition to Raft's invariants in every group, it checks:
  *
- * 1. There is one state of the cluster for each entry, and so one map for each epoch.
- * 2. A member gets a vote only when it has what is committed, but for a few entries, and none loses it before
- *    as many others have one as the map wants: three, while there are so many.
- * 3. A member that most others hear is not found to be down.
- * 4. Once nothing fails any more every partition comes to where the map wants it, and nothing changes then.
- * 5. What a partition's clients are told stays true: their histories are linearizable.
- * 6. Every machine can be replaced by an empty one, one after the other, without a command.
+ * 1. Each control entry yields one cluster state, so each epoch has one partition map.
+ * 2. A learner becomes a voter only when it is within a few entries of the commit index. A voter is demoted
+ *    only when the group has as many other voters as the map requires (three, if there are enough members).
+ * 3. A member that most others can reach is not marked down.
+ * 4. After the faults stop, every partition converges on the map, and then nothing changes.
+ * 5. The client history of every partition is linearizable.
+ * 6. Every machine can be replaced by an empty one, in sequence, without an operator command.
  */
 import {
   controlVotersOf,
@@ -59,14 +59,14 @@ const SETTINGS: ClusterSettings = { offlineMs: 8_000, holdDownMs: 10_000, forget
 /** Every third seed replaces all machines. No member is removed meanwhile, as with the default of 24 h. */
 const REPLACING_EVERY = 3;
 const REPLACING_SETTINGS: ClusterSettings = { ...SETTINGS, forgetMs: 86_400_000 };
-/** How often a new map comes twice, the second time later. */
+/** Probability that a new map is proposed a second time, later. */
 const REPEATED_RATIO = 0.2;
 const FAILING_MS = 180_000;
 const SETTLING_MS_MAX = 240_000;
-/** Nothing may change any more for so long. */
+/** The cluster must stay unchanged for this long at the end. */
 const QUIET_MS = 20_000;
 const HISTORY_BUDGET_MS = 60_000;
-/** Events between which promises of the production code go on. */
+/** Number of simulated events after which pending promises of the production code get to run. */
 const EVENTS_PER_TURN = 8;
 
 export async function simulateCluster({ seed, clock }: { readonly seed: number; readonly clock: Clock }) {
@@ -180,7 +180,7 @@ class Simulation {
     for (const client of this.#clients) client.stop();
     const { epoch } = this.#state.map;
     await this.#pass(QUIET_MS);
-    if (this.#state.map.epoch !== epoch) throw new Violation('the map changes for no reason');
+    if (this.#state.map.epoch !== epoch) throw new Violation('the map changed while the cluster was stable');
     for (const [group, { operations }] of this.#histories) {
       const options = { clock: this.clock, budgetMs: HISTORY_BUDGET_MS };
       const { outcome } = checkLinearizability(keyValueModel, operations, options);
@@ -198,7 +198,7 @@ class Simulation {
     };
   }
 
-  /** The newest state of the cluster that any broker has. */
+  /** The newest cluster state that any broker has. */
   get #state(): ControlState {
     const states = Array.from(this.#brokers.values(), ({ machine }) => machine?.state);
     const known = states.filter((state) => state !== undefined);
@@ -218,9 +218,10 @@ class Simulation {
 
   async #settle(): Promise<void> {
     const untilMs = this.#time.nowMs + SETTLING_MS_MAX;
-    const unrest = (): string | undefined => this.#rules.unrest() ?? this.#operator.pending();
-    for (let why = unrest(); why !== undefined; why = unrest()) {
-      if (this.#time.nowMs > untilMs) throw new Violation(`no rest after ${SETTLING_MS_MAX} ms: ${why}`);
+    const pendingReason = (): string | undefined => this.#rules.pendingReason() ?? this.#operator.pending();
+    for (let why = pendingReason(); why !== undefined; why = pendingReason()) {
+      if (this.#time.nowMs > untilMs)
+        throw new Violation(`the cluster did not converge within ${SETTLING_MS_MAX} ms: ${why}`);
       await this.#pass(1_000);
     }
   }
@@ -290,12 +291,12 @@ class Simulation {
     }
   }
 
-  /** Each second the brokers ask each other. */
+  /** Brokers probe each other once a second. */
   #listen(): void {
     for (const broker of this.#brokers.values()) {
       const nowMs = this.#time.nowMs;
       for (const { member } of this.#heardBy(broker)) broker.heardMs.set(member.id, nowMs);
-      // Silence begins when a broker learns that there is another one.
+      // A peer's silence counts from when the broker first learns of that peer.
       for (const id of broker.machine?.state.members.keys() ?? [])
         if (!broker.heardMs.has(id)) broker.heardMs.set(id, nowMs);
       broker.silentMs = new Map(Array.from(broker.heardMs, ([id, atMs]) => [id, nowMs - atMs]));

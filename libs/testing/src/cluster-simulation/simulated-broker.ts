@@ -1,6 +1,6 @@
 /**
- * One broker of a simulated cluster: the production code that works for the cluster, over a simulated node's
- * Raft groups. What brokers say to each other beside Raft arrives at once, or not at all.
+ * One broker of a simulated cluster: the production cluster-management code over a simulated node's Raft
+ * groups. Messages between brokers outside Raft arrive instantly or not at all.
  */
 import {
   ClusterWork,
@@ -18,17 +18,17 @@ import type { ClusterInvariants, ClusterSettings } from './cluster-invariants.ts
 import type { SimulatedNode } from '../raft-simulation/simulated-node.ts';
 import type { ProcessLife } from '../raft-simulation/simulated-process.ts';
 
-/** What all brokers of a run share. */
+/** State shared by all brokers of a run. */
 export interface BrokerWorld {
   readonly founding: Founding;
   readonly control: GroupId;
   readonly partitions: readonly GroupId[];
   readonly settings: ClusterSettings;
   readonly nowMs: () => number;
-  /** Brokers that `from` reaches and hears now, itself included. */
+  /** Returns the brokers that `from` can currently reach in both directions, including itself. */
   readonly heardBy: (from: SimulatedBroker) => readonly SimulatedBroker[];
   readonly rules: ClusterInvariants;
-  /** Does a new map come once more, later? */
+  /** Decides whether a new map is proposed again later. */
   readonly isRepeated: () => boolean;
 }
 
@@ -38,7 +38,7 @@ const REPEATED_MS = 15_000;
 
 export class SimulatedBroker {
   machine: ControlMachine | undefined;
-  /** When each other broker was heard last, by its id; times of the run. */
+  /** Virtual time of the last contact with each other broker, by ID. */
   readonly heardMs = new Map<string, number>();
   #clock: Clock | undefined;
 
@@ -48,7 +48,7 @@ export class SimulatedBroker {
     private readonly world: BrokerWorld,
   ) {}
 
-  /** A machine for the control group of the next life. */
+  /** Creates the control group's state machine for the next process. */
   newMachine(onApplied: (index: number, hash: number) => void): ControlMachine {
     const fail = (fault: Fault): void => {
       throw fault;
@@ -73,7 +73,7 @@ export class SimulatedBroker {
     return machine;
   }
 
-  /** A process has started: it works for the cluster until its life ends. */
+  /** Runs cluster management in a newly started process, until that process exits. */
   start(life: ProcessLife, clock: Clock): void {
     this.#clock = clock;
     this.heardMs.clear();
@@ -106,12 +106,12 @@ export class SimulatedBroker {
     schedule();
   }
 
-  /** As any broker takes it: by way of the one that leads the control group. */
+  /** Forwards a proposal to the control group's leader, as a real broker does. */
   async propose(entry: ControlEntry): Promise<void> {
     if (entry.kind === 'map') this.world.rules.isPlanned(entry, (this.machine as ControlMachine).state);
     const lead = this.node.group(this.world.control)?.lead;
     const leader = this.world.heardBy(this).find(({ node }) => node.id === lead);
-    if (leader === undefined) throw new Fault('unavailable', 'no leader is heard of');
+    if (leader === undefined) throw new Fault('unavailable', 'no known leader');
     await new Promise<void>((resolve, reject) => {
       this.#clock?.after(ANSWER_TIMEOUT_MS, () => reject(new Fault('deadline_exceeded', 'no answer')));
       leader.node.enter(() => void leader.#proposeHere(entry).then(resolve, reject));
@@ -128,7 +128,7 @@ export class SimulatedBroker {
     if (refusal !== undefined) throw refusal;
   }
 
-  /** A leader that had no answer proposes again what it proposed before. */
+  /** Repeats a proposal, as a leader does after a timeout. */
   async #repeat(entry: ControlEntry): Promise<void> {
     const group = this.node.group(this.world.control);
     await group?.propose(encodeControl(entry, this.world.nowMs())).catch(giveUpFaults);
@@ -139,10 +139,10 @@ export class SimulatedBroker {
     return new Map(this.world.heardBy(this).map(({ member, silentMs }) => [member.id, { atMs, silentMs }]));
   }
 
-  /** For how long it has not heard of each other broker; kept up to date by the run. */
+  /** Time since the last contact with each other broker. The simulation keeps it current. */
   silentMs: ReadonlyMap<string, number> = new Map();
 
-  /** The group of this life: code of an ended process gets no answer from it. */
+  /** Binds to the current process's group, so that code of an exited process gets no response. */
   #port(id: GroupId): MovedGroup {
     const group = this.node.group(id) as RaftGroup;
     const { rules } = this.world;
@@ -175,7 +175,7 @@ export class SimulatedBroker {
   }
 }
 
-/** What has to wait is tried again; all else is a mistake. */
+/** Ignores faults, because the operation is retried. Any other error is a bug. */
 function giveUpFaults(error: unknown): void {
   if (!(error instanceof Fault)) throw error;
 }

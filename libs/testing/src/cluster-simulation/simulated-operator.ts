@@ -79,7 +79,7 @@ export class SimulatedOperator {
   #replaceNext(): void {
     const { time, random, rules } = this.world;
     const node = this.#toReplace[randomBelow(random, this.#toReplace.length)] as SimulatedNode;
-    if (rules.unrest() !== undefined) {
+    if (rules.pendingReason() !== undefined) {
       time.after(POLL_MS, () => this.#replaceNext());
       return;
     }
@@ -119,7 +119,7 @@ export class SimulatedOperator {
     } else if (chance < 0.75) {
       this.counts.cuts++;
       this.#cut(node, this.#nodes[randomBelow(random, brokers.size)] as SimulatedNode);
-    } else if (!this.#isAnyMemberAbsent() && rules.unrest() === undefined) {
+    } else if (!this.#isAnyMemberAbsent() && rules.pendingReason() === undefined) {
       const isLost = chance > 0.85 && staying.length > MEMBERS_MIN;
       this.counts[isLost ? 'lost' : 'away']++;
       this.absent.add(node);

@@ -1,6 +1,6 @@
 /**
- * `nx run consul-client:chaos`: the client against three real servers that are killed, paused, restarted and
- * set back. `--minutes M` (default 10) of disturbances, in rounds of one; `--seed S`.
+ * `nx run consul-client:chaos`: runs the client against three real servers that are killed, paused, restarted
+ * and restored from older state. Options: `--minutes M` (default 10, in one-minute rounds) and `--seed S`.
  */
 import { exit, stdout } from 'node:process';
 import { parseArgs } from 'node:util';

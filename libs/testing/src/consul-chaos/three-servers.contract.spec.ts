@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { testServer } from '../../../../tools/services/index.mjs';
 import { tryThreeServers } from './three-servers.ts';
 
-// Where one server can be had, several can.
+// If one server is available, the binary exists and more servers can be started.
 test.runIf(testServer('consul').available)(
-  'the client keeps its promises while three servers are disturbed',
+  'the client invariants hold under faults of three servers',
   async () => {
     const { violation, counters } = await tryThreeServers(1, 8_000);
     expect(violation).toBeUndefined();

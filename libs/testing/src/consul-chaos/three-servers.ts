@@ -1,4 +1,7 @@
-/** `tryConsul` with three real servers: killed, paused, all restarted, and set back to an older snapshot. */
+/**
+ * Runs `tryConsul` against three real servers that are killed, paused, all restarted, and restored from an
+ * older snapshot.
+ */
 import { randomBelow, sleep, type Random } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { systemClock } from '@ringwatch/kernel/system';
@@ -11,7 +14,7 @@ type Servers = Exclude<Awaited<ReturnType<typeof startConsulServers>>, { readonl
 const PAUSED_MS = 3_000;
 const TIMEOUT_MS = 15_000;
 
-/** @throws when there is no consul. */
+/** @throws if the consul binary is unavailable. */
 export async function tryThreeServers(
   seed: number,
   disturbedMs: number,

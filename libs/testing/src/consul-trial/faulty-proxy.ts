@@ -1,4 +1,4 @@
-/** A way to Consul on which requests are refused, delayed, cut off or never answered. */
+/** A proxy for Consul that rejects, delays, truncates or never answers requests. */
 import {
   createServer,
   request as send,
@@ -10,7 +10,7 @@ import type { AddressInfo } from 'node:net';
 import { randomBelow, type Random } from '@ringwatch/kernel';
 
 const DELAY_MS_MAX = 300;
-/** What Consul says when it does not do what it is asked. */
+/** Error responses of a real Consul. */
 const REFUSALS: readonly (readonly [status: number, text: string])[] = [
   [500, 'No cluster leader'],
   [500, 'rpc error making call: EOF'],
@@ -20,13 +20,13 @@ const REFUSALS: readonly (readonly [status: number, text: string])[] = [
 
 export class FaultyProxy {
   readonly url: string;
-  /** Part of the requests that something happens to. */
+  /** Fraction of requests that get a fault. */
   faults = 0;
-  /** Nothing comes through: what runs is cut off, what comes is refused. */
+  /** While true, in-flight requests are cut off and new ones are rejected. */
   #isDown = false;
-  /** When requests came while nothing came through, monotonic milliseconds. */
+  /** Monotonic arrival times of the requests rejected during an outage. */
   refusedMs: number[] = [];
-  /** Requests in all. */
+  /** Total number of requests. */
   requests = 0;
   readonly #server: Server;
 
@@ -42,7 +42,7 @@ export class FaultyProxy {
     );
   }
 
-  /** @param targetOf where a request goes. */
+  /** @param targetOf returns the upstream URL for a request. */
   static async open(targetOf: () => string, random: Random): Promise<FaultyProxy> {
     const server = createServer();
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -85,7 +85,7 @@ export class FaultyProxy {
     response.writeHead(status, { 'content-type': 'text/plain' }).end(text);
   }
 
-  /** @param isCut the answer breaks off in its middle. */
+  /** @param isCut truncates the response. */
   #pass(request: IncomingMessage, response: ServerResponse, isCut = false): void {
     const { method, headers, url = '/' } = request;
     const onward = send(`${this.targetOf()}${url}`, { method, headers }, (answer) => {

@@ -1,6 +1,6 @@
 /**
- * Holders of one lock, with clocks that differ, who go on for a while after they have lost it. What the lock
- * guards refuses a token that is lower than another one it has seen.
+ * Contenders for one lock, with skewed clocks, that keep working for a while after losing it. The guarded
+ * resource rejects any token below the highest it has seen.
  */
 import { Consul, ConsulLocks, type ConsulOptions } from '@ringwatch/consul-client';
 import { randomBelow, sleep, type Clock, type Random } from '@ringwatch/kernel';
@@ -9,29 +9,29 @@ import { systemClock } from '@ringwatch/kernel/system';
 const CLOCKS_MS = [0, 40, -40];
 const HELD_MS_MAX = 60;
 const KEY = 'trial/lock';
-/** Part of the holders that lose the lock, and do not know yet. */
+/** Fraction of holders that lose the lock without noticing. */
 const LOST = 0.2;
 
-/** The machine's clock, ahead by so much. */
+/** Returns the system clock, shifted by `aheadMs`. */
 function clockAhead(aheadMs: number): Clock {
   return { ...systemClock, nowMs: () => systemClock.nowMs() + aheadMs };
 }
 
 export class LockHolders {
   violation: string | undefined;
-  /** How often the lock was given. */
+  /** Number of acquisitions. */
   acquired = 0;
-  /** Uses of the resource by one that had lost the lock, which it refused. */
+  /** Number of accesses by stale holders that the resource rejected. */
   refused = 0;
   readonly #end = new AbortController();
   readonly #tokens = new Set<number>();
-  /** The greatest token of those that were given until now. */
+  /** The greatest token granted so far. */
   #newest = 0;
-  /** The greatest that the resource has seen. */
+  /** The greatest token that the resource has seen. */
   #seen = 0;
   readonly #working: Promise<unknown>;
 
-  /** @param direct the way to Consul on which nothing happens. */
+  /** @param direct connection options that bypass the faulty proxy. */
   constructor(
     url: string,
     private readonly direct: ConsulOptions,
@@ -75,7 +75,7 @@ export class LockHolders {
     if (token <= before) this.violation ??= `the token ${token} was given after ${before}`;
     this.#tokens.add(token);
     this.#newest = Math.max(this.#newest, token);
-    // Consul may be down just now; the lock has to be released all the same.
+    // Consul may be down, but the lock must still be released.
     if (this.random.next() < LOST) await this.#lose().catch(() => undefined);
     for (let uses = 0; uses < 3; uses++) {
       if (token < this.#seen) this.refused++;

@@ -1,4 +1,4 @@
-/** `nx run consul-client:simulate`: the client against a Consul that is disturbed; see `simulateSeeds`. */
+/** `nx run consul-client:simulate`: runs the client under injected Consul faults; see `simulateSeeds`. */
 import { simulateSeeds } from '../simulate-seeds.ts';
 import { simulateConsul } from './simulate-consul.ts';
 

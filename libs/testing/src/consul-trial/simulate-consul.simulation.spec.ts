@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { simulateConsul } from './simulate-consul.ts';
 
 test.concurrent.each([1, 2, 3, 4])(
-  'the client keeps its promises while Consul is disturbed, seed %i',
+  'the client invariants hold under Consul faults, seed %i',
   async (seed) => {
     const { violation, counters } = await simulateConsul({ seed });
     expect(violation).toBeUndefined();

@@ -1,6 +1,6 @@
 /**
- * `tryConsul` with the embedded Consul as Consul, which is restarted and set back to an older copy of its
- * file. Where Consul would wait, it does: for an index that its state has not reached yet, too.
+ * Runs `tryConsul` against an embedded Consul that is restarted and restored from older copies of its file.
+ * Like a real Consul, it blocks on an index that its state has not reached.
  */
 import { copyFile, mkdtemp, rm } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
@@ -43,7 +43,7 @@ export async function simulateConsul({ seed }: { readonly seed: number }): Promi
 class DisturbedConsul {
   #consul!: EmbeddedConsul;
   #server!: Server;
-  /** Where it listens; the same after a restart. */
+  /** The listening port, which is reused after a restart. */
   #port = 0;
 
   private constructor(private readonly folder: string) {}
@@ -61,7 +61,7 @@ class DisturbedConsul {
   async disturb(random: Random): Promise<void> {
     const file = join(this.folder, 'kv');
     if (random.next() < 0.5) {
-      // What came since is lost.
+      // Writes after this copy are lost.
       await copyFile(file, `${file}.copy`).catch(() => undefined);
       await sleep(systemClock, randomBelow(random, 1_000));
       await this.#end();
@@ -99,7 +99,7 @@ class DisturbedConsul {
     await this.#consul.close();
   }
 
-  /** The embedded Consul answers at once when it has never reached an index; Consul waits for it. */
+  /** Blocks on a future index as a real Consul does; the embedded Consul would respond immediately. */
   async #answer(request: ConsulRequest): Promise<ConsulResponse> {
     const index = Number(request.query.get('index') ?? 0);
     const now = new URLSearchParams([...request.query].filter(([name]) => name !== 'index'));

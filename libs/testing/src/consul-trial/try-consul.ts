@@ -1,11 +1,11 @@
 /**
- * Tries the client against a Consul that many things happen to.
+ * Runs the client against a Consul under injected faults, and checks:
  *
- * 1. Every watch ends at what Consul has, its versions rise, and none comes twice.
- * 2. No two holders of a lock have one token, and a later holder's is greater.
- * 3. Clients that lose Consul together do not come back together.
- * 4. Calls are spread by weight.
- * 5. The load on Consul is bounded.
+ * 1. Every watch converges on Consul's state, with strictly increasing versions.
+ * 2. Each holder of a lock has a greater token than all earlier holders.
+ * 3. Clients that lose Consul at the same time do not retry at the same time.
+ * 4. Calls are distributed by weight.
+ * 5. The request rate is bounded.
  */
 import {
   Consul,
@@ -20,12 +20,12 @@ import type { FaultyProxy } from './faulty-proxy.ts';
 import { LockHolders } from './lock-holders.ts';
 import { Watched } from './watched.ts';
 
-/** A Consul, and what may happen to it. */
+/** A Consul with fault injection. */
 export interface World {
   readonly proxy: FaultyProxy;
-  /** The way to it on which nothing happens. */
+  /** Connection options that bypass the faulty proxy. */
   readonly direct: ConsulOptions;
-  /** Something bad happens, and is over. */
+  /** Injects one fault and resolves when it has ended. */
   disturb(random: Random): Promise<void>;
 }
 
@@ -42,17 +42,17 @@ const KEYS = Array.from({ length: 10 }, (_, i) => `trial/folder/${i}`);
 const FAULTS = 0.15;
 const WEIGHTS = { light: 1, heavy: 9 };
 const PICKS = 2_000;
-/** A query that Consul holds back may take so long, milliseconds. */
+/** Maximum duration of a blocking query. */
 const WAITED_MS = 16_000;
-/** Once all are in step, news come within this. */
+/** Once all watches have converged, a change must arrive within this time. */
 const PROMPT_MS = 4_000;
 const OUTAGE_MS = 1_500;
 const BETWEEN_MS = 5;
 const ATTEMPTS_MAX = 30;
 const ATTEMPT_EVERY_MS = 1_000;
-/** Queries of the watches below. */
+/** Number of queries behind the watches below. */
 const QUERIES = 12;
-/** That many retries within a hundredth of a second are no chance. */
+/** This many retries within WINDOW_MS cannot be a coincidence. */
 const TOGETHER = 8;
 const WINDOW_MS = 10;
 const REQUESTS_PER_SECOND_MAX = 30;
@@ -72,7 +72,7 @@ export async function tryConsul(
 ): Promise<{ readonly counters: TrialCounters; readonly violation: string | undefined }> {
   const token = direct.token === undefined ? {} : { token: direct.token };
   const client = new Consul({ url: proxy.url, ...token });
-  const authority = new Consul(direct);
+  const directClient = new Consul(direct);
   const watches: readonly Watched[] = [
     ...KEYS.map((key) =>
       Watched.of(key, client.watches.key(key), (entry) => (entry ? showEntries([entry]) : '')),
@@ -93,10 +93,10 @@ export async function tryConsul(
   const registered: ServiceRegistration[] = [];
   const violation =
     (await outage(proxy, random)) ??
-    (await disturbed({ proxy, direct, disturb }, authority, random, disturbedMs, counters)) ??
-    // A query that waits for an index of a lost state is answered when its wait is over.
-    (await settled(authority, watches, registered, 1, WAITED_MS)) ??
-    (await settled(authority, watches, registered, 2, PROMPT_MS)) ??
+    (await disturbed({ proxy, direct, disturb }, directClient, random, disturbedMs, counters)) ??
+    // A query that blocks on an index from a lost state returns only when its wait time elapses.
+    (await settled(directClient, watches, registered, 1, WAITED_MS)) ??
+    (await settled(directClient, watches, registered, 2, PROMPT_MS)) ??
     (await spread(client));
   await holders.end();
   counters.acquired = holders.acquired;
@@ -107,15 +107,15 @@ export async function tryConsul(
   const load =
     perSecond > REQUESTS_PER_SECOND_MAX ? `${perSecond} requests a second for each watch` : undefined;
   await client.close();
-  await authority.close();
+  await directClient.close();
   const broken = watches.find((watch) => watch.violation !== undefined)?.violation;
   return { counters, violation: broken ?? holders.violation ?? violation ?? load };
 }
 
-/** Writes while one bad thing after the other happens. */
+/** Writes while a series of faults is injected. */
 async function disturbed(
   { proxy, disturb }: World,
-  authority: Consul,
+  directClient: Consul,
   random: Random,
   disturbedMs: number,
   counters: TrialCounters,
@@ -123,7 +123,7 @@ async function disturbed(
   const over = new AbortController();
   const write = async (): Promise<void> => {
     while (!over.signal.aborted) {
-      const isWritten = await writeSomething(authority, random).catch(() => false);
+      const isWritten = await writeSomething(directClient, random).catch(() => false);
       if (isWritten) counters.writes++;
       await sleep(systemClock, randomBelow(random, 40));
     }
@@ -147,7 +147,7 @@ function writeSomething(consul: Consul, random: Random): Promise<boolean> {
   return consul.kv.put(key, String(randomBelow(random, 1_000)));
 }
 
-/** Nothing comes through for a while: the watches try again, each at its own time. */
+/** Causes an outage, and checks that the watches' retries are jittered. */
 async function outage(proxy: FaultyProxy, random: Random): Promise<string | undefined> {
   await sleep(systemClock, 300 + randomBelow(random, 100));
   proxy.isDown = true;
@@ -159,10 +159,13 @@ async function outage(proxy: FaultyProxy, random: Random): Promise<string | unde
     if (!stalled.has(window)) windows.set(window, (windows.get(window) ?? 0) + 1);
   }
   const together = [...windows.values()].filter((count) => count >= TOGETHER).length;
-  return together > 1 ? `${together} times the watches came back together` : undefined;
+  return together > 1 ? `the watches retried simultaneously ${together} times` : undefined;
 }
 
-/** Waits. After this process stood still, all that was due meanwhile comes at once: says when that was. */
+/**
+ * Waits, and returns the time windows in which this process stalled. After a stall, all due timers fire at
+ * once.
+ */
 async function stalledWindows(forMs: number): Promise<ReadonlySet<number>> {
   const stalled = new Set<number>();
   const endMs = systemClock.monotonicMs() + forMs;
@@ -180,8 +183,11 @@ async function stalledWindows(forMs: number): Promise<ReadonlySet<number>> {
   return stalled;
 }
 
-/** Servers that were disturbed may need a while. @throws what was thrown last. */
-async function persist<T>(work: () => Promise<T>): Promise<T> {
+/**
+ * Retries `work` while the servers recover.
+ * @throws the last error.
+ */
+async function retry<T>(work: () => Promise<T>): Promise<T> {
   for (let failures = 0; ; failures++) {
     try {
       return await work();
@@ -192,27 +198,27 @@ async function persist<T>(work: () => Promise<T>): Promise<T> {
   }
 }
 
-/** The watches have what Consul has, after one more change of each thing. */
+/** Changes every watched item once more, and checks that the watches converge on Consul's state. */
 async function settled(
-  authority: Consul,
+  directClient: Consul,
   watches: readonly Watched[],
   registered: ServiceRegistration[],
   round: number,
   withinMs: number,
 ): Promise<string | undefined> {
   for (const key of KEYS) {
-    // Two changes, one right after the other: the second one is easily missed.
-    await persist(() => authority.kv.put(key, `before round ${round}`));
+    // Make two changes in quick succession, because a watch can easily miss the second.
+    await retry(() => directClient.kv.put(key, `before round ${round}`));
     await sleep(systemClock, BETWEEN_MS);
-    await persist(() => authority.kv.put(key, `round ${round}`));
+    await retry(() => directClient.kv.put(key, `round ${round}`));
   }
   for (const registration of registered.splice(0)) await registration.deregister();
   for (const [id, passing] of Object.entries(WEIGHTS)) {
     const service = { name: 'trial', id, port: round, weights: { passing, warning: 1 } };
-    registered.push(await authority.services.register(service));
+    registered.push(await directClient.services.register(service));
   }
-  const { entries } = await persist(() => authority.kv.list('trial/folder/'));
-  const { instances } = await persist(() => authority.discovery.find('trial'));
+  const { entries } = await retry(() => directClient.kv.list('trial/folder/'));
+  const { instances } = await retry(() => directClient.discovery.find('trial'));
   const isRight = ({ name, shown }: Watched): boolean => {
     if (name === 'the service') return shown === showInstances(instances);
     return shown === showEntries(name === 'all keys' ? entries : entries.filter(({ key }) => key === name));

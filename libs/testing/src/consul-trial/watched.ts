@@ -1,12 +1,12 @@
-/** What a watch has told, checked as it comes. */
+/** Checks the states of a watch as they arrive. */
 import type { State, Version } from '@ringwatch/consul-client';
 
 export class Watched {
-  /** The first promise that was broken. */
+  /** The first violated invariant. */
   violation: string | undefined;
-  /** States that came. */
+  /** Number of states received. */
   count = 0;
-  /** The newest value as it is compared; undefined before there is any. */
+  /** The latest value in comparable form; undefined before the first state. */
   shown: string | undefined;
 
   private constructor(readonly name: string) {}

@@ -1,13 +1,13 @@
 /**
- * Calls and returns of the operations with a known outcome, in order of time, as a doubly linked list from
- * which the search takes operations out (lift) and puts them back (unlift, in the opposite order).
+ * The calls and returns of operations with a known outcome, as a doubly linked list in time order. The search
+ * removes operations (lift) and restores them in reverse order (unlift).
  *
- * 1. At equal times calls come before returns: operations that touch overlap.
- * 2. An operation may be linearized next if and only if its call stands before the first return.
+ * 1. At equal times, calls precede returns, so operations that touch count as concurrent.
+ * 2. An operation may be linearized next if and only if its call precedes the first return.
  */
 import type { Operation } from './history.ts';
 
-/** The node before the first; also behind the last. */
+/** The sentinel node, before the first node and after the last. */
 export const HEAD = 0;
 const RETURN = 1;
 
@@ -20,14 +20,14 @@ interface Event {
 export class CallList {
   readonly #next: Int32Array;
   readonly #previous: Int32Array;
-  /** By return node: how many calls, known and unknown, came before it. */
+  /** For each return node, the number of earlier calls with a known and with an unknown outcome. */
   readonly #callsBefore: Int32Array;
   readonly #unknownBefore: Int32Array;
   readonly #at: Float64Array;
 
   /**
-   * @param known answered operations by call time; an operation's number is its index.
-   * @param unknownCallsAt call times of the others, ascending.
+   * @param known completed operations sorted by call time; an operation's number is its index.
+   * @param unknownCallsAt call times of the other operations, ascending.
    */
   constructor(known: readonly Operation<unknown, unknown>[], unknownCallsAt: readonly number[]) {
     const nodes = 2 * known.length + 2;
@@ -52,7 +52,7 @@ export class CallList {
     this.#previous[HEAD] = last;
   }
 
-  /** The first node: the call that came first of those in the list. */
+  /** The first node, which is the earliest call in the list. */
   get first(): number {
     return this.#next[HEAD] as number;
   }
@@ -61,7 +61,10 @@ export class CallList {
     return this.first === HEAD;
   }
 
-  /** The first return: calls behind it cannot be next. {@link HEAD} when the list is empty. */
+  /**
+   * Returns the first return node, or {@link HEAD} if the list is empty. Later calls cannot be linearized
+   * next.
+   */
   firstReturn(): number {
     let node = this.first;
     while (node !== HEAD && !this.isReturn(node)) node = this.after(node);

@@ -1,7 +1,7 @@
-/** One register that is read, written and compared-and-set: the object of Jepsen's etcd tests. */
+/** A register with read, write and compare-and-set: the model of Jepsen's etcd tests. */
 import type { Model } from './model.ts';
 
-/** What a register holds; null before the first write. */
+/** The register's value; null before the first write. */
 export type RegisterValue = number | null;
 
 export type RegisterInput =
@@ -9,7 +9,7 @@ export type RegisterInput =
   | { readonly kind: 'write'; readonly value: number }
   | { readonly kind: 'cas'; readonly from: number; readonly to: number };
 
-/** A read answers what the register holds, a compare-and-set whether it was applied, a write null. */
+/** A read returns the value, a compare-and-set returns whether it was applied, and a write returns null. */
 export type RegisterOutput = RegisterValue | boolean;
 
 export const casRegister: Model<RegisterValue, RegisterInput, RegisterOutput> = {

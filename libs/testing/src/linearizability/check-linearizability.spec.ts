@@ -6,9 +6,9 @@ import { checkLinearizability, describeResult } from './check-linearizability.ts
 import type { Operation } from './history.ts';
 import { keyValueModel, type KeyValueInput, type KeyValueOutput } from './key-value-model.ts';
 
-// Time stands still, so no search runs out of it.
+// The clock is frozen, so no search times out.
 const options = { clock: new FakeClock(), budgetMs: 1 };
-/** For searches that would take very long if something was wrong with them. */
+/** A real time limit, for searches that a bug would make very slow. */
 const patient = { clock: systemClock, budgetMs: 10_000 };
 
 type RegisterOperation = Operation<RegisterInput, RegisterOutput>;
@@ -47,19 +47,19 @@ test.each<{ title: string; history: RegisterOperation[] }>([
   },
   { title: 'operations that touch, in either order', history: [write(1, 0, 5), read(null, 5, 6)] },
   {
-    title: 'of two compare-and-sets in a race the one that lost',
+    title: 'the loser of two concurrent compare-and-sets',
     history: [write(0, 0, 1), cas(0, 1, true, 2, 5), cas(0, 2, false, 2, 5), read(1, 6, 7)],
   },
   {
-    title: 'an unknown write that was not done',
+    title: 'an unknown write that never took effect',
     history: [write(1, 0, 1), unknown(write(2, 2, 3)), read(1, 4, 5)],
   },
   {
-    title: 'an unknown write that was done',
+    title: 'an unknown write that took effect',
     history: [write(1, 0, 1), unknown(write(2, 2, 3)), read(2, 4, 5)],
   },
   {
-    title: 'an unknown write that was done late',
+    title: 'an unknown write that took effect late',
     history: [write(1, 0, 1), unknown(write(2, 2, 3)), read(1, 4, 5), write(3, 6, 7), read(2, 8, 9)],
   },
   {
@@ -67,7 +67,7 @@ test.each<{ title: string; history: RegisterOperation[] }>([
     history: [write(0, 0, 1), unknown(cas(0, 1, true, 2, 3)), unknown(cas(1, 2, true, 2, 3)), read(2, 4, 5)],
   },
   {
-    title: 'two unknown writes of the same, each read',
+    title: 'two unknown writes of the same value, both read',
     history: [
       unknown(write(2, 0, 1)),
       unknown(write(2, 0, 1)),
@@ -77,7 +77,7 @@ test.each<{ title: string; history: RegisterOperation[] }>([
       read(2, 8, 9),
     ],
   },
-])('a register may answer so: $title', ({ history }) => {
+])('a linearizable register history: $title', ({ history }) => {
   expect(describeResult(checkLinearizability(casRegister, history, options))).toBe('linearizable');
 });
 
@@ -86,24 +86,27 @@ test.each<{ title: string; history: RegisterOperation[] }>([
   { title: 'a lost write', history: [write(1, 0, 1), read(null, 2, 3)] },
   { title: 'a value that was never written', history: [write(1, 0, 1), read(7, 0, 9)] },
   {
-    title: 'reads during a write that go back',
+    title: 'reads that go back in time during a write',
     history: [write(1, 0, 1), write(2, 2, 9), read(2, 3, 4), read(1, 5, 6)],
   },
   {
-    title: 'two compare-and-sets in a race that both won',
+    title: 'two concurrent compare-and-sets that both won',
     history: [write(0, 0, 1), cas(0, 1, true, 2, 5), cas(0, 2, true, 2, 5)],
   },
-  { title: 'a compare-and-set that failed on its value', history: [write(1, 0, 1), cas(1, 2, false, 2, 3)] },
+  {
+    title: 'a compare-and-set that failed although the value matched',
+    history: [write(1, 0, 1), cas(1, 2, false, 2, 3)],
+  },
   { title: 'a read of an unknown write before its call', history: [read(2, 0, 1), unknown(write(2, 2, 3))] },
   {
-    title: 'an unknown write that was done and undone',
+    title: 'an unknown write that took effect and then vanished',
     history: [write(1, 0, 1), unknown(write(2, 2, 3)), read(2, 4, 5), read(1, 6, 7)],
   },
   {
-    title: 'an unknown write that was done twice',
+    title: 'an unknown write that took effect twice',
     history: [unknown(write(2, 0, 1)), read(2, 2, 3), write(3, 4, 5), read(3, 6, 7), read(2, 8, 9)],
   },
-])('a register cannot answer so: $title', ({ history }) => {
+])('a non-linearizable register history: $title', ({ history }) => {
   expect(checkLinearizability(casRegister, history, options).outcome).toBe('not-linearizable');
 });
 
@@ -114,14 +117,14 @@ const put = (key: string, value: string, ...times: Times) =>
 const append = (key: string, value: string, ...times: Times) =>
   operation<KeyValueInput, KeyValueOutput>({ kind: 'append', key, value }, null, times);
 
-test('keys do not affect each other, and the message names the one that has no order', () => {
+test('keys are independent, and the message names the non-linearizable key', () => {
   const good = [put('a', '1', 0, 1), put('b', '2', 2, 3), get('a', '1', 4, 5), get('b', '2', 6, 7)];
   expect(checkLinearizability(keyValueModel, good, options).outcome).toBe('linearizable');
   const result = checkLinearizability(keyValueModel, [...good, get('b', '1', 8, 9)], options);
   expect(result).toMatchObject({ outcome: 'not-linearizable', part: 'b' });
 });
 
-test('appends that overlap may come in any order, but all gets see the same', () => {
+test('concurrent appends may take any order, but all gets see the same order', () => {
   const appends = [append('a', 'x;', 0, 9), append('a', 'y;', 0, 9)];
   const outcomeOf = (...values: string[]) =>
     checkLinearizability(
@@ -136,10 +139,7 @@ test('appends that overlap may come in any order, but all gets see the same', ()
 });
 
 test.each([
-  [
-    'the put of it',
-    [put('a', 'xy', 0, 1), get('a', 'xy', 2, 3), put('a', 'x', 4, 5), append('a', 'y', 6, 7)],
-  ],
+  ['a put', [put('a', 'xy', 0, 1), get('a', 'xy', 2, 3), put('a', 'x', 4, 5), append('a', 'y', 6, 7)]],
   ['an append', [put('a', 'x', 0, 1), append('a', 'y', 2, 3), get('a', 'xy', 4, 5), put('a', 'xy', 6, 7)]],
   [
     'a long append',
@@ -155,13 +155,13 @@ test.each([
       append('a', 'xy', 8, 9),
     ],
   ],
-])('a value that could be made in two ways may come from %s', (_title, history) => {
+])('an ambiguous value may come from %s', (_title, history) => {
   for (const operations of [history, history.toReversed()]) {
     expect(describeResult(checkLinearizability(keyValueModel, operations, options))).toBe('linearizable');
   }
 });
 
-test('the message shows the longest order and what could not follow it', () => {
+test('the message shows the longest order and the operations that could not follow it', () => {
   const early = [write(1, 0, 1), read(1, 2, 3), write(2, 4, 5), read(2, 6, 7), unknown(write(3, 8, 9))];
   const history = [...early, read(2, 10, 11), read(2, 12, 13), read(1, 14, 15)];
   expect(describeResult(checkLinearizability(casRegister, history, options))).toBe(
@@ -179,13 +179,13 @@ test('the message shows the longest order and what could not follow it', () => {
   );
 });
 
-test('what overlaps costs its subsets, not its orders', () => {
+test('concurrent operations cost one state per subset, not per permutation', () => {
   const writes = Array.from({ length: 11 }, (_, value) => write(value, value, 100));
   const result = checkLinearizability(casRegister, [...writes, read(99, 101, 102)], patient);
   expect(result.outcome).toBe('not-linearizable');
 });
 
-test('any number of unknown writes may be under way', () => {
+test('any number of unknown writes may be in flight', () => {
   const writes = Array.from({ length: 200 }, (_, value) => unknown(write(value, value, 0)));
   const reads = Array.from({ length: 20 }, (_, i) => read(10 * i, 200 + 2 * i, 201 + 2 * i));
   expect(checkLinearizability(casRegister, [...writes, ...reads], patient).outcome).toBe('linearizable');
@@ -193,8 +193,8 @@ test('any number of unknown writes may be under way', () => {
   expect(again.outcome).toBe('not-linearizable');
 });
 
-test('without time left the result is unknown', () => {
+test('the result is unknown when the time budget is exhausted', () => {
   const result = checkLinearizability(casRegister, [write(1, 0, 1)], { ...options, budgetMs: 0 });
   expect(result).toEqual({ outcome: 'unknown', limit: 'time' });
-  expect(describeResult(result)).toMatch(/^unknown: .* when time ran out$/);
+  expect(describeResult(result)).toMatch(/^unknown: the search ran out of time$/);
 });

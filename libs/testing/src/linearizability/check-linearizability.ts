@@ -1,33 +1,33 @@
 /**
- * Is a history linearizable: is there an order of its operations that keeps real time and in which a model
- * gives every answer? The rules for unknown outcomes are those of Jepsen and Porcupine.
+ * Checks whether a history is linearizable: whether some order of its operations respects real time and makes
+ * the model return every recorded output. Unknown outcomes follow the rules of Jepsen and Porcupine.
  *
- * 1. Parts of the history that do not affect each other (keys) are decided apart, small ones first.
- * 2. A test must take `unknown` for a failure.
+ * 1. Independent parts of the history (keys) are checked separately, smallest first.
+ * 2. A test must treat `unknown` as a failure.
  */
 import type { Clock } from '@ringwatch/kernel';
 import type { Operation } from './history.ts';
 import { LinearizationSearch, type Attempt } from './linearization-search.ts';
 import type { Model } from './model.ts';
 
-/** What is known about a history after looking for an order of it. */
+/** The result of a linearizability check. */
 export type CheckResult<Input, Output> =
   | { readonly outcome: 'linearizable' }
-  /** The search came to the end of its time or memory first. */
+  /** The search ran out of time or memory. */
   | { readonly outcome: 'unknown'; readonly limit: 'time' | 'memory' }
-  /** `part`, as the model names it, has no order; the attempt shows where it breaks. */
+  /** The named `part` is not linearizable. The attempt shows where the order breaks. */
   | ({ readonly outcome: 'not-linearizable'; readonly part: string } & Attempt<Input, Output>);
 
 export interface CheckOptions {
-  /** The real one: the time that matters is that of this machine. */
+  /** Pass the system clock, because the budget limits real time. */
   readonly clock: Pick<Clock, 'monotonicMs'>;
-  /** How long to look before the result is `unknown`, milliseconds. */
+  /** Search time in milliseconds, after which the result is `unknown`. */
   readonly budgetMs: number;
 }
 
-/** Room for two configurations or so: states of a model that is not narrowed may be long. */
+/** Memory for about two configurations per operation. States of a model that is not narrowed can be large. */
 const EXPLANATION_WORDS_PER_OPERATION = 16;
-/** How many operations of a prefix a message shows, and how much of each end of a long value. */
+/** How many operations of a prefix a message shows, and how many characters from each end of a long value. */
 const SHOWN_OPERATIONS = 5;
 const SHOWN_CHARACTERS = 80;
 
@@ -52,7 +52,7 @@ export function checkLinearizability<State, Input, Output>(
         limit ??= 'memory';
         break;
       case 'not-linearizable':
-        // Whatever could not be decided before, the history as a whole has no order.
+        // One non-linearizable part decides the result, even if earlier parts were undecided.
         return { outcome: 'not-linearizable', part, ...explain(model, own, search.longestAttempt()) };
     }
   }
@@ -60,8 +60,8 @@ export function checkLinearizability<State, Input, Output>(
 }
 
 /**
- * The attempt to show: that of the model itself, if a short search with it comes as far as the narrowed one,
- * which may stop early, for reasons that only it can see.
+ * Picks the attempt to report. The narrowed model may stop early for reasons that a reader cannot see, so the
+ * original model's attempt is preferred if a short search gets equally far.
  */
 function explain<State, Input, Output>(
   model: Model<State, Input, Output>,
@@ -76,13 +76,13 @@ function explain<State, Input, Output>(
   return own.pending.length > 0 && own.prefix.length >= narrowed.prefix.length ? own : narrowed;
 }
 
-/** A result in words, for the message of a failed test; several lines when there is something to see. */
+/** Formats a result for the message of a failed test. A violation takes several lines. */
 export function describeResult(result: CheckResult<unknown, unknown>): string {
   switch (result.outcome) {
     case 'linearizable':
       return 'linearizable';
     case 'unknown':
-      return `unknown: no order found, nor that there is none, when ${result.limit} ran out`;
+      return `unknown: the search ran out of ${result.limit}`;
     case 'not-linearizable': {
       const { part, prefix, state, pending } = result;
       const hidden = Math.max(0, prefix.length - SHOWN_OPERATIONS);

@@ -11,7 +11,7 @@ function configuration(fields: { state?: number; known?: number[]; unknown?: num
   return { state, hash, from: 0, to: words.length, known: words, unknown: Int32Array.of(unknown) };
 }
 
-test('what is equal is not new, whatever equal hashes say about what differs', () => {
+test('configurations are compared by content, not by hash', () => {
   const seen = new ConfigurationSet();
   expect(seen.add(configuration({}))).toBe(true);
   expect(seen.add(configuration({}))).toBe(false);
@@ -31,7 +31,7 @@ test('a configuration that used fewer optional operations covers those that used
   expect(seen.add(configuration({ unknown: 0b1010 }))).toBe(false);
 });
 
-test(`any number of configurations are told apart, seed ${SEED}`, () => {
+test(`any number of configurations are distinguished, seed ${SEED}`, () => {
   const random = new SeededRandom(SEED);
   const seen = new ConfigurationSet();
   const reference = new Set<string>();
@@ -49,7 +49,7 @@ test(`any number of configurations are told apart, seed ${SEED}`, () => {
   expect(seen.size).toBe(reference.size);
 });
 
-test('it is full at its limit of words', () => {
+test('the set is full at its word limit', () => {
   const seen = new ConfigurationSet(20);
   for (let state = 0; state < 3; state++) {
     expect(seen.isFull).toBe(false);

@@ -1,28 +1,28 @@
 /**
- * The configurations that a search has been in: which operations are linearized and the state they left. A
- * hash table over one growing array of 32-bit words, because millions of them are usual.
+ * The configurations that a search has visited. Each is a set of linearized operations and the resulting
+ * state. Millions are common, so this is a hash table over one growing array of 32-bit words.
  *
- * 1. Operations with a known outcome form a bitset of which only a window is kept: before it all are
- *    linearized, behind it none.
- * 2. Operations with an unknown outcome are optional, so a configuration that has used fewer of them can do
- *    all that one with more can: it covers it, and what is covered is not new.
- * 3. Equal hashes prove nothing; the words are compared.
+ * 1. Operations with a known outcome form a bitset, of which only a window is stored: all operations before
+ *    the window are linearized, and none after it.
+ * 2. Operations with an unknown outcome are optional. A configuration that used a subset of them covers one
+ *    that used more, and a covered configuration does not count as new.
+ * 3. Hashes can collide, so the words are compared too.
  */
 
 /** A configuration, described by reference to the search's own buffers. */
 export interface Configuration {
-  /** Number of the state. */
+  /** The state's number. */
   state: number;
   /** Hash of the state and of the linearized operations with a known outcome. */
   hash: number;
-  /** The first word of the window and the one behind its last. */
+  /** The window's first word (inclusive) and end (exclusive). */
   from: number;
   to: number;
   readonly known: Int32Array;
   readonly unknown: Int32Array;
 }
 
-/** 256 MiB; what needs more is left undecided. */
+/** 256 MiB. A search that needs more is left undecided. */
 const CONFIGURATION_WORDS_MAX = 2 ** 26;
 const INITIAL_WORDS = 2 ** 12;
 const INITIAL_BUCKETS = 2 ** 8;
@@ -47,17 +47,17 @@ export class ConfigurationSet {
     this.#wordsMax = wordsMax;
   }
 
-  /** How many configurations were new. */
+  /** Number of stored configurations. */
   get size(): number {
     return this.#size;
   }
 
-  /** True when there is no room for another; {@link add} must not be called then. */
+  /** True at the memory limit. {@link add} must not be called then. */
   get isFull(): boolean {
     return this.#used >= this.#wordsMax;
   }
 
-  /** Remembers a configuration; false when it is covered by one that is remembered already. */
+  /** Adds a configuration. Returns false if a stored configuration covers it. */
   add(configuration: Configuration): boolean {
     const { hash } = configuration;
     for (let at = this.#buckets[hash & (this.#buckets.length - 1)] as number; at !== 0;) {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { History } from './history.ts';
 
-test('operations keep the order of calls and returns; refused ones are forgotten, others unknown', () => {
+test('operations keep their order, refused ones are dropped, and pending ones are unknown', () => {
   const history = new History<string, number>();
   const first = history.call('a', 'one');
   history.call('b', 'two');
@@ -14,7 +14,7 @@ test('operations keep the order of calls and returns; refused ones are forgotten
   ]);
 });
 
-test('an operation ends once', () => {
+test('an operation can complete only once', () => {
   const pending = new History<string, number>().call('a', 'one');
   pending.answered(1);
   expect(() => pending.answered(2)).toThrow('ended twice');

@@ -1,38 +1,42 @@
 /**
- * What clients did to a system and what they learned, recorded from outside: the input of the linearizability
- * checker. One recorder serves all clients of a process, so the order in which it is told things is the
- * real-time order, and no clock is needed.
+ * Records the operations of clients and their results, as input for the linearizability checker. One recorder
+ * serves all clients of a process, so the recording order is the real-time order and no clock is needed.
  */
 import { assert } from '@ringwatch/kernel';
 
 /** One operation of one client, from call to return. */
 export interface Operation<Input, Output> {
-  /** The client; it has one operation under way at a time. For messages only, the checker does not look. */
+  /** The client, which has one operation in flight at a time. Used only in messages. */
   readonly client: number | string;
   readonly input: Input;
-  /** When it was called, on any scale that grows with time. */
+  /** The call time, on any monotonic scale. */
   readonly callAt: number;
   /**
-   * What the client was told and when. Absent while the outcome is unknown: the operation may take effect at
-   * any time after its call, or never. `output` is never `undefined`.
+   * The result and its return time. Absent while the outcome is unknown: the operation may then take effect
+   * at any time after its call, or never. `output` is never `undefined`.
    */
   readonly answer?: { readonly output: Output; readonly returnAt: number };
 }
 
-/** Ends an operation that {@link History.call} began, once. Without either, its outcome is unknown. */
+/**
+ * Completes an operation from {@link History.call}. Call at most one method; with none, the outcome is
+ * unknown.
+ */
 export interface PendingOperation<Output> {
   /** The client got `output`. */
   answered(output: Output): void;
-  /** It certainly took no effect, now or later: the history forgets it. */
+  /** The operation certainly had no effect and never will. It is dropped from the history. */
   refused(): void;
 }
 
-/** Records operations in the order in which they are called and end. */
+/** Records operations in the order of their calls and returns. */
 export class History<Input, Output> {
   readonly #operations = new Map<number, Operation<Input, Output>>();
   #now = 0;
 
-  /** `client` calls; end it through what is returned, or leave it when the outcome is unknown. */
+  /**
+   * Records a call. Complete it through the returned object, or leave it pending if the outcome is unknown.
+   */
   call(client: number | string, input: Input): PendingOperation<Output> {
     const callAt = this.#now++;
     const pending = { client, input, callAt };
@@ -53,7 +57,7 @@ export class History<Input, Output> {
     };
   }
 
-  /** Everything that was not refused, in order of the calls; what has no answer yet is unknown. */
+  /** All operations that were not refused, in call order. Pending operations have an unknown outcome. */
   get operations(): readonly Operation<Input, Output>[] {
     return [...this.#operations.values()];
   }

@@ -14,7 +14,7 @@ function folderOf(files: Readonly<Record<string, string>>): string {
   return folder;
 }
 
-test('a history with the expected result passes, one with another fails and says why', () => {
+test('a history with the expected result passes, and any other fails with an explanation', () => {
   const folder = folderOf({
     'bad.log': WRITE + STALE_READ,
     'good.log': WRITE,

@@ -1,6 +1,6 @@
 /**
- * A folder of Jepsen's logs of a register with the results that others reached, to check the checker
- * against: `*.log`, and `expected.json` that says of each whether it is linearizable.
+ * A directory of Jepsen register logs with independently obtained results, used to validate the checker. It
+ * holds `*.log` files and an `expected.json` that states whether each is linearizable.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -10,10 +10,10 @@ import { casRegister } from './cas-register.ts';
 import { checkLinearizability, describeResult } from './check-linearizability.ts';
 import { parseJepsenLog } from './jepsen-log.ts';
 
-/** Names the folder that has the sub-folder `jepsen-etcd`; a relative path begins at the workspace. */
+/** Names the directory that contains `jepsen-etcd`. A relative path starts at the workspace root. */
 const VARIABLE = 'LINEARIZABILITY_DIR';
 const WORKSPACE = fileURLToPath(new URL('../../../../', import.meta.url));
-/** Hundreds of times what a history of some hundred operations takes. */
+/** Hundreds of times the duration of a check of a few hundred operations. */
 const BUDGET_MS = 20_000;
 
 /** A log and its expected result. */
@@ -23,12 +23,12 @@ export interface JepsenHistory {
   readonly linearizable: boolean;
 }
 
-/** Where the histories are, or why there are none. */
+/** The location of the histories, or the reason why there are none. */
 export type JepsenFolder =
   | { readonly available: true; readonly folder: string }
   | { readonly available: false; readonly reason: string };
 
-/** The folder for this run, by the environment. It may not exist. */
+/** Returns the directory that the environment names. It may not exist. */
 export function jepsenFolder(): JepsenFolder {
   const parent = process.env[VARIABLE];
   if (parent === undefined || parent === '') {
@@ -38,9 +38,9 @@ export function jepsenFolder(): JepsenFolder {
 }
 
 /**
- * The histories of a folder, by name.
- * @throws {Fault} `not_found` without the folder or its `expected.json`, `failed_precondition` when the two
- * do not name the same logs or name none, so that nothing passes by not being there.
+ * Lists a directory's histories by name.
+ * @throws {Fault} `not_found` if the directory or its `expected.json` is missing; `failed_precondition` if
+ * the two list different logs or none, so that missing data cannot pass.
  */
 export function listJepsenHistories(folder: string): readonly JepsenHistory[] {
   const expectedPath = join(folder, 'expected.json');
@@ -58,7 +58,7 @@ export function listJepsenHistories(folder: string): readonly JepsenHistory[] {
   });
 }
 
-/** Checks one history: what is wrong with its result, or undefined when it is the expected one. */
+/** Checks one history. Returns an error description, or undefined if the result is as expected. */
 export function checkJepsenHistory(
   { name, path, linearizable }: JepsenHistory,
   clock: Pick<Clock, 'monotonicMs'>,

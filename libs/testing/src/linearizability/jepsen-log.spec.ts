@@ -3,7 +3,7 @@ import { parseJepsenLog } from './jepsen-log.ts';
 
 const line = (...fields: string[]): string => `INFO  jepsen.util - ${fields.join('\t')}`;
 
-test('answers, refusals and unknown outcomes are told apart', () => {
+test('results, refusals and unknown outcomes are distinguished', () => {
   const log = [
     line('0', ':invoke', ':write', '3'),
     line('1', ':invoke', ':read', 'nil'),
@@ -30,7 +30,7 @@ test('answers, refusals and unknown outcomes are told apart', () => {
   ]);
 });
 
-test('columns may be padded, and lines about something else are passed over', () => {
+test('columns may be padded, and unrelated lines are skipped', () => {
   const log = [
     'INFO  jepsen.core - Worker 0 starting',
     'INFO  jepsen.util - :nemesis\t:info\t:start\tnil',
@@ -43,24 +43,24 @@ test('columns may be padded, and lines about something else are passed over', ()
 });
 
 test.each([
-  { title: 'an operation of another kind', lines: [line('0', ':invoke', ':delete', 'nil')] },
-  { title: 'a value that is none', lines: [line('0', ':invoke', ':write', 'nil')] },
-  { title: 'a line that ends early', lines: [line('0', ':invoke')] },
-  { title: 'a completion of nothing', lines: [line('0', ':ok', ':read', '1')] },
+  { title: 'an unknown operation', lines: [line('0', ':invoke', ':delete', 'nil')] },
+  { title: 'an invalid value', lines: [line('0', ':invoke', ':write', 'nil')] },
+  { title: 'a truncated line', lines: [line('0', ':invoke')] },
+  { title: 'a completion without an invocation', lines: [line('0', ':ok', ':read', '1')] },
   {
-    title: 'a completion of something else',
+    title: 'a completion of a different operation',
     lines: [line('0', ':invoke', ':read', 'nil'), line('0', ':ok', ':write', '1')],
   },
   {
-    title: 'an answer with another value',
+    title: 'a completion with a different value',
     lines: [line('0', ':invoke', ':write', '1'), line('0', ':ok', ':write', '2')],
   },
   {
-    title: 'a completion of another type',
+    title: 'an unknown completion type',
     lines: [line('0', ':invoke', ':read', 'nil'), line('0', ':done', ':read', '1')],
   },
   {
-    title: 'two operations of a process at a time',
+    title: 'two concurrent operations of one process',
     lines: [line('0', ':invoke', ':read', 'nil'), line('0', ':invoke', ':read', 'nil')],
   },
 ])('$title is a fault that names the line', ({ lines }) => {

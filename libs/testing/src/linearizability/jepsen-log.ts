@@ -1,14 +1,15 @@
 /**
- * Histories of a register as Jepsen logs them: one line per invocation and completion, with the process, the
- * type, the function and its value, separated by white space.
+ * Parses Jepsen's register histories. Each invocation and completion is one line with the process, type,
+ * function and value, separated by whitespace.
+ *
  *
  *     INFO  jepsen.util - 2  :invoke  :cas  [3 0]
  *
- * 1. `:ok` is an answer. `:fail` of a compare-and-set that repeats its value is one too: the register held
- *    something else. Any other `:fail` says that nothing happened, and the operation is left out.
- * 2. `:info`, and no completion at all, mean an unknown outcome.
- * 3. Lines about something else, such as the nemesis, are passed over; a line about an operation that makes
- *    no sense is a fault, because a history with a hole proves nothing.
+ * 1. `:ok` is a result. So is a compare-and-set's `:fail` that repeats its value: the comparison failed. Any
+ *    other `:fail` means that the operation had no effect, and it is dropped.
+ * 2. `:info` or a missing completion means an unknown outcome.
+ * 3. Unrelated lines, such as those of the nemesis, are skipped. A malformed operation line is a fault,
+ *    because an incomplete history proves nothing.
  */
 import { Fault } from '@ringwatch/kernel';
 import type { RegisterInput, RegisterOutput } from './cas-register.ts';
@@ -24,8 +25,8 @@ interface Invocation {
 }
 
 /**
- * The operations of a log, in order of their calls; times are positions in the log.
- * @throws {Fault} `invalid_argument` with the number of the line that makes no sense.
+ * Returns a log's operations in call order. Times are positions in the log.
+ * @throws {Fault} `invalid_argument` with the number of the malformed line.
  */
 export function parseJepsenLog(text: string): readonly Operation<RegisterInput, RegisterOutput>[] {
   const history = new History<RegisterInput, RegisterOutput>();
@@ -44,11 +45,11 @@ export function parseJepsenLog(text: string): readonly Operation<RegisterInput, 
     if (type === 'invoke') {
       const input = inputOf(name, value);
       if (input === undefined) throw malformed('not an invocation');
-      if (invocation !== undefined) throw malformed('the process has an operation under way');
+      if (invocation !== undefined) throw malformed('the process has an operation in flight');
       invocations.set(process, { name, value, pending: history.call(process, input) });
       continue;
     }
-    if (invocation === undefined || invocation.name !== name) throw malformed('completes nothing');
+    if (invocation === undefined || invocation.name !== name) throw malformed('no matching invocation');
     if (!complete(invocation, type, value)) throw malformed('not a completion');
     invocations.delete(process);
   }
@@ -64,7 +65,7 @@ function inputOf(name: string, value: string): RegisterInput | undefined {
   return undefined;
 }
 
-/** Ends an operation as the log says; false when the log cannot say that. */
+/** Completes an operation from a log line. Returns false if the line is not a valid completion. */
 function complete({ name, value, pending }: Invocation, type: string | undefined, result: string): boolean {
   if (type === 'info') return true;
   if (type === 'fail') {

@@ -1,8 +1,8 @@
 /**
- * Checks every history of the folder that the environment names, prints a line for each that gets another
- * result than expected, and ends in `N passed, N failed`.
+ * Checks every history in the directory that LINEARIZABILITY_DIR names. Prints a line for each unexpected
+ * result, then `N passed, N failed`.
  *
- * Exit code 1 when a result is wrong, 2 when there is nothing to check.
+ * Exits with 1 if a result is wrong, and with 2 if there is nothing to check.
  */
 import { Fault, toFault } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';

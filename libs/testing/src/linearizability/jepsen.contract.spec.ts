@@ -6,7 +6,7 @@ const source = jepsenFolder();
 const histories = source.available ? listJepsenHistories(source.folder) : [];
 
 describe("Jepsen's histories of etcd", () => {
-  const title = source.available ? `there are some in ${source.folder}` : source.reason;
+  const title = source.available ? `${source.folder} contains histories` : source.reason;
   test.skipIf(!source.available)(title, () => {
     expect(histories.length).toBeGreaterThan(0);
   });

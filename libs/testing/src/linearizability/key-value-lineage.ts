@@ -1,52 +1,55 @@
 /**
- * The key-value model narrowed to one key whose values are distinct and can be taken apart: each value that a
- * get has read tells which put and which appends made it, in which order, with nothing in between.
+ * The key-value model, narrowed to one key whose written values are distinct and unambiguous. Each value that
+ * a get read then identifies the exact sequence of the put and appends that produced it.
  *
- * 1. A value that was read, and each beginning of it that an operation made, is a link. It is there once, for
- *    its operation is done once; it may be left only when all its gets are done, and only for its next link.
- * 2. A last link with all gets done, and every value that no get has read, are one state: unseen. An
- *    operation that belongs to no link can be done there only, and it changes nothing.
- * 3. A put begins a family of links that must be done in one go. Where all of it is under way, at once is as
- *    good as later.
+ * 1. A link is a value that was read, or a prefix of it that an operation produced. A link occurs once,
+ *    because its operation runs once. The search leaves it after all its gets, and only for its next link.
+ * 2. A final link with all gets done, and every value that no get read, collapse into one state: unseen. An
+ *    operation that belongs to no link can run only in that state, and does not change it.
+ * 3. A put starts a family of links that must be linearized consecutively. Once all operations of the family
+ *    are in flight, linearizing them now is as good as later.
  */
 import type { Operation } from './history.ts';
 import type { KeyValueInput, KeyValueOutput } from './key-value-model.ts';
 import type { Model } from './model.ts';
 
-/** A value and what is known of its place among the others of its key. */
+/** A value and its known position among the values of its key. */
 interface Link {
-  /** null: the key has none. */
+  /** null means that the key is absent. */
   readonly value: string | null;
   /** The value as messages show it. */
   readonly name: string;
   /** How many gets read it. */
   reads: number;
-  /** Of the first of a family: when the last operation of the family was called. */
+  /** For the first link of a family, the call time of the family's last operation. */
   familyCalledAt: number;
-  /** By what is appended. */
+  /** The next links, by appended text. */
   readonly next: Map<string, Link>;
-  /** By how many gets are done; made once, for values are long and the search compares keys. */
+  /**
+   * States by number of completed gets. They are cached, because values are long and the search compares
+   * keys.
+   */
   readonly places: Place[];
 }
 
-/** A link with some of its gets done, or unseen. */
+/** A state: a link with some of its gets completed, or unseen. */
 interface Place {
   readonly link: Link | undefined;
   readonly reads: number;
   readonly key: string;
 }
 
-/** Call times by what is written. */
+/** Call times by written value. */
 interface Writers {
   readonly puts: ReadonlyMap<string, number>;
   readonly appends: ReadonlyMap<string, number>;
-  /** How long the written values are, each length once. */
+  /** The distinct lengths of the written values. */
   readonly lengths: readonly number[];
 }
 
 interface Lineage {
   readonly nothing: Link;
-  /** The first links of the families that a put begins, by what is put. */
+  /** The first link of each family that a put starts, by the put's value. */
   readonly heads: Map<string, Link>;
   /** Appended values that belong to a link. */
   readonly appended: Set<string>;
@@ -56,7 +59,7 @@ type KeyOperation = Operation<KeyValueInput, KeyValueOutput>;
 
 const UNSEEN: Place = { link: undefined, reads: 0, key: 'unseen' };
 
-/** The model for `operations`, all of one key; undefined when their values are ambiguous. */
+/** Builds the model for the operations of one key. Returns undefined if their values are ambiguous. */
 export function lineageModel(
   operations: readonly KeyOperation[],
 ): Model<Place, KeyValueInput, KeyValueOutput> | undefined {
@@ -97,7 +100,10 @@ function placeAt(link: Link, reads: number): Place {
   return (link.places[reads] ??= { link, reads, key: `${reads} of ${link.reads} gets of ${link.name}` });
 }
 
-/** What is written; undefined when two operations write the same or an append begins another. */
+/**
+ * Indexes the writes. Returns undefined if two write the same value, or an appended text is a prefix of
+ * another.
+ */
 function writersOf(operations: readonly KeyOperation[]): Writers | undefined {
   const writers = { put: new Map<string, number>(), append: new Map<string, number>() };
   const values = new Set(['']);
@@ -113,7 +119,7 @@ function writersOf(operations: readonly KeyOperation[]): Writers | undefined {
   return { puts: writers.put, appends: writers.append, lengths };
 }
 
-/** The links that the gets of `operations` need; undefined when a value can be made in two ways. */
+/** Builds the links that the gets require. Returns undefined if a value can be produced in two ways. */
 function lineageOf(operations: readonly KeyOperation[], writers: Writers): Lineage | undefined {
   const lineage: Lineage = { nothing: linkOf(null), heads: new Map(), appended: new Set() };
   for (const { input, callAt, answer } of operations) {
@@ -125,7 +131,7 @@ function lineageOf(operations: readonly KeyOperation[], writers: Writers): Linea
     const ways = waysToMake(answer.output, writers);
     if (ways.length > 1) return undefined;
     const [way] = ways;
-    // This was never written: the get has no link, and no order gives its answer.
+    // A value that was never written gets no link, so no order can produce the get's output.
     if (way !== undefined) addFamily(lineage, way, callAt, writers);
   }
   return lineage;
@@ -136,7 +142,7 @@ function linkOf(value: string | null): Link {
   return { value, name, reads: 0, familyCalledAt: -Infinity, next: new Map(), places: [] };
 }
 
-/** What was written, in order, to make `value`: at most one way for each way to begin. */
+/** Returns the write sequences that produce `value`: at most one for each possible first write. */
 function waysToMake(value: string, writers: Writers): string[][] {
   const ways: string[][] = [];
   for (const length of writers.lengths) {
@@ -154,7 +160,9 @@ function waysToMake(value: string, writers: Writers): string[][] {
   return ways;
 }
 
-/** What was appended at a place of `value`. No appended text begins another, so there is one at most. */
+/**
+ * Returns the text appended at offset `at`. It is unique, because no appended text is a prefix of another.
+ */
 function appendedAt(value: string, at: number, { appends, lengths }: Writers): string | undefined {
   for (const length of lengths) {
     const text = value.slice(at, at + length);

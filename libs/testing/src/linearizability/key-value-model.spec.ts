@@ -22,7 +22,7 @@ interface Load {
 
 type KeyValueOperation = Operation<KeyValueInput, KeyValueOutput>;
 
-/** What clients of a real map did and saw. */
+/** Generates a history of clients of a correct map. */
 function mapHistory(seed: number, { keys, puts, appends, unknownShare }: Load): readonly KeyValueOperation[] {
   const random = new SeededRandom(seed);
   const values = new Map<string, string>();
@@ -48,12 +48,13 @@ function mapHistory(seed: number, { keys, puts, appends, unknownShare }: Load): 
 }
 
 /**
- * Lets one get, late in the history, read what was read before a change that it must see: the change was
- * called after the old value was read, and returned before the get was called.
+ * Makes one late get return a stale value. The write that it misses was called after the old value was read,
+ * and returned before the get was called.
  */
 function withStaleRead(operations: readonly KeyValueOperation[]): readonly KeyValueOperation[] {
   const [stale, output] = staleReads(operations).next().value ?? [];
-  if (stale?.answer === undefined || output === undefined) throw new Error('nothing can be stale');
+  if (stale?.answer === undefined || output === undefined)
+    throw new Error('the history has no get that can be made stale');
   const changed = { ...stale, answer: { ...stale.answer, output } };
   return operations.map((operation) => (operation === stale ? changed : operation));
 }
@@ -80,7 +81,7 @@ const loads: readonly Load[] = [
   { title: 'mostly appends to one key', keys: 1, puts: 0.05, appends: 0.5, unknownShare: 0 },
   { title: 'nothing but appends', keys: 5, puts: 0, appends: 0.5, unknownShare: 0 },
   { title: 'puts to one key', keys: 1, puts: 0.5, appends: 0, unknownShare: 0 },
-  { title: 'puts and appends, some given up', keys: 3, puts: 0.3, appends: 0.2, unknownShare: 0.1 },
+  { title: 'puts and appends, some abandoned', keys: 3, puts: 0.3, appends: 0.2, unknownShare: 0.1 },
 ];
 
 test.each(loads)(`${CLIENTS} clients, ${OPERATIONS} operations, $title: decided within seconds`, (load) => {

@@ -1,10 +1,10 @@
 /**
- * A map from keys to strings with get, put and append: what simulations and process tests check. Each key is
- * a part of its own.
+ * A map from keys to strings with get, put and append, used by simulations and process tests. Each key is
+ * checked separately.
  *
- * Appends make another state of every order of what overlaps, far too many to look at, but only those matter
- * that a get can still tell apart. So the model is narrowed to the gets of a history: to the lineage of what
- * they read, where that is unambiguous, and else to the values that any of them begins with.
+ * Every order of concurrent appends yields a different state, which is too many to search, but only states
+ * that a get can distinguish matter. The model is therefore narrowed to a history's gets: to the lineage of
+ * the values they read if that is unambiguous, and otherwise to the prefixes of those values.
  */
 import type { Operation } from './history.ts';
 import { lineageModel } from './key-value-lineage.ts';
@@ -13,20 +13,20 @@ import type { Model } from './model.ts';
 export type KeyValueInput =
   | { readonly kind: 'get'; readonly key: string }
   | { readonly kind: 'put'; readonly key: string; readonly value: string }
-  /** To a key without a value it is a put. */
+  /** An append to an absent key acts as a put. */
   | { readonly kind: 'append'; readonly key: string; readonly value: string };
 
-/** A get answers the value, null when there is none; put and append answer null. */
+/** A get returns the value, or null if the key is absent. Put and append return null. */
 export type KeyValueOutput = string | null;
 
-/** Any value that no get can read, from which only a put leads back. */
+/** Stands for any value that no get can read. Only a put leaves this state. */
 const UNSEEN = Symbol('unseen');
 
-/** The value of one key; null before it has one. */
+/** The value of one key; null while the key is absent. */
 export type KeyValueState = string | null | typeof UNSEEN;
 
 /**
- * Fastest where the values written to a key are distinct and no appended one is the beginning of another.
+ * The check is fastest if a key's written values are distinct and no appended text is a prefix of another.
  */
 export const keyValueModel: Model<KeyValueState, KeyValueInput, KeyValueOutput> = {
   ...modelThatSees(() => true),
@@ -50,7 +50,7 @@ function modelThatSees(
           return state === UNSEEN ? UNSEEN : seen((state ?? '') + input.value);
       }
     },
-    // Strings are quoted, so that none is taken for another state.
+    // Strings are quoted, so that they cannot collide with the special states.
     keyOf: (state) => (typeof state === 'string' ? `'${state}'` : state === null ? 'nothing' : 'unseen'),
     isFree: (_state, { kind }) => kind === 'get',
   };
@@ -61,7 +61,7 @@ function valuesRead(operations: readonly Operation<KeyValueInput, KeyValueOutput
   return values.filter((value) => typeof value === 'string');
 }
 
-/** Tells whether a text is the beginning of one of `values`. */
+/** Returns a predicate that tests whether a text is a prefix of one of `values`. */
 function beginsOneOf(values: readonly string[]): (text: string) => boolean {
   const sorted = [...new Set(values)].sort();
   return (text) => {

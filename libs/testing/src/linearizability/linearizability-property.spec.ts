@@ -9,14 +9,14 @@ import { keyValueModel, type KeyValueInput, type KeyValueOutput } from './key-va
 import type { Model } from './model.ts';
 import { executeAtRandom } from './random-history.ts';
 
-// Time stands still, so no search runs out of it.
+// The clock is frozen, so no search times out.
 const options = { clock: new FakeClock(), budgetMs: 1 };
 const RUNS = 2_000;
 const OPERATIONS_MAX = 6;
-/** Were one result rare, agreement would say little about it. */
+/** Both results must be common, or agreement would prove little about the rarer one. */
 const RARER_MIN = RUNS / 4;
 
-/** The definition, by brute force: is there any order that keeps real time and gives every answer? */
+/** The definition, by brute force: true if some order respects real time and produces every output. */
 function hasOrder<State, Input, Output>(
   model: Model<State, Input, Output>,
   state: State,
@@ -32,7 +32,7 @@ function hasOrder<State, Input, Output>(
   });
 }
 
-/** Asserts that the checker says what the definition says; how often that was the rarer result. */
+/** Asserts that the checker agrees with the definition. Returns the count of the rarer result. */
 function rarerOfAgreed<State, Input, Output>(
   model: Model<State, Input, Output>,
   histories: fc.Arbitrary<Operation<Input, Output>[]>,
@@ -52,7 +52,7 @@ interface Call<Input, Output> {
   readonly output: Output;
 }
 
-/** Times are few, so that calls and returns coincide. One outcome in four is unknown. */
+/** Uses few distinct times, so that calls and returns coincide. One outcome in four is unknown. */
 function historiesOf<Input, Output>(
   call: fc.Arbitrary<Call<Input, Output>>,
 ): fc.Arbitrary<Operation<Input, Output>[]> {
@@ -73,7 +73,7 @@ const registerInput: fc.Arbitrary<RegisterInput> = fc.oneof(
   fc.record({ kind: fc.constant('cas' as const), from: registerValue, to: registerValue }),
 );
 
-test('any history of a register gets the result that trying every order gives', () => {
+test('the checker agrees with brute force on any register history', () => {
   const call = registerInput.chain((input): fc.Arbitrary<Call<RegisterInput, RegisterOutput>> => {
     const outputs = { read: fc.option(registerValue), write: fc.constant(null), cas: fc.boolean() };
     return outputs[input.kind].map((output) => ({ input, output }));
@@ -90,28 +90,25 @@ const isFirstWrite = (
   operations.findIndex(({ input: other }) => other.kind !== 'get' && other.value === input.value) === index;
 
 test.each([
-  { title: 'distinct values that can be taken apart', values: ['a;', 'b;', 'c;', 'd;'], distinct: true },
+  { title: 'distinct, unambiguous values', values: ['a;', 'b;', 'c;', 'd;'], distinct: true },
   { title: 'distinct values that are ambiguous', values: ['a', 'b', 'ab', 'ba', ''], distinct: true },
   { title: 'values that repeat', values: ['a', 'b'], distinct: false },
-])(
-  'any history of a key with $title gets the result that trying every order gives',
-  ({ values, distinct }) => {
-    const key = fc.constant('k');
-    const value = fc.constantFrom(...values);
-    // What is read is put together from what is written, or little of it would be possible.
-    const output = fc.option(fc.array(value, { minLength: 1, maxLength: 3 }).map((parts) => parts.join('')));
-    const get = fc.record({ input: fc.record({ kind: fc.constant('get' as const), key }), output });
-    const change = fc.record({
-      input: fc.record({ kind: fc.constantFrom('put' as const, 'append' as const), key, value }),
-      output: fc.constant(null),
-    });
-    const histories = historiesOf<KeyValueInput, KeyValueOutput>(fc.oneof(get, change));
-    const all = distinct ? histories.map((operations) => operations.filter(isFirstWrite)) : histories;
-    expect(rarerOfAgreed(keyValueModel, all)).toBeGreaterThan(RARER_MIN);
-  },
-);
+])('the checker agrees with brute force on any history of a key with $title', ({ values, distinct }) => {
+  const key = fc.constant('k');
+  const value = fc.constantFrom(...values);
+  // Read values are built from written values; otherwise few histories would be linearizable.
+  const output = fc.option(fc.array(value, { minLength: 1, maxLength: 3 }).map((parts) => parts.join('')));
+  const get = fc.record({ input: fc.record({ kind: fc.constant('get' as const), key }), output });
+  const change = fc.record({
+    input: fc.record({ kind: fc.constantFrom('put' as const, 'append' as const), key, value }),
+    output: fc.constant(null),
+  });
+  const histories = historiesOf<KeyValueInput, KeyValueOutput>(fc.oneof(get, change));
+  const all = distinct ? histories.map((operations) => operations.filter(isFirstWrite)) : histories;
+  expect(rarerOfAgreed(keyValueModel, all)).toBeGreaterThan(RARER_MIN);
+});
 
-/** What clients of a real register, some of whom give up, did and saw. */
+/** Generates a history of a correct register whose clients abandon some operations. */
 function registerHistory(
   seed: number,
   unknownShare: number,
@@ -141,7 +138,7 @@ function registerHistory(
   });
 }
 
-test('what a register really did is linearizable, whatever clients gave up', () => {
+test('a correct register is linearizable, whichever operations clients abandon', () => {
   const property = fc.property(fc.nat(), fc.constantFrom(0, 0.1, 0.3), (seed, unknownShare) => {
     const result = checkLinearizability(casRegister, registerHistory(seed, unknownShare), options);
     expect(describeResult(result)).toBe('linearizable');

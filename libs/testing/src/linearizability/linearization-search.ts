@@ -1,13 +1,14 @@
 /**
  * The search for one part of a history: Wing and Gong's (1993) depth-first search for an order in which the
- * model gives all answers, with Lowe's (2017) memory of the configurations that led nowhere. A configuration
- * is the set of linearized operations and the state they left. It owns and mutates all that it keeps.
+ * model produces all outputs, with Lowe's (2017) memoization of dead ends. A configuration is the set of
+ * linearized operations and the resulting state. The search owns and mutates all of its data.
  *
- * 1. An operation whose answer is known must be linearized before it returns. One with an unknown outcome
- *    returns at infinity and may be left out, so it is tried last, and never where it changes nothing.
- * 2. What is possible now and free (a read, for one) is linearized at once and without alternatives: whatever
- *    order completes the history, it may as well come first.
- * 3. An operation with an unknown outcome is no use if the very next one leads to the same state without it.
+ * 1. An operation with a known outcome must be linearized before it returns. One with an unknown outcome
+ *    never returns and may be omitted, so it is tried last, and only if it changes the state.
+ * 2. A free operation (such as a read) that is possible now is linearized immediately, without branching: it
+ *    can come first in any order that completes the history.
+ * 3. An operation with an unknown outcome is redundant if the next operation reaches the same state without
+ * it.
  */
 import type { Clock } from '@ringwatch/kernel';
 import { CallList, HEAD } from './call-list.ts';
@@ -16,28 +17,28 @@ import type { Operation } from './history.ts';
 import type { Model } from './model.ts';
 import { IMPOSSIBLE, NumberedStates } from './numbered-states.ts';
 
-/** Steps between two looks at the clock. */
-const STEPS_PER_LOOK = 1_024;
+/** Number of steps between two deadline checks. */
+const STEPS_PER_DEADLINE_CHECK = 1_024;
 
 /** How a search ended. */
 export type SearchEnd = 'linearizable' | 'not-linearizable' | 'out-of-time' | 'out-of-memory';
 
-/** How far the search came. */
+/** The furthest point that the search reached. */
 export interface Attempt<Input, Output> {
   /** The longest order found. */
   readonly prefix: readonly Operation<Input, Output>[];
-  /** Key of the state after it. */
+  /** Key of the state after that order. */
   readonly state: string;
-  /** Operations under way then, of which none could be next. */
+  /** The operations in flight at that point, none of which could be next. */
   readonly pending: readonly Operation<Input, Output>[];
 }
 
-/** A decision of the search, to be taken back. */
+/** A decision of the search, kept for backtracking. */
 interface Frame {
   /** How many operations were linearized before it. */
   readonly depth: number;
   readonly state: number;
-  /** The first return among what was left. */
+  /** The first return among the remaining operations. */
   readonly boundary: number;
 }
 
@@ -52,23 +53,23 @@ interface DeadEnd {
 
 export class LinearizationSearch<State, Input, Output> {
   readonly #states: NumberedStates<State, Input, Output>;
-  /** Those with a known outcome come first; an operation's number is its index. */
+  /** Operations with a known outcome come first. An operation's number is its index. */
   readonly #operations: readonly Operation<Input, Output>[];
   readonly #knownCount: number;
   readonly #calls: CallList;
   readonly #seen: ConfigurationSet;
   readonly #here: Configuration;
-  /** Hashes of the linearized operations with a known outcome, by exclusive or (Zobrist 1970). */
+  /** XOR of the hashes of the linearized operations with a known outcome (Zobrist 1970). */
   #knownHash = 0;
   readonly #order: number[] = [];
   /** How many operations with a known outcome are in the order. */
   #answered = 0;
   readonly #frames: Frame[] = [];
-  /** The first return in the list: operations called behind it cannot be next. */
+  /** The first return in the list. Operations called after it cannot be next. */
   #boundary = 0;
   #longest: DeadEnd = { answered: -1, order: [], state: 0, pending: [] };
 
-  /** @param wordsMax how much to remember, see {@link ConfigurationSet}. */
+  /** @param wordsMax the memory limit; see {@link ConfigurationSet}. */
   constructor(
     model: Model<State, Input, Output>,
     operations: readonly Operation<Input, Output>[],
@@ -95,12 +96,12 @@ export class LinearizationSearch<State, Input, Output> {
     };
   }
 
-  /** Runs to the end, or until the monotonic time of `clock` is `deadlineMs`. To be called once. */
+  /** Runs until the search ends or the monotonic time reaches `deadlineMs`. Call it only once. */
   run(clock: Pick<Clock, 'monotonicMs'>, deadlineMs: number): SearchEnd {
     this.#settle();
     let resumeAt = this.#calls.first;
     for (let step = 0; !this.#calls.isEmpty; step++) {
-      if (step % STEPS_PER_LOOK === 0 && clock.monotonicMs() >= deadlineMs) return 'out-of-time';
+      if (step % STEPS_PER_DEADLINE_CHECK === 0 && clock.monotonicMs() >= deadlineMs) return 'out-of-time';
       if (this.#seen.isFull) return 'out-of-memory';
       if (this.#descend(resumeAt)) {
         resumeAt = this.#calls.first;
@@ -114,7 +115,7 @@ export class LinearizationSearch<State, Input, Output> {
     return 'linearizable';
   }
 
-  /** How far it came before it ended, unless it found an order. */
+  /** Returns the furthest point of a search that found no order. */
   longestAttempt(): Attempt<Input, Output> {
     const { order, state, pending } = this.#longest;
     return {
@@ -125,8 +126,8 @@ export class LinearizationSearch<State, Input, Output> {
   }
 
   /**
-   * Linearizes the first operation that leads to a new configuration; false when there is none left to try.
-   * `resumeAt` is the node to begin with, or minus the number of the unknown operation to go on behind.
+   * Linearizes the first operation that leads to a new configuration, or returns false if none is left.
+   * `resumeAt` is the node to start at, or the negated number of the unknown operation to continue after.
    */
   #descend(resumeAt: number): boolean {
     const calls = this.#calls;
@@ -148,7 +149,7 @@ export class LinearizationSearch<State, Input, Output> {
     const state = this.#step(here.state, operation);
     if (state === IMPOSSIBLE) return false;
     if (!this.#isKnown(operation) && state === here.state) return false;
-    if (this.#lastWasNoUse(operation, state)) return false;
+    if (this.#lastWasRedundant(operation, state)) return false;
     this.#frames.push({ depth: this.#order.length, state: here.state, boundary: this.#boundary });
     this.#take(operation);
     here.state = state;
@@ -162,21 +163,21 @@ export class LinearizationSearch<State, Input, Output> {
     return false;
   }
 
-  /** Would `operation` have led to `state` without the unknown one that was linearized just before it? */
-  #lastWasNoUse(operation: number, state: number): boolean {
+  /** True if `operation` reaches `state` without the unknown operation that was linearized just before it. */
+  #lastWasRedundant(operation: number, state: number): boolean {
     const last = this.#order.at(-1);
     const frame = this.#frames.at(-1);
     if (last === undefined || frame === undefined || this.#isKnown(last)) return false;
     return this.#step(frame.state, operation) === state;
   }
 
-  /** Linearizes all that is free, and finds the boundary. */
+  /** Linearizes all free operations and updates the boundary. */
   #settle(): void {
     do this.#boundary = this.#calls.firstReturn();
     while (this.#takeFree());
   }
 
-  /** Linearizes the operations that are free, one time around; false when there was none. */
+  /** Makes one pass over the free operations. Returns false if there was none. */
   #takeFree(): boolean {
     const calls = this.#calls;
     const here = this.#here;
@@ -199,7 +200,7 @@ export class LinearizationSearch<State, Input, Output> {
     return this.#order.length > depth;
   }
 
-  /** Takes the last decision back; the operation that it was about, or undefined at the beginning. */
+  /** Undoes the last decision and returns its operation, or undefined if there is none. */
   #retreat(): number | undefined {
     const frame = this.#frames.pop();
     if (frame === undefined) return undefined;
@@ -257,7 +258,7 @@ export class LinearizationSearch<State, Input, Output> {
     return this.#operations[number] as Operation<Input, Output>;
   }
 
-  /** Keeps the order with the most answers that the search was in, and of those the shortest. */
+  /** Remembers the dead end with the most completed operations; the shorter order wins a tie. */
   #noteDeadEnd(): void {
     const [order, answered, longest] = [this.#order, this.#answered, this.#longest];
     if (answered < longest.answered) return;

@@ -1,15 +1,15 @@
-/** The states that a search has met, by number, so that configurations are words and equality is `===`. */
+/** Numbers the states of a search, so that configurations consist of integers and equality is `===`. */
 import type { Operation } from './history.ts';
 import type { Model } from './model.ts';
 
-/** Instead of a number: the state could not have given the answer. */
+/** Returned instead of a state number when the state cannot produce the output. */
 export const IMPOSSIBLE = -1;
 
 export class NumberedStates<State, Input, Output> {
   readonly #model: Model<State, Input, Output>;
   readonly #states: State[] = [];
   readonly #numbers = new Map<string | number, number>();
-  /** The number of the state at the beginning. */
+  /** The number of the initial state. */
   readonly init: number;
 
   constructor(model: Model<State, Input, Output>) {
@@ -23,7 +23,7 @@ export class NumberedStates<State, Input, Output> {
     return next === undefined ? IMPOSSIBLE : this.#numberOf(next);
   }
 
-  /** May `operation`, if possible, be done at once and without alternatives? See {@link Model.isFree}. */
+  /** True if `operation` can be linearized immediately without branching. See {@link Model.isFree}. */
   isFree(state: number, { input, answer }: Operation<Input, Output>, now: number): boolean {
     return (
       answer !== undefined && this.#model.isFree(this.#states[state] as State, input, answer.output, now)

@@ -1,7 +1,7 @@
 /**
- * Histories that are linearizable by construction: clients call, an object takes each operation at
- * one instant between call and return, in an order that chance decides. Some clients give up; what they asked
- * for takes effect later, perhaps after their next operations, or never.
+ * Generates histories that are linearizable by construction: each operation takes effect at a random instant
+ * between its call and return. Clients abandon some operations, which then take effect later (possibly after
+ * the client's next operations) or never.
  */
 import { randomBelow, type Random } from '@ringwatch/kernel';
 import { History, type Operation, type PendingOperation } from './history.ts';
@@ -10,26 +10,26 @@ export interface ObjectOptions<Input, Output> {
   readonly random: Random;
   readonly clients: number;
   readonly operations: number;
-  /** The share of clients' calls that they give up, 0 to 1. */
+  /** Fraction of calls that clients abandon, from 0 to 1. */
   readonly unknownShare: number;
-  /** What a client asks for next. */
+  /** Generates a client's next input. */
   readonly nextInput: (client: number) => Input;
-  /** Takes effect and answers. */
+  /** Applies an operation and returns its output. */
   readonly apply: (input: Input) => Output;
 }
 
-/** Where a client is in its operation. */
+/** The progress of a client's current operation. */
 type Progress<Input, Output> =
   | { readonly kind: 'idle' }
   | { readonly kind: 'called'; readonly input: Input; readonly pending: PendingOperation<Output> }
   | { readonly kind: 'done'; readonly output: Output; readonly pending: PendingOperation<Output> };
 
-/** The share of its turns that a client lets pass: what makes operations overlap. */
+/** Probability that a client skips its step, which makes operations overlap. */
 const HESITATION = 0.5;
-/** The chance in each turn that something which a client gave up takes effect. */
+/** Probability per step that an abandoned operation takes effect. */
 const LATE_EFFECT = 0.01;
 
-/** Runs `operations` operations of `clients` clients and returns what they saw. */
+/** Runs `operations` operations of `clients` clients and returns their history. */
 export function executeAtRandom<Input, Output>(
   options: ObjectOptions<Input, Output>,
 ): readonly Operation<Input, Output>[] {

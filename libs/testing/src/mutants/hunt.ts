@@ -1,4 +1,6 @@
-/** Looks for the bug in a copy: first by the scenarios of the conformance suite, then by simulated runs. */
+/**
+ * Searches a scratch copy for its planted bug: first with the conformance scenarios, then with simulations.
+ */
 import { execFile, fork } from 'node:child_process';
 import { env } from 'node:process';
 import { fileURLToPath } from 'node:url';
@@ -18,13 +20,16 @@ export interface HuntOptions {
 }
 
 const SCENARIOS_MS_MAX = 60_000;
-/** A run takes less than a second; one that takes so long will not end. */
+/** A run normally takes under a second, so a run that reaches this limit is stuck. */
 const RUN_MS_MAX = 120_000;
 const OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
-/** Beside this file, as TypeScript or as what was made of it. */
+/** Path of the sibling runner, with this file's extension (source or compiled). */
 const runner = fileURLToPath(import.meta.url).replace(/hunt(?=\.\w+$)/, 'run-seeds');
 
-/** Runs the scenarios of `folder` by a bundle of the conformance program. @returns the files that failed. */
+/**
+ * Runs the scenarios in `folder` with a bundle of the conformance program.
+ * @returns the files that failed.
+ */
 export function failedScenarios(bundle: string, folder: string): Promise<string[]> {
   const options = {
     env: { ...env, RAFT_CONFORMANCE_DIR: folder },
@@ -40,9 +45,7 @@ export function failedScenarios(bundle: string, folder: string): Promise<string[
   });
 }
 
-/**
- * Runs seeds 1 to `count` in a bundle of a simulator, until one fails or the time is over.
- */
+/** Runs seeds 1 to `count` with a simulator bundle, until one fails or the time budget is spent. */
 export function firstFailedRun(
   bundle: string,
   { simulate, count, budgetMs }: HuntOptions,
@@ -59,7 +62,7 @@ export function firstFailedRun(
       child.kill('SIGKILL');
     };
     const stuck = (): void => {
-      failed = { seed: runs + 1, violation: `the run has not ended within ${RUN_MS_MAX / 1_000} s` };
+      failed = { seed: runs + 1, violation: `the run did not finish within ${RUN_MS_MAX / 1_000} s` };
       stop();
     };
     const budget = setTimeout(stop, budgetMs);
@@ -75,7 +78,7 @@ export function firstFailedRun(
       clearTimeout(budget);
       clearTimeout(patience);
       if (code === 0 || stopped) resolve({ failed, runs });
-      else reject(new Error(`the simulator ended with ${code} after ${runs} runs`));
+      else reject(new Error(`the simulator exited with ${code} after ${runs} runs`));
     });
   });
 }

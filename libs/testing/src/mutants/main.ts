@@ -1,11 +1,10 @@
 /**
- * `nx run raft-node:mutants` and `replica:mutants`: are the tests worth anything? Bugs are planted one at a
- * time in a scratch copy, and each has to be found within ten minutes: by a simulated run, whose seed is
- * printed, or by a conformance scenario where the subject has any. The copy without a bug has to pass first,
- * or nothing is shown.
+ * `nx run raft-node:mutants` and `replica:mutants`: mutation testing of the simulations. Each bug is planted
+ * in its own scratch copy and must be found within ten minutes, by a simulated run (whose seed is printed) or
+ * by a conformance scenario. An unmodified copy must pass first.
  *
- * `--bug ID` for one, `--minutes M` for other patience, `--seeds N` of the copy without a bug, `--keep` to
- * leave the copies where they are.
+ * Options: `--bug ID` runs one bug, `--minutes M` sets the time limit, `--seeds N` sets the number of seeds
+ * for the unmodified copy, and `--keep` keeps the copies.
  */
 import { exit, stdout } from 'node:process';
 import { parseArgs } from 'node:util';
@@ -16,7 +15,7 @@ import { ScratchCopy } from './scratch-copy.ts';
 import { SUBJECTS } from './subjects.ts';
 
 const SCENARIOS_NAMED_MAX = 3;
-/** How long simulated runs are tried when a scenario has found the bug already. */
+/** Time limit for simulated runs after a scenario has already found the bug. */
 const RUNS_BESIDE_MS_MAX = 60_000;
 
 const { values, positionals } = parseArgs({
@@ -33,7 +32,7 @@ const subject = SUBJECTS[positionals[0] ?? ''];
 if (subject === undefined) throw new Error(`usage: main.js ${Object.keys(SUBJECTS).join('|')}`);
 const { packages, simulator, scenarios, cleanSeeds } = subject;
 
-/** What was found in a copy, as a line to print; undefined when nothing was. */
+/** Returns a printable description of the failure found in a copy, or undefined if there is none. */
 async function search(bug: PlantedBug | undefined, count: number): Promise<string | undefined> {
   const copy = new ScratchCopy(packages, bug);
   try {
@@ -70,7 +69,7 @@ function named(failing: readonly string[]): string {
 }
 
 const bugs = subject.bugs.filter(({ id }) => values.bug === undefined || id === values.bug);
-if (bugs.length === 0) throw new Error(`no bug is called ${values.bug}`);
+if (bugs.length === 0) throw new Error(`unknown bug ID ${values.bug}`);
 
 let failed = 0;
 stdout.write('the copy without a bug\n');

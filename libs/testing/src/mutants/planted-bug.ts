@@ -1,27 +1,30 @@
 /**
- * A bug that was once made, here or by others, made again: edits of the product's text, so that the product
- * itself needs no switches for it.
+ * A planted bug reintroduces a known mistake, from this project or another. It is a set of source edits, so
+ * the product needs no test switches.
  */
 
-/** One place of the code, found by its text, and what stands there instead. */
+/** A text replacement in one source file. */
 export interface Edit {
   /** Relative to the root of the workspace. */
   readonly file: string;
-  /** Must occur once; how much white space stands between its words does not matter. */
+  /** Must occur exactly once. Differences in the amount of whitespace are ignored. */
   readonly find: string;
   readonly replace: string;
 }
 
 export interface PlantedBug {
-  /** Its number in the list it comes from, or a name for one that has none. */
+  /** The bug's number in its source list, or a short name. */
   readonly id: string;
   readonly title: string;
-  /** What goes wrong, and where others have made it. */
+  /** The consequence of the bug, and where else it has occurred. */
   readonly why: string;
   readonly edits: readonly Edit[];
 }
 
-/** `text` with the edit made. @throws when the place is not there exactly once: the code has moved on. */
+/**
+ * Applies an edit to `text`.
+ * @throws unless `find` occurs exactly once, which means that the code has changed.
+ */
 export function edited(text: string, { file, find, replace }: Edit): string {
   const pattern = new RegExp(
     find
@@ -34,7 +37,7 @@ export function edited(text: string, { file, find, replace }: Edit): string {
   const found = [...text.matchAll(pattern)];
   const [match] = found;
   if (match === undefined || found.length > 1) {
-    throw new Error(`${file} has ${found.length} places, not one, that read: ${find.trim()}`);
+    throw new Error(`${file} has ${found.length} matches, expected 1, for: ${find.trim()}`);
   }
   return text.slice(0, match.index) + replace + text.slice(match.index + match[0].length);
 }

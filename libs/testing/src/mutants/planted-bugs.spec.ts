@@ -7,7 +7,7 @@ const bugs = Object.entries(SUBJECTS).flatMap(([subject, { bugs: own }]) =>
   own.map((bug) => ({ subject, id: bug.id, bug })),
 );
 
-test.each(bugs)('$subject: every edit of the planted bug $id finds its place', ({ bug }) => {
+test.each(bugs)('$subject: every edit of the planted bug $id applies', ({ bug }) => {
   const texts = new Map<string, string>();
   for (const edit of bug.edits) {
     const before = texts.get(edit.file) ?? workspaceText(edit.file);

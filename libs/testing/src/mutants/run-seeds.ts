@@ -1,6 +1,6 @@
 /**
- * Runs a simulation of a bundle, seed after seed, and tells the parent about each; a process of its own, for
- * a planted bug may never come to an end.
+ * Runs a bundled simulation seed by seed and reports each result to the parent. It is a separate process,
+ * because a planted bug may cause an endless loop.
  *
  * usage: run-seeds.js BUNDLE FUNCTION COUNT
  */
@@ -15,7 +15,7 @@ interface Outcome {
   readonly violation: string | undefined;
 }
 
-/** How one run went. */
+/** The result of one run. */
 export interface Run extends Outcome {
   readonly seed: number;
 }

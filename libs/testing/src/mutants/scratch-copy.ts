@@ -1,4 +1,4 @@
-/** A copy of the packages that a simulation is made of, to plant a bug in and to bundle. */
+/** A temporary copy of a simulation's packages, in which a bug is planted before bundling. */
 import {
   cpSync,
   existsSync,
@@ -16,7 +16,7 @@ import { rolldown } from 'rolldown';
 import { edited, type PlantedBug } from './planted-bug.ts';
 
 const root = fileURLToPath(new URL('../../../../', import.meta.url));
-/** What of a package is copied. */
+/** The paths that are copied from each package. */
 const PARTS = ['package.json', 'src', 'conformance'];
 
 interface Manifest {
@@ -25,10 +25,13 @@ interface Manifest {
 
 export class ScratchCopy {
   readonly folder: string;
-  /** Packages by others that the copies need: they are linked, not bundled. */
+  /** Third-party dependencies of the copies. They are linked, not bundled. */
   readonly #others = new Set<string>();
 
-  /** @param packages folders below `libs`. @throws when an edit of `bug` does not find its place. */
+  /**
+   * @param packages directories under `libs`.
+   * @throws if an edit of `bug` does not apply.
+   */
   constructor(packages: readonly string[], bug?: PlantedBug) {
     this.folder = mkdtempSync(join(tmpdir(), 'ringwatch-mutant-'));
     mkdirSync(join(this.folder, 'node_modules/@ringwatch'), { recursive: true });
@@ -64,7 +67,7 @@ export class ScratchCopy {
       const from = join(root, 'libs', name, part);
       if (existsSync(from)) cpSync(from, join(to, part), { recursive: true });
     }
-    // Imports between the packages lead to the copies.
+    // Imports between the packages resolve to the copies.
     symlinkSync(to, join(this.folder, 'node_modules/@ringwatch', name));
     const manifest = JSON.parse(readFileSync(join(to, 'package.json'), 'utf8')) as Manifest;
     for (const other of Object.keys(manifest.dependencies ?? {})) {
@@ -75,7 +78,7 @@ export class ScratchCopy {
   }
 }
 
-/** The workspace's own text, in which every edit must find its place. */
+/** Reads the unmodified source file, to which every edit must apply. */
 export function workspaceText(file: string): string {
   return readFileSync(join(root, file), 'utf8');
 }

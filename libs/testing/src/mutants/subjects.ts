@@ -1,4 +1,4 @@
-/** What bugs are planted in, and how they are looked for. */
+/** A target of mutation testing: its packages, its planted bugs and the tests that must find them. */
 import { env } from 'node:process';
 import { fileURLToPath } from 'node:url';
 import { CORE_BUGS } from './raft-core-bugs.ts';
@@ -10,14 +10,14 @@ import { REPLICA_BUGS } from './replica-bugs.ts';
 import { SOAK_BUGS } from './soak-bugs.ts';
 
 export interface Subject {
-  /** What the simulator is made of: folders below `libs`. */
+  /** The simulator's packages, as directories under `libs`. */
   readonly packages: readonly string[];
   readonly bugs: readonly PlantedBug[];
   /** A module, relative to the root of the workspace, and its function that runs a seed. */
   readonly simulator: { readonly file: string; readonly simulate: string };
   /** A program that runs the scenarios in the folder `RAFT_CONFORMANCE_DIR`. */
   readonly scenarios?: { readonly program: string; readonly folders: readonly string[] };
-  /** Seeds of the copy without a bug. */
+  /** Number of seeds to run on the unmodified copy. */
   readonly cleanSeeds: number;
 }
 

@@ -1,8 +1,8 @@
-/** The state machine that simulations replicate: a map of strings, and a hash of all that it has applied. */
+/** The replicated state machine of the simulations: a map of strings, and a hash of all applied entries. */
 import type { Entry } from '@ringwatch/raft';
 import { readSnapshot, snapshotOf, type SnapshotSource, type StateMachine } from '@ringwatch/raft-node';
 
-/** What an entry does. */
+/** The command in a log entry. */
 export interface KeyValueCommand {
   readonly kind: 'put' | 'append';
   readonly key: string;
@@ -19,8 +19,8 @@ export class KeyValueMachine implements StateMachine {
   #applied = 0;
 
   /**
-   * @param onApplied told the hash of all entries up to an index, after each of them.
-   * @param later runs each piece of work, at once or when it would be done.
+   * @param onApplied called after each entry with the hash of all entries up to its index.
+   * @param later schedules each piece of work, immediately or after a simulated delay.
    */
   constructor(
     private readonly onApplied: (index: number, hash: number) => void,
@@ -73,7 +73,7 @@ export class KeyValueMachine implements StateMachine {
   }
 }
 
-/** FNV-1a over what was, the index and the command. */
+/** FNV-1a over the previous hash, the index and the command. */
 function chained(before: number, index: number, text: string): number {
   let hash = (before ^ index) >>> 0;
   for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 16_777_619) >>> 0;

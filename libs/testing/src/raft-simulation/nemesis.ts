@@ -1,6 +1,6 @@
 /**
- * Makes a simulated cluster fail: at random moments one of the faults that the run has, each of them
- * ending by itself after a while, until {@link Nemesis.stop}.
+ * Injects faults into a simulated cluster at random times until {@link Nemesis.stop}. Each fault is one of
+ * the kinds enabled for the run, and heals after a while.
  */
 import { randomBelow, type Random } from '@ringwatch/kernel';
 import { isJoint, type ConfChangeSingle, type ConfState, type NodeId } from '@ringwatch/raft';
@@ -42,13 +42,13 @@ export interface NemesisWorld {
 const VOTERS_MIN = 3;
 const CHANGES_AT_ONCE_MAX = 3;
 const OUTAGE_MS_MAX = 4_000;
-/** How often it is the leader that a fault strikes. */
+/** Probability that a fault targets the leader. */
 const LEADER_RATIO = 0.3;
 const RECONNECT_MS_MAX = 2_500;
 const SLOW_SYNC_MS_MAX = 3_000;
-/** Bytes that a disk still has when it begins to be full. */
+/** Maximum free bytes left when a disk becomes full. */
 const FULL_DISK_ROOM_MAX = 4_096;
-/** Where the header of a segment names its salt. */
+/** Offset of the salt in a segment header. */
 const SALT_AT = 32;
 
 export class Nemesis {
@@ -85,7 +85,7 @@ export class Nemesis {
     this.#do(fault, node);
   }
 
-  /** A node that takes itself for the leader of a group. */
+  /** Returns a node that considers itself the leader of a group. */
   #leader(id = this.world.groups[0]): SimulatedNode | undefined {
     return this.world.nodes.find((node) => id !== undefined && node.group(id)?.isLeader === true);
   }
@@ -142,7 +142,7 @@ export class Nemesis {
     }
   }
 
-  /** A node that stands still. Its connections may be gone by when it goes on, and come back later. */
+  /** Pauses a node. Its connections may be down when it resumes, and return later. */
   #pause(node: SimulatedNode, outageMs: number): void {
     const { nodes, random, time } = this.world;
     node.pause();
@@ -161,7 +161,7 @@ export class Nemesis {
     time.after(outageMs, () => network.setCut(from, to, false));
   }
 
-  /** Two sides that do not hear each other. */
+  /** Partitions the network into two sides. */
   #partition(outageMs: number): void {
     const { nodes, random } = this.world;
     const side = new Map(nodes.map(({ id }) => [id, random.next() < 0.5]));
@@ -172,7 +172,7 @@ export class Nemesis {
     }
   }
 
-  /** A node that hears and is not heard, or the other way, by some of the others. */
+  /** Cuts either the inbound or the outbound links between a node and some of its peers. */
   #cutOneWay(node: SimulatedNode, outageMs: number): void {
     const { nodes, random } = this.world;
     const outward = random.next() < 0.5;
@@ -191,9 +191,9 @@ export class Nemesis {
   }
 
   /**
-   * Damages what a node has written long ago; the node finds it when it starts next. One node a run, or the
-   * group could lose its majority for good. The end of a log is left alone: damage there cannot be told from
-   * a torn write.
+   * Flips a bit in old log data, which the node detects at its next start. Only one node per run is affected,
+   * or the group could lose its majority permanently. The log's tail is spared, because corruption there
+   * looks like a torn write.
    */
   #flip(node: SimulatedNode): void {
     if (this.#flipped) return;
@@ -207,7 +207,7 @@ export class Nemesis {
     node.disk.flipBit(path, randomBelow(random, safeBytes), randomBelow(random, 8));
   }
 
-  /** Asks the leader for a change, or for several at once, of which it may take one. */
+  /** Proposes one or several concurrent membership changes, of which the leader may accept one. */
   #changeMembers(): void {
     const { random, groups } = this.world;
     const id = groups[randomBelow(random, groups.length)];
@@ -228,7 +228,7 @@ export class Nemesis {
     const changes = isJoint(confState) ? [] : this.#changes(confState);
     const change = { kind: 'v2', transition: changes.length === 0 ? 'auto' : transition, changes } as const;
     if (changes.length === 0 && !isJoint(confState)) return;
-    // Refused, lost or superseded: the invariants are checked whatever comes of it.
+    // The invariants must hold whether the proposal is committed, rejected, lost or superseded.
     void group.changeMembers({ ...change, context: new Uint8Array(0) }).catch(() => undefined);
   }
 
@@ -261,8 +261,8 @@ export class Nemesis {
 }
 
 /**
- * Where the end of a segment of the log begins: at its last frame but one, for the last one may be torn.
- * Every frame begins with the salt that the segment's header names (docs/internals/formats/wal.md).
+ * Returns the offset of a segment's tail: the second-to-last frame, because the last may be torn. Every frame
+ * starts with the salt from the segment header (docs/internals/formats/wal.md).
  */
 function startOfEnd(segment: Buffer): number {
   const salt = segment.subarray(SALT_AT, SALT_AT + 4);

@@ -1,36 +1,36 @@
-/**
- * What the invariants know of one node from having watched it: its log as it is durable, and its promises.
- */
+/** The invariant checker's record of one node: its durable log, its votes and its acknowledgements. */
 import type { ConfState, Entry, NodeId } from '@ringwatch/raft';
 
-/** What a node has written, as far as it is durable, and what it has promised to others. */
+/** A node's written and durable log, and the votes and acknowledgements that it has sent. */
 export interface Shadow {
   terms: number[];
   last: number;
   durableTerms: number[];
   durableLast: number;
   staged: Change[];
-  /** First index that is being written, in the flush under way and after it; Infinity when none is. */
+  /** First index of the in-flight flush and of the next flush; Infinity if there is none. */
   flushingFrom: number;
   stagedFrom: number;
-  /** Another node's snapshot up to here was taken over; its state may be used before it is durable here. */
+  /**
+   * Index of the last snapshot received from another node. Its state may be used before it is durable here.
+   */
   received: number;
   acknowledged: { readonly index: number; readonly term: number };
   voted: { readonly term: number; readonly vote: NodeId };
   term: number;
   committed: number;
   applied: number;
-  /** The configuration when the commit index moved last, and the one after what was applied last. */
+  /** The configuration at the last change of the commit index, and after the last applied entry. */
   confState: ConfState | undefined;
   members: ConfState | undefined;
 }
 
-/** What is on its way to the disk. */
+/** A log change that is not durable yet. */
 export type Change =
   | { readonly kind: 'append'; readonly entries: readonly Entry[] }
   | { readonly kind: 'snapshot'; readonly index: number; readonly term: number };
 
-/** A change has come to the disk. */
+/** Records that a change has become durable. */
 export function makeDurable(shadow: Shadow, change: Change): void {
   if (change.kind === 'snapshot') {
     if (change.index > shadow.durableLast) shadow.durableTerms = [];
@@ -46,12 +46,12 @@ export function makeDurable(shadow: Shadow, change: Change): void {
   shadow.durableTerms.length = shadow.durableLast + 1;
 }
 
-/** Whether a crash would leave the entry. What was compacted away was committed, and all before it. */
+/** True if the entry would survive a crash. Compacted entries were committed, so they count as durable. */
 export function hasDurably({ durableTerms, durableLast }: Shadow, index: number, term: number): boolean {
   return index <= durableLast && (durableTerms[index] ?? term) === term;
 }
 
-/** Whether `voter` would vote for `candidate`, were they to know no more than is durable (Raft §5.4.1). */
+/** True if `voter` would vote for `candidate`, judging by their durable logs only (Raft §5.4.1). */
 export function mayLead(candidate: Shadow, voter: Shadow): boolean {
   const [own, its] = [lastTerm(candidate), lastTerm(voter)];
   return own > its || (own === its && candidate.durableLast >= voter.durableLast);

@@ -5,7 +5,7 @@ import { RaftInvariants } from './raft-invariants.ts';
 
 const NODE = 1;
 
-/** A log of entries of term 1 up to `last`, of which nothing is read but terms. */
+/** A stub log with entries of term 1 up to `last`. Only the terms can be read. */
 function logUpTo(last: number): GroupLog {
   const term = (index: number): number | undefined => (index <= last ? 1 : undefined);
   const hardState = { term: 1, vote: 2, commit: 1 };
@@ -24,18 +24,15 @@ function acknowledging(...indices: readonly number[]): RaftInvariants {
   return invariants;
 }
 
-test.each([[[10]], [[10, 5]], [[5, 10, 1]]])(
-  'what was acknowledged by %j must be there after a crash',
-  (indices) => {
-    expect(() => acknowledging(...indices).watch(NODE, logUpTo(10))).not.toThrow();
-    expect(() => acknowledging(...indices).watch(NODE, logUpTo(6))).toThrow('has lost entry 10');
-  },
-);
+test.each([[[10]], [[10, 5]], [[5, 10, 1]]])('entries acknowledged as %j must survive a crash', (indices) => {
+  expect(() => acknowledging(...indices).watch(NODE, logUpTo(10))).not.toThrow();
+  expect(() => acknowledging(...indices).watch(NODE, logUpTo(6))).toThrow('has lost entry 10');
+});
 
-test('what was not acknowledged may be gone', () => {
+test('unacknowledged entries may be lost', () => {
   expect(() => acknowledging(5).watch(NODE, logUpTo(6))).not.toThrow();
 });
 
-test('what is not durable must not be acknowledged', () => {
+test('an entry must not be acknowledged before it is durable', () => {
   expect(() => acknowledging(11)).toThrow('acknowledged entry 11 before it was durable');
 });

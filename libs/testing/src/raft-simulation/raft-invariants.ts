@@ -1,24 +1,24 @@
 /**
- * What must hold of one Raft group at every moment, whatever fails (figure 3 of the Raft paper, and the
- * invariants of etcd's TLA+ specification), checked against shadows of what each node has written.
+ * The safety invariants of one Raft group (figure 3 of the Raft paper, and etcd's TLA+ specification),
+ * checked against a shadow copy of each node's writes.
  *
- * 1. Election safety: one leader per term, by the votes of that term; its followers follow it and no other.
- * 2. Log matching: entries of the same index and term hold the same, and so do the entries before them.
+ * 1. Election safety: a term has one leader, elected by that term's votes, and followers follow only it.
+ * 2. Log matching: entries with the same index and term are identical, and so are all earlier entries.
  * 3. Leader completeness: a new leader has every entry that was ever committed.
- * 4. State machine safety: nodes that have applied up to an index have come to the same state.
- * 5. A committed entry is durable on a majority of the voters of the leader that committed it, and every
- *    node that could be elected from then on has it.
- * 6. What a node has said is durable: its last acknowledgement and its vote survive every crash.
- * 7. Terms, commit indices and applied indices never go back; applied <= committed <= last, and what is
- *    applied is durable; a leader's `next` lies after `match`; log and snapshot leave no gap.
- * 8. A read is answered at an index that is not before what was committed when it began.
- * 9. Nodes that have applied up to an index know the same members.
+ * 4. State machine safety: nodes at the same applied index have the same state.
+ * 5. A committed entry is durable on a majority of the committing leader's voters, and on every node that
+ *    could be elected afterwards.
+ * 6. A node's last acknowledgement and its vote survive every crash.
+ * 7. Terms, commit indices and applied indices never decrease; applied <= committed <= last; applied entries
+ *    are durable; a leader's `next` exceeds `match`; there is no gap between snapshot and log.
+ * 8. A read is served at or after the index that was committed when it began.
+ * 9. Nodes at the same applied index have the same membership.
  */
 import { majorityVote, NONE, type ConfState, type Entry, type Message, type NodeId } from '@ringwatch/raft';
 import type { GroupLog, RaftGroup } from '@ringwatch/raft-node';
 import { hasDurably, makeDurable, mayLead, type Shadow } from './node-shadow.ts';
 
-/** A promise of Raft that was broken: the run has found a bug. */
+/** A violated invariant: the run has found a bug. */
 export class Violation extends Error {
   override readonly name = 'Violation';
 }
@@ -29,13 +29,13 @@ interface Known {
 }
 
 const TERMS_MAX = 2 ** 20;
-/** Where every group begins: there is nothing that could be lost before it. */
+/** Every group starts at this index, so no earlier entry can be lost. */
 const FIRST_INDEX = 1;
 
 export class RaftInvariants {
   readonly #shadows = new Map<NodeId, Shadow>();
   readonly #leaders = new Map<number, NodeId>();
-  /** Whom each node has voted for, by term. */
+  /** Each node's vote, by term. */
   readonly #votes = new Map<number, Map<NodeId, NodeId>>();
   /** Every entry that was ever written anywhere, by index and term. */
   readonly #entries = new Map<number, Known>();
@@ -45,13 +45,13 @@ export class RaftInvariants {
   readonly #states = new Map<number, number>();
   /** The configurations, as text, by index. */
   readonly #members = new Map<number, string>();
-  /** Counts of what was seen: they show whether a run has tried anything. */
+  /** Event counts, which show whether a run exercised anything. */
   truncations = 0;
   leaders = 0;
   installs = 0;
   configurations = 0;
 
-  /** Stands for everything that was applied: equal runs have equal ones. */
+  /** Hash of all applied states. Identical runs have the same fingerprint. */
   get fingerprint(): number {
     let hash = 0;
     for (const [index, state] of this.#states) hash = (Math.imul(hash, 31) + index + state) >>> 0;
@@ -63,7 +63,7 @@ export class RaftInvariants {
     return Math.max(0, this.#committed.length - 1);
   }
 
-  /** Watches what a process writes, and first whether it still has what it promised before it crashed. */
+  /** Checks that a restarted node kept its acknowledgements and vote, then observes its writes. */
   watch(id: NodeId, log: GroupLog): void {
     const before = this.#shadows.get(id);
     const terms: number[] = [];
@@ -85,12 +85,12 @@ export class RaftInvariants {
       confState: undefined,
       members: undefined,
     };
-    if (before !== undefined) checkPromises(id, log, shadow);
+    if (before !== undefined) checkDurability(id, log, shadow);
     this.#shadows.set(id, shadow);
     this.#intercept(log, shadow);
   }
 
-  /** What is staged now. The returned function makes it durable, or not. */
+  /** Starts a flush of the staged changes. The returned function records whether they became durable. */
   flushBegins(id: NodeId): (durable: boolean) => void {
     const shadow = this.#of(id);
     const { staged, stagedFrom } = shadow;
@@ -108,12 +108,12 @@ export class RaftInvariants {
     };
   }
 
-  /** All that was written is durable: a flush may have taken along what was staged after it began. */
+  /** Marks all writes durable, because a flush may include changes that were staged after it began. */
   allDurable(id: NodeId): void {
     this.flushBegins(id)(true);
   }
 
-  /** A message leaves; acknowledgements and votes are promises. */
+  /** Checks an outgoing message. Acknowledgements and votes must be durable before they are sent. */
   sent(message: Message): void {
     const shadow = this.#shadows.get(message.from);
     if (shadow === undefined || message.reject) return;
@@ -128,12 +128,12 @@ export class RaftInvariants {
     }
   }
 
-  /** An answer to a leader of the past may be about entries that have been replaced meanwhile. */
+  /** A response to a deposed leader may refer to entries that have since been replaced. */
   #acknowledged({ from, index, term }: Message, shadow: Shadow): void {
     if (index <= shadow.durableLast) {
       const known = shadow.durableTerms[index];
       const { acknowledged } = shadow;
-      // A late copy of an earlier answer takes nothing back, unless the entry was replaced since.
+      // A late duplicate of an earlier acknowledgement retracts nothing, unless the entry was replaced since.
       if (index < acknowledged.index && hasDurably(shadow, acknowledged.index, acknowledged.term)) return;
       if (known !== undefined) shadow.acknowledged = { index, term: known };
     } else if (term === shadow.term) {
@@ -141,12 +141,12 @@ export class RaftInvariants {
     }
   }
 
-  /** A read begins. The returned function is told the index that its answer stands for. */
+  /** Starts a read. Call the returned function with the index at which the read was served. */
   readBegins(): (index: number) => void {
     const { committed } = this;
     return (index) => {
       if (index < committed)
-        fail(`a read that began after ${committed} was committed was answered at ${index}`);
+        fail(`a read that began after ${committed} was committed was served at ${index}`);
     };
   }
 
@@ -154,15 +154,16 @@ export class RaftInvariants {
   applied(id: NodeId, index: number, hash: number): void {
     const known = this.#states.get(index);
     if (known === undefined) this.#states.set(index, hash);
-    else if (known !== hash) fail(`${id} has come to another state at ${index}`);
+    else if (known !== hash) fail(`${id} has a different state at ${index}`);
   }
 
-  /** Something has happened at a node. */
+  /** Checks a node after each of its steps. */
   check(id: NodeId, group: RaftGroup): void {
     const shadow = this.#of(id);
     const { term, committed, applied, lastIndex } = group;
     if (term < shadow.term) fail(`the term of ${id} went back from ${shadow.term} to ${term}`);
-    if (committed < shadow.committed && committed > 0) fail(`${id} has committed less, up to ${committed}`);
+    if (committed < shadow.committed && committed > 0)
+      fail(`the commit index of ${id} went back to ${committed}`);
     if (applied < shadow.applied && applied > 0) fail(`the applied index of ${id} went back to ${applied}`);
     if (applied > committed || committed > lastIndex) {
       fail(`${id} has applied ${applied}, committed ${committed}, and ends at ${lastIndex}`);
@@ -209,10 +210,10 @@ export class RaftInvariants {
     const members = JSON.stringify(shadow.members);
     const known = this.#members.get(applied);
     if (known === undefined) this.#members.set(applied, members);
-    else if (known !== members) fail(`at ${applied} the members are ${members} to ${id}, and were ${known}`);
+    else if (known !== members) fail(`at ${applied} the members are ${members} on ${id}, expected ${known}`);
   }
 
-  /** A leader that comes late, of a term that is over, need not have what later terms have committed. */
+  /** A leader of an obsolete term need not have the entries that later terms committed. */
   #checkComplete(id: NodeId, group: RaftGroup): void {
     for (let index = this.committed; index > 0; index--) {
       const committed = this.#committed[index];
@@ -233,7 +234,7 @@ export class RaftInvariants {
       if (known === undefined) {
         this.#committed[index] = term;
         this.#committedIn[index] = group.term;
-        // The configuration may change in the same turn, right after.
+        // The configuration may change in the same tick, right after the commit.
         const before = shadow.confState ?? confState;
         if (!this.#isDurable(index, term, confState) && !this.#isDurable(index, term, before)) {
           fail(`${id} committed ${index}, which is not durable on a majority`);
@@ -260,8 +261,8 @@ export class RaftInvariants {
   }
 
   /**
-   * A node without the entry that would win if it asked now those whom it takes for its voters. A node with
-   * committed entries to apply waits for that first: its voters may be others then.
+   * Returns a node that lacks the entry but could win an election among the voters it knows. A node with
+   * unapplied committed entries does not campaign, because they may change its voters.
    */
   #electableWithout(index: number, term: number): NodeId | undefined {
     for (const [id, candidate] of this.#shadows) {
@@ -325,8 +326,8 @@ export class RaftInvariants {
   }
 }
 
-/** A log that was cut in favour of a newer leader's may lack what it once acknowledged; no other may. */
-function checkPromises(id: NodeId, log: GroupLog, { acknowledged, voted }: Shadow): void {
+/** A log may lack acknowledged entries only if a newer leader truncated it. */
+function checkDurability(id: NodeId, log: GroupLog, { acknowledged, voted }: Shadow): void {
   const lastTerm = log.term(log.lastIndex) ?? 0;
   const own = log.term(acknowledged.index);
   const compacted = acknowledged.index < log.firstIndex;
@@ -335,7 +336,7 @@ function checkPromises(id: NodeId, log: GroupLog, { acknowledged, voted }: Shado
   }
   const { term, vote } = log.hardState;
   if (term < voted.term || (term === voted.term && vote !== voted.vote)) {
-    fail(`${id} has forgotten its vote for ${voted.vote} in term ${voted.term}`);
+    fail(`${id} has lost its vote for ${voted.vote} in term ${voted.term}`);
   }
 }
 

@@ -5,7 +5,7 @@ import { simulateRaft, type SimulationCounters, type SimulationResult } from './
 const SEEDS = Array.from({ length: 25 }, (_, i) => i + 1);
 const results: SimulationResult[] = [];
 
-test.each(SEEDS)('a cluster that fails in every way keeps its promises, seed %i', (seed) => {
+test.each(SEEDS)('the Raft invariants hold under every kind of fault, seed %i', (seed) => {
   const result = simulateRaft({ seed, clock: systemClock });
   results.push(result);
   expect(result.violation, `seed ${seed}`).toBeUndefined();
@@ -26,7 +26,7 @@ test.each([
   'fullDisks',
   'sharedLogs',
   'leftDown',
-] as const satisfies readonly (keyof SimulationCounters)[])('the runs have tried %s', (counter) => {
+] as const satisfies readonly (keyof SimulationCounters)[])('the runs exercise %s', (counter) => {
   expect(results.reduce((sum, { counters }) => sum + counters[counter], 0)).toBeGreaterThan(0);
 });
 

@@ -1,8 +1,7 @@
 /**
- * One simulated life of a Raft cluster: the production driver on virtual time, a network and disks that fail,
- * clients that record what they are told. First everything fails (safety), then everything heals, or a
- * majority does and the others stay down, and the cluster has to come back (liveness). The same seed gives
- * the same run, event by event.
+ * Simulates a Raft cluster: the production driver on virtual time, with a faulty network, faulty disks and
+ * clients that record a history. The first phase injects faults and checks safety. The second heals all
+ * nodes, or only a majority, and checks liveness. The same seed gives the same run, event by event.
  */
 import { randomBelow, type Clock, type Random } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
@@ -24,15 +23,15 @@ import { VirtualTime } from './virtual-time.ts';
 
 export interface SimulationOptions {
   readonly seed: number;
-  /** Least events before the cluster is healed. Default 10,000. */
+  /** Minimum number of events before the cluster is healed. Default 10,000. */
   readonly eventsMin?: number;
-  /** Least operations of clients before it is healed. Default 200. */
+  /** Minimum number of client operations before the cluster is healed. Default 200. */
   readonly operationsMin?: number;
-  /** Limits the time that the check of the history may take. */
+  /** The clock for the time budget of the linearizability check. */
   readonly clock: Pick<Clock, 'monotonicMs'>;
 }
 
-/** What happened in a run. */
+/** Event counts of a run. */
 export interface SimulationCounters {
   readonly events: number;
   readonly deliveries: number;
@@ -46,24 +45,24 @@ export interface SimulationCounters {
   readonly tornWrites: number;
   readonly oneWayCuts: number;
   readonly crashes: number;
-  /** Processes that ended while the kernel, and what was not synced, stayed. */
+  /** Process kills without a power loss, so that unsynced data stayed in the page cache. */
   readonly kills: number;
   readonly killsAfterFailedSync: number;
-  /** Sectors that the kernel forgot after their sync had failed. */
+  /** Sectors evicted from the page cache after their sync had failed. */
   readonly evictions: number;
   /** Writes that found a disk full. */
   readonly fullDisks: number;
-  /** Runs of several groups. */
+  /** Runs in which several groups shared one log. */
   readonly sharedLogs: number;
   /** Nodes that stayed down when the others were healed. */
   readonly leftDown: number;
   readonly lostNodes: number;
   readonly virtualMs: number;
-  /** Of everything that was applied anywhere: equal for equal runs. */
+  /** Hash of everything that any node applied. Identical runs have the same fingerprint. */
   readonly fingerprint: number;
 }
 
-/** How a run ended; a violation names the seed that shows it again. */
+/** The result of a run. The seed reproduces a violation. */
 export interface SimulationResult {
   readonly seed: number;
   readonly counters: SimulationCounters;
@@ -71,7 +70,7 @@ export interface SimulationResult {
 }
 
 const GROUPS_MAX = 3;
-/** How often only a majority is healed. */
+/** Probability that only a majority is healed. */
 const PARTIAL_HEAL_RATIO = 0.5;
 const VOTERS_MIN = 3;
 const SAFETY_MS_MAX = 600_000;
@@ -81,7 +80,7 @@ const HISTORY_BUDGET_MS = 60_000;
 const CUT_OFF_MS = 5_000;
 const SPARE_NODES_MAX = 2;
 const APPLY_MS_MAX = 40;
-/** Half of them write, half of them look around and read. */
+/** Half of the clients write; the other half read from varying nodes. */
 const CLIENTS = 6;
 
 export function simulateRaft(options: SimulationOptions): SimulationResult {
@@ -95,7 +94,7 @@ export function simulateRaft(options: SimulationOptions): SimulationResult {
   return { seed: options.seed, counters: simulation.counters(), violation };
 }
 
-/** What a run knows of a group. */
+/** The checkers of one group. */
 interface Group {
   readonly invariants: RaftInvariants;
   readonly history: History<KeyValueInput, KeyValueOutput>;
@@ -163,7 +162,7 @@ class Simulation {
     for (const node of this.#nodes) node.start();
     const { eventsMin, operationsMin } = this.#options;
     while (this.#events < eventsMin || this.#operations < operationsMin) {
-      if (!this.#time.step(SAFETY_MS_MAX)) throw new Violation('nothing happens any more');
+      if (!this.#time.step(SAFETY_MS_MAX)) throw new Violation('the simulation has no events left');
     }
     this.#heal();
     this.#live();
@@ -234,7 +233,7 @@ class Simulation {
     });
   }
 
-  /** From now on nothing fails any more, and all nodes come back that can, but for those that stay down. */
+  /** Stops all faults and restarts every node that can start, except those chosen to stay down. */
   #heal(): void {
     this.#nemesis.stop();
     this.#network.heal();
@@ -254,8 +253,8 @@ class Simulation {
   }
 
   /**
-   * So many that a majority is left of every configuration that there may be: one of the three voters or more
-   * that each has, all but a majority when the members never changed.
+   * Chooses nodes to stay down so that every possible configuration keeps a majority: one node if membership
+   * changed (each configuration has at least three voters), and otherwise up to a full minority.
    */
   #stayingDown(): SimulatedNode[] {
     const random = this.#random;
@@ -268,7 +267,9 @@ class Simulation {
     return inTurn.filter(({ isLost }) => !isLost).slice(0, Math.max(0, most));
   }
 
-  /** Within a few election timeouts there is a leader, and every node has what it has. */
+  /**
+   * Checks liveness: within a few election timeouts there is a leader, and every node has caught up with it.
+   */
   #live(): void {
     const untilMs = this.#time.nowMs + LIVENESS_MS_MAX;
     const quietMs = this.#time.nowMs + LIVENESS_MS_MAX / 4;
@@ -276,13 +277,13 @@ class Simulation {
     for (const client of this.#clients) client.stop();
     while (!this.#isSettled()) {
       if (!this.#time.step(untilMs))
-        throw new Violation(`no rest ${LIVENESS_MS_MAX} ms after all was healed`);
+        throw new Violation(`no convergence within ${LIVENESS_MS_MAX} ms after healing`);
     }
   }
 
   /**
-   * A node that hears of no other leads no more after a while; and when it is back the others, if they are
-   * enough, go on in the same term, which shows that it has asked before it campaigned.
+   * Checks CheckQuorum and PreVote: an isolated leader steps down, and a node that rejoins does not change
+   * the term of the others, provided that they have a quorum.
    */
   #cutOff(): void {
     const up = this.#nodes.filter(({ isUp }) => isUp);
@@ -292,18 +293,19 @@ class Simulation {
     this.#setCutOff(node, true);
     this.#pass(CUT_OFF_MS);
     for (const id of this.#groups.keys()) {
-      if (node.group(id)?.isLeader === true) throw new Violation(`${node.id} leads group ${id} all alone`);
+      if (node.group(id)?.isLeader === true)
+        throw new Violation(`${node.id} still leads group ${id} while isolated`);
     }
     this.#setCutOff(node, false);
     this.#pass(CUT_OFF_MS);
     const termsAfter = this.#termsOfOthers(node);
     for (const [id, term] of termsBefore) {
       if (isWhole && termsAfter.get(id) !== term)
-        throw new Violation(`${node.id} was cut off, and has disturbed group ${id} when it was back`);
+        throw new Violation(`${node.id} changed the term of group ${id} when it rejoined`);
     }
   }
 
-  /** The terms of the groups that another node than this one leads. */
+  /** Returns the terms of the groups that a different node leads. */
   #termsOfOthers(node: SimulatedNode): Map<GroupId, number> {
     const terms = new Map<GroupId, number>();
     for (const id of this.#groups.keys()) {
@@ -352,7 +354,7 @@ class Simulation {
   }
 }
 
-/** Appends carry little and few are on their way, so that logs grow, and are told, step by step. */
+/** Small limits on message size and in-flight messages, so that logs replicate in many small steps. */
 function smallLimits(random: Random): GroupLimits {
   return {
     messageBytesMax: 1 + randomBelow(random, 200),

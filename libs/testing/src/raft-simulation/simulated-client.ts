@@ -1,6 +1,6 @@
 /**
- * A client of a simulated cluster: one operation after the other, to whichever node it believes in, and a
- * record of what it was told.
+ * A client of a simulated cluster. It sends one operation at a time to the presumed leader and records the
+ * results.
  */
 import { randomBelow, type Fault, type Random } from '@ringwatch/kernel';
 import type { GroupId } from '@ringwatch/raft-node';
@@ -11,7 +11,7 @@ import type { RaftInvariants } from './raft-invariants.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import type { VirtualTime } from './virtual-time.ts';
 
-/** What all clients of a run share. */
+/** State shared by all clients of a run. */
 export interface ClientWorld {
   readonly time: VirtualTime;
   readonly random: Random;
@@ -23,15 +23,16 @@ export interface ClientWorld {
   readonly thinkMeanMs: number;
 }
 
-/** What tells one client from another. */
-export interface ClientHabits {
-  /** Share of its operations that are reads. */
+/** The parameters of one client. */
+export interface ClientOptions {
+  /** Fraction of operations that are reads. */
   readonly readRatio: number;
   /**
-   * How often it asks any node instead of the one that it believes in: a leader that is none any more, too.
+   * Probability of sending to a random node instead of the presumed leader, which also reaches deposed
+   * leaders.
    */
   readonly roamRatio: number;
-  /** A client that was not answered for so long goes on; the outcome stays unknown to it. */
+  /** The client abandons an operation after this time, and its outcome stays unknown. */
   readonly patienceMs: number;
 }
 
@@ -42,13 +43,13 @@ export class SimulatedClient {
   #believed = 0;
   #operation = 0;
   #stopped = false;
-  /** Operations begun, and answered. */
+  /** Numbers of started and completed operations. */
   readonly counters = { begun: 0, answered: 0 };
 
   constructor(
     private readonly id: number,
     private readonly world: ClientWorld,
-    private readonly habits: ClientHabits,
+    private readonly habits: ClientOptions,
   ) {
     this.#think();
   }
@@ -70,7 +71,7 @@ export class SimulatedClient {
     if (random.next() < this.habits.roamRatio) this.#believed = randomBelow(random, nodes.length);
     const node = nodes[this.#believed % nodes.length] as SimulatedNode;
     if (!node.isUp) {
-      this.#doubt();
+      this.#switchNode();
       time.after(BUSY_RETRY_MS, () => this.#think());
       return;
     }
@@ -87,7 +88,7 @@ export class SimulatedClient {
     node.enter(() => this.#call(node, input, pending, end));
     time.after(this.habits.patienceMs, () =>
       end(() => {
-        if (random.next() < 0.5) this.#doubt();
+        if (random.next() < 0.5) this.#switchNode();
       }),
     );
   }
@@ -106,9 +107,9 @@ export class SimulatedClient {
     };
     const rejected = (fault: Fault): void =>
       end(() => {
-        // A read has no effect, a refused proposal neither; of the others the outcome is unknown.
+        // A read or a rejected proposal has no effect. A timed-out proposal has an unknown outcome.
         if (input.kind === 'get' || fault.code !== 'deadline_exceeded') pending.refused();
-        this.#doubt();
+        this.#switchNode();
       });
     if (group === undefined || machine === undefined) {
       end(() => pending.refused());
@@ -133,8 +134,8 @@ export class SimulatedClient {
     return { kind: random.next() < PUT_RATIO ? 'put' : 'append', key, value };
   }
 
-  /** Asks another node next time: the one that leads as far as the last one knows, or any. */
-  #doubt(): void {
+  /** Switches to the leader that the last node knows of, or to a random node. */
+  #switchNode(): void {
     const { nodes, random, group } = this.world;
     const lead = nodes[this.#believed % nodes.length]?.group(group)?.lead ?? 0;
     this.#believed = lead > 0 && random.next() < 0.8 ? lead - 1 : randomBelow(random, nodes.length);

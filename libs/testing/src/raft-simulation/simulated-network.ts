@@ -1,6 +1,6 @@
 /**
- * A network that loses, doubles, delays and reorders messages, link by link and in either direction alone;
- * and the peer transport of a node on it.
+ * A network that drops, duplicates, delays and reorders messages, independently per link and direction, and a
+ * peer transport on top of it.
  */
 import { assert, Fault, type Random } from '@ringwatch/kernel';
 import type { Message, NodeId } from '@ringwatch/raft';
@@ -8,7 +8,7 @@ import type { GroupId, GroupMessage, PeerHandler, PeerTransport, SnapshotSource 
 import type { ProcessLife } from './simulated-process.ts';
 import type { VirtualTime } from './virtual-time.ts';
 
-/** What the network of one run does to messages. */
+/** The network's fault parameters for one run. */
 export interface NetworkConditions {
   readonly lossRatio: number;
   readonly doubledRatio: number;
@@ -17,12 +17,12 @@ export interface NetworkConditions {
   readonly reorders: boolean;
 }
 
-/** A snapshot on its way takes so much longer than a message. */
+/** A snapshot takes this many times longer to deliver than a message. */
 const SNAPSHOT_DELAYS = 5;
 const SNAPSHOT_MS_MAX = 5_000;
-/** Messages that may be on one link; more are lost, as in a full buffer. */
+/** Maximum number of in-flight messages per link. Further messages are dropped, as by a full buffer. */
 const LINK_MESSAGES_MAX = 1_000;
-/** A second copy of a message may have been kept for so long, behind all cuts, and comes across terms. */
+/** Maximum delay of a duplicate. It survives partitions and can arrive in a later term. */
 const KEPT_MS_MAX = 5_000;
 const KEPT_RATIO = 0.5;
 
@@ -52,12 +52,12 @@ export class SimulatedNetwork {
     private readonly onDelivery: (to: NodeId) => void,
   ) {}
 
-  /** Puts a process on the network, in place of an earlier one of the same node. */
+  /** Attaches a process to the network, replacing the node's previous process. */
   attach(id: NodeId, life: ProcessLife, handler: PeerHandler): void {
     this.#ports.set(id, { life, handler });
   }
 
-  /** Cuts or joins one direction of a link. */
+  /** Cuts or restores one direction of a link. */
   setCut(from: NodeId, to: NodeId, isCut: boolean): void {
     this.#link(from, to).isCut = isCut;
   }
@@ -66,12 +66,12 @@ export class SimulatedNetwork {
     return this.#link(from, to).isCut;
   }
 
-  /** Nothing arrives on the link before then; what waits comes one by one. */
+  /** Holds the link's messages until `untilMs`, then delivers them one by one. */
   clog(from: NodeId, to: NodeId, untilMs: number): void {
     this.#link(from, to).cloggedUntilMs = untilMs;
   }
 
-  /** All links work from now on, and nothing is lost any more. */
+  /** Restores all links and stops message loss. */
   heal(): void {
     this.#healed = true;
     for (const link of this.#links.values()) {
@@ -80,7 +80,7 @@ export class SimulatedNetwork {
     }
   }
 
-  /** Tells every node that the connections to `id` were reset. */
+  /** Notifies every node that its connections to `id` were reset. */
   reset(id: NodeId): void {
     for (const [peer, { life, handler }] of this.#ports) {
       if (peer === id || this.#link(id, peer).isCut) continue;
@@ -127,7 +127,7 @@ export class SimulatedNetwork {
       this.#ports.get(from)?.life.enter(() => done(taken));
     };
     const answer = (taken: boolean): void => void this.time.after(this.#delayMs(), () => end(taken));
-    // A receiver that ends before the snapshot is safe never answers; the end of its connection does.
+    // A receiver that exits before the snapshot is durable never responds, so the connection times out.
     this.time.after(SNAPSHOT_MS_MAX, () => end(false));
     this.time.after(this.#delayMs() * SNAPSHOT_DELAYS, () => {
       const lost = link.isCut || this.#link(to, from).isCut || this.#happens(this.conditions.lossRatio);
@@ -139,7 +139,7 @@ export class SimulatedNetwork {
         try {
           for (const chunk of chunks) sink.write(chunk);
         } catch (error) {
-          // A full disk gives up the snapshot, as with the transports of the product.
+          // A full disk aborts the snapshot, as in the production transports.
           if (!(error instanceof Fault)) throw error;
           sink.abort();
           return answer(false);
@@ -207,7 +207,7 @@ export class SimulatedTransport implements PeerTransport {
   setPeers(): void {}
 
   send(to: NodeId, group: GroupId, message: Message): void {
-    assert(!this.life.isOver, 'a process that has ended sends nothing');
+    assert(!this.life.isOver, 'an exited process must not send');
     this.onSend(message, group);
     this.network.send(this.id, to, group, message);
   }

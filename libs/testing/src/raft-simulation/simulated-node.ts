@@ -1,6 +1,6 @@
 /**
- * One node of a simulated cluster: a disk that outlives its processes, and, while it is up, a process that
- * runs the production driver on it.
+ * One node of a simulated cluster: a disk that outlives processes and, while the node is up, a process that
+ * runs the production driver.
  */
 import { Fault, type Random } from '@ringwatch/kernel';
 import type { ConfState, NodeId } from '@ringwatch/raft';
@@ -19,24 +19,24 @@ import { SimulatedTransport, type SimulatedNetwork } from './simulated-network.t
 import { ProcessLife, SimulatedClock } from './simulated-process.ts';
 import type { VirtualTime } from './virtual-time.ts';
 
-/** What all nodes of a run share. */
+/** State shared by all nodes of a run. */
 export interface NodeWorld {
   readonly time: VirtualTime;
   readonly random: Random;
   readonly network: SimulatedNetwork;
   readonly invariants: ReadonlyMap<GroupId, RaftInvariants>;
-  /** An event of this kind happened. */
+  /** Counts an event. */
   readonly count: (event: 'timer' | 'disk') => void;
   /** How long a sync takes, unless the disk is slow. */
   readonly syncMs: () => number;
-  /** How long the state machine takes for a piece of work; 0: it is done at once. */
+  /** Duration of one piece of state machine work; 0 means synchronous. */
   readonly applyMs: () => number;
   readonly limits: GroupLimits;
-  /** A process has ended; the run may start another one. */
+  /** Called when a process exits, so that the run can restart it. */
   readonly onCrash: (node: SimulatedNode) => void;
-  /** A process has started: its groups are open. */
+  /** Called when a process has started and opened its groups. */
   readonly onStart?: (node: SimulatedNode, process: Pick<Process, 'life' | 'clock'>) => void;
-  /** How a node opens a group that has members of its own, or another state machine than a map. */
+  /** Overrides the options of a group that has its own members or state machine. */
   readonly optionsOf?: (
     node: NodeId,
     group: GroupId,
@@ -44,10 +44,10 @@ export interface NodeWorld {
   ) => Partial<Pick<GroupOptions, 'machine' | 'members'>>;
 }
 
-/** Told the hash of all entries up to an index. */
+/** Receives the hash of all entries up to an index. */
 type OnApplied = (index: number, hash: number) => void;
 
-/** How much a group's core has on its way. */
+/** The flow-control limits of a group. */
 export type GroupLimits = Pick<GroupOptions, 'messageBytesMax' | 'inflightMessagesMax' | 'applyingBytesMax'>;
 
 interface Process {
@@ -61,20 +61,20 @@ interface Process {
 const SEGMENT_BYTES = 32 * 1024;
 const SNAPSHOT_EVERY_BYTES = 1_500;
 const RETAINED_ENTRIES = 20;
-/** How often the kernel has forgotten what is clean, by the time that a process starts again. */
+/** Probability that the kernel evicts clean pages before a process restarts. */
 const EVICTION_RATIO = 0.3;
-/** A turn begins so soon after what caused it. */
+/** Maximum delay between an event and the event-loop tick that handles it. */
 const TURN_MS_MAX = 0.05;
 
 export class SimulatedNode {
   readonly disk: SimulatedLogDisk;
   #process: Process | undefined;
-  /** Syncs take this long on top, until then. */
+  /** Extra sync latency, and when it ends. */
   #slow = { ms: 0, untilMs: 0 };
-  /** The log was found damaged; the node never comes back under its id. */
+  /** True once the log was found corrupt. The node never returns under its ID. */
   isLost = false;
   kills = 0;
-  /** Kills after a sync that failed: what it should have written looks as if it were. */
+  /** Kills after a failed sync, when the page cache still shows data that is not on disk. */
   killsAfterFailedSync = 0;
 
   constructor(
@@ -126,12 +126,12 @@ export class SimulatedNode {
     this.#process?.life.enter(run);
   }
 
-  /** Power loss: what was not synced is left to chance. */
+  /** Simulates a power loss: unsynced data survives at random. */
   crash(): void {
     this.#endProcess(() => this.disk.crash());
   }
 
-  /** The process ends and the kernel does not: what was written is there, synced or not. */
+  /** Kills the process without a power loss: all written data survives, synced or not. */
   kill(): void {
     this.#endProcess(() => {
       this.disk.restart();
@@ -150,7 +150,7 @@ export class SimulatedNode {
     this.world.onCrash(this);
   }
 
-  /** Starts a process on what the disk holds. A damaged log is the end of the node. */
+  /** Starts a process on the disk's contents. A corrupt log loses the node permanently. */
   start(): void {
     if (this.#process !== undefined || this.isLost) return;
     try {
@@ -165,7 +165,7 @@ export class SimulatedNode {
       } else if (isFault && error.code === 'data_loss') {
         if (this.disk.counters.bitFlips === 0)
           throw new Violation(`${this.id} lost its log: ${error.message}`);
-        // What it had acknowledged may still be counted: it was durable then.
+        // The node's earlier acknowledgements still count, because the entries were durable at the time.
         this.isLost = true;
       } else {
         throw error;
@@ -173,7 +173,7 @@ export class SimulatedNode {
     }
   }
 
-  /** Ends a process that did not come up. */
+  /** Ends a process that failed to start. */
   #abandon(): void {
     this.#process?.life.end();
     this.#process = undefined;
@@ -218,7 +218,7 @@ export class SimulatedNode {
     });
     this.#process = { life, clock, raft, wal, machines };
     for (const [group, own] of options) {
-      // Every other one says itself from where on it needs the log, as an application does that reads it.
+      // Every second group holds back log compaction itself, like an application that reads the log.
       const holds = group % 2 === 0;
       const open = raft.open({
         id: group,
@@ -236,7 +236,7 @@ export class SimulatedNode {
     world.onStart?.(this, { life, clock });
   }
 
-  /** A life in which a staged crash ends the process, and every step is checked. */
+  /** Creates a process lifetime that ends on an injected crash and checks the invariants after every step. */
   #guardedLife(): ProcessLife {
     const life = new ProcessLife();
     const enter = life.enter.bind(life);
@@ -264,7 +264,7 @@ export class SimulatedNode {
     if (this.#process?.life === life) this.crash();
   }
 
-  /** The log is broken, so the process ends itself; the power need not fail with it. */
+  /** Exits the process after a fatal log error, with or without a power loss. */
   #broken(life: ProcessLife): void {
     if (this.#process?.life !== life) return;
     if (this.world.random.next() < 0.5) {
@@ -282,7 +282,7 @@ export class SimulatedNode {
     }
   }
 
-  /** A group that gives up for good has lost what it had promised: nothing here may cause that. */
+  /** A group that fails with a lost log has lost acknowledged entries, which no simulated fault may cause. */
   #groupFailed(fault: Fault): void {
     if (fault.reason === 'raft_log_lost') throw fault;
   }
@@ -304,7 +304,7 @@ export class SimulatedNode {
   #schedule(done: () => void): void {
     const { world } = this;
     const life = this.#process?.life;
-    // While a process starts it has nothing to wait for.
+    // During startup, flushes complete immediately.
     if (life === undefined) {
       done();
       return;

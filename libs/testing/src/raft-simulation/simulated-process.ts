@@ -1,7 +1,7 @@
 /**
- * The life of one process, from start to crash. Everything that would call into it goes through
- * {@link ProcessLife.enter}: after its end nothing happens any more, and while it is paused everything waits,
- * as the kernel keeps packets and timers for a stopped process.
+ * The lifetime of one process, from start to crash. Every callback into the process goes through {@link
+ * ProcessLife.enter}, which drops it after the exit and queues it during a pause, as the kernel does for a
+ * stopped process.
  */
 import type { Clock } from '@ringwatch/kernel';
 import type { VirtualTime } from './virtual-time.ts';
@@ -40,11 +40,13 @@ export class ProcessLife {
   }
 }
 
-/** A process's clock: it may run fast or slow, and its wall time may jump, which must not matter. */
+/**
+ * The clock of one process. It may run fast or slow, and its wall time may jump; neither may affect safety.
+ */
 export class SimulatedClock implements Clock {
   #wallOffsetMs = 1_700_000_000_000;
 
-  /** @param rate own milliseconds per real one. */
+  /** @param rate local milliseconds per millisecond of virtual time. */
   constructor(
     private readonly time: VirtualTime,
     private readonly life: ProcessLife,

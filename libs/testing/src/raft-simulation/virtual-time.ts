@@ -1,6 +1,6 @@
 /**
- * Time that passes only when everything that is due has happened: a heap of events, in order of time and then
- * of arrival, so that a run is the same every time.
+ * Virtual time, which advances only after all due events have run. Events are ordered by time, then by
+ * insertion, so runs are deterministic.
  */
 interface Event {
   readonly atMs: number;
@@ -18,7 +18,7 @@ export class VirtualTime {
     return this.#nowMs;
   }
 
-  /** Calls `run` after `delayMs`; the returned function takes it back. */
+  /** Calls `run` after `delayMs`. The returned function cancels the call. */
   after(delayMs: number, run: () => void): () => void {
     const event = { atMs: this.#nowMs + Math.max(0, delayMs), order: this.#order++, run, cancelled: false };
     this.#push(event);
@@ -27,7 +27,7 @@ export class VirtualTime {
     };
   }
 
-  /** Lets the next event happen, unless it lies after `untilMs`. False when there was none. */
+  /** Runs the next event unless it is due after `untilMs`. Returns false if no event ran. */
   step(untilMs: number): boolean {
     for (;;) {
       const next = this.#heap[0];

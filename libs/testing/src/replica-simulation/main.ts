@@ -1,4 +1,4 @@
-/** `nx run replica:simulate`: many lives of a partition with three replicas; see `simulateSeeds`. */
+/** `nx run replica:simulate`: many runs of a partition with three replicas; see `simulateSeeds`. */
 import { simulateSeeds } from '../simulate-seeds.ts';
 import type { ReplicaCounters } from './replica-counters.ts';
 import { simulateReplica } from './simulate-replica.ts';

@@ -1,4 +1,4 @@
-/** What a run has tried. */
+/** Event counts of a run. */
 export interface ReplicaCounters {
   reports: number;
   outages: number;

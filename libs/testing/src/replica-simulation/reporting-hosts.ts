@@ -1,12 +1,12 @@
 /**
- * The hosts of a simulated partition: they report, try again until they are answered, and now and then repeat
- * or contradict themselves. What is taken is compared with what the log keeps of it.
+ * The hosts of a simulated partition. They send reports, retry until they get a response, and sometimes send
+ * duplicates or conflicts. Each accepted report is compared with its content in the log.
  */
 import { Fault, randomBelow, type Random } from '@ringwatch/kernel';
 import { Block, encodeBlock, packValues, sameReport, type Report } from '@ringwatch/metrics';
 import { ReportStatus, type PartitionState } from '@ringwatch/partition';
 import type { VirtualTime } from '../raft-simulation/virtual-time.ts';
-import { asKept, newReport } from './made-up-report.ts';
+import { asKept, newReport } from './random-report.ts';
 import type { ReplicaCounters } from './replica-counters.ts';
 import type { SimulatedReplica } from './simulated-replica.ts';
 import type { Truth } from './truth.ts';
@@ -27,7 +27,7 @@ const ODD_PART = 0.03;
 export class ReportingHosts {
   constructor(private readonly options: ReportingHostsOptions) {}
 
-  /** Host number `host` reports from now on. */
+  /** Starts periodic reports of `host`. */
   start(host: number): void {
     const { time, random } = this.options;
     const next = (): void => {
@@ -37,7 +37,7 @@ export class ReportingHosts {
     time.after(randomBelow(random, REPORT_EVERY_MS), next);
   }
 
-  /** Host number `host` reports once, now. */
+  /** Sends one report of `host` now. */
   async report(host: number): Promise<void> {
     const { time, random, counters } = this.options;
     const report = newReport(random, host, time.nowMs);
@@ -55,7 +55,7 @@ export class ReportingHosts {
     }
   }
 
-  /** Sends a report again, as it was or as it is read, after `outcome` has become of it. */
+  /** Resends a report, in its original or stored form, after it got the status `outcome`. */
   async #repeat(report: Report, outcome: ReportStatus): Promise<void> {
     const { random, truth, fail } = this.options;
     const { hostId, timestamp } = report;
@@ -67,7 +67,7 @@ export class ReportingHosts {
       fail(`${hostId} at ${timestamp} is in conflict with itself`);
   }
 
-  /** The outcome; undefined when it is not known, or nothing was taken. */
+  /** Returns the report's status, or undefined if it is unknown or the request was rejected. */
   async submit(report: Report): Promise<ReportStatus | undefined> {
     const leader = this.options.leader();
     if (leader === undefined || leader.isOver) return undefined;
@@ -95,8 +95,8 @@ export class ReportingHosts {
   }
 
   /**
-   * The entry at `index` has a report with the digits that its route had there. A repetition that the
-   * deletion of its host has overtaken may be kept as it was `before`.
+   * Checks that the entry at `index` has the report rounded as its route specified at that point. A resent
+   * report that a deletion of its host overtook may keep its `before` content.
    */
   #compareKept(report: Report, before: Report | undefined, index: number, { routes }: PartitionState): void {
     const { truth, counters, fail } = this.options;

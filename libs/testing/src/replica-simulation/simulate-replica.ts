@@ -1,14 +1,13 @@
 /**
- * The life of a partition, from a seed: three production replicas over one committed sequence, stores that
- * fail or lose what they had, hosts that repeat, contradict and delay their reports and move to other storage
- * clusters, clocks that are wrong.
- * Checked all along:
+ * Simulates a partition from a seed: three production replicas over one committed log, stores that fail or
+ * lose data, skewed clocks, and hosts that send duplicate, conflicting and late reports and move between
+ * storage clusters. These invariants are checked throughout:
  *
- * 1. What was acknowledged is found, with the content that came first, or the answer says what it lacks. That
- *    is rounded as the host's route says; and what is sent again, as it was or as it is read, is a duplicate.
- * 2. Replicas have the same outcomes for the same entries, whenever they restarted.
+ * 1. A query returns every acknowledged report with its first content, rounded as the host's route specifies,
+ *    or reports a gap. Resending a report, in its original or rounded form, yields a duplicate.
+ * 2. All replicas compute the same outcomes for the same entries, regardless of restarts.
  * 3. A subscriber sees every report once and in order, or gets a reset.
- * 4. Bytes that the store lacks are counted right; what is kept is bounded.
+ * 4. The count of unflushed bytes is correct, and retained data is bounded.
  */
 import { randomBelow, silentLogger } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
@@ -20,7 +19,7 @@ import { SimulatedReplica, START_MS } from './simulated-replica.ts';
 import { SimulatedStorage } from './simulated-storage.ts';
 import type { SimulatedStore } from './simulated-target.ts';
 import { newCounters, type ReplicaCounters } from './replica-counters.ts';
-import { newReport } from './made-up-report.ts';
+import { newReport } from './random-report.ts';
 import { ReportingHosts } from './reporting-hosts.ts';
 import { Subscriber } from './subscriber.ts';
 import { Truth, type StoreContent } from './truth.ts';
@@ -28,15 +27,15 @@ import { Truth, type StoreContent } from './truth.ts';
 export interface ReplicaSimulationResult {
   readonly seed: number;
   readonly counters: ReplicaCounters;
-  /** The first promise that was broken. */
+  /** The first violated invariant. */
   readonly violation: string | undefined;
 }
 
 const MINUTES = 30;
 const HOSTS = 8;
-/** After this long without faults everything has to be well. */
+/** The partition must have recovered after this long without faults. */
 const CALM_MS = 90_000;
-/** After this much calm nothing is missing any more: a store that was replaced has been noticed. */
+/** After this long without faults, a replaced store has been detected and queries must report no gaps. */
 const SETTLED_MS = 10_000;
 
 export async function simulateReplica({ seed }: { readonly seed: number }): Promise<ReplicaSimulationResult> {
@@ -60,7 +59,7 @@ class Simulation {
   readonly #hosts: ReportingHosts;
   #violation: string | undefined;
   #calmMs = Number.POSITIVE_INFINITY;
-  /** What the store has to have at the end. */
+  /** The log position that must be flushed by the end of the run. */
   #flushedWanted = 0;
 
   constructor(seed: number) {
@@ -87,7 +86,7 @@ class Simulation {
     this.#elect(1);
     for (let host = 0; host < HOSTS; host++) this.#hosts.start(host);
     this.#nemesis();
-    this.#look();
+    this.#queryPeriodically();
     this.#subscribe();
     this.#time.after(endMs - CALM_MS, () => this.#calm());
     while (this.#violation === undefined && this.#time.step(endMs)) await turn();
@@ -141,20 +140,20 @@ class Simulation {
     const contentOf = (place: string): StoreContent => this.#storage.contentOf(place, 0);
     const lost = this.#storage.isLocal ? undefined : this.#truth.trimmed(state.firstIndex, contentOf);
     if (lost !== undefined) this.#fail(lost);
-    // The others are yet to trim: a query that reads there meets it.
-    if (this.#happens(0.3)) void this.#ask(`web-${randomBelow(this.#random, HOSTS)}`);
+    // The other replicas have not trimmed yet, so a query to one of them races with the trim.
+    if (this.#happens(0.3)) void this.#query(`web-${randomBelow(this.#random, HOSTS)}`);
   }
 
   #elect(id: number): void {
     const before = this.#nodes.get(this.#group.leader);
     this.#group.elect(id);
     this.counters.leaderChanges++;
-    // One that is frozen learns of it later.
+    // A paused leader learns of its replacement late.
     this.#time.after(this.#happens(0.1) ? randomBelow(this.#random, 30_000) : 0, () => {
       if (before !== undefined && this.#group.leader !== before.disk.id) void before.replica.follow();
     });
     const life = this.#nodes.get(id);
-    // It leads when it has applied all that was there when it was elected.
+    // The new leader starts leading once it has applied all entries that existed at its election.
     const { lastIndex: elected, term } = this.#group;
     const check = (): void => {
       if (life === undefined || life.isOver || this.#group.term !== term) return;
@@ -168,7 +167,7 @@ class Simulation {
     return new Promise((resolve) => void this.#time.after(ms, () => resolve(undefined)));
   }
 
-  /** Does harm, now and then. */
+  /** Injects faults at random intervals. */
   #nemesis(): void {
     this.#time.after(5_000 + randomBelow(this.#random, 40_000), () => {
       if (this.#calmMs < Infinity) return;
@@ -195,7 +194,7 @@ class Simulation {
           else this.#group.isSlow = !this.#group.isSlow;
           return undefined;
         case 8:
-          return this.#leap(id);
+          return this.#skewClock(id);
         case 9:
           return this.#delete();
         case 10:
@@ -215,7 +214,7 @@ class Simulation {
     this.#time.after(Math.min(downMs, this.#untilCalmMs()), () => this.#restart(id));
   }
 
-  /** What the others have forgotten comes by a snapshot. */
+  /** Restarts a node. If the leader has compacted entries that the node needs, it gets a snapshot. */
   #restart(id: number): void {
     const disk = this.#disks[id - 1] as NodeDisk;
     const leader = this.#disks[this.#group.leader - 1] as NodeDisk;
@@ -241,7 +240,7 @@ class Simulation {
     });
   }
 
-  /** What a node wrote to its log cannot be read back for a while. */
+  /** Makes a node's log unreadable for a while. */
   #failLog(id: number): void {
     const life = this.#nodes.get(id) as SimulatedReplica;
     this.counters.unreadableLogs++;
@@ -251,8 +250,8 @@ class Simulation {
     });
   }
 
-  /** The wall clock of a node is wrong for a while. */
-  #leap(id: number): void {
+  /** Skews a node's wall clock for a while. */
+  #skewClock(id: number): void {
     this.counters.clockLeaps++;
     this.#skews[id] = (this.#random.next() - 0.5) * 2 * 3_600_000;
     this.#time.after(Math.min(randomBelow(this.#random, 60_000), this.#untilCalmMs()), () => {
@@ -265,10 +264,13 @@ class Simulation {
     leader?.replica.deleteHost(`web-${host}`).catch(() => undefined);
   }
 
-  /** While a store fails, hosts are deleted and are back at once: their old reports may be logged again. */
+  /**
+   * Deletes hosts during a store outage and lets them return immediately, so that their old reports may be
+   * logged again.
+   */
   #replaceHosts(store: SimulatedStore): void {
     this.#time.after(randomBelow(this.#random, 10_000), () => {
-      // So that all three are on their way at once.
+      // Slow commits keep the deletion and the related proposals in flight together.
       this.#group.isSlow = store.isFailing;
       if (!store.isFailing) return;
       const host = randomBelow(this.#random, HOSTS);
@@ -290,17 +292,20 @@ class Simulation {
     this.#time.after(CALM_MS / 2, () => (this.#flushedWanted = this.#group.lastIndex));
   }
 
-  /** Asks a node about a host, now and then. */
-  #look(): void {
+  /** Queries a node about a host at random intervals. */
+  #queryPeriodically(): void {
     this.#time.after(5_000 + randomBelow(this.#random, 10_000), () => {
-      this.#look();
+      this.#queryPeriodically();
       this.#compareStore();
-      void this.#ask(`web-${randomBelow(this.#random, HOSTS)}`);
+      void this.#query(`web-${randomBelow(this.#random, HOSTS)}`);
       if (this.#happens(0.05) && this.#calmMs === Infinity) this.#delete();
     });
   }
 
-  /** The store has what the leader counts as flushed, and the rest is counted right. */
+  /**
+   * Checks that the store has everything that the leader counts as flushed, and checks the unflushed byte
+   * count.
+   */
   #compareStore(): void {
     const leader = this.#nodes.get(this.#group.leader);
     if (leader === undefined || leader.isOver || !leader.replica.isLeading) return;
@@ -309,18 +314,21 @@ class Simulation {
       ({ index }) => index > flushed && index >= state.firstIndex && index <= state.appliedIndex,
     );
     const bytes = waiting.reduce((sum, { data }) => sum + data.length, 0);
-    // Of several clusters each waits for its own part.
+    // With several storage clusters, each counts only its own share.
     const isRight = this.#storage.hasRoutes ? bytes >= unflushedBytes : bytes === unflushedBytes;
-    if (!isRight) this.#fail(`${bytes} bytes wait for the store, the replica says ${unflushedBytes}`);
+    if (!isRight) this.#fail(`${bytes} bytes are unflushed, but the replica reports ${unflushedBytes}`);
     const wrong = this.#storage.compare(this.#truth, leader.replica, leader.disk.id, this.#shareBytes > 1e6);
     if (wrong !== undefined) this.#fail(wrong);
   }
 
-  /** Compared only when nothing was applied meanwhile: the truth is that of one index. */
-  async #ask(hostId: string): Promise<void> {
+  /**
+   * Queries a host. The result is checked only if no entry was applied meanwhile, because the expected state
+   * belongs to one index.
+   */
+  async #query(hostId: string): Promise<void> {
     const node = this.#nodes.get(1 + randomBelow(this.#random, 3));
     if (node === undefined || node.isOver) return;
-    // What others have applied before it is not acknowledged yet.
+    // An entry that only other replicas have applied is not acknowledged yet.
     const isBehind = node.replica.state.appliedIndex < this.#group.lastIndex;
     const nowSeconds = (START_MS + this.#time.nowMs) / 1_000;
     const start = nowSeconds - this.#random.next() * 1_200;
@@ -339,7 +347,7 @@ class Simulation {
       this.counters.partialAnswers++;
       const isSettled = this.#time.nowMs - this.#calmMs > SETTLED_MS;
       if (isSettled && answer.missing.some(({ why }) => !/lost|which came first/.test(why)))
-        this.#fail(`in calm: ${answer.missing[0]?.why}`);
+        this.#fail(`gap after recovery: ${answer.missing[0]?.why}`);
       return;
     }
     this.counters.completeAnswers++;
@@ -348,22 +356,22 @@ class Simulation {
   }
 
   async #lookAtAll(): Promise<void> {
-    const asked = Array.from({ length: HOSTS }, (_, host) => this.#ask(`web-${host}`));
-    asked.push(this.#lookAtWork());
+    const asked = Array.from({ length: HOSTS }, (_, host) => this.#query(`web-${host}`));
+    asked.push(this.#checkLiveness());
     const answers = { complete: false };
     void Promise.all(asked).then(() => (answers.complete = true));
     while (!answers.complete && this.#time.step(Infinity)) await turn();
   }
 
-  /** After the calm a report is taken, and the store has all that came before it. */
-  async #lookAtWork(): Promise<void> {
+  /** Checks that after recovery a report is accepted and the store has all earlier reports. */
+  async #checkLiveness(): Promise<void> {
     if ((await this.#hosts.submit(newReport(this.#random, 0, this.#time.nowMs))) === undefined)
-      this.#fail('no report is taken any more');
+      this.#fail('reports are no longer accepted');
     const flushed = this.#nodes.get(this.#group.leader)?.replica.flushed ?? 0;
-    if (flushed < this.#flushedWanted) this.#fail(`the store has got no further than entry ${flushed}`);
+    if (flushed < this.#flushedWanted) this.#fail(`flushing is stuck at entry ${flushed}`);
   }
 
-  /** Follows one replica after the other. */
+  /** Subscribes to one replica after another. */
   #subscribe(): void {
     const follow = async (): Promise<void> => {
       const lives = [...this.#nodes.values()].filter(({ isOver }) => !isOver);
@@ -374,14 +382,14 @@ class Simulation {
         await Promise.race([this.#subscriber.follow(life.replica.feed, end.signal), this.#wait(140_000)]);
         end.abort();
       }
-      // Now and then it is gone for longer than the log reaches back.
+      // Sometimes the subscriber stays away for longer than the log is retained.
       this.#time.after(this.#happens(0.1) ? 12 * 60_000 : 1_000, () => void follow());
     };
     void follow();
   }
 }
 
-/** Lets promises settle: what they lead to belongs to this instant. A tick comes when none is left to run. */
+/** Lets pending promises settle within the current virtual instant. The tick runs after all microtasks. */
 function turn(): Promise<void> {
   return new Promise((resolve) => process.nextTick(resolve));
 }

@@ -1,29 +1,29 @@
 /**
- * A Raft group reduced to what its replicas see of it: one committed sequence, a leader that changes, nodes
- * that are behind, logs that are compacted, snapshots. Raft itself has a simulation of its own.
+ * A Raft group as its replicas see it: one committed log, leader changes, lagging nodes, compaction and
+ * snapshots. Raft itself has a separate simulation.
  */
 import { Fault, randomBelow, type Random } from '@ringwatch/kernel';
 import type { LogEntry, ReplicaLog } from '@ringwatch/replica';
 import type { VirtualTime } from '../raft-simulation/virtual-time.ts';
 
-/** A state on disk: parts as `writeSnapshot` made them, after the entry at `index`. */
+/** A snapshot on disk: the parts from `writeSnapshot`, taken after the entry at `index`. */
 export interface SavedState {
   readonly index: number;
   readonly parts: readonly Buffer[];
 }
 
-/** What a node keeps over its deaths. */
+/** The state of a node that survives restarts. */
 export interface NodeDisk {
   readonly id: number;
-  /** The newest snapshot before all that is retained; its log begins after it. */
+  /** The newest snapshot that precedes all retained entries. The node's log starts after it. */
   snapshot: SavedState | undefined;
-  /** Younger ones, oldest first. */
+  /** Newer snapshots, oldest first. */
   readonly waiting: SavedState[];
   /** Last entry that reached this node. */
   received: number;
 }
 
-/** What a life of a node asks of its group, until it ends. */
+/** The connection between one process of a node and its group. */
 export interface NodeLink {
   readonly disk: NodeDisk;
   isOver: boolean;
@@ -38,8 +38,8 @@ interface Waiting {
   readonly resolve: (index: number) => void;
 }
 
-/** In the leader's log, and not committed yet. */
-interface ProposalOnTheWay extends Pick<Waiting, 'resolve'> {
+/** A proposal that is in the leader's log but not yet committed. */
+interface PendingProposal extends Pick<Waiting, 'resolve'> {
   readonly link: NodeLink;
   readonly data: Buffer;
   readonly reject: (error: Fault) => void;
@@ -48,17 +48,17 @@ interface ProposalOnTheWay extends Pick<Waiting, 'resolve'> {
 const COMMIT_MS_MAX = 20;
 const SLOW_COMMIT_MS_MAX = 2_000;
 const APPLY_MS_MAX = 30;
-/** Read back in one go, whatever is asked for. */
+/** Limit of one log read, regardless of the requested size. */
 const READ_BYTES_MAX = 10_000;
 
 export class SimulatedGroup {
   readonly entries: LogEntry[] = [];
   leader = 0;
   term = 0;
-  /** Its disks take their time. */
+  /** While true, commits are slow. */
   isSlow = false;
-  /** In the order of the log. */
-  readonly #onTheWay = new Set<ProposalOnTheWay>();
+  /** Uncommitted proposals in log order. */
+  readonly #pendingProposals = new Set<PendingProposal>();
   #committedAtMs = 0;
   readonly #links = new Map<number, NodeLink>();
   readonly #waiting = new Map<number, Waiting[]>();
@@ -78,7 +78,7 @@ export class SimulatedGroup {
     this.#deliver(link);
   }
 
-  /** The log as the life behind `link` sees it. */
+  /** Returns the log as the process behind `link` sees it. */
   logOf(link: NodeLink, onHold: (index: number) => void): ReplicaLog {
     return {
       logId: 'simulated',
@@ -93,10 +93,13 @@ export class SimulatedGroup {
     return (snapshot?.index ?? 0) + 1;
   }
 
-  /** Another node leads. Of what the last leader had on its way the first part counts, the rest is lost. */
+  /**
+   * Elects a new leader. A random prefix of the old leader's uncommitted proposals commits, and the rest is
+   * lost.
+   */
   elect(id: number): void {
-    let counted = randomBelow(this.random, this.#onTheWay.size + 1);
-    for (const proposal of this.#onTheWay) {
+    let counted = randomBelow(this.random, this.#pendingProposals.size + 1);
+    for (const proposal of this.#pendingProposals) {
       if (counted-- > 0) this.#append(proposal);
       else this.#lose(proposal);
     }
@@ -113,33 +116,33 @@ export class SimulatedGroup {
         return;
       }
       const proposal = { link, data: Buffer.from(data), resolve, reject };
-      this.#onTheWay.add(proposal);
+      this.#pendingProposals.add(proposal);
       const { nowMs } = this.time;
       const tookMs = randomBelow(this.random, this.isSlow ? SLOW_COMMIT_MS_MAX : COMMIT_MS_MAX);
       this.#committedAtMs = Math.max(this.#committedAtMs, nowMs + tookMs);
       this.time.after(this.#committedAtMs - nowMs, () => {
-        if (this.#onTheWay.has(proposal)) this.#append(proposal);
+        if (this.#pendingProposals.has(proposal)) this.#append(proposal);
       });
     });
   }
 
-  #append(proposal: ProposalOnTheWay): void {
+  #append(proposal: PendingProposal): void {
     const { link, data, resolve } = proposal;
-    this.#onTheWay.delete(proposal);
+    this.#pendingProposals.delete(proposal);
     const index = this.lastIndex + (this.random.next() < 0.05 ? 2 : 1);
     this.entries.push({ index, data });
     if (!link.isOver) this.#waiting.get(link.disk.id)?.push({ index, resolve });
     for (const other of this.#links.values()) this.#deliver(other);
   }
 
-  #lose(proposal: ProposalOnTheWay): void {
-    this.#onTheWay.delete(proposal);
+  #lose(proposal: PendingProposal): void {
+    this.#pendingProposals.delete(proposal);
     this.#later(proposal.link, COMMIT_MS_MAX, () =>
       proposal.reject(new Fault('deadline_exceeded', 'the outcome is unknown')),
     );
   }
 
-  /** Hands a node what it does not have yet, with a delay of its own, in order. */
+  /** Delivers missing entries to a node in order, with a per-node delay. */
   #deliver(link: NodeLink): void {
     const pump = (): void => {
       if (link.isOver) return;
@@ -161,7 +164,7 @@ export class SimulatedGroup {
     return this.entries[this.#position(index + 1)];
   }
 
-  /** Of the first entry not before `index`. */
+  /** Returns the array position of the first entry at or after `index`. */
   #position(index: number): number {
     let low = 0;
     let high = this.entries.length;
@@ -196,7 +199,7 @@ export class SimulatedGroup {
     });
   }
 
-  /** Within `msMax`, unless the life has ended by then: its promises are never heard of again. */
+  /** Runs `run` within `msMax`, unless the process has exited by then; its promises then never settle. */
   #later(link: NodeLink, msMax: number, run: () => void): void {
     this.time.after(randomBelow(this.random, msMax + 1), () => {
       if (!link.isOver) run();

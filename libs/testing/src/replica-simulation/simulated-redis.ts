@@ -1,7 +1,6 @@
 /**
- * The keys of packed history in a simulated store, by the commands that production code sends: what the
- * scripts of libs/redis-keyspace do is done here in their words, and compared with a real Redis by
- * redis-model.contract.spec.ts.
+ * The packed tier's keys in a simulated store. It reimplements the scripts of libs/redis-keyspace for the
+ * commands that production code sends, and redis-model.contract.spec.ts compares it with a real Redis.
  */
 import { splitChunks, openChunk } from '@ringwatch/metrics';
 import type { KeyedCommand, RedisReply } from '@ringwatch/redis-client';
@@ -15,10 +14,10 @@ const END_BYTES = 4;
 
 export class SimulatedRedis {
   readonly values = new Map<string, Value>();
-  /** Hosts and timestamps of all that was ever written. */
+  /** The host and timestamp of every report ever written. */
   readonly taken = new Set<string>();
 
-  /** What was done to it that must not be. */
+  /** The first forbidden operation that was observed. */
   violation: string | undefined;
 
   /** @param put changes {@link values} so that it can be undone. */
@@ -47,7 +46,7 @@ export class SimulatedRedis {
         return [null, lua === WRITE_CHUNKS.lua ? this.#write(keys, rest) : this.#forget(keys, rest, lua)];
       }
     }
-    // The list of hosts: no simulated process asks for it.
+    // The host list, which no simulated process reads.
     return [null, 1];
   }
 
@@ -121,7 +120,7 @@ export class SimulatedRedis {
   }
 }
 
-/** How long each report lives after its own time, seconds, by its timestamp. */
+/** Returns each report's retention in seconds, by timestamp. */
 function lifetimesIn(chunks: Buffer): Map<number, number> {
   const lifetimes = new Map<number, number>();
   for (const bytes of splitChunks(chunks)) {

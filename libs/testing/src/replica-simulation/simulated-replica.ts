@@ -1,4 +1,4 @@
-/** One node of the simulated group: a production replica for each life, over what its disk kept. */
+/** One node of the simulated group. Each of its processes runs a production replica over the node's disk. */
 import type { Clock, Logger, Random } from '@ringwatch/kernel';
 import {
   MAIN_CLUSTER,
@@ -18,7 +18,7 @@ const MAINTAIN_EVERY_MS = 1_000;
 const PART_BYTES = 500;
 const PART_MS = 20;
 
-/** What a life runs in. */
+/** The environment of one process. */
 export interface LifeContext {
   readonly time: VirtualTime;
   readonly random: Random;
@@ -81,7 +81,7 @@ export class SimulatedReplica implements NodeLink {
     this.context.onApplied(this.disk.id, applied, this.replica.state);
   }
 
-  /** The process is gone, with all that it had in memory. */
+  /** Kills the process, which loses all in-memory state. */
   kill(): void {
     this.isOver = true;
   }
@@ -100,7 +100,7 @@ export class SimulatedReplica implements NodeLink {
       if (entry.index > from && entry.index <= this.disk.received) this.apply(entry);
   }
 
-  /** Taken in steps, between which entries are applied. */
+  /** Takes a snapshot in steps, with entries applied in between. */
   #takeSnapshot(): void {
     if (this.#snapshotting) return;
     this.#snapshotting = true;
@@ -122,7 +122,7 @@ export class SimulatedReplica implements NodeLink {
     step();
   }
 
-  /** The log begins after the newest snapshot that is older than all that is retained. */
+  /** Compacts the log to the newest snapshot that precedes all retained entries. */
   #hold(firstIndex: number): void {
     const { waiting } = this.disk;
     while (waiting[0] !== undefined && waiting[0].index < firstIndex) this.disk.snapshot = waiting.shift();

@@ -1,6 +1,6 @@
 /**
- * The stores of a simulated partition: each node's own, or a main one for all and now and then other
- * clusters, to which hosts are routed.
+ * The stores of a simulated partition: either one local store per node, or a shared main store and sometimes
+ * further storage clusters to which hosts are routed.
  */
 import { randomBelow, type Clock, type Random } from '@ringwatch/kernel';
 import {
@@ -21,10 +21,10 @@ const OTHER_CLUSTERS = ['second', 'third'];
 const LAYOUTS = [undefined, 'raw+packed', 'packed', 'raw'] as const;
 const PATTERNS = ['web-1', 'web-2', 'web-3', 'web-*'];
 const DIGITS = [undefined, 3, 6] as const;
-/** Longer than a run: whatever a store had may be asked for. */
+/** Longer than a run, so that all stored data can be queried. */
 const HISTORY_MS = 3_600_000;
 
-/** What one life of a node reaches its targets with. */
+/** The context in which one process uses its storage targets. */
 export interface TargetLife {
   readonly clock: Clock;
   readonly shareBytes: number;
@@ -34,13 +34,13 @@ export interface TargetLife {
 export class SimulatedStorage {
   readonly isLocal: boolean;
   readonly #random: Random;
-  /** By node, from 1 on. */
+  /** The main store of each node, indexed from 1. */
   readonly #main: readonly SimulatedStore[];
   readonly #others: ReadonlyMap<string, SimulatedStore>;
   #routes: readonly StorageRoute[] = [];
-  /** Undefined: there is no packed history. */
+  /** Undefined if there is no packed tier. */
   #layout: Layout | undefined;
-  /** Routes round values. */
+  /** True if routes round values. */
   readonly #isRounding: boolean;
   routeChanges = 0;
 
@@ -73,18 +73,18 @@ export class SimulatedStorage {
     return { ...LIMITS, storage: { routes: this.#routes, historyMs: HISTORY_MS, ...layout } };
   }
 
-  /** That of a place, as node number `node` sees it. */
+  /** Returns the store of a storage tier, as seen by `node`. */
   storeOf(place: string, node: number): SimulatedStore {
     return this.#others.get(clusterOf(place)) ?? (this.#main[node] as SimulatedStore);
   }
 
-  /** What a place has, by host and timestamp. */
+  /** Returns the contents of a storage tier, by host and timestamp. */
   contentOf(place: string, node: number): StoreContent {
     const { hosts, taken, redis } = this.storeOf(place, node);
     return place === clusterOf(place) ? { hosts: () => hosts, taken } : redis;
   }
 
-  /** Any of those that node number `node` writes to. */
+  /** Returns a random store that `node` writes to. */
   any(node: number): SimulatedStore {
     return this.storeOf(OTHER_CLUSTERS[randomBelow(this.#random, 4)] ?? MAIN_CLUSTER, node);
   }
@@ -96,8 +96,8 @@ export class SimulatedStorage {
   }
 
   /**
-   * What is wrong with what the stores have, by what the leader on node number `node` knows of them. With
-   * `hasRoom` the log keeps all that they may lose in a failover.
+   * Checks the stores against the flush marks of the leader on `node`, and returns the first violation.
+   * `hasRoom` means that the log retains everything that a failover can lose.
    */
   compare(truth: Truth, { state, targets }: Replica, node: number, hasRoom: boolean): string | undefined {
     for (const place of state.routes.places) {
@@ -109,12 +109,12 @@ export class SimulatedStorage {
       const wrong = truth.lacking(content, place, mark) ?? truth.revived(content, mark) ?? violation;
       if (wrong !== undefined) return `${place}: ${wrong}`;
       const isSound = hasRoom && !this.isLocal && !store.hasLostMuch;
-      if (isSound && mark.lostUntil !== undefined) return `${place}: a failover cost what was trimmed`;
+      if (isSound && mark.lostUntil !== undefined) return `${place}: a failover lost trimmed entries`;
     }
     return undefined;
   }
 
-  /** Hosts go to other clusters from now on, in another layout, or with fewer or more digits. */
+  /** Changes the hosts' storage cluster, layout or number of significant digits. */
   changeRoutes(): void {
     if (this.#layout !== undefined) this.#layout = LAYOUTS[1 + randomBelow(this.#random, LAYOUTS.length - 1)];
     if (!this.hasRoutes) return;

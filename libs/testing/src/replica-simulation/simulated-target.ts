@@ -1,6 +1,6 @@
 /**
- * A store that fails, loses what it acknowledged last, comes back empty or from an old copy of its data,
- * refuses or answers late.
+ * A store that fails, rejects writes, responds late, loses its last acknowledged writes, or restarts empty or
+ * from an old backup.
  */
 import { Fault, randomBelow, type Clock, type Random } from '@ringwatch/kernel';
 import { sameReport, type Report } from '@ringwatch/metrics';
@@ -22,49 +22,51 @@ interface Watermark {
   readonly atMs: number;
 }
 
-/** Does something in the store, unless it is another one than `to`. */
+/** Runs `work` in the store, unless the store's identity differs from `to`. */
 type Call = <T>(work: () => T, to?: StoreIdentity) => Promise<T>;
 
-/** How a server comes to lack what was done last. */
+/** An undo record, used to lose recent changes. */
 interface Change {
   readonly atMs: number;
   readonly undo: () => void;
 }
 
-/** What a failover loses at most: less than the flusher's trail. */
+/** The most that a failover loses. It is shorter than the period that the flusher can replay. */
 export const LOST_MS_MAX = 40_000;
 const COPY_AGE_MS_MAX = 10 * 60_000;
-/** A command whose sender has given up may still arrive: of so many one, and so much later at most. */
-const BELATED_PART = 0.005;
-const BELATED_MS_MAX = 60_000;
+/** The fraction of commands that arrive after their sender has timed out, and their maximum delay. */
+const LATE_PART = 0.005;
+const LATE_MS_MAX = 60_000;
 const TIMEOUT_MS = 1_500;
 /** Longer than a run. */
 const RETENTION_MS = 2 * 3_600_000;
-/** Short, so that a run has many of them. */
+/** Short, so that a run spans many windows. */
 const PACKED_WINDOW_SECONDS = 30;
 
 export class SimulatedStore {
   readonly hosts = new Map<string, Map<number, Kept>>();
-  /** Hosts and timestamps of all that was ever written, whatever became of it. */
+  /** The host and timestamp of every report ever written, including lost and deleted ones. */
   readonly taken = new Set<string>();
   isFailing = false;
   isSlow = false;
   server = 1;
   data = 1;
-  /** What a replica's own store remembers of the log. */
+  /** The flush mark that a local store persists. */
   mark: FlushMark | undefined;
-  /** True when it has lost more than a failover does. */
+  /** True if the store has lost more than a failover can lose. */
   hasLostMuch = false;
-  /** It never loses more than that: what a failover may cost is seen best without worse. */
+  /**
+   * If true, the store never loses more than in a failover, so that worse faults cannot mask failover bugs.
+   */
   readonly #isSound: boolean;
-  /** Where the log deleted a host last, and where it has what was written of it last. */
+  /** The log positions of each host's last deletion and last write. */
   readonly #deleted = new Map<string, LogPosition>();
   readonly #written = new Map<string, LogPosition>();
-  /** Its packed history. */
+  /** The store's packed tier. */
   readonly redis = new SimulatedRedis((key, value) => this.#set(this.redis.values, key, value));
-  /** What was done to hosts, in this order; reports know themselves when they were written. */
+  /** Undo records of host changes, in order. Reports carry their own write time. */
   readonly #journal: Change[] = [];
-  /** How far a shared store was told to have the log, and when. */
+  /** The watermarks written to a shared store, with their times. */
   readonly #watermarks: Watermark[] = [];
   readonly #packedWatermarks: Watermark[] = [];
 
@@ -75,17 +77,17 @@ export class SimulatedStore {
     this.#isSound = random.next() < 0.5;
   }
 
-  /** How often it has become another one. */
+  /** Number of times the store's identity has changed. */
   get changes(): number {
     return this.server + this.data - 2;
   }
 
-  /** Another server takes over, which lacks what was written last. */
+  /** Fails over to a server that lacks the most recent writes. */
   failOver(): void {
     this.#loseSince(this.time.nowMs - randomBelow(this.random, LOST_MS_MAX));
   }
 
-  /** The server starts from what it saved last. */
+  /** Restarts the server from its last save. */
   restore(): void {
     if (this.#isSound) return this.failOver();
     this.hasLostMuch = true;
@@ -114,33 +116,33 @@ export class SimulatedStore {
     this.#packedWatermarks.length = 0;
   }
 
-  /** True when it is the one that `identity` tells of. */
+  /** True if the store has this identity. */
   is({ server, data }: StoreIdentity): boolean {
     return server === String(this.server) && data === String(this.data);
   }
 
-  /** The store as one life of a node calls it. */
+  /** Returns the function through which one process calls the store. */
   #caller(scope: StorageTarget['scope'], isOver: () => boolean): Call {
     return (work, to) =>
       new Promise((resolve, reject) => {
-        if (scope === 'shared' && this.random.next() < BELATED_PART) {
-          this.#belate(work);
+        if (scope === 'shared' && this.random.next() < LATE_PART) {
+          this.#deliverLate(work);
           this.time.after(TIMEOUT_MS, () => {
-            if (!isOver()) reject(new Fault('unavailable', 'the store does not answer in time'));
+            if (!isOver()) reject(new Fault('unavailable', 'the store timed out'));
           });
           return;
         }
         this.time.after(randomBelow(this.random, this.isSlow ? 3_000 : 10), () => {
           if (isOver()) return;
-          if (this.isFailing) reject(new Fault('unavailable', 'the store does not answer'));
+          if (this.isFailing) reject(new Fault('unavailable', 'the store is unavailable'));
           else if (to !== undefined && !this.is(to))
-            reject(new Fault('unavailable', 'the store is another one'));
+            reject(new Fault('unavailable', 'the store identity has changed'));
           else resolve(work());
         });
       });
   }
 
-  /** Its raw reports, as one life of a node reaches them. */
+  /** Returns the raw tier as a storage target for one process. */
   target(id: string, scope: StorageTarget['scope'], isOver: () => boolean): StorageTarget {
     const call = this.#caller(scope, isOver);
     return {
@@ -163,7 +165,7 @@ export class SimulatedStore {
     };
   }
 
-  /** Its packed history, by the code that writes a real Redis. */
+  /** Returns the packed tier as a storage target, using the production Redis writer. */
   packedTarget(id: string, clock: Clock, shareBytes: number, isOver: () => boolean): StorageTarget {
     const call = this.#caller('shared', isOver);
     let written: StoreIdentity | undefined;
@@ -192,7 +194,8 @@ export class SimulatedStore {
         passOver: () => undefined,
         state: {
           check: (to) => {
-            if (to !== undefined && !this.is(to)) throw new Fault('unavailable', 'the store is another one');
+            if (to !== undefined && !this.is(to))
+              throw new Fault('unavailable', 'the store identity has changed');
             written = to;
           },
           readWatermark: async () => undefined,
@@ -221,10 +224,10 @@ export class SimulatedStore {
     };
   }
 
-  /** It arrives if the same server is there then, be its sender gone or not. */
-  #belate(work: () => unknown): void {
+  /** Delivers a command late, even if its sender has exited, provided that the server is unchanged. */
+  #deliverLate(work: () => unknown): void {
     const { changes } = this;
-    this.time.after(randomBelow(this.random, BELATED_MS_MAX), () => {
+    this.time.after(randomBelow(this.random, LATE_MS_MAX), () => {
       if (this.changes === changes && !this.isFailing) work();
     });
   }
@@ -268,7 +271,7 @@ export class SimulatedStore {
   }
 }
 
-/** As the scripts of Redis do it: below 0 when `position` is before `known`. */
+/** Compares positions as the Redis scripts do: negative if `position` precedes `known`. */
 function compare(position: LogPosition, known: LogPosition | undefined): number {
   if (known === undefined) return 1;
   return position.index - known.index;

@@ -1,13 +1,15 @@
-/** A subscriber that resumes where it was, at one replica after the other, and compares with the truth. */
+/**
+ * A subscriber that resumes from its cursor on one replica after another, and checks events against `Truth`.
+ */
 import { decodeBlock, LIMITS_CEILING, sameReport, SchemaTable } from '@ringwatch/metrics';
 import { blockOf, type Feed } from '@ringwatch/replica';
 import type { Truth } from './truth.ts';
 
 export class Subscriber {
   resets = 0;
-  /** Everything up to here was seen, or came with a reset. */
+  /** All entries up to this index were delivered or covered by a reset. */
   #index = 0;
-  /** Of the truth's stream, the next one wanted. */
+  /** Position of the next expected report in `Truth.stream`. */
   #next = 0;
   #turn = 0;
   readonly #schemas = new SchemaTable();
@@ -21,7 +23,7 @@ export class Subscriber {
     const turn = ++this.#turn;
     const cursor = { logId: 'simulated', fromIndex: this.#index + 1 };
     for await (const event of feed.read(cursor, signal)) {
-      // A replica that died in the middle is never heard of again, but its last words may be.
+      // Ignore late events from a replica that died during an earlier subscription.
       if (turn !== this.#turn) return;
       if (event.kind === 'reset' && event.complete) this.#reset(event.index);
       if (event.kind !== 'applied') continue;
@@ -30,7 +32,7 @@ export class Subscriber {
       for (const report of decodeBlock(block, this.#schemas, LIMITS_CEILING)) {
         const wanted = this.truth.stream[this.#next++];
         if (wanted?.index === event.index && sameReport(wanted.report, report)) continue;
-        this.fail(`a subscriber got entry ${event.index} where ${wanted?.index} was next`);
+        this.fail(`a subscriber got entry ${event.index}, expected ${wanted?.index}`);
         return;
       }
     }

@@ -1,6 +1,6 @@
 /**
- * What has to be found, from the outcomes that the first replica had for each entry; the other replicas must
- * have the same.
+ * The expected state, built from the outcomes of the first replica to apply each entry. The other replicas
+ * must produce the same outcomes.
  */
 import { sameReport, type Report } from '@ringwatch/metrics';
 import { ReportStatus, type AppliedEntry } from '@ringwatch/partition';
@@ -9,29 +9,29 @@ import { forgottenHosts, type FlushMark } from '@ringwatch/replica';
 export interface KeptReport {
   readonly index: number;
   readonly report: Report;
-  /** Where it was logged last, and the places that have to have it since. */
+  /** The entry that last logged the report, and the storage tiers that must have it since then. */
   held: { readonly index: number; readonly places: readonly string[] };
 }
 
-/** What a place of a store has. */
+/** The contents of one storage tier. */
 export interface StoreContent {
-  /** By host its timestamps. */
+  /** Timestamps by host. */
   readonly hosts: () => ReadonlyMap<string, { has(timestamp: number): boolean; keys(): Iterable<number> }>;
-  /** Hosts and timestamps of all that was ever written there. */
+  /** The host and timestamp of every report ever written to the tier. */
   readonly taken: ReadonlySet<string>;
 }
 
 export class Truth {
   /** By host, by timestamp. */
   readonly hosts = new Map<string, Map<number, KeptReport>>();
-  /** By host: the entry that forgot it last. */
+  /** For each host, the entry that last deleted it. */
   readonly #forgottenAt = new Map<string, number>();
   readonly #outcomes = new Map<number, string>();
-  /** Everything accepted or late, in the order of the log: what a subscriber has to see. */
+  /** All accepted and late reports in log order, which a subscriber must see. */
   readonly stream: KeptReport[] = [];
-  /** So many of the stream are trimmed. */
+  /** Number of reports of the stream that are trimmed. */
   #trimmed = 0;
-  /** Those of them that were logged again. */
+  /** The trimmed reports that were logged again. */
   #carried: KeptReport[] = [];
   readonly counts = {
     accepted: 0,
@@ -42,7 +42,7 @@ export class Truth {
     carriedReports: 0,
   };
 
-  /** @returns what is wrong, if anything: another replica had other outcomes. */
+  /** @returns a violation if another replica had different outcomes. */
   applied(
     { index, entry, statuses }: AppliedEntry,
     reportsOf: () => readonly Report[],
@@ -50,7 +50,8 @@ export class Truth {
   ): string | undefined {
     const outcome = `${entry.kind} ${statuses.join()}`;
     const known = this.#outcomes.get(index);
-    if (known !== undefined) return known === outcome ? undefined : `entry ${index}: ${known} and ${outcome}`;
+    if (known !== undefined)
+      return known === outcome ? undefined : `entry ${index} has different outcomes: ${known} and ${outcome}`;
     this.#outcomes.set(index, outcome);
     if (entry.kind !== 'carried') for (const status of statuses) this.#count(entry.kind, status);
     for (const hostId of forgottenHosts({ index, entry, statuses })) {
@@ -71,7 +72,7 @@ export class Truth {
     if (known !== undefined && sameReport(known.report, report)) known.held = held;
   }
 
-  /** The first content of a key stays, also when a late report says something else. */
+  /** Records a report. The first content for a host and timestamp wins, even against a late report. */
   #keep(held: KeptReport['held'], report: Report): void {
     const reports = this.hosts.get(report.hostId) ?? new Map<number, KeptReport>();
     this.hosts.set(report.hostId, reports);
@@ -88,7 +89,9 @@ export class Truth {
     else if (status === ReportStatus.late) this.counts.lateReports++;
   }
 
-  /** A report before `firstIndex`, where the log is trimmed to, that one of its places never had. */
+  /**
+   * Returns a violation if a report before `firstIndex` was trimmed without reaching all its storage tiers.
+   */
   trimmed(firstIndex: number, contentOf: (place: string) => StoreContent): string | undefined {
     const gone = this.#carried;
     for (let kept = this.stream[this.#trimmed]; kept !== undefined; kept = this.stream[++this.#trimmed]) {
@@ -99,7 +102,7 @@ export class Truth {
     for (const kept of gone) {
       const { index, report, held } = kept;
       const { hostId, timestamp } = report;
-      // Of several for one time the first stays, and no host that was deleted has any.
+      // Skip reports that lost to an earlier one with the same timestamp, and reports of deleted hosts.
       if (held.index >= firstIndex || this.hosts.get(hostId)?.get(timestamp) !== kept) continue;
       const key = `${hostId} ${timestamp}`;
       const lacking = held.places.find((place) => !contentOf(place).taken.has(key));
@@ -108,7 +111,7 @@ export class Truth {
     return undefined;
   }
 
-  /** A report that the store should have by `mark`, and has not. */
+  /** Returns a violation if the store lacks a report that `mark` counts as flushed. */
   lacking(
     store: StoreContent,
     place: string,
@@ -126,19 +129,19 @@ export class Truth {
     return undefined;
   }
 
-  /** A report that the store still has, or has again, although its host was forgotten up to `mark`. */
+  /** Returns a violation if the store has a report of a host whose deletion `mark` counts as flushed. */
   revived(store: StoreContent, { flushed }: FlushMark): string | undefined {
     const stored = store.hosts();
     for (const [hostId, index] of this.#forgottenAt) {
       if (index > flushed) continue;
       for (const timestamp of stored.get(hostId)?.keys() ?? [])
         if (this.hosts.get(hostId)?.has(timestamp) !== true)
-          return `the store has ${hostId} at ${timestamp}, forgotten by entry ${index} of ${flushed}`;
+          return `the store has ${hostId} at ${timestamp}, deleted by entry ${index} of ${flushed}`;
     }
     return undefined;
   }
 
-  /** What is wrong with an answer about a host from `start` on, before `end`. */
+  /** Checks a query result for a host in `[start, end)`, and returns the first violation. */
   compare(
     hostId: string,
     [start, end]: readonly [number, number],
@@ -151,7 +154,7 @@ export class Truth {
     for (const { index, report } of wanted) {
       const same = found.get(report.timestamp);
       if (same === undefined) return `${hostId} at ${report.timestamp}, entry ${index}, is missing`;
-      if (!sameReport(same, report)) return `${hostId} at ${report.timestamp} has other content`;
+      if (!sameReport(same, report)) return `${hostId} at ${report.timestamp} has the wrong content`;
     }
     if (answer.length > wanted.length)
       return `${hostId} has ${answer.length} reports instead of ${wanted.length}`;

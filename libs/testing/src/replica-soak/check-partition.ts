@@ -1,22 +1,22 @@
-/** Compares a replica and its store with what is expected of them. The first difference is told. */
+/** Compares a replica and its store with the expected state, and reports the first difference. */
 import type { Replica } from '@ringwatch/replica';
 import { codeOfReport } from './coded-report.ts';
 import type { ExpectedHost, ExpectedPartition } from './expected-partition.ts';
-import type { RememberingStore } from './remembering-store.ts';
+import type { SoakStore } from './soak-store.ts';
 
-/** A query goes back by this, seconds: beyond what the log retains. */
+/** The query range in seconds, which reaches beyond the retained log. */
 const ASKED_SECONDS = 3_600;
 const ASKED_MAX = 10_000;
 
-/** A replica that has just started: it has all that was acknowledged, here or in its store. */
+/** Checks that every acknowledged report is in a newly started replica or in its store. */
 export async function checkStarted(
   replica: Replica,
   expected: ExpectedPartition,
-  store: RememberingStore,
+  store: SoakStore,
 ): Promise<string | undefined> {
   const { state } = replica;
   if (state.appliedIndex !== expected.appliedIndex)
-    return `entries up to ${state.appliedIndex} are there, not up to ${expected.appliedIndex}`;
+    return `the applied index is ${state.appliedIndex}, expected ${expected.appliedIndex}`;
   if (state.firstIndex !== expected.firstIndex)
     return `the log is retained from ${state.firstIndex}, not from ${expected.firstIndex}`;
   if (state.hosts.size !== expected.hosts.size)
@@ -36,7 +36,7 @@ function checkHost(
   { state }: Replica,
   hostId: string,
   { kept, retained, forgotten }: ExpectedHost,
-  store: RememberingStore,
+  store: SoakStore,
 ): string | undefined {
   const places = state.placesOf(hostId, Number.NEGATIVE_INFINITY, Infinity, Infinity);
   const strange = places.find(({ timestamp, index }) => retained.get(timestamp)?.index !== index);
@@ -48,12 +48,12 @@ function checkHost(
   for (const [timestamp, { code, index }] of kept) {
     const found = stored?.get(timestamp);
     if (found === code || (found === undefined && index >= state.firstIndex)) continue;
-    return `the report of ${timestamp}, entry ${index}, is ${found === undefined ? 'lost' : 'another one'}`;
+    return `the report of ${timestamp}, entry ${index}, is ${found === undefined ? 'lost' : 'different'}`;
   }
   return undefined;
 }
 
-/** The newest hour of a host, as a client gets it. */
+/** Checks a client's query for the last hour of a host. */
 async function checkAnswer(
   { query }: Replica,
   hostId: string,
@@ -63,14 +63,14 @@ async function checkAnswer(
   const { reports, missing } = await query.range(hostId, start, Infinity, ASKED_MAX);
   if (missing[0] !== undefined) return missing[0].why;
   const strange = reports.find((report) => kept.get(report.timestamp)?.code !== codeOfReport(report));
-  if (strange !== undefined) return `the report of ${strange.timestamp} is another one`;
+  if (strange !== undefined) return `the report of ${strange.timestamp} has the wrong content`;
   let wanted = 0;
   for (const timestamp of kept.keys()) if (timestamp >= start) wanted++;
   return reports.length === wanted ? undefined : `${reports.length} reports instead of ${wanted}`;
 }
 
-/** After an orderly stop the store has exactly what was acknowledged of the hosts that are known. */
-export function checkStored({ hosts }: ExpectedPartition, store: RememberingStore): string | undefined {
+/** Checks that after a graceful stop the store has exactly the acknowledged reports of the known hosts. */
+export function checkStored({ hosts }: ExpectedPartition, store: SoakStore): string | undefined {
   for (const [hostId, reports] of store.hosts) {
     const kept = hosts.get(hostId)?.kept;
     if (kept?.size !== reports.size)

@@ -1,7 +1,7 @@
 /** Reports whose content is one number, so that millions of them can be remembered and compared. */
 import { packValues, schemaOf, type Block, type Report } from '@ringwatch/metrics';
 
-/** Each has one column. The first is the usual one. */
+/** Each schema has one column. The first schema is the common one. */
 const SCHEMAS = Array.from({ length: 16 }, (_, i) => schemaOf([i === 0 ? 'load1' : `rare${i}`]));
 const SCHEMA_NUMBERS = new Map(SCHEMAS.map(({ hash }, i) => [hash, i]));
 export const SCHEMA_COUNT = SCHEMAS.length;
@@ -14,7 +14,7 @@ export function reportOf(hostId: string, timestamp: number, code: number): Repor
   return { hostId, timestamp, intervalMs: REPORT_EVERY_MS, labels: undefined, schema, values, late: false };
 }
 
-/** The number for schema and value. */
+/** Encodes a schema and a value as one number. */
 export function codeOf(schema: number, value: number): number {
   return schema * VALUE_MAX + value;
 }
@@ -23,12 +23,12 @@ export function schemaNumberOf(code: number): number {
   return Math.floor(code / VALUE_MAX);
 }
 
-/** The content of a report that {@link reportOf} made, whatever way it has gone since. */
+/** Recovers the code of a report that {@link reportOf} created. */
 export function codeOfReport({ schema, values }: Report): number {
   return codeOf(SCHEMA_NUMBERS.get(schema.hash) as number, values.readDoubleLE(0));
 }
 
-/** The same for each record of a block, by its place. */
+/** Returns the codes of a block's records, by record index. */
 export function codesOf(block: Block): (at: number) => number {
   const numbers = block.schemas.map(({ hash }) => SCHEMA_NUMBERS.get(hash.toString('hex')) as number);
   return (at) => codeOf(numbers[block.schemaAt(at)] as number, block.bytes.readDoubleLE(block.valuesAt(at)));

@@ -1,7 +1,6 @@
 /**
- * What a partition must answer and keep, worked out from the entries of its log in the plainest way. It sees
- * every entry once and outlives all restarts; what a restarted replica applies again must have the same
- * outcomes as the first time.
+ * A simple reference model of a partition, computed from its log entries. It sees each entry once and
+ * survives all restarts. Entries that a restarted replica replays must have their original outcomes.
  */
 import {
   ForgetStatus,
@@ -14,18 +13,18 @@ import {
 import type { Block } from '@ringwatch/metrics';
 import { codesOf, schemaNumberOf } from './coded-report.ts';
 
-/** A report that counts: its content, and the entry that brought it. */
+/** An accepted report: its content and the index of its entry. */
 export interface Kept {
   readonly code: number;
   readonly index: number;
 }
 
 export interface ExpectedHost {
-  /** All that was acknowledged, by timestamp: the first content of each. */
+  /** The first content of every acknowledged report, by timestamp. */
   readonly kept: Map<number, Kept>;
-  /** Those that the log retains, in its order. */
+  /** The reports in the retained log, in log order. */
   readonly retained: Map<number, Kept>;
-  /** The greatest timestamp that is not retained any more. */
+  /** The greatest timestamp that is no longer retained. */
   forgotten: number;
   lastSeenMs: number;
   latestTimestamp: number;
@@ -36,34 +35,34 @@ export interface ExpectedHost {
 
 const HOUR_MS = 3_600_000;
 const CLOCK_SLACK_MS = 1_000;
-/** Of the hash FNV-1a. */
+/** The FNV-1a prime. */
 const PRIME = 0x01000193;
-/** No restart goes back further: the log is bounded. */
+/** No restart replays more entries than this, because the log is bounded. */
 const REPLAYED_MAX = 5_000;
 
 export class ExpectedPartition {
   readonly hosts = new Map<string, ExpectedHost>();
-  /** Reports by their status, and hosts that were forgotten. */
+  /** Counts of reports by status, and of deleted hosts. */
   readonly counts = new Uint32Array(Object.keys(ReportStatus).length);
   forgottenHosts = 0;
-  /** Of all outcomes so far: equal runs have equal ones. */
+  /** Hash of all outcomes so far. Identical runs have the same fingerprint. */
   fingerprint = 0;
   appliedIndex = 0;
   firstIndex = 1;
-  /** A number per entry for all its outcomes, of the last {@link REPLAYED_MAX}. */
+  /** A digest of the outcomes of each of the last {@link REPLAYED_MAX} entries. */
   readonly #outcomes = new Map<number, number>();
   #timeMs = 0;
   #newHosts = { hour: 0, count: 0 };
 
   constructor(private settings: PartitionSettings) {}
 
-  /** @returns what is wrong with the outcomes of an entry, if anything. */
+  /** @returns a violation if the entry's outcomes are wrong. */
   applied({ index, entry, statuses }: AppliedEntry): string | undefined {
     const outcome = digestOf(entry.timeMs, statuses);
     if (index <= this.appliedIndex) {
       const known = this.#outcomes.get(index);
       if (known === outcome) return undefined;
-      return `entry ${index} ${known === undefined ? 'should be gone' : 'has other outcomes than before'}`;
+      return `entry ${index} ${known === undefined ? 'should be compacted' : 'changed its outcomes'}`;
     }
     this.appliedIndex = index;
     this.fingerprint = Math.imul(this.fingerprint ^ outcome, PRIME);
@@ -76,7 +75,7 @@ export class ExpectedPartition {
     return `item ${wrong} of entry ${index} (${entry.kind}): ${statuses[wrong]} instead of ${wanted[wrong]}`;
   }
 
-  /** Lets go of what is not retained any more. */
+  /** Drops the host's reports that are no longer retained. */
   trimmed(host: ExpectedHost): ExpectedHost {
     for (const [timestamp, { index }] of host.retained) {
       if (index >= this.firstIndex) break;
@@ -136,7 +135,7 @@ export class ExpectedPartition {
     if (!this.#admits(host, schema)) return ReportStatus.schemaQuota;
     host.lastSeenMs = this.#timeMs;
     const isLate = timestamp <= host.forgotten;
-    // What is dated after the leader's time is not news for ever.
+    // A report dated after the leader's time must not remain the latest report for ever.
     const isAhead = !isLate && host.latestTimestamp * 1_000 > this.#timeMs + CLOCK_SLACK_MS;
     if (timestamp >= host.latestTimestamp || isAhead) {
       host.latestTimestamp = timestamp;
@@ -147,7 +146,7 @@ export class ExpectedPartition {
     return isLate ? ReportStatus.late : ReportStatus.accepted;
   }
 
-  /** Undefined when there were too many new ones in this hour. */
+  /** Returns undefined if the hourly quota of new hosts is exhausted. */
   #addHost(hostId: string): ExpectedHost | undefined {
     const hour = Math.floor(this.#timeMs / HOUR_MS);
     if (hour !== this.#newHosts.hour) this.#newHosts = { hour, count: 0 };
@@ -167,7 +166,7 @@ export class ExpectedPartition {
     return host;
   }
 
-  /** New schemas of a host are counted by the hour; the one it used last is not new. */
+  /** Applies a host's hourly quota of new schemas. Its most recent schema does not count as new. */
   #admits(host: ExpectedHost, schema: number): boolean {
     const hour = Math.floor(this.#timeMs / HOUR_MS);
     if (hour !== host.schemaHour) {

@@ -1,6 +1,6 @@
 /**
- * Hosts that report every ten seconds, come and go, and do now and then what hosts do: repeat a report, say
- * something else under its timestamp, bring one minutes or hours later, change their metrics too often.
+ * Hosts that report every ten seconds, join and leave. They occasionally send duplicates, conflicting reports
+ * and reports that are minutes or hours late, and change their schema too often.
  */
 import { randomBelow, type Random } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
@@ -8,21 +8,21 @@ import { codeOf, REPORT_EVERY_MS, reportOf, SCHEMA_COUNT, VALUE_MAX } from './co
 import type { ExpectedPartition } from './expected-partition.ts';
 
 const HOSTS = 22;
-/** Instants between two events of a kind, on average. */
+/** Mean number of report intervals between two events of each kind. */
 const EVERY = {
   /** A host is replaced by another one; per host. */
   churn: 12_000,
   /** A report is not sent in time; per host. */
   gap: 200,
-  /** Something odd about an earlier report. */
+  /** A duplicate, conflicting or late version of an earlier report. */
   oddity: 8,
   manyHosts: 900,
   manySchemas: 700,
 };
-/** Of the hosts that come, this part was there before. */
+/** Fraction of joining hosts that have reported before. */
 const RETURN_RATIO = 0.3;
 const KNOWN_HOSTS_MAX = 100;
-/** Most oddities are about the last minutes, some about the last hours. */
+/** Most irregular reports concern the last minutes, and some the last hours. */
 const AGES_MAX = [12, 120, 1_500] as const;
 
 export class ReportingHosts {
@@ -38,7 +38,7 @@ export class ReportingHosts {
     this.#numbers = Array.from({ length: HOSTS }, () => this.#newNumber());
   }
 
-  /** What is sent at an instant, in milliseconds since the start. */
+  /** Returns the reports sent at `instantMs`, in milliseconds since the start. */
   reportsAt(instantMs: number): Report[] {
     const reports: Report[] = [];
     for (const [i, number] of this.#numbers.entries()) {
@@ -52,14 +52,14 @@ export class ReportingHosts {
       const number = this.#anyNumber();
       for (let age = 1; age <= 6; age++) {
         const code = codeOf(randomBelow(this.random, SCHEMA_COUNT), age);
-        // In a gap it is accepted, or refused for its schema; else it contradicts what was there.
+        // In a gap, this report is accepted or rejected for its schema. Otherwise it is a conflict.
         reports.push(reportOf(`host-${number}`, this.#timestampOf(number, instantMs) - age / 100, code));
       }
     }
     return reports;
   }
 
-  /** One of those that report now. */
+  /** Returns a random active host. */
   anyHostId(): string {
     return `host-${this.#anyNumber()}`;
   }
@@ -69,7 +69,7 @@ export class ReportingHosts {
     return reportOf(`host-${number}`, this.#timestampOf(number, instantMs), codeOf(0, value));
   }
 
-  /** An earlier report again, the same or another one; or one that was not sent in time. */
+  /** Returns a duplicate of an earlier report, a conflicting report, or a late one. */
   #oddity(instantMs: number): Report {
     const number = this.#anyNumber();
     const age = 1 + randomBelow(this.random, AGES_MAX[randomBelow(this.random, AGES_MAX.length)] as number);

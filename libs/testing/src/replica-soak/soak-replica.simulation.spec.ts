@@ -3,7 +3,7 @@ import { soakReplica } from './soak-replica.ts';
 
 const HOUR_MS = 3_600_000;
 
-test('a partition that is stopped and killed finds what it should, seed 1', async () => {
+test('a partition keeps its data across stops and kills, seed 1', async () => {
   const { violation, counters } = await soakReplica({ seed: 1, durationMs: 7 * HOUR_MS, starts: 14 });
   expect(violation).toBeUndefined();
   const {

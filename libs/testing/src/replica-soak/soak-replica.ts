@@ -1,11 +1,11 @@
 /**
- * Weeks of one partition as a broker runs it, in virtual time: hosts report every ten seconds, the process is
- * stopped or killed at random moments and started again. Checked at every start and at the end:
+ * Runs one partition for weeks of virtual time, wired as in a broker. Hosts report every ten seconds, and the
+ * process is stopped or killed at random and restarted. Every start and the end of the run check that:
  *
- * 1. The start succeeds, and what is applied again has the outcomes that it had before.
- * 2. Each outcome is that of a plain model: accepted, duplicate, conflict, late, over a quota.
- * 3. Every acknowledged report is in the retained log or in the store, with the content that came first.
- * 4. The log on disk and what the state remembers stay bounded.
+ * 1. The start succeeds, and replayed entries have their original outcomes.
+ * 2. Each outcome (accepted, duplicate, conflict, late, over quota) matches a reference model.
+ * 3. Every acknowledged report is in the retained log or in the store, with its first content.
+ * 4. The log on disk and the in-memory state stay bounded.
  */
 import { Fault, randomBelow } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
@@ -16,24 +16,24 @@ import { SimulatedCrash, SimulatedLogDisk } from '@ringwatch/raft-node/internal'
 import { checkStarted, checkStored } from './check-partition.ts';
 import { codeOfReport, REPORT_EVERY_MS } from './coded-report.ts';
 import { ExpectedPartition } from './expected-partition.ts';
-import { RememberingStore } from './remembering-store.ts';
+import { SoakStore } from './soak-store.ts';
 import { ReportingHosts } from './reporting-hosts.ts';
 import { LOG_BYTES_MAX, SoakedBroker, type SoakWorld } from './soaked-broker.ts';
 
 export interface SoakOptions {
   readonly seed: number;
   readonly durationMs: number;
-  /** Starts in all, about. */
+  /** Approximate total number of starts. */
   readonly starts: number;
 }
 
 export interface SoakResult {
   readonly counters: SoakCounters;
-  /** The first thing that was wrong. */
+  /** The first violated invariant. */
   readonly violation: string | undefined;
 }
 
-/** What a run has tried. */
+/** Event counts of a run. */
 export type SoakCounters = Readonly<Record<string, number>>;
 
 const HALF_DAY_MS = 12 * 3_600_000;
@@ -43,33 +43,33 @@ const HOST_RETENTION_MS = 6 * 3_600_000;
 /** A start, a stop or a query that takes longer is stuck. */
 const PATIENCE_MS = 60_000;
 const SYNC_MS_MAX = 4;
-/** Within so long after reports come in something is on its way to the disk. */
+/** Disk writes are in flight for this long after reports arrive. */
 const BUSY_MS = 15;
 const KILL_RATIO = 0.6;
 const KILLED_START_RATIO = 0.15;
-/** Of the disk, while it is busy. */
+/** Maximum number of disk operations before an injected kill. */
 const OPERATIONS_MAX = 10;
-/** Of a life's length. */
+/** Maximum downtime, as a fraction of the mean process lifetime. */
 const DOWN_RATIO_MAX = 0.1;
-/** A full log takes what was on its way, and what makes room. */
+/** A full log may exceed its limit by this factor, for in-flight entries and the entries that free space. */
 const EXCESS_MAX = 1.25;
-/** As many as hosts have sent in some hours. */
+/** The number of reports that the hosts send in a few hours. */
 const UNANSWERED_MAX = 30_000;
-/** Fits into an entry, whose size is bounded by that of the log. */
+/** A batch must fit into one entry, whose size is bounded by the log's size. */
 const BATCH_REPORTS_MAX = 500;
-/** Instants between two events of a kind, on average. */
+/** Mean number of report intervals between two events of each kind. */
 const DELETE_EVERY = 1_000;
 const SILENCE_EVERY = 1_500;
 const OUTAGE_EVERY = 5_000;
 const DELETE_AFTER_MS = 5_000;
 const SILENCE_MS_MAX = 45 * 60_000;
 const OUTAGE_MS_MAX = 10 * 60_000;
-/** One in so many lasts long enough to fill the log. */
+/** One in this many outages lasts long enough to fill the log. */
 const LONG_OUTAGE_EVERY = 8;
 const LONG_OUTAGE_MS_MAX = 3 * 3_600_000;
-/** Starts between two events of a kind, on average. */
+/** Mean number of starts between two events of each kind. */
 const RESTLESS_EVERY = 60;
-const MISSET_EVERY = 10;
+const CLOCK_SKEW_EVERY = 10;
 const RESTLESS_MS_MAX = 6 * 3_600_000;
 const RESTLESS_LIFE_MS = 5 * 60_000;
 const MISSET_MS_MAX = 3_600_000;
@@ -86,7 +86,7 @@ export async function soakReplica(options: SoakOptions): Promise<SoakResult> {
   return { counters: soak.counters, violation: soak.violation };
 }
 
-/** A short one, with a start each half hour. */
+/** A short soak run, with a restart every half hour. */
 export function soakHalfDay({ seed }: { readonly seed: number }): Promise<SoakResult> {
   return soakReplica({ seed, durationMs: HALF_DAY_MS, starts: 24 });
 }
@@ -102,10 +102,10 @@ class Soak {
   /** When hosts report next. */
   #nextMs = REPORT_EVERY_MS;
   #silentUntilMs = 0;
-  /** The process ends every few minutes until then. */
+  /** Until this time, the process exits every few minutes. */
   #restlessUntilMs = 0;
   #sendingTo: SoakedBroker | undefined;
-  /** Reports without an answer: they are sent again. */
+  /** Unacknowledged reports, which are resent. */
   readonly #unanswered: Report[] = [];
   readonly #tried = {
     starts: 0,
@@ -129,7 +129,7 @@ class Soak {
       time: this.#time,
       random,
       disk: new SimulatedLogDisk({ random, schedule }),
-      store: new RememberingStore(this.#time, random),
+      store: new SoakStore(this.#time, random),
       settings: SETTINGS,
       hostRetentionMs: HOST_RETENTION_MS,
       onApplied: (applied) => this.fail(this.#expected.applied(applied)),
@@ -154,11 +154,11 @@ class Soak {
     this.#tick();
     while (this.violation === undefined && this.#time.nowMs < durationMs) {
       const broker = await this.#start();
-      // Many lives are short, some are long.
+      // Lifetimes are exponentially distributed: many short ones and a few long ones.
       const meanMs = this.#time.nowMs < this.#restlessUntilMs ? RESTLESS_LIFE_MS : lifeMs;
       const endMs = this.#time.nowMs - Math.log(1 - this.#random.next()) * meanMs;
       await this.#pass(Math.min(endMs, durationMs));
-      // Between the instants nothing happens, and a kill would hardly matter.
+      // Kill near a report time, because the broker is idle in between.
       if (this.#random.next() < KILL_RATIO) await this.#kill(broker, this.#nextMs);
       else await this.#stop(broker);
       await this.#pass(this.#time.nowMs + this.#random.next() * meanMs * DOWN_RATIO_MAX);
@@ -186,9 +186,12 @@ class Soak {
       this.#tried.restlessTimes++;
       this.#restlessUntilMs = this.#time.nowMs + this.#random.next() * RESTLESS_MS_MAX;
     }
-    if (this.#happens(MISSET_EVERY)) {
+    if (this.#happens(CLOCK_SKEW_EVERY)) {
       this.#tried.missetClocks++;
-      broker.misset((this.#random.next() - 0.5) * 2 * MISSET_MS_MAX, this.#random.next() * MISSET_FOR_MS_MAX);
+      broker.skewClock(
+        (this.#random.next() - 0.5) * 2 * MISSET_MS_MAX,
+        this.#random.next() * MISSET_FOR_MS_MAX,
+      );
     }
     return broker;
   }
@@ -199,7 +202,7 @@ class Soak {
     await this.#settled('the stop', broker.stop());
   }
 
-  /** Soon after `afterMs`, perhaps in the middle of an operation of the disk. */
+  /** Kills the broker soon after `afterMs`, possibly during a disk operation. */
   async #kill(broker: SoakedBroker, afterMs: number): Promise<void> {
     const { disk } = this.#world;
     this.#tried.kills++;
@@ -220,7 +223,7 @@ class Soak {
     this.#world.disk.crash();
   }
 
-  /** Every ten seconds, whether a broker runs or not. */
+  /** Generates reports every ten seconds, whether or not a broker is running. */
   #tick(): void {
     this.#time.after(REPORT_EVERY_MS, () => {
       const { nowMs } = this.#time;
@@ -242,10 +245,10 @@ class Soak {
     });
   }
 
-  /** Everything that has no answer yet, batch after batch. A killed broker never answers. */
+  /** Sends all unacknowledged reports in batches. A killed broker never responds. */
   async #send(broker: SoakedBroker): Promise<void> {
     if (this.#unanswered.length > UNANSWERED_MAX)
-      return this.fail(`${this.#unanswered.length} reports have no answer`);
+      return this.fail(`${this.#unanswered.length} reports are unacknowledged`);
     if (this.#sendingTo === broker) return;
     this.#sendingTo = broker;
     try {
@@ -264,7 +267,7 @@ class Soak {
     if (this.#sendingTo === broker) this.#sendingTo = undefined;
   }
 
-  /** What a host is told of its report is true of that report. */
+  /** Checks that the status returned for each report is correct. */
   #answered(reports: readonly Report[], statuses: Uint8Array): void {
     reports.forEach((report, i) => {
       const kept = this.#expected.hosts.get(report.hostId)?.kept.get(report.timestamp);
@@ -274,7 +277,8 @@ class Soak {
         status === ReportStatus.accepted || status === ReportStatus.duplicate
           ? isSame
           : status !== ReportStatus.conflict || !isSame;
-      if (!isTrue) this.fail(`${report.hostId} was told ${status} of its report of ${report.timestamp}`);
+      if (!isTrue)
+        this.fail(`${report.hostId} got the wrong status ${status} for its report of ${report.timestamp}`);
     });
   }
 
@@ -296,7 +300,7 @@ class Soak {
     while (this.violation === undefined && this.#time.step(untilMs)) await turn();
   }
 
-  /** Lets time pass until there is a result. */
+  /** Advances time until `result` settles. */
   async #settled<T>(what: string, result: Promise<T>): Promise<T> {
     const untilMs = this.#time.nowMs + PATIENCE_MS;
     const state = { isSettled: false };
@@ -316,7 +320,7 @@ function selectionOf(reports: readonly Report[]): Selection {
   return { block, schemas, records };
 }
 
-/** Lets promises settle: what they lead to belongs to this instant. A tick comes when none is left to run. */
+/** Lets pending promises settle within the current virtual instant. The tick runs after all microtasks. */
 function turn(): Promise<void> {
   return new Promise((resolve) => process.nextTick(resolve));
 }

@@ -1,6 +1,6 @@
 /**
- * One process of a broker with one partition, wired as apps/broker does it: the production replica over a
- * Raft group of one member, on a simulated disk. Raft's ticks are slow, for nothing depends on them here.
+ * One broker process with one partition, wired as in apps/broker: the production replica over a single-member
+ * Raft group on a simulated disk. Raft ticks are slow, because nothing depends on them here.
  */
 import { assert, Fault, silentLogger, sleep, type Random } from '@ringwatch/kernel';
 import { confStateOf } from '@ringwatch/raft';
@@ -10,26 +10,26 @@ import { EntryCache, PartitionMachine, Replica, type ReplicaLog } from '@ringwat
 import { ProcessLife, SimulatedClock } from '../raft-simulation/simulated-process.ts';
 import type { VirtualTime } from '../raft-simulation/virtual-time.ts';
 import { SimulatedLogDisk } from '@ringwatch/raft-node/internal';
-import type { RememberingStore } from './remembering-store.ts';
+import type { SoakStore } from './soak-store.ts';
 
-/** What all processes of a run share. */
+/** State shared by all processes of a run. */
 export interface SoakWorld {
   readonly time: VirtualTime;
   readonly random: Random;
   readonly disk: SimulatedLogDisk;
-  readonly store: RememberingStore;
+  readonly store: SoakStore;
   readonly settings: PartitionSettings;
   readonly hostRetentionMs: number;
   readonly onApplied: (applied: AppliedEntry) => void;
   readonly onFailed: (fault: Fault) => void;
 }
 
-/** As in a broker the partition may keep half of it, and takes a snapshot after an eighth. */
+/** As in a broker, the partition may retain half of the log limit, and takes a snapshot after each eighth. */
 export const LOG_BYTES_MAX = 512 * 1024;
 const SHARE_BYTES = LOG_BYTES_MAX / 2;
 const SNAPSHOT_EVERY_BYTES = LOG_BYTES_MAX / 8;
 const SEGMENT_BYTES = 32 * 1024;
-/** Less than what is retained, so that some is read back from the disk. */
+/** Smaller than the retained log, so that some entries are read from disk. */
 const CACHE_BYTES = 32 * 1024;
 const MAINTAIN_EVERY_MS = 1_000;
 const HEARTBEAT_MS = 5_000;
@@ -44,7 +44,7 @@ export class SoakedBroker {
   readonly #machine: PartitionMachine;
   readonly #group: RaftGroup;
 
-  /** @throws {Fault} when the disk does not hold what it should. */
+  /** @throws {Fault} if the data on disk is corrupt or incomplete. */
   constructor(private readonly world: SoakWorld) {
     const { time, random, disk, onFailed } = world;
     const life = this.#life;
@@ -92,7 +92,7 @@ export class SoakedBroker {
     return this.#wal.sizeBytes;
   }
 
-  /** Resolves when everything in the log is applied and reports are taken. */
+  /** Resolves when the whole log is applied and the replica accepts reports. */
   async start(): Promise<void> {
     this.#group.campaign();
     while (!this.#group.isLeader) await sleep(this.#clock, ELECTED_POLL_MS);
@@ -103,8 +103,8 @@ export class SoakedBroker {
     this.#maintain();
   }
 
-  /** The machine's clock is wrong by `ms`, for a while. */
-  misset(ms: number, forMs: number): void {
+  /** Skews the wall clock by `ms` for `forMs`. */
+  skewClock(ms: number, forMs: number): void {
     this.#clock.jumpWall(ms);
     this.#clock.after(forMs, () => this.#clock.jumpWall(-ms));
   }
@@ -116,7 +116,7 @@ export class SoakedBroker {
     this.kill();
   }
 
-  /** The process is gone. What it wrote is there, synced or not. */
+  /** Kills the process. All written data survives, synced or not. */
   kill(): void {
     this.#life.end();
     this.world.disk.restart();
@@ -153,11 +153,11 @@ export class SoakedBroker {
   }
 }
 
-/** As the broker's, without a thread between. */
+/** Adapts a group as the broker does, but without a worker thread. */
 function replicaLogOf(groupOf: () => RaftGroup | undefined): ReplicaLog {
   const open = (): RaftGroup => {
     const group = groupOf();
-    assert(group !== undefined, 'a replica works when its group is open');
+    assert(group !== undefined, 'the group must be open before the replica uses it');
     return group;
   };
   return {

@@ -3,16 +3,16 @@ import { isCounter, packValues, schemaOf, valueAt, type Report, type Schema } fr
 import { START_MS } from './simulated-replica.ts';
 
 const USUAL = schemaOf(['load1']);
-/** Each is used so seldom that the state forgets it between. */
+/** Schemas that are used so rarely that the state evicts them between uses. */
 const RARE = Array.from({ length: 12 }, (_, i) => schemaOf(['load1', `rare${i}_total`]));
 const RARE_PART = 0.1;
-/** Some are minutes late, as those of an agent that was cut off. */
+/** Some reports are minutes late, like those of an agent that was disconnected. */
 const LATE_PART = 0.03;
 const LATE_MS_MAX = 15 * 60_000;
 
 /**
- * `report` as it is kept with so many significant digits, if any, by the rounding of the language; none of
- * its values has more than three digits before the point.
+ * Returns `report` as stored with `digits` significant digits, using JavaScript's own rounding as the
+ * reference. No value may have more than three digits before the decimal point.
  */
 export function asKept(report: Report, digits: number | undefined): Report {
   if (digits === undefined) return report;

@@ -1,6 +1,6 @@
 /**
- * A replica's own store in memory. Like the embedded one it saves what it is to remember of the log with the
- * next write, or within ten seconds; what a process that is killed had not saved is forgotten.
+ * An in-memory local store. Like the embedded store, it saves its flush mark with the next write or within
+ * ten seconds. A killed process loses an unsaved mark.
  */
 import { Fault, type Random } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
@@ -12,13 +12,13 @@ import { codeOfReport, reportOf } from './coded-report.ts';
 const WRITE_MS_MAX = 5;
 const SAVE_AFTER_MS = 10_000;
 
-export class RememberingStore {
+export class SoakStore {
   /** Content by timestamp, by host. */
   readonly hosts = new Map<string, Map<number, number>>();
   #mark: FlushMark | undefined;
-  /** It takes no writes until then, or until it is opened again. */
+  /** Writes fail until this time, or until the store is reopened. */
   failsUntilMs = 0;
-  /** Not saved yet. */
+  /** The unsaved flush mark. */
   #note: FlushMark | undefined;
 
   constructor(
@@ -26,16 +26,16 @@ export class RememberingStore {
     private readonly random: Random,
   ) {}
 
-  /** The store as one process has it open. */
+  /** Opens the store for one process. */
   open(life: ProcessLife): StorageTarget {
     this.#note = undefined;
     this.failsUntilMs = 0;
     const transact = <T>(work: () => T): Promise<T> =>
       new Promise((resolve, reject) => {
-        // The process may end before the commit, or between it and the answer.
+        // The process may exit before the commit, or between the commit and the response.
         this.#later(life, () => {
           if (this.time.nowMs < this.failsUntilMs)
-            return reject(new Fault('unavailable', 'the store takes no writes'));
+            return reject(new Fault('unavailable', 'the store rejects writes'));
           const result = work();
           this.#later(life, () => resolve(result));
         });
@@ -61,7 +61,7 @@ export class RememberingStore {
     };
   }
 
-  /** Saves what is left to save. */
+  /** Saves the pending flush mark. */
   close(): void {
     this.#mark = this.#note ?? this.#mark;
     this.#note = undefined;
