@@ -1,16 +1,14 @@
 /**
- * The full bundle of an app: a folder that runs alone with `node main.js`, without `npm install`. Measured: 3
- * MB instead of 52 MB, and half the start time.
+ * Builds an app's standalone bundle: a directory that runs with `node main.js`, without `npm install`.
+ * Compared with an installation, it takes 3 MB instead of 52 MB and starts in half the time.
  *
- * 1. Nest loads `@grpc/grpc-js`, the proto loader and `ws` by `createRequire(import.meta.url)('x')`, which
- *    bundlers leave alone; {@link inlineCreateRequire} turns that into a plain `require('x')`. (As an ESM
- *    import, `ws` loses its `Server`.)
- * 2. Optional packages of Nest and others that are not installed stay external; they are never reached at run
- *    time.
- * 3. lmdb is native and cannot be inlined: it is copied beside the bundle for apps that depend on the metrics
- *    store.
- * 4. Names are kept, because Nest prints class names. Stack traces in logs name the sources without
- *    `--enable-source-maps`, see libs/service/src/source-stack.ts.
+ * 1. Nest loads `@grpc/grpc-js`, the proto loader and `ws` through `createRequire(import.meta.url)('x')`,
+ *    which bundlers ignore. {@link inlineCreateRequire} rewrites that to `require('x')`. (As an ESM import,
+ *    `ws` loses its `Server`.)
+ * 2. Optional packages that are not installed stay external. They are never loaded at run time.
+ * 3. lmdb is native and cannot be inlined, so it is copied into bundles that depend on the metrics store.
+ * 4. Names are kept, because Nest logs class names. Stack traces in logs show source locations without
+ *    `--enable-source-maps`; see libs/service/src/source-stack.ts.
  */
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
@@ -34,13 +32,11 @@ export interface NestBundleOptions {
    * error.
    */
   readonly assets?: Readonly<Record<string, string>>;
-  /** Programs of worker threads, by their name in the bundle; paths are relative to `folder`. */
+  /** Entry points of worker threads, by their name in the bundle. Paths are relative to `folder`. */
   readonly workers?: Readonly<Record<string, string>>;
 }
 
-/**
- * Reached only through features that no app uses; an app that declares one as a dependency gets it bundled.
- */
+/** Optional packages for features that no app uses. One is bundled if an app declares it as a dependency. */
 const OPTIONAL_PACKAGES = [
   '@fastify/multipart',
   '@fastify/static',
@@ -61,7 +57,7 @@ const OPTIONAL_PACKAGES = [
 
 const NATIVE_PACKAGE = 'lmdb';
 const NATIVE_USER = '@ringwatch/metrics-store';
-/** Needed to compile or to speed up, never to run. */
+/** Build-time dependencies and optional accelerators, which are not needed at run time. */
 const SKIPPED_DEPENDENCIES = new Set(['node-addon-api', 'msgpackr-extract']);
 const SKIPPED_FOLDERS = new Set(['src', 'dependencies', 'test', 'tests', 'benchmark', 'node_modules']);
 const RUNTIME_FILES = new Set(['.js', '.cjs', '.mjs', '.json', '.node', '.txt']);
@@ -90,7 +86,7 @@ export function nestBundle({ folder, assets = {}, workers = {} }: NestBundleOpti
       format: 'esm',
       sourcemap: true,
       keepNames: true,
-      comments: { legal: true, annotation: false, jsdoc: false }, // A process keeps its source text.
+      comments: { legal: true, annotation: false, jsdoc: false }, // V8 keeps the source in memory.
       banner: ({ name, isEntry }) => (isEntry && name === 'main' ? '#!/usr/bin/env node' : ''),
       entryFileNames: '[name].js',
       chunkFileNames: 'chunks/[name]-[hash].js',
@@ -109,7 +105,8 @@ function commit(): string {
 }
 
 /**
- * V8 keeps the text of a program, with two bytes a character unless all are ASCII: 3 MB of each app.
+ * Escapes non-ASCII characters. V8 keeps the source in memory, at two bytes per character unless it is all
+ * ASCII, so this saves 3 MB per app.
  */
 function ascii(): Plugin {
   const escaped = (text: string): string => `\\u${text.charCodeAt(0).toString(16).padStart(4, '0')}`;
@@ -122,7 +119,7 @@ function ascii(): Plugin {
   };
 }
 
-/** See 1 in the header. The loader's name is a variable with one possible value. */
+/** See point 1 in the header. The loader's name is a variable with only one possible value. */
 function inlineCreateRequire(): Plugin {
   return {
     name: 'inline-create-require',
@@ -132,13 +129,13 @@ function inlineCreateRequire(): Plugin {
         const code = source
           .replaceAll('createRequire(import.meta.url)(protoLoader)', "require('@grpc/proto-loader')")
           .replace(/createRequire\(import\.meta\.url\)\((['"][^'"]+['"])\)/g, 'require($1)');
-        return { code, map: null }; // Lines stay where they are; only columns behind the call shift.
+        return { code, map: null }; // Line numbers are unchanged; only later columns shift.
       },
     },
   };
 }
 
-/** Writes what a bundle needs besides code. */
+/** Writes the bundle's files other than code. */
 function completeFolder(
   folder: string,
   { name, version, description, license }: Manifest,

@@ -7,14 +7,14 @@ import type { Reporter } from 'vitest/node';
 const conditions = ['@ringwatch/source'];
 const tempRoot = fileURLToPath(new URL('tools/temp-root.ts', import.meta.url));
 
-/** Suites that `vitest run --mode SUITE` takes instead of the unit specs: `*.SUITE.spec.ts`. */
+/** Suites that `vitest run --mode SUITE` selects instead of the unit specs: `*.SUITE.spec.ts`. */
 const SUITES = ['contract', 'simulation', 'e2e', 'servers'];
 
-/** Times after which a test is hung, not slow: CI may be a tenth as fast as a desk. */
+/** These timeouts detect hung tests, not slow ones: CI may be ten times slower than a workstation. */
 const UNIT_TIMEOUT_MS = 20_000;
 const SUITE_TIMEOUT_MS = 60_000;
 
-/** Writes what broke outside of every test, as a worker that died, to `test-results/SUITE.errors.txt`. */
+/** Writes errors outside any test, such as a crashed worker, to `test-results/SUITE.errors.txt`. */
 function outsideTests(suite: string): Reporter {
   let folder = '';
   return {
@@ -53,7 +53,8 @@ export function vitestConfig(overrides: ViteUserConfig['test'] = {}): ViteUserCo
         testTimeout: timeoutMs,
         hookTimeout: timeoutMs,
         globalSetup: [tempRoot],
-        // Unit specs share their worker's modules: a third of the time went into loading them for each spec.
+        // Unit specs share their worker's modules, because loading them per spec costs a third of the run
+        // time.
         isolate: suite !== 'unit',
         ...overrides,
       },

@@ -1,10 +1,10 @@
-# The agent: measures and reports to the brokers.
+# The agent: collects metrics and sends them to the brokers.
 #
 # Build from the workspace's root, after `npx nx run agent:bundle`:
 #   docker build -f docker/agent.Dockerfile -t ringwatch-agent .
 #
 # /proc in a container shows the machine's CPU, memory and disks, but the container's own network, mounts and host name.
-# To watch a machine rather than a container, run the agent's bundle on it directly.
+# To monitor a machine rather than a container, run the agent's bundle on it directly.
 FROM node:24.21.0-trixie-slim
 
 RUN install -d -o node -g node /var/lib/ringwatch

@@ -3,9 +3,9 @@
 # Build from the workspace's root, after `npx nx run broker:bundle`:
 #   docker build -f docker/broker.Dockerfile -t ringwatch-broker .
 #
-# The bundle carries lmdb's native library for the platform it was made on: build image and bundle on the same one.
-# Run it with an init as process 1 (`docker run --init`, `init: true`): on a failed sync the broker ends itself by
-# SIGKILL, which Linux does not deliver to process 1 from inside.
+# The bundle contains lmdb's native library, so build the bundle on the same platform as the image.
+# Run it with an init as PID 1 (`docker run --init`, `init: true`): after a failed sync the broker kills itself with
+# SIGKILL, which Linux does not deliver to PID 1 from inside its container.
 FROM node:24.21.0-trixie-slim
 
 RUN install -d -o node -g node /var/lib/ringwatch

@@ -3,14 +3,14 @@
 #   npx nx run-many -t bundle -p broker,config-sync,visualization-gateway,agent
 #   docker compose -f docker/compose.yaml up --build
 #
-# Then open http://127.0.0.1:7301/. Every client may do everything here, so ports are published on loopback only.
+# Then open http://127.0.0.1:7301/. Authentication is off, so ports are published on loopback only.
 name: ringwatch
 
 x-app: &app
   restart: on-failure
-  # Reaps children and lets the broker end itself by SIGKILL, which Linux does not deliver to process 1 from inside.
+  # Reaps children and lets the broker kill itself with SIGKILL, which Linux does not deliver to PID 1 from inside.
   init: true
-  # Above the 20 s that a process may take to end in order.
+  # Longer than the 20 s that a graceful shutdown may take.
   stop_grace_period: 25s
   cap_drop: [ALL]
   security_opt: ['no-new-privileges:true']
@@ -18,7 +18,7 @@ x-app: &app
 services:
   redis:
     image: redis:7.2-bookworm
-    # A report that was evicted would be lost history, so a full Redis refuses instead.
+    # Eviction would lose history, so a full Redis rejects writes instead.
     command: [redis-server, --appendonly, 'yes', --maxmemory-policy, noeviction]
     restart: on-failure
     volumes: ['redis:/data']

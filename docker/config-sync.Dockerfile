@@ -1,4 +1,4 @@
-# config-sync: writes configuration to Consul and its fast copy in Redis.
+# config-sync: writes configuration to Consul and to its Redis copy.
 #
 # Build from the workspace's root, after `npx nx run config-sync:bundle`:
 #   docker build -f docker/config-sync.Dockerfile -t ringwatch-config-sync .

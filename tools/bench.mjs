@@ -1,5 +1,5 @@
-// Runs one named benchmark, the configuration NAME of a project's Nx target `bench`. It prints one JSON line
-// per figure; all else, such as the building of what it needs, goes to stderr.
+// Runs the benchmark NAME, which is a configuration of a project's Nx target `bench`. It prints one JSON line
+// per figure to stdout; build output and everything else goes to stderr.
 //
 // usage: npm run bench -- NAME [ARG ...]
 import { spawn } from 'node:child_process';
@@ -13,7 +13,7 @@ const EXIT_USAGE = 64;
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const [name, ...args] = process.argv.slice(2);
 
-/** The project of every benchmark in the workspace, by the benchmark's name. */
+/** Maps each benchmark name in the workspace to its project. */
 function benches() {
   const found = new Map();
   for (const group of ['libs', 'apps']) {
@@ -38,7 +38,7 @@ if (project === undefined) {
   console.error(usage);
   process.exit(EXIT_USAGE);
 }
-// What it leaves in the temporary folder goes with it, also after Ctrl-C, which ends the benchmark alone.
+// The temporary directory is removed afterwards, even after Ctrl-C, which stops only the benchmark.
 const temp = mkdtempSync(join(tmpdir(), 'ringwatch-bench-'));
 process.on('SIGINT', () => undefined);
 const target = `${project}:bench:${name}`;

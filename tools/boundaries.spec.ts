@@ -29,7 +29,7 @@ describe('boundaries', () => {
     expect(violationsOf(graphOf(from, to))).toEqual([]);
   });
 
-  test('what a project runs after without importing it has no layer to keep', () => {
+  test('an implicit dependency is exempt from the layer rules', () => {
     const graph = graphOf('system-test', 'app');
     const dependencies = { a: [{ source: 'a', target: 'b', type: 'implicit' }], b: [] };
     expect(violationsOf({ ...graph, dependencies })).toEqual([]);

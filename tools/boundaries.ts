@@ -1,6 +1,6 @@
 /**
- * Which package may import which: the layers of the design, checked over the Nx graph, so that an import in
- * source counts as much as a line in package.json.
+ * Checks the layer rules for imports between packages. It uses the Nx graph, so an import in a source file
+ * counts like a dependency in package.json.
  */
 import { createProjectGraphAsync, type ProjectGraph } from 'nx/src/devkit-exports.js';
 
@@ -20,14 +20,14 @@ export const MAY_IMPORT: Readonly<Record<Layer, readonly Layer[]>> = {
   tool: ['tool'],
 };
 
-/** One import that points the wrong way, or a project without a layer. */
+/** A forbidden import, or a project without a layer. */
 export interface Violation {
   readonly from: string;
   readonly to: string;
   readonly message: string;
 }
 
-/** Everything in `graph` that breaks {@link MAY_IMPORT}, and every cycle between two projects. */
+/** Returns every violation of {@link MAY_IMPORT} in `graph`, and every cycle between two projects. */
 export function violationsOf(graph: Pick<ProjectGraph, 'nodes' | 'dependencies'>): Violation[] {
   const violations: Violation[] = [];
   const layers = new Map<string, Layer>();
@@ -38,7 +38,7 @@ export function violationsOf(graph: Pick<ProjectGraph, 'nodes' | 'dependencies'>
   }
   for (const [from, dependencies] of Object.entries(graph.dependencies)) {
     for (const { target: to, type } of dependencies) {
-      if (type === 'implicit') continue; // Runs after it, or takes its bundle; imports nothing.
+      if (type === 'implicit') continue; // Only orders tasks; it is not an import.
       const [fromLayer, toLayer] = [layers.get(from), layers.get(to)];
       if (fromLayer === undefined || toLayer === undefined || from === to) continue;
       if (!MAY_IMPORT[fromLayer].includes(toLayer)) {

@@ -1,6 +1,6 @@
 /**
- * Vitest's global setup: else the first `npm start` of a test makes the bundles anew, and takes them from
- * under brokers that start.
+ * Vitest global setup that builds the bundles. Otherwise the first `npm start` in a test would rebuild them
+ * while other tests start brokers from them.
  */
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -30,7 +30,7 @@ function defaultBase() {
   return git('for-each-ref', '--format=%(upstream)', branch)[0] ?? 'main';
 }
 
-/** The lines that git prints. */
+/** Runs git and returns its output lines. */
 function git(...args) {
   const output = execFileSync('git', args, { cwd: root, encoding: 'utf8', stdio: 'pipe' });
   return output.split('\n').filter((line) => line !== '');

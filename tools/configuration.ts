@@ -10,7 +10,7 @@ import { importSources } from './import-sources.ts';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
-/** One field of a process's configuration, as `describeConfig` of libs/service says it. */
+/** One field of a process's configuration, as `describeConfig` in libs/service returns it. */
 export interface Field {
   readonly name: string;
   readonly flag: string;
@@ -34,7 +34,7 @@ export interface Setting {
 }
 
 export interface Configuration {
-  /** Fields by app, in the order in which a system starts. */
+  /** Fields by app, in startup order. */
   readonly apps: ReadonlyMap<string, readonly Field[]>;
   readonly settings: readonly Setting[];
 }
@@ -64,7 +64,7 @@ interface Sources {
   readonly describeConfig: (schema: unknown) => readonly Field[];
   readonly schemas: Readonly<Record<keyof typeof APPS, unknown>>;
   readonly settingsSchema: NumbersSchema;
-  /** The settings in force while nothing is configured. */
+  /** The default settings. */
   readonly defaults: Readonly<Record<string, number | Readonly<Record<string, number>>>>;
 }
 
@@ -117,7 +117,7 @@ function entrySource(): string {
   `;
 }
 
-/** Field name → the sentence in front of it, for every commented field of an interface or object. */
+/** Maps each commented field of an interface or object to its comment. */
 function commentsOf(path: string): Map<string, string> {
   const tree = ts.createSourceFile(
     path,

@@ -1,6 +1,6 @@
 /**
- * No container engine is needed to know that the container files fit the workspace: every path is built,
- * every port and variable exists, every reference between the files resolves.
+ * Checks the container files against the workspace without a container engine: every copied path is built,
+ * every port and variable exists, and every reference between the files resolves.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -35,7 +35,7 @@ interface Compose {
 
 const SUFFIX = '.Dockerfile';
 /** Variables that Node and glibc read. */
-const OF_NODE = new Set(['NODE_ENV', 'MALLOC_ARENA_MAX']);
+const RUNTIME_VARIABLES = new Set(['NODE_ENV', 'MALLOC_ARENA_MAX']);
 const dockerfiles = readdirSync(join(root, 'docker')).filter((name) => name.endsWith(SUFFIX));
 const apps = dockerfiles.map((name) => name.slice(0, -SUFFIX.length));
 const compose = parse(read('docker/compose.yaml'), { merge: true }) as Compose;
@@ -56,7 +56,7 @@ function instructions(app: string): readonly (readonly [string, string])[] {
   return lines.map((line) => cutAt(line, ' '));
 }
 
-/** `text` before and after the first `mark`. */
+/** Splits `text` at the first `mark`. */
 function cutAt(text: string, mark: string): [string, string] {
   return [text.slice(0, text.indexOf(mark)), text.slice(text.indexOf(mark) + mark.length).trim()];
 }
@@ -81,7 +81,7 @@ function fieldsOf(app: string): readonly Field[] {
   return configuration.apps.get(app) ?? [];
 }
 
-/** Ports that the app listens on unless told otherwise. */
+/** The app's default listening ports. */
 function portsOf(app: string): string[] {
   return fieldsOf(app)
     .filter(({ name }) => name.endsWith('Port'))
@@ -89,7 +89,7 @@ function portsOf(app: string): string[] {
     .sort();
 }
 
-test('every configured app has a Dockerfile, and nothing else has', () => {
+test('exactly the configured apps have a Dockerfile', () => {
   expect(new Set(apps)).toEqual(new Set(configuration.apps.keys()));
 });
 
@@ -120,10 +120,10 @@ describe.each(apps)('docker/%s.Dockerfile', (app) => {
     expect(argumentsOf(app, 'CMD')).toEqual(['["node", "main.js"]']);
   });
 
-  test('sets only variables that the app reads, to values it takes', () => {
+  test('sets only variables that the app reads, to valid values', () => {
     const known = new Map(fieldsOf(app).map((field) => [field.env, field]));
     for (const [name, value] of environmentOf(app)) {
-      if (OF_NODE.has(name)) continue;
+      if (RUNTIME_VARIABLES.has(name)) continue;
       expect([...known.keys()]).toContain(name);
       if (known.get(name)?.kind === 'number') expect(value).toMatch(/^\d+$/);
     }
@@ -142,7 +142,7 @@ describe.each(apps)('docker/%s.Dockerfile', (app) => {
     expect(argumentsOf(app, 'USER')).toEqual(['node']);
   });
 
-  test('is healthy exactly while /livez answers', async () => {
+  test('its health check probes /livez', async () => {
     const [check = ''] = argumentsOf(app, 'HEALTHCHECK');
     const command = JSON.parse(check.slice(check.indexOf('CMD ') + 4)) as string[];
     const server = createServer((request, response) => {
@@ -182,22 +182,19 @@ describe('docker/compose.yaml', () => {
     expect(Object.keys(environment).filter((variable) => !known.has(variable))).toEqual([]);
   });
 
-  test.each(ours)(
-    '%s names servers by services that exist, on ports they have',
-    (_, { environment = {} }) => {
-      const backing: Readonly<Record<string, string[]>> = { redis: ['6379'], consul: ['8500'] };
-      const addresses = Object.values(environment).flatMap((value) =>
-        Array.from(value.matchAll(/(?:^|\/\/|,)([a-z-]+):(\d+)/g), ([, host = '', port = '']) => ({
-          host,
-          port,
-        })),
-      );
-      for (const { host, port } of addresses) {
-        expect(Object.keys(compose.services)).toContain(host);
-        expect(backing[host] ?? portsOf(host)).toContain(port);
-      }
-    },
-  );
+  test.each(ours)('%s refers only to existing services and their ports', (_, { environment = {} }) => {
+    const backing: Readonly<Record<string, string[]>> = { redis: ['6379'], consul: ['8500'] };
+    const addresses = Object.values(environment).flatMap((value) =>
+      Array.from(value.matchAll(/(?:^|\/\/|,)([a-z-]+):(\d+)/g), ([, host = '', port = '']) => ({
+        host,
+        port,
+      })),
+    );
+    for (const { host, port } of addresses) {
+      expect(Object.keys(compose.services)).toContain(host);
+      expect(backing[host] ?? portsOf(host)).toContain(port);
+    }
+  });
 
   test.each(ours)('%s publishes its own ports on loopback only', (name, { ports = [] }) => {
     for (const port of ports) {
@@ -207,7 +204,7 @@ describe('docker/compose.yaml', () => {
     }
   });
 
-  test.each(services)('%s waits only for services that can be healthy', (_, { depends_on = {} }) => {
+  test.each(services)('%s waits only for services that have a health check', (_, { depends_on = {} }) => {
     for (const [other, { condition }] of Object.entries(depends_on)) {
       const { build, healthcheck } = compose.services[other] ?? {};
       expect(condition).toBe('service_healthy');

@@ -11,7 +11,7 @@ import { configurationPage, readConfiguration, variablesModule } from './configu
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const check = process.argv.includes('--check');
 
-/** Paths below `folder`, relative to it, sorted. */
+/** Lists the files under `folder` as sorted relative paths. */
 function filesBelow(folder) {
   if (!existsSync(folder)) return [];
   return readdirSync(folder, { recursive: true, withFileTypes: true })
@@ -20,7 +20,10 @@ function filesBelow(folder) {
     .sort();
 }
 
-/** A block is most of its message, and is copied where it is needed: it shares the message's memory. */
+/**
+ * Makes decoded blocks share their message's memory. A block is most of its message, and consumers copy it if
+ * needed.
+ */
 function shareBlocks(folder) {
   for (const name of ['ingest', 'monitor']) {
     const path = join(folder, `src/gen/ringwatch/v1/${name}.ts`);
@@ -55,7 +58,7 @@ function protocol() {
   }
 }
 
-/** Files that only one folder has or that differ. */
+/** Returns the files that differ or exist in only one of the directories. */
 function differences(generated, committed) {
   const names = new Set([...filesBelow(generated), ...filesBelow(committed)]);
   const text = (folder, name) =>

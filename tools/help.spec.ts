@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { beforeAll, describe, expect, test } from 'vitest';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
-/** What a clone has before anything was installed, as far as these scripts look. */
+/** A fresh clone without dependencies, reduced to the files that these scripts read. */
 const clone = mkdtempSync(join(tmpdir(), 'ringwatch-clone-'));
 
 beforeAll(() => {
@@ -17,7 +17,7 @@ beforeAll(() => {
     });
   }
   mkdirSync(join(clone, 'libs'));
-  // A wrong turn shows: an installer that only says that it was called.
+  // A stub npm that reveals any attempt to install.
   mkdirSync(join(clone, 'bin'));
   writeFileSync(join(clone, 'bin', 'npm'), '#!/bin/sh\necho installed >&2\nexit 1\n', { mode: 0o755 });
 });
@@ -25,12 +25,12 @@ beforeAll(() => {
 describe.each(['start', 'test', 'check', 'bench', 'services/main'])(
   'tools/%s.mjs on a fresh clone',
   (script) => {
-    test.each(['--help', '-h'])('answers %s at once, without an installation', (flag) => {
+    test.each(['--help', '-h'])('handles %s immediately, without installing', (flag) => {
       const run = spawnSync('node', ['tools/run.mjs', 'node', `tools/${script}.mjs`, flag], {
         cwd: clone,
         encoding: 'utf8',
         timeout: 10_000,
-        // Without the runner's colour setting, of which Node.js warns where NO_COLOR is set too.
+        // Unset the runner's FORCE_COLOR, because Node.js warns if NO_COLOR is set too.
         env: { ...process.env, FORCE_COLOR: undefined, PATH: `${join(clone, 'bin')}:${process.env['PATH']}` },
       });
       expect(run).toMatchObject({ status: 0, stderr: '' });
@@ -40,7 +40,7 @@ describe.each(['start', 'test', 'check', 'bench', 'services/main'])(
   },
 );
 
-test('what is no flag or no phase is refused with 64', () => {
+test('an unknown flag or phase exits with 64', () => {
   for (const [script, ...args] of [
     ['check', '--nonsense'],
     ['test', 'nonsense'],

@@ -1,5 +1,4 @@
-// Everything that is checked without running the product, in parallel; prints all of it, fails if any part
-// does.
+// Runs all static checks in parallel, prints their output, and fails if any check fails.
 import { spawn } from 'node:child_process';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';

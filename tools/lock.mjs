@@ -1,15 +1,15 @@
-// One process at a time, before anything is installed: needs nothing but Node.
+// A lock between processes. It runs before dependencies are installed, so it needs only Node.
 import { linkSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 
 const CHECK_MS = 200;
 
 /**
- * Waits until no other process holds the lock `file`, and returns what releases it: two processes that write
- * into one folder would take files from under each other. A lock whose process is gone is void.
+ * Waits for the lock `file` and returns a function that releases it. The lock keeps processes from replacing
+ * each other's files in a shared directory. A lock whose process has exited is ignored.
  */
 export function lock(file) {
   const own = `${file}.${process.pid}`;
-  // By a link, so that it is never seen empty.
+  // Create the lock as a hard link, so that it is never seen empty.
   writeFileSync(own, String(process.pid));
   for (;;) {
     try {

@@ -14,7 +14,7 @@ beforeEach(() => {
   for (const name of ['run.mjs', 'lock.mjs', 'launch/install.mjs'])
     cpSync(join(import.meta.dirname, name), join(clone, 'tools', name));
   writeFileSync(join(clone, 'package-lock.json'), '{}');
-  // An installer that takes half a second and says when.
+  // A stub installer that takes half a second and logs its start and end.
   const npm = '#!/bin/sh\necho begin >> installs\nmkdir -p node_modules\nsleep 0.5\necho end >> installs\n';
   writeFileSync(join(clone, 'bin', 'npm'), npm, { mode: 0o755 });
 });
@@ -28,14 +28,14 @@ async function run(): Promise<number> {
 
 const installs = (): string => readFileSync(join(clone, 'installs'), 'utf8');
 
-test('commands that begin at once install once, and all wait for it', async () => {
+test('concurrent commands install once, and all wait for the installation', async () => {
   expect(await Promise.all([run(), run(), run()])).toEqual([0, 0, 0]);
   expect(installs()).toBe('begin\nend\n');
   expect(existsSync(join(clone, '.install-lock'))).toBe(false);
 });
 
-test('the lock of an installation that was killed is void', async () => {
-  // No system gives so high a number to a process.
+test('the lock of a killed installation is ignored', async () => {
+  // No system assigns a PID this high.
   writeFileSync(join(clone, '.install-lock'), '99999999');
   expect(await run()).toBe(0);
   expect(installs()).toBe('begin\nend\n');

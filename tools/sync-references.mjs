@@ -19,7 +19,7 @@ const BROWSER_OPTIONS = {
   [`${SCOPE}e2e`]: { lib: DOM_LIB },
 };
 
-/** Folders of programs that a project may have beside its sources; all but the benches are rare. */
+/** Directories of programs that a project may have in addition to its sources. */
 const PROGRAM_FOLDERS = ['cluster', 'conformance', 'mutants', 'testdata'];
 
 /** Every project folder by its package name. */

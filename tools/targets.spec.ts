@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { describe, expect, test } from 'vitest';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
-// Not the settings of an Nx that runs this spec, and no cache that others write at the same time.
+// Drop the settings of the Nx that runs this spec, and avoid the cache that other tasks write concurrently.
 const env = {
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('NX_'))),
   PATH: `${join(root, 'node_modules', '.bin')}:${process.env['PATH']}`,
@@ -33,14 +33,14 @@ const projects = ['libs', 'apps'].flatMap((group) =>
   }),
 );
 
-/** What Nx says is affected by a change of `file`. */
+/** Returns the projects that Nx considers affected by a change of `file`. */
 async function affectedBy(file: string): Promise<string[]> {
   const args = ['show', 'projects', '--affected', `--files=${file}`, '--json'];
   const { stdout } = await run('nx', args, { cwd: root, env });
   return (JSON.parse(stdout) as string[]).toSorted();
 }
 
-/** A project and everything that depends on it by its package.json, in steps. */
+/** Returns a project and its transitive dependents according to package.json. */
 function withDependents(name: string): string[] {
   const found = new Set([name]);
   for (const affected of found) {
@@ -55,25 +55,25 @@ function withDependents(name: string): string[] {
 
 describe('affected', () => {
   test.each(['CHANGELOG.md', 'docs/benchmarks.md'])(
-    'by a change of %s is only the project that checks documents, on which no other depends',
+    'by a change of %s is only the project that checks the docs',
     async (file) => {
       expect(await affectedBy(file)).toEqual(['docs']);
     },
   );
 
   test.each(['hash-ring', 'live', 'redis-keyspace'])(
-    'by a change of %s is it and its dependents',
+    'by a change of %s is that library and its dependents',
     async (library) => {
       expect(await affectedBy(`libs/${library}/src/index.ts`)).toEqual(withDependents(library));
     },
   );
 
-  test('by a change of the house rules is no product', async () => {
+  test('by a change of the lint rules is no product project', async () => {
     expect(await affectedBy('tools/tidy/main.ts')).toEqual(['tools']);
   });
 });
 
-test('every program in a folder bench is a configuration of the target bench', () => {
+test('every program in a bench directory is a configuration of the bench target', () => {
   for (const { path, nx } of projects) {
     const folder = join(root, path, 'bench');
     const files = existsSync(folder) ? readdirSync(folder).filter((file) => file.endsWith('.ts')) : [];

@@ -1,8 +1,8 @@
 /**
- * Vitest's global setup: one fresh temporary folder for a whole run, removed at its end.
+ * Vitest global setup that creates one temporary directory per run and removes it afterwards.
  *
- * Specs make their folders below `tmpdir()`, which follows TMPDIR; workers inherit it, and so do the
- * processes that they start. A spec therefore need not remove what it made.
+ * Specs create their directories under `tmpdir()`, which follows TMPDIR. Workers and their child processes
+ * inherit that variable, so a spec need not clean up.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

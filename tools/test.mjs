@@ -1,16 +1,16 @@
-// Runs everything that CI runs, in phases, and ends in one line: `N passed, N failed, N skipped`.
+// Runs everything that CI runs, in phases, and ends with the line `N passed, N failed, N skipped`.
 //
 // usage: node tools/test.mjs [--affected BASE] [PHASE ...]
 //        phases: static unit contracts simulation benches e2e; default all
 //
-// With --affected, only projects that differ from the commit BASE, or depend on such, are built and tested;
-// lint always looks at everything.
+// With --affected, only projects that differ from the commit BASE and their dependents are built and tested.
+// Lint always checks everything.
 //
-// 1. Counts come from each suite's own JSON report; a phase that fails without one counts as a failure.
-// 2. The summary gives each phase's duration. Duration never fails a run.
-// 3. Redis and Consul are started once, for all suites, and stopped by their process ids.
-// 4. A spec file whose process died by a signal runs once more, and the summary says so: Node 24 now and then
-//    ends one that starts many threads ("Check failed: jit_page.has_value()").
+// 1. Counts come from each suite's JSON report. A phase that fails without a report counts as one failure.
+// 2. The summary shows each phase's duration. Duration never fails a run.
+// 3. Redis and Consul are started once for all suites, and stopped by PID.
+// 4. A spec file whose process died from a signal is rerun once, which the summary reports. Node 24 sometimes
+//    crashes in a process that starts many threads ("Check failed: jit_page.has_value()").
 import { execFileSync, spawn } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
@@ -53,10 +53,10 @@ const BENCHES = {
 };
 const E2E = { name: 'e2e', commands: e2eCommands(), report: 'e2e' };
 /**
- * One turn after the other; the lanes of a turn at the same time: contracts wait more than they compute.
- * Servers and other programs are installed, and the servers started, beside the first, which needs none.
+ * Stages run in sequence, and the lanes of a stage run concurrently, because contract specs mostly wait.
+ * Servers and other programs are installed and started during the first stage, which needs none.
  */
-const TURNS = [
+const STAGES = [
   [[STATIC]],
   [
     [UNIT, BENCHES],
@@ -64,11 +64,11 @@ const TURNS = [
   ],
   [[E2E]],
 ];
-const PHASES = TURNS.flat(2);
+const PHASES = STAGES.flat(2);
 const EXCERPT_LINES = 12;
 const EXCERPT_COLUMNS = 300;
 const unknown = wanted.filter((phase) => !PHASES.some(({ name }) => name === phase));
-if (unknown.length > 0) refuse(`no phase ${unknown.join(', ')}`);
+if (unknown.length > 0) refuse(`unknown phase ${unknown.join(', ')}`);
 
 function readArguments() {
   try {
@@ -107,10 +107,10 @@ function refuse(message) {
 /** Passed, failed and skipped, summed over phases. */
 const totals = { passed: 0, failed: 0, skipped: 0 };
 const summary = [];
-/** What failed, told once more at the end, where it is found. */
+/** Failures, repeated at the end of the output where they are easy to find. */
 const failures = [];
 
-/** Runs a command to its end; resolves with its exit code. */
+/** Runs a command and resolves to its exit code. */
 function run([command, ...args], env) {
   console.log(`\n> ${command} ${args.join(' ')}`);
   return new Promise((resolve) => {
@@ -120,7 +120,7 @@ function run([command, ...args], env) {
   });
 }
 
-/** The reports that a phase may leave: one per project. */
+/** The report files that a phase may write, one per project. */
 function reportFiles(suite) {
   const folders = ['libs', 'apps'].flatMap((group) =>
     readdirSync(join(root, group)).map((name) => join(root, group, name)),
@@ -141,13 +141,13 @@ function readReports(suite) {
         failures.push(`${relative(root, name)}: ${fullName}\n${excerpt(failureMessages.join('\n'))}`);
       const open = assertionResults.filter((test) => test.status === 'pending');
       if (open.length > 0)
-        failures.push(`${relative(root, name)}: ${open.length} did not end, first "${open[0].fullName}"`);
+        failures.push(`${relative(root, name)}: ${open.length} did not finish, first "${open[0].fullName}"`);
       if (status === 'failed' && failed.length === 0) failures.push(`${relative(root, name)}: ${message}`);
     }
     counts.passed += report.numPassedTests;
     counts.failed += report.numFailedTests;
     counts.skipped += report.numPendingTests + report.numTodoTests;
-    // A suite that breaks before its first test has failed although no test of it did.
+    // A suite that breaks before its first test counts as one failure.
     if (report.numFailedTests === 0 && !report.success) counts.failed += 1;
   }
   return counts;
@@ -155,8 +155,11 @@ function readReports(suite) {
 
 const DIED = /exited unexpectedly with signal (\w+) .*running test file (\S+)/;
 
-/** Runs what died of a suite again. @returns true when something had, and all passes now. */
-async function repeatDied(suite, env) {
+/**
+ * Reruns a suite's spec files that crashed.
+ * @returns true if there were any and all now pass.
+ */
+async function rerunCrashed(suite, env) {
   let isRepeated = false;
   for (const file of reportFiles(suite).filter(existsSync)) {
     const outside = file.replace('.json', '.errors.txt');
@@ -174,14 +177,14 @@ async function repeatDied(suite, env) {
     const numPendingTests = count('pending') + count('skipped');
     const success = others.every(({ status }) => status === 'passed');
     writeFileSync(file, JSON.stringify({ ...again, ...counts, numPendingTests, success, testResults }));
-    summary.push(`${relative(root, spec)} died by ${signal}, and passed when it ran again`);
+    summary.push(`${relative(root, spec)} died from ${signal} and passed on the rerun`);
     isRepeated = success;
     if (!success) return false;
   }
   return isRepeated;
 }
 
-/** The first lines of a failure, indented: the whole of it stands with its suite, far above. */
+/** Returns the first lines of a failure, indented. The full text appears earlier, in the suite's output. */
 function excerpt(message) {
   const lines = stripVTControlCharacters(message).split('\n').slice(0, EXCERPT_LINES);
   return lines.map((line) => `    ${line.slice(0, EXCERPT_COLUMNS)}`).join('\n');
@@ -205,10 +208,10 @@ async function runPhase({ name, commands, report }, env) {
     if (report === undefined) counts[code === 0 ? 'passed' : 'failed'] += 1;
   }
   if (report !== undefined) {
-    if (exitCode !== 0 && (await repeatDied(report, env))) exitCode = 0;
+    if (exitCode !== 0 && (await rerunCrashed(report, env))) exitCode = 0;
     Object.assign(counts, readReports(report));
   }
-  if (exitCode !== 0) failures.push(`${name}: a command ended with ${exitCode}`);
+  if (exitCode !== 0) failures.push(`${name}: a command exited with ${exitCode}`);
   if (exitCode !== 0 && counts.failed === 0) counts.failed = 1;
   note(name, counts, (performance.now() - startedMs) / 1_000);
 }
@@ -226,7 +229,7 @@ function runTurn(lanes) {
 async function openServices() {
   const fromMs = performance.now();
   services = await startServices();
-  // The tests that need them say why when they cannot be had.
+  // If these programs are unavailable, the tests that need them report the reason.
   if (wanted.length === 0) for (const ensure of [ensureChromium, ensureStrace]) await ensure();
   const { redisUrl, consulUrl, reasons } = services;
   if (redisUrl !== undefined) env.RINGWATCH_TEST_REDIS_URL = redisUrl;
@@ -244,7 +247,7 @@ async function openServices() {
 const env = { ...process.env };
 let services;
 try {
-  const [first, ...others] = TURNS;
+  const [first, ...others] = STAGES;
   await Promise.all([openServices(), runTurn(first)]);
   for (const turn of others) await runTurn(turn);
 } finally {

@@ -1,9 +1,10 @@
-/** All that have a bundle: they share a stamp, so they are built together. */
+/** All apps that have a bundle. They share one stamp file, so they are built together. */
 export const APPS: readonly string[];
 
 /**
- * Builds the bundles of `apps` unless they are as their sources are; `onBuild` is called before, with whether
- * there are any. Of several processes one builds. Rejects with the output of a build that failed.
+ * Builds the bundles of `apps` unless they are up to date. Before a build, calls `onBuild` with whether
+ * bundles already exist. Only one of several concurrent processes builds. Rejects with the output of a failed
+ * build.
  */
 export function updateBundles(
   root: string,

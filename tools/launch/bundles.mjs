@@ -1,20 +1,21 @@
-// Brings the apps' bundles up to date, and leaves them alone when they are: nx would write them anew at every
-// start, and take files from under a system that runs from this checkout already.
+// Rebuilds the apps' bundles only when they are stale. Nx would rewrite them at every start, which would
+// replace the files of a system that already runs from this checkout.
 import { execFileSync, spawn } from 'node:child_process';
 import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { lock } from '../lock.mjs';
 
-/** All that have a bundle: they share a stamp, so they are built together. */
+/** All apps that have a bundle. They share one stamp file, so they are built together. */
 export const APPS = ['config-sync', 'broker', 'visualization-gateway', 'agent', 'cli'];
-/** What bundles are made of, relative to the root. */
+/** The inputs of the bundles, relative to the root. */
 const SOURCES = ['apps', 'libs', 'package-lock.json', 'nx.json', 'tsconfig.base.json', 'rolldown.shared.ts'];
-/** Folders of a project that are made, or are not part of its bundle. */
+/** Project directories that are generated or are not inputs of a bundle. */
 const OTHER_FOLDERS = ['node_modules', 'dist', 'bundle', 'out-tsc', 'test-results', 'bench'];
 
 /**
- * Builds the bundles of `apps` unless they are as their sources are; `onBuild` is called before, with whether
- * there are any. Of several processes one builds. Rejects with the output of a build that failed.
+ * Builds the bundles of `apps` unless they are up to date. Before a build, calls `onBuild` with whether
+ * bundles already exist. Only one of several concurrent processes builds. Rejects with the output of a failed
+ * build.
  */
 export async function updateBundles(root, apps, onBuild) {
   const stamp = join(root, 'node_modules', '.bundle-stamp');
@@ -25,7 +26,7 @@ export async function updateBundles(root, apps, onBuild) {
   try {
     if (areCurrent()) return;
     onBuild(areBuilt());
-    // As old as the beginning of the build: what is changed meanwhile is newer.
+    // The stamp has the build's start time, so that a change during the build counts as newer.
     writeFileSync(`${stamp}.next`, '');
     await build(root, apps);
     renameSync(`${stamp}.next`, stamp);
@@ -35,8 +36,8 @@ export async function updateBundles(root, apps, onBuild) {
 }
 
 /**
- * True when a source was written after `stamp`, or a folder of sources has other files. By `find`: looking at
- * a thousand files here would cost 10 MB for as long as the system runs.
+ * True if a source file or source directory changed after `stamp`. It runs `find`, because scanning a
+ * thousand files in this long-lived process would hold 10 MB for its lifetime.
  */
 function hasNewer(root, stamp) {
   const others = OTHER_FOLDERS.flatMap((name) => ['-name', name, '-o']).slice(0, -1);

@@ -14,7 +14,7 @@ beforeEach(() => {
   for (const name of ['package-lock.json', 'nx.json', 'tsconfig.base.json', 'rolldown.shared.ts'])
     writeFileSync(join(root, name), '');
   writeFileSync(join(root, 'libs/kernel/src/index.ts'), '');
-  // A build that takes a while and says when.
+  // A slow stub build that logs its start and end.
   const nx = `#!/bin/sh
 echo begin >> builds
 sleep 0.3
@@ -35,13 +35,13 @@ async function update(): Promise<void> {
 
 const builds = (): string => readFileSync(join(root, 'builds'), 'utf8');
 
-test('of several that start at once one builds, and none does while nothing changes', async () => {
+test('one of several concurrent processes builds, and none while nothing changes', async () => {
   await Promise.all([update(), update(), update()]);
   await update();
   expect(builds()).toBe('begin\nend\n');
 });
 
-test('a source that changed or went is built', async () => {
+test('a changed or deleted source triggers a build', async () => {
   await update();
   appendFileSync(join(root, 'libs/kernel/src/index.ts'), '// more');
   await update();

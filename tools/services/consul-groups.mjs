@@ -1,18 +1,17 @@
-// Several real Consuls that belong together: servers of one data center, or two data centers.
+// Groups of real Consul processes: the servers of one data center, or two data centers.
 import { randomUUID } from 'node:crypto';
 import { rm } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { startConsul } from './consul.mjs';
 import { dataFolder, freePort } from './server-process.mjs';
 
-const TOGETHER_TIMEOUT_MS = 30_000;
+const GROUP_TIMEOUT_MS = 30_000;
 const POLL_MS = 100;
 
 /**
- * Starts three servers that allow nothing without a token.
- * @returns `{ url, token, servers, restart(i), stop() }`: the addresses of all with commas between them, a
- * token
- *   that may do everything, and each server as startConsul tells it; or `{ reason }` when there is no consul
+ * Starts three servers with a default-deny ACL policy.
+ * @returns `{ url, token, servers, restart(i), stop() }`: the comma-separated addresses, a management token,
+ * and each server as startConsul returns it; or `{ reason }` if consul is unavailable
  */
 export async function startConsulServers({ size = 3 } = {}) {
   const token = randomUUID();
@@ -34,14 +33,14 @@ export async function startConsulServers({ size = 3 } = {}) {
       ],
     })),
   );
-  const group = await together(members);
+  const group = await startGroup(members);
   return group.reason === undefined ? { ...group, token } : group;
 }
 
 /**
  * Starts one Consul whose default ACL policy is `deny`.
- * @returns as startConsul, with `token`, which may do everything, and `createToken(rules)`, which resolves to
- *   `{ token, setRules(rules) }`
+ * @returns the result of startConsul, plus the management `token` and `createToken(rules)`, which resolves to
+ * `{ token, setRules(rules) }`
  */
 export async function startConsulWithAcls() {
   const token = randomUUID();
@@ -64,8 +63,8 @@ export async function startConsulWithAcls() {
 }
 
 /**
- * Starts two agents, each a data center of its own (`dc1`, `dc2`) that knows the other one.
- * @returns as {@link startConsulServers}, `url` being that of the first
+ * Starts two agents as the federated data centers `dc1` and `dc2`.
+ * @returns like {@link startConsulServers}; `url` is that of the first agent
  */
 export async function startConsulDataCenters() {
   const ports = [await freePort(), await freePort()];
@@ -81,20 +80,20 @@ export async function startConsulDataCenters() {
       ],
     })),
   );
-  const group = await together(members);
+  const group = await startGroup(members);
   if (group.reason !== undefined) return group;
-  const untilMs = Date.now() + TOGETHER_TIMEOUT_MS;
+  const untilMs = Date.now() + GROUP_TIMEOUT_MS;
   for (const { url } of group.servers) {
     while ((await (await fetch(`${url}/v1/catalog/datacenters`)).json()).length < 2) {
-      if (Date.now() > untilMs) throw new Error('the data centers do not find each other');
+      if (Date.now() > untilMs) throw new Error('the data centers did not join in time');
       await delay(POLL_MS);
     }
   }
   return { ...group, url: group.servers[0].url };
 }
 
-/** Starts all, or none. */
-async function together(members) {
+/** Starts all members, or stops them all if one fails. */
+async function startGroup(members) {
   const started = await Promise.allSettled(members.map((member) => startConsul(member)));
   const servers = started.filter(({ status }) => status === 'fulfilled').map(({ value }) => value);
   const stop = async () => {

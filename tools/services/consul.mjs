@@ -6,13 +6,12 @@ const PROBE_TIMEOUT_MS = 1_000;
 const PROBE_KEY = 'ringwatch-probe';
 
 /**
- * Starts a Consul of one server.
- * @param options.port the HTTP port, to start one again where it was; default a free one
- * @param options.folder the caller's data folder: data outlives a restart. Default none: a dev agent, data in
- *   memory
- * @param options.args further arguments, which go before those here
- * @param options.token with which it is asked whether it is ready
- * @returns `{ url, port, pid, stop(), kill(), pause(), resume() }`, or `{ reason }` when there is no consul
+ * Starts a single-server Consul.
+ * @param options.port the HTTP port, for a restart on the same address; default a free port
+ * @param options.folder a data directory that survives restarts; by default a dev agent keeps data in memory
+ * @param options.args extra arguments, placed before the built-in ones
+ * @param options.token the ACL token for the readiness probe
+ * @returns `{ url, port, pid, stop(), kill(), pause(), resume() }`, or `{ reason }` if consul is unavailable
  */
 export async function startConsul({ port, folder, args = [], token = '' } = {}) {
   const program = await ensureConsul();
@@ -46,7 +45,7 @@ export async function startConsul({ port, folder, args = [], token = '' } = {}) 
   return { url, port: at, ...server };
 }
 
-/** True when a KV write succeeds: a leader alone is known some time before it takes writes. */
+/** True when a KV write succeeds. A leader is announced some time before it accepts writes. */
 async function acceptsWrites(url, headers) {
   const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS);
   const put = await fetch(`${url}/v1/kv/${PROBE_KEY}`, { method: 'PUT', body: '', headers, signal });

@@ -1,8 +1,8 @@
-// Gets programs from Debian packages on a bare machine, as root.
+// Installs programs from Debian packages. Requires root.
 //
-// 1. It uses the mirror that the machine itself is set up with, also for packages of another release.
-// 2. Nothing here starts a service: a package with one is unpacked instead of installed.
-// 3. Every failure comes back as an error with the command's last lines; the callers turn it into a reason.
+// 1. It uses the machine's configured mirror, also for packages of another release.
+// 2. It never starts a service: a package that contains one is unpacked instead of installed.
+// 3. A failure throws an error with the command's last output lines, which callers turn into a reason.
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
@@ -22,8 +22,7 @@ export function canInstall() {
 }
 
 /**
- * Installs `packages` without what they recommend, fetching the package lists only when apt does not know a
- * package.
+ * Installs `packages` without recommended packages. Updates the package lists only if a package is unknown.
  */
 export async function install(packages) {
   const command = ['install', '-y', '--no-install-recommends', ...packages];
@@ -36,8 +35,8 @@ export async function install(packages) {
 }
 
 /**
- * Unpacks `packages` of the Debian release `suite` into `folder`, installing nothing. The folder appears
- * complete or not at all, so that two processes may do this at once.
+ * Unpacks `packages` of the Debian release `suite` into `folder` without installing them. The directory
+ * appears atomically, so concurrent calls are safe.
  */
 export async function unpackFrom(suite, packages, folder) {
   await mkdir(dirname(folder), { recursive: true });
@@ -50,14 +49,14 @@ export async function unpackFrom(suite, packages, folder) {
     await apt([...options, 'download', '-qq', ...packages], debs);
     for (const deb of await readdir(debs)) await run('dpkg', ['-x', join(debs, deb), join(work, 'root')]);
     await rename(join(work, 'root'), folder).catch((error) => {
-      if (!existsSync(folder)) throw error; // Otherwise another process was faster, with the same content.
+      if (!existsSync(folder)) throw error; // If it exists, another process unpacked the same content.
     });
   } finally {
     await rm(work, { recursive: true, force: true });
   }
 }
 
-/** Options that make apt see only `suite`, on the machine's own mirror, with lists of its own. */
+/** Returns apt options that select only `suite` on the machine's mirror, with separate package lists. */
 async function optionsFor(suite, folder) {
   const parts = join(folder, 'parts');
   const lists = join(folder, 'lists');

@@ -31,7 +31,7 @@ describe('another release is fetched from the mirror that the machine uses', () 
     expect(oneLineSource(text, 'bullseye')).toBe('deb [signed-by=/k] http://m bullseye main\n');
   });
 
-  test('no source is a reason, not a guess', () => {
+  test('a missing source is an error', () => {
     expect(() => deb822Source('', 'bullseye')).toThrow('no Debian source');
     expect(() => oneLineSource('', 'bullseye')).toThrow('no Debian source');
   });

@@ -5,13 +5,12 @@ import { dataFolder, freePort, startProcess } from './server-process.mjs';
 const PROBE_TIMEOUT_MS = 1_000;
 
 /**
- * Starts an etcd of several members on this machine, each with data in a fresh folder and etcd's defaults
- * for everything that is not given here.
- * @param options.size members; default 3
- * @param options.heartbeatMs default 100, as etcd's own
- * @param options.electionMs default 1000, as etcd's own
- * @returns `{ members, stop() }`, a member being `{ url, port, pid, kill(), pause(), resume(), stop() }`, or
- *   `{ reason }` when there is no etcd
+ * Starts a local etcd cluster with fresh data directories and etcd's defaults for all other settings.
+ * @param options.size number of members; default 3
+ * @param options.heartbeatMs default 100, as in etcd
+ * @param options.electionMs default 1000, as in etcd
+ * @returns `{ members, stop() }`, where a member is `{ url, port, pid, kill(), pause(), resume(), stop() }`;
+ * or `{ reason }` if etcd is unavailable
  */
 export async function startEtcd({ size = 3, heartbeatMs = 100, electionMs = 1_000 } = {}) {
   const program = await ensureEtcd();
@@ -22,13 +21,14 @@ export async function startEtcd({ size = 3, heartbeatMs = 100, electionMs = 1_00
   }
   const cluster = plans.map(({ name, peerPort }) => `${name}=${urlOf(peerPort)}`).join(',');
   const timing = [`--heartbeat-interval=${heartbeatMs}`, `--election-timeout=${electionMs}`];
-  // Together: a member answers only when a majority is there.
+  // Start the members concurrently, because a member responds only when a majority is up.
   const started = await Promise.allSettled(
     plans.map((plan) => startMember(program.path, plan, [`--initial-cluster=${cluster}`, ...timing])),
   );
   const members = started.filter(({ status }) => status === 'fulfilled').map(({ value }) => value);
   const stop = async () => {
-    // The data are not needed, and the last member would wait for the others before it ends in order.
+    // Kill first: the data is not needed, and a graceful shutdown of the last member would wait for the
+    // others.
     await Promise.all(members.map((member) => member.kill()));
     await Promise.all(members.map((member) => member.stop()));
   };

@@ -28,13 +28,13 @@ export interface ServerOptions {
   readonly port?: number;
   /** The caller's data folder, kept by `stop`. Default: a fresh one that `stop` removes. */
   readonly folder?: string;
-  /** Redis only: keeps data over a restart in that folder. */
+  /** Redis only: persists data in that folder across restarts. */
   readonly durable?: boolean;
   /** Further arguments of the server. */
   readonly args?: readonly string[];
-  /** Consul only: with which it is asked whether it is ready. */
+  /** Consul only: the ACL token for the readiness probe. */
   readonly token?: string;
-  /** Redis only: another server than that of this machine. */
+  /** Redis only: an alternative to the installed redis-server. */
   readonly program?: 'valkey-8.0' | 'redis-6.0';
 }
 
@@ -43,29 +43,29 @@ export interface SentinelOptions {
   readonly replicas?: number;
   /** Default 3. */
   readonly sentinels?: number;
-  /** How long a server may be silent. Default 1000. */
+  /** Time without a response before a server counts as down. Default 1000. */
   readonly downAfterMs?: number;
   /** Further arguments of every redis-server. */
   readonly args?: readonly string[];
 }
 
 export interface ClusterOptions {
-  /** Default 3, the least there can be. */
+  /** Default 3, which is the minimum. */
   readonly primaries?: number;
-  /** Of each. Default 1. */
+  /** Replicas per primary. Default 1. */
   readonly replicas?: number;
-  /** How long a node may be silent. Default 2000. */
+  /** Time without a response before a node counts as failed. Default 2000. */
   readonly nodeTimeoutMs?: number;
   /** Further arguments of every redis-server. */
   readonly args?: readonly string[];
 }
 
-/** Servers that belong together, the primaries first. */
+/** A group of servers, primaries first. */
 export interface ServerGroup {
   readonly reason?: undefined;
   readonly url: string;
   readonly servers: readonly Server[];
-  /** Starts a server that was killed where it was, with what it had on disk. */
+  /** Restarts a killed server on the same port with its data. */
   restart(index: number): Promise<void>;
   stop(): Promise<void>;
 }
@@ -82,7 +82,7 @@ export interface Server {
   resume(): void;
 }
 
-/** Why a server or a program cannot be had. */
+/** The reason why a server or program is unavailable. */
 export interface Missing {
   readonly reason: string;
 }
@@ -95,14 +95,14 @@ export function redisTlsSettings(port: number, folder: string): readonly (readon
 export function startSentinel(lines: readonly string[]): Promise<Server>;
 export function startRedisSentinel(options?: SentinelOptions): Promise<ServerGroup | Missing>;
 export function startRedisCluster(options?: ClusterOptions): Promise<ServerGroup | Missing>;
-/** What redis-cli prints for a command to the server on `port`. */
+/** Runs a command with redis-cli against `port` and returns the output. */
 export function askRedis(port: number, ...command: readonly string[]): Promise<string>;
 export function startConsul(options?: ServerOptions): Promise<Server | Missing>;
-/** Three servers that allow nothing without the token. */
+/** Starts three servers with a default-deny ACL policy. */
 export function startConsulServers(): Promise<(ServerGroup & { readonly token: string }) | Missing>;
 /** A Consul whose default ACL policy is `deny`. */
 export interface ConsulWithAcls extends Server {
-  /** May do everything. */
+  /** The management token. */
   readonly token: string;
   /** Creates a token with its own policy; `setRules` replaces the rules of that policy. */
   createToken(
@@ -110,12 +110,12 @@ export interface ConsulWithAcls extends Server {
   ): Promise<{ readonly token: string; readonly setRules: (rules: string) => Promise<void> }>;
 }
 export function startConsulWithAcls(): Promise<ConsulWithAcls | Missing>;
-/** Two agents, each a data center of its own: `dc1` and `dc2`. */
+/** Starts two agents as the data centers `dc1` and `dc2`. */
 export function startConsulDataCenters(): Promise<ServerGroup | Missing>;
 export function startEtcd(options?: EtcdOptions): Promise<EtcdCluster | Missing>;
-/** Takes samples at `/api/v1/write`. */
+/** The server accepts samples at `/api/v1/write`. */
 export function startVictoriaMetrics(): Promise<Server | Missing>;
-/** Takes samples at `/api/v1/write`. */
+/** The server accepts samples at `/api/v1/write`. */
 export function startPrometheus(): Promise<Server | Missing>;
 export function ensureChromium(): Promise<Program>;
 export function ensureStrace(): Promise<Program>;

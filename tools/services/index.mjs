@@ -15,10 +15,10 @@ export { testServer } from './test-server.mjs';
 export { startVictoriaMetrics } from './victoria-metrics.mjs';
 
 /**
- * One Redis and one Consul: those that RINGWATCH_TEST_REDIS_URL and RINGWATCH_TEST_CONSUL_URL name, or
- * started here.
- * @returns `{ redisUrl?, consulUrl?, reasons, stop() }`; a server that cannot be had has no URL and a line in
- *   `reasons`. In CI the caller fails on a reason, elsewhere it skips what needs the server and says why.
+ * Provides one Redis and one Consul: those that RINGWATCH_TEST_REDIS_URL and RINGWATCH_TEST_CONSUL_URL name,
+ * or new ones.
+ * @returns `{ redisUrl?, consulUrl?, reasons, stop() }`. An unavailable server has no URL and a line in
+ * `reasons`. In CI the caller then fails; elsewhere it skips the dependent tests and prints the reason.
  */
 export async function startServices() {
   const [redis, consul] = await Promise.all([
@@ -37,7 +37,7 @@ export async function startServices() {
 
 async function serverFor(url, start) {
   if (url) return { url };
-  // Once more: a port that was free may have been taken before the server had it.
+  // Retry once, because another process may take the free port before the server binds it.
   return start()
     .catch(() => start())
     .catch((error) => ({ reason: error.message }));

@@ -1,4 +1,4 @@
-// Runs a Redis and a Consul until Ctrl-C and prints where they are.
+// Runs a Redis and a Consul until Ctrl-C and prints their addresses.
 //
 // usage: node tools/services/main.mjs
 import { startServices } from './index.mjs';

@@ -1,8 +1,7 @@
-// Finds the programs that tests need, and gets those that are missing on a Debian machine where this runs as
-// root.
+// Finds the programs that tests need. On Debian, as root, it installs the missing ones.
 //
-// 1. A program on PATH wins; nothing is fetched for it.
-// 2. Nothing here throws: a program that cannot be had is `{ reason }`, which says how to get it.
+// 1. A program on PATH takes precedence, and nothing is fetched for it.
+// 2. Nothing here throws: an unavailable program yields `{ reason }`, which explains how to install it.
 import { accessSync, constants } from 'node:fs';
 import { mkdir, symlink } from 'node:fs/promises';
 import { homedir } from 'node:os';
@@ -27,9 +26,7 @@ const VICTORIA_METRICS_VERSION = '1.79';
 const PROMETHEUS_SUITE = 'trixie';
 const PROMETHEUS_VERSION = '2.53';
 
-/**
- * Servers that users may have instead of the Redis of this machine: the newest fork, and one that is too old.
- */
+/** Alternative servers that users may run: the newest fork, and an unsupported old version. */
 const OTHER_REDIS = {
   'valkey-8.0': {
     suite: 'bookworm-backports',
@@ -38,7 +35,7 @@ const OTHER_REDIS = {
   },
   'redis-6.0': {
     suite: 'bullseye',
-    // By the release: else the one that is installed is looked for.
+    // Name the release, or apt would look for the installed version.
     packages: ['redis-tools', 'libssl1.1', 'liblua5.1-0', 'lua-cjson', 'lua-bitop'].map(
       (name) => `${name}/bullseye`,
     ),
@@ -58,7 +55,7 @@ export function ensureRedis() {
     ['redis-server', link],
     'install redis-server (>= 7), or set RINGWATCH_TEST_REDIS_URL',
     async () => {
-      // The server's program is in redis-tools under another name; the package redis-server adds a service on
+      // redis-tools has the server binary under another name. The redis-server package would add a service on
       // port 6379.
       await install(['redis-tools']);
       await mkdir(join(cache, 'bin'), { recursive: true });
@@ -69,8 +66,8 @@ export function ensureRedis() {
 }
 
 /**
- * `{ path, libraries }` of another server that speaks Redis' protocol, or `{ reason }`. It needs the shared
- * libraries in that folder.
+ * Returns `{ path, libraries }` of an alternative Redis-compatible server, or `{ reason }`. `libraries` is
+ * the directory of its shared libraries.
  * @param name a key of {@link OTHER_REDIS}
  */
 export async function ensureOtherRedis(name) {
@@ -79,7 +76,7 @@ export async function ensureOtherRedis(name) {
   const path = join(folder, 'usr', 'bin', 'redis-server');
   const found = await ensure([path], `install ${name}`, async () => {
     await unpackFrom(suite, packages, folder);
-    // Debian's packages have the server under several names; by this one it is the server.
+    // Debian ships one binary under several names. It acts as the server when called redis-server.
     await symlink(program, path).catch(ignoreExisting);
     return path;
   });
@@ -90,8 +87,8 @@ export async function ensureOtherRedis(name) {
 export function ensureConsul() {
   const folder = join(cache, `consul-${CONSUL_VERSION}`);
   const path = join(folder, 'usr', 'bin', 'consul');
-  const cure = `install consul (${CONSUL_VERSION} or later), or set RINGWATCH_TEST_CONSUL_URL`;
-  return ensure(['consul', path], cure, async () => {
+  const remedy = `install consul (${CONSUL_VERSION} or later), or set RINGWATCH_TEST_CONSUL_URL`;
+  return ensure(['consul', path], remedy, async () => {
     await unpackFrom(CONSUL_SUITE, ['consul'], folder);
     return path;
   });
@@ -112,8 +109,8 @@ export function ensureEtcd() {
 export function ensureVictoriaMetrics() {
   const folder = join(cache, `victoria-metrics-${VICTORIA_METRICS_VERSION}`);
   const path = join(folder, 'usr', 'bin', 'victoria-metrics');
-  const cure = `install victoria-metrics (${VICTORIA_METRICS_VERSION} or later)`;
-  return ensure(['victoria-metrics', path], cure, async () => {
+  const remedy = `install victoria-metrics (${VICTORIA_METRICS_VERSION} or later)`;
+  return ensure(['victoria-metrics', path], remedy, async () => {
     // The package adds a service on port 8428, so it is unpacked.
     await unpackFrom(VICTORIA_METRICS_SUITE, ['victoria-metrics'], folder);
     return path;
@@ -124,8 +121,8 @@ export function ensureVictoriaMetrics() {
 export function ensurePrometheus() {
   const folder = join(cache, `prometheus-${PROMETHEUS_VERSION}`);
   const path = join(folder, 'usr', 'bin', 'prometheus');
-  const cure = `install prometheus (${PROMETHEUS_VERSION} or later)`;
-  return ensure(['prometheus', path], cure, async () => {
+  const remedy = `install prometheus (${PROMETHEUS_VERSION} or later)`;
+  return ensure(['prometheus', path], remedy, async () => {
     // The package adds a service on port 9090, so it is unpacked.
     await unpackFrom(PROMETHEUS_SUITE, ['prometheus'], folder);
     return path;
@@ -149,32 +146,33 @@ export function ensureStrace() {
 }
 
 /**
- * The first of `names` (a program on PATH, or an absolute path of an earlier fetch), else what `fetch` gets.
+ * Returns the first of `names` that exists (on PATH, or as the absolute path of an earlier fetch), or else
+ * runs `fetch`.
  */
-async function ensure(names, cure, fetch) {
+async function ensure(names, remedy, fetch) {
   const found = names.map(located).find((path) => path !== undefined);
   if (found !== undefined) return { path: found };
-  if (!canInstall()) return { reason: `${names[0]} is not on PATH: ${cure}` };
+  if (!canInstall()) return { reason: `${names[0]} is not on PATH: ${remedy}` };
   try {
-    console.error(`ringwatch: getting ${names[0]} (once) …`);
-    const path = await again(fetch);
+    console.error(`ringwatch: installing ${names[0]} (once) …`);
+    const path = await withRetries(fetch);
     accessSync(path, constants.X_OK);
     return { path };
   } catch (error) {
-    return { reason: `${names[0]} could not be had (${error.message}): ${cure}` };
+    return { reason: `cannot install ${names[0]} (${error.message}): ${remedy}` };
   }
 }
 
-/** Runs `fetch`, again after each pause while it fails: a mirror that is renewed refuses for a while. */
-async function again(fetch, [pauseMs, ...later] = RETRY_PAUSES_MS) {
+/** Runs `fetch` and retries after each pause, because a mirror rejects requests while it is being updated. */
+async function withRetries(fetch, [pauseMs, ...later] = RETRY_PAUSES_MS) {
   try {
     return await fetch();
   } catch (error) {
     if (pauseMs === undefined) throw error;
-    console.error(`ringwatch: ${error.message}: again in ${pauseMs / 1_000} s`);
+    console.error(`ringwatch: ${error.message}: retrying in ${pauseMs / 1_000} s`);
   }
   await delay(pauseMs);
-  return again(fetch, later);
+  return withRetries(fetch, later);
 }
 
 function located(name) {
@@ -185,7 +183,7 @@ function located(name) {
       accessSync(path, constants.X_OK);
       return path;
     } catch {
-      // The next folder.
+      // Try the next directory.
     }
   }
   return undefined;

@@ -7,9 +7,9 @@ import { dataFolder, freePort, startProcess } from './server-process.mjs';
 const PROBE_TIMEOUT_MS = 1_000;
 
 /**
- * Starts a Prometheus that collects nothing itself and takes what is written to it, with its own defaults and
- * data in a fresh folder.
- * @returns `{ url, port, pid, stop(), kill(), pause(), resume() }`, or `{ reason }` when there is none
+ * Starts a Prometheus with default settings and a fresh data directory. It scrapes nothing and accepts remote
+ * writes.
+ * @returns `{ url, port, pid, stop(), kill(), pause(), resume() }`, or `{ reason }` if it is unavailable
  */
 export async function startPrometheus() {
   const program = await ensurePrometheus();

@@ -1,4 +1,4 @@
-// Several real Redis servers that belong together: behind Sentinels, or as a Redis Cluster.
+// Groups of real Redis servers: with Sentinels, or as a Redis Cluster.
 import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -9,18 +9,17 @@ import { startRedis } from './redis.mjs';
 import { dataFolder, freePort, startProcess } from './server-process.mjs';
 
 const PRIMARY = 'ringwatch';
-const TOGETHER_TIMEOUT_MS = 30_000;
+const GROUP_TIMEOUT_MS = 30_000;
 const POLL_MS = 100;
 
 /**
- * Starts a primary with replicas, and Sentinels that watch them.
+ * Starts a primary with replicas, and Sentinels that monitor them.
  * @param options.replicas default 1
  * @param options.sentinels default 3
- * @param options.downAfterMs how long a server may be silent; default 1000
- * @param options.args further arguments of every redis-server
- * @returns `{ url, servers, restart(i), stop() }`, the first server being the primary, each as startRedis
- * tells
- *   it; or `{ reason }` when there is no redis-server
+ * @param options.downAfterMs time without a response before a server counts as down; default 1000
+ * @param options.args extra arguments for every redis-server
+ * @returns `{ url, servers, restart(i), stop() }`, with the primary first and each server as startRedis
+ * returns it; or `{ reason }` if redis-server is unavailable
  */
 export async function startRedisSentinel({
   replicas = 1,
@@ -34,10 +33,10 @@ export async function startRedisSentinel({
   const monitor = [
     `sentinel monitor ${PRIMARY} 127.0.0.1 ${primary.port} ${Math.floor(sentinels / 2) + 1}`,
     `sentinel down-after-milliseconds ${PRIMARY} ${downAfterMs}`,
-    // After a vote that was split they wait for twice this; a promotion that takes longer is given up.
+    // After a split vote, Sentinels wait twice this time. A slower promotion is aborted.
     `sentinel failover-timeout ${PRIMARY} 3000`,
   ];
-  return together([primary], args, async (started) => {
+  return startGroup([primary], args, async (started) => {
     const replicaArgs = { args: [...follow, ...args] };
     for (let i = 0; i < replicas; i++) started.push(await startRedis(replicaArgs));
     const servers = [...started];
@@ -57,12 +56,12 @@ export async function startRedisSentinel({
 
 /**
  * Starts a Redis Cluster.
- * @param options.primaries default 3, the least there can be
- * @param options.replicas of each; default 1
- * @param options.nodeTimeoutMs how long a node may be silent; default 2000
- * @param options.args further arguments of every redis-server
- * @returns `{ url, servers, restart(i), stop() }`, the primaries first; or `{ reason }` when there is no
- * redis-server
+ * @param options.primaries default 3, which is the minimum
+ * @param options.replicas replicas per primary; default 1
+ * @param options.nodeTimeoutMs time without a response before a node counts as failed; default 2000
+ * @param options.args extra arguments for every redis-server
+ * @returns `{ url, servers, restart(i), stop() }`, primaries first; or `{ reason }` if redis-server is
+ * unavailable
  */
 export async function startRedisCluster({
   primaries = 3,
@@ -73,7 +72,7 @@ export async function startRedisCluster({
   const program = await ensureRedis();
   if (program.reason !== undefined) return program;
   const nodeArgs = ['--cluster-enabled', 'yes', '--cluster-node-timeout', String(nodeTimeoutMs), ...args];
-  return together([], nodeArgs, async (started) => {
+  return startGroup([], nodeArgs, async (started) => {
     for (let i = 0; i < primaries * (1 + replicas); i++) started.push(await startRedis({ args: nodeArgs }));
     const places = started.map(({ port }) => `127.0.0.1:${port}`);
     await cli('--cluster', 'create', ...places, '--cluster-replicas', String(replicas), '--cluster-yes');
@@ -81,7 +80,7 @@ export async function startRedisCluster({
       const known = await Promise.all(started.map(({ port }) => ask(port, 'cluster', 'nodes')));
       const roles = await Promise.all(started.map(({ port }) => ask(port, 'info', 'replication')));
       const following = roles.filter((text) => text.includes('master_link_status:up')).length;
-      // Every node has to know the replicas, and these to have what their primary has.
+      // Every node must know all replicas, and every replica must be in sync with its primary.
       const isKnown = known.every((text) => (text.match(/\bslave\b/g) ?? []).length === primaries * replicas);
       return isKnown && following === primaries * replicas;
     });
@@ -89,7 +88,7 @@ export async function startRedisCluster({
   });
 }
 
-/** Starts a Sentinel with these lines in its configuration, where a Redis was started before. */
+/** Starts a Sentinel with these configuration lines. A Redis must have been started before. */
 export async function startSentinel(lines) {
   const { path } = await ensureRedis();
   const folder = await dataFolder(undefined, 'sentinel');
@@ -101,10 +100,10 @@ export async function startSentinel(lines) {
 }
 
 /**
- * A group that `start` makes, of which all is ended when a part does not start. A server of it that was
- * killed is started again by `restart`, where it was, with what it had on disk.
+ * Builds a group with `start`, and stops all its servers if one fails to start. `restart` starts a killed
+ * server on the same port with its data.
  */
-async function together(started, args, start) {
+async function startGroup(started, args, start) {
   const stop = async () => {
     await Promise.all(started.map((server) => server.stop()));
   };
@@ -123,14 +122,14 @@ async function together(started, args, start) {
 }
 
 async function until(isSo) {
-  const untilMs = Date.now() + TOGETHER_TIMEOUT_MS;
+  const untilMs = Date.now() + GROUP_TIMEOUT_MS;
   while (!(await isSo().catch(() => false))) {
-    if (Date.now() > untilMs) throw new Error('the Redis servers do not find together');
+    if (Date.now() > untilMs) throw new Error('the Redis servers did not form a group in time');
     await delay(POLL_MS);
   }
 }
 
-/** What redis-cli prints for a command. */
+/** Runs a command with redis-cli and returns the output. */
 export function ask(port, ...command) {
   return cli('-p', String(port), ...command);
 }
@@ -139,7 +138,7 @@ async function cli(...args) {
   return (await promisify(execFile)('redis-cli', args)).stdout;
 }
 
-/** A number from a reply that lists names and values, a line each. */
+/** Reads a number from a reply whose lines alternate between names and values. */
 function fieldOf(text, name) {
   const lines = text.split('\n');
   return Number(lines[lines.indexOf(name) + 1]);

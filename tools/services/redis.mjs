@@ -8,14 +8,13 @@ const PROBE_TIMEOUT_MS = 1_000;
 
 /**
  * Starts a Redis.
- * @param options.port the port, to start one again where it was; default a free one
- * @param options.folder the caller's data folder, kept by `stop`; default a fresh one
- * @param options.durable true keeps data over a restart in that folder (AOF, every write synced); default
- *   false
- * @param options.args further arguments of redis-server
- * @param options.program `valkey-8.0` or `redis-6.0`; default the Redis of this machine
- * @returns `{ url, port, folder, pid, stop(), kill(), pause(), resume() }`, or `{ reason }` when there is no
- *   redis-server
+ * @param options.port the port, for a restart on the same address; default a free port
+ * @param options.folder a data directory that `stop` keeps; default a fresh one
+ * @param options.durable persists data across restarts (AOF, every write synced); default false
+ * @param options.args extra arguments for redis-server
+ * @param options.program `valkey-8.0` or `redis-6.0`; default the installed Redis
+ * @returns `{ url, port, folder, pid, stop(), kill(), pause(), resume() }`, or `{ reason }` if redis-server
+ * is unavailable
  */
 export async function startRedis({ port, folder, durable = false, args = [], program: name } = {}) {
   const program = await (name === undefined ? ensureRedis() : ensureOtherRedis(name));
@@ -45,8 +44,9 @@ export async function startRedis({ port, folder, durable = false, args = [], pro
 }
 
 /**
- * Names and values by which a Redis or a Sentinel speaks TLS on `port` besides, and asks for a certificate.
- * @param folder as `ringwatch certs issue` fills it
+ * Returns the settings that make a Redis or Sentinel also serve TLS on `port` and require a client
+ * certificate.
+ * @param folder the output directory of `ringwatch certs issue`
  */
 export function redisTlsSettings(port, folder) {
   return Object.entries({

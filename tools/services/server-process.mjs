@@ -1,8 +1,8 @@
-// One server process of a test: started on a free port with data in a fresh folder, stopped by its pid.
+// A server process for tests: started on a free port with a fresh data directory, and stopped by PID.
 //
-// 1. `start` resolves only when the server answers its probe.
-// 2. No server outlives this process: what still runs at exit is killed.
-// 3. A folder that was made here is removed by `stop`; a folder that the caller gave is the caller's.
+// 1. `startProcess` resolves only after the server's probe succeeds.
+// 2. No server outlives this process: any that still runs at exit is killed.
+// 3. `stop` removes a directory that was created here, and keeps one that the caller supplied.
 import { spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { rmSync } from 'node:fs';
@@ -17,29 +17,28 @@ const PROBE_INTERVAL_MS = 20;
 const STOP_TIMEOUT_MS = 5_000;
 const OUTPUT_LINES_KEPT = 20;
 
-/** Ends what still runs when this process does. */
+/** Cleanup functions that run when this process exits. */
 const atExit = new Set();
 process.once('exit', () => {
   for (const end of atExit) end();
 });
 
-/** Below the ports that systems choose from by themselves. */
+/** Below the ephemeral port range. */
 const PORT_MIN = 11_000;
 const PORT_MAX = 19_999;
 /**
- * Each process has a part of them to itself: one that restarts a server finds its port as it was, although
- * others look for ports at the same time. It holds the part by listening on the first of them.
+ * Each process reserves its own block of ports by listening on the first one. A restarted server therefore
+ * finds its port free, even while other processes allocate ports.
  */
 const PART = 300;
 const PARTS = (PORT_MAX + 1 - PORT_MIN) / PART;
 let ownPart;
-/** Goes round: a port is handed out again when all others have been. */
+/** Wraps around, so a port is reused only after all others. */
 let next = randomInt(PART);
 
 /**
- * A port of the loopback interface that nothing listens on. No connection is given it by the system, so a
- * server that was stopped can have it again.
- * @throws when all are taken.
+ * Returns a free loopback port. It is outside the ephemeral range, so a stopped server can bind it again.
+ * @throws if all ports are in use.
  */
 export async function freePort() {
   const first = await (ownPart ??= takePart());
@@ -51,7 +50,7 @@ export async function freePort() {
   throw new Error(`no port from ${first} to ${first + PART - 1} is free`);
 }
 
-/** The first port of a part that is this process's until it ends. */
+/** Reserves a block of ports for this process's lifetime and returns its first port. */
 async function takePart() {
   const from = randomInt(PARTS);
   for (let i = 0; i < PARTS; i++) {
@@ -83,10 +82,10 @@ export async function dataFolder(given, name) {
 }
 
 /**
- * Runs `path args` until `probe()` resolves true; `libraries` is a folder of shared libraries that it needs.
- * @returns `{ pid, kill(), pause(), resume(), stop() }`; all but pause and resume wait until the process is
- *   gone.
- * @throws with the server's last output when it ends early or does not answer in time.
+ * Starts `path args` and waits until `probe()` resolves to true. `libraries` is a directory of shared
+ * libraries.
+ * @returns `{ pid, kill(), pause(), resume(), stop() }`; `kill` and `stop` wait for the process to exit.
+ * @throws with the server's last output if it exits early or is not ready in time.
  */
 export async function startProcess({ path, args, probe, folder, libraries }) {
   const env = { ...process.env, ...(libraries && { LD_LIBRARY_PATH: libraries }) };
@@ -127,7 +126,7 @@ export async function startProcess({ path, args, probe, folder, libraries }) {
   while (!(await probe().catch(() => false))) {
     if (ended || Date.now() > deadlineMs) {
       await stop();
-      throw new Error(`${path} ${ended ? 'ended' : 'does not answer'}: ${output.slice(-5).join(' | ')}`);
+      throw new Error(`${path} ${ended ? 'exited' : 'is not ready'}: ${output.slice(-5).join(' | ')}`);
     }
     await delay(PROBE_INTERVAL_MS);
   }

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import { freePort } from './index.mjs';
 
-test('a process that starts many servers finds ports for all, and the same one late', async () => {
+test('a process can allocate many ports, and reuses a port only late', async () => {
   const ports: number[] = [];
   while (ports.length < 700) ports.push(await freePort());
   for (let i = 0; i + 200 < ports.length; i++) expect(ports.slice(i + 1, i + 200)).not.toContain(ports[i]);
 });
 
-test('of many that look for ports at the same time no two find the same', async () => {
+test('concurrent processes never get the same port', async () => {
   const found = await Promise.all(
     ['a', 'b', 'c'].map(async (copy) => {
       const other = (await import(/* @vite-ignore */ `./server-process.mjs?${copy}`)) as {

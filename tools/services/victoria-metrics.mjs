@@ -5,8 +5,8 @@ import { dataFolder, freePort, startProcess } from './server-process.mjs';
 const PROBE_TIMEOUT_MS = 1_000;
 
 /**
- * Starts a VictoriaMetrics of one node with its own defaults and data in a fresh folder.
- * @returns `{ url, port, pid, stop(), kill(), pause(), resume() }`, or `{ reason }` when there is none
+ * Starts a single-node VictoriaMetrics with default settings and a fresh data directory.
+ * @returns `{ url, port, pid, stop(), kill(), pause(), resume() }`, or `{ reason }` if it is unavailable
  */
 export async function startVictoriaMetrics() {
   const program = await ensureVictoriaMetrics();

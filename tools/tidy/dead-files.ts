@@ -1,4 +1,6 @@
-/** Every file is reached: from a package's exports, a main program, a spec, a tool or a configuration. */
+/**
+ * Every file must be reachable from a package's exports, a main program, a spec, a tool or a configuration.
+ */
 import { posix } from 'node:path';
 import ts from 'typescript';
 import { isSpec, walk, type Finding, type Workspace } from './workspace.ts';
@@ -14,13 +16,13 @@ const ENTRIES = [
   /^apps\/[^/]+\/[^/]+\.mjs$/,
   // Examples that a README shows, and that its spec runs.
   /\/testdata\/[^/]+\.ts$/,
-  // Programs of threads, which a bundle's configuration names.
+  // Worker thread entry points, which a bundle's configuration names.
   /-worker\.ts$/,
   // Preloaded into the launcher's children.
   /\/launcher-watch\.ts$/,
-  // A program of a README, run and compiled as it stands.
+  // A README example that is compiled and run unchanged.
   /\/testdata\/readme-example\.ts$/,
-  // A program to begin with, which a spec runs.
+  // A starter example that a spec runs.
   /\/example\.mjs$/,
 ];
 
@@ -57,7 +59,7 @@ function importsOf(workspace: Workspace, path: string): string[] {
     if (ts.isImportDeclaration(node) || ts.isExportDeclaration(node)) add(node.moduleSpecifier);
     if (ts.isCallExpression(node) && node.expression.kind === ts.SyntaxKind.ImportKeyword)
       add(node.arguments[0]);
-    // A program that is run is named by its file beside the one that runs it.
+    // A program that another file runs is referenced by its file name in the same directory.
     if (ts.isStringLiteral(node) && /^[\w.-]+\.ts$/.test(node.text)) {
       imports.push(posix.join(posix.dirname(path), node.text));
     }

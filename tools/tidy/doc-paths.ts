@@ -1,4 +1,4 @@
-/** Documentation and headers name files that exist, and every library introduces itself. */
+/** Paths in docs and header comments must exist, and every library must have a README. */
 import { posix } from 'node:path';
 import { projectOf, type Finding, type Workspace } from './workspace.ts';
 

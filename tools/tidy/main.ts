@@ -1,7 +1,7 @@
 /**
- * The house rules as a program: prints what breaks them and exits 1.
+ * Checks the project's custom lint rules, prints the findings, and exits with 1 if there are any.
  *
- * usage: node tools/tidy/main.ts [RULE ...]; without a name all rules.
+ * usage: node tools/tidy/main.ts [RULE ...]; default all rules.
  */
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';

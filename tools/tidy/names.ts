@@ -1,4 +1,7 @@
-/** Folders are named by the field: no folders by kind, kebab-case files, no folder with a single file. */
+/**
+ * Naming rules: directories are named by subject and not by kind, file names are kebab-case, and no directory
+ * has a single entry.
+ */
 import { posix } from 'node:path';
 import type { Finding, Workspace } from './workspace.ts';
 
@@ -15,7 +18,7 @@ const KIND_NAMES = new Set([
   'misc',
 ]);
 const KEBAB = /^[a-z0-9]+(-[a-z0-9]+)*(\.[a-z0-9]+(-[a-z0-9]+)*)*$/;
-/** Folders whose name or content a tool decides. */
+/** Directories whose name or content is dictated by a tool. */
 const FOREIGN = /^(\.github|\.ci|\.nx)(\/|$)|\/(gen|testdata|proto|releases)(\/|$)/;
 
 export function* names(workspace: Workspace): Generator<Finding> {
@@ -29,7 +32,7 @@ export function* names(workspace: Workspace): Generator<Finding> {
   for (const [folder, entries] of children) {
     if (folder === '.' || FOREIGN.test(folder)) continue;
     if (KIND_NAMES.has(posix.basename(folder))) {
-      yield { rule: 'folder-by-kind', path: folder, line: 0, message: 'name the folder by what it is about' };
+      yield { rule: 'folder-by-kind', path: folder, line: 0, message: 'name the folder after its subject' };
     }
     if (entries.size === 1 && !isProjectFolder(folder)) {
       yield { rule: 'single-file-folder', path: folder, line: 0, message: 'a folder with one entry' };
@@ -39,11 +42,11 @@ export function* names(workspace: Workspace): Generator<Finding> {
     const name = posix.basename(path).replace(/\.(ts|tsx|mjs)$/, '');
     if (!KEBAB.test(name)) yield { rule: 'file-name', path, line: 0, message: 'file names are kebab-case' };
     if (KIND_NAMES.has(name))
-      yield { rule: 'folder-by-kind', path, line: 0, message: 'name the file by what it is about' };
+      yield { rule: 'folder-by-kind', path, line: 0, message: 'name the file after its subject' };
   }
 }
 
-/** A library starts with one file in `src`; that is its package, not a folder made for a file. */
+/** A project's own directories, `src` and `bench`, may hold a single file. */
 function isProjectFolder(folder: string): boolean {
   return /^(libs|apps)\/[^/]+(\/(src|bench))?$/.test(folder);
 }

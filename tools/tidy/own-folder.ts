@@ -1,12 +1,12 @@
 /**
- * What is shipped imports its own project and packages, no file of another folder: benches, specs and build
- * configuration may use the workspace's tools, sources may not.
+ * Shipped code may import only its own project's files and packages. Benchmarks, specs and build
+ * configuration may also import the workspace's tools.
  */
 import { posix } from 'node:path';
 import ts from 'typescript';
 import { isSpec, lineOf, projectOf, type Finding, type Workspace } from './workspace.ts';
 
-/** Packages that exist for tests alone. */
+/** Test-only packages. */
 const TEST_PACKAGES: ReadonlySet<string> = new Set(['libs/testing', 'apps/e2e']);
 
 export function* ownFolder(workspace: Workspace): Generator<Finding> {

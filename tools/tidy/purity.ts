@@ -1,6 +1,6 @@
 /**
- * Cores are pure: no clock, no randomness, no I/O, no framework. Elsewhere only
- * libs/service reads the environment; there is no `export *`, no default export, no switched-off test.
+ * Core packages are pure: no clock, randomness, I/O or framework. In all packages, only libs/service reads
+ * the environment, and `export *`, default exports and disabled tests are forbidden.
  */
 import ts from 'typescript';
 import { isSpec, lineOf, projectOf, walk, type Finding, type Workspace } from './workspace.ts';
@@ -10,7 +10,7 @@ const CORES = 'kernel metrics hash-ring redis-keyspace raft partition cluster li
 );
 export const CORE_PACKAGES: ReadonlySet<string> = new Set(CORES.map((name) => `libs/${name}`));
 
-/** Modules that only compute. */
+/** Modules without side effects. */
 const PURE_MODULES = new Set(['node:crypto', 'node:zlib', 'node:buffer', 'node:util', 're2js']);
 const IMPURE_GLOBALS = new Set([
   'setTimeout',
@@ -105,14 +105,19 @@ function exportsOf(workspace: Workspace, path: string): Finding[] {
   for (const statement of tree.statements) {
     const line = lineOf(tree, statement);
     if (ts.isExportDeclaration(statement) && statement.exportClause === undefined) {
-      findings.push({ rule: 'export-star', path, line, message: 'name what is exported' });
+      findings.push({
+        rule: 'export-star',
+        path,
+        line,
+        message: 'list the exported names instead of export *',
+      });
     }
     const isDefault =
       ts.isExportAssignment(statement) ||
       (ts.canHaveModifiers(statement) &&
         ts.getModifiers(statement)?.some(({ kind }) => kind === ts.SyntaxKind.DefaultKeyword) === true);
     if (isDefault && !/\.config\.(ts|mjs)$/.test(path)) {
-      findings.push({ rule: 'default-export', path, line, message: 'export by name' });
+      findings.push({ rule: 'default-export', path, line, message: 'use a named export' });
     }
   }
   return findings;

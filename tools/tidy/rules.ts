@@ -7,7 +7,7 @@ import { ownFolder } from './own-folder.ts';
 import { purity } from './purity.ts';
 import type { Finding, Workspace } from './workspace.ts';
 
-/** Every house rule; each has a fixture in tidy.spec.ts that breaks it. */
+/** All custom lint rules. Each has a violating fixture in tidy.spec.ts. */
 export const RULES: readonly ((workspace: Workspace) => Iterable<Finding>)[] = [
   length,
   names,

@@ -58,7 +58,7 @@ describe('tidy', () => {
     expect(findings(CLEAN)).toEqual([]);
   });
 
-  test.each(FIXTURES)('$rule bites: $files', ({ rule, files }) => {
+  test.each(FIXTURES)('$rule detects $files', ({ rule, files }) => {
     const broken = { ...CLEAN, ...files };
     if (rule === 'readme') delete (broken as Record<string, string>)['libs/raft-node/README.md'];
     expect(new Set(findings(broken).map((finding) => finding.rule))).toEqual(new Set([rule]));

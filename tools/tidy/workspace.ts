@@ -1,10 +1,10 @@
-/** The tree that the rules look at: tracked text files by path, and their syntax trees on demand. */
+/** The input of the rules: tracked text files by path, with lazily parsed syntax trees. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
 
-/** Something that a rule dislikes. */
+/** A violation of a rule. */
 export interface Finding {
   readonly rule: string;
   readonly path: string;
@@ -73,7 +73,7 @@ export function isSpec(path: string): boolean {
   return /\.(spec|suite)\.tsx?$/.test(path);
 }
 
-/** The folder `libs/x` or `apps/x` that a path lies in. */
+/** Returns the `libs/x` or `apps/x` directory that contains a path. */
 export function projectOf(path: string): string | undefined {
   return /^(libs|apps)\/[^/]+/.exec(path)?.[0];
 }
