@@ -2,10 +2,10 @@ import { fileURLToPath } from 'node:url';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { vitestConfig } from '../../vitest.shared.ts';
 
-/** What takes more than a minute, longest first: begun last, it would run on alone. */
+/** Specs that take over a minute, longest first. Started last, they would run on alone. */
 const LONG = ['chaos/short.', 'members.', 'failing-disk.', 'durability.', 'page.', 'start.', 'tarball.'];
 
-/** A broker prepares two segments of its log when it starts: 128 MiB, unless the log is to be small. */
+/** A broker preallocates two log segments at startup, which is 128 MiB unless the log limit is small. */
 const LOG_BYTES_MAX = 64 * 1024 * 1024;
 
 class LongestFirst extends BaseSequencer {
@@ -19,8 +19,8 @@ class LongestFirst extends BaseSequencer {
 }
 
 /**
- * Specs wait more than they compute, and run three at a time. Those that hold brokers to times come
- * last, and so does what writes the bundles anew.
+ * Specs mostly wait, so three run at a time. Specs with timing assertions run last, as do those that rebuild
+ * the bundles.
  */
 export default vitestConfig({
   maxConcurrency: 2,

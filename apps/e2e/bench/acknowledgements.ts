@@ -1,4 +1,4 @@
-/** What a steady load on a cluster was answered, and when. The load runs in a process of its own. */
+/** Records the acknowledgement times of a steady load on a cluster. The load runs in its own process. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
@@ -11,7 +11,7 @@ interface Acknowledgement {
   readonly acknowledgedMs: number;
 }
 
-/** Unix milliseconds. */
+/** A time range in Unix milliseconds. */
 export interface Span {
   readonly fromMs: number;
   readonly untilMs: number;
@@ -22,7 +22,7 @@ export interface SteadyLoadOptions {
   readonly partitions: number;
   /** Default 500. */
   readonly hosts?: number;
-  /** `host:port` of each broker's gRPC. */
+  /** The gRPC `host:port` of each broker. */
   readonly brokers: readonly string[];
 }
 
@@ -40,7 +40,7 @@ export class SteadyLoad {
     });
   }
 
-  /** The longest time in `span` without an acknowledgement of a partition, milliseconds. */
+  /** Returns the longest gap between acknowledgements of a partition within `span`, in milliseconds. */
   pauseMs(partition: number, { fromMs, untilMs }: Span): number {
     const times = this.#acknowledged
       .filter((one) => one.partition === partition)
@@ -50,7 +50,7 @@ export class SteadyLoad {
     return Math.max(...[...times, untilMs].map((atMs, i) => atMs - (times[i - 1] ?? fromMs)));
   }
 
-  /** From sent to acknowledged, of the batches that were sent in `span`, milliseconds, ascending. */
+  /** Returns the sorted acknowledgement latencies, in milliseconds, of the batches sent within `span`. */
   tookMs({ fromMs, untilMs }: Span): number[] {
     return this.#acknowledged
       .filter(({ sentMs }) => sentMs >= fromMs && sentMs <= untilMs)
@@ -65,7 +65,7 @@ export class SteadyLoad {
   }
 
   async end(): Promise<void> {
-    if (this.#child.exitCode !== null) throw new Error(`the load ended with ${this.#child.exitCode}`);
+    if (this.#child.exitCode !== null) throw new Error(`the load exited with ${this.#child.exitCode}`);
     this.#child.kill();
     await once(this.#child, 'close');
   }

@@ -1,11 +1,11 @@
 /**
- * What senders notice when a broker of three is killed or frozen, or a fourth one joins, under a steady load;
- * and what three brokers take beside a single one.
+ * Measures how senders are affected when one of three brokers is killed or frozen, or a fourth joins, under a
+ * steady load. It also compares the throughput of three brokers with that of one.
  *
  * 1. A pause is the longest time between two acknowledged batches of one partition.
- * 2. Each round has a load of its own, whose streams begin at all three brokers, and another broker fails.
- * 3. The same pauses without a failure are printed beside them: on a busy machine they are not zero.
- * 4. Throughput is that of the bench `ingest`, which prints its own lines.
+ * 2. Each round starts a new load, with streams to all three brokers, and fails a different broker.
+ * 3. Pauses without a failure are printed as a baseline, because they are not zero on a busy machine.
+ * 4. Throughput comes from the `ingest` benchmark, which prints its own lines.
  *
  * usage: npm run bench -- cluster [rounds, default 3] [scenarios, default throughput,kill,freeze,join]
  */
@@ -20,24 +20,24 @@ import { SteadyLoad, type Span } from './acknowledgements.ts';
 
 const BROKERS = 3;
 const REPORTS_PER_SECOND = 5_000;
-/** Leaders are where the map wants them soon after a start. */
+/** A short hold-down time, so that leaders match the map soon after the start. */
 const FLAGS = ['--hold-down-ms', '1000'];
 const WARM_UP_MS = 3_000;
 const CALM_MS = 3_000;
 const BEFORE_JOIN_MS = 10_000;
-/** How long the pauses are looked for; a broker counts as down only after 15 s. */
+/** The observation period for pauses. A broker is marked down only after 15 s. */
 const WATCHED_MS = 6_000;
-/** Milliseconds. */
+/** Targets for the longest pause, in milliseconds. */
 const TARGETS = { killed: 1_000, frozen: 3_000, others: 500 };
-/** Reports of a run of `ingest`, and the systems in it. */
+/** The data volume and systems for the `ingest` benchmark. */
 const INGEST = { mib: 700, rounds: 1, systems: 'victoria-metrics,embedded,cluster' };
 
 /** The worst pause of a round, milliseconds. */
 interface Pauses {
-  /** Of partitions that the broker led. */
+  /** Among the partitions that the failed broker led. */
   readonly own: number;
   readonly others: number;
-  /** Of all partitions before it failed. */
+  /** Among all partitions, before the failure. */
   readonly calm: number;
 }
 
@@ -67,7 +67,7 @@ function loadOn(brokers: readonly ChildApp[], partitions: number): SteadyLoad {
   });
 }
 
-/** `fail` strikes a broker under load; `mend` has it back when the pauses are known. */
+/** Applies `fail` to a broker under load, measures the pauses, and then restores the broker with `mend`. */
 async function strike(
   cluster: BrokerCluster,
   index: number,
@@ -133,27 +133,27 @@ async function repeat(
   }
 }
 
-/** Every partition is where the map wants it at the end. */
+/** Measures latency while a fourth broker joins, until every partition matches the map. */
 async function join(cluster: BrokerCluster): Promise<void> {
   const { partitions } = await settled(cluster.brokers[0] as ChildApp, BROKERS);
   const load = loadOn(cluster.brokers, partitions.length);
   await delay(WARM_UP_MS);
   const before = await during(() => delay(BEFORE_JOIN_MS));
   const joining = await during(async () => settled(await cluster.join(), BROKERS + 1));
-  await delay(WARM_UP_MS); // What was sent last is acknowledged.
+  await delay(WARM_UP_MS); // Lets the last batches be acknowledged.
   await load.end();
   const beforeMs = load.p99Ms(before);
   console.error(`cluster: a fourth broker joined in ${joining.untilMs - joining.fromMs} ms`);
   print('p99 from sent to acknowledged while a fourth joins', load.p99Ms(joining), 'p99 before', beforeMs);
 }
 
-/** A single broker, three, and VictoriaMetrics, one after the other. */
+/** Runs the ingest benchmark for one broker, three brokers and VictoriaMetrics in sequence. */
 async function throughput(): Promise<void> {
   const program = fileURLToPath(new URL('../../broker/bench/ingest.ts', import.meta.url));
   const { mib, rounds: times, systems } = INGEST;
   const child = spawn(process.execPath, [program, String(mib), String(times), systems], { stdio: 'inherit' });
   const [code] = await once(child, 'close');
-  if (code !== 0) throw new Error(`ingest ended with ${code}`);
+  if (code !== 0) throw new Error(`ingest exited with ${code}`);
 }
 
 async function during(run: () => Promise<unknown>): Promise<Span> {

@@ -1,9 +1,9 @@
 /**
- * What the fleet map costs a browser with 1,000 made-up hosts that report each second: CPU time of the
- * renderer process, its longest task, and how much its heap grew from the first quarter of the time to the
- * last, garbage collected before each look. Once as the map is at 1440×900, once at 2560×1440 in groups.
+ * Measures the browser cost of the fleet map with 1,000 synthetic hosts that report every second: the
+ * renderer's CPU time, its longest task, and its heap growth from the first quarter of the run to the last.
+ * Garbage is collected before each sample. It runs at 1440×900, and at 2560×1440 with groups.
  *
- * usage: npm run bench -- fleet [seconds of each, default 300; 1800 for the heap]
+ * usage: npm run bench -- fleet [seconds per view, default 300; 1800 for the heap]
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CDPSession, Page } from 'playwright-core';
@@ -20,7 +20,7 @@ const VIEWS = [
 
 const seconds = Number(process.argv[2] ?? 300);
 
-/** Figures of the renderer: CPU seconds used, bytes of heap in use. */
+/** Returns the renderer's CPU seconds and used heap bytes. */
 async function figuresOf(cdp: CDPSession): Promise<{ readonly cpu: number; readonly heap: number }> {
   const { metrics } = await cdp.send('Performance.getMetrics');
   const figure = (wanted: string): number => metrics.find(({ name }) => name === wanted)?.value ?? Number.NaN;
@@ -42,7 +42,10 @@ function watchTasks(page: Page): Promise<void> {
   });
 }
 
-/** Collects the garbage; the page would not have done so then. @returns when. */
+/**
+ * Forces a garbage collection, which the page would not have run by itself.
+ * @returns its time span.
+ */
 async function collectGarbage(page: Page, cdp: CDPSession): Promise<Span> {
   const from = await page.evaluate(() => performance.now());
   await cdp.send('HeapProfiler.collectGarbage');

@@ -1,6 +1,6 @@
 /**
- * One broker with very many hosts, each of which reports every ten seconds: how long its event loop stands
- * still, and how late it acknowledges, while a snapshot is taken and while none is.
+ * Runs one broker with many hosts that report every ten seconds. Measures event-loop stalls and
+ * acknowledgement latency, with and without a snapshot in progress.
  *
  * usage: npm run bench -- many-hosts [hosts, default 100000] [seconds, default 120]
  */
@@ -15,11 +15,11 @@ import { SteadyLoad, type Span } from './acknowledgements.ts';
 const INTERVAL_SECONDS = 10;
 const PARTITIONS = 16;
 const LOOK_EVERY_MS = 250;
-/** What the process samples its event loop with is part of each sample. */
+/** The event-loop monitor's sampling interval, which is included in every sample. */
 const SAMPLE_MS = 10;
 const TARGETS = { pauseMs: 30, laterMs: 100 };
 
-/** The longest time that the event loop stood still in a part of the run. */
+/** The longest event-loop stall in one span of the run. */
 interface Pause extends Span {
   readonly ms: number;
 }
@@ -33,7 +33,7 @@ function start(app: string, ...flags: string[]): Promise<ChildApp> {
   return ChildApp.start({ main: appMain(app), args });
 }
 
-/** A broker that takes so many new hosts within an hour. */
+/** Starts a broker whose hourly quota of new hosts admits all hosts. */
 async function startBroker(): Promise<ChildApp> {
   const sync = await start('config-sync');
   const answer = await fetch(`${sync.http}/api/v1/config/brokers/settings`, {
@@ -45,7 +45,7 @@ async function startBroker(): Promise<ChildApp> {
   return start('broker', '--consul-url', sync.http);
 }
 
-/** Collects when snapshots were written. */
+/** Records the time spans in which snapshots are written. */
 function watchSnapshots(path: string): Span[] {
   const spans: Span[] = [];
   const begun = new Map<string, number>();

@@ -1,18 +1,19 @@
 /**
- * What the system takes at rest, with three brokers and with one: memory of each process of `npm start` with
- * this machine as its only host, of all of them together with the launcher, and the agent's share of a core
- * at one report a second.
+ * Measures the idle footprint of `npm start` with three brokers and with one, with this machine as the only
+ * host: the memory of each process, the total including the launcher, and the agent's CPU share at one report
+ * a second.
  *
- * Memory is what `ps` and `top` show (RSS); `private` beside it is what the process shares with no other. The
- * sum is printed as it is, and with what they share, such as Node's own code, once: the largest share of one.
+ * Memory is RSS, as `ps` and `top` show it; `private` excludes shared pages. The total is printed both as a
+ * plain sum and with shared pages (such as Node's code) counted once, using the largest shared size of any
+ * process.
  *
- * usage: npm run bench -- memory [seconds at rest and of measured work, default 20]
+ * usage: npm run bench -- memory [seconds of idle time and of measurement, default 20]
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { launch } from '../src/launcher.ts';
 
-/** Memory that each process and all together should take at most, MB, by the number of brokers. */
+/** Memory targets in MB, per process and in total, by number of brokers. */
 const TARGETS: Readonly<Record<number, Readonly<Record<string, number>>>> = {
   3: { agent: 75, broker: 140, all: 720 },
   1: { agent: 75, broker: 115, all: 450 },

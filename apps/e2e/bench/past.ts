@@ -1,6 +1,6 @@
 /**
- * The fleet at a moment of the past: the newest two readings of CPU time of every host, which report each
- * second, an hour ago, when the store has taken what was sent.
+ * Measures a point-in-time query of the fleet one hour ago: the last two CPU samples of every host, where
+ * hosts report every second. It runs after the reports are flushed to the store.
  *
  * usage: npm run bench -- past [hosts, default 1000] [queries, default 30] [more flags of the broker]
  */
@@ -13,11 +13,11 @@ import { packValues, schemaOf, type Report } from '@ringwatch/metrics';
 import { ChildApp, stopAll } from '@ringwatch/testing';
 import { appMain } from '../src/system.ts';
 
-/** What the packed history keeps together. */
+/** One window of the packed tier. */
 const SECONDS = 600;
 const CORES = 8;
 const METRICS = 50;
-/** So small that the log has the last tenth of the reports only. */
+/** Small enough that the log retains only the last tenth of the reports. */
 const LOG_BYTES_MAX = 64 * 1024 * 1024;
 const TRIM_MS = 5_000;
 const DRAIN_MS = 60_000;
@@ -50,7 +50,7 @@ const first = await ChildApp.start(options);
 const ingest = new IngestStream({ brokers: [first.grpc], key: 'bench' });
 for (let second = 0; second < SECONDS; second++) await ingest.send(reportsAt(second));
 ingest.close();
-// At its end a broker writes all that waits; the next one lets go of what is in the store.
+// A broker flushes everything at shutdown, and its successor trims the flushed entries from the log.
 await first.stop();
 const broker = await ChildApp.start(options);
 await sleep(TRIM_MS);

@@ -1,6 +1,6 @@
 /**
- * The fault scenarios of the process tests, as often as is asked for: a paused follower, a busy main thread,
- * kill -9 under load, a failing disk. Prints a line each and ends in `N passed, N failed`.
+ * Repeats the fault scenarios of the process tests: a paused follower, a busy main thread, kill -9 under load
+ * and a failing disk. Prints one line per scenario, then `N passed, N failed`.
  *
  * usage: npm run bench -- raft-faults [PAUSES [KILLS]]
  */

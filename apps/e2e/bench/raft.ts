@@ -1,7 +1,7 @@
 /**
- * Raft in three processes on loopback, syncs on: commits per second and latency of 256-byte proposals at
- * several depths, beside a bare replication loop (src/raft/bare-loop.ts), and how long the group is without a
- * leader when its leader is killed or stops.
+ * Benchmarks Raft in three processes on loopback, with fsync: throughput and latency of 256-byte proposals at
+ * several pipeline depths, compared with a bare replication loop (src/raft/bare-loop.ts), and the failover
+ * time after the leader is killed or stopped.
  *
  * usage: npm run bench -- raft [ROUNDS [SECONDS [FAILOVERS]]]
  */
@@ -22,7 +22,7 @@ const DEPTHS = [1, 16, 64, 256, 1024];
 const PROPOSAL_BYTES = 256;
 const WARM_UP_SECONDS = 0.5;
 const GROUP = 1;
-/** What is asked for: commits per second at a depth, and milliseconds at one. */
+/** Targets for throughput and latency, each at one pipeline depth. */
 const COMMITS_TARGET = { depth: 1024, perSecond: 150_000 };
 const LATENCY_TARGET = { depth: 1, ms: 0.6 };
 const FAILOVER_TARGET_MS = { SIGKILL: 400, SIGSTOP: 1_600 } as const;
@@ -39,7 +39,7 @@ type ToMember =
 type FromMember =
   | { readonly kind: 'listening'; readonly address: string }
   | { readonly kind: 'leads' }
-  /** Undefined: it no longer led before it had them. */
+  /** `figures` is undefined if the member lost leadership during the measurement. */
   | { readonly kind: 'figures'; readonly figures: Figures | undefined };
 
 if (argv[2] === 'member') await member(Number(argv[3]), argv[4] ?? '');
@@ -62,7 +62,7 @@ async function benchCommits(rounds: number, seconds: number): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-raft-bench-'));
   const program = fileURLToPath(import.meta.url);
   const members = [1, 2, 3].map((id) => fork(program, ['member', String(id), join(folder, String(id))]));
-  // Without one nothing would ever end.
+  // Fail if a member exits, or the benchmark would hang.
   for (const child of members) child.once('exit', fail);
   try {
     const addresses = await Promise.all(members.map((child) => next(child, 'listening')));
@@ -70,9 +70,7 @@ async function benchCommits(rounds: number, seconds: number): Promise<void> {
     const elected = (): Promise<ChildProcess> =>
       Promise.race(members.map((child) => next(child, 'leads').then(() => child)));
     let leader = elected();
-    /**
-     * Once more with the next leader, if there was an election: other work may have kept the members waiting.
-     */
+    /** Repeats the run on the new leader after an election, which other load on the machine can cause. */
     const run = async (depth: number, forSeconds: number): Promise<Figures> => {
       const child = await leader;
       const following = elected();
@@ -103,7 +101,7 @@ async function benchCommits(rounds: number, seconds: number): Promise<void> {
 }
 
 function fail(): never {
-  throw new Error('a member has ended');
+  throw new Error('a member exited');
 }
 
 function printDepth(depth: number, runs: readonly Figures[]): void {
@@ -133,7 +131,7 @@ function next<K extends FromMember['kind']>(
   });
 }
 
-/** A member of the group; it proposes to itself when it is told to, as the leader. */
+/** Runs one member. As the leader, it proposes entries when the parent requests a measurement. */
 async function member(nodeId: number, folder: string): Promise<void> {
   const thread = await RaftThread.start({
     nodeId,
@@ -199,7 +197,7 @@ function median(values: readonly number[]): number {
   return values.toSorted((a, b) => a - b)[values.length >> 1] ?? NaN;
 }
 
-/** One line per figure; beside a target, the ratio to it. */
+/** Prints one line per figure, with its ratio to the target if there is one. */
 function print(name: string, value: number, unit: string, target?: number, targetUnit = unit): void {
   const rounded = Number(value.toPrecision(4));
   const beside =

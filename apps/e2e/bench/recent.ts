@@ -1,6 +1,6 @@
 /**
- * The recent past of a broker whose log is full: an hour of one host that is not in memory, asked when the
- * store has taken what was sent, and a start after a kill.
+ * Benchmarks a broker with a full log: a one-hour query of a host that is not in memory, after everything is
+ * flushed, and the startup time after a kill.
  *
  * usage: npm run bench -- recent [MiB of reports, default 1100] [queries, default 60]
  */
@@ -29,7 +29,7 @@ const schema = schemaOf(Array.from({ length: METRICS }, (_, i) => `bench_metric_
 const values = packValues(Array.from({ length: METRICS }, (_, i) => i / 8));
 const hourAgo = Math.floor(Date.now() / 1_000) - HOUR_SECONDS;
 
-/** In each block of the first hour the host `watched` reports for the next second, among others. */
+/** Each block of the first hour includes the next one-second report of the host `watched`. */
 function blockOf(n: number): Buffer {
   const timestamp = hourAgo + Math.min(n, HOUR_SECONDS) + n / 100_000;
   const reports = Array.from({ length: REPORTS }, (_, i): Report => {
@@ -39,7 +39,10 @@ function blockOf(n: number): Buffer {
   return encodeBlock(reports);
 }
 
-/** Sends blocks from `first` on until they have so many bytes. @returns the next one. */
+/**
+ * Sends blocks from number `first` until they total `bytesMax`.
+ * @returns the next block number.
+ */
 async function fill(address: string, first: number, bytesMax: number): Promise<number> {
   const client = new IngestServiceClient(address, credentials.createInsecure());
   const stream = client.push();
@@ -60,7 +63,7 @@ async function fill(address: string, first: number, bytesMax: number): Promise<n
   return n;
 }
 
-/** Waits until the store has everything. */
+/** Waits until the log is fully flushed. */
 async function written({ http }: ChildApp): Promise<void> {
   for (;;) {
     const text = await (await fetch(`${http}/metrics`)).text();
@@ -99,7 +102,8 @@ for (let i = 0; i < queries; i++) {
   const startMs = performance.now();
   const { reports } = await asked.getMetrics({ hostId: 'watched', when, metrics: [], limit: 0 });
   times.push(performance.now() - startMs);
-  if (reports.length < HOUR_SECONDS) throw new Error(`${reports.length} reports of ${HOUR_SECONDS}`);
+  if (reports.length < HOUR_SECONDS)
+    throw new Error(`the query returned ${reports.length} of ${HOUR_SECONDS} reports`);
 }
 asked.close();
 const median = times.toSorted((a, b) => a - b)[queries >> 1] as number;

@@ -1,5 +1,5 @@
 /**
- * From `npm start` on a warm checkout to the first moving chart in a browser that is already open.
+ * Measures the time from `npm start` on a warm checkout to the first moving chart in an open browser.
  *
  * usage: npm run bench -- start [rounds, default 3]
  */

@@ -1,15 +1,15 @@
 /**
- * Has the programs of a test trust its authority, and show its token with every request. It is imported
- * before every process that a guarded test starts, and leaves those of ringwatch alone: they have to do with
- * their flags.
+ * Makes a test's programs trust its CA and send its token with every request. It is preloaded into every
+ * process that a guarded test starts, but does not affect ringwatch's own processes, which must rely on their
+ * flags.
  */
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 
-/** Name the variables with the token, and with the certificate of the authority. */
+/** The environment variables that hold the token and the CA certificate. */
 export const TEST_TOKEN = 'RINGWATCH_TEST_TOKEN';
 export const TEST_AUTHORITY = 'RINGWATCH_TEST_AUTHORITY';
 
-/** Has this process trust the authority, once the variable is set. */
+/** Makes this process trust the test's CA, if the variable is set. */
 export function trustAuthority(): void {
   const certificate = process.env[TEST_AUTHORITY];
   if (certificate !== undefined) setDefaultCACertificates([...getCACertificates('default'), certificate]);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { chromium, type BrowserContext } from 'playwright-core';
 import { ensureProgram } from './system.ts';
 
-/** Chromium's own talk with the world is switched off; everything here is on this machine. */
+/** Disables Chromium's background network traffic. The tests use only this machine. */
 const FLAGS = [
   '--no-sandbox',
   '--disable-gpu',

@@ -1,4 +1,6 @@
-/** Certificates for all processes of a test; until {@link certifyAll} they talk unencrypted. */
+/**
+ * Certificates for all processes of a test. Connections are unencrypted until {@link certifyAll} is called.
+ */
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,9 +14,9 @@ import { writeCertificates, type Applicant, type Authority } from '@ringwatch/tl
 import { TEST_AUTHORITY, TEST_TOKEN, trustAuthority } from './authorized-fetch.ts';
 import { CLIENT_CERTIFICATES, CLIENT_TOKEN_FILE } from './client-credentials.ts';
 
-/** Processes read their certificates and rules again each second. */
+/** Processes reload their certificates and rules every second. */
 export const TAKEN_MS = 2_500;
-/** Every limit is counted, and no load of a test comes near one. */
+/** Enables every limit, at a level that no test load approaches. */
 export const GENEROUS_LIMITS: Required<RoleLimits> = {
   reportsPerSecond: 1_000_000,
   samplesPerSecond: 50_000_000,
@@ -24,19 +26,19 @@ export const GENEROUS_LIMITS: Required<RoleLimits> = {
 };
 
 let authority: Authority | undefined;
-/** The file with the access rules of all processes, once they are guarded. */
+/** Path of the access rules for all processes, set by {@link guardAll}. */
 let rules: string | undefined;
 /** By role, name and addresses. */
 const certified = new Map<string, { readonly applicant: Applicant; readonly folder: string }>();
 
-/** From now on processes that are started have certificates of one authority, and clients, too. */
+/** Gives clients and all processes started from now on certificates from one CA. */
 export async function certifyAll(): Promise<Authority> {
   authority = await newAuthority();
   process.env[CLIENT_CERTIFICATES] = await folderOf(authority, { role: 'agent', name: 'client' });
   return authority;
 }
 
-/** Takes {@link certifyAll} back, for what is started from now on. */
+/** Reverts {@link certifyAll} for processes started from now on. */
 export function uncertifyAll(): void {
   authority = undefined;
   certified.clear();
@@ -45,9 +47,8 @@ export function uncertifyAll(): void {
 }
 
 /**
- * As {@link certifyAll}, and from now on processes speak HTTPS and ask for a token, whose role has limits.
- * The test and its programs trust the authority and show the token: see authorized-fetch.ts and
- * client-credentials.ts.
+ * Like {@link certifyAll}, and processes also serve HTTPS and require a token whose role has limits. The test
+ * and its programs trust the CA and present the token; see authorized-fetch.ts and client-credentials.ts.
  */
 export async function guardAll(): Promise<void> {
   const { certificate } = await certifyAll();
@@ -74,15 +75,17 @@ export function isGuarded(): boolean {
   return rules !== undefined;
 }
 
-/** Certificates for a program that is no process of the cluster; undefined unless all are guarded. */
+/**
+ * Returns a certificate directory for a program outside the cluster, or undefined before {@link guardAll}.
+ */
 export async function guardedFolder(name: string, role: Role = 'agent'): Promise<string | undefined> {
   if (authority === undefined || !isGuarded()) return undefined;
   return folderOf(authority, { role, name, addresses: ['127.0.0.1'] });
 }
 
 /**
- * Flags for a process; it has the same certificate over all its lives. @param addresses by which clients
- * without a certificate reach it.
+ * Returns the certificate flags of a process, which keeps its certificate across restarts.
+ * @param addresses the addresses that clients without a certificate connect to.
  */
 export async function certificateFlags(
   role: Role,
@@ -96,8 +99,9 @@ export async function certificateFlags(
 }
 
 /**
- * Gives the authority another key, in its three steps, and renews all certificates in each.
- * @param betweenFilesMs from one of the three files of a process to the next; their order differs by step.
+ * Rotates the CA key in its three steps, and renews all certificates in each step.
+ * @param betweenFilesMs the delay between writing each of a process's three files; their order differs by
+ * step.
  */
 export async function replaceAuthority(betweenFilesMs = 0): Promise<void> {
   const [before, next] = [authority as Authority, await newAuthority()];

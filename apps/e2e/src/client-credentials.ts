@@ -4,9 +4,11 @@ import { systemClock } from '@ringwatch/kernel/system';
 import { CERTIFICATE_FILES, Certificates } from '@ringwatch/tls';
 import { channelCredentials, guestCredentials } from '@ringwatch/tls/grpc';
 
-/** Names the folder of the certificate by which programs of a test connect to brokers. */
+/**
+ * The environment variable with the certificate directory that a test's programs use to connect to brokers.
+ */
 export const CLIENT_CERTIFICATES = 'RINGWATCH_TEST_CERTIFICATES';
-/** Names the file with the token that some of them show in its place. */
+/** The environment variable with the token file that some programs use instead of a certificate. */
 export const CLIENT_TOKEN_FILE = 'RINGWATCH_TEST_TOKEN_FILE';
 
 /** Unencrypted, unless the test has given its programs a certificate. */
@@ -17,7 +19,7 @@ export function clientCredentials(): ChannelCredentials {
   );
 }
 
-/** Of a client with a token and no certificate; undefined unless the test has given its programs a token. */
+/** Credentials with a token and no certificate, or undefined if the test has not provided a token. */
 export function tokenCredentials(): ChannelCredentials | undefined {
   const [folder, tokenFile] = [process.env[CLIENT_CERTIFICATES], process.env[CLIENT_TOKEN_FILE]];
   if (folder === undefined || tokenFile === undefined) return undefined;

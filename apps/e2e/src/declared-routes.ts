@@ -1,4 +1,4 @@
-/** What a process serves, and what each needs: as its listeners tell it at `--log-level debug`. */
+/** The routes of a process and the right that each requires, as logged at `--log-level debug`. */
 import type { ChildApp } from '@ringwatch/testing';
 
 export interface Route {
@@ -7,7 +7,7 @@ export interface Route {
   readonly right: string;
 }
 
-/** Each kind has a matrix of its own; a method that is not named here is asked over HTTP. */
+/** Each kind has its own test matrix. A method that is not listed here is an HTTP method. */
 const KINDS: Readonly<Record<string, RouteKind>> = {
   CALL: 'call',
   PATTERN: 'pattern',

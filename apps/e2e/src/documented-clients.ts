@@ -1,6 +1,6 @@
 /**
- * The requests that Prometheus and Grafana make when they are set up as docs/security/tokens-and-roles.md
- * says. Only addresses and the files that a snippet names are replaced, by those of the test.
+ * The requests that Prometheus and Grafana make when configured as in docs/security/tokens-and-roles.md. Only
+ * the addresses and files in a snippet are replaced with the test's own.
  */
 import { readFileSync } from 'node:fs';
 import { get } from 'node:https';
@@ -34,7 +34,7 @@ interface DataSource {
   readonly secureJsonData: { readonly basicAuthPassword?: string; readonly tlsCACert?: string };
 }
 
-/** @throws for a URL that is not `https:`, and for a server that is not of the authority `ca`. */
+/** @throws if the URL is not `https:` or the server's certificate is not signed by `ca`. */
 export function getSecurely(url: string, ca: string | undefined, authorization?: string): Promise<Answer> {
   const headers = authorization === undefined ? {} : { authorization };
   return new Promise((resolve, reject) => {
@@ -44,7 +44,10 @@ export function getSecurely(url: string, ca: string | undefined, authorization?:
   });
 }
 
-/** One scrape of each target. @param running the URL of a process, by the default port of its kind. */
+/**
+ * Scrapes each target once.
+ * @param running maps each documented default port to the URL of a running process.
+ */
 export function scrapeAsPrometheus(running: Files, files: Files): Promise<readonly Answer[]> {
   const { scrape_configs: jobs } = snippetOf('Prometheus') as { scrape_configs: readonly ScrapeConfig[] };
   const scrapes = jobs.flatMap((job) => {
@@ -58,11 +61,15 @@ export function scrapeAsPrometheus(running: Files, files: Files): Promise<readon
   return Promise.all(scrapes);
 }
 
-/** The request of a panel that asks the data source for `path`. @param running as above. */
+/**
+ * Sends a panel's request for `path` through the data source.
+ * @param running as above.
+ */
 export function askAsGrafana(path: string, running: Files, files: Files): Promise<Answer> {
   const { datasources } = snippetOf('Grafana') as { datasources: readonly [DataSource] };
   const [{ url, basicAuth, basicAuthUser, jsonData, secureJsonData }] = datasources;
-  if (!jsonData.allowedHosts.some((host) => url.startsWith(host))) throw new Error(`${url} is not allowed`);
+  if (!jsonData.allowedHosts.some((host) => url.startsWith(host)))
+    throw new Error(`${url} is not in allowedHosts`);
   const expanded = (value = ''): string =>
     value.replace(/\$__file\{(.+)\}/, (_, at: string) => `${files[at]}`);
   const pair = `${basicAuthUser}:${expanded(secureJsonData.basicAuthPassword)}`;
@@ -83,7 +90,7 @@ function snippetOf(program: string): unknown {
 function moved(documented: string, running: Files): string {
   const url = new URL(documented);
   const to = running[url.port];
-  if (to === undefined) throw new Error(`no process of the test stands for ${documented}`);
+  if (to === undefined) throw new Error(`no test process corresponds to ${documented}`);
   url.host = new URL(to).host;
   return url.href;
 }

@@ -8,18 +8,18 @@ import { join } from 'node:path';
 import { ROOT } from './system.ts';
 
 const START_TIMEOUT_MS = 60_000;
-/** Of three brokers and the rest. */
+/** Number of ports for three brokers and the other apps. */
 const PORTS = 16;
 
 export interface Launched {
-  /** The page, ending in a slash. */
+  /** The URL of the page, with a trailing slash. */
   readonly url: string;
   readonly broker: string;
   readonly configSync: string;
   readonly data: string;
-  /** What was printed. */
+  /** Returns the output so far. */
   readonly output: () => string;
-  /** From the command to the printed URL. */
+  /** Time from the command until the URL was printed. */
   readonly startedMs: number;
   /** Process ids of the launcher's apps. */
   readonly children: () => Promise<number[]>;
@@ -41,14 +41,14 @@ export async function launch(...flags: string[]): Promise<Launched> {
   child.stdout?.on('data', keep);
   child.stderr?.on('data', keep);
   const url = await new Promise<string>((resolve, reject) => {
-    const timer = setTimeout(() => reject(new Error(`not started:\n${output}`)), START_TIMEOUT_MS);
+    const timer = setTimeout(() => reject(new Error(`npm start timed out:\n${output}`)), START_TIMEOUT_MS);
     child.stdout?.on('data', () => {
       const found = /Open (http\S+)/.exec(output)?.[1];
       if (found === undefined) return;
       clearTimeout(timer);
       resolve(found);
     });
-    child.once('close', (code) => reject(new Error(`ended with ${code}:\n${output}`)));
+    child.once('close', (code) => reject(new Error(`npm start exited with ${code}:\n${output}`)));
   });
   const address = (name: string): string => new RegExp(`${name}\\s+(http\\S+)`).exec(output)?.[1] ?? '';
   return {
@@ -64,7 +64,7 @@ export async function launch(...flags: string[]): Promise<Launched> {
   };
 }
 
-/** The launcher as a child of its own, for starts that are meant to fail. */
+/** Spawns the launcher without waiting for it, for starts that are expected to fail. */
 export function startCommand(...flags: string[]): ChildProcess {
   const child = spawn('node', ['tools/run.mjs', 'node', 'tools/start.mjs', ...flags], { cwd: ROOT });
   launchers.add(child);
@@ -85,7 +85,7 @@ async function interrupt(child: ChildProcess): Promise<number> {
   return code ?? -1;
 }
 
-/** Processes below `pid`: the apps, and what else there is. */
+/** Lists the descendants of `pid`, split into apps and other processes. */
 async function processesBelow(pid: number): Promise<{ apps: number[]; others: number[] }> {
   const list = spawn('ps', ['-eo', 'pid=,ppid=,args=']);
   let text = '';
@@ -101,7 +101,7 @@ async function processesBelow(pid: number): Promise<{ apps: number[]; others: nu
   return { apps: all.filter((id) => apps.has(id)), others: all.filter((id) => !apps.has(id)) };
 }
 
-/** A base with enough free ports above it, below the range that the kernel hands out. */
+/** Returns a base port with enough free ports above it, below the ephemeral range. */
 export async function freePortBase(): Promise<number> {
   for (;;) {
     const base = 20_000 + Math.floor(Math.random() * 600) * 20;

@@ -1,14 +1,15 @@
-/** The TCP ports that a process really listens on, by the kernel's word, and which TLS each one speaks. */
+/** Lists the TCP ports that a process listens on according to the kernel, and the TLS versions of each. */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { connect, type SecureVersion } from 'node:tls';
 
 const LISTEN = '0A';
-/** What a handshake fails with when the listener does not speak TLS. */
+/** The handshake errors of a listener that does not use TLS. */
 const PLAIN = /WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG/;
 
 /**
- * One line for each listening port, sorted: `grpc: TLS 1.3 only`, `http: plain`, or what both handshakes came
- * to. @param addresses by name; a port that none of them has is `unnamed`.
+ * Returns one sorted line per listening port: `grpc: TLS 1.3 only`, `http: plain`, or the results of both
+ * handshakes.
+ * @param addresses addresses by name; any other port is `unnamed`.
  */
 export async function listenersOf(
   pid: number,
@@ -45,7 +46,7 @@ function linkOf(path: string): string {
   }
 }
 
-/** The version that was agreed on, or the code of the failure. */
+/** Returns the negotiated version, or the error code. */
 function handshake(port: number, version: SecureVersion): Promise<string> {
   const versions = { minVersion: version, maxVersion: version };
   const socket = connect({ host: '127.0.0.1', port, rejectUnauthorized: false, ...versions });

@@ -1,4 +1,4 @@
-/** Certificates that say "broker" and that no process of a cluster may accept. */
+/** Broker certificates that no process of the cluster may accept. */
 import { newAuthority } from '@ringwatch/testing';
 import type { CertificateTexts } from '@ringwatch/tls';
 import type { Authority } from '@ringwatch/tls/authority';
@@ -6,7 +6,7 @@ import { vi } from 'vitest';
 
 export type Stranger = 'another authority' | 'another cluster' | 'expired';
 
-/** Each has the name `name` and trusts `authority`, so that only its own certificate is wrong. */
+/** Each is named `name` and trusts `authority`, so that only its own certificate is invalid. */
 export async function strangersOf(
   authority: Authority,
   name: string,
@@ -14,7 +14,7 @@ export async function strangersOf(
   const applicant = { role: 'broker', name } as const;
   const foreign = await (await newAuthority(authority.cluster)).issue(applicant);
   const expired = await authority.issue(applicant, -0.01);
-  // A team's own authority may sign for several clusters. Ours cannot, so it is misled about the member's.
+  // An external CA may sign for several clusters. The built-in CA cannot, so its cluster name is mocked.
   const cluster = vi.spyOn(authority, 'cluster', 'get').mockReturnValueOnce('other');
   const other = await authority.issue(applicant);
   cluster.mockRestore();

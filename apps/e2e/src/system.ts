@@ -1,4 +1,4 @@
-/** Where the parts of the system under test are, and the programs that tests need. */
+/** Paths of the system under test and of the programs that tests need. */
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { ensureChromium, ensureStrace } from '../../../tools/services/index.mjs';
@@ -13,7 +13,10 @@ export function appMain(app: string): string {
 
 const INSTALL = { strace: ensureStrace, chromium: ensureChromium };
 
-/** Path of a program, installed where that is possible. @throws with the reason where it is not. */
+/**
+ * Returns a program's path, installing it if possible.
+ * @throws with the reason otherwise.
+ */
 export async function ensureProgram(program: keyof typeof INSTALL): Promise<string> {
   const found = await INSTALL[program]();
   if (found.reason !== undefined) throw new Error(found.reason);

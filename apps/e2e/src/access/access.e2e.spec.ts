@@ -1,4 +1,6 @@
-/** Every route of every process, asked with every kind of token; and the page in a browser that has one. */
+/**
+ * Requests every route of every process with every kind of token, and tests the page in a signed-in browser.
+ */
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
@@ -24,7 +26,9 @@ import { answerTo } from './frame-answer.ts';
 import { attackFromOtherOrigin } from './other-origin.ts';
 import { appMain } from '../system.ts';
 
-/** Routes that need nothing. Written by hand: who adds one has to say so here. */
+/**
+ * Routes without authentication. They are listed explicitly, so that adding one requires changing this test.
+ */
 const OPEN = ['GET /livez', 'GET /readyz', 'HEAD /livez', 'HEAD /readyz'];
 const OPEN_PAGE = [
   ...['/', '/hosts/*', '/cluster'].flatMap((view) => [`GET ${view}`, `HEAD ${view}`]),
@@ -33,7 +37,7 @@ const OPEN_PAGE = [
 ];
 const APPS = ['broker', 'config-sync', 'visualization-gateway'] as const;
 const PAST = '2020-01-01T00:00:00Z';
-/** Rules are read again each second. */
+/** Rules are reloaded every second. */
 const WAIT = { timeout: 10_000 };
 
 const folder = mkdtempSync(join(tmpdir(), 'ringwatch-access-'));
@@ -43,7 +47,7 @@ const tokens = new Map<string, string>();
 const appOf = (name: (typeof APPS)[number]): ChildApp => apps.get(name) as ChildApp;
 const bearer = (name: string): { authorization: string } => ({ authorization: `Bearer ${tokens.get(name)}` });
 
-/** Changes the rules; a role of its own for each right, which has the same name. */
+/** Adds a token to the rules. Each right has a role of the same name. */
 function addToken(name: string, role: string, more: Partial<TokenRule> = {}): void {
   const rules = JSON.parse(readFileSync(file, 'utf8')) as AccessDocument;
   const token = tokens.get(name) ?? tokenOf(randomBytes(TOKEN_BYTES));
@@ -77,7 +81,7 @@ beforeAll(async () => {
   };
   await Promise.all([start('broker', '--grpc-port', '0'), start('config-sync', '--grpc-port', '0')]);
   await start('visualization-gateway', '--brokers', appOf('broker').grpc);
-  // Until the control group has a leader, changes of the cluster are answered 503.
+  // Cluster changes return 503 until the control group has a leader.
   const resume = { method: 'DELETE', url: '/api/v1/cluster/moves/paused', right: 'operate' } as const;
   await vi.waitUntil(async () => (await ask('broker', resume, bearer('operate'))) === 204, WAIT);
 }, 60_000);
@@ -91,7 +95,7 @@ async function ask(name: (typeof APPS)[number], { method, url }: Route, headers 
   return answer.status;
 }
 
-test.each(APPS)('%s does what a token allows, on every route', async (name) => {
+test.each(APPS)('%s enforces the rights of a token on every route', async (name) => {
   const routes = routesOf(appOf(name), 'http');
   expect(routes.length).toBeGreaterThan(8);
   const open = routes.filter(({ right }) => right === 'open').map(({ method, url }) => `${method} ${url}`);
@@ -101,7 +105,7 @@ test.each(APPS)('%s does what a token allows, on every route', async (name) => {
   const wrong: string[] = [];
   const expected = async (route: Route, who: string, wanted: number | undefined): Promise<void> => {
     const status = await ask(name, route, who === 'nothing' ? {} : bearer(who));
-    // The embedded Consul answers 501 to a path that it does not have.
+    // The embedded Consul returns 501 for an unsupported path.
     const hasFailed = status >= 500 && !(status === 501 && route.url.startsWith('/v1/'));
     const isRight = wanted === undefined ? !hasFailed && status !== 401 && status !== 403 : status === wanted;
     if (!isRight) wrong.push(`${route.method} ${route.url} with ${who}: ${status}`);
@@ -112,21 +116,21 @@ test.each(APPS)('%s does what a token allows, on every route', async (name) => {
       await expected(route, who, isOpen ? undefined : 401);
     const needed = route.right.replace(/^member or |:\*$/, '');
     for (const right of RIGHTS) await expected(route, right, isOpen || right === needed ? undefined : 403);
-    // It is for other hosts than the one that is asked for.
+    // The token is restricted to hosts other than the requested one.
     const isForAll = /(^|or )(report|read)$/.test(route.right) && !route.url.includes(':hostId');
     await expected(route, 'web', isOpen || isForAll ? undefined : 403);
   }
   expect(wrong).toEqual([]);
 });
 
-test('what is not there is not told from what is', async () => {
+test('responses do not reveal whether a forbidden resource exists', async () => {
   const nowhere = { method: 'GET', url: '/nowhere', right: 'read' } as const;
   expect(await ask('broker', nowhere)).toBe(401);
   expect(await ask('broker', nowhere, bearer('report'))).toBe(403);
   expect(await ask('broker', nowhere, bearer('read'))).toBe(404);
 });
 
-test('a token may be for the reports of some hosts', async () => {
+test('a token can be restricted to reporting for some hosts', async () => {
   const report = async (...hostIds: readonly string[]): Promise<unknown> => {
     const reports = hostIds.map((hostId) => ({
       hostId,
@@ -144,7 +148,7 @@ test('a token may be for the reports of some hosts', async () => {
   expect(await report('web-2', 'db-1')).toMatchObject({ status: 200, accepted: 1, items: refused });
 });
 
-test('who may read some hosts sees nothing of the others, in any answer', async () => {
+test('a token restricted to some hosts sees no other host in any response', async () => {
   const { http } = appOf('visualization-gateway');
   addToken('fleet', 'fleet');
   const nowSeconds = Math.floor(Date.now() / 1_000);
@@ -181,7 +185,7 @@ test('who may read some hosts sees nothing of the others, in any answer', async 
     Promise.all(
       paths.map(async (path) => {
         const answer = await fetch(`${http}/api/v1/${path}`, { headers: bearer('fleet') });
-        // How old it is changes while one looks.
+        // Remove the ages, which change between requests.
         const body = (await answer.text()).replace(/"(staleness|age)Ms":[\d.]+/g, '');
         return `${path}: ${answer.status} ${body}`;
       }),
@@ -204,13 +208,13 @@ test('who may read some hosts sees nothing of the others, in any answer', async 
   expect(await answers()).toEqual(before);
   expect(frames.slice(seen).join()).toBe('');
   expect(frames.join() + before.join()).not.toMatch(/hidden|db-2/);
-  // With other rights it comes back to another view.
+  // A change of rights closes the socket, so that the client reconnects to a different view.
   const closed = new Promise((resolve) => socket.once('close', resolve));
   addToken('fleet', 'read');
   expect(await closed).toBe(1001);
 });
 
-/** The compiler asks for an entry for each type. The hosts are those of the test before. */
+/** The type requires an entry for each frame type. The hosts come from the previous test. */
 const FRAMES: { readonly [Type in ClientFrame['type']]: readonly Extract<ClientFrame, { type: Type }>[] } = {
   subscribe: [
     { type: 'subscribe', id: 'ids', hosts: { ids: ['db-1'] } },
@@ -222,7 +226,7 @@ const FRAMES: { readonly [Type in ClientFrame['type']]: readonly Extract<ClientF
   ping: [{ type: 'ping', nonce: 7 }],
 };
 
-test('the gateway does what a token allows, for every socket and frame', async () => {
+test('the gateway enforces the rights of a token for every socket and frame', async () => {
   const gateway = appOf('visualization-gateway');
   const [sockets, frames] = [routesOf(gateway, 'socket'), routesOf(gateway, 'frame')];
   expect([sockets.length, frames.length]).toEqual([1, Object.keys(FRAMES).length]);
@@ -251,7 +255,7 @@ test('the gateway does what a token allows, for every socket and frame', async (
   expect(wrong).toEqual([]);
 });
 
-test('who changed something is in the log, however the path was written', async () => {
+test('the log names the author of a change, however the path is encoded', async () => {
   const broker = appOf('broker');
   const url = `${broker.http}/%61pi/v1/cluster/moves/paused`;
   expect((await fetch(url, { method: 'DELETE', headers: bearer('operate') })).status).toBe(204);
@@ -261,7 +265,7 @@ test('who changed something is in the log, however the path was written', async 
   expect(said()[0]).toContain(`"tokenId":"${tokenId}"`);
 });
 
-test('an open socket ends when its token is revoked, and none opens without', async () => {
+test('a socket closes when its token is revoked, and cannot open without a token', async () => {
   const { http } = appOf('visualization-gateway');
   const hosts = { method: 'GET', url: '/api/v1/hosts', right: 'read' } as const;
   addToken('viewer', 'read');
@@ -280,13 +284,13 @@ async function signIn(page: Page, token = ''): Promise<void> {
   await page.getByRole('button', { name: 'Sign in' }).click();
 }
 
-/** How often the page of a host offers to delete it, once it shows its other buttons and knows the viewer. */
+/** Counts the delete buttons on a host's page, after its other buttons and the viewer have loaded. */
 async function deleteButtons(page: Page): Promise<number> {
   for (const name of ['Pause', 'Sign out']) await page.getByRole('button', { name }).waitFor();
   return page.getByRole('button', { name: 'Delete …' }).count();
 }
 
-/** Runs in a page before its own scripts: tells the console how its sockets fare. */
+/** Runs in a page before its own scripts, and logs WebSocket events to the console. */
 function watchSockets(): void {
   globalThis.WebSocket = class extends globalThis.WebSocket {
     constructor(url: string | URL) {
@@ -297,7 +301,7 @@ function watchSockets(): void {
   };
 }
 
-test('the page asks who looks, and a session ends with all that is open', async () => {
+test('the page requires sign-in, and ending a session closes all its sockets', async () => {
   const { http } = appOf('visualization-gateway');
   const headers = { ...bearer('report'), 'content-type': 'application/json' };
   const body = JSON.stringify({ hostId: 'guarded', timestamp: Date.now() / 1_000, metrics: { load1: 1 } });
@@ -311,7 +315,7 @@ test('the page asks who looks, and a session ends with all that is open', async 
     await signIn(page, 'rw_nothing');
     await page.waitForSelector('text=the token is not known');
     await signIn(page, tokens.get('read'));
-    // What one may not do is not offered, and refused to who asks all the same.
+    // A forbidden action is not offered, and a direct request for it is rejected.
     expect(await deleteButtons(page)).toBe(0);
     const call = async (method: string, path: string): Promise<number> =>
       page.evaluate(async (asked) => (await fetch(asked.path, asked)).status, { method, path });
@@ -327,11 +331,12 @@ test('the page asks who looks, and a session ends with all that is open', async 
     expect(await call('GET', '/api/v1/hosts/guarded')).toBe(200);
     const [session] = await browser.cookies(http);
     const cookie = `${session?.name}=${session?.value}`;
-    // As a browser that does not say Sec-Fetch-Site.
+    // Simulate a browser that does not send Sec-Fetch-Site.
     const foreign = { cookie, origin: 'https://evil.example' };
     const write = await fetch(`${http}/api/v1/session`, { method: 'DELETE', headers: foreign });
     expect(((await write.json()) as { readonly reason: string }).reason).toBe('other_site');
-    // The tab that signs out loads anew, which ends its socket anyway. The gateway ends that of another.
+    // The tab that signs out reloads, which closes its socket anyway. The gateway must close that of another
+    // tab.
     const tab = await browser.newPage();
     const told: string[] = [];
     await tab.on('console', (message) => told.push(message.text())).addInitScript(watchSockets);

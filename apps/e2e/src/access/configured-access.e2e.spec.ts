@@ -1,6 +1,6 @@
 /**
- * Access rules in the configuration: a broker reads them by its certificate, obeys them within moments, and
- * says who changed something. Processes change no configuration.
+ * Access rules stored in the configuration: a broker reads them with its certificate, applies changes
+ * promptly, and records the author of each change. Processes cannot change the configuration.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, statSync, writeFileSync } from 'node:fs';
@@ -41,7 +41,10 @@ function access(...args: readonly string[]): string {
   return execFileSync(process.execPath, command, { encoding: 'utf8' }).trim();
 }
 
-/** The answer of config-sync, or its status when it refuses. @param who a token, or a certificate. */
+/**
+ * Returns the response of config-sync, or its status if it rejects the request.
+ * @param who a token or a certificate.
+ */
 function askConfigSync(who: string | CertificateTexts, line: string, body?: string): Promise<unknown> {
   const [method, path] = line.split(' ');
   const shown = typeof who === 'string' ? { auth: `:${who}` } : { cert: who.certificate, key: who.key };
@@ -71,11 +74,11 @@ beforeAll(async () => {
 
 afterAll(stopAll);
 
-test('the first token is in a file that only its owner reads', () => {
+test('the first token is written to a file that only its owner can read', () => {
   expect(statSync(operatorFile).mode & 0o777).toBe(0o600);
 });
 
-test('rules in the configuration are obeyed, changes of them at once, and changes have a name', async () => {
+test('configured rules are enforced, take effect immediately, and record their author', async () => {
   const operator = tokenIn(operatorFile);
   const ask = async (token: string, path = 'status', method = 'GET'): Promise<unknown> => {
     const headers = { authorization: `Bearer ${token}` };
@@ -102,7 +105,7 @@ test('rules in the configuration are obeyed, changes of them at once, and change
   await expect.poll(() => ask(token), SOON).toBe(401);
 });
 
-test('a certificate reads what its process needs, and changes no configuration', async () => {
+test('a certificate can read what its process needs, and cannot change the configuration', async () => {
   const lines = [
     'GET /v1/health/service/ringwatch-broker',
     'GET /v1/kv/ringwatch/config/?recurse',
@@ -119,7 +122,7 @@ test('a certificate reads what its process needs, and changes no configuration',
   expect(await statusesOf(await newAuthority(), 'gateway')).toEqual([401, 401, 401, 401]);
 });
 
-test('a token for a family reads and writes no other one, over HTTP and gRPC', async () => {
+test('a token for one family cannot read or write another, over HTTP and gRPC', async () => {
   const rules = JSON.parse(readFileSync(ownRules, 'utf8')) as { readonly roles: object };
   const roles = { ...rules.roles, tuner: ['configure:brokers'] };
   writeFileSync(ownRules, JSON.stringify({ ...rules, roles }));

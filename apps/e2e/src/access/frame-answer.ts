@@ -1,15 +1,15 @@
-/** What a gateway answers to one frame of the live protocol, on a socket of its own. */
+/** Sends one frame of the live protocol on a new socket and returns the gateway's response. */
 import { on } from 'node:events';
 import type { ClientFrame } from '@ringwatch/live';
 import { WebSocket } from 'ws';
 
-/** About the gateway itself: they may come at any time. */
+/** Frames about the gateway itself, which may arrive at any time. */
 const UNASKED = ['status', 'settings'];
 const LAST_NONCE = -1;
 
 /**
- * The status with which the socket was refused; or the type of the answer, with ` of db` when it tells of
- * those hosts; or nothing, for a frame that has no answer.
+ * Returns the status that rejected the socket, or the type of the response (with ` of db` appended if it
+ * mentions those hosts), or '' for a frame without a response.
  */
 export async function answerTo(
   frame: ClientFrame,
@@ -23,7 +23,7 @@ export async function answerTo(
       const { type, nonce } = JSON.parse(String(data)) as { readonly type: string; readonly nonce?: number };
       if (type === 'welcome') {
         send(frame);
-        // A snapshot may come after it.
+        // A subscription's snapshot may arrive after the pong.
         if (frame.type !== 'subscribe') send({ type: 'ping', nonce: LAST_NONCE });
       } else if (nonce === LAST_NONCE) return '';
       else if (!UNASKED.includes(type)) return `${type}${/db-|hidden/.test(String(data)) ? ' of db' : ''}`;

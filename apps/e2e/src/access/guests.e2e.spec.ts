@@ -1,4 +1,4 @@
-/** Every method of gRPC, with every kind of token and of certificate; and the listeners beside it. */
+/** Calls every gRPC method with every kind of token and certificate, and checks the other listeners. */
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,7 +20,7 @@ import { appMain } from '../system.ts';
 
 const APPS = ['broker', 'config-sync'] as const;
 const ALL: readonly Role[] = ['broker', 'gateway', 'config-sync', 'agent', 'operator'];
-/** The roles whose certificates may call a method. Written by hand: a new method has to be added here. */
+/** The roles whose certificates may call each method. A new method must be added here explicitly. */
 const CALLERS: Readonly<Record<(typeof APPS)[number], Readonly<Record<string, readonly Role[]>>>> = {
   broker: {
     'IngestService/Push': ALL,
@@ -47,7 +47,7 @@ const CALLERS: Readonly<Record<(typeof APPS)[number], Readonly<Record<string, re
     'ConfigService/PutDocument': ['operator'],
   },
 };
-/** What a handler answers to an empty message. A failure of the server or of the connection is not here. */
+/** Statuses that a handler returns for an empty message. Server and connection failures are excluded. */
 const LET_IN = new Set(['OK', 'INVALID_ARGUMENT', 'NOT_FOUND']);
 const folder = mkdtempSync(join(tmpdir(), 'ringwatch-guests-'));
 const rulesFile = join(folder, 'access.json');
@@ -55,7 +55,7 @@ const authorityFile = join(folder, 'ca.pem');
 const apps = new Map<string, ChildApp>();
 const rules: Record<string, TokenRule> = {};
 let authority: Authority;
-/** Its HTTP listener has the same rules. */
+/** The agent's HTTP listener uses the same rules. */
 let agent: ChildApp;
 const appOf = (name: string): ChildApp => apps.get(name) as ChildApp;
 const tokenFile = (name: string): string => join(folder, name);
@@ -108,7 +108,7 @@ afterAll(stopAll);
 const guest = (name: string): ChannelCredentials =>
   guestCredentials({ tokenFile: tokenFile(name), authority: authorityFile, clock: systemClock });
 
-/** Shows this certificate or none, and no token. */
+/** Returns credentials with this certificate or none, and without a token. */
 function showing(own?: CertificateTexts): ChannelCredentials {
   const [key, certificate] = own === undefined ? [] : [Buffer.from(own.key), Buffer.from(own.certificate)];
   return credentials.createSsl(Buffer.from(authority.certificate), key, certificate);
@@ -121,7 +121,7 @@ function clientOf(app: string, shown: ChannelCredentials): Client {
   return new Client(appOf(app).grpc, shown, options);
 }
 
-/** The status of a call with an empty message, or `let in` when its handler has answered. */
+/** Calls a method with an empty message. Returns its status, or `let in` if the handler responded. */
 async function call(client: Client, path: string): Promise<string> {
   const stream = client.makeBidiStreamRequest(path, bytes, bytes, new Metadata(), {
     deadline: Date.now() + 10_000,
@@ -138,7 +138,7 @@ async function call(client: Client, path: string): Promise<string> {
 }
 
 test.each(APPS)(
-  '%s lets a guest call what its token allows',
+  '%s enforces the token of a client without a certificate',
   async (name) => {
     const calls = routesOf(appOf(name), 'call');
     expect(calls.length).toBeGreaterThan(3);
@@ -164,7 +164,7 @@ test.each(APPS)(
   60_000,
 );
 
-test.each(APPS)('%s lets a certificate call what its role allows', async (name) => {
+test.each(APPS)('%s enforces the role of a certificate', async (name) => {
   const methods = routesOf(appOf(name), 'call').map(({ url }) => url.replace('/ringwatch.v1.', ''));
   expect(methods.toSorted()).toEqual(Object.keys(CALLERS[name]));
   const answersTo = async (own: CertificateTexts): Promise<readonly string[]> => {
@@ -181,7 +181,7 @@ test.each(APPS)('%s lets a certificate call what its role allows', async (name) 
     expect([role, answers]).toEqual([role, methods.map((method) => `${method}: ${wanted(method)}`)]);
   }
   const strangers = await strangersOf(authority, 'caller');
-  // A certificate that TLS refuses ends the connection.
+  // A certificate that TLS rejects closes the connection.
   for (const [who, code] of [
     ['another cluster', 'UNAUTHENTICATED'],
     ['another authority', 'UNAVAILABLE'],
@@ -190,11 +190,11 @@ test.each(APPS)('%s lets a certificate call what its role allows', async (name) 
     expect([who, await answersTo(strangers[who])]).toEqual([who, methods.map((one) => `${one}: ${code}`)]);
 });
 
-test('each process listens on the ports that are listed here, and refuses TLS 1.2', async () => {
+test('each process listens only on the listed ports, and rejects TLS 1.2', async () => {
   const of = ({ pid, http, grpc }: ChildApp) => listenersOf(pid, { http, grpc });
   const both = ['grpc: TLS 1.3 only', 'http: TLS 1.3 only'];
   expect(await of(appOf('config-sync'))).toEqual(both);
-  // A broker without peers has its Raft listener on any free port, and no cluster port.
+  // A broker without peers has its Raft listener on an arbitrary port, and no cluster port.
   expect(await of(appOf('broker'))).toEqual([...both, 'unnamed: TLS 1.3 only']);
 });
 
@@ -212,7 +212,7 @@ test('Prometheus scrapes brokers with the snippet of docs/security/tokens-and-ro
   expect(await scrape('read')).toMatchObject([{ status: 403 }, { status: 403 }, { status: 403 }]);
 });
 
-test('an agent reports with a token, for its own hosts alone, until that is revoked', async () => {
+test("an agent's token allows reports only for its own hosts, until it is revoked", async () => {
   addToken('agent', 'web');
   const args = ['--token-file', tokenFile('agent'), '--authority', authorityFile, '--http-port', '0'];
   args.push('--access', rulesFile);
@@ -235,7 +235,7 @@ test('an agent reports with a token, for its own hosts alone, until that is revo
   await expect.poll(() => own.lines.join('\n'), { timeout: 10_000 }).toContain('the token was revoked');
 });
 
-test('the metrics of an agent need a token with that right, and only its probes are open', async () => {
+test("an agent's metrics require a token with that right, and only its probes are open", async () => {
   const ask = async (path: string, who: string): Promise<number> => {
     const headers = new Headers();
     if (who !== 'nothing') headers.set('authorization', `Bearer ${tokenOfName(who)}`);
@@ -262,7 +262,7 @@ test('the metrics of an agent need a token with that right, and only its probes 
   }
 });
 
-test('connections that show nothing take no places', async () => {
+test('connections without credentials do not use up the connection limit', async () => {
   const [host, port] = appOf('broker').grpc.split(':');
   const ca = readFileSync(authorityFile, 'utf8');
   const sockets = Array.from({ length: 300 }, () =>

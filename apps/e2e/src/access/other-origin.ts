@@ -1,12 +1,13 @@
-/** A page of another origin in the same browser, and what it can try with the session of a gateway's page. */
+/** A cross-origin page in the same browser that tries to use the session of the gateway's page. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { BrowserContext } from 'playwright-core';
 
 /**
- * The page is on another port of the gateway's host, the worst case: the browser sends the cookie along.
- * @returns what each attempt came to.
+ * The page is on another port of the gateway's host. That is the worst case, because the browser sends the
+ * cookie.
+ * @returns the result of each attempt.
  */
 export async function attackFromOtherOrigin(
   browser: BrowserContext,

@@ -9,7 +9,7 @@ import { appMain } from '../system.ts';
 
 const INTERVAL_MS = 200;
 const AWAY_MS = 3_000;
-/** Two intervals and a scheduler's whim. */
+/** Two intervals, plus scheduling jitter. */
 const GAP_SECONDS = (INTERVAL_MS * 2.5) / 1_000;
 
 const folder = mkdtempSync(join(tmpdir(), 'ringwatch-agent-'));
@@ -40,7 +40,7 @@ async function timestamps(broker: ChildApp, start: number, end: number): Promise
   return reply.reports.map(({ timestamp }) => timestamp);
 }
 
-test('an agent keeps its reports on disk while its broker is gone, over its own restart too', async () => {
+test('an agent spools reports to disk during a broker outage, even across its own restart', async () => {
   const grpcPort = await freePort();
   const broker = await startBroker(grpcPort);
   const agent = await startAgent(grpcPort);
@@ -59,7 +59,7 @@ test('an agent keeps its reports on disk while its broker is gone, over its own 
     .toBeGreaterThan(0);
   const stored = await timestamps(revived, from, until);
   const gaps = stored.slice(1).map((timestamp, i) => timestamp - (stored[i] as number));
-  // The agent's own restart is the one gap there may be; the broker's absence leaves none.
+  // Only the agent's own restart may leave a gap. The broker outage must not.
   expect(gaps.filter((gap) => gap > GAP_SECONDS).length).toBeLessThanOrEqual(1);
   expect(stored.length).toBeGreaterThan(AWAY_MS / INTERVAL_MS);
   expect(await again.stop()).toBe(0);

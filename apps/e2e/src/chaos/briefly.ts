@@ -1,4 +1,4 @@
-/** A trial of `nx run e2e:chaos`, once and briefly, as a process of its own. */
+/** Runs one short trial of `nx run e2e:chaos` in its own process. */
 import { execFile } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,8 +7,8 @@ import { promisify } from 'node:util';
 const MAIN = join(import.meta.dirname, 'main.ts');
 
 /**
- * The last line of a trial that passed; its data is below `dir`. @throws with all that one printed which did
- * not.
+ * Runs a trial with its data under `dir` and returns its last line.
+ * @throws with its full output if it fails.
  */
 export async function briefly(scenario: string, store: string, dir = tmpdir()): Promise<string | undefined> {
   const args = [MAIN, scenario, '--store', store, '--short', '--seed', '1'];

@@ -1,6 +1,6 @@
 /**
- * Reads packed history past the stores, by docs/internals/formats/chunk.md and the keys that each store
- * documents.
+ * Reads the packed tier directly, bypassing the store code. It follows docs/internals/formats/chunk.md and
+ * each store's documented keys.
  */
 import { join } from 'node:path';
 import { openChunk, splitChunks, unpackReports, type Schema } from '@ringwatch/metrics';
@@ -8,7 +8,7 @@ import { Redis } from 'ioredis';
 import { open } from 'lmdb';
 import { KEYS, valuesOf, type ReportKey } from '../durability/report-source.ts';
 
-/** How many of the reports that a store has to have are in no chunk, in several, or have other values. */
+/** Counts of expected reports that are in no chunk, are in several chunks, or have wrong values. */
 export interface PackedCheck {
   readonly checked: number;
   readonly missing: number;
@@ -16,7 +16,7 @@ export interface PackedCheck {
   readonly altered: number;
 }
 
-/** What all chunks of a store have: by host and timestamp, how often it is there. */
+/** Counts how often each host and timestamp occurs in a store's chunks. */
 class Counts {
   readonly #times = new Map<string, number>();
   #altered = 0;
@@ -42,7 +42,7 @@ class Counts {
   }
 }
 
-/** The embedded store of a broker that is stopped. */
+/** Checks the embedded store of a stopped broker. */
 export async function checkEmbeddedChunks(
   dataDir: string,
   reports: readonly ReportKey[],

@@ -1,4 +1,4 @@
-/** One broker of three whose log is damaged, or whose disk is full: the others go on. */
+/** One of three brokers gets a corrupt log or a full disk, and the others must keep working. */
 import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -11,17 +11,17 @@ import { BOTH_STORES, MIB, within, type Scenario } from './scenario.ts';
 import type { Trial } from './trial.ts';
 
 const BROKERS = 3;
-/** So many reports take several segments of the log, and it keeps them all. */
+/** Enough reports to fill several log segments, all of which are retained. */
 const MANY = 150_000;
-/** The log grows all the time, by small segments, and never fills its disk itself. */
+/** The log grows steadily in small segments, but never fills the disk by itself. */
 const LOG_MIB = 256;
 const SHORT_LOG_MIB = 16;
-/** About as many as brokers take, a second: the log wants more segments all the time. */
+/** Close to the brokers' maximum rate, so that the log constantly needs new segments. */
 const MANY_PER_SECOND = 24_000;
 const NOTICED_WITHIN_MS = 120_000;
 const WELL_WITHIN_MS = 120_000;
 
-/** Of `/readyz`. */
+/** The checks in a `/readyz` response. */
 type Checks = Readonly<Record<string, { readonly detail?: string }>>;
 
 interface Damage {
@@ -50,14 +50,14 @@ const DAMAGES: readonly Damage[] = [
   { name: 'a missing segment', harm: (dataDir) => rmSync(segments(dataDir).at(-2) as string) },
 ];
 
-/** Of the log, the oldest one first. */
+/** Lists the log's segments, oldest first. */
 function segments(dataDir: string): readonly string[] {
   const folder = join(dataDir, 'raft', 'wal');
   const names = readdirSync(folder).filter((name) => /^\d+\.wal$/.test(name));
   return names.toSorted().map((name) => join(folder, name));
 }
 
-/** Of a segment, which has its full length from the beginning on. */
+/** Returns the used length of a segment, which is preallocated with zeros. */
 function writtenBytes(segment: Buffer): number {
   return segment.findLastIndex((byte) => byte !== 0) + 1;
 }
@@ -79,27 +79,27 @@ export const damagedLog: Scenario = {
       harm(cluster.folderOf(damaged));
       trial.say(`${name}: ${await refusal(cluster, damaged)}`);
       await replace(cluster, damaged, other);
-      if (load.isOver) throw new Error('a broker ended a stream because of another one');
+      if (load.isOver) throw new Error('a broker closed a stream because another broker failed');
       await trial.unload(load);
       await checkAll(trial, cluster, name);
     }
   },
 };
 
-/** What the broker says that does not start. @throws when it does. */
+/**
+ * Returns the error of a broker that refuses to start.
+ * @throws if it starts.
+ */
 async function refusal(cluster: BrokerCluster, index: number): Promise<string> {
   const said = await cluster.restart(index).then(
     () => undefined,
     ({ message }: Error) => /"detail":"([^"]+)/.exec(message)?.[1] ?? message,
   );
-  if (said === undefined) throw new Error('a broker starts on a damaged log');
+  if (said === undefined) throw new Error('a broker started with a corrupt log');
   return said;
 }
 
-/**
- * As docs/operations/cluster.md says it: the broker starts on an empty folder, and the one that it was
- * leaves.
- */
+/** Follows docs/operations/cluster.md: starts the broker on an empty directory and removes its old member. */
 async function replace(cluster: BrokerCluster, index: number, other: ChildApp): Promise<void> {
   const before = memberAt(await clusterAt(other), cluster.brokers[index] as ChildApp);
   rmSync(cluster.folderOf(index), { recursive: true });
@@ -124,12 +124,12 @@ export const clusterFullDisk: Scenario = {
       disks[full]?.fill(trial.between(0, 2 * MIB));
       trial.say(await within(NOTICED_WITHIN_MS, 'an alarm about a full disk', alarm(broker)));
       await load.more(trial.scaled(10_000));
-      if (load.isOver) throw new Error('a broker ended a stream because of another one');
+      if (load.isOver) throw new Error('a broker closed a stream because another broker failed');
       disks[full]?.makeRoom();
       await within(WELL_WITHIN_MS, 'the end of the alarm', ready(broker));
       await trial.unload(load);
     }
-    await checkAll(trial, cluster, `${rounds} times a full disk`);
+    await checkAll(trial, cluster, `${rounds} full-disk rounds`);
   },
 };
 
@@ -139,7 +139,7 @@ function mountAt({ folder, onEnd }: Trial, index: number, sizeMib: number): Smal
   return disk;
 }
 
-/** What `/readyz` says of the log once its disk is full. */
+/** Waits for a full disk and returns the `log` detail of `/readyz`. */
 async function alarm(broker: ChildApp): Promise<string> {
   for (;;) {
     const { checks } = (await (await fetch(`${broker.http}/readyz`)).json()) as { readonly checks: Checks };

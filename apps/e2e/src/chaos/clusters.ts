@@ -1,4 +1,4 @@
-/** Brokers that replicate, of which some are killed, replaced or stopped at random moments. */
+/** Scenarios in which replicating brokers are killed, replaced or stopped at random times. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ClusterPlan } from '@ringwatch/cluster';
 import type { ChildApp } from '@ringwatch/testing';
@@ -13,15 +13,15 @@ import type { Trial } from './trial.ts';
 const BROKERS = 3;
 const LARGE = 5;
 const PARTITIONS = 16;
-/** Small enough that the logs trim, take snapshots and use their segments again. */
+/** Small enough that logs are trimmed, snapshots are taken and segments are reused. */
 export const SMALL_LOG: readonly string[] = ['--log-bytes-max', String(64 * MIB)];
-/** Partitions move without waiting for long. */
+/** A short hold-down time, so that partitions move promptly. */
 export const QUICK = [...SMALL_LOG, '--hold-down-ms', '1000'];
-/** Reports of clients that must not notice anything. */
+/** Report rate of the clients that must not see any failure. */
 export const CLIENTS_PER_SECOND = 5_000;
-/** A load that does not make up for pauses has to offer more than it should reach. */
+/** The load does not catch up after pauses, so it must offer more than the target rate. */
 const OFFERED_PER_SECOND = 1.2 * CLIENTS_PER_SECOND;
-/** The others have to go on within this time. */
+/** The remaining brokers must resume within this time. */
 const FAILOVER_MS_MAX = 10_000;
 const CHECK_EVERY = 10;
 const AGREED_WITHIN_MS = 30_000;
@@ -37,12 +37,15 @@ export function startCluster(trial: Trial, flags = SMALL_LOG): Promise<BrokerClu
 
 export async function checkAll(trial: Trial, cluster: BrokerCluster, what: string): Promise<void> {
   await within(AGREED_WITHIN_MS, 'to agree on the cluster', agreed(cluster.brokers));
-  // Each writes what it leads to a store that they share.
+  // Each broker flushes the partitions that it leads to the shared store.
   await Promise.all(cluster.brokers.map((broker) => trial.flushed(broker)));
   await trial.check(cluster.brokers, what);
 }
 
-/** The rates of a trial before each of its faults. @throws when most were too low for it to count. */
+/**
+ * Checks the report rate before each fault.
+ * @throws if the median is too low for a meaningful trial.
+ */
 function checkPaces(trial: Trial, paces: readonly number[]): void {
   const median = Math.round(paces.toSorted((a, b) => a - b)[paces.length >> 1] as number);
   const line = `${median} reports/s before the faults, the median of ${paces.length}`;
@@ -63,7 +66,7 @@ export const clusterKill: Scenario = {
       paces.push(load.pace());
       await (cluster.brokers[killed] as ChildApp).kill();
       await within(FAILOVER_MS_MAX, 'the next acknowledgements', load.more(2_000));
-      if (load.isOver) throw new Error('a broker ended a stream because another one was killed');
+      if (load.isOver) throw new Error('a broker closed a stream because another broker was killed');
       await trial.unload(load);
       await cluster.restart(killed);
       if (round % CHECK_EVERY === 0 || round === rounds) await checkAll(trial, cluster, `${round} kills`);
@@ -90,7 +93,7 @@ export const clusterCrash: Scenario = {
   },
 };
 
-/** Brokers are killed, and those that look after the others frozen, while clients change the cluster. */
+/** Kills brokers and freezes the control group's leader while clients change the cluster. */
 export const controlHistory: Scenario = {
   rounds: 12,
   stores: ['embedded'],
@@ -111,7 +114,7 @@ export const controlHistory: Scenario = {
       failing += clients.answered - before;
     }
     await clients.linearizable();
-    const line = `${clients.answered} operations, ${failing} of them while a broker was away`;
+    const line = `${clients.answered} operations, ${failing} of them while a broker was down`;
     if (clients.answered < OPERATIONS_MIN || failing < clients.answered / 4) throw new Error(line);
     trial.say(`${line}: linearizable`);
   },
@@ -136,7 +139,7 @@ export const rollingRestart: Scenario = {
       for (let i = 0; i < BROKERS; i++) {
         await delay(trial.between(0, 3_000));
         const code = await (cluster.brokers[i] as ChildApp).stop();
-        if (code !== 0) throw new Error(`broker ${i + 1} ended with ${code}`);
+        if (code !== 0) throw new Error(`broker ${i + 1} exited with ${code}`);
         await ready(await cluster.restart(i));
       }
     }
@@ -158,7 +161,7 @@ export const clusterRedisOutage: Scenario = {
   },
 };
 
-/** Two brokers join, one after the other, and any two leave. */
+/** Two brokers join in sequence, and two random brokers leave. */
 export const resize: Scenario = {
   rounds: 2,
   stores: BOTH_STORES,
@@ -173,7 +176,7 @@ export const resize: Scenario = {
         await settled(joined, brokers.length);
       }
       while (brokers.length > BROKERS) {
-        // Clients know the first one.
+        // Keep the first broker, whose address the clients know.
         const leaving = brokers[trial.between(1, brokers.length - 1)] as ChildApp;
         brokers = brokers.filter((broker) => broker !== leaving);
         await leaveAsPlanned(leaving, brokers);
@@ -184,7 +187,7 @@ export const resize: Scenario = {
   },
 };
 
-/** @throws when the partitions are not where the plan said. */
+/** @throws if the partitions do not end up where the plan predicted. */
 async function leaveAsPlanned(leaving: ChildApp, staying: readonly ChildApp[]): Promise<void> {
   const [other] = staying as [ChildApp];
   const before = await clusterAt(other);
@@ -194,7 +197,7 @@ async function leaveAsPlanned(leaving: ChildApp, staying: readonly ChildApp[]): 
   await leave(other, member);
   const after = await settled(other, staying.length);
   const code = await leaving.stop();
-  if (code !== 0) throw new Error(`the broker that left ended with ${code}`);
+  if (code !== 0) throw new Error(`the broker that left exited with ${code}`);
   for (const [partition, { replicas }] of before.partitions.entries()) {
     const { add = [], remove = [] } = changes.find((change) => change.partition === partition) ?? {};
     const planned = [...replicas.filter((id) => !remove.includes(id)), ...add].toSorted().join();
@@ -203,7 +206,7 @@ async function leaveAsPlanned(leaving: ChildApp, staying: readonly ChildApp[]): 
   }
 }
 
-/** Resolves when the broker says that it is whole again. */
+/** Resolves when the broker reports that it is fully ready. */
 export async function ready(broker: ChildApp): Promise<void> {
   const isReady = async (): Promise<boolean> => {
     const answer = (await (await fetch(`${broker.http}/readyz`)).json()) as { readonly status: string };

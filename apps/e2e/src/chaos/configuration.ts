@@ -1,4 +1,4 @@
-/** Configuration of a trial's brokers, by way of a config-sync of their own. */
+/** Configures a trial's brokers through their own config-sync. */
 import { join } from 'node:path';
 import { ChildApp } from '@ringwatch/testing';
 import type { Server } from '../../../../tools/services/index.mjs';
@@ -12,7 +12,7 @@ export async function startConfigSync({ folder }: Trial): Promise<ChildApp> {
   return ChildApp.start({ main: appMain('config-sync'), args });
 }
 
-/** Puts the document `path`, family and key; undefined deletes it. */
+/** Writes the document at `path` (family and key), or deletes it if `document` is undefined. */
 export async function configure({ http }: ChildApp, path: string, document?: object): Promise<void> {
   const answer = await fetch(`${http}/api/v1/config/${path}`, {
     method: document === undefined ? 'DELETE' : 'PUT',
@@ -21,7 +21,7 @@ export async function configure({ http }: ChildApp, path: string, document?: obj
   if (!answer.ok) throw new Error(await answer.text());
 }
 
-/** A server as a document of `storage-clusters` has it. */
+/** Describes a server as a `storage-clusters` document. */
 export function placeOf({ url }: Server): { readonly mode: string; readonly addresses: readonly string[] } {
   return { mode: 'standalone', addresses: [new URL(url).host] };
 }

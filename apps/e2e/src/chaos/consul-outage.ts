@@ -1,5 +1,6 @@
 /**
- * Brokers that know only where Consul is: they found a cluster, go on without it, and take in another one.
+ * Brokers that know only Consul's address bootstrap a cluster, survive a Consul outage, and admit another
+ * broker.
  */
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -17,7 +18,7 @@ const LOOK_EVERY_MS = 2_000;
 const JOINED_WITHIN_MS = 30_000;
 
 export const consulOutage: Scenario = {
-  // Ten minutes without it.
+  // Ten minutes without Consul in total.
   rounds: 5,
   stores: ['embedded'],
   async run(trial, rounds) {
@@ -35,10 +36,10 @@ export const consulOutage: Scenario = {
         await delay(LOOK_EVERY_MS);
       }
       await trial.unload(load);
-      // A broker that is restarted without Consul finds the others by its own log.
+      // A broker that restarts without Consul finds its peers from its own log.
       await cluster.brokers[1]?.kill();
       await cluster.restart(1);
-      await checkAll(trial, cluster, 'a time without Consul');
+      await checkAll(trial, cluster, 'a Consul outage');
       consul = await startTrialConsul(folder, consul);
       await within(JOINED_WITHIN_MS, 'another broker to join', joined(cluster, trial));
     } finally {

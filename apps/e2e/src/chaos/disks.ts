@@ -1,4 +1,4 @@
-/** Disks that are full, read-only, broken, or forget what was not synced. */
+/** Scenarios with disks that are full, read-only or failing, or that lose unsynced data. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -10,7 +10,7 @@ import { BOTH_STORES, MIB, within, type Scenario } from './scenario.ts';
 import { redisCli } from './stored-in-redis.ts';
 import type { Trial } from './trial.ts';
 
-/** As many as the broker takes. */
+/** No rate limit: send as fast as the broker accepts. */
 const UNLIMITED = 0;
 const REFUSED_WITHIN_MS = 120_000;
 const TAKEN_WITHIN_MS = 60_000;
@@ -18,7 +18,7 @@ const ENDED_WITHIN_MS = 60_000;
 const POLL_MS = 50;
 const DISK_MIB = 512;
 
-/** Something that can be full. */
+/** A storage resource that can be filled. */
 interface Space {
   readonly name: string;
   readonly fill: () => unknown;
@@ -31,7 +31,7 @@ export const fullDisk: Scenario = {
   needsRoot: true,
   async run(trial, rounds) {
     const disk = mountIn(trial, 'raft');
-    // The log wants more segments for a while, and uses none again.
+    // The log needs new segments for a while and does not reuse any.
     trial.flags = ['--log-bytes-max', String(256 * MIB)];
     const fill = (): void => disk.fill(trial.between(0, 4 * MIB));
     await fillAndFree(trial, rounds, { name: 'the log', fill, makeRoom: () => disk.makeRoom() });
@@ -43,7 +43,7 @@ export const fullStore: Scenario = {
   stores: BOTH_STORES,
   needsRoot: true,
   async run(trial, rounds) {
-    // What the store does not take fills the log, until that refuses.
+    // Reports that the store rejects fill the log, until the broker rejects reports too.
     trial.flags = ['--log-bytes-max', String(32 * MIB)];
     const { redis } = trial;
     const name = 'the store';
@@ -68,7 +68,7 @@ async function fillAndFree(trial: Trial, rounds: number, space: Space): Promise<
   let load = await trial.load(broker, 1_000, UNLIMITED);
   for (let round = 1; round <= rounds; round++) {
     await space.fill();
-    await within(REFUSED_WITHIN_MS, `a refusal with no room for ${space.name}`, refused(load));
+    await within(REFUSED_WITHIN_MS, `a rejection while ${space.name} is full`, refused(load));
     await delay(trial.between(0, 3_000));
     if (round % 2 === 0) {
       await broker.kill();
@@ -80,8 +80,8 @@ async function fillAndFree(trial: Trial, rounds: number, space: Space): Promise<
       load = trial.history.send(broker, UNLIMITED);
     }
     const { batches } = load;
-    await within(TAKEN_WITHIN_MS, 'taking reports after room was made', load.more(10_000));
-    if (load.batches === batches) throw new Error(`the broker ended: ${broker.lines.at(-1)}`);
+    await within(TAKEN_WITHIN_MS, 'accepting reports after space was freed', load.more(10_000));
+    if (load.batches === batches) throw new Error(`the broker exited: ${broker.lines.at(-1)}`);
   }
   await trial.unload(load);
   await trial.check([broker], `no room for ${space.name}, ${rounds} times`);
@@ -109,7 +109,7 @@ export const readOnly: Scenario = {
       const broker = await trial.startBroker();
       const load = await trial.load(broker, 3_000);
       disk.breakDown();
-      // It ends itself, or goes on as far as it can.
+      // The broker either exits or continues as far as it can.
       await Promise.race([broker.ended, delay(trial.between(5_000, 10_000))]);
       await broker.kill();
       await trial.unload(load);
@@ -137,12 +137,12 @@ export const eio: Scenario = {
       const trace = join(trial.folder, `trace-${round}`);
       const call = round % 2 === 0 ? 'pwrite64' : 'fdatasync';
       const file = files[(round >> 1) % files.length] as readonly string[];
-      // Counted in each thread: the store syncs a few times a second, in four of them.
+      // Calls are counted per thread. The store syncs a few times a second, across four threads.
       const callsBefore = file === storeFile ? trial.between(5, 40) : trial.between(20, 200);
       const under = failing(call, file, callsBefore, trace);
       const broker = await trial.startBroker({ under });
       const load = trial.history.send(broker, UNLIMITED);
-      const code = await within(ENDED_WITHIN_MS, `the end after EIO from ${call}`, broker.ended);
+      const code = await within(ENDED_WITHIN_MS, `the exit after EIO from ${call}`, broker.ended);
       await trial.unload(load);
       if (code <= 128) throw new Error(`EIO from ${call}: exit code ${code}; ${broker.lines.at(-1)}`);
       if (!readFileSync(trace, 'utf8').includes('EIO')) throw new Error(`no ${call} has failed`);
@@ -153,7 +153,7 @@ export const eio: Scenario = {
   },
 };
 
-/** As many times the wanted number at most, until half of that have cost something. */
+/** A trial continues until half of the requested rounds have lost data, up to this multiple of the rounds. */
 const POWER_LOSSES_MAX = 10;
 
 export const powerLoss: Scenario = {
@@ -163,9 +163,9 @@ export const powerLoss: Scenario = {
     await ensureProgram('strace');
     trial.flags = ['--log-bytes-max', String(64 * MIB)];
     let costly = 0;
-    // Most moments lie between a sync and the next write, and cost nothing.
+    // Most power losses fall between a sync and the next write, and lose nothing.
     for (let round = 1; round <= rounds || costly < rounds / 2; round++) {
-      if (round > rounds * POWER_LOSSES_MAX) throw new Error(`only ${costly} power losses cost anything`);
+      if (round > rounds * POWER_LOSSES_MAX) throw new Error(`only ${costly} power losses lost any data`);
       const trace = join(trial.folder, `trace-${round}`);
       const broker = await trial.startBroker({ under: recording(trace) });
       const load = await trial.load(broker, 2_000, UNLIMITED);

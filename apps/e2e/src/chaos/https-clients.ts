@@ -1,6 +1,6 @@
 /**
- * Clients of HTTPS and of a WebSocket whose token and authority change while they work. Each connection is
- * a new one, and trusts only what the file of the authority has at that moment.
+ * HTTPS and WebSocket clients whose token and CA change while they run. Every connection is new, and trusts
+ * only the current contents of the CA file.
  */
 import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
@@ -11,18 +11,21 @@ import type { RotatedRules } from './rotated-rules.ts';
 
 const ASK_EVERY_MS = 50;
 const ANSWER_WITHIN_MS = 5_000;
-/** The host that is watched reports each second. */
+/** The watched host reports every second. */
 const SILENCE_MS_MAX = 5_000;
-/** How a gateway closes the socket of a revoked token (RFC 6455, 7.4.1). */
+/** The close code that a gateway sends for a revoked token (RFC 6455, 7.4.1). */
 const POLICY_VIOLATION = 1008;
 
 export interface Endpoint {
   readonly url: string;
-  /** The file with the authorities to trust. */
+  /** Path of the trusted CA certificates. */
   readonly authority: string;
 }
 
-/** The status and body of one answer; without one, the status says why. @param put JSON to write there. */
+/**
+ * Returns the status and body of one request. If it fails, the status holds the error.
+ * @param put JSON to send with PUT.
+ */
 export function askOnce(
   endpoint: Endpoint,
   token: string,
@@ -41,7 +44,7 @@ export function askOnce(
   });
 }
 
-/** Asks over and over. */
+/** Sends requests in a loop. */
 export class Asking {
   answered = 0;
   readonly faults: string[] = [];
@@ -68,12 +71,12 @@ export class Asking {
 }
 
 /**
- * Watches a host over a WebSocket. It is a fault when the socket ends for another reason than that its token
- * was revoked, and when no update comes for some seconds, on one socket or from one to the next.
+ * Watches a host over a WebSocket. It records a fault if the socket closes for any reason but a revoked
+ * token, or if no update arrives for several seconds, including across a reconnect.
  */
 export class Watching {
   updates = 0;
-  /** Sockets that were closed for a revoked token, and opened again with the new one. */
+  /** Number of sockets that were closed for a revoked token and reopened with the new one. */
   reopened = 0;
   readonly faults: string[] = [];
   readonly #endpoint: Endpoint;
@@ -91,7 +94,7 @@ export class Watching {
     this.#socket = this.#open();
   }
 
-  /** Ends it, once the socket that is open has had an update, too. */
+  /** Stops watching once the current socket has received an update. */
   async end(): Promise<void> {
     while (!this.#hasUpdate && performance.now() - this.#heardAtMs <= SILENCE_MS_MAX)
       await delay(ASK_EVERY_MS);

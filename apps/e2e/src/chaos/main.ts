@@ -1,17 +1,18 @@
 /**
- * `nx run e2e:chaos`: a real broker under load meets faults, over and over, on the embedded store and on
- * Redis; no acknowledged report may be missing or altered.
+ * `nx run e2e:chaos`: repeatedly injects faults into real brokers under load, on the embedded store and on
+ * Redis. No acknowledged report may be missing or altered.
  *
  * usage: npm run chaos -- [SCENARIO …] [--rounds N] [--seed S] [--store embedded|redis] [--short]
  *        [--guarded]
  *
- * `redis` names all that Redis has a part in as a whole: failovers, several at once, other servers.
+ * The scenario `redis` selects all Redis deployment scenarios: failovers, several storage clusters, other
+ * servers.
  *
- * With `--guarded` all processes talk over mutual TLS and HTTPS, and ask for tokens, whose role has limits;
- * half of the load shows a token in the place of a certificate. Redis and Consul speak TLS and ask for a
- * certificate; not so the Sentinels and Redis Clusters of `redis`.
+ * With `--guarded`, all processes use mutual TLS and HTTPS and require tokens whose role has limits. Half of
+ * the load presents a token instead of a certificate. Redis and Consul use TLS and require a certificate,
+ * except for the Sentinels and Redis Clusters of `redis`.
  *
- * Prints a line for each check and ends in `N passed, N failed`. Linux; the disks need root.
+ * Prints one line per check, then `N passed, N failed`. Requires Linux; the disk scenarios require root.
  */
 import { argv, exit, getuid, stdout } from 'node:process';
 import { parseArgs } from 'node:util';
@@ -88,7 +89,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'dead-cluster': deadCluster,
   'store-move': storeMove,
 };
-/** Names for several. */
+/** Names that select several scenarios. */
 const GROUPS: Readonly<Record<string, readonly string[]>> = {
   redis: Object.keys(SCENARIOS).slice(Object.keys(SCENARIOS).indexOf('redis-servers')),
 };
@@ -109,7 +110,9 @@ const { values, positionals } = parseArgs({
 const names = positionals.flatMap((name) => GROUPS[name] ?? [name]);
 const unknown = names.filter((name) => !Object.hasOwn(SCENARIOS, name));
 if (unknown.length > 0) {
-  console.error(`no scenario ${unknown.join(', ')}: there are ${Object.keys(SCENARIOS).join(', ')}`);
+  console.error(
+    `unknown scenario ${unknown.join(', ')}: expected one of ${Object.keys(SCENARIOS).join(', ')}`,
+  );
   exit(64);
 }
 const seed = Number(values.seed ?? Math.floor(Math.random() * SEEDS));
@@ -152,7 +155,7 @@ async function attempt(name: string, store: StoreKind): Promise<void> {
     await within(TRIAL_MAX_MS, name, scenario.run(trial, rounds));
     counts.passed++;
   } catch (error) {
-    // The one who interrupted it takes back its mounts and networks, and ends the process.
+    // The signal handler removes the mounts and networks, and exits the process.
     if (isInterrupted) return new Promise(() => undefined);
     isFailed = true;
     counts.failed++;

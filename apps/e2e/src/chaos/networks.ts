@@ -1,4 +1,4 @@
-/** A broker that leads partitions is cut off from the others, wholly or in one direction. */
+/** Isolates a broker that leads partitions from its peers, in one or both directions. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ChildApp } from '@ringwatch/testing';
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
@@ -12,18 +12,18 @@ const BROKERS = 3;
 const CUTS: readonly Cut[] = ['both', 'out', 'in'];
 const CUT_MS = 30_000;
 const LOOK_EVERY_MS = 250;
-/** Three times what is promised. */
+/** Three times the guaranteed time. */
 const HEALED_WITHIN_MS = 3 * 10_000;
 
 interface Status {
   readonly partitions: readonly { readonly isLeading: boolean; readonly term: number }[];
 }
 
-/** Which broker leads which partition in which term, as each says it of itself. */
+/** Records which broker claims to lead each partition in each term. */
 export class Leaders {
   readonly #seen = new Map<string, number>();
 
-  /** @throws when two have led a partition in the same term. */
+  /** @throws if two brokers have led a partition in the same term. */
   async look(brokers: readonly ChildApp[]): Promise<void> {
     const answers = brokers.map(async ({ http }) => (await fetch(`${http}/api/v1/status`)).json());
     const statuses = (await Promise.all(answers)) as Status[];
@@ -52,7 +52,7 @@ export const cutOff: Scenario = {
       const cut = CUTS[round % CUTS.length] as Cut;
       const alone = trial.between(0, BROKERS - 1);
       const other = cluster.brokers[(alone + 1) % BROKERS] as ChildApp;
-      // Each leads some.
+      // Wait until each broker leads some partitions.
       await settled(other, BROKERS);
       const load = await trial.load(other, 1_000);
       network.cut(alone, cut);
@@ -62,7 +62,7 @@ export const cutOff: Scenario = {
         await leaders.look(cluster.brokers);
         await delay(LOOK_EVERY_MS);
       }
-      if (inVain.batches > 0) throw new Error(`a broker that is cut off has acknowledged ${inVain.batches}`);
+      if (inVain.batches > 0) throw new Error(`an isolated broker acknowledged ${inVain.batches} batches`);
       await inVain.end();
       network.heal(alone, cut);
       const healingMs = performance.now();
@@ -70,7 +70,7 @@ export const cutOff: Scenario = {
       await within(HEALED_WITHIN_MS, 'to heal', healed);
       trial.say(`healed after ${Math.round(performance.now() - healingMs)} ms`);
       await leaders.look(cluster.brokers);
-      if (load.isOver) throw new Error('a broker ended a stream because another one was cut off');
+      if (load.isOver) throw new Error('a broker closed a stream because another broker was isolated');
       await trial.unload(load);
       await checkAll(trial, cluster, `cut off (${cut})`);
     }

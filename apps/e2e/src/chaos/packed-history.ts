@@ -1,4 +1,4 @@
-/** Brokers are killed while they pack what hosts report, in each of many short windows. */
+/** Kills brokers while they pack reports, in each of many short windows. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ChildApp } from '@ringwatch/testing';
 import { checkEmbeddedChunks, checkRedisChunks, type PackedCheck } from './chunks.ts';
@@ -15,7 +15,7 @@ export const packedHistory: Scenario = {
     const { brokers } = cluster;
     for (let window = 1; window <= rounds; window++) {
       const startedMs = performance.now();
-      // Each leads some of the partitions.
+      // Each broker leads some of the partitions.
       const killed = trial.between(0, brokers.length - 1);
       const load = await trial.load(brokers[(killed + 1) % brokers.length] as ChildApp, 0);
       await delay(trial.between(0, WINDOW_SECONDS * 1_000));
@@ -25,7 +25,7 @@ export const packedHistory: Scenario = {
       await delay(Math.max(0, WINDOW_SECONDS * 1_000 - (performance.now() - startedMs)));
     }
     await checkAll(trial, cluster, `${rounds} kills`);
-    // Packed ones live longer than any trial.
+    // Packed reports are retained for longer than any trial.
     const reports = trial.acknowledged(Infinity);
     await Promise.all(brokers.map((broker) => broker.stop()));
     if (trial.redis !== undefined) {

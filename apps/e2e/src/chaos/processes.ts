@@ -1,15 +1,15 @@
-/** Processes that are killed, paused or stopped at random moments: the broker and its Redis. */
+/** Scenarios that kill, pause or stop the broker and its Redis at random times. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ChildApp } from '@ringwatch/testing';
 import { BOTH_STORES, MIB, within, type Scenario } from './scenario.ts';
 import { redisCli } from './stored-in-redis.ts';
 import type { Trial } from './trial.ts';
 
-/** Small enough that the log trims, takes snapshots and uses its segments again. */
+/** Small enough that logs are trimmed, snapshots are taken and segments are reused. */
 const SMALL_LOG = ['--log-bytes-max', String(64 * MIB)];
 const OUTAGE_MS = 90_000;
 const OUTAGE_PER_SECOND = 2_000;
-/** The default is 5 s, which every stop without Redis would take. */
+/** The default is 5 s, which every shutdown without Redis would wait. */
 const SHORT_DRAIN = ['--drain-ms', '1000'];
 
 export const kill: Scenario = {
@@ -43,7 +43,8 @@ export const pause: Scenario = {
       broker.signal('SIGCONT');
       const { batches } = load;
       await within(30_000, 'the next acknowledgement', load.more(2_000));
-      if (load.batches === batches) throw new Error(`the broker gave up after a pause: ${lastLine(broker)}`);
+      if (load.batches === batches)
+        throw new Error(`the broker did not resume after a pause: ${lastLine(broker)}`);
     }
     await trial.unload(load);
     await trial.check([broker], `${rounds} pauses`);
@@ -75,7 +76,7 @@ export const stops: Scenario = {
   },
 };
 
-/** In every other round Redis stops answering, one way or the other. */
+/** Makes Redis unavailable in every second round: paused, killed or out of memory. */
 async function spoilRedis({ redis }: Trial, round: number): Promise<RedisFault> {
   if (redis === undefined || round % 2 === 0) return 'none';
   const fault = (['paused', 'killed', 'refusing'] as const)[((round - 1) / 2) % 3] as RedisFault;
@@ -106,7 +107,7 @@ export const redisOutage: Scenario = {
   },
 };
 
-/** Redis is gone for a while under load, and comes back empty. */
+/** Kills Redis under load for a while, and restarts it empty. */
 export async function throughOutage(trial: Trial, broker: ChildApp): Promise<void> {
   const before = await trial.load(broker, 5_000, OUTAGE_PER_SECOND);
   await trial.redis?.kill();
@@ -119,5 +120,5 @@ export async function throughOutage(trial: Trial, broker: ChildApp): Promise<voi
 }
 
 function lastLine({ lines }: { readonly lines: readonly string[] }): string {
-  return lines.at(-1) ?? 'it said nothing';
+  return lines.at(-1) ?? 'no output';
 }

@@ -1,4 +1,4 @@
-/** Three brokers write to a Redis of several servers, of which some fail, move or change under load. */
+/** Three brokers write to a multi-server Redis whose servers fail, move or change under load. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -25,16 +25,16 @@ import { startTrialRedis } from './trial-servers.ts';
 const BROKERS = 3;
 const PER_SECOND = 2_000;
 const PRIMARY = 'ringwatch';
-/** No report gets into Redis for so long at most; three times what is promised. */
+/** The longest allowed time without a write to Redis: three times the guaranteed time. */
 const GAP_MS_MAX = 3 * 8_000;
 const LOOK_EVERY_MS = 200;
 const LOOK_MS_MAX = 1_000;
 const PAUSE_MS = 15_000;
 
-/** What happens to the servers; resolves when they are whole again, or on the way there. */
+/** Injects a fault, and resolves when the servers have recovered or are recovering. */
 type Fault = (group: ServerGroup, trial: Trial) => Promise<void>;
 
-/** Each fault comes twice: the second time a broker is killed in the middle of it. */
+/** Runs each fault twice. The second time, a broker is killed during the fault. */
 function underLoad(
   start: () => Promise<ServerGroup | Missing>,
   fault: Fault,
@@ -59,7 +59,7 @@ function underLoad(
         const gapMs = await gap.end();
         await Promise.all(cluster.brokers.map((broker) => trial.flushed(broker)));
         await checkAll(trial, group, `${round}, longest time without a report in Redis ${gapMs} ms`);
-        if (gapMs > GAP_MS_MAX) throw new Error(`no report got into Redis for ${gapMs} ms`);
+        if (gapMs > GAP_MS_MAX) throw new Error(`no report reached Redis for ${gapMs} ms`);
       }
     },
   };
@@ -71,7 +71,7 @@ export async function killedAmid(trial: Trial, cluster: BrokerCluster, index: nu
   await cluster.restart(index);
 }
 
-/** Looks how old the newest report in Redis becomes before the next one comes. */
+/** Measures the longest time in which Redis receives no newer report. */
 function watchGap({ servers }: ServerGroup): { readonly end: () => Promise<number> } {
   const over = new AbortController();
   const watching = (async () => {
@@ -88,7 +88,7 @@ function watchGap({ servers }: ServerGroup): { readonly end: () => Promise<numbe
   return { end: () => (over.abort(), watching) };
 }
 
-/** The greatest timestamp that a server knows; 0 when it does not answer or has none. */
+/** Returns the greatest timestamp on a server, or 0 if it has none or does not respond. */
 async function newestIn(port: number): Promise<number> {
   const late = delay(LOOK_MS_MAX, '', { ref: false });
   const asked = askRedis(port, 'zrevrange', 'monitor:hosts', '0', '0', 'withscores').catch(() => '');
@@ -112,7 +112,7 @@ async function checkAll(trial: Trial, group: ServerGroup, round: string): Promis
 async function primariesOf({ url, servers }: ServerGroup): Promise<number[]> {
   const [, sentinel] = /^redis-sentinel:.*?:(\d+)/.exec(url) ?? [];
   if (sentinel !== undefined) {
-    // One that comes back takes itself for a primary at first.
+    // Ask a Sentinel, because a restarted server initially considers itself a primary.
     const place = await askRedis(Number(sentinel), 'sentinel', 'get-master-addr-by-name', PRIMARY);
     return [Number(place.split('\n')[1])];
   }
@@ -122,7 +122,7 @@ async function primariesOf({ url, servers }: ServerGroup): Promise<number[]> {
   return roles.flatMap(({ port, role }) => (role.startsWith('master') ? [port] : []));
 }
 
-/** The first server is killed, and comes back after another one has taken over. */
+/** Kills a primary and restarts it after the failover. */
 const killed: Fault = async (group) => {
   const [primary] = await primariesOf(group);
   const index = group.servers.findIndex(({ port }) => port === primary);
@@ -146,7 +146,7 @@ const planned: Fault = async ({ url }) => {
   await delay(10_000);
 };
 
-/** A replica takes over from its primary, in order. */
+/** Performs a graceful failover to a replica. */
 const handedOver: Fault = async (group) => {
   const roles = await Promise.all(group.servers.map(({ port }) => askRedis(port, 'role')));
   const replica = group.servers[roles.findIndex((role) => role.startsWith('slave'))];
@@ -154,7 +154,7 @@ const handedOver: Fault = async (group) => {
   await delay(5_000);
 };
 
-/** A quarter of the first server's slots goes to the second one. */
+/** Moves a quarter of the first primary's slots to the second. */
 const resharded: Fault = async (group) => {
   const [from, to] = await primariesOf(group);
   const [fromId, toId] = await Promise.all(
@@ -164,13 +164,13 @@ const resharded: Fault = async (group) => {
   await askRedis(from as number, '--cluster', 'reshard', `127.0.0.1:${from}`, ...(plan as string[]));
 };
 
-/** All that the servers have is gone, and comes again from the logs. */
+/** Deletes all data, which the brokers must rewrite from their logs. */
 const emptied: Fault = async (group) => {
   for (const port of await primariesOf(group)) await askRedis(port, 'flushall');
   await delay(5_000);
 };
 
-/** The servers take nothing more for a while. */
+/** Makes the servers reject writes for a while. */
 const filled: Fault = async (group) => {
   const ports = await primariesOf(group);
   for (const port of ports) await askRedis(port, 'config', 'set', 'maxmemory', '1mb');
@@ -182,7 +182,7 @@ const filled: Fault = async (group) => {
 const USER = 'brokers';
 const PASSWORD = 'first';
 
-/** The user has another password from one moment to the next, and its connections are cut. */
+/** Changes the user's password abruptly and closes its connections. */
 const rotated: Fault = async ({ servers }, trial) => {
   const password = `${readFileSync(passwordFile(trial), 'utf8')}-next`;
   writeFileSync(passwordFile(trial), password);
@@ -217,7 +217,7 @@ export const redisFilled = underLoad(behindSentinels, filled);
 export const redisPassword = underLoad(withUser, rotated, withPasswordFile);
 export const redisClusterReshard = underLoad(startRedisCluster, resharded);
 
-/** The store contract, on the servers that users may have besides ours. */
+/** Runs the store contract against the other Redis-compatible servers that users may run. */
 export const redisServers: Scenario = {
   rounds: 1,
   stores: ['embedded'],
@@ -226,11 +226,11 @@ export const redisServers: Scenario = {
     const vitest = join(ROOT, 'node_modules', '.bin', 'vitest');
     const run = spawn(vitest, ['run', '--mode', 'servers'], { cwd, stdio: 'inherit' });
     const [code] = (await once(run, 'close')) as [number | null];
-    if (code !== 0) throw new Error('the store contract does not hold everywhere');
+    if (code !== 0) throw new Error('the store contract failed on at least one server');
   },
 };
 
-/** The Redis of the brokers is gone for good, and configuration names its standby. */
+/** The brokers' Redis is lost permanently, and the configuration switches to its standby. */
 export const redisStandby: Scenario = {
   rounds: 2,
   stores: ['redis'],

@@ -1,12 +1,13 @@
 /**
- * All that lets processes and clients in is replaced while they work: the key of the authority, every
- * certificate, every token. Each process is on a machine of its own; no client may notice.
+ * Rotates all credentials under load: the CA key, every certificate and every token. Each process runs on its
+ * own simulated machine, and no client may see a failure.
  *
- * 1. The files of a certificate are replaced one by one, so slowly that every process finds them not to fit.
- * 2. No request fails: over gRPC with a certificate or a token, or over HTTPS.
- * 3. A revoked token is refused; a WebSocket ends for that and nothing else, and goes on with the new token.
- * 4. The agent's reports of every second are stored.
- * 5. All find each other and their settings through config-sync, which knows them by their certificates.
+ * 1. A certificate's files are replaced one by one, so slowly that every process sees them mismatched.
+ * 2. No request fails, over gRPC with a certificate or token, or over HTTPS.
+ * 3. A revoked token is rejected. A WebSocket closes only for that reason, and resumes with the new token.
+ * 4. The agent's report of every second is stored.
+ * 5. Processes find each other and their settings through config-sync, which authenticates their
+ * certificates.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -33,14 +34,14 @@ const ROLES: Readonly<Record<(typeof OTHERS)[number], Role>> = {
   agent: 'agent',
 };
 const PER_SECOND = 1_000;
-/** A process looks at its files each second, and logs them as not fitting at the second look. */
+/** A process checks its files every second, and logs a mismatch on the second check. */
 const BETWEEN_FILES_MS = 3_000;
-/** It reports at every full second. */
+/** The agent reports on every full second. */
 const AGENT_HOST = 'renewed';
 const HOUR_MS = 3_600_000;
 const STORED_WITHIN_MS = 5_000;
 
-/** The processes that clients ask; the last two by their URLs. */
+/** The processes that clients query. The last two are given as URLs. */
 interface Started {
   readonly cluster: BrokerCluster;
   readonly gateway: string;
@@ -81,7 +82,7 @@ export const renewal: Scenario = {
     const figures = `${reports}, ${asked} queries and ${answered} requests over HTTPS`;
     if (sentByToken < sent / 3) throw new Error(figures);
     trial.say(`${rounds} times all keys and tokens were replaced: ${figures}, none failed`);
-    const socket = `a WebSocket had ${watching.updates} updates, and ended ${watching.reopened} times`;
+    const socket = `a WebSocket had ${watching.updates} updates, and closed ${watching.reopened} times`;
     if (watching.reopened !== rounds) throw new Error(socket);
     trial.say(`${socket}, each for its revoked token`);
     await checkRevoked(endpoints, rules);
@@ -116,7 +117,7 @@ async function startAll(trial: Trial, rules: RotatedRules): Promise<Started> {
   return { cluster, gateway, sync };
 }
 
-/** @throws when a broker does not take a changed setting from config-sync. */
+/** @throws if a broker does not apply a setting changed through config-sync. */
 async function checkFollowed(
   { cluster, sync }: Started,
   { token }: RotatedRules,
@@ -133,12 +134,12 @@ async function checkFollowed(
   }
 }
 
-/** For a client that has a copy of the authority's file, which is replaced with all the others. */
+/** Returns an endpoint that trusts the client's copy of the CA file, which is rotated with all others. */
 function endpointAt(url: string): Endpoint {
   return { url, authority: join(process.env[CLIENT_CERTIFICATES] as string, CERTIFICATE_FILES.ca) };
 }
 
-/** @throws when a process takes a token that was revoked. */
+/** @throws if a process accepts a revoked token. */
 async function checkRevoked(endpoints: readonly Endpoint[], { revoked }: RotatedRules): Promise<void> {
   for (const endpoint of endpoints) {
     for (const token of revoked) {
@@ -171,7 +172,7 @@ async function checkAgent(
   }
 }
 
-/** @throws when a process has logged files that do not fit less often than there were rounds. */
+/** @throws if a process logged mismatched files fewer times than there were rounds. */
 function checkMisfits({ folder }: Trial, rounds: number): string {
   const names = [...Array.from({ length: BROKERS }, (_, i) => String(i)), ...OTHERS];
   const counts = names.map((name) => {
@@ -179,7 +180,7 @@ function checkMisfits({ folder }: Trial, rounds: number): string {
     const notUsed = lines.filter((line) => line.includes('changed files are not used'));
     return notUsed.filter((line) => line.includes(CERTIFICATE_FILES.key)).length;
   });
-  const line = `the processes found certificate files that do not fit ${counts.join(', ')} times`;
+  const line = `the processes found mismatched certificate files ${counts.join(', ')} times`;
   if (Math.min(...counts) < rounds) throw new Error(line);
   return line;
 }

@@ -5,13 +5,13 @@ import { hashOf, partsOf, tokenOf, TOKEN_BYTES, type TokenRule } from '@ringwatc
 import { replaceFile } from '@ringwatch/kernel/system';
 import { GENEROUS_LIMITS, TAKEN_MS } from '../certified.ts';
 
-/** The access rules of all processes, of which one token is in use. */
+/** The access rules of all processes, with one active token. */
 export class RotatedRules {
   readonly path: string;
-  /** Has {@link token}, for clients that follow a file. */
+  /** Contains {@link token}, for clients that reload a token file. */
   readonly tokenFile: string;
   token = '';
-  /** The tokens before it. */
+  /** The previous tokens. */
   readonly revoked: string[] = [];
   readonly #tokens: Record<string, TokenRule> = {};
 
@@ -20,7 +20,9 @@ export class RotatedRules {
     this.tokenFile = join(folder, 'client.token');
   }
 
-  /** Adds a token, gives it to the clients, and revokes the one before; waits for all to take each step. */
+  /**
+   * Adds a token, gives it to the clients and revokes the previous one. Waits for each step to take effect.
+   */
   async rotate(): Promise<void> {
     const before = this.token;
     const token = tokenOf(randomBytes(TOKEN_BYTES));
@@ -28,7 +30,7 @@ export class RotatedRules {
     this.#tokens[id] = { name: 'client', role: 'client', hash: hashOf(secret).toString('hex') };
     await this.#write();
     const beforeId = partsOf(before)?.id;
-    // No process runs before the first one.
+    // No process is running yet when the first token is created.
     if (beforeId !== undefined) await delay(TAKEN_MS);
     this.token = token;
     await replaceFile(this.tokenFile, token);

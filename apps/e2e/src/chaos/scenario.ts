@@ -1,14 +1,14 @@
 import type { StoreKind, Trial } from './trial.ts';
 
-/** A kind of fault, as often as is asked for. */
+/** One kind of fault, repeated for a number of rounds. */
 export interface Scenario {
   readonly rounds: number;
   readonly stores: readonly StoreKind[];
-  /** It mounts disks. */
+  /** True if the scenario needs root, for example to mount disks. */
   readonly needsRoot?: boolean;
-  /** Why it cannot run with `--guarded`. */
+  /** The reason why the scenario cannot run with `--guarded`. */
   readonly unguarded?: string;
-  /** @throws when an acknowledged report is missing or altered, or the broker does not behave. */
+  /** @throws if an acknowledged report is missing or altered, or a broker misbehaves. */
   readonly run: (trial: Trial, rounds: number) => Promise<void>;
 }
 
@@ -16,7 +16,10 @@ export const BOTH_STORES: readonly StoreKind[] = ['embedded', 'redis'];
 
 export const MIB = 1024 * 1024;
 
-/** Resolves with what `promise` does. @throws when it takes longer. */
+/**
+ * Resolves to the result of `promise`.
+ * @throws if it takes longer than `ms`.
+ */
 export async function within<T>(ms: number, what: string, promise: Promise<T>): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {

@@ -1,4 +1,4 @@
-/** Faults that `nx run e2e:chaos` has a cluster live through, once and briefly. */
+/** Runs cluster scenarios of `nx run e2e:chaos` once, in their short form. */
 import { expect, test } from 'vitest';
 import { briefly } from './briefly.ts';
 
@@ -7,7 +7,7 @@ const TRIALS = [
   ['consul-outage', 'embedded'],
 ];
 
-// A process each, so that some can run at a time: they wait more than they compute.
+// Each trial is a separate process, so that several can run concurrently. They mostly wait.
 test.concurrent.each(TRIALS)('%s on %s', { timeout: 180_000 }, async (scenario, store) => {
   expect(await briefly(scenario, store)).toBe('1 passed, 0 failed');
 });

@@ -1,4 +1,4 @@
-/** Three brokers write to two Redis at once: some hosts are routed to the second one. */
+/** Three brokers write to two Redis servers, with some hosts routed to the second. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
@@ -19,13 +19,13 @@ import { startTrialRedis } from './trial-servers.ts';
 
 const BROKERS = 3;
 const PER_SECOND = 2_000;
-/** A host in eleven of a hundred. */
+/** Each pattern matches 11 of the 100 hosts. */
 const ROUTED = ['host-1*', 'host-2*'];
-/** As small as it may be: it wraps within half a minute. */
+/** The minimum log size, which wraps within half a minute. */
 const TINY_LOG = ['--log-bytes-max', String(16 * 1024 * 1024), '--partitions', '4'];
 const KILLS = 2;
 const UNREACHABLE_MS = 75_000;
-/** Of the reports that are sent, those that have to be taken all the time. */
+/** Fraction of the offered rate that must be sustained throughout. */
 const STEADY = 0.9;
 
 interface Routed {
@@ -75,7 +75,7 @@ export const routeChange: Scenario = {
   },
 };
 
-/** The second Redis is unreachable for longer than the log lasts: hosts of the first notice nothing. */
+/** The second Redis is unreachable for longer than the log is retained. Hosts of the first are unaffected. */
 export const deadCluster: Scenario = {
   rounds: 2,
   stores: ['redis'],
@@ -93,16 +93,16 @@ export const deadCluster: Scenario = {
       await load.more(trial.scaled(PER_SECOND * 5));
       await trial.unload(load);
       const held = load.refusals.filter((refusal) => refusal.includes('log_full')).length;
-      trial.say(`round ${round}: ${Math.round(pace)} reports/s meanwhile, ${held} batches held up`);
-      // An election takes its time as well.
+      trial.say(`round ${round}: ${Math.round(pace)} reports/s meanwhile, ${held} batches delayed`);
+      // An election also lowers the rate, so it is checked only in odd rounds.
       if (held > 0 || (round % 2 === 1 && pace < PER_SECOND * STEADY))
-        throw new Error('hosts of the other Redis were held up');
+        throw new Error('hosts of the healthy Redis were delayed');
       await check(trial, routed, round);
     }
   },
 };
 
-/** Hosts take their reports along to another Redis; the command that moves them is killed twice. */
+/** Moves hosts with their history to another Redis. The move command is killed twice. */
 export const storeMove: Scenario = {
   rounds: 2,
   stores: ['redis'],
@@ -131,7 +131,10 @@ export const storeMove: Scenario = {
   },
 };
 
-/** Runs `ringwatch store move`, for at most `forMs`. @returns what it said last. */
+/**
+ * Runs `ringwatch store move` for at most `forMs`.
+ * @returns its last output.
+ */
 async function move({ http }: ChildApp, [from, to]: readonly [Server, Server], forMs = 0): Promise<string> {
   const place = ['--from', from.url, '--to', to.url, '--cluster', 'second'];
   const pace = ['--rate', '20000', '--window', String(WINDOW_SECONDS)];
@@ -140,7 +143,7 @@ async function move({ http }: ChildApp, [from, to]: readonly [Server, Server], f
   return ringwatch(['--broker', http, ...login, 'store', 'move', ...place, ...pace], forMs);
 }
 
-/** @throws when it fails of itself. */
+/** @throws if the command fails without having been killed. */
 export async function ringwatch(args: readonly string[], forMs = 0): Promise<string> {
   const command = spawn(process.execPath, [appMain('cli'), ...args], {
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -148,6 +151,6 @@ export async function ringwatch(args: readonly string[], forMs = 0): Promise<str
   const killing = forMs > 0 ? setTimeout(() => command.kill('SIGKILL'), forMs) : undefined;
   const [said, [code]] = await Promise.all([text(command.stdout), once(command, 'close')]);
   clearTimeout(killing);
-  if (code !== 0 && !command.killed) throw new Error(`ringwatch ${args.join(' ')}: ${said}`);
+  if (code !== 0 && !command.killed) throw new Error(`ringwatch ${args.join(' ')} failed: ${said}`);
   return said.trim();
 }

@@ -1,10 +1,10 @@
-/** Looks for reports in Redis with redis-cli, by the keys of docs/reference/redis-keys.md. */
+/** Looks up reports in Redis with redis-cli, using the keys in docs/reference/redis-keys.md. */
 import { spawn } from 'node:child_process';
 import { isDeepStrictEqual } from 'node:util';
 import type { Found } from '../durability/report-history.ts';
 import { KEYS, valuesOf, type ReportKey } from '../durability/report-source.ts';
 
-/** Runs `commands`, one a line; resolves with a line each. */
+/** Runs `commands` and resolves to one output line per command. */
 export async function redisCli(port: number, commands: readonly string[]): Promise<string[]> {
   const client = spawn('redis-cli', ['-p', String(port)], { stdio: ['pipe', 'pipe', 'inherit'] });
   const chunks: Buffer[] = [];
@@ -22,13 +22,13 @@ export async function redisCli(port: number, commands: readonly string[]): Promi
   return output.split('\n').slice(0, -1);
 }
 
-/** How many of `reports` no Redis on one of `ports` has, or only with other content. */
+/** Counts the `reports` that are missing or altered on every Redis in `ports`. */
 export async function checkRedis(reports: readonly ReportKey[], ...ports: readonly number[]): Promise<Found> {
   const commands = commandsFor(reports, (hostId) => hostId);
   return found(reports, await Promise.all(ports.map((port) => redisCli(port, commands))));
 }
 
-/** As {@link checkRedis}, of a Redis Cluster: each of its primaries has a part of them. */
+/** Like {@link checkRedis}, for a Redis Cluster whose primaries each hold a share of the reports. */
 export async function checkCluster(ports: readonly number[], reports: readonly ReportKey[]): Promise<Found> {
   const commands = commandsFor(reports, (hostId) => `{${hostId}}`);
   return found(reports, await Promise.all(ports.map((port) => redisCli(port, commands))));

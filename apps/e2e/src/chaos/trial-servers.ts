@@ -1,6 +1,6 @@
 /**
- * Redis and Consul for a trial. While processes are guarded, `url` speaks TLS 1.3 and asks for a certificate,
- * and Consul asks for a token, too. `port` is unencrypted all the same: for the trial's own looks.
+ * Redis and Consul for a trial. In guarded mode, `url` uses TLS 1.3 and requires a certificate, and Consul
+ * also requires a token. `port` stays unencrypted for the trial's own checks.
  */
 import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
@@ -12,11 +12,14 @@ import { guardedFolder } from '../certified.ts';
 const CONSUL_TOKEN = randomUUID();
 
 export interface ConsulServer extends services.Server {
-  /** What a process needs besides `--consul-url`. */
+  /** The flags that a process needs in addition to `--consul-url`. */
   readonly flags: readonly string[];
 }
 
-/** @param before a server that has ended: the new one is where it was. @throws when there is none. */
+/**
+ * @param before a stopped server whose port is reused.
+ * @throws if Redis is unavailable.
+ */
 export async function startTrialRedis(before?: services.Server): Promise<services.Server> {
   const at = before && { port: before.port };
   const folder = await guardedFolder('redis');

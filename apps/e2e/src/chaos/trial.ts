@@ -1,9 +1,9 @@
 /**
- * One scenario on one kind of store: a broker on one data folder over all its lives, and the reports that it
- * acknowledged.
+ * One scenario on one kind of store: a broker that keeps its data directory across restarts, and the reports
+ * that it acknowledged.
  *
- * 1. What was acknowledged is asked for over REST, through a gateway; with Redis also by redis-cli.
- * 2. `end` stops every process that was started here and takes back every mount.
+ * 1. Acknowledged reports are read back over REST through a gateway and, with Redis, also with redis-cli.
+ * 2. `end` stops every process and removes every mount that the trial created.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,24 +20,24 @@ import { checkRedis } from './stored-in-redis.ts';
 import { startTrialRedis } from './trial-servers.ts';
 
 const SHORT = 1 / 10;
-/** Acknowledged reports of every trial, at least. */
+/** Minimum number of acknowledged reports per trial. */
 const ENOUGH = 20_000;
-/** So many are acknowledged when a load has begun. */
+/** A load counts as started after this many acknowledged reports. */
 const BEGUN = 500;
-/** Reports a second, unless a scenario wants another rate; Redis keeps up with it on a small machine. */
+/** Default reports per second. Redis sustains this rate on a small machine. */
 const PER_SECOND = 4_000;
-/** The same, and at most, in a short trial: it has the machine not for itself. */
+/** The default and maximum rate of a short trial, which shares the machine with other tests. */
 const SHORT_PER_SECOND = 500;
 const SHORT_PER_SECOND_MAX = 2_000;
-/** Reports live for 15 min in a store; older ones than this are not asked for, milliseconds. */
+/** Older reports are not checked, because a store retains raw reports for 15 min. */
 const LIFETIME_MS = 13 * 60_000;
-/** Reports that are looked for in Redis, besides those of the last second of each life. */
+/** Number of sampled reports to check in Redis, in addition to those of each load's last second. */
 const SAMPLE = 2_000;
 const FLUSHED_WITHIN_MS = 180_000;
 const POLL_MS = 250;
-/** Packed history is complete when a window ends, so brokers have short ones; seconds. */
+/** Trials use short windows, because the packed tier is complete only when a window ends. */
 export const WINDOW_SECONDS = 5;
-/** The flusher looks this often whether the store is still the same, and some time more. */
+/** The interval at which the flusher checks the store's identity, plus a margin. */
 const SETTLED_MS = 3_000;
 const LAST_SECOND_MS = 1_000;
 
@@ -45,7 +45,7 @@ export type StoreKind = 'embedded' | 'redis';
 
 export interface TrialOptions {
   readonly store: StoreKind;
-  /** A quick look: times and counts of reports are a part of what they are else. */
+  /** Scales down durations and report counts for a quick run. */
   readonly isShort: boolean;
   readonly random: Random;
   readonly say: (line: string) => void;
@@ -64,7 +64,7 @@ export class Trial {
   readonly random: Random;
   readonly say: (line: string) => void;
   redis: Server | undefined;
-  /** Further ones that have reports of some hosts. */
+  /** Additional Redis servers that hold the reports of some hosts. */
   readonly otherRedis: Server[] = [];
   /** More flags for the broker. */
   flags: readonly string[] = [];
@@ -78,7 +78,7 @@ export class Trial {
     this.say = say;
   }
 
-  /** @throws when there is no redis-server and one is needed. */
+  /** @throws if redis-server is needed but unavailable. */
   static async begin(options: TrialOptions): Promise<Trial> {
     process.env['RINGWATCH_HISTORY_WINDOW_SECONDS'] = String(WINDOW_SECONDS);
     const trial = new Trial(options);
@@ -86,9 +86,9 @@ export class Trial {
     return trial;
   }
 
-  /** Starts Redis, or another, empty one in the place of one that was killed. */
+  /** Starts Redis, or replaces a killed Redis with an empty one. */
   async startRedis(): Promise<void> {
-    // One that was killed still has its folder.
+    // Stopping a killed server removes its data directory.
     await this.redis?.stop();
     this.redis = await startTrialRedis(this.redis);
   }
@@ -102,7 +102,7 @@ export class Trial {
     return ChildApp.start({ main: appMain('broker'), args, under, log, startTimeoutMs: 60_000 });
   }
 
-  /** What a short trial takes of a time or a count. */
+  /** Scales a duration or count down in a short trial. */
   scaled(full: number): number {
     return this.isShort ? Math.ceil(full * SHORT) : full;
   }
@@ -112,9 +112,7 @@ export class Trial {
     return from + randomBelow(this.random, to - from + 1);
   }
 
-  /**
-   * Loads the broker; resolves at a random moment of the next `forMs`, once enough reports are acknowledged.
-   */
+  /** Starts a load. Once enough reports are acknowledged, resolves at a random time within `forMs`. */
   async load(
     broker: ChildApp,
     forMs: number,
@@ -128,15 +126,15 @@ export class Trial {
     return load;
   }
 
-  /** Ends a load; what was acknowledged in its last second is looked for in Redis. */
+  /** Stops a load, and marks the reports of its last second for the check in Redis. */
   async unload(load: Load): Promise<void> {
     await load.end();
     this.#lastAtMs.push(this.history.newestAtMs);
   }
 
   /**
-   * Another process reads back everything that was acknowledged, from each of `brokers`. @throws when
-   * something is missing or altered.
+   * Reads back all acknowledged reports from each of `brokers`, in another process.
+   * @throws if a report is missing or altered.
    */
   async check(brokers: readonly ChildApp[], round: string): Promise<void> {
     const sinceMs = Date.now() - LIFETIME_MS;
@@ -151,13 +149,13 @@ export class Trial {
     this.say(line);
   }
 
-  /** Keys of the acknowledged reports that a store has to have which keeps them for so long. */
+  /** Returns the keys of the acknowledged reports that a store with this retention must have. */
   acknowledged(lifetimeMs = LIFETIME_MS): ReportKey[] {
     const sequences = this.history.since(Date.now() - lifetimeMs);
     return sequences.flatMap((sequence) => keysOf(sequence, this.history.start));
   }
 
-  /** Redis has every acknowledged report. @throws otherwise. */
+  /** @throws unless Redis has every acknowledged report. */
   async checkAllInRedis(): Promise<void> {
     const { checked, missing } = await checkRedis(this.acknowledged(), ...this.#redisPorts);
     const line = `${missing} of all ${checked} are missing or altered in Redis`;
@@ -165,7 +163,7 @@ export class Trial {
     this.say(line);
   }
 
-  /** Resolves when the store has everything. */
+  /** Resolves when the broker's log is fully flushed. */
   async flushed(broker: ChildApp): Promise<void> {
     const untilMs = performance.now() + FLUSHED_WITHIN_MS;
     let sinceMs = Number.POSITIVE_INFINITY;
@@ -178,15 +176,15 @@ export class Trial {
       const isFlushed = storeState === 'ok' && log.unflushedBytes === 0;
       sinceMs = isFlushed ? Math.min(sinceMs, performance.now()) : Number.POSITIVE_INFINITY;
       if (performance.now() > untilMs)
-        throw new Error(`the store is ${storeState}, and ${log.unflushedBytes} bytes wait for it`);
+        throw new Error(`the store is ${storeState}, and ${log.unflushedBytes} bytes are unflushed`);
       await delay(POLL_MS);
     }
   }
 
-  /** Called at the end, the last one first. */
+  /** Registers a cleanup function. They run in reverse order. */
   readonly onEnd = (cleanup: () => void): void => void this.#cleanups.unshift(cleanup);
 
-  /** `keep`: the folder stays for a look, with what the brokers said. */
+  /** With `keep`, the directory and the brokers' logs are kept for inspection. */
   async end(keep: boolean): Promise<void> {
     await stopAll();
     await this.redis?.stop();
@@ -194,7 +192,10 @@ export class Trial {
     if (!keep) rmSync(this.folder, { recursive: true, force: true, maxRetries: 3 });
   }
 
-  /** Over REST, through a gateway that knows this broker only; of a short trial, the first one has it. */
+  /**
+   * Checks over REST, through a gateway for this broker only. A short trial does so only for the first
+   * broker.
+   */
   async #checkBroker({ grpc }: ChildApp, index: number, sinceMs: number): Promise<Found> {
     if (this.isShort && index > 0) return this.history.check(grpc, sinceMs);
     const args = ['--http-port', '0', '--brokers', grpc, '--data-dir', join(this.folder, `gateway-${index}`)];

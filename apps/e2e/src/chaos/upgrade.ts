@@ -1,4 +1,4 @@
-/** Brokers of the version before are replaced by those of this one, while clients must not notice. */
+/** A rolling upgrade from the previous cluster version, during which clients must see no failure. */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,7 +14,7 @@ import { CLIENTS_PER_SECOND, ready } from './clusters.ts';
 import type { Scenario } from './scenario.ts';
 
 const BROKERS = 3;
-/** A broker that comes back says so in the control group. */
+/** A restarted broker announces its version in the control group. */
 const TOLD_WITHIN_MS = 30_000;
 const POLL_MS = 100;
 const VERSIONS = 'libs/cluster/src/control-entry.ts';
@@ -32,7 +32,7 @@ export const upgrade: Scenario = {
     cluster.main = appMain('broker');
     for (let i = 0; i < BROKERS; i++) {
       const code = await (cluster.brokers[i] as ChildApp).stop();
-      if (code !== 0) throw new Error(`broker ${i + 1} ended with ${code}`);
+      if (code !== 0) throw new Error(`broker ${i + 1} exited with ${code}`);
       await ready(await cluster.restart(i));
     }
     if (versionAt(before) < CLUSTER_VERSION) await finalise(cluster.brokers[0] as ChildApp);
@@ -42,8 +42,8 @@ export const upgrade: Scenario = {
 };
 
 /**
- * The last commit before the newest version of the cluster. Where that cannot be guarded and has to be, the
- * first one that can.
+ * Returns the last commit before the newest cluster version. If guarded mode is required and that commit
+ * lacks it, returns the first commit that has it.
  */
 function commitBefore(): string {
   const firstWith = (text: string, file: string): string =>
@@ -62,7 +62,10 @@ function versionAt(commit: string): number {
   return Number(/CLUSTER_VERSION = (\d+)/.exec(git('show', `${commit}:${VERSIONS}`))?.[1]);
 }
 
-/** @returns the program of that commit's broker. */
+/**
+ * Builds a commit.
+ * @returns the path of its broker program.
+ */
 function build(commit: string, folder: string): string {
   const archive = join(folder, 'source.tar');
   mkdirSync(folder);
@@ -84,8 +87,8 @@ function git(...args: readonly string[]): string {
 }
 
 /**
- * The version of the cluster is that of before until it is raised, once all members say that they have the
- * new one.
+ * Checks that the cluster still has the previous version, waits until all members support the new one, and
+ * finalises it.
  */
 async function finalise(broker: ChildApp): Promise<void> {
   const untilMs = performance.now() + TOLD_WITHIN_MS;
@@ -102,5 +105,5 @@ async function finalise(broker: ChildApp): Promise<void> {
   });
   const { version } = await clusterAt(broker);
   if (status !== 204 || version !== CLUSTER_VERSION)
-    throw new Error(`answered ${status}, with version ${version}`);
+    throw new Error(`finalise returned ${status}, with version ${version}`);
 }

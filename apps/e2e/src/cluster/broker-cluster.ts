@@ -1,4 +1,4 @@
-/** Brokers of one cluster as processes, each on its own folder and ports over all its lives. */
+/** The broker processes of one cluster. Each keeps its directory and ports across restarts. */
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,19 +11,19 @@ import type { BrokerNetwork } from './broker-network.ts';
 type Ports = readonly [http: number, grpc: number, cluster: number, raft: number];
 
 interface Options {
-  /** Each broker is on a machine of it; else all are on this one. */
+  /** Gives each broker its own network namespace. By default all share the host's network. */
   readonly network?: BrokerNetwork;
-  /** The program; that of this checkout, if none is named. */
+  /** The broker program. Defaults to this checkout's bundle. */
   readonly main?: string;
-  /** All that brokers are told of where the others are; else each is told of all. */
+  /** If set, brokers discover each other only through Consul. Otherwise each gets the full peer list. */
   readonly consulUrl?: string;
 }
 
 export class BrokerCluster {
   readonly brokers: ChildApp[] = [];
-  /** The program of those that start from now on. */
+  /** The program for brokers started from now on. */
   main: string;
-  /** More flags for them. */
+  /** Extra flags for brokers started from now on. */
   flags: readonly string[];
 
   readonly #folder: string;
@@ -42,7 +42,10 @@ export class BrokerCluster {
     this.main = options.main ?? appMain('broker');
   }
 
-  /** Founds a cluster of `count` brokers, with their data and logs below `folder` and more flags for each. */
+  /**
+   * Bootstraps a cluster of `count` brokers, with their data and logs under `folder` and extra `flags` for
+   * each.
+   */
   static async start(
     count: number,
     folder = mkdtempSync(join(tmpdir(), 'ringwatch-cluster-')),
@@ -55,18 +58,18 @@ export class BrokerCluster {
     return cluster;
   }
 
-  /** Finds ports for more brokers, which all others name as peers from their next start on. */
+  /** Reserves ports for more brokers, which the others list as peers from their next start. */
   async plan(count: number): Promise<void> {
     this.#ports.push(...(await portsFor(count)));
   }
 
-  /** One more, on an empty folder. */
+  /** Starts an additional broker on an empty directory. */
   async join(): Promise<ChildApp> {
     await this.plan(1);
     return this.restart(this.#ports.length - 1);
   }
 
-  /** Where a broker has its data. */
+  /** Returns a broker's data directory. */
   folderOf(index: number): string {
     return join(this.#folder, String(index));
   }

@@ -1,22 +1,22 @@
 /**
- * Machines of their own for brokers, as far as the network tells: each has a cable to the others, which can
- * be cut, and one to the tests, which stays. Network namespaces of Linux; needs root.
+ * Simulates a separate machine per broker with Linux network namespaces, which requires root. Each has a link
+ * to its peers that can be cut, and a link to the tests that stays up.
  */
 import { execFileSync } from 'node:child_process';
 
-/** `out`: the others hear nothing of it. `in`: it hears nothing of the others. */
+/** `out` drops the broker's outbound packets, and `in` drops its inbound packets. */
 export type Cut = 'both' | 'out' | 'in';
 
-/** Of the names and addresses of a process's networks: others may have some at the same time. */
+/** Number of distinct name and address ranges, so that several processes can have networks at once. */
 const NETWORKS = 250;
-/** A queue that takes nothing: what is sent is gone, and no error tells of it. */
+/** A qdisc that drops all packets silently. */
 const SILENCE = ['root', 'blackhole'];
 
 export class BrokerNetwork {
   readonly #number = process.pid % NETWORKS;
   readonly #machines: string[] = [];
 
-  /** @throws without root, or where Linux has no namespaces. */
+  /** @throws without root or without namespace support. */
   constructor(machines: number) {
     try {
       this.#addSwitch('peers');
@@ -29,18 +29,18 @@ export class BrokerNetwork {
     }
   }
 
-  /** What a program runs under on a machine. */
+  /** Returns the command prefix that runs a program on a machine. */
   on(machine: number): readonly string[] {
-    // `ip netns exec` would take a copy of all mounts along, and hold them.
+    // `ip netns exec` would copy all mounts and keep them busy.
     return ['nsenter', `--net=/run/netns/${this.#machines[machine]}`];
   }
 
-  /** Where the other machines reach it. */
+  /** The machine's address on the peer network. */
   addressOf(machine: number): string {
     return this.#address('peers', machine + 1);
   }
 
-  /** Where the tests reach it, whatever is cut. */
+  /** The machine's address on the test network, which is never cut. */
   testAddressOf(machine: number): string {
     return this.#address('tests', machine + 1);
   }
@@ -50,7 +50,7 @@ export class BrokerNetwork {
     if (cut !== 'out') run('tc', 'qdisc', 'add', 'dev', this.#plug('peers', machine), ...SILENCE);
   }
 
-  /** Undoes {@link cut}, which has to be the same. */
+  /** Undoes {@link cut}. Pass the same `cut`. */
   heal(machine: number, cut: Cut): void {
     if (cut !== 'in') run(...this.on(machine), 'tc', 'qdisc', 'del', 'dev', 'peers', 'root');
     if (cut !== 'out') run('tc', 'qdisc', 'del', 'dev', this.#plug('peers', machine), 'root');
@@ -62,7 +62,7 @@ export class BrokerNetwork {
       try {
         run('ip', 'link', 'delete', this.#switch(name));
       } catch {
-        // It had not been made.
+        // It was never created.
       }
   }
 

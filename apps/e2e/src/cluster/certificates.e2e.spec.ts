@@ -1,4 +1,4 @@
-/** A cluster whose processes know each other by certificates, clients that must not notice, and strangers. */
+/** A cluster with mutual TLS: clients must see no failure, and unauthorized peers must be rejected. */
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -31,7 +31,7 @@ const PER_SECOND = 500;
 const WAIT = { timeout: 10_000 };
 /** Raft ids of the four partitions and of the control group. */
 const GROUPS = [1, 2, 3, 4, 1_000_000];
-/** May read at the gateway. */
+/** A token with read access at the gateway. */
 const TOKEN = tokenOf(randomBytes(TOKEN_BYTES));
 
 const newFolder = (): string => mkdtempSync(join(tmpdir(), 'ringwatch-certified-'));
@@ -39,16 +39,16 @@ let authority: Authority;
 let cluster: BrokerCluster;
 let agent: ChildApp;
 let gateway: ChildApp;
-/** What a client may show: a certificate of each role, and those of strangers, all with the name `b1`. */
+/** Client certificates, all named `b1`: one for each role, and the unauthorized ones. */
 let shown: Readonly<Record<string, CertificateTexts | undefined>>;
-/** Speaks TLS over HTTP, too. */
+/** A process that also serves HTTPS. */
 let web: ChildApp;
-/** Connections to it on which nothing comes. */
+/** Idle connections to `web`. */
 let silent: readonly Socket[];
 
 beforeAll(async () => {
   authority = await certifyAll();
-  // Leaders stay where they were elected, so that any change is a stranger's doing.
+  // Leaders stay where they were elected, so any change must come from an unauthorized peer.
   const flags = ['--partitions', '4', '--hold-down-ms', '600000', '--log-level', 'debug'];
   cluster = await BrokerCluster.start(3, newFolder(), flags);
   const own = ROLES.map(async (role) => [role, await authority.issue({ role, name: 'b1' })] as const);
@@ -63,7 +63,7 @@ afterAll(stopAll);
 
 const broker = (index: number): ChildApp => cluster.brokers[index] as ChildApp;
 
-/** Starts one more broker that knows the cluster's addresses, and looks what becomes of it. */
+/** Starts an extra broker that knows the cluster's addresses, and returns the outcome. */
 async function startStranger(flags: readonly string[], folder = newFolder()): Promise<unknown> {
   const { members } = await clusterAt(broker(0));
   const peers = members.flatMap(({ addresses }) => ['--peers', addresses['cluster'] as string]);
@@ -114,7 +114,7 @@ async function refusalsAt({ http }: ChildApp): Promise<number> {
   return Number(/^\w*certificate_refusals_total\S* (\d+)$/m.exec(metrics)?.[1]);
 }
 
-test('an agent reports, and a gateway answers', async () => {
+test('an agent sends reports, and a gateway serves queries', async () => {
   const brokers = cluster.brokers.flatMap(({ grpc }) => ['--brokers', grpc]);
   const args = ['--http-port', '0', '--https', ...brokers, '--data-dir'];
   const start = async (app: string, role: Role, ...more: string[]): Promise<ChildApp> => {
@@ -150,21 +150,21 @@ test.each([
 ])('a Raft peer ($who, as b$as) is refused, logged and counted, and changes nothing', async (stranger) => {
   const { who, as, logged } = stranger;
   const { id } = await clusterAt(broker(0));
-  // All know the same, and every group has a leader.
+  // Wait until all brokers agree and every group has a leader.
   await expect
     .poll(async () => [...new Set(await views())], WAIT)
     .toEqual([expect.not.stringContaining('null')]);
   const [before, refusals] = [await views(), await refusalsAt(broker(0))];
   const { raft = '' } = await addressesOf(0);
   const answer = await exchange(raft, shown[who], usurpation(id, nodeIdOf(as), nodeIdOf(0), GROUPS));
-  // This answer also shows that the hello is right in all but the name.
+  // This response also proves that the hello is valid except for the name.
   expect(answer).toEqual(who === 'broker' ? OTHER_NAME : Buffer.alloc(0));
   await expect.poll(() => refusalsAt(broker(0)), WAIT).toBe(refusals + 1);
   await expect.poll(() => broker(0).lines.join('\n'), WAIT).toContain(`"why":"${logged}`);
   expect(await views()).toEqual(before);
 });
 
-test('only a broker gets an answer, to every pattern', async () => {
+test('only a broker gets a response, for every message pattern', async () => {
   const known = await clusterAt(broker(1));
   const { cluster: address = '' } = await addressesOf(0);
   // The greeting of b1, and a proposal that changes nothing.
@@ -186,7 +186,7 @@ test('only a broker gets an answer, to every pattern', async () => {
   }
 });
 
-test('each process listens on the ports that are listed here, and refuses TLS 1.2', async () => {
+test('each process listens only on the listed ports, and rejects TLS 1.2', async () => {
   expect(await listenersOf(broker(1).pid, await addressesOf(1))).toEqual([
     'cluster: TLS 1.3 only',
     'grpc: TLS 1.3 only',
@@ -198,7 +198,7 @@ test('each process listens on the ports that are listed here, and refuses TLS 1.
     expect(await listenersOf(pid, { http })).toEqual(['http: TLS 1.3 only']);
 });
 
-test('the data of a broker is of no use under another name', async () => {
+test("a broker's data cannot be used under another name", async () => {
   const copy = newFolder();
   await broker(2).stop();
   cpSync(cluster.folderOf(2), copy, { recursive: true });
@@ -207,7 +207,7 @@ test('the data of a broker is of no use under another name', async () => {
   expect(String(await startStranger(thief, copy))).toContain('other_name');
 });
 
-test('HTTPS is for clients that trust the authority, by address, and for the command', async () => {
+test('HTTPS works by address for clients that trust the CA, and for the CLI', async () => {
   const folder = newFolder();
   const named = { role: 'broker', name: 'web', addresses: ['127.0.0.1'] } as const;
   await writeCertificates(folder, await authority.issue(named));
@@ -239,18 +239,18 @@ test('HTTPS is for clients that trust the authority, by address, and for the com
   expect(stdout).toContain('active');
 });
 
-test('the authority is replaced in steps, with every certificate, and no client notices', async () => {
+test('the CA and all certificates are rotated in steps without client errors', async () => {
   const clients = await loadOf(cluster.brokers, PER_SECOND);
   await replaceAuthority();
   const { sent, asked } = await clients.undisturbed();
-  // Connections of before would hide that new ones fail.
+  // Restart a broker, because existing connections would hide a failure of new ones.
   await broker(0).stop();
-  await within(20_000, 'a broker to be taken in again', cluster.restart(0).then(ready));
+  await within(20_000, 'a broker to rejoin', cluster.restart(0).then(ready));
   expect(sent).toBeGreaterThan(5 * PER_SECOND);
   expect(asked).toBeGreaterThan(100);
 }, 60_000);
 
-test('connections that never shake hands are ended, and hold no process up', async () => {
+test('connections without a handshake are closed and do not delay shutdown', async () => {
   await expect.poll(() => silent.filter(({ closed }) => !closed).length, { timeout: 10_000 }).toBe(0);
   const late = connect(Number(new URL(web.http).port), '127.0.0.1').on('error', () => undefined);
   await once(late, 'connect');

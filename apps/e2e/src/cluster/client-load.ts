@@ -1,4 +1,4 @@
-/** The clients of `clients.ts`, as a process of their own. */
+/** Runs the clients of `clients.ts` in their own process. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
@@ -6,20 +6,23 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { ChildApp } from '@ringwatch/testing';
 import type { ClientFigures } from './clients.ts';
 
-/** A trial counts when so much of the wanted rate was reached before anything happened. */
+/** A trial is valid only if this fraction of the target rate is reached before the first fault. */
 export const REACHED_PART = 0.9;
 const REACHED_WITHIN_SECONDS = 30;
-/** The rate is the mean of so many seconds. */
+/** The rate is averaged over this many seconds. */
 const MEAN_OF = 5;
 
 export interface ClientLoad {
-  /** Ends it. @throws when a client has seen anything of what the cluster went through. */
+  /**
+   * Stops the load.
+   * @throws if any client saw a failure.
+   */
   readonly undisturbed: () => Promise<ClientFigures>;
 }
 
 /**
- * Clients that know these brokers, and send so many reports a second; resolves when they do. @throws when
- * they do not come near it.
+ * Starts clients of these brokers, and resolves when they send `perSecond` reports a second.
+ * @throws if they do not come close to that rate.
  */
 export async function loadOf(brokers: readonly ChildApp[], perSecond: number): Promise<ClientLoad> {
   const program = join(import.meta.dirname, 'clients.ts');

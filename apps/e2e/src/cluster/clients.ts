@@ -1,8 +1,7 @@
 /**
- * Clients of a cluster that lives through something: they send reports and ask for them again, by way of the
- * client library, which tries again by itself. Prints each second how many reports were acknowledged in it,
- * and what they saw, as JSON, when it gets SIGTERM. Where the test has a token, every other stream and query
- * shows that, and no certificate.
+ * Clients of a cluster under faults. They send reports and query them back through the client library, which
+ * retries by itself. The program prints the number of acknowledged reports every second, and a JSON summary
+ * on SIGTERM. If the test has a token, every second stream and query uses it instead of a certificate.
  *
  * usage: node clients.ts REPORTS_PER_SECOND GRPC_ADDRESS ...
  */
@@ -15,10 +14,10 @@ import { clientCredentials, tokenCredentials } from '../client-credentials.ts';
 const HOSTS = 500;
 const REPORTS_PER_BATCH = 20;
 const QUERIES_PER_SECOND = 50;
-/** Batches on their way or in a queue: what comes due beyond them is not sent. */
+/** Maximum number of in-flight or queued batches. Further batches are skipped. */
 const WAITING_MAX = 1_000;
 const TICK_MS = 2;
-/** Times that can still be asked for. */
+/** Maximum number of sent reports remembered for queries. */
 const KNOWN_MAX = 10_000;
 
 const SCHEMA = schemaOf(['value']);
@@ -36,17 +35,17 @@ interface Sender {
 }
 
 export interface ClientFigures {
-  /** Acknowledged reports, and those that were refused for good. */
+  /** Numbers of acknowledged and of permanently rejected reports. */
   readonly sent: number;
   readonly refused: number;
-  /** Those of the acknowledged ones that were sent with a token. */
+  /** Number of acknowledged reports that were sent with a token. */
   readonly sentByToken: number;
   readonly asked: number;
-  /** Queries that failed, lacked something by the broker's own word, or did not have what was sent. */
+  /** Numbers of queries that failed, were marked partial, or lacked a sent report. */
   readonly failed: number;
   readonly partial: number;
   readonly missing: number;
-  /** Why, for the first ones. */
+  /** The reasons of the first failures. */
   readonly faults: readonly string[];
 }
 
@@ -80,7 +79,7 @@ function wrong(what: 'refused' | 'failed' | 'partial' | 'missing', why: string):
 async function send({ stream, hasToken }: Sender): Promise<void> {
   const batch = Array.from({ length: REPORTS_PER_BATCH }, (): Known => {
     const value = number++;
-    // When it was due: after a pause many are sent at once.
+    // Use the scheduled time, because many reports are sent at once after a pause.
     return { hostId: `client-${value % HOSTS}`, timestamp: startedAt + value / Number(perSecond), value };
   });
   const reports = batch.map(({ hostId, timestamp, value }) => {
@@ -94,7 +93,7 @@ async function send({ stream, hasToken }: Sender): Promise<void> {
   if (refusals.length === 0) remember(batch[0] as Known);
 }
 
-/** At a steady rate, whatever becomes of it; each stream begins at another broker. */
+/** Sends at a steady rate regardless of the responses. Each stream starts at a different broker. */
 async function sendAll(): Promise<void> {
   const senders = brokers.flatMap((_, i) =>
     links.map((link): Sender => {
@@ -116,7 +115,7 @@ async function sendAll(): Promise<void> {
   await Promise.all(waiting);
 }
 
-/** In the place of any other one, once there are enough. */
+/** Remembers a report. When the list is full, it replaces a random one. */
 function remember(sent: Known): void {
   if (known.length < KNOWN_MAX) known.push(sent);
   else known[Math.floor(Math.random() * KNOWN_MAX)] = sent;

@@ -1,4 +1,4 @@
-/** What a broker says of its cluster, over HTTP. */
+/** Reads a broker's view of its cluster over HTTP. */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Cluster, ClusterMember } from '@ringwatch/contracts';
 import type { ChildApp } from '@ringwatch/testing';
@@ -10,8 +10,8 @@ export async function clusterAt({ http }: Pick<ChildApp, 'http'>): Promise<Clust
 }
 
 /**
- * Waits until the cluster has `count` members that all hold partitions, and every partition is where the map
- * wants it and led by the broker that should lead it.
+ * Waits until the cluster has `count` members that all hold partitions, and every partition's replicas and
+ * leader match the map.
  */
 export async function settled(broker: Pick<ChildApp, 'http'>, count: number): Promise<Cluster> {
   for (;;) {
@@ -26,7 +26,7 @@ export async function settled(broker: Pick<ChildApp, 'http'>, count: number): Pr
   }
 }
 
-/** Resolves when all brokers know the same cluster: its members, the map, and where partitions are. */
+/** Resolves when all brokers agree on the members, the map and the placement of partitions. */
 export async function agreed(brokers: readonly Pick<ChildApp, 'http'>[]): Promise<void> {
   for (;;) {
     const known = (await Promise.all(brokers.map(clusterAt))).map(({ epoch, members, partitions }) => {
@@ -38,18 +38,18 @@ export async function agreed(brokers: readonly Pick<ChildApp, 'http'>[]): Promis
   }
 }
 
-/** The broker at `http`, as a member. */
+/** Returns the member with the address `http`. */
 export function memberAt({ members }: Cluster, { http }: Pick<ChildApp, 'http'>): ClusterMember {
   return members.find(({ addresses }) => http.endsWith(`/${addresses['http']}`)) as ClusterMember;
 }
 
-/** Has a member leave, by the word of another broker, once no other one copies what it has. */
+/** Removes a member through another broker, and retries while its history is still being copied. */
 export async function leave({ http }: Pick<ChildApp, 'http'>, { id }: ClusterMember): Promise<void> {
   for (;;) {
     const answer = await fetch(`${http}/api/v1/cluster/members/${id}/leave`, { method: 'POST' });
     if (answer.status === 204) return;
     const text = await answer.text();
-    if (!text.includes('history_incomplete')) throw new Error(`to leave was answered with ${text}`);
+    if (!text.includes('history_incomplete')) throw new Error(`the leave request failed: ${text}`);
     await delay(LOOK_EVERY_MS);
   }
 }

@@ -23,7 +23,7 @@ test('brokers are killed in turn: nothing acknowledged is lost, and all agree on
     const load = history.send(other, PER_SECOND);
     await load.more(2_000);
     await killed.kill();
-    // A majority is left: reports of all partitions are taken again soon.
+    // A majority remains, so all partitions soon accept reports again.
     await load.more(3_000);
     expect(load.isOver).toBe(false);
     await load.end();

@@ -1,6 +1,6 @@
 /**
- * Clients that change a cluster and look at it, all at the same time, through any of its brokers; and what
- * each was told. The weight of each member is a register of its own.
+ * Concurrent clients that change and read a cluster through any of its brokers, and record a history. Each
+ * member's weight is a separate register.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Cluster } from '@ringwatch/contracts';
@@ -19,14 +19,14 @@ import {
 import { clusterAt } from './cluster-state.ts';
 
 const CLIENTS = 6;
-/** A broker that was frozen still answers what it was asked before. */
+/** Long enough for a frozen broker to resume and respond to earlier requests. */
 const PATIENCE_MS = 40_000;
 /** Between the operations of a client. */
 const PAUSE_MS = 30;
 const CHECK_BUDGET_MS = 60_000;
-/** Weights differ too little to move anything. */
+/** The weights differ too little to move any partition. */
 const STEP = 1e-6;
-/** The change is not there and will not come: refused, or never taken. */
+/** Statuses that mean the change was not applied and never will be. */
 const REFUSED: readonly number[] = [400, 404, 409, 503];
 
 export class ControlClients {
@@ -46,7 +46,7 @@ export class ControlClients {
     this.#clients = Array.from({ length: CLIENTS }, (_, client) => this.#run(client));
   }
 
-  /** @param brokers as they are now: one that restarts is another process. */
+  /** @param brokers returns the current processes, which change with every restart. */
   static async start(brokers: () => readonly ChildApp[], random: Random): Promise<ControlClients> {
     const { members } = await clusterAt(brokers()[0] as ChildApp);
     return new ControlClients(
@@ -61,7 +61,10 @@ export class ControlClients {
     return this.#answered;
   }
 
-  /** Ends them all. @throws when no order of the operations explains the answers, or none is found. */
+  /**
+   * Stops all clients.
+   * @throws if the history is not linearizable or the check is undecided.
+   */
   async linearizable(): Promise<void> {
     this.#isOver = true;
     await Promise.all(this.#clients);
@@ -86,7 +89,7 @@ export class ControlClients {
   }
 }
 
-/** @returns whether it was done. */
+/** @returns true if the change was applied. */
 async function put(
   broker: ChildApp,
   id: string,
@@ -95,12 +98,12 @@ async function put(
 ): Promise<boolean> {
   const response = await ask(broker, `/members/${id}/weight/${weight}`, 'PUT');
   if (response?.ok === true) pending.answered(null);
-  // Of others the outcome is unknown.
+  // Any other result leaves the outcome unknown.
   else if (response !== undefined && REFUSED.includes(response.status)) pending.refused();
   return response?.ok === true;
 }
 
-/** @returns whether it was answered. */
+/** @returns true if the read succeeded. */
 async function get(
   broker: ChildApp,
   id: string,
@@ -110,12 +113,12 @@ async function get(
   const cluster = response?.ok === true ? ((await response.json()) as Cluster) : undefined;
   const member = cluster?.members.find((one) => one.id === id);
   if (member === undefined) pending.refused();
-  // Everyone begins with 1.
+  // Every member starts with weight 1, which stands for an absent key.
   else pending.answered(member.weight === 1 ? null : String(member.weight));
   return member !== undefined;
 }
 
-/** Undefined when there is no answer. */
+/** Returns undefined if there is no response. */
 function ask({ http }: ChildApp, path: string, method: string): Promise<Response | undefined> {
   const signal = AbortSignal.timeout(PATIENCE_MS);
   return fetch(`${http}/api/v1/cluster${path}`, { method, signal }).catch(() => undefined);

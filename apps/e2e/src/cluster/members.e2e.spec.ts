@@ -14,7 +14,7 @@ import { clusterAt, memberAt, settled } from './cluster-state.ts';
 afterAll(stopAll);
 
 const PER_SECOND = 1_000;
-/** Members are not waited for as long as in earnest. */
+/** A shorter hold-down time than in production. */
 const FLAGS = ['--hold-down-ms', '1000', '--partitions', '4'];
 
 /** What the `ringwatch` command prints; rejects when it fails. */
@@ -24,14 +24,14 @@ async function ringwatch(broker: ChildApp, ...words: readonly string[]): Promise
   return stdout;
 }
 
-/** Waits until a member may stop: what the others lack is known when they have said so, a second later. */
+/** Waits until a member can stop safely. The others report their gaps about a second later. */
 async function mayStop(broker: ChildApp, address: string): Promise<void> {
   const health = (): Promise<string> =>
     ringwatch(broker, 'health', '--without', address).catch(({ stdout }: { stdout: string }) => stdout);
   await expect.poll(health, { timeout: 10_000, interval: 250 }).toBe('all is well\n');
 }
 
-test('a broker joins under load, another one leaves, and nothing is missing on any that stay', async () => {
+test('a broker joins under load, another leaves, and the remaining ones have all data', async () => {
   const cluster = await BrokerCluster.start(3, undefined, FLAGS);
   const [first, ...others] = cluster.brokers as [ChildApp, ChildApp, ChildApp];
   const before = await clusterAt(first);
@@ -49,7 +49,7 @@ test('a broker joins under load, another one leaves, and nothing is missing on a
   expect(await ringwatch(first, 'leave', address)).toBe(`${address} has left and can be stopped\n`);
   const after = await settled(joined, 3);
   expect(after.members.map(known)).toEqual(members.filter((member) => member !== leaving).map(known));
-  // It knows, and sends its clients to the others.
+  // The broker knows that it has left, and sends its clients to the others.
   const readiness = async (): Promise<string> => (await fetch(`${first.http}/readyz`)).text();
   await expect.poll(readiness, { timeout: 10_000 }).toContain('this broker has left the cluster');
   expect(await first.stop()).toBe(0);
@@ -62,7 +62,7 @@ test('a broker joins under load, another one leaves, and nothing is missing on a
   }
 }, 180_000);
 
-test('a broker that was alone becomes a cluster, with all that it had', async () => {
+test('a single broker becomes a cluster and keeps all its data', async () => {
   const cluster = await BrokerCluster.start(1, undefined, FLAGS);
   const history = new ReportHistory();
   const load = history.send(cluster.brokers[0] as ChildApp, PER_SECOND);
@@ -79,7 +79,7 @@ test('a broker that was alone becomes a cluster, with all that it had', async ()
   }
 }, 180_000);
 
-describe('what an operator does to one cluster, in this order', () => {
+describe('a sequence of operator actions on one cluster', () => {
   const history = new ReportHistory();
   let cluster: BrokerCluster;
   /** The data of a broker of another cluster. */
@@ -89,7 +89,7 @@ describe('what an operator does to one cluster, in this order', () => {
   }, 60_000);
   const broker = (index: number): ChildApp => cluster.brokers[index] as ChildApp;
 
-  test('a broker in maintenance leads nothing, until it is over', async () => {
+  test('a broker leads no partition while in maintenance', async () => {
     const { id, addresses } = memberAt(await settled(broker(1), 3), broker(0));
     await mayStop(broker(1), addresses['http'] as string);
     const led = ({ partitions }: Cluster): number => partitions.filter(({ leader }) => leader === id).length;
@@ -101,7 +101,7 @@ describe('what an operator does to one cluster, in this order', () => {
     expect(led(await settled(broker(1), 3))).toBeGreaterThan(0);
   }, 180_000);
 
-  test('another cluster begins with a snapshot, and has everything', async () => {
+  test('a new cluster is restored from a snapshot with all data', async () => {
     const load = history.send(broker(0), PER_SECOND);
     await load.more(2_000);
     const before = await clusterAt(broker(0));
@@ -120,7 +120,7 @@ describe('what an operator does to one cluster, in this order', () => {
     elsewhere = other.folderOf(0);
   }, 180_000);
 
-  test('a folder of another cluster and another number of partitions are refused, without harm', async () => {
+  test('a directory of another cluster and a different partition count are rejected safely', async () => {
     const before = await clusterAt(broker(0));
     await cluster.plan(1);
     cpSync(elsewhere, cluster.folderOf(3), { recursive: true });
@@ -134,7 +134,7 @@ describe('what an operator does to one cluster, in this order', () => {
     expect([epoch, members.length]).toEqual([before.epoch, 3]);
   }, 180_000);
 
-  test('what is left of it goes on, takes in others, and refuses one of before', async () => {
+  test('a recovered cluster keeps working, admits new brokers and rejects an old member', async () => {
     expect(await ringwatch(broker(0), 'recover')).toMatch('nothing to recover');
     await Promise.all([broker(1).kill(), broker(2).kill()]);
     while (!/\n3 /.test(await ringwatch(broker(0), 'recover'))) await delay(500);
@@ -147,7 +147,7 @@ describe('what an operator does to one cluster, in this order', () => {
     await settled(await cluster.restart(2), 2);
   }, 180_000);
 
-  test('a broker that has left says so, and ends', async () => {
+  test('a broker that has left reports it and exits', async () => {
     const address = memberAt(await clusterAt(broker(0)), broker(2)).addresses['http'] as string;
     expect(await ringwatch(broker(0), 'leave', address)).toBe(`${address} has left and can be stopped\n`);
     const readiness = async (): Promise<string> => (await fetch(`${broker(2).http}/readyz`)).text();

@@ -1,4 +1,4 @@
-/** What a broker sends to the Raft port and the cluster port of another, made without the broker's code. */
+/** Builds the messages of a broker's Raft port and cluster port, independently of the broker's code. */
 import { connect } from 'node:tls';
 import type { CertificateTexts } from '@ringwatch/tls';
 
@@ -8,7 +8,7 @@ const HAS_TERM = 1;
 /** Far above the term of any group in a test. */
 const HIGH_TERM = 10_000;
 
-/** The answer to a hello whose node id belongs to another certificate. */
+/** The response to a hello whose node ID belongs to another certificate. */
 export const OTHER_NAME = frame(KIND.answer, [6]);
 
 /**
@@ -27,7 +27,10 @@ export function command(pattern: string, data: unknown): Buffer {
   return Buffer.from(`${json.length}#${json}`);
 }
 
-/** Sends `bytes` over TLS. @returns the first bytes of the answer; none when the connection ends first. */
+/**
+ * Sends `bytes` over TLS.
+ * @returns the first bytes of the response, or none if the connection closes first.
+ */
 export function exchange(
   address: string,
   shown: CertificateTexts | undefined,

@@ -1,8 +1,8 @@
 /**
- * Sends reports to a cluster at a steady rate, whatever it does. A stream carries hosts of one partition, as
- * an agent's does, for it is acknowledged in order; each partition has one that begins at each broker. Prints
- * a line per acknowledged batch: its partition, and when it was sent and acknowledged, Unix milliseconds.
- * Ends with the process that started it.
+ * Sends reports to a cluster at a steady rate, regardless of its responses. Acknowledgements are ordered, so
+ * each stream carries the hosts of only one partition, like an agent's. Each partition has one stream per
+ * initial broker. Prints a line per acknowledged batch: partition, send time and acknowledgement time in Unix
+ * milliseconds. Exits with its parent.
  *
  * usage: node steady-load.ts REPORTS_PER_SECOND PARTITIONS HOSTS GRPC_ADDRESS ...
  */
@@ -13,7 +13,7 @@ import { clientCredentials } from '../client-credentials.ts';
 
 const REPORTS_PER_BATCH = 20;
 const METRICS = 50;
-/** Reports are made while a partition has no leader, too. */
+/** Reports are generated even while a partition has no leader. */
 const IN_FLIGHT_MAX = 1_000;
 const TICK_MS = 2;
 
@@ -30,7 +30,7 @@ const groups = Array.from({ length: Number(partitions) }, (_, partition) =>
   hostIds.filter((hostId) => xxh32(hostId) % Number(partitions) === partition),
 );
 const link = { brokers, credentials: clientCredentials() };
-/** By partition, then by the broker that it begins at. */
+/** Streams by partition, then by initial broker. */
 const streams = groups.map(() =>
   brokers.map((broker) => new IngestStream({ ...link, key: keyFor(broker), inFlightMax: IN_FLIGHT_MAX })),
 );
@@ -42,7 +42,7 @@ function keyFor(broker: string): string {
   for (let i = 0; ; i++) if (orderBrokers(brokers, `sender-${i}`)[0] === broker) return `sender-${i}`;
 }
 
-/** The next reports of a partition's hosts, which take turns. */
+/** Returns the next reports of a partition's hosts, in round-robin order. */
 function reportsOf(partition: number, turn: number): Report[] {
   const group = groups[partition] as string[];
   const timestamp = Date.now() / 1_000;

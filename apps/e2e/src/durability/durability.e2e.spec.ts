@@ -35,8 +35,8 @@ describe('kill -9 under load', () => {
 
 describe('power loss under load', () => {
   /**
-   * Kills a traced broker under load, cuts off what was not synced, and counts what is missing after a
-   * restart. The log has to know it alone: its store is gone as well.
+   * Kills a traced broker under load, discards its unsynced writes, and counts the missing reports after a
+   * restart. The store is deleted too, so the log alone must have them.
    */
   async function crash(main: string): Promise<{ lost: number; checked: number; missing: number }> {
     const folder = newFolder();
@@ -55,7 +55,7 @@ describe('power loss under load', () => {
     expect({ checked: checked >= 10_000, missing }).toEqual({ checked: true, missing: 0 });
   });
 
-  test('without fdatasync some are lost, or the log finds that it is damaged', async () => {
+  test('without fdatasync, reports are lost or the log detects corruption', async () => {
     await ensureProgram('strace');
     const isNoticed = await crash(bundleWithoutSync()).then(
       ({ lost, missing }) => lost > 0 && missing > 0,

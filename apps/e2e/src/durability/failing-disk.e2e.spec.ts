@@ -9,10 +9,10 @@ import { ReportHistory } from './report-history.ts';
 
 afterEach(stopAll);
 
-/** The store is written each second, not when ten minutes are over. */
+/** Flushes to the store every second instead of every ten minutes. */
 const packing = (folder: string): string[] => flags(folder, '--history-window-seconds', '1');
 
-test('nothing is acknowledged after a failed sync, and the broker ends', async () => {
+test('nothing is acknowledged after a failed sync, and the broker exits', async () => {
   await ensureProgram('strace');
   const folder = newFolder();
   // Only the log's disk fails. Calls are counted per thread, so the exact moment differs from run to run.
@@ -28,12 +28,12 @@ test('nothing is acknowledged after a failed sync, and the broker ends', async (
   expect(missing).toBe(0);
 });
 
-// Of a thread's calls the first that fails: those before it open the store.
+// The number is a thread's first failing call. Earlier calls open the store.
 test.each([
   ['pwrite64', 28],
   ['fdatasync', 12],
 ] as const)(
-  'a broker whose store meets EIO in %s ends, and starts again with every report',
+  'a broker exits on EIO from its store in %s, and restarts with every report',
   async (call, from) => {
     await ensureProgram('strace');
     const folder = newFolder();
@@ -41,7 +41,7 @@ test.each([
     const under = failing(call, [file], from, join(folder, 'trace'));
     const broker = await ChildApp.start({ main: appMain('broker'), args: packing(folder), under });
     const history = await load(broker, () => broker.ended);
-    // By its own SIGKILL, or in lmdb, whose memory is not to be trusted after a failed write.
+    // It dies from its own SIGKILL or inside lmdb, whose memory is unreliable after a failed write.
     expect(await broker.ended).toBeGreaterThan(128);
     expect(broker.lines.join('\n')).toMatch(/Input\/output error|MDB_PANIC/);
     const again = await ChildApp.start({ main: appMain('broker'), args: flags(folder) });
@@ -51,7 +51,7 @@ test.each([
   },
 );
 
-test('a log that is far beyond a limit that was lowered is freed, and takes reports again', async () => {
+test('a log far above a lowered limit is trimmed, and accepts reports again', async () => {
   const folder = newFolder();
   const limited = (mib: number) => flags(folder, '--log-bytes-max', String(mib * 1024 * 1024));
   const history = new ReportHistory();

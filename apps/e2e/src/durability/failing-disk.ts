@@ -1,25 +1,27 @@
-/** Disks that fail, for a broker that runs on them: system calls that strace lets fail, and real mounts. */
+/** Failing disks for a broker: system call errors injected by strace, and real mounts. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, rmSync, statfsSync, truncateSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 
-/** The numbers of segments that a short life of the log may use. */
+/** Number of segments that the log may use during a short run. */
 const SEGMENTS = 100;
 
 export type DiskCall = 'pwrite64' | 'fdatasync';
 
-/** Command under which a broker's writes and syncs are recorded, for `readTrace`. */
+/** Returns a command prefix that records a broker's writes and syncs, for `readTrace`. */
 export function recording(trace: string): string[] {
   return ['strace', '-f', '-y', '--seccomp-bpf', '-e', 'trace=pwrite64,fdatasync', '-s', '0', '-o', trace];
 }
 
-/** Command under which `call` fails with EIO on any of `files`, from the `from`-th of a thread on. */
+/**
+ * Returns a command prefix under which `call` fails with EIO on `files`, from each thread's `from`-th call.
+ */
 export function failing(call: DiskCall, files: readonly string[], from: number, trace: string): string[] {
   const inject = ['-e', `trace=${call}`, '-e', `inject=${call}:error=EIO:when=${from}+`];
   return ['strace', '-f', '--seccomp-bpf', ...inject, ...files.flatMap((file) => ['-P', file]), '-o', trace];
 }
 
-/** Every name that a file of the log may have in the next life of the broker. */
+/** Lists every log file name that the broker's next run may use. */
 export function logFiles(dataDir: string): string[] {
   const folder = join(dataDir, 'raft', 'wal');
   const present = existsSync(folder) ? readdirSync(folder).map((name) => Number.parseInt(name, 10)) : [];
@@ -29,7 +31,7 @@ export function logFiles(dataDir: string): string[] {
   );
 }
 
-/** A file system of its own in `folder`, in memory: it can be filled. */
+/** A small in-memory file system mounted at `folder`, which can be filled. */
 export class SmallDisk {
   readonly #folder: string;
   readonly #ballast: string;
@@ -41,18 +43,18 @@ export class SmallDisk {
     this.#ballast = join(folder, 'ballast');
   }
 
-  /** Leaves `leftBytes` of what is free. */
+  /** Fills the disk until only `leftBytes` are free. */
   fill(leftBytes: number): void {
     const { bavail, bsize } = statfsSync(this.#folder);
     try {
       writeFileSync(this.#ballast, Buffer.alloc(Math.max(0, bavail * bsize - leftBytes)));
     } catch (error) {
-      // The broker was faster.
+      // The broker used the space first.
       if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error;
     }
   }
 
-  /** Frees what {@link fill} took. */
+  /** Frees the space that {@link fill} used. */
   makeRoom(): void {
     rmSync(this.#ballast, { force: true });
   }
@@ -62,7 +64,7 @@ export class SmallDisk {
   }
 }
 
-/** A file system of its own in `folder`, on a loop device: an error of it makes it read-only at once. */
+/** A loop-device file system mounted at `folder`, which turns read-only on any error. */
 export class FragileDisk {
   readonly #folder: string;
   readonly #image: string;
@@ -77,19 +79,19 @@ export class FragileDisk {
     this.#mount();
   }
 
-  /** What ext4 does when it meets a damaged block. */
+  /** Triggers ext4's reaction to a corrupt block. */
   breakDown(): void {
     const device = execFileSync('findmnt', ['-no', 'SOURCE', this.#folder], { encoding: 'utf8' });
     writeFileSync(`/sys/fs/ext4/${basename(device.trim())}/trigger_fs_error`, '1');
   }
 
-  /** Checks and mounts it again; no process may use it. */
+  /** Runs fsck and remounts the file system. No process may be using it. */
   repair(): void {
     this.unmount();
     try {
       execFileSync('e2fsck', ['-p', this.#image], { stdio: 'ignore' });
     } catch (error) {
-      // 1: errors were corrected, as they should be.
+      // Exit code 1 means that errors were corrected, as expected.
       if ((error as { status?: number }).status !== 1) throw error;
     }
     this.#mount();

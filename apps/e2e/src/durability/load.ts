@@ -1,10 +1,10 @@
 /**
- * Sends batches to a broker for as long as it takes them. Prints the number of each acknowledged one, and
- * `refused: REASON` for each that was refused and is sent again.
+ * Sends batches to a broker until the stream ends. Prints the number of each acknowledged batch, and
+ * `refused: REASON` for each rejected batch, which is resent.
  *
  * usage: node load.ts GRPC_ADDRESS START_SECONDS FIRST_SEQUENCE [REPORTS_PER_SECOND [token]]
  *
- * With `token` it shows the token of the test and no certificate, if the test has one.
+ * With `token`, it presents the test's token, if there is one, instead of a certificate.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { IngestServiceClient } from '@ringwatch/contracts';
@@ -18,7 +18,7 @@ const [address = '', start, first, perSecond = '0', shown] = process.argv.slice(
 const credentials = (shown === 'token' ? tokenCredentials() : undefined) ?? clientCredentials();
 const client = new IngestServiceClient(address, credentials);
 const stream = client.push();
-/** Between two batches; 0: as fast as they are taken. */
+/** Interval between batches; 0 sends as fast as they are accepted. */
 const spacingMs = Number(perSecond) > 0 ? (1_000 * REPORTS_PER_BATCH) / Number(perSecond) : 0;
 let next = Number(first);
 let dueAtMs = performance.now();
@@ -26,7 +26,7 @@ let dueAtMs = performance.now();
 async function send(): Promise<void> {
   const sequence = Math.max(next, sequenceAt(Date.now(), Number(start)));
   next = sequence + 1;
-  // What a pause has held up is not made up for.
+  // Do not catch up after a pause.
   dueAtMs = Math.max(dueAtMs + spacingMs, performance.now() - spacingMs);
   const waitMs = dueAtMs - performance.now();
   if (waitMs > 1) await delay(waitMs);

@@ -1,4 +1,4 @@
-/** A broker whose log was moved away, as docs/operations/troubleshooting.md says for one that is damaged. */
+/** A broker whose log was moved away, as docs/operations/troubleshooting.md advises for a corrupt log. */
 import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { ChildApp, stopAll } from '@ringwatch/testing';

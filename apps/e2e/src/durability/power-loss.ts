@@ -1,7 +1,6 @@
 /**
- * What a power loss would leave of a log: a system-call trace tells which bytes were written and which of
- * them a successful fdatasync covered; the rest is gone. A kill alone proves little, for the kernel keeps
- * unsynced pages.
+ * Simulates a power loss for a log. A system call trace shows which written bytes a successful fdatasync
+ * covered, and the rest is erased. A kill alone proves little, because the kernel keeps unsynced pages.
  */
 import { closeSync, existsSync, openSync, readFileSync, readSync, writeSync } from 'node:fs';
 
@@ -17,9 +16,7 @@ export interface UnsyncedWrite {
   readonly bytes: number;
 }
 
-/**
- * What was written and never synced, by the trace in `file` (`strace -f -y -e trace=pwrite64,fdatasync`).
- */
+/** Returns the unsynced writes in the trace `file` (`strace -f -y -e trace=pwrite64,fdatasync`). */
 export function readTrace(file: string): UnsyncedWrite[] {
   const unsynced = new Map<string, UnsyncedWrite[]>();
   for (const line of wholeCalls(readFileSync(file, 'utf8'))) {
@@ -32,11 +29,11 @@ export function readTrace(file: string): UnsyncedWrite[] {
   return [...unsynced.values()].flat();
 }
 
-/** Makes the log forget what was not synced: its files were zeros before. Returns the bytes lost. */
+/** Resets the log's unsynced ranges to zeros, their previous content. Returns the number of bytes lost. */
 export function losePower(writes: readonly UnsyncedWrite[]): number {
   let lost = 0;
   for (const { path, position, bytes } of writes) {
-    // A spare segment, full of zeros, has the name of its own that it lost since.
+    // A zero-filled spare segment is traced under a name that it has since lost.
     if (!path.includes('/raft/wal/') || !existsSync(path)) continue;
     const file = openSync(path, 'r+');
     const before = Buffer.alloc(bytes);
@@ -48,7 +45,7 @@ export function losePower(writes: readonly UnsyncedWrite[]): number {
   return lost;
 }
 
-/** Lines of the trace with calls that were interrupted by other threads put together again. */
+/** Yields the trace's lines, rejoining calls that other threads interrupted. */
 function* wholeCalls(trace: string): Generator<string> {
   const open = new Map<string, string>();
   for (const line of trace.split('\n')) {

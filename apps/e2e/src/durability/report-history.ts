@@ -1,5 +1,5 @@
 /**
- * The reports that a broker acknowledged over all its lives. One process sends them, another one asks for
+ * The reports that a broker acknowledged across all its restarts. One process sends them and another verifies
  * them.
  */
 import { spawn } from 'node:child_process';
@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import type { ChildApp } from '@ringwatch/testing';
 import { BEGAN_BEFORE, REPORTS_PER_BATCH } from './report-source.ts';
 
-/** Batches that may have been on their way when a load ended; their numbers are not used again. */
+/** Number of batches that may be in flight when a load ends. Their sequence numbers are not reused. */
 const UNKNOWN_MAX = 100;
 
 export interface Found {
@@ -20,24 +20,24 @@ export interface Found {
 export interface Load {
   /** Acknowledged batches of this load. */
   readonly batches: number;
-  /** Why batches were refused, of each answer that did. */
+  /** The reason of every rejection. */
   readonly refusals: readonly string[];
-  /** The broker has ended the stream, or the load was ended. */
+  /** True once the broker has closed the stream or the load was stopped. */
   readonly isOver: boolean;
   /** Reports a second since the first acknowledgement. */
   pace(): number;
-  /** Resolves when so many reports more are acknowledged, or the load has ended. */
+  /** Resolves after this many more reports are acknowledged, or when the load ends. */
   more(reports: number): Promise<void>;
-  /** Resolves when all that it was told is counted. */
+  /** Stops the load, and resolves when all its acknowledgements are counted. */
   end(): Promise<void>;
 }
 
 export class ReportHistory {
   /** Timestamps begin here, Unix seconds. */
   readonly start = Math.floor(Date.now() / 1_000) - BEGAN_BEFORE;
-  /** Acknowledged batches, and when that was: Unix milliseconds. */
+  /** The acknowledgement time of each batch, in Unix milliseconds. */
   readonly acknowledgedAtMs = new Map<number, number>();
-  /** When the last one was: Unix milliseconds. */
+  /** Time of the last acknowledgement, in Unix milliseconds. */
   newestAtMs = 0;
   #next = 0;
   #loads = 0;
@@ -47,11 +47,11 @@ export class ReportHistory {
     return this.acknowledgedAtMs.size * REPORTS_PER_BATCH;
   }
 
-  /** Begins to send. `perSecond`: reports; 0 for as many as the broker takes. */
+  /** Starts sending `perSecond` reports a second; 0 means as fast as the broker accepts them. */
   send({ grpc }: Pick<ChildApp, 'grpc'>, perSecond = 0): Load {
     const program = join(import.meta.dirname, 'load.ts');
     const args = [program, grpc, String(this.start), String(this.#next), String(perSecond)];
-    // Limits hold for tokens only, so every other load shows one.
+    // Limits apply only to tokens, so every second load presents one.
     if (this.#loads++ % 2 === 0) args.push('token');
     const loader = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
     const load = { batches: 0, refusals: [] as string[], isOver: false };
@@ -101,7 +101,10 @@ export class ReportHistory {
     });
   }
 
-  /** Another process asks the broker or gateway at `address` for what was acknowledged in a time. */
+  /**
+   * Queries the broker or gateway at `address`, in another process, for the reports acknowledged in a time
+   * range.
+   */
   async check(address: string, sinceMs = 0, untilMs = Infinity): Promise<Found> {
     const program = join(import.meta.dirname, 'verify.ts');
     const args = [program, address, String(this.start)];
@@ -114,7 +117,7 @@ export class ReportHistory {
     return JSON.parse(output) as Found;
   }
 
-  /** Numbers of the batches that were acknowledged then, Unix milliseconds. */
+  /** Returns the numbers of the batches acknowledged in a range of Unix milliseconds. */
   since(sinceMs: number, untilMs = Infinity): number[] {
     const acknowledged = [...this.acknowledgedAtMs].filter(([, atMs]) => atMs >= sinceMs && atMs < untilMs);
     return acknowledged.map(([sequence]) => sequence);

@@ -1,8 +1,8 @@
-/** Reports whose values follow from their key, so that another process can tell what must be there. */
+/** Reports whose values are derived from their key, so that another process can verify them. */
 import { createHash } from 'node:crypto';
 import type { Batch } from '@ringwatch/contracts';
 
-/** So many that each of 16 partitions has some. */
+/** Enough hosts to cover all 16 partitions. */
 const HOSTS = 100;
 export const REPORTS_PER_BATCH = 100;
 export const KEYS: readonly string[] = ['a', 'b', 'c', 'd', 'e'].map((name) => `check_${name}`);
@@ -22,10 +22,10 @@ export function valuesOf({ hostId, timestamp }: ReportKey): Buffer {
   return values;
 }
 
-/** Reports are dated so long before they are sent, seconds. */
+/** Reports are dated this many seconds before they are sent. */
 export const BEGAN_BEFORE = 60;
 
-/** Numbers of batches follow the clock, a thousand a second: what is sent now is not dated long ago. */
+/** Batch numbers follow the clock at 1,000 a second, so that new reports have recent timestamps. */
 export function sequenceAt(nowMs: number, start: number): number {
   return Math.floor(nowMs - (BEGAN_BEFORE + start) * 1_000);
 }

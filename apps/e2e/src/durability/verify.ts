@@ -1,10 +1,10 @@
 /**
- * Asks for every report of the acknowledged batches and prints how many are missing or differ. An answer that
- * says that something is missing is asked for again, for a while.
+ * Queries every report of the acknowledged batches, and prints how many are missing or differ. A partial
+ * response is retried for a while.
  *
  * usage: node verify.ts ADDRESS START_SECONDS < acknowledged sequences, one a line
  *
- * ADDRESS is the gRPC address of a broker, or the URL of a gateway, which is asked over REST.
+ * ADDRESS is the gRPC address of a broker, or the URL of a gateway, which is queried over REST.
  */
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -18,7 +18,7 @@ import { KEYS, keysOf, valuesOf } from './report-source.ts';
 interface Page {
   readonly reports: readonly (readonly [timestamp: number, values: Buffer])[];
   readonly nextStart: number | undefined;
-  /** What is missing, in words; '' when nothing is. */
+  /** Describes the gaps; '' if there are none. */
   readonly missing: string;
 }
 
@@ -66,7 +66,7 @@ function overRest(gateway: string): ReadPage {
   };
 }
 
-/** Everything stored of a host from `start` on, by timestamp. */
+/** Reads all stored reports of a host from `start`, by timestamp. */
 async function readAll(hostId: string): Promise<Map<number, Buffer>> {
   const found = new Map<number, Buffer>();
   let from: number | undefined = Number(start);
@@ -78,7 +78,10 @@ async function readAll(hostId: string): Promise<Map<number, Buffer>> {
   return found;
 }
 
-/** A page with nothing missing. @throws what is missing, when that does not end. */
+/**
+ * Reads a page, retrying until it is complete.
+ * @throws with the gaps if it stays partial.
+ */
 async function readWhole(hostId: string, from: number): Promise<Page> {
   const untilMs = performance.now() + COMPLETE_WITHIN_MS;
   for (;;) {
@@ -88,7 +91,8 @@ async function readWhole(hostId: string, from: number): Promise<Page> {
       return { reports: [], nextStart: undefined, missing: error.message };
     });
     if (page.missing === '') return page;
-    if (performance.now() > untilMs) throw new Error(`${hostId}: ${page.missing}`);
+    if (performance.now() > untilMs)
+      throw new Error(`the reports of ${hostId} stay incomplete: ${page.missing}`);
     await delay(ASK_AGAIN_MS);
   }
 }

@@ -168,7 +168,7 @@ const HTTP: readonly HttpCase[] = [
     reason: 'body_too_large',
   },
   {
-    title: 'gzip that is none',
+    title: 'invalid gzip',
     body: json(good),
     headers: { 'content-encoding': 'gzip' },
     status: 400,
@@ -248,7 +248,7 @@ const GRPC: readonly GrpcCase[] = [
     schema: { hash: Buffer.from(schemaHash(['z', 'y']), 'hex'), keys: ['z', 'y'] },
     reason: 'schema_not_sorted',
   },
-  { title: 'a schema that is not there', report: { schema: 9 }, reason: 'schema_index' },
+  { title: 'a missing schema', report: { schema: 9 }, reason: 'schema_index' },
   { title: 'NaN as a timestamp', report: { timestamp: Number.NaN }, reason: 'timestamp_invalid' },
 ];
 
@@ -263,7 +263,7 @@ beforeAll(async () => {
 });
 afterAll(stopAll);
 
-/** Posts and reads the answer even when the server closes before it has read everything. */
+/** Posts a body, and reads the response even if the server closes before it has read the whole request. */
 function post(body: string | Buffer, headers: Record<string, string> = {}): Promise<Response> {
   return new Promise((resolve, reject) => {
     const all = { 'content-type': 'application/json', 'content-length': Buffer.byteLength(body), ...headers };
@@ -280,13 +280,13 @@ function post(body: string | Buffer, headers: Record<string, string> = {}): Prom
         );
       });
     });
-    // The answer may already be on its way when writing fails.
+    // The response may already be in flight when the write fails.
     sent.on('error', (error: NodeJS.ErrnoException) => void (error.code === 'EPIPE' || reject(error)));
     sent.end(body);
   });
 }
 
-/** A client that sends bytes as they are, so that it can send wrong ones. */
+/** Uploads raw bytes, so that a test can send invalid messages. */
 function rawUpload(...messages: Buffer[]): Promise<UploadReply> {
   const method = IngestServiceService.upload;
   const Client = makeGenericClientConstructor(
@@ -329,7 +329,7 @@ describe('malformed input', () => {
       'truncated protobuf',
       Buffer.from(Batch.encode({ sequence: 1, schemas: [], reports: [report] }).finish()).subarray(0, -5),
     ],
-    ['bytes that are no protobuf', Buffer.from([0x0f, 0xff])],
+    ['bytes that are not protobuf', Buffer.from([0x0f, 0xff])],
     ['bad UTF-8 in a host id', Buffer.from([0x1a, 0x04, 0x0a, 0x02, 0xff, 0xfe])],
   ])('over gRPC: %s is INVALID_ARGUMENT', async (_title, bytes) => {
     const error = await rawUpload(bytes).catch((caught: ServiceError) => caught);
@@ -341,7 +341,7 @@ describe('malformed input', () => {
     expect(error).toMatchObject({ code: 8 });
   });
 
-  test('bytes that are no HTTP are answered and the connection ends', async () => {
+  test('bytes that are not HTTP get an error response, and the connection closes', async () => {
     const { port, hostname } = new URL(broker.http);
     const answer = await new Promise<string>((resolve) => {
       const socket = connect(Number(port), hostname, () => socket.write('\x16\x03\x01 not http\r\n\r\n'));
@@ -352,7 +352,7 @@ describe('malformed input', () => {
     expect(answer).toContain('400');
   });
 
-  test('one bad report costs the good ones nothing, and of 1,001 the first 1,000 are taken', async () => {
+  test('a bad report does not affect valid ones, and 1,000 of 1,001 reports are accepted', async () => {
     const mixed = await post(
       json([
         { ...good, hostId: 'mixed' },
@@ -366,14 +366,14 @@ describe('malformed input', () => {
     expect(answer).toMatchObject({ accepted: 1_000, items: [{ index: 1_000, reason: 'too_many_reports' }] });
   });
 
-  test('after all of it the broker serves, with nothing of it stored', async () => {
+  test('afterwards the broker still serves, and has stored no malformed input', async () => {
     const answer = await post(json({ ...good, hostId: 'still-here' }));
     expect(await answer.json()).toMatchObject({ accepted: 1, items: [] });
     expect((await fetch(`${broker.http}/readyz`)).status).toBe(200);
     expect(({} as Record<string, unknown>)['x']).toBeUndefined();
   });
 
-  test('every answer is documented', () => {
+  test('every response is documented', () => {
     const documented = readFileSync(join(ROOT, 'docs/reference/ingest-api.md'), 'utf8');
     const reasons = [...HTTP, ...GRPC].map(({ reason }) => reason);
     expect(reasons.filter((reason) => !documented.includes(`\`${reason}\``))).toEqual([]);

@@ -16,7 +16,7 @@ const APPS = [
 afterEach(stopAll);
 
 describe.each(APPS)('the bundle of $app', ({ app, flags }) => {
-  test('starts in an empty folder, answers, and stops with 0', async () => {
+  test('starts in an empty directory, responds, and exits with 0', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'ringwatch-bundle-'));
     cpSync(dirname(appMain(app)), folder, { recursive: true });
     const child = await ChildApp.start({
@@ -29,7 +29,7 @@ describe.each(APPS)('the bundle of $app', ({ app, flags }) => {
     expect(await child.stop()).toBe(0);
   });
 
-  test('refuses a configuration it does not understand with 78 and says all that is wrong', async () => {
+  test('exits with 78 on an invalid configuration and lists all errors', async () => {
     const started = ChildApp.start({ main: appMain(app), args: ['--http-port', 'abc', '--colour', 'red'] });
     const error = await started.catch((caught: Error) => caught.message);
     expect(error).toContain('(78)');

@@ -18,7 +18,7 @@ import { ROOT } from '../system.ts';
 
 const run = promisify(execFile);
 
-/** How modules were looked up before there were any; our libraries are modules only. */
+/** Resolution modes for CommonJS, which do not apply because the libraries are ESM only. */
 const NOT_FOR_MODULES: readonly string[] = ['node10', 'node16-cjs'];
 
 interface Manifest {
@@ -37,7 +37,10 @@ const LIBRARIES = readdirSync(join(ROOT, 'libs'))
   .map((room) => ({ room, folder: join(ROOT, 'libs', room), ...manifestOf(join(ROOT, 'libs', room)) }))
   .filter((library) => library.private !== true);
 
-/** A project of a stranger: our packed libraries and what they declare, nothing else; above all no Nest. */
+/**
+ * A consumer project with only the packed libraries and their declared dependencies, and in particular
+ * without Nest.
+ */
 const scratch = mkdtempSync(join(tmpdir(), 'ringwatch-scratch-'));
 const tarballs = new Map<string, string>();
 
@@ -81,7 +84,7 @@ describe.each(LIBRARIES)('$name', ({ name, exports }) => {
     expect(messages).toEqual([]);
   });
 
-  test('has types that resolve for everyone who can import it', async () => {
+  test('has types that resolve in every supported resolution mode', async () => {
     const analysis = await checkPackage(createPackageFromTarballData(tarball()));
     const problems = analysis.types === false ? ['no types'] : analysis.problems;
     const isOurs = (problem: (typeof problems)[number]): boolean =>

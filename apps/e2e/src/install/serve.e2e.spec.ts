@@ -8,11 +8,11 @@ import { expect, onTestFinished, test } from 'vitest';
 import { freePort } from '../../../../tools/services/index.mjs';
 import { ROOT } from '../system.ts';
 
-test('nx run broker:serve shows the log of the broker as it comes', async () => {
+test('nx run broker:serve streams the log of the broker', async () => {
   const [httpPort, grpcPort] = [await freePort(), await freePort()];
   const dataDir = mkdtempSync(join(tmpdir(), 'ringwatch-serve-'));
   const flags = ['--http-port', `${httpPort}`, '--grpc-port', `${grpcPort}`, '--data-dir', dataDir];
-  // The settings of the Nx that runs this spec are none of a developer's terminal.
+  // Drop the settings of the Nx that runs this spec, which a developer's terminal does not have.
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('NX_')));
   const child = spawn('nx', ['run', 'broker:serve', '--', ...flags], {
     cwd: ROOT,

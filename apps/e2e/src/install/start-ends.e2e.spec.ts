@@ -1,4 +1,4 @@
-/** How `npm start` ends, however it is ended: the agent first and config-sync last. */
+/** The shutdown order of `npm start`, whatever triggers it: the agent first and config-sync last. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
@@ -34,12 +34,12 @@ function log(data: string, app: string): readonly Line[] {
 /** A terminal's Ctrl-C goes to every process of the group, npm among them. */
 const interrupt = (pid: number): unknown => process.kill(-pid, 'SIGINT');
 
-// Several systems at once, which also shows that they keep out of each other's way.
+// Running several systems at once also shows that they do not interfere.
 test.concurrent.each([
   { title: 'SIGINT to the whole group', end: interrupt },
-  { title: 'SIGINT after the reader of the output has left', end: interrupt, isRead: false },
+  { title: 'SIGINT after the output pipe has closed', end: interrupt, isRead: false },
   { title: 'SIGKILL of npm itself', end: (pid: number) => process.kill(pid, 'SIGKILL') },
-])('$title ends the apps in their order', { timeout: START_MS + END_MS }, async ({ end, isRead = true }) => {
+])('$title stops the apps in order', { timeout: START_MS + END_MS }, async ({ end, isRead = true }) => {
   const data = mkdtempSync(join(tmpdir(), 'ringwatch-ends-'));
   const flags = ['--brokers', '1', '--port-base', String(await freePortBase()), '--data', data];
   const child = spawn('npm', ['start', '--', ...flags], { cwd: ROOT, detached: true, stdio: 'pipe' });
@@ -66,7 +66,7 @@ test.concurrent.each([
     timeout: END_MS,
     interval: 100,
   });
-  // Each begins to end only after the one before has ended.
+  // Each app starts to shut down only after the previous one has stopped.
   const [begun, ended] = [timesOf('shutting down'), timesOf('stopped')];
   expect(begun.slice(1).every((time, at) => time >= (ended[at] ?? ''))).toBe(true);
 });

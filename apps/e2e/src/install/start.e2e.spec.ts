@@ -8,7 +8,7 @@ import { openBrowser } from '../browser.ts';
 import { launch, startCommand, stopLaunchers, type Launched } from '../launcher.ts';
 
 const MOVES_FOR_MS = 30_000;
-/** Stated: 10 s on a warm checkout; asserted as a timeout at three times that. */
+/** Three times the documented time. */
 const FIRST_CHART_MS = 30_000;
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
@@ -38,7 +38,7 @@ interface PlainReport {
   readonly metrics: Record<string, number>;
 }
 
-/** What REST says of this machine's last half minute. */
+/** Returns this machine's reports of the last 30 s, over REST. */
 async function recent(): Promise<PlainReport[]> {
   const now = Date.now() / 1_000;
   const query = new URLSearchParams({ host: hostname(), start: String(now - 30), end: String(now + 5) });
@@ -53,7 +53,7 @@ beforeAll(async () => {
   page.on('console', (message) => {
     if (message.type() === 'error') problems.push(`${message.text()} ${message.location().url}`);
   });
-  // Of a host that has not reported yet a page is told that there is none.
+  // Wait for the first report, because the page shows an unknown host as not found.
   const host = `${system.url}api/v1/hosts/${encodeURIComponent(hostname())}`;
   await vi.waitUntil(async () => (await fetch(host)).ok, { timeout: FIRST_CHART_MS });
 }, 120_000);
@@ -75,7 +75,7 @@ describe('npm start', () => {
     const seen = { cpu: new Set<number>(), memory: new Set<number>() };
     const untilMs = Date.now() + MOVES_FOR_MS;
     let quietSinceMs = Date.now();
-    // On a machine that does nothing else memory may stand still for seconds.
+    // Allocate memory, because on an idle machine its usage may not change for seconds.
     const held: Buffer[] = [];
     while (Date.now() < untilMs) {
       held.push(Buffer.alloc(2 * 1_024 * 1_024, 1));
@@ -90,7 +90,7 @@ describe('npm start', () => {
     expect(seen.memory.size).toBeGreaterThan(15);
   });
 
-  test('shows the very values that REST answers', async () => {
+  test('shows exactly the values that REST returns', async () => {
     await page.keyboard.press('Space');
     const { free, total, cached } = await legend('Memory');
     const answered = (await recent()).map(({ metrics }) => metrics);
@@ -99,7 +99,7 @@ describe('npm start', () => {
     await page.keyboard.press('KeyL');
   });
 
-  test('memory equals an own reading of /proc/meminfo within 5 %', async () => {
+  test('memory matches an independent reading of /proc/meminfo within 5 %', async () => {
     const own = (field: string): number =>
       Number(new RegExp(`^${field}:\\s+(\\d+) kB`, 'm').exec(readFileSync('/proc/meminfo', 'utf8'))?.[1]) *
       1_024;
@@ -120,7 +120,7 @@ describe('npm start', () => {
     async (path) => {
       await page.goto(`${system.url}${path}`);
       await page.waitForSelector('main');
-      // Handed over by the debugger, so that the page's own policy stays as strict as it is.
+      // Injected through the debugger, so that the page's content security policy stays unchanged.
       const violations = await page.evaluate(
         `${AXE};axe.run().then(({ violations }) => violations.map(({ id }) => id))`,
       );
@@ -128,7 +128,7 @@ describe('npm start', () => {
     },
   );
 
-  test('answers REST and OpenAPI, with a strict content policy on the page', async () => {
+  test('serves REST and OpenAPI, with a strict content security policy on the page', async () => {
     const home = await fetch(system.url);
     expect(home.headers.get('content-security-policy')).toContain("default-src 'none'");
     const openapi = (await (await fetch(`${system.url}api/v1/openapi.json`)).json()) as { openapi: string };
@@ -140,11 +140,11 @@ describe('npm start', () => {
     ]);
   });
 
-  test('the page had nothing to complain about', () => {
+  test('the page logged no errors', () => {
     expect(problems.join('\n')).toBe('');
   });
 
-  test('Ctrl-C ends everything and leaves no process', async () => {
+  test('Ctrl-C stops everything and leaves no process', async () => {
     const children = await system.children();
     expect(children).toHaveLength(6);
     expect(await system.stop()).toBe(0);
@@ -159,22 +159,22 @@ describe('npm start', () => {
   });
 });
 
-// Most of their time is the launcher's patience, so they wait together.
+// These cases mostly wait for the launcher's timeout, so they run concurrently.
 test.concurrent.each([
   [
-    'a Redis that is not there',
+    'an unreachable Redis',
     ['--redis', 'redis://127.0.0.1:1'],
     69,
     'Redis at redis://127.0.0.1:1 does not answer',
   ],
   [
-    'a Consul that is not there',
+    'an unreachable Consul',
     ['--consul', 'http://127.0.0.1:1'],
     69,
     'Consul at http://127.0.0.1:1 does not answer',
   ],
-  ['a flag that it does not have', ['--colour'], 64, 'usage'],
-])('npm start with %s says so and starts nothing', async (_title, flags, code, words) => {
+  ['an unknown flag', ['--colour'], 64, 'usage'],
+])('npm start with %s reports it and starts nothing', async (_title, flags, code, words) => {
   const child = startCommand(...flags);
   let output = '';
   child.stderr?.on('data', (chunk: Buffer) => (output += chunk.toString()));

@@ -1,4 +1,4 @@
-/** The page's view of a cluster whose brokers come and go. */
+/** The page's cluster view while brokers fail. */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { BrowserContext, Locator, Page } from 'playwright-core';
@@ -23,7 +23,7 @@ afterAll(async () => {
   await stopLaunchers();
 }, 60_000);
 
-/** Address and process id of a broker, as the start prints them. */
+/** Returns a broker's address and PID from the launcher's output. */
 function printed(name: string): { address: string; pid: number } {
   const line = new RegExp(`${name}\\s+http://(\\S+).+process (\\d+)`).exec(system.output());
   if (line === null) throw new Error(`no ${name} in\n${system.output()}`);

@@ -1,4 +1,4 @@
-/** The fleet as it was at a moment of the past, beside how it is now. */
+/** The fleet view at a past time, compared with the live view. */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { BrowserContext, Page } from 'playwright-core';
@@ -37,7 +37,7 @@ async function report(end: number, busy: number, count = 10): Promise<void> {
   expect(await answer.json()).toMatchObject({ accepted: reports.length });
 }
 
-/** What the map says of its first host. */
+/** Returns the map's description of its first host. */
 async function firstCell(on = page): Promise<string> {
   const map = on.locator('.fleet-map');
   await map.press('Home');
@@ -60,7 +60,7 @@ afterAll(async () => {
   await stopLaunchers();
 }, 60_000);
 
-test('the map shows what was, its address shows the same elsewhere, and one click leads back', async () => {
+test('the map shows a past time, its URL reproduces it, and one click returns to live', async () => {
   await page.goto(`${system.url}?metric=load&find=web`);
   await page.waitForSelector('.fleet-map canvas', WAIT);
   await expect.poll(() => firstCell(), WAIT).toBe('web-10, online: Load (1 min) 2');
@@ -107,7 +107,7 @@ test('the table and the search show the same moment, and a host’s page opens a
   await expect.poll(() => page.locator('.legend data').allTextContents(), WAIT).toContain('90 %');
 });
 
-test('the charts of a small fleet go along', async () => {
+test('the charts of a small fleet follow the selected time', async () => {
   await page.goto(`${system.url}?find=web-1*&from=${THEN - 3_900}&to=${THEN - 3_600}`);
   await page.getByText('No host reported at that time.').waitFor(WAIT);
   await page.getByRole('button', { name: '+1 h' }).click();
@@ -118,7 +118,7 @@ test('the charts of a small fleet go along', async () => {
   expect(problems).toEqual([]);
 });
 
-/** As the browser, which has this process's time zone, takes a time. */
+/** Formats a time for the browser's input field. The browser has this process's time zone. */
 function fieldText(seconds: number): string {
   const date = new Date(seconds * 1_000);
   const local = new Date(date.getTime() - date.getTimezoneOffset() * 60_000);

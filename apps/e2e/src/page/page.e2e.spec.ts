@@ -1,4 +1,4 @@
-/** The page as its users have it: addresses, Back, a silent network, names and values of all sizes. */
+/** The page from a user's perspective: URLs, Back, a silent network, and names and values of all sizes. */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { BrowserContext, Page } from 'playwright-core';
@@ -46,7 +46,7 @@ async function processOf(app: string): Promise<number> {
   return found;
 }
 
-/** A report each minute of the last day: brokers take none that are older. */
+/** Sends one report per minute for the last day. Brokers reject older reports. */
 async function reportDay(hostId: string): Promise<void> {
   const newest = Math.floor(Date.now() / 60_000) * 60;
   const reports = Array.from({ length: 1_439 }, (_, i) => {
@@ -67,7 +67,7 @@ function secondsBetween(from: string, to: string): number {
   return ((end - start + 1.5 * 86_400) % 86_400) - 43_200;
 }
 
-/** What the browser knows of an element's place. */
+/** The layout position of an element. */
 interface Placed {
   readonly offsetTop: number;
 }
@@ -92,8 +92,8 @@ afterAll(async () => {
 
 beforeEach(() => page.setViewportSize({ width: 1280, height: 900 }));
 
-describe('the address', () => {
-  test('holds what the fleet shows; each change is a step back, and a reload keeps it', async () => {
+describe('the URL', () => {
+  test('holds the state of the fleet view; Back undoes each change, and a reload keeps it', async () => {
     await open('', '.fleet-map canvas');
     await page.getByLabel('Group by').selectOption('role');
     await page.getByLabel('Sort').selectOption('value');
@@ -113,7 +113,7 @@ describe('the address', () => {
     await expect.poll(() => page.locator('.group-title').count(), WAIT).toBe(0);
   });
 
-  test('holds zoom and pause; Back goes on, a shared link shows the same time', async () => {
+  test('holds zoom and pause; Back resumes, and a shared link shows the same time', async () => {
     await open('hosts/demo-web-0005', 'section.chart .u-over');
     const plot = await page.locator('section.chart .u-over').first().boundingBox();
     if (plot === null) throw new Error('no plot');
@@ -134,7 +134,7 @@ describe('the address', () => {
   });
 });
 
-test('a time of yesterday has its date, and no values of today', async () => {
+test('a time from yesterday shows its date and no values from today', async () => {
   const end = Math.floor(Date.now() / 1000) - 86_400;
   await open(`hosts/demo-web-0005?from=${end - 60}&to=${end}`, 'section.chart .u-over');
   await expect.poll(() => page.locator('.plot-note').first().textContent(), WAIT).toMatch(/^No value/);
@@ -142,7 +142,7 @@ test('a time of yesterday has its date, and no values of today', async () => {
   expect(await page.getByRole('region', { name: 'Paused' }).textContent()).toMatch(/at \d{4}-\d\d-\d\d /);
 });
 
-test('a day fills its range; a zoom has finer points, and its address shows the same elsewhere', async () => {
+test('a day fills its range; a zoom has finer points, and its URL reproduces it', async () => {
   await reportDay('day');
   await open('hosts/day?range=24h&table=load', '.plot-frame:not([hidden]) .u-over');
   const times = (on = page): Promise<string[]> => on.locator('.chart-table tbody th').allTextContents();
@@ -204,7 +204,7 @@ test('the title of a narrow group shows its value, not the name that all groups 
       .locator(`.group-title.level-1 ${part}`)
       .evaluateAll((all) => all.map((each) => Math.floor((each as unknown as Placed).offsetTop / 10)));
   expect(new Set(await linesOf('.value'))).toEqual(new Set([0]));
-  expect(await linesOf('.label')).toContain(1); // Below the title, where nothing is seen.
+  expect(await linesOf('.label')).toContain(1); // The name wraps below the title, where it is hidden.
 });
 
 test('a host that states no interval is online long after its only report', async () => {
@@ -214,7 +214,7 @@ test('a host that states no interval is online long after its only report', asyn
   expect(await page.locator('tbody tr .status-text').textContent()).toBe('online');
 });
 
-test('a name of 200 characters pushes no column out of a phone, and is whole on focus', async () => {
+test('a 200-character name pushes no column off a phone screen, and shows in full on focus', async () => {
   await report(LONG_NAME, { load1: 1 });
   await page.setViewportSize({ width: 390, height: 844 });
   await open('?view=table&metric=load&find=frankfurt', 'tbody tr');
@@ -222,13 +222,13 @@ test('a name of 200 characters pushes no column out of a phone, and is whole on 
   expect((last?.x ?? 999) + (last?.width ?? 0)).toBeLessThanOrEqual(390);
   const link = page.getByRole('link', { name: LONG_NAME });
   const lineHeight = (await link.boundingBox())?.height ?? 0;
-  await page.keyboard.press('Tab'); // From now on the focus is shown, as it is for those who use keys.
+  await page.keyboard.press('Tab'); // Enables the focus indicator, as for keyboard users.
   await link.focus();
   expect((await link.boundingBox())?.height).toBeGreaterThan(lineHeight * 3);
   expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(390);
 });
 
-test('a name that fits nearly loses its middle too, and one that is not seen is shown by signs', async () => {
+test('a name that almost fits is truncated in the middle, and invisible characters are marked', async () => {
   await report('\u00a0', { load1: 1 });
   await page.setViewportSize({ width: 390, height: 844 });
   await open('?view=table&metric=load', 'tbody tr');
@@ -237,14 +237,14 @@ test('a name that fits nearly loses its middle too, and one that is not seen is 
   await page.getByRole('heading', { name: '⟨U+00A0⟩' }).waitFor(WAIT);
 });
 
-test('a silent host says so within the width of a phone, however long its name', async () => {
+test('the notice of a silent host fits a phone screen, however long its name', async () => {
   const silent = LONG_NAME.replace('web', 'api');
   await report(silent, { load1: 1 }, Date.now() / 1000 - 1, 1_000);
   await page.setViewportSize({ width: 390, height: 844 });
   await open(`hosts/${silent}`, '.banner');
   await page.getByText('This host is not reporting.').waitFor(WAIT);
   expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBeLessThanOrEqual(390);
-  expect(await page.locator('.crumb').isVisible()).toBe(false); // There is room for a few letters of it.
+  expect(await page.locator('.crumb').isVisible()).toBe(false); // Only a few letters of it would fit.
   await fetch(`${system.url}api/v1/hosts/${silent}`, { method: 'DELETE' });
 });
 
@@ -266,7 +266,7 @@ test('the charts of a host fill a wide screen; old data is hatched, not the labe
   expect((last?.y ?? 0) + (last?.height ?? 0)).toBeGreaterThan(800);
 });
 
-test('a time in milliseconds in the address is refused by that name, on both pages', async () => {
+test('a URL time in milliseconds is rejected with that hint, on both pages', async () => {
   const time = `from=${Date.now() - 60_000}&to=${Date.now()}`;
   for (const path of [`?find=web&${time}`, `hosts/demo-web-0005?${time}`]) {
     await open(path, '.note-error');
@@ -274,7 +274,7 @@ test('a time in milliseconds in the address is refused by that name, on both pag
   }
 });
 
-test('values of every sign and magnitude are drawn with ticks that differ', async () => {
+test('values of every sign and magnitude are drawn with distinct ticks', async () => {
   const start = Math.floor(Date.now() / 1000) - 20;
   for (let i = 0; i < 20; i++) {
     const metrics = { lowest: -9223372036854775808, below: -100 + i * 2, tiny: 5.9e-8, huge: 5.9e21 };
@@ -288,7 +288,7 @@ test('values of every sign and magnitude are drawn with ticks that differ', asyn
   expect(values.some((text) => /^2023-11-1\d /.test(text))).toBe(true);
 });
 
-test('a host whose clock went back says so, until it is deleted: then it is none', async () => {
+test('a host whose clock went back shows a notice, and is unknown after deletion', async () => {
   await report('skewed', { load1: 1 }, Date.now() / 1000 + 200, 1_000);
   await report('skewed', { load1: 2 }, Date.now() / 1000, 1_000);
   await open('hosts/skewed', '.note-warn');
@@ -300,7 +300,7 @@ test('a host whose clock went back says so, until it is deleted: then it is none
   expect(await page.locator('.banner').count()).toBe(0);
 });
 
-test('a deleted host is gone, after a question', async () => {
+test('a host is deleted after a confirmation', async () => {
   await report('mistaken', { load1: 1 });
   await open('hosts/mistaken', 'section.chart');
   await page.getByRole('button', { name: 'Delete …' }).click();
@@ -310,7 +310,7 @@ test('a deleted host is gone, after a question', async () => {
   await page.getByText('No host matches').waitFor(WAIT);
 });
 
-test('a broker that is alone says what that means', async () => {
+test('a single broker shows a notice about what that means', async () => {
   await open('cluster', '.brokers');
   expect(await page.locator('.note').allTextContents()).toEqual([
     expect.stringContaining('is the only broker'),
@@ -329,7 +329,7 @@ test.each(['?group=role&group=zone', '?view=table', '?find=web', 'cluster', 'hos
   },
 );
 
-test('a network that goes silent is the connection’s fault: no host is offline, and it heals', async () => {
+test('a silent network is shown as a connection fault, not as offline hosts, and recovers', async () => {
   await page.goto(`http://127.0.0.1:${proxy.port}/`);
   await page.getByRole('button', { name: /online/ }).waitFor(WAIT);
   proxy.hold();
@@ -342,7 +342,7 @@ test('a network that goes silent is the connection’s fault: no host is offline
   await page.locator('.pill', { hasText: 'Live' }).waitFor(WAIT);
 });
 
-test('a broker that stops is named once, on every page; nothing is offline, and it heals', async () => {
+test('a stopped broker is named once on every page; no host is offline, and it recovers', async () => {
   const broker = await processOf('broker');
   await open('', '.fleet-map canvas');
   process.kill(broker, 'SIGSTOP');

@@ -1,17 +1,17 @@
-/** A TCP proxy that can go silent as a network does: connections stay open, and nothing comes through. */
+/** A TCP proxy that simulates a silent network: connections stay open, but no data passes. */
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 
 export interface SilentProxy {
   readonly port: number;
-  /** Nothing comes through any more, in either direction; what is sent meanwhile waits. */
+  /** Stops forwarding in both directions. Data sent meanwhile is buffered. */
   hold(): void;
-  /** All that waited comes through, and all that follows. */
+  /** Forwards the buffered data and resumes. */
   release(): void;
   close(): void;
 }
 
-/** A proxy on loopback to a port of loopback. */
+/** Opens a loopback proxy to a loopback port. */
 export async function openSilentProxy(targetPort: number): Promise<SilentProxy> {
   const sockets = new Set<Socket>();
   let held = false;

@@ -1,6 +1,7 @@
 /**
- * What this machine lets any replicated log do, one entry at a time: three processes of one thread each, raw
- * sockets, one synced write each, and an entry counts when two have it. No Raft, no frames, no state machine.
+ * The latency floor of any replicated log on this machine, one entry at a time: three single-threaded
+ * processes, raw sockets and one synced write each. An entry commits when two have it. There is no Raft,
+ * framing or state machine.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -16,7 +17,10 @@ const program = fileURLToPath(import.meta.url);
 
 if (argv[1] === program) await follow(argv[2] ?? '');
 
-/** Runs the loop for `seconds`. @returns the milliseconds from an entry to its commit, ascending. */
+/**
+ * Runs the loop for `seconds`.
+ * @returns the sorted commit latencies in milliseconds.
+ */
 export async function bareLoop(folder: string, entryBytes: number, seconds: number): Promise<number[]> {
   const followers = [1, 2].map((i) => fork(program, [join(folder, `bare-${i}`)]));
   try {
@@ -53,13 +57,13 @@ async function lead(
     write(entry);
     while (!acknowledged.some((count) => count >= round)) await new Promise<void>((run) => (heard = run));
     latencies.push(performance.now() - beganMs);
-    // The other one's answer is waited for outside of the time, so that entries never pile up.
+    // Wait for the second follower outside the measured time, so that entries never queue up.
     while (!acknowledged.every((count) => count >= round)) await new Promise<void>((run) => (heard = run));
   }
   return latencies;
 }
 
-/** Answers every entry when it is on disk. */
+/** Acknowledges every entry once it is on disk. */
 async function follow(path: string): Promise<void> {
   const write = syncedFile(path);
   const server = createServer({ noDelay: true }, (socket) => {
@@ -74,7 +78,7 @@ async function follow(path: string): Promise<void> {
   process.send?.((server.address() as AddressInfo).port);
 }
 
-/** Writes to a preallocated file, over and over again, and syncs every write. */
+/** Returns a function that writes cyclically to a preallocated file and syncs every write. */
 function syncedFile(path: string): (bytes: Buffer) => void {
   const descriptor = openSync(path, 'w');
   writeSync(descriptor, Buffer.alloc(FILE_BYTES));

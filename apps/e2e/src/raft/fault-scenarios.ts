@@ -1,6 +1,6 @@
 /**
- * What three real processes are put through. Each takes how often, so that the tests can do it a few times
- * and the bench as often as is asked for; each throws when the group breaks a promise.
+ * Fault scenarios for three real Raft processes. The tests run them a few times, and the benchmark as often
+ * as requested. Each throws if the group violates a guarantee.
  */
 import { strict as assert } from 'node:assert';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -15,17 +15,17 @@ const PAUSE_MS = 3_000;
 const SETTLE_MS = 500;
 const HISTORY_BUDGET_MS = 60_000;
 const CLIENTS = 6;
-/** Counts as an outage that ends when a write is acknowledged again. */
+/** Retry interval of the writes that detect the end of an outage. */
 const WRITE_RETRY_MS = 2;
 const OUTAGE_MS_MAX = 20_000;
 
-/** The term before something that should not have mattered, and the terms that members were in after it. */
+/** The term before a harmless disturbance, and the members' terms after it. */
 export interface Undisturbed {
   readonly term: number;
   readonly termsAfter: readonly number[];
 }
 
-/** A follower that does not run for 3 s must not cost the group its leader when it is back. */
+/** A follower that is paused for 3 s must not depose the leader when it resumes. */
 export function pauseFollower(cluster: RaftCluster): Promise<Undisturbed> {
   return disturb(cluster, async (follower) => {
     follower.signal('SIGSTOP');
@@ -34,7 +34,7 @@ export function pauseFollower(cluster: RaftCluster): Promise<Undisturbed> {
   });
 }
 
-/** A process whose main thread is busy for 3 s goes on being a member, whatever its role. */
+/** A member whose main thread is blocked for 3 s keeps working, whatever its role. */
 export function blockMainThread(cluster: RaftCluster): Promise<Undisturbed> {
   return disturb(cluster, async (follower, leader) => {
     await Promise.all([follower, leader].map((member) => member.call({ kind: 'block', ms: PAUSE_MS })));
@@ -55,7 +55,7 @@ async function disturb(
   return { term, termsAfter: states.map((state) => state.term) };
 }
 
-/** kill -9 of a random member under load, `rounds` times: nothing acknowledged is lost, all is in order. */
+/** Kills a random member under load, `rounds` times. No acknowledged write may be lost or reordered. */
 export async function killUnderLoad(
   rounds: number,
   seed: number,
@@ -81,7 +81,7 @@ export async function killUnderLoad(
   }
 }
 
-/** Reads everything at every member, into the history: what was acknowledged must be seen there. */
+/** Reads every key on every member into the history, so that a lost write fails the check. */
 async function readAll(cluster: RaftCluster, load: RaftLoad): Promise<void> {
   const keys = new Set(load.acknowledged.map(({ key }) => key));
   for (const member of cluster.members) {
@@ -92,7 +92,7 @@ async function readAll(cluster: RaftCluster, load: RaftLoad): Promise<void> {
   }
 }
 
-/** A member that has just come back may not know its leader yet. */
+/** Retries, because a restarted member may not know the leader yet. */
 async function readOnce(member: Member, key: string): Promise<string | null> {
   const untilMs = performance.now() + OUTAGE_MS_MAX;
   for (;;) {
@@ -111,7 +111,7 @@ function checkHistory(load: RaftLoad, seed: number): void {
   assert.equal(result.outcome, 'linearizable', `seed ${seed}: ${describeResult(result)}`);
 }
 
-/** The disk of one member fails under load: it must end, and say nothing any more. */
+/** Fails one member's disk under load. The member must exit without sending anything more. */
 export async function failSync(strace: string): Promise<{ readonly acknowledged: number }> {
   const inject = ['-e', 'trace=fdatasync', '-e', 'inject=fdatasync:error=EIO:when=60+'];
   const cluster = await RaftCluster.start(
@@ -123,8 +123,7 @@ export async function failSync(strace: string): Promise<{ readonly acknowledged:
     await failing.ended;
     await sleep(SETTLE_MS);
     await load.stop();
-    // What it acknowledged before is on its disk, and the others may be behind only in what was not
-    // acknowledged.
+    // The member's acknowledged entries are on its disk, and the others may lack only unacknowledged entries.
     await cluster.restart(1);
     await cluster.leader();
     await readAll(cluster, load);
@@ -135,7 +134,10 @@ export async function failSync(strace: string): Promise<{ readonly acknowledged:
   }
 }
 
-/** Milliseconds from the end, or the pause, of the leader to the first write acknowledged by another. */
+/**
+ * Returns the milliseconds from killing or pausing the leader to the first write that another member
+ * acknowledges.
+ */
 export async function failover(cluster: RaftCluster, signal: 'SIGKILL' | 'SIGSTOP'): Promise<number> {
   const leader = await cluster.leader();
   const others = cluster.followersOf(leader);

@@ -1,4 +1,4 @@
-/** What a process test and its members say to each other. */
+/** The messages between a process test and its members. */
 import type { FaultCode } from '@ringwatch/kernel';
 import type { KeyValueCommand } from '@ringwatch/testing';
 

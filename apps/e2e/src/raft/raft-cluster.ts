@@ -1,4 +1,4 @@
-/** Three real processes that form a Raft group, and what a test does to them. Stopped by process id. */
+/** Runs a Raft group of three real processes for tests. The processes are stopped by PID. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -15,7 +15,7 @@ const START_TIMEOUT_MS = 20_000;
 const LEADER_TIMEOUT_MS = 20_000;
 const POLL_MS = 5;
 
-/** What a member says of the group. */
+/** A member's view of the group. */
 export interface MemberState {
   readonly lead: number;
   readonly term: number;
@@ -23,7 +23,7 @@ export interface MemberState {
   readonly applied: number;
 }
 
-/** A member's process, from start to end. */
+/** One process of a member. */
 export class Member {
   readonly id: number;
   readonly #child: ChildProcess;
@@ -37,10 +37,10 @@ export class Member {
   term = 0;
   isLeader = false;
   readonly ended: Promise<void>;
-  /** False from the moment it is told to end, or ends. */
+  /** False once the process is told to stop or has exited. */
   isUp = true;
 
-  /** @param under a program to run it under, such as strace with its options. */
+  /** @param under a wrapper command, such as strace with its options. */
   constructor(id: number, folder: string, under: readonly string[] = []) {
     this.id = id;
     const [program, ...wrapped] = [...under, execPath];
@@ -64,14 +64,14 @@ export class Member {
     }
   }
 
-  /** @throws {Fault} as the member says; `deadline_exceeded` when it ends before it answers. */
+  /** @throws {Fault} the member's fault, or `deadline_exceeded` if it exits before responding. */
   call(call: MemberCall): Promise<string | null> {
     if (!this.isUp) return Promise.reject(new Fault('unavailable', `member ${this.id} is down`));
     return new Promise((resolve, reject) => {
       const id = ++this.#lastId;
       this.#waiting.set(id, { resolve, reject });
       this.#child.send({ ...call, id }, (error) => {
-        // What was not sent was not heard.
+        // A request that was not sent had no effect.
         if (error !== null) this.#settle(id)?.reject(new Fault('unavailable', 'the member is gone'));
       });
     });
@@ -121,7 +121,7 @@ export class Member {
     this.isUp = false;
     this.isLeader = false;
     for (const { reject } of this.#waiting.values()) {
-      reject(new Fault('deadline_exceeded', `member ${this.id} ended before it answered`));
+      reject(new Fault('deadline_exceeded', `member ${this.id} exited before it responded`));
     }
     this.#waiting.clear();
   }
@@ -135,7 +135,10 @@ export class RaftCluster {
     this.#folder = folder;
   }
 
-  /** Starts three members and waits for a leader. @param under programs to run some of them under, by id. */
+  /**
+   * Starts three members and waits for a leader.
+   * @param under wrapper commands by member ID.
+   */
   static async start(under: ReadonlyMap<number, readonly string[]> = new Map()): Promise<RaftCluster> {
     const cluster = new RaftCluster(await mkdtemp(join(tmpdir(), 'ringwatch-raft-')));
     for (const id of [1, 2, 3]) {
@@ -147,7 +150,7 @@ export class RaftCluster {
     return cluster;
   }
 
-  /** The member that leads the highest term; waits until there is one that a majority follows. */
+  /** Returns the leader of the highest term, and waits until a majority follows one. */
   async leader(): Promise<Member> {
     const untilMs = performance.now() + LEADER_TIMEOUT_MS;
     for (;;) {
@@ -163,7 +166,7 @@ export class RaftCluster {
     return this.members.filter((member) => member !== leader && member.isUp);
   }
 
-  /** Starts a member again that has ended, on what it left on disk. */
+  /** Restarts an exited member on its existing data. */
   async restart(id: number, under: readonly string[] = []): Promise<Member> {
     const member = new Member(id, join(this.#folder, String(id)), under);
     this.members[id - 1] = member;
@@ -180,7 +183,7 @@ export class RaftCluster {
     await rm(this.#folder, { recursive: true, force: true });
   }
 
-  /** Tells every member the addresses of all; a process that has started again has another port. */
+  /** Sends all addresses to every member, because a restarted process has a new port. */
   async #introduce(): Promise<void> {
     const peers = this.members.map(({ id, address }) => [id, address] as const);
     const up = this.members.filter(({ isUp }) => isUp);

@@ -1,4 +1,4 @@
-/** Clients of a Raft cluster of processes: one operation after the other, and a record of the answers. */
+/** Clients of a Raft cluster of processes. Each sends one operation at a time and records the results. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Fault, randomBelow, toFault, type Random } from '@ringwatch/kernel';
 import { History, type KeyValueInput, type KeyValueOutput } from '@ringwatch/testing';
@@ -41,7 +41,7 @@ export class RaftLoad {
       if (input.kind !== 'get') this.acknowledged.push(input);
     } catch (error) {
       const fault = toFault(error);
-      // A read has no effect, a refused proposal neither; of the others the outcome is unknown.
+      // A read or a rejected proposal has no effect. A timed-out proposal has an unknown outcome.
       if (input.kind === 'get' || fault.code !== 'deadline_exceeded') pending.refused();
       await sleep(RETRY_MS);
     }
@@ -53,7 +53,7 @@ function call(member: Member, input: KeyValueInput): Promise<KeyValueOutput> {
   return member.call({ kind: 'write', command: input });
 }
 
-/** Mostly the leader, sometimes any member: reads work everywhere. */
+/** Picks the leader most of the time, and otherwise a random member, because any member serves reads. */
 function believed({ members }: RaftCluster, random: Random): Member | undefined {
   const up = members.filter(({ isUp }) => isUp);
   const leader = up.find(({ isLeader }) => isLeader);
@@ -72,7 +72,7 @@ function inputOf(client: number, operation: number, random: Random): KeyValueInp
 
 function within<T>(ms: number, work: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(new Fault('deadline_exceeded', `no answer in ${ms} ms`)), ms);
+    const timer = setTimeout(() => reject(new Fault('deadline_exceeded', `no response in ${ms} ms`)), ms);
     work.then(resolve, reject).finally(() => clearTimeout(timer));
   });
 }

@@ -1,8 +1,8 @@
 /**
- * A process that is a member of a Raft group with a map of strings as its state: what the process tests start
- * three of. Told what to do by its parent's messages; `argv`: node id, folder.
+ * One member process of the test Raft group, with a map of strings as its state. The parent controls it
+ * through messages. Its arguments are the node ID and the data directory.
  *
- * A broken log ends it by SIGKILL, as it ends a broker: nothing must be said after a sync that failed.
+ * Like a broker, it kills itself on a log error, because it must not send anything after a failed sync.
  */
 import { argv } from 'node:process';
 import { Fault, toFault } from '@ringwatch/kernel';

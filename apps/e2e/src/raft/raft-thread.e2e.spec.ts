@@ -1,4 +1,4 @@
-/** Raft in its worker thread, as another team's program would use it, and misuse it. */
+/** Tests the Raft worker thread through its public API, including misuse. */
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -37,14 +37,14 @@ class ListMachine implements StateMachine {
   }
 }
 
-/** The tests run from source, workers run what was built. */
+/** The tests run from source, but workers run the built code. */
 const workerUrl = new URL('../../../../libs/raft-node/dist/thread/raft-worker.js', import.meta.url);
 
 let folder: string;
 let broken: string[];
 const warnings: string[] = [];
 const threads: RaftThread[] = [];
-/** While it is there, the worker of a test hangs. */
+/** The test's worker hangs while this file exists. */
 let hangs: string;
 process.on('warning', ({ message }) => warnings.push(message));
 
@@ -96,11 +96,11 @@ test.each([
   [{ clusterId: '' }, 'invalid_argument'],
   [{ electionMs: 1 }, 'invalid_argument'],
   [{ host: '203.0.113.1' }, 'unavailable'],
-])('a start with %j is refused, and nothing is broken', async (options, code) => {
+])('a start with %j is rejected without damage', async (options, code) => {
   await expect(start(1, options)).rejects.toMatchObject({ name: 'Fault', code });
 });
 
-test('a folder in use is refused to a second thread, on any port, and nothing changes', async () => {
+test('a second thread cannot use a directory that is in use, on any port', async () => {
   const { thread, machine, group } = await alone();
   const [, port] = thread.address.split(':').map(Number);
   const inUse = { code: 'failed_precondition', reason: 'store_locked' };
@@ -111,7 +111,7 @@ test('a folder in use is refused to a second thread, on any port, and nothing ch
   }
   await propose(group, 'still here');
   await thread.close();
-  // A port that is taken gives the folder back, and leaves the log as it was.
+  // A start that fails on a busy port releases the directory and leaves the log unchanged.
   const other = await start(2);
   const [, taken] = other.address.split(':').map(Number);
   await expect(start(1, { port: taken })).rejects.toMatchObject({ code: 'unavailable' });
@@ -121,7 +121,7 @@ test('a folder in use is refused to a second thread, on any port, and nothing ch
   expect(machine.values).toEqual(['still here', 'still here']);
 });
 
-test('a folder in use is refused to another process', async () => {
+test('another process cannot use a directory that is in use', async () => {
   await start(1);
   const program = `import { RaftThread } from '@ringwatch/raft-node';
     const options = JSON.parse(process.argv[1]);
@@ -132,7 +132,7 @@ test('a folder in use is refused to another process', async () => {
   expect(stdout).toContain(`in use by process ${process.pid}`);
 });
 
-test('a second open, a change that is none, a group without a number change nothing', async () => {
+test('a second open, an invalid change and an invalid group ID change nothing', async () => {
   const { thread, machine, group } = await alone();
   const open = (id: number): Promise<ThreadGroup> => thread.open({ id, machine: new ListMachine() });
   await expect(open(1)).rejects.toMatchObject({ code: 'already_exists' });
@@ -148,14 +148,14 @@ test('a second open, a change that is none, a group without a number change noth
   expect(machine.values).toEqual(['still here']);
 });
 
-test('a group goes on when more has passed than may be on its way', async () => {
+test('a group keeps working after its total traffic exceeds the in-flight limit', async () => {
   const { machine, group } = await alone();
   const word = 'x'.repeat(1024 * 1024);
   for (let i = 0; i < 20; i++) await propose(group, word);
   expect(machine.values).toHaveLength(20);
 });
 
-test('without a limit there is no snapshot but on request', async () => {
+test('without a limit, snapshots are taken only on request', async () => {
   const { machine, group } = await alone({ snapshotEveryBytes: Infinity, retainEntries: Infinity });
   for (let i = 0; i < 20; i++) await propose(group, `${i}`);
   expect(machine.snapshots).toBe(0);
@@ -163,7 +163,7 @@ test('without a limit there is no snapshot but on request', async () => {
   await until(() => machine.snapshots === 1);
 });
 
-test('every call that waits is answered when the thread is closed, however often', async () => {
+test('every pending call settles when the thread is closed, even repeatedly', async () => {
   const { thread, group } = await alone();
   const proposals = Array.from({ length: 500 }, (_, i) => propose(group, `${i}`));
   await Promise.all([thread.close(), thread.close(), Promise.allSettled(proposals)]);
@@ -171,7 +171,7 @@ test('every call that waits is answered when the thread is closed, however often
   await expect(propose(group, 'late')).rejects.toMatchObject({ reason: 'closed' });
 });
 
-test('a group that is stopped can be opened again, with what it had', async () => {
+test('a stopped group can be reopened with its data', async () => {
   const { thread, group } = await alone();
   await propose(group, 'kept');
   await thread.stop(1);
@@ -184,7 +184,7 @@ test('a group that is stopped can be opened again, with what it had', async () =
   await expect(propose(group, 'by the old handle')).rejects.toMatchObject({ reason: 'group_stopped' });
 });
 
-test('a late snapshot of a stopped group is not taken for that of its successor', async () => {
+test('a late snapshot of a stopped group is not attributed to its successor', async () => {
   const none = (): void => undefined;
   let late = none;
   class LateMachine extends ListMachine {
@@ -238,7 +238,7 @@ test('a member that joins by snapshot has everything, and no file is closed twic
   expect(warnings.filter((warning) => warning.includes('descriptor'))).toEqual([]);
 });
 
-test('while the disk hangs neither proposals nor status nor the belief to lead wait for it', async () => {
+test('a hung disk does not block proposals, status or the leadership flag', async () => {
   const program = join(folder, 'hanging-worker.mjs');
   writeFileSync(
     program,
@@ -273,12 +273,12 @@ test('while the disk hangs neither proposals nor status nor the belief to lead w
   expect(performance.now() - asked).toBeLessThan(15_000);
   rmSync(hangs);
   await until(() => group.isLeader);
-  // What was given up lies in the worker's memory still, and counts until it was taken.
+  // Abandoned proposals stay in the worker's memory, and count towards the limit until it consumes them.
   const again = (): Promise<unknown> => propose(group, 'after').catch(() => sleep(20).then(again));
   await again();
 });
 
-test('what cannot be is refused with its reason: a string, the last voter, a change of nothing', async () => {
+test('a string, removing the last voter and a no-op change are rejected with a reason', async () => {
   const { group } = await alone();
   await expect(group.propose('text' as never)).rejects.toMatchObject({ reason: 'entry_no_bytes' });
   const change = (type: ConfChangeType, nodeId: number): Promise<unknown> =>

@@ -3,11 +3,11 @@ import { ensureProgram } from '../system.ts';
 import { blockMainThread, failover, failSync, killUnderLoad, pauseFollower } from './fault-scenarios.ts';
 import { RaftCluster } from './raft-cluster.ts';
 
-/** Seconds that CI may need where a desk needs one are in the timeouts: 3 × what is promised. */
+/** The timeouts are three times the guaranteed times, to allow for slow CI machines. */
 const KILL_MS_MAX = 3 * 400;
 const STOP_MS_MAX = 3 * 1_600;
 
-test('a follower that is paused, a main thread that is busy, do not cost the group its leader', async () => {
+test('a paused follower or a busy main thread does not depose the leader', async () => {
   const cluster = await RaftCluster.start();
   try {
     for (const scenario of [pauseFollower, blockMainThread]) {
@@ -24,7 +24,7 @@ test('three processes survive kill -9 under load, with a linearizable history', 
   expect(acknowledged).toBeGreaterThan(100);
 });
 
-test('a member whose disk fails acknowledges nothing more and ends, and nothing is lost', async () => {
+test('a member whose disk fails stops acknowledging and exits, and nothing is lost', async () => {
   const { acknowledged } = await failSync(await ensureProgram('strace'));
   expect(acknowledged).toBeGreaterThan(10);
 });

@@ -53,7 +53,7 @@ async function startSystem(
   brokers: number,
 ): Promise<{ sync: ChildApp; cluster: BrokerCluster }> {
   const consul = store === 'redis' ? await urlOf(startConsul()) : undefined;
-  // After a restart Redis is written again at the end of a window, so the window is short.
+  // Use a short window, because after a restart Redis is next written at the end of a window.
   const redis =
     store === 'redis' ? ['--redis-url', await urlOf(startRedis()), '--history-window-seconds', '10'] : [];
   const own = [

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { startConsul, startRedis, type Missing, type Server } from '../../../../tools/services/index.mjs';
 import { appMain } from '../system.ts';
 
-/** Stated: 1 s; asserted as a timeout at three times that. */
+/** Three times the documented time. */
 const CHANGE_SEEN_MS = 3_000;
 
 const folder = mkdtempSync(join(tmpdir(), 'ringwatch-real-'));
@@ -56,7 +56,7 @@ function configure(document: string, value: object): Promise<Response> {
 
 const putSettings = (settings: object): Promise<Response> => configure('brokers/settings', settings);
 
-/** The text that Redis has of a raw report. */
+/** Returns the text of a raw report in Redis. */
 function storedText(hostId: string, timestamp: number): string {
   const key = `monitor:metrics:${hostId}:${timestamp}`;
   return execFileSync('redis-cli', ['-p', String(redis.port), 'HGET', key, 'data'], { encoding: 'utf8' });
@@ -80,7 +80,7 @@ afterAll(async () => {
 }, 30_000);
 
 describe('on real Redis and Consul', () => {
-  test('REST answers the values that redis-cli HGETALL shows', async () => {
+  test('REST returns the values that redis-cli HGETALL shows', async () => {
     expect(await report('web-1', now, 0.625)).toMatchObject({ accepted: 1 });
     const key = `monitor:metrics:web-1:${now}`;
     const cli = (): string =>
@@ -113,7 +113,7 @@ describe('on real Redis and Consul', () => {
     expect(refused['reason']).toBe('too_many_metrics');
   });
 
-  test('values are rounded as a route says, in answers and in Redis; again they are duplicates', async () => {
+  test('routes round values in responses and in Redis, and resent reports are duplicates', async () => {
     const route = { hosts: 'sensor-*', storageCluster: 'main', digits: 4 };
     expect((await configure('routes/sensors', route)).status).toBe(200);
     const digits = async (): Promise<unknown> =>
@@ -127,7 +127,7 @@ describe('on real Redis and Consul', () => {
     await expect.poll(() => storedText('sensor-1', now), { timeout: 5_000 }).toContain('"load1":0.1235}');
   });
 
-  test('a setting that makes no sense is refused and changes nothing', async () => {
+  test('an invalid setting is rejected and changes nothing', async () => {
     const answer = await putSettings({ rawRetentionMs: 'long' });
     expect([answer.status, answer.headers.get('content-type')]).toEqual([
       400,
@@ -159,21 +159,21 @@ describe.each([
     expect(await settingsOf(broker)).toMatchObject({ rawRetentionMs: 120_000 });
   });
 
-  test('it takes reports and answers queries', async () => {
+  test('it accepts reports and serves queries', async () => {
     const at = now + (name === 'Redis' ? 10 : 20);
     expect(await report('web-2', at, 1.5)).toMatchObject({ accepted: 1 });
     const answer = await json(`${gateway.http}/api/v1/metrics?host=web-2&at=${at}`);
     expect(answer['reports']).toMatchObject([{ metrics: { load1: 1.5 } }]);
   });
 
-  test('it says that it is degraded', async () => {
+  test('it reports that it is degraded', async () => {
     await expect
       .poll(async () => (await json(`${broker.http}/readyz`))['status'], { timeout: 10_000 })
       .toBe('degraded');
   });
 });
 
-test('what Redis missed while it was down is written when it is back', async () => {
+test('reports that Redis missed during an outage are written when it returns', async () => {
   await expect
     .poll(
       () =>

@@ -15,7 +15,7 @@ import { appMain } from '../system.ts';
 const folder = mkdtempSync(join(tmpdir(), 'ringwatch-files-'));
 const NOW = Math.floor(Date.now() / 1_000);
 const DAY = 86_400;
-/** More than a broker gives in one answer. */
+/** More reports than fit into one response. */
 const MANY = 10_500;
 
 /** The command finds the brokers by the ports that they were given. */
@@ -49,7 +49,7 @@ const sent: readonly PlainReport[] = [
   { hostId: 'web-1', timestamp: NOW, metrics: { load1: 2 } },
 ];
 
-/** All that a broker answers, host by host. */
+/** Reads all reports of a broker, host by host. */
 async function reportsOf({ grpc }: ChildApp): Promise<readonly PlainReport[]> {
   const queries = new BrokerQueries({ brokers: [grpc], deadlineMs: 30_000 });
   const found: PlainReport[] = [];
@@ -82,7 +82,7 @@ beforeAll(async () => {
 afterAll(stopAll);
 
 test.each(['ndjson', 'csv', 'parquet'])(
-  'what is exported as %s is the same in the broker that imports it',
+  'an export as %s imports into another broker unchanged',
   async (format) => {
     const file = join(folder, `all.${format}`);
     const range = ['--from', `${NOW - DAY}`, '--to', new Date((NOW + 1) * 1_000).toISOString()];
@@ -102,7 +102,7 @@ test.each(['ndjson', 'csv', 'parquet'])(
   },
 );
 
-test('an export has the hosts, the time and the metrics that were asked for', async () => {
+test('an export has only the requested hosts, time range and metrics', async () => {
   const range = ['--from', `${NOW - 1}`, '--to', `${NOW + 1}`, '--format', 'csv'];
   const { stdout } = await store(source, 'export', '-', ...range, '--hosts', '*e*', '--metrics', 'load1');
   expect(stdout).toBe(
@@ -111,7 +111,7 @@ test('an export has the hosts, the time and the metrics that were asked for', as
   expect(await store(source, 'export', '-', ...range.slice(0, 4))).toMatchObject({ code: 64 });
 });
 
-test('a backup is restored, twice without harm, and not when it was altered', async () => {
+test('restoring a backup is idempotent, and an altered backup is rejected', async () => {
   const backup = join(folder, 'backup');
   expect(await store(source, 'backup', backup)).toMatchObject({ code: 0 });
   expect((await store(source, 'backup', backup)).stderr).toContain('is not empty');

@@ -1,4 +1,4 @@
-/** Hourly rollups and summaries over all hosts, as a broker with its embedded store makes them by itself. */
+/** The hourly rollups and fleet-wide summaries that a broker builds in its embedded store. */
 import { mkdtempSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -15,7 +15,7 @@ const START = Math.floor(Date.now() / 1_000 / HOUR - 3) * HOUR;
 const HOSTS = 5;
 const folder = mkdtempSync(join(tmpdir(), 'ringwatch-summaries-'));
 
-/** One in each minute of two hours. */
+/** One report per minute and host, for two hours. */
 const sent = Array.from({ length: HOSTS }, (_, host) =>
   Array.from({ length: 120 }, (_minute, i): PlainReport => {
     const metrics = { load1: host + (i % 60) / 100, n_total: host * 1_000 + i };
@@ -63,7 +63,7 @@ async function aggregateOf(metric: string, together: string): Promise<readonly (
   ]);
 }
 
-test('answers are the same before and after there are summaries', { timeout: 120_000 }, async () => {
+test('query results are the same before and after summaries exist', { timeout: 120_000 }, async () => {
   const [, ...before] = await hoursOf('web-3');
   expect(before).toEqual([
     { load1: 3.295, n_total: 59 },
@@ -86,7 +86,7 @@ test('answers are the same before and after there are summaries', { timeout: 120
   expect([await aggregateOf('load1', 'max'), await aggregateOf('n_total', 'sum')]).toEqual(fleet);
 });
 
-test('a late report reaches them', { timeout: 60_000 }, async () => {
+test('a late report updates the summaries', { timeout: 60_000 }, async () => {
   const late = { hostId: 'web-3', timestamp: START + 30, intervalMs: 60_000, metrics: { load1: 303.295 } };
   await ingest.send([reportOf(late)]);
   await expect

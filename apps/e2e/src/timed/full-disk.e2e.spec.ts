@@ -5,7 +5,7 @@ import { SmallDisk } from '../durability/failing-disk.ts';
 import { flags, load, newFolder } from '../durability/loaded-broker.ts';
 import { appMain } from '../system.ts';
 
-test('a full disk under the store costs no acknowledged report and does not end the broker', async ({
+test('a full disk under the store loses no acknowledged report and does not stop the broker', async ({
   skip,
 }) => {
   skip(process.getuid?.() !== 0, 'only root can mount a small disk');

@@ -8,9 +8,9 @@ const IN_MEMORY = '/dev/shm';
 const NEEDED_BYTES = 2 ** 30;
 
 /**
- * All brokers of a trial share one disk. When another user of it holds up a sync for a second, they all stand
- * still together, and rightly answer that they may be behind. So the data is in memory where there is room;
- * `npm run chaos` has it on the disk.
+ * All brokers of a trial share one disk. If another process delays a sync for a second, they all stall and
+ * correctly report that they may be behind. This test therefore keeps its data in memory if there is space;
+ * `npm run chaos` uses the disk.
  */
 function quietFolder(): string {
   let folder: string;
@@ -28,6 +28,6 @@ function quietFolder(): string {
 test.each([
   ['rolling-restart', 'redis'],
   ['resize', 'embedded'],
-])('no request of a client passes its deadline: %s on %s', { timeout: 180_000 }, async (scenario, store) => {
+])('no client request exceeds its deadline: %s on %s', { timeout: 180_000 }, async (scenario, store) => {
   expect(await briefly(scenario, store, quietFolder())).toBe('1 passed, 0 failed');
 });

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { freePortBase } from '../launcher.ts';
 import { appMain } from '../system.ts';
 
-test('a broker that waits for the others says so', async () => {
+test('a broker reports that it is waiting for its peers', async () => {
   const port = await freePortBase();
   const listeners = ['http', 'grpc', 'cluster', 'raft'].flatMap((name, i) => [
     `--${name}-port`,
