@@ -7,7 +7,7 @@ import { createProjectGraphAsync, type ProjectGraph } from 'nx/src/devkit-export
 export const LAYERS = ['core', 'contract', 'adapter', 'edge', 'test', 'app', 'system-test', 'tool'] as const;
 export type Layer = (typeof LAYERS)[number];
 
-/** Arrows point inward only; no package imports an app. */
+/** The layers that each layer may import. No package imports an app. */
 export const MAY_IMPORT: Readonly<Record<Layer, readonly Layer[]>> = {
   // Specs, benches and build configuration use tools; shipped code cannot, see tools/tidy/own-folder.ts.
   core: ['core', 'tool'],

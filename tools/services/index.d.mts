@@ -8,7 +8,7 @@ export interface Services {
 }
 
 export interface EtcdOptions {
-  /** Members. Default 3. */
+  /** Number of members. Default 3. */
   readonly size?: number;
   /** Default 100. */
   readonly heartbeatMs?: number;

@@ -34,9 +34,9 @@ export interface Health {
 }
 
 interface Probe {
-  /** Milliseconds. Default 10,000. */
+  /** Interval between probes in milliseconds. Default 10,000. */
   readonly intervalMs?: number;
-  /** Milliseconds. Defaults to Consul's 10,000. */
+  /** Probe timeout in milliseconds. Defaults to Consul's 10,000. */
   readonly timeoutMs?: number;
 }
 

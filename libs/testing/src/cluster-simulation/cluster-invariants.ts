@@ -40,7 +40,7 @@ export class ClusterInvariants {
    * Nodes whose machines are destroyed. They may remain members if they are marked down and are not voters.
    */
   readonly destroyed = new Set<NodeId>();
-  /** By epoch. */
+  /** The serialized partition map of each epoch. */
   readonly #maps: string[] = [];
   /** Time of the last entry that marked a broker down. */
   #downMs = 0;

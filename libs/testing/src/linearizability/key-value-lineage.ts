@@ -49,7 +49,7 @@ interface Writers {
 
 interface Lineage {
   readonly nothing: Link;
-  /** The first link of each family that a put starts, by the put's value. */
+  /** For each value that a put wrote, the first link of the chain of appends that follows it. */
   readonly heads: Map<string, Link>;
   /** Appended values that belong to a link. */
   readonly appended: Set<string>;

@@ -1,4 +1,4 @@
-/** Bugs planted in what works for a cluster: how its members and their partitions change. */
+/** Bugs planted in cluster management: membership changes and partition placement. */
 import type { PlantedBug } from './planted-bug.ts';
 
 const MOVE = 'libs/cluster/src/partition-move.ts';
@@ -11,8 +11,8 @@ const DETECTOR = 'libs/cluster/src/failure-detector.ts';
 export const CLUSTER_BUGS: readonly PlantedBug[] = [
   {
     id: 'M1',
-    title: 'a learner gets its vote before it has caught up',
-    why: 'A majority may wait for a member that has nothing.',
+    title: 'a learner is promoted before it has caught up',
+    why: 'A quorum may depend on a member that has no data.',
     edits: [
       {
         file: MOVES,
@@ -23,8 +23,8 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'M2',
-    title: 'members go before others have come',
-    why: 'There are fewer replicas meanwhile.',
+    title: 'old replicas are removed before new ones are added',
+    why: 'The partition is under-replicated in between.',
     edits: [
       {
         file: MOVE,
@@ -35,16 +35,16 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'M3',
-    title: 'one member is enough to find another one down',
-    why: 'One that hears badly itself has partitions moved.',
+    title: 'a single member can mark another member down',
+    why: 'One member with a bad network causes partitions to move.',
     edits: [
       { file: DETECTOR, find: 'silences.length > witnesses.length / 2', replace: 'silences.length > 0' },
     ],
   },
   {
     id: 'M4',
-    title: 'a newcomer is down before it was ever looked for',
-    why: 'It is given partitions and loses them again.',
+    title: 'a new member is marked down before it was ever probed',
+    why: 'It is assigned partitions and loses them again.',
     edits: [
       {
         file: DETECTOR,
@@ -60,8 +60,8 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'M5',
-    title: 'newcomers hold nothing, even where a replica is missing',
-    why: 'Sets shrink when a member leaves soon after others have joined.',
+    title: 'new members get no partitions, even when a replica is missing',
+    why: 'Replica sets shrink when a member leaves soon after others have joined.',
     edits: [
       {
         file: DUTIES,
@@ -72,13 +72,13 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'M6',
-    title: 'the epoch of a map is not looked at',
-    why: 'A leader that was deposed replaces the map of its successor.',
+    title: 'the epoch of a map is not checked',
+    why: 'A deposed leader overwrites the map of its successor.',
     edits: [{ file: STATE, find: 'if (epoch !== this.#map.epoch + 1)', replace: 'if (epoch < 0)' }],
   },
   {
     id: 'M7',
-    title: 'a member is forgotten while it holds partitions',
+    title: 'a member is removed while it holds partitions',
     why: 'Its replicas are removed before others have taken over.',
     edits: [
       {
@@ -91,8 +91,8 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'M8',
-    title: 'where a partition is does not reach the control group',
-    why: 'Members that leave are never forgotten.',
+    title: 'partition placement is not published to the control group',
+    why: 'Leaving members are never removed.',
     edits: [
       {
         file: WORK,
@@ -103,8 +103,8 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'M9',
-    title: 'numbers of forgotten members are given again',
-    why: 'Two brokers vote under one number.',
+    title: 'node IDs of removed members are reused',
+    why: 'Two brokers vote under the same node ID.',
     edits: [
       {
         file: STATE,
@@ -116,8 +116,8 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'M10',
-    title: 'the control group hears of a vote only after it was given',
-    why: 'A member that leaves just then is forgotten: the others do not reach it, and its vote counts.',
+    title: 'the control group learns of a promotion only afterwards',
+    why: 'A member that leaves at that moment is removed and unreachable, but still counts as a voter.',
     edits: [
       {
         file: WORK,

@@ -1,11 +1,11 @@
-/** Bugs that clients of Consul have had, planted in ours. */
+/** Bugs known from other Consul clients, planted in this one. */
 import type { PlantedBug } from './planted-bug.ts';
 
 export const CONSUL_BUGS: readonly PlantedBug[] = [
   {
     id: 'index-kept',
-    title: 'a watch keeps its index when Consul went back',
-    why: 'It waits for what the lost state had, and misses what happens now.',
+    title: 'a watch keeps its index after the index of Consul decreased',
+    why: 'It blocks on an index of the lost state, and misses current changes.',
     edits: [
       {
         file: 'libs/consul-client/src/watch/follow.ts',
@@ -21,8 +21,8 @@ export const CONSUL_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'no-jitter',
-    title: 'watches that failed together try again together',
-    why: 'A Consul that comes back is knocked down by those who waited for it.',
+    title: 'watches retry without jitter',
+    why: 'A thundering herd overloads Consul when it returns.',
     edits: [
       {
         file: 'libs/consul-client/src/watch/follow.ts',
@@ -33,8 +33,8 @@ export const CONSUL_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'no-fencing',
-    title: 'a token is the time, whatever token the key has',
-    why: 'With clocks that differ a later holder has a lower token: it is refused, or an earlier one writes.',
+    title: 'a fencing token is the current time, ignoring the stored token',
+    why: 'With clock skew a later holder gets a lower token, so it is rejected or a stale holder writes.',
     edits: [
       {
         file: 'libs/consul-client/src/lock/consul-locks.ts',
@@ -46,7 +46,7 @@ export const CONSUL_BUGS: readonly PlantedBug[] = [
   {
     id: 'last-change',
     title: 'a watch waits for the change after the next one',
-    why: 'The last change of several is told when the wait is over.',
+    why: 'The last of several changes is delivered only when the wait time elapses.',
     edits: [
       {
         file: 'libs/consul-client/src/watch/follow.ts',

@@ -5,7 +5,7 @@ export const CORE_BUGS: readonly PlantedBug[] = [
   {
     id: '1',
     title: 'a leader commits entries of an older term by counting replicas',
-    why: 'Figure 8 of the paper: the next leader may lack them. LogCabin #44, PySyncObj #169.',
+    why: 'Figure 8 of the Raft paper: the next leader may lack them. LogCabin #44, PySyncObj #169.',
     edits: [
       {
         file: 'libs/raft/src/log.ts',
@@ -17,7 +17,7 @@ export const CORE_BUGS: readonly PlantedBug[] = [
   {
     id: '2',
     title: 'a leader counts its own entry before it is durable',
-    why: 'A majority is then one disk short, and a single node acknowledges what a crash takes. etcd #14370.',
+    why: 'The majority is one disk short, so a crash can lose an acknowledged entry. etcd #14370.',
     edits: [
       {
         file: 'libs/raft/src/raft.ts',
@@ -32,8 +32,8 @@ export const CORE_BUGS: readonly PlantedBug[] = [
   },
   {
     id: '3',
-    title: 'a second membership change is taken while one is not applied yet',
-    why: 'Two changes of one server each can have majorities that do not meet. raft-dev 2015, hydro #3192.',
+    title: 'a second membership change is accepted before the first is applied',
+    why: 'Two single-server changes can yield disjoint majorities. raft-dev 2015, hydro #3192.',
     edits: [
       {
         file: 'libs/raft/src/proposal.ts',
@@ -44,14 +44,14 @@ export const CORE_BUGS: readonly PlantedBug[] = [
   },
   {
     id: '7',
-    title: 'a node that takes over a snapshot keeps its old membership',
-    why: 'It counts the majority of a group that is no more. openraft #1808.',
+    title: 'a node that installs a snapshot keeps its old membership',
+    why: 'It computes majorities from an obsolete configuration. openraft #1808.',
     edits: [{ file: 'libs/raft/src/follower.ts', find: 'raft.adopt(snapshot.confState);', replace: '' }],
   },
   {
     id: '9',
-    title: 'a leader answers reads without asking whether it still leads',
-    why: 'A deposed leader that does not know it serves what is out of date. etcd #741, Consul, Xraft #40.',
+    title: 'a leader serves reads without confirming its leadership',
+    why: 'A deposed leader serves stale data. etcd #741, Consul, Xraft #40.',
     edits: [
       {
         file: 'libs/raft/src/leader-reads.ts',
@@ -63,7 +63,7 @@ export const CORE_BUGS: readonly PlantedBug[] = [
   {
     id: '10',
     title: 'a new leader serves reads before it has committed in its term',
-    why: 'Its commit index may lie behind what the last leader acknowledged. etcd #7331, TiKV #6340.',
+    why: 'Its commit index may lag behind what the previous leader acknowledged. etcd #7331, TiKV #6340.',
     edits: [
       {
         file: 'libs/raft/src/leader-reads.ts',
@@ -74,8 +74,8 @@ export const CORE_BUGS: readonly PlantedBug[] = [
   },
   {
     id: '11',
-    title: 'answers to earlier heartbeats confirm later reads',
-    why: 'They say that the node led before the read came, not after. etcd #20418, #21399.',
+    title: 'responses to earlier heartbeats confirm later reads',
+    why: 'They prove leadership before the read arrived, not after. etcd #20418, #21399.',
     edits: [
       {
         file: 'libs/raft/src/leader-reads.ts',
@@ -86,10 +86,10 @@ export const CORE_BUGS: readonly PlantedBug[] = [
   },
   {
     id: '18',
-    title: 'the disk answers for a write of an old term, and is believed',
+    title: 'a disk acknowledgement from an old term is accepted',
     why: [
-      'What it names was cut off and written anew meanwhile: the same entry, and not durable.',
-      'Our driver passes on the answers in the order of the writes, so that only a scenario finds it.',
+      'The entry was truncated and rewritten meanwhile, so it looks the same but is not durable.',
+      'The driver delivers acknowledgements in write order, so only a scenario finds this bug.',
     ].join(' '),
     edits: [
       {
@@ -101,8 +101,8 @@ export const CORE_BUGS: readonly PlantedBug[] = [
   },
   {
     id: '20',
-    title: 'an old append cuts off what came after it',
-    why: 'Entries that were acknowledged are gone for a while. PySyncObj #166, RaftOS #25, WRaft #118.',
+    title: 'a stale append truncates later entries',
+    why: 'Acknowledged entries disappear temporarily. PySyncObj #166, RaftOS #25, WRaft #118.',
     edits: [
       {
         file: 'libs/raft/src/log.ts',
@@ -114,7 +114,7 @@ export const CORE_BUGS: readonly PlantedBug[] = [
   {
     id: 'old-vote',
     title: 'votes of an earlier term are counted',
-    why: 'Their givers may have voted for another since: two leaders in one term.',
+    why: 'The voters may have voted for another node since, which gives two leaders in one term.',
     edits: [
       {
         file: 'libs/raft/src/step.ts',
@@ -127,8 +127,8 @@ export const CORE_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'old-answer',
-    title: 'answers to appends of an earlier term are counted',
-    why: 'What a follower had then may have been replaced since, and is taken for committed.',
+    title: 'append responses from an earlier term are counted',
+    why: 'Entries that the follower has since replaced are considered committed.',
     edits: [
       {
         file: 'libs/raft/src/step.ts',
@@ -141,7 +141,7 @@ export const CORE_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'old-leader',
-    title: 'a follower hears on a leader of an earlier term',
+    title: 'a follower accepts a leader of an earlier term',
     why: 'It lets a deposed leader write into its log, and does not campaign against it.',
     edits: [
       {
@@ -155,8 +155,8 @@ export const CORE_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'old-pre-vote',
-    title: 'a pre-vote of a lower term gets no refusal',
-    why: 'A node that was cut off never learns that its term is over, and asks for ever.',
+    title: 'a pre-vote of a lower term gets no rejection',
+    why: 'A node that was isolated never learns the new term, and campaigns for ever.',
     edits: [
       {
         file: 'libs/raft/src/step.ts',
@@ -167,8 +167,8 @@ export const CORE_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'old-grant',
-    title: 'a pre-vote that was granted for the term that holds by now is counted for the next one',
-    why: 'The question is asked so that a node that was cut off does not disturb the others.',
+    title: 'a pre-vote granted for the current term is counted for the next one',
+    why: 'This defeats pre-vote, which keeps an isolated node from disrupting the others.',
     edits: [
       {
         file: 'libs/raft/src/candidate.ts',
@@ -179,8 +179,8 @@ export const CORE_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'lone-leader',
-    title: 'a leader does not look whether a majority still hears it',
-    why: 'Cut off from the others it leads on for ever, and its clients wait for nothing. Thesis §6.2.',
+    title: 'a leader does not check that it still has a quorum',
+    why: 'An isolated leader never steps down, and its clients wait in vain. Thesis §6.2.',
     edits: [
       {
         file: 'libs/raft/src/leader.ts',

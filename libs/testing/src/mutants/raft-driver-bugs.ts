@@ -1,10 +1,10 @@
-/** Bugs planted in the driver: what is written when, and what is believed of a disk after a crash. */
+/** Bugs planted in the driver: write ordering and recovery after a crash. */
 import type { PlantedBug } from './planted-bug.ts';
 
 export const DRIVER_BUGS: readonly PlantedBug[] = [
   {
     id: '4',
-    title: 'a vote is not written down',
+    title: 'a vote is not persisted',
     why: 'After a crash a node votes a second time in the same term. hashicorp/raft #661, Xraft #33.',
     edits: [
       {
@@ -40,7 +40,7 @@ export const DRIVER_BUGS: readonly PlantedBug[] = [
   },
   {
     id: '14',
-    title: 'a snapshot names the index at which it was asked for, not the one of its state',
+    title: 'a snapshot records the index at which it was requested, not that of its state',
     why: 'Entries in between are applied once more after a restart. etcd #13766.',
     edits: [
       {
@@ -63,8 +63,8 @@ export const DRIVER_BUGS: readonly PlantedBug[] = [
   },
   {
     id: '21',
-    title: 'the log is opened for append behind a torn write',
-    why: 'The next replay ends at the torn write and loses what was acknowledged since. cqlite #1390.',
+    title: 'the log is opened for append after a torn write',
+    why: 'The next replay stops at the torn write and loses later acknowledged entries. cqlite #1390.',
     edits: [
       {
         file: 'libs/raft-node/src/wal/wal-replay.ts',
@@ -78,8 +78,8 @@ export const DRIVER_BUGS: readonly PlantedBug[] = [
   },
   {
     id: '22',
-    title: 'damage in the middle of the log is taken for a torn write',
-    why: 'The log is cut there, and what was committed behind is lost. PAR, FAST 2018.',
+    title: 'corruption in the middle of the log is treated as a torn write',
+    why: 'The log is truncated there, and later committed entries are lost. PAR, FAST 2018.',
     edits: [
       {
         file: 'libs/raft-node/src/wal/wal-replay.ts',
@@ -90,8 +90,8 @@ export const DRIVER_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'clean-pages',
-    title: 'what replay accepted is synced without being written again',
-    why: 'After a sync that failed the kernel takes its pages for written. Rebello et al., USENIX ATC 2020.',
+    title: 'replayed data is synced without being rewritten',
+    why: 'After a failed sync the kernel marks the pages clean. Rebello et al., USENIX ATC 2020.',
     edits: [
       {
         file: 'libs/raft-node/src/wal/wal.ts',
@@ -103,7 +103,7 @@ export const DRIVER_BUGS: readonly PlantedBug[] = [
   {
     id: 'no-sync',
     title: 'the log is written and never synced',
-    why: 'Whatever a crash takes was acknowledged: shows that the simulated disk means it.',
+    why: 'A crash loses acknowledged entries. This verifies that the simulated disk drops unsynced data.',
     edits: [
       {
         file: 'libs/raft-node/src/wal/wal.ts',
@@ -114,8 +114,8 @@ export const DRIVER_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'no-pre-vote',
-    title: 'a node campaigns without asking first',
-    why: 'When it was cut off it comes back with a higher term, and deposes a leader that all others follow.',
+    title: 'a node campaigns without a pre-vote',
+    why: 'An isolated node returns with a higher term and deposes a healthy leader.',
     edits: [
       {
         file: 'libs/raft-node/src/group/group-options.ts',

@@ -1,4 +1,4 @@
-/** Bugs planted in a partition: those that its first version had, by their numbers, and others like them. */
+/** Bugs planted in a partition's state, replica and flushers. */
 import type { Edit, PlantedBug } from './planted-bug.ts';
 
 const FLUSHER = 'libs/replica/src/flush/flusher.ts';
@@ -19,64 +19,79 @@ function bug(id: string, title: string, why: string, ...edits: readonly Edit[]):
 export const REPLICA_BUGS: readonly PlantedBug[] = [
   bug(
     'P1',
-    'a store that comes back as another one goes unnoticed',
-    'What the first one had is not written again.',
+    'a change of the store identity goes unnoticed',
+    'The data of the previous store is not rewritten.',
     {
       file: FLUSHER,
       find: 'this.#isOther ||= server !== this.#identity?.server || data !== this.#identity.data;',
       replace: '',
     },
   ),
-  bug('P2', 'bytes that have to be written again do not count', 'The log fills up and nothing is refused.', {
-    file: TARGETS,
-    find: 'this.#writerOf(place)?.position ?? positionOf(this.markOf(place))',
-    replace: 'this.#flushers.get(place)?.position ?? Infinity',
-  }),
-  bug('P3', 'a leader that was deposed goes on', 'It proposes to a log that takes nothing from it.', {
+  bug(
+    'P2',
+    'bytes that must be rewritten are not counted as unflushed',
+    'The log fills up without backpressure.',
+    {
+      file: TARGETS,
+      find: 'this.#writerOf(place)?.position ?? positionOf(this.markOf(place))',
+      replace: 'this.#flushers.get(place)?.position ?? Infinity',
+    },
+  ),
+  bug('P3', 'a deposed leader keeps working', 'It proposes to a log that rejects its entries.', {
     file: REPLICA,
     find: 'this.#leader = undefined; leader.submissions.stop(why);',
     replace: 'leader.submissions.stop(why);',
   }),
+  bug('P4', 'late reports are read only from the store', 'Queries miss them until they are flushed.', {
+    file: QUERY,
+    find: 'const waiting = lateOnes.map((report) => ({ ...report, late: true }));',
+    replace: 'const waiting: Report[] = [];',
+  }),
   bug(
-    'P4',
-    'late reports are looked for in the history only',
-    'Before they are flushed an answer lacks them.',
+    'P5',
+    'each replica trims by its own clock',
+    'One replica treats as a duplicate a report that another accepts.',
     {
-      file: QUERY,
-      find: 'const waiting = lateOnes.map((report) => ({ ...report, late: true }));',
-      replace: 'const waiting: Report[] = [];',
-    },
-  ),
-  bug('P5', 'each replica forgets by its own clock', 'One takes for a duplicate what another one accepts.', {
-    file: REPLICA,
-    find: 'const applied = state.apply(index, data);',
-    replace: `const old = this.#retained.ledger.since(this.#options.clock.nowMs() - 120_000) ?? 0;
+      file: REPLICA,
+      find: 'const applied = state.apply(index, data);',
+      replace: `const old = this.#retained.ledger.since(this.#options.clock.nowMs() - 120_000) ?? 0;
       state.firstIndex = Math.max(state.firstIndex, Math.min(old, state.trimMax(this.#options.target.id)));
       const applied = state.apply(index, data);`,
-  }),
-  bug('P6', 'a schema is named by its hash after its drop was proposed', 'Reports cannot be read any more.', {
-    file: LEADER,
-    find: 'return schema !== undefined && schema.lastIndex >= this.#trimmingTo;',
-    replace: 'return schema !== undefined;',
-  }),
-  bug('P7', 'what a trim forgot is accepted anew', 'A key then has two contents.', {
+    },
+  ),
+  bug(
+    'P6',
+    'an entry refers to a schema by hash after its removal was proposed',
+    'The reports can no longer be decoded.',
+    {
+      file: LEADER,
+      find: 'return schema !== undefined && schema.lastIndex >= this.#trimmingTo;',
+      replace: 'return schema !== undefined;',
+    },
+  ),
+  bug('P7', 'a trimmed report is accepted again', 'One host and timestamp then have two contents.', {
     file: 'libs/partition/src/timeline.ts',
     find: 'this.#forgotten = Math.max(this.#forgotten, this.#numbers[position * STRIDE] as number);',
     replace: '',
   }),
-  bug('P8', 'a log that cannot be read once ends the flusher', 'Nothing reaches the store from then on.', {
+  bug('P8', 'one failed log read stops the flusher', 'Nothing reaches the store from then on.', {
     file: FLUSHER,
     find: 'await this.#persist(() => this.#flushNext());',
     replace: 'await this.#flushNext().catch(() => this.#stop.abort());',
   }),
-  bug('P9', 'a query that meets a trim fails', 'The client is told that it asked for something impossible.', {
-    file: QUERY,
-    find: "if (error.code === 'out_of_range' && attempt < TRIES) continue;",
-    replace: "if (error.code === 'out_of_range') throw error;",
-  }),
+  bug(
+    'P9',
+    'a query that races with a trim fails',
+    'The client gets an out-of-range error for a valid query.',
+    {
+      file: QUERY,
+      find: "if (error.code === 'out_of_range' && attempt < TRIES) continue;",
+      replace: "if (error.code === 'out_of_range') throw error;",
+    },
+  ),
   bug(
     'X1',
-    'a snapshot lacks what was forgotten of a host',
+    'a snapshot lacks the newest trimmed timestamp of a host',
     'After a restart a replica decides differently.',
     {
       file: 'libs/partition/src/snapshot.ts',
@@ -86,8 +101,8 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     'trim',
-    'the log is trimmed past what the store has',
-    'An outage of the store then costs what it lacks.',
+    'the log is trimmed past the flushed position',
+    'A store outage then loses the unflushed reports.',
     {
       file: STATE,
       find: 'return Math.min(this.appliedIndex, needed + 1);',
@@ -96,20 +111,25 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     { file: LEADER, find: 'Math.min(old, trimMax.byAge)', replace: 'old' },
     { file: LEADER, find: 'Math.min(surplus, trimMax.bySize)', replace: 'surplus' },
   ),
-  bug('half', 'entries count as flushed when half of their reports are', 'The others are written never.', {
+  bug('half', 'entries count as flushed when half of their reports are', 'The other half is never written.', {
     file: FLUSHER,
     find: 'return reports;',
     replace: 'return reports.slice(0, Math.ceil(reports.length / 2));',
   }),
-  bug('failover', 'nothing is written again when another server took over', 'It lacks what came last.', {
-    file: FLUSHER,
-    find: 'return Math.min(flushed, (await this.options.readWatermark(this.#log)) ?? believed);',
-    replace: 'return Math.max(flushed, believed);',
-  }),
+  bug(
+    'failover',
+    'nothing is rewritten after a store failover',
+    'The new server lacks the most recent writes.',
+    {
+      file: FLUSHER,
+      find: 'return Math.min(flushed, (await this.options.readWatermark(this.#log)) ?? believed);',
+      replace: 'return Math.max(flushed, believed);',
+    },
+  ),
   bug(
     'identity',
-    'a new leader ignores whose watermark is in the log',
-    'The store may be another one by now.',
+    'a new leader ignores which store the logged watermark belongs to',
+    'The store may have been replaced since.',
     {
       file: FLUSHER,
       find: `if (identity.data !== data) return 0;
@@ -117,65 +137,85 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
       replace: "if (server !== '' || data !== '') return flushed;",
     },
   ),
-  bug('hole', 'a store does not remember what it lost for good', 'Answers lack it and are called complete.', {
-    file: FLUSHER,
-    find: '...(hasLost && lossOf(state)),',
-    replace: '',
-  }),
-  bug('reset', 'a reset is taken for newer than it is', 'A subscriber misses what was applied meanwhile.', {
-    file: 'libs/replica/src/read/feed.ts',
-    find: 'next = index + 1;',
-    replace: 'next = index + 2;',
-  }),
+  bug(
+    'hole',
+    'permanent data loss of a store is not recorded',
+    'Responses lack the data but are marked complete.',
+    {
+      file: FLUSHER,
+      find: '...(hasLost && lossOf(state)),',
+      replace: '',
+    },
+  ),
+  bug(
+    'reset',
+    'a reset claims a later log position than it covers',
+    'A subscriber misses what was applied meanwhile.',
+    {
+      file: 'libs/replica/src/read/feed.ts',
+      find: 'next = index + 1;',
+      replace: 'next = index + 2;',
+    },
+  ),
   bug(
     'trail',
-    'what a store acknowledged is believed at once',
-    'A failover of the store may still lose it.',
+    'a store acknowledgement is trusted immediately',
+    'A store failover may still lose the write.',
     {
       file: PROGRESS,
       find: 'export const TRAIL_MS = 60_000;',
       replace: 'export const TRAIL_MS = 0;',
     },
   ),
+  bug('follower', 'a former leader keeps its stale view of Redis', 'Its responses report a gap for ever.', {
+    file: TARGETS,
+    find: 'return this.isShared && this.#leader === undefined ? undefined : this.#flushers.get(place);',
+    replace: 'return this.#flushers.get(place);',
+  }),
   bug(
-    'follower',
-    'one that led before believes what it knew of Redis',
-    'Its answers lack something for ever.',
+    'missed',
+    'a deletion that the store lost is not repeated',
+    'The history of the deleted host returns.',
     {
-      file: TARGETS,
-      find: 'return this.isShared && this.#leader === undefined ? undefined : this.#flushers.get(place);',
-      replace: 'return this.#flushers.get(place);',
+      file: FLUSHER,
+      find: 'if (heard < progress.flushed) await this.#forgetMissed(heard, identity);',
+      replace: 'await Promise.resolve();',
     },
   ),
-  bug('missed', 'a store that lost a deletion is not told again', 'The history comes back.', {
-    file: FLUSHER,
-    find: 'if (heard < progress.flushed) await this.#forgetMissed(heard, identity);',
-    replace: 'await Promise.resolve();',
-  }),
-  bug('deletion', 'a deletion between reports does not reach the store', 'The history comes back.', {
-    file: FLUSHER,
-    find: 'entries.slice(0, until < 0 ? entries.length : until)',
-    replace: 'entries',
-  }),
-  bug('fence', 'a write does not say where the log has it', 'What arrives late brings a deleted host back.', {
+  bug(
+    'deletion',
+    'a deletion between reports does not reach the store',
+    'The history of the deleted host returns.',
+    {
+      file: FLUSHER,
+      find: 'entries.slice(0, until < 0 ? entries.length : until)',
+      replace: 'entries',
+    },
+  ),
+  bug('fence', 'a write does not carry its log position', 'A delayed write brings a deleted host back.', {
     file: FLUSHER,
     find: 'const options = { retentionMs: target.retentionMs, nowMs: nowMs(), logged, to, isUrgent };',
     replace: 'const options = { retentionMs: target.retentionMs, nowMs: nowMs(), to, isUrgent };',
   }),
-  bug('other', 'a write goes to whatever store is there', 'It may lack what came before.', {
+  bug('other', 'a write does not check the store identity', 'A replaced store may lack the earlier writes.', {
     file: FLUSHER,
     find: 'const options = { retentionMs: target.retentionMs, nowMs: nowMs(), logged, to, isUrgent };',
     replace: 'const options = { retentionMs: target.retentionMs, nowMs: nowMs(), logged, isUrgent };',
   }),
-  bug('carried', 'reports are not logged again before the log forgets them', 'They were in one place only.', {
-    file: CARRY,
-    find: 'if (selections.length > 0) await log(selections, state.appliedIndex);',
-    replace: 'if (selections.length > 1_000) await log(selections, state.appliedIndex);',
-  }),
+  bug(
+    'carried',
+    'unflushed reports are not logged again before the log is trimmed',
+    'The log held their only copy.',
+    {
+      file: CARRY,
+      find: 'if (selections.length > 0) await log(selections, state.appliedIndex);',
+      replace: 'if (selections.length > 1_000) await log(selections, state.appliedIndex);',
+    },
+  ),
   bug(
     'carried-twice',
-    'a store that lost what it had takes up where it was logged again',
-    'What it lost before that is missing.',
+    'a store that lost data resumes at the reports that were logged again',
+    'The data that it lost before that position stays missing.',
     {
       file: RESUMPTION,
       find: 'const covered = kept >= believed ? carried : 0;',
@@ -184,7 +224,7 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
   ),
   bug(
     'carried-deleted',
-    'what is logged again counts, although its host was deleted',
+    'a report that is logged again is applied although its host was deleted',
     'A deleted host comes back.',
     {
       file: STATE,
@@ -192,20 +232,30 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
       replace: 'host === undefined || asOf < 0 ||',
     },
   ),
-  bug('route', 'reports go by the routes of today', 'What was logged before is written nowhere.', {
-    file: TARGETS,
-    find: 'state.routes.placesAt(hostId, index).includes(place),',
-    replace: 'state.routes.placesAt(hostId, Math.max(index, Infinity)).includes(place),',
-  }),
-  bug('places', 'history is looked for only where a host is routed now', 'It was elsewhere before.', {
-    file: TARGETS,
-    find: 'state.routes.historiesOf(hostId, isOver);',
-    replace: 'state.routes.historiesOf(hostId, isOver).slice(-1);',
-  }),
+  bug(
+    'route',
+    'reports are flushed by the current routes, not by those of their entry',
+    'Reports logged before a route change are written nowhere.',
+    {
+      file: TARGETS,
+      find: 'state.routes.placesAt(hostId, index).includes(place),',
+      replace: 'state.routes.placesAt(hostId, Math.max(index, Infinity)).includes(place),',
+    },
+  ),
+  bug(
+    'places',
+    'history is read only from the current route of a host',
+    'Older reports are in another storage cluster.',
+    {
+      file: TARGETS,
+      find: 'state.routes.historiesOf(hostId, isOver);',
+      replace: 'state.routes.historiesOf(hostId, isOver).slice(-1);',
+    },
+  ),
   bug(
     'rounding-late',
-    'rounding comes after the comparison',
-    'What is sent again as it was read is a conflict.',
+    'rounding happens after the duplicate check',
+    'Resending a report as it was read back causes a conflict.',
     { file: LEADER, find: 'roundReports(entry, state);', replace: '' },
     {
       file: STATE,
@@ -222,23 +272,38 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
       import { roundReports } from './rounding.ts';`,
     },
   ),
-  bug('rounding-today', 'what the log has is rounded by the routes of today', 'A retry is a conflict.', {
-    file: 'libs/partition/src/rounding.ts',
-    find: 'if (recordFingerprint(block, at, columns.seed) === logged) return true;',
-    replace: '',
-  }),
-  bug('rounding-early', 'reports do not wait for routes on their way', 'They are rounded by those before.', {
-    file: LEADER,
-    find: 'if (this.#changing !== undefined) await this.#changing;',
-    replace: '',
-  }),
-  bug('packed-comparison', 'what is in a window is replaced, not merged', 'It was not written here.', {
-    file: WINDOWS,
-    find: 'there.set(draft.batch, await this.read(draft.batch.hostId, outcome.stored));',
-    replace: `const { known } = await this.read(draft.batch.hostId, outcome.stored);
+  bug(
+    'rounding-today',
+    'logged reports are compared using the rounding of the current routes',
+    'A retry is a conflict.',
+    {
+      file: 'libs/partition/src/rounding.ts',
+      find: 'if (recordFingerprint(block, at, columns.seed) === logged) return true;',
+      replace: '',
+    },
+  ),
+  bug(
+    'rounding-early',
+    'reports do not wait for an in-flight route change',
+    'They are rounded by the previous routes.',
+    {
+      file: LEADER,
+      find: 'if (this.#changing !== undefined) await this.#changing;',
+      replace: '',
+    },
+  ),
+  bug(
+    'packed-comparison',
+    'the contents of a window are replaced, not merged',
+    'Reports that another writer stored are lost.',
+    {
+      file: WINDOWS,
+      find: 'there.set(draft.batch, await this.read(draft.batch.hostId, outcome.stored));',
+      replace: `const { known } = await this.read(draft.batch.hostId, outcome.stored);
       there.set(draft.batch, { ...(await this.read(draft.batch.hostId, undefined)), known });`,
-  }),
-  bug('packed-early', 'a window counts as written before it is', 'A write that fails is not tried again.', {
+    },
+  ),
+  bug('packed-early', 'a window counts as written before it is', 'A failed write is not retried.', {
     file: FLUSHER,
     find: 'const logged = this.#positionOf(index);',
     replace:
@@ -255,15 +320,20 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     replace: `const packed = target.gatherMs && written.length > 1 ? written.slice(0, -1) : written;
       const reports = await this.#reportsIn(packed);`,
   }),
-  bug('packed-lifetime', 'merging prolongs a lifetime', 'Reports live for as long as others come.', {
-    file: 'libs/metrics-store/src/packed-reports.ts',
-    find: 'listOf(byLifetime, stored.chunk.lifetimeSeconds).push(report);',
-    replace: 'listOf(byLifetime, stored.chunk.lifetimeSeconds + 60).push(report);',
-  }),
+  bug(
+    'packed-lifetime',
+    'merging extends the retention of reports',
+    'Reports do not expire while others keep arriving.',
+    {
+      file: 'libs/metrics-store/src/packed-reports.ts',
+      find: 'listOf(byLifetime, stored.chunk.lifetimeSeconds).push(report);',
+      replace: 'listOf(byLifetime, stored.chunk.lifetimeSeconds + 60).push(report);',
+    },
+  ),
   bug(
     'packed-trim',
-    'the log forgets what packed history does not have yet',
-    'Raw reports have it, but not for long.',
+    'the log is trimmed before the packed tier has the reports',
+    'Only the raw tier has them, and its retention is short.',
     { file: TARGETS, find: 'const marks = this.#places.map(', replace: 'const marks = this.#clusters.map(' },
     {
       file: STATE,
@@ -271,7 +341,7 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
       replace: 'const known = this.routes.clusters.flatMap(',
     },
   ),
-  bug('packed-schema', 'another server is not given the schemas', 'Its chunks cannot be read.', {
+  bug('packed-schema', 'a replacement server is not given the schemas', 'Its chunks cannot be read.', {
     file: 'libs/metrics-store/src/redis/redis-schemas.ts',
     find: 'if (identity !== this.#identity) this.#written = new Map();',
     replace: '',

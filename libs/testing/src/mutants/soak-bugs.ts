@@ -1,11 +1,11 @@
-/** Bugs planted between a partition and its Raft group, which only restarts can show. */
+/** Bugs planted between a partition and its Raft group, which only restarts reveal. */
 import type { PlantedBug } from './planted-bug.ts';
 
 export const SOAK_BUGS: readonly PlantedBug[] = [
   {
     id: 'X1',
-    title: 'the log is forgotten up to a snapshot, although the state retains more',
-    why: 'After a restart the reports before it are in no log; the first version did not even start.',
+    title: 'the log is truncated up to a snapshot, although the state retains older entries',
+    why: 'After a restart, the reports before the snapshot are in no log.',
     edits: [
       {
         file: 'libs/raft-node/src/group/snapshot-taker.ts',
@@ -16,7 +16,7 @@ export const SOAK_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'forgotten',
-    title: 'a snapshot lacks what was forgotten of a host',
+    title: 'a snapshot lacks the newest trimmed timestamp of a host',
     why: 'A late report is accepted after a restart.',
     edits: [
       {
@@ -29,7 +29,7 @@ export const SOAK_BUGS: readonly PlantedBug[] = [
   {
     id: 'steps',
     title: 'a restart applies the log in one go',
-    why: 'While a process ends every few minutes no snapshot ever counts, and the log fills up for good.',
+    why: 'If the process exits every few minutes, no snapshot ever takes effect and the log fills up.',
     edits: [
       {
         file: 'libs/raft-node/src/group/group-options.ts',

@@ -104,7 +104,7 @@ export class SimulatedRedis {
 
   /** See `FORGET_CHUNKS`. */
   #forget([host, ...chunks]: readonly string[], args: readonly (string | Buffer)[], lua?: string): unknown {
-    if (lua !== FORGET_CHUNKS.lua) throw new Error('an unknown script');
+    if (lua !== FORGET_CHUNKS.lua) throw new Error('the simulated Redis does not implement this Lua script');
     const [, log, index, isLast] = args;
     const seen = this.#hash(host as string);
     const last = Math.max(Number(seen['packed_deleted'] || -1), Number(seen['packed_written'] || -1));

@@ -22,7 +22,7 @@ export interface StoreContent {
 }
 
 export class Truth {
-  /** By host, by timestamp. */
+  /** The expected reports, by host and timestamp. */
   readonly hosts = new Map<string, Map<number, KeptReport>>();
   /** For each host, the entry that last deleted it. */
   readonly #forgottenAt = new Map<string, number>();
