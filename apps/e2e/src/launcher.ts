@@ -48,7 +48,7 @@ export async function launch(...flags: string[]): Promise<Launched> {
       clearTimeout(timer);
       resolve(found);
     });
-    child.once('close', (code) => reject(new Error(`npm start exited with ${code}:\n${output}`)));
+    child.once('close', (code) => reject(new Error(`npm start ended with ${code}:\n${output}`)));
   });
   const address = (name: string): string => new RegExp(`${name}\\s+(http\\S+)`).exec(output)?.[1] ?? '';
   return {
