@@ -1,6 +1,6 @@
 /**
- * Reports into Redis and back, without a broker. The yardstick is `redis-cli --pipe` with exactly the bytes
- * that the store sends, to the same server in the same round.
+ * Measures Redis writes and reads without a broker. The baseline is `redis-cli --pipe` with exactly the
+ * bytes that the store sends, against the same server in the same round.
  *
  * usage: npm run bench -- store [reports a round, default 50000] [rounds, default 5]
  */
@@ -73,7 +73,7 @@ for (let round = 0; round < rounds; round++) {
 }
 print('the same bytes by redis-cli --pipe', median(pipes), 'reports/s', 'itself', 1);
 print('write, JSON', median(rates), 'reports/s', 'redis-cli --pipe', median(ratios));
-console.error(`store: ${PIPE_TARGET} of the yardstick is wanted`);
+console.error(`store: the target is ${PIPE_TARGET} of the baseline`);
 
 const times = Array.from(
   { length: READ_SECONDS / READ_EVERY_SECONDS },
@@ -94,7 +94,7 @@ await Promise.all([store.close(), recorded.close()]);
 await server.stop();
 process.exit(0);
 
-/** The median of what a read took, milliseconds. */
+/** Returns the median read latency in milliseconds. */
 async function readAll(hostOf: (reader: number) => number): Promise<number> {
   const took: number[] = [];
   let left = READS;
@@ -119,7 +119,7 @@ async function writeAll(into: RedisStore): Promise<void> {
   await Promise.all(Array.from({ length: IN_FLIGHT }, sender));
 }
 
-/** Reports a second. */
+/** Returns the throughput in reports per second. */
 async function timed(work: () => Promise<void>): Promise<number> {
   const begunMs = performance.now();
   await work();
@@ -146,9 +146,9 @@ interface Recorder {
   readonly end: () => Buffer[];
 }
 
-/** Remembers what goes to the server on `to`. */
+/** Starts a proxy to port `to` that records the bytes sent to the server. */
 async function recordingProxy(to: number): Promise<Recorder> {
-  // Of each connection: the store has another one on which it only asks.
+  // Recorded per connection, because the store has a second one for health checks.
   const sent: Buffer[][] = [];
   const proxy = createServer((client) => {
     const upstream = connect(to, '127.0.0.1');

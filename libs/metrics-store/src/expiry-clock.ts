@@ -2,9 +2,9 @@ import type { Clock } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 
 /**
- * The time by which reports expire: it follows the wall clock, but never goes back, and at most twice as fast
- * as time passes. A wall clock that is wrong for a moment then costs stored reports that moment, and not the
- * rest of their lifetime.
+ * The clock by which reports expire. It follows the wall clock, but never goes back and advances at most at
+ * twice real speed. A brief wall-clock jump therefore shortens the life of stored reports only by the
+ * duration of the jump.
  */
 export function expiryClock(clock: Clock = systemClock): Clock {
   let timeMs = clock.nowMs();

@@ -16,9 +16,7 @@ interface Kept {
   readonly expiresAtMs: number;
 }
 
-/**
- * The store in memory, for tests and for trying things out. Keeps expired reports until they are met.
- */
+/** An in-memory store for tests and experiments. Expired reports are removed lazily, on access. */
 export class MemoryStore implements MetricsStore {
   readonly kind = 'memory';
   readonly #reports = new Map<string, Map<number, Kept>>();
@@ -86,7 +84,7 @@ export class MemoryStore implements MetricsStore {
   }
 }
 
-/** What is known of a host after one more of its reports was stored. */
+/** Returns a host's metadata after storing one more report. */
 function mergeHost(known: StoredHost | undefined, report: Report): StoredHost {
   const { hostId, timestamp, labels } = report;
   if (known === undefined)

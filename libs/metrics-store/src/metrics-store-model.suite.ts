@@ -1,6 +1,6 @@
 /**
- * Any sequence of writes, late ones, duplicates, conflicts and deletions, under clocks that leap and while
- * reports expire: a store tells and reads back what a map of its reports does.
+ * A model test. For any sequence of writes, late reports, duplicates, conflicts, deletions, clock jumps and
+ * expiries, a store must return the same outcomes and reports as a plain map.
  */
 import type { MetricsStore, WriteOptions } from './index.ts';
 import { sameReport, type Report } from '@ringwatch/metrics';
@@ -14,7 +14,7 @@ const RUNS = 25;
 
 interface Sent {
   readonly host: number;
-  /** Before now, seconds: most are recent, one is beyond the retention whatever the clock says. */
+  /** The age in seconds. Most reports are recent; one is past the retention under any clock. */
   readonly age: number;
   readonly value: number;
   readonly late: boolean;
@@ -31,7 +31,7 @@ const anySent: fc.Arbitrary<Sent> = fc.record({
   value: fc.nat(1),
   late: fc.boolean(),
 });
-/** The writer's clock differs from the store's by nothing, or by more than half a minute. */
+/** The writer's clock either matches the store's or differs by more than half a minute. */
 const anyLeapMs = fc.oneof(
   fc.constant(0),
   fc.tuple(fc.constantFrom(-1, 1), fc.integer({ min: 31, max: 600 })).map(([sign, s]) => sign * s * 1_000),
@@ -55,7 +55,7 @@ const anyStep: fc.Arbitrary<Step> = fc.oneof(
 /** The time by which a store's reports expire. */
 export interface StoreTime {
   nowMs(): number;
-  /** Lets time pass, with all that the store does meanwhile. */
+  /** Advances time, including the store's background work. */
   pass(ms: number): Promise<void>;
 }
 const REAL_TIME: StoreTime = { nowMs: () => Date.now(), pass: async () => undefined };
@@ -112,7 +112,7 @@ class Model {
   }
 }
 
-/** @param run a name that no other run has. */
+/** @param run a unique name for this run. */
 export async function checkAgainstModel(
   store: MetricsStore,
   run: string,

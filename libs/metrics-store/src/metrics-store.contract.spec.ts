@@ -37,7 +37,7 @@ describe.runIf(redis.available)(`redis${why}`, () => {
   describeMetricsStore('redis, packed', async () => history('bare'));
   describeMetricsStore('redis, packed, keys tagged for a cluster', async () => history('tagged'));
 
-  test('packed history is what a model says while windows end, are merged and expire', async () => {
+  test('packed history matches the model while windows end, merge and expire', async () => {
     const clock = new FakeClock();
     const packed = history('bare', clock);
     await expect.poll(() => packed.identity().catch(() => undefined)).toBeDefined();
@@ -72,7 +72,7 @@ describe.runIf(redis.available)(`redis${why}`, () => {
     await writer.close();
   });
 
-  test('either codec reads what the other wrote, and knows it again', async () => {
+  test('each codec reads what the other wrote, and detects it as a duplicate', async () => {
     const keyspace = new Keyspace({ prefix: `${prefix}-mixed` });
     const json = new RedisStore({ url, codec: 'json', keyspace });
     const columns = new RedisStore({ url, codec: 'columns', keyspace });
@@ -90,7 +90,7 @@ describe.runIf(redis.available)(`redis${why}`, () => {
     }
   });
 
-  test('values of another type under keys of ours cost those keys only', async () => {
+  test('a key of the wrong type affects only that key', async () => {
     const keyspace = new Keyspace({ prefix: `${prefix}-type` });
     const writer = new RedisStore({ url, keyspace });
     const client = new Redis(url);
@@ -109,7 +109,7 @@ describe.runIf(redis.available)(`redis${why}`, () => {
     await writer.close();
   });
 
-  test('a canary of another kind does not keep the store from taking reports', async () => {
+  test('a canary of the wrong type does not block writes', async () => {
     const keyspace = new Keyspace({ prefix: `${prefix}-canary` });
     const client = new Redis(url);
     await client.rpush(keyspace.canary(), 'x');
@@ -127,7 +127,7 @@ describe.runIf(redis.available)(`redis${why}`, () => {
     await store.close();
   });
 
-  test('says how far it has the log of each cluster, as far as it was told', async () => {
+  test('returns the watermark that was stored for each log', async () => {
     const keyspace = new Keyspace({ prefix: `${prefix}-watermark` });
     const client = new Redis(url);
     const store = new RedisStore({ url, keyspace });
@@ -192,7 +192,7 @@ describe.runIf(redis.available)(`redis${why}`, () => {
     },
   );
 
-  test('a database that was emptied has another identity, and gets the schemas again', async () => {
+  test('an emptied database has a new identity and receives the schemas again', async () => {
     const keyspace = new Keyspace({ prefix: `${prefix}-emptied` });
     const clock = new FakeClock();
     const [writer, reader] = ['columns', 'columns'].map(
@@ -212,7 +212,7 @@ describe.runIf(redis.available)(`redis${why}`, () => {
     await Promise.all([writer.close(), reader.close()]);
   });
 
-  test('a policy that drops keys is a caveat', async () => {
+  test('an eviction policy produces a warning', async () => {
     const client = new Redis(url);
     const clock = new FakeClock();
     const store = new RedisStore({ url, clock });
@@ -230,7 +230,7 @@ describe.runIf(redis.available)(`redis${why}`, () => {
     await store.close();
   });
 
-  test('a changed password or ACL is a caveat within 10 s, though all stay connected', async () => {
+  test('a changed password or ACL produces a warning within 10 s, without a disconnect', async () => {
     const client = new Redis(url);
     const name = `${prefix}-changed`;
     await client.call('ACL', 'SETUSER', name, 'on', '>secret', '~*', '+@all');
@@ -253,7 +253,7 @@ describe.runIf(redis.available)(`redis${why}`, () => {
     await client.quit();
   }, 60_000);
 
-  test('a late deletion leaves a host that has come again in the list of hosts', async () => {
+  test('a delayed deletion keeps a host that has reported again in the host index', async () => {
     const keyspace = new Keyspace({ prefix: `${prefix}-again` });
     const store = new RedisStore({ url, keyspace });
     await expect.poll(() => store.identity().catch(() => undefined)).toBeDefined();
@@ -268,7 +268,7 @@ describe.runIf(redis.available)(`redis${why}`, () => {
     await store.close();
   });
 
-  test('nothing is written to another server than the one that was asked who it is', async () => {
+  test('nothing is written to a server whose identity has changed', async () => {
     const client = new Redis(url);
     const name = `${prefix}-to`;
     await client.call('ACL', 'SETUSER', name, 'on', '>secret', '~*', '+@all');
@@ -293,7 +293,7 @@ describe.runIf(redis.available)(`redis${why}`, () => {
     await client.quit();
   });
 
-  test('a password that changes in its file holds for the next connection', async () => {
+  test('a changed password file applies to the next connection', async () => {
     const client = new Redis(url);
     const name = `${prefix}-file`;
     const file = join(await mkdtemp(join(tmpdir(), 'ringwatch-password-')), 'password');
@@ -303,7 +303,7 @@ describe.runIf(redis.available)(`redis${why}`, () => {
     const at = `redis://${name}@${host}?password-file=${file}`;
     const clock = new FakeClock();
     const store = new RedisStore({ url: at, keyspace: new Keyspace({ prefix: name }), clock });
-    // It tries a new connection every 5 s, in the background.
+    // The store probes a new connection in the background every 5 s.
     const caveatLater = async (): Promise<string | undefined> => {
       await clock.advance(5_000);
       await store.identity();
@@ -359,7 +359,7 @@ describe.runIf(redis.available)(`redis${why}`, () => {
   });
 });
 
-test('a Redis that is not there is a retryable fault, soon', async () => {
+test('an unreachable Redis quickly yields a retryable fault', async () => {
   const store = new RedisStore({ url: 'redis://127.0.0.1:1' });
   await expect(store.write([reportOf('a', 1, { x: 1 })], FOR_A_MINUTE)).rejects.toMatchObject({
     code: 'unavailable',

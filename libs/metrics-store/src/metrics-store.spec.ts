@@ -15,22 +15,18 @@ describeMetricsStore('memory', async () => new MemoryStore());
 describeMetricsStore('embedded', async () => EmbeddedStore.open({ folder: await folder() }));
 
 describe('embedded store', () => {
-  test(
-    'reads back what a model does while windows end, are merged and expire',
-    { timeout: 60_000 },
-    async () => {
-      const clock = new FakeClock();
-      const store = await EmbeddedStore.open({ folder: await folder(), clock });
-      const pass = async (ms: number): Promise<void> => {
-        clock.jumpWall(ms);
-        await store.merge();
-        await store.sweep();
-      };
-      const alike = checkAgainstModel(store, 'timed', { nowMs: () => clock.nowMs(), pass });
-      await expect(alike).resolves.toBeUndefined();
-      await store.close();
-    },
-  );
+  test('matches the model while windows end, merge and expire', { timeout: 60_000 }, async () => {
+    const clock = new FakeClock();
+    const store = await EmbeddedStore.open({ folder: await folder(), clock });
+    const pass = async (ms: number): Promise<void> => {
+      clock.jumpWall(ms);
+      await store.merge();
+      await store.sweep();
+    };
+    const alike = checkAgainstModel(store, 'timed', { nowMs: () => clock.nowMs(), pass });
+    await expect(alike).resolves.toBeUndefined();
+    await store.close();
+  });
 
   test('keeps reports, schemas, hosts and its identity over a restart', async () => {
     const path = await folder();
@@ -45,12 +41,12 @@ describe('embedded store', () => {
     await again.close();
   });
 
-  test('knows what is stored after a crash, although its hosts are written behind', async () => {
+  test('recovers its host metadata after a crash', async () => {
     const path = await folder();
     const crashed = await folder();
     const store = await EmbeddedStore.open({ folder: path });
     await store.write([reportOf('a', 1, { x: 1 }), reportOf('a', 2, { x: 1 })], FOR_A_MINUTE);
-    // What a kill leaves: the files as they are, nothing said.
+    // Simulate a kill: copy the files without closing the store.
     await cp(path, crashed, { recursive: true });
     const again = await EmbeddedStore.open({ folder: crashed });
     expect(await again.hostIds(0, 10)).toEqual(['a']);
@@ -60,7 +56,7 @@ describe('embedded store', () => {
     await Promise.all([store.close(), again.close()]);
   });
 
-  test('knows the newest report of a host after a crash, also when it has expired since', async () => {
+  test('recovers the newest report of a host after a crash, even if it has expired', async () => {
     const [path, crashed, clock] = [await folder(), await folder(), new FakeClock()];
     const store = await EmbeddedStore.open({ folder: path, clock });
     for (const at of [1, 2]) await store.write([reportOf('a', at, { x: at })], lasting(1_000, at));
@@ -90,7 +86,7 @@ describe('embedded store', () => {
     await Promise.all([store.close(), again.close()]);
   });
 
-  test('saves a note soon, although nothing is written any more', async () => {
+  test('saves a note soon even without further writes', async () => {
     const [path, crashed] = [await folder(), await folder()];
     const clock = new FakeClock();
     const store = await EmbeddedStore.open({ folder: path, clock });
@@ -127,14 +123,14 @@ describe('embedded store', () => {
     await store.close();
   });
 
-  test('parts long work, and a short one that comes after it ends before it', async () => {
+  test('splits long work, so that a later short write finishes first', async () => {
     const [path, clock] = [await folder(), new FakeClock()];
     let looks = 0;
     const slow = {
       nowMs: () => clock.nowMs(),
       monotonicMs: () => looks++,
       after: (delayMs: number, fire: () => void) => {
-        // Its rests pass by themselves.
+        // Short pauses elapse without advancing the clock.
         if (delayMs < 100) setImmediate(fire);
         return clock.after(delayMs, fire);
       },
@@ -158,7 +154,7 @@ describe('embedded store', () => {
     await again.close();
   });
 
-  test('sweeps what several lives wrote for the same second', async () => {
+  test('sweeps the reports that several runs wrote for the same second', async () => {
     const [path, clock] = [await folder(), new FakeClock()];
     for (const at of [1, 2]) {
       clock.jumpWall(1);
@@ -172,7 +168,7 @@ describe('embedded store', () => {
     await store.close();
   });
 
-  test('has forgotten a host after a restart, also when it was just being saved', async () => {
+  test('a deleted host stays deleted after a restart, even if it was being saved', async () => {
     const path = await folder();
     const store = await EmbeddedStore.open({ folder: path });
     await store.write([reportOf('a', 1, { x: 1 }), reportOf('b', 1, { x: 1 })], FOR_A_MINUTE);
@@ -193,10 +189,10 @@ describe('embedded store', () => {
     await store.close();
   });
 
-  test('brings a schema again whose first write failed', async () => {
+  test('rewrites a schema whose first write failed', async () => {
     const path = await folder();
     const store = await EmbeddedStore.open({ folder: path });
-    // No key may be as long as this host's: the call that brings the schema fails.
+    // The host ID exceeds the key size limit, so the write that introduces the schema fails.
     const tooLong = reportOf('h'.repeat(5_000), 1, { x: 1 });
     await expect(store.write([reportOf('a', 1, { x: 1 }), tooLong], FOR_A_MINUTE)).rejects.toMatchObject({
       code: 'unavailable',
@@ -211,7 +207,7 @@ describe('embedded store', () => {
     await again.close();
   });
 
-  test('does nothing more after close, even if it came amid the maintenance of that second', async () => {
+  test('does nothing after close, even if closed during maintenance', async () => {
     const clock = new FakeClock();
     const store = await EmbeddedStore.open({ folder: await folder(), clock });
     await store.write([reportOf('a', 1, { x: 1 })], lasting(500, 1));
@@ -222,7 +218,7 @@ describe('embedded store', () => {
     expect(clock.pending).toBe(0);
   });
 
-  test('tells two writes of one report at once apart from two reports', async () => {
+  test('distinguishes two concurrent writes of one report from two reports', async () => {
     const store = await EmbeddedStore.open({ folder: await folder() });
     const outcomes = await Promise.all(
       [1, 1, 2].map((x) => store.write([reportOf('a', 1, { x })], FOR_A_MINUTE)),
@@ -232,7 +228,7 @@ describe('embedded store', () => {
   });
 });
 
-describe('a damaged embedded store', () => {
+describe('a corrupt embedded store', () => {
   const damages: [title: string, damage: (file: Buffer) => Buffer][] = [
     ['cut to half', (file) => file.subarray(0, file.length / 2)],
     ['cut by a page', (file) => file.subarray(0, file.length - 4_096)],
@@ -246,7 +242,7 @@ describe('a damaged embedded store', () => {
     ['with zeros behind its first pages', (file) => file.fill(0, 8_192)],
   ];
 
-  test.each(damages)('%s is refused with a sentence', async (_title, damage) => {
+  test.each(damages)('%s is rejected with a clear error', async (_title, damage) => {
     const path = await folder();
     const store = await EmbeddedStore.open({ folder: path });
     for (let at = 0; at < 50; at++) await store.write([reportOf(`h${at % 5}`, at, { x: at })], FOR_A_MINUTE);
@@ -289,7 +285,7 @@ describe('a damaged embedded store', () => {
         expect(['data_loss', 'unavailable']).toContain((error as Fault).code);
         refused++;
       });
-      // What the check lets pass must not end this process.
+      // A file that passes the check must not crash this process.
       for (const host of ['h0', 'h1', 'h2', 'h3', 'h4', 'large'])
         await opened?.range(host, 0, 100, 100).catch(() => undefined);
       await opened?.close();
@@ -308,7 +304,7 @@ describe('a damaged embedded store', () => {
     const file = await readFile(join(path, 'data.mdb'));
     const newest = file.readBigUInt64LE(152) > file.readBigUInt64LE(PAGE + 152) ? 0 : PAGE;
     file.writeUInt16LE(file.readUInt16LE(newest + 52) | 0x1000, newest + 52);
-    file.writeBigUInt64LE(1_000_000n, newest + 144); // Its last page never came to the disk.
+    file.writeBigUInt64LE(1_000_000n, newest + 144); // Its last page never reached the disk.
     if (boot !== undefined) file.writeBigUInt64LE(boot, newest + 160);
     await writeFile(join(path, 'data.mdb'), file);
     const opened = await EmbeddedStore.open({ folder: path }).catch((error: Fault) => error.reason);
@@ -316,21 +312,21 @@ describe('a damaged embedded store', () => {
     if (typeof opened !== 'string') await opened.close();
   });
 
-  test.each(['data.mdb', 'lock.mdb'])('whose %s is a folder is named in a sentence', async (name) => {
+  test.each(['data.mdb', 'lock.mdb'])('whose %s is a folder is rejected with its path', async (name) => {
     const path = await folder();
     await mkdir(join(path, name));
     const detail = expect.stringContaining(join(path, name)) as string;
     await expect(EmbeddedStore.open({ folder: path })).rejects.toMatchObject({ code: 'unavailable', detail });
   });
 
-  test.each(['data.mdb', 'lock.mdb'])('whose %s is a device is named in a sentence', async (name) => {
+  test.each(['data.mdb', 'lock.mdb'])('whose %s is a device is rejected with its path', async (name) => {
     const path = await folder();
     await symlink('/dev/null', join(path, name));
     const detail = expect.stringContaining(join(path, name)) as string;
     await expect(EmbeddedStore.open({ folder: path })).rejects.toMatchObject({ code: 'unavailable', detail });
   });
 
-  test('that was never written is a new one', async () => {
+  test('that was never written opens as a new store', async () => {
     const path = await folder();
     await writeFile(join(path, 'data.mdb'), '');
     const store = await EmbeddedStore.open({ folder: path });

@@ -13,15 +13,15 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 const NOW = 1_700_000_000;
 const FOR_LONG: WriteOptions = { retentionMs: 7_200_000, nowMs: NOW * 1_000 };
 
-/** Reports of 1970 and later live for a minute and more. */
+/** Options under which any report since 1970 lives for at least a minute. */
 export const FOR_A_MINUTE: WriteOptions = { retentionMs: 60_000, nowMs: 0 };
 
-/** With these a report of `timestamp` has so much left of its lifetime. */
+/** Returns options under which a report at `timestamp` has `leftMs` left to live. */
 export function lasting(leftMs: number, timestamp: number): WriteOptions {
   return { retentionMs: 60_000, nowMs: timestamp * 1_000 + 60_000 - leftMs };
 }
 
-/** What every {@link MetricsStore} keeps. `open` gives a store that may hold other hosts' data. */
+/** The contract of every {@link MetricsStore}. The store from `open` may hold other hosts' data. */
 export function describeMetricsStore(name: string, open: () => Promise<MetricsStore>): void {
   describe(`metrics store: ${name}`, () => {
     let store: MetricsStore;
@@ -35,7 +35,7 @@ export function describeMetricsStore(name: string, open: () => Promise<MetricsSt
     });
     afterAll(() => store.close());
 
-    test('gives back exactly what was written', async () => {
+    test('returns exactly what was written', async () => {
       const report: Report = {
         ...reportOf(host('exact'), NOW + 0.125, { 'cpu{cpu="0"}': 0.1 + 0.2, big: 1e300, tiny: 5e-324 }),
         labels: { os: 'linux', odd: 'a"b\\c\n€' },
@@ -46,7 +46,7 @@ export function describeMetricsStore(name: string, open: () => Promise<MetricsSt
       expect(found && toPlain(found)).toEqual(toPlain(report));
     });
 
-    test('tells and reads back what a model does, whatever comes', { timeout: 60_000 }, async () => {
+    test('matches the model for any sequence of operations', { timeout: 60_000 }, async () => {
       await expect(checkAgainstModel(store, host('model'))).resolves.toBeUndefined();
     });
 
@@ -98,7 +98,7 @@ export function describeMetricsStore(name: string, open: () => Promise<MetricsSt
       expect(await store.host(host('unknown'))).toBeUndefined();
     });
 
-    test('keeps the first content: the same again is a duplicate, other content a conflict', async () => {
+    test('the first write wins: equal content is a duplicate, different content a conflict', async () => {
       const report = reportOf(host('twice'), NOW, { load1: 1 });
       const other = reportOf(host('twice'), NOW, { load1: 2 });
       expect(await store.write([report], FOR_LONG)).toEqual(['written']);
@@ -106,13 +106,13 @@ export function describeMetricsStore(name: string, open: () => Promise<MetricsSt
       expect(toPlain((await store.point(host('twice'), NOW)) as Report).metrics).toEqual({ load1: 1 });
     });
 
-    test('takes a report that comes again, late, for a duplicate', async () => {
+    test('treats a late resend of a report as a duplicate', async () => {
       const report = reportOf(host('late'), NOW, { load1: 1 });
       await store.write([report], FOR_LONG);
       expect(await store.write([{ ...report, late: true }], FOR_LONG)).toEqual(['duplicate']);
     });
 
-    test('tells outcomes in the order of the reports, whatever hosts they are of', async () => {
+    test('returns outcomes in the order of the reports, across hosts', async () => {
       const a = reportOf(host('order-a'), NOW, { x: 1 });
       const b = reportOf(host('order-b'), NOW, { x: 1 });
       await store.write([b], FOR_LONG);
@@ -136,7 +136,7 @@ export function describeMetricsStore(name: string, open: () => Promise<MetricsSt
       expect(await range(11, 20)).toEqual([]);
     });
 
-    test('keeps hosts apart whose names are close', async () => {
+    test('keeps hosts with similar names apart', async () => {
       const names = ['a', 'a:1', 'a%3A1', '{a}', 'a}', 'ä', 'a ', 'A'].map(host);
       await store.write(
         names.map((id, i) => reportOf(id, NOW, { x: i })),
@@ -146,7 +146,7 @@ export function describeMetricsStore(name: string, open: () => Promise<MetricsSt
       expect(found.map((report) => report && toPlain(report).metrics['x'])).toEqual(names.map((_, i) => i));
     });
 
-    test('knows a host by its oldest, newest and latest report, in any order', async () => {
+    test('tracks the oldest and newest report of a host, in any write order', async () => {
       const id = host('meta');
       const labelled = { ...reportOf(id, NOW + 5, { x: 5 }), labels: { rack: 'r1' } };
       const newest = async (): Promise<unknown> => {
@@ -162,7 +162,7 @@ export function describeMetricsStore(name: string, open: () => Promise<MetricsSt
       expect(await newest()).toEqual({ ...known, lastSeen: NOW + 7, latest: { x: 7 } });
     });
 
-    test('lists hosts, the one seen last first, in pages', async () => {
+    test('lists hosts in pages, most recently seen first', async () => {
       const future = NOW * 2;
       await store.write(
         [1, 2, 3].map((n) => reportOf(host(`list-${n}`), future + n, { x: n })),
@@ -172,7 +172,7 @@ export function describeMetricsStore(name: string, open: () => Promise<MetricsSt
       expect((await store.hostIds(2, 1))[0]).toBe(host('list-1'));
     });
 
-    test('forgets reports after their lifetime, and the host keeps its latest', async () => {
+    test('expires reports after their retention, and keeps the latest report of the host', async () => {
       const id = host('expiring');
       await store.write([reportOf(id, NOW, { x: 1 })], lasting(50, NOW));
       await vi.waitFor(async () => expect(await store.point(id, NOW)).toBeUndefined(), { timeout: 3_000 });
@@ -181,7 +181,7 @@ export function describeMetricsStore(name: string, open: () => Promise<MetricsSt
       expect(await store.write([reportOf(id, NOW, { x: 2 })], FOR_LONG)).toEqual(['written']);
     });
 
-    test('does not write what is older than its lifetime, and a late write prolongs none', async () => {
+    test('does not write an expired report, and a late write extends no lifetime', async () => {
       const id = host('old');
       const reports = [-70, -60, -59.9, 0].map((age) => reportOf(id, NOW + age, { x: age }));
       const outcomes = await store.write(reports, { retentionMs: 60_000, nowMs: NOW * 1_000 });
@@ -217,7 +217,7 @@ export function describeMetricsStore(name: string, open: () => Promise<MetricsSt
       expect(await page(8.5, 2)).toEqual([9]);
     });
 
-    test('forgets a host with all that is stored of it, and no other', async () => {
+    test('deletes all data of a host, and of no other host', async () => {
       const [gone, kept] = [host('gone'), host('gone-not')];
       const reports = [gone, kept].flatMap((id) =>
         [NOW - 3_600, NOW].map((at) => reportOf(id, at, { x: 1 })),
@@ -233,7 +233,7 @@ export function describeMetricsStore(name: string, open: () => Promise<MetricsSt
       expect((await store.host(gone))?.firstSeen).toBe(NOW);
     });
 
-    test('takes a batch of a thousand reports with many schemas', async () => {
+    test('accepts a batch of a thousand reports with many schemas', async () => {
       const reports = Array.from({ length: 1_000 }, (_, i) =>
         reportOf(host(`many-${i % 50}`), NOW + i, { [`m${i % 7}`]: i }),
       );
@@ -241,7 +241,7 @@ export function describeMetricsStore(name: string, open: () => Promise<MetricsSt
       expect((await store.range(host('many-3'), NOW, NOW + 1_000, 100)).reports).toHaveLength(20);
     });
 
-    test('has an identity that stays', async () => {
+    test('has a stable identity', async () => {
       expect(await store.identity()).toEqual(await store.identity());
     });
   });

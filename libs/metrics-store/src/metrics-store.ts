@@ -1,74 +1,75 @@
 /**
- * The report store as a port: Redis, an embedded database and memory pass one contract suite (libs/testing).
+ * The report store interface. The Redis, embedded and in-memory stores pass the same contract suite.
  *
- * 1. (hostId, timestamp) is the key and the first content stays: equal content again is a duplicate, other
- *    content a conflict. Writing what is stored already is harmless, so a write whose reply was lost is
- *    simply written again.
- * 2. A report lives until its own time plus the retention, however late it was written, and is found all that
- *    time; one that is older is not written, and an expired one is never returned.
- * 3. `write` resolves only when every report has its outcome; it rejects when the outcome of any is unknown.
- * 4. What a log has before the deletion of a host is not written after it.
+ * 1. The key is (hostId, timestamp), and the first write wins: equal content is a duplicate, different
+ * content a conflict. Writes are idempotent, so a write whose reply was lost can be retried.
+ * 2. A report is readable until its timestamp plus the retention, however late it was written. An expired
+ * report is neither written nor returned.
+ * 3. `write` resolves only when every report has an outcome, and rejects if any outcome is unknown.
+ * 4. A report that precedes a host's deletion in the log is never written after that deletion.
  */
 import type { Labels, MetricSelection, Report } from '@ringwatch/metrics';
 import type { LogPosition } from '@ringwatch/redis-keyspace';
 
-/** Another report was there first and stays. */
+/** A different report with the same key was stored first, and is kept. */
 export interface Conflict {
-  /** Undefined when it cannot be read. */
+  /** The stored report, or undefined if it is unreadable. */
   readonly kept: Report | undefined;
 }
 
 /**
- * `expired`: its lifetime is over, or its host was deleted after it. `refused`: it can never be stored
- * here, so trying again is of no use.
+ * `expired`: the report is past its retention, or its host was deleted later. `refused`: this store can never
+ * accept the report, so do not retry.
  */
 export type WriteOutcome = 'written' | 'duplicate' | 'expired' | 'refused' | Conflict;
 
 export interface WriteOptions {
-  /** How long reports live after their own time, milliseconds; or that of each host. */
+  /** The retention in milliseconds, counted from each report's timestamp, or a function of the host. */
   readonly retentionMs: number | ((hostId: string) => number);
-  /** The time by which that counts, Unix milliseconds. Default: now, as the store's clock has it. */
+  /** The current time for retention, in Unix milliseconds. Default: the store's clock. */
   readonly nowMs?: number;
-  /** Where a log has the reports; a store of one process does not need it. */
+  /** The log position of the reports. A single-process store does not need it. */
   readonly logged?: LogPosition;
   /**
-   * As {@link MetricsStore.identity} told it: a store that is another one by now is not written to, because
-   * it may lack what was written before. Default: any.
+   * The expected result of {@link MetricsStore.identity}. If the identity has changed, the write fails,
+   * because the store may have lost earlier writes. Default: any identity.
    */
   readonly to?: StoreIdentity;
   /**
-   * False while no caller waits for it: a store in this process then leaves half of the time to other work.
-   * Default: true.
+   * Returns false while no caller is waiting for the write. An in-process store then leaves half of the time
+   * to other work. Default: true.
    */
   readonly isUrgent?: () => boolean;
 }
 
-/** What the store knows of a host. */
+/** The stored metadata of a host. */
 export interface StoredHost {
   readonly hostId: string;
-  /** Unix seconds of the oldest and of the newest report that was ever stored, by their own timestamps. */
+  /** The timestamps of the oldest and newest reports ever stored, in Unix seconds. */
   readonly firstSeen: number;
   readonly lastSeen: number;
   readonly labels: Labels | undefined;
-  /** The newest report; outlives the report itself. */
+  /** The newest report. It is kept here even after it has expired. */
   readonly latest: Report;
 }
 
 /** Reports of a host, oldest first. */
 export interface StoredRange {
   readonly reports: readonly Report[];
-  /** What is stored in the range but cannot be read, a sentence for each; it takes no place of the limit. */
+  /** One message per unreadable value in the range. These do not count towards the limit. */
   readonly unreadable: readonly string[];
-  /** All that was there so long ago is in it, milliseconds. Absent: it is of this moment. */
+  /** An upper bound on how stale the result is, in milliseconds. Absent if it is current. */
   readonly stalenessMs?: number;
   /**
-   * The store had no room for what is dated before, Unix seconds. Absent: nothing of the range has gone so.
+   * Reports before this time (Unix seconds) were dropped for lack of space. Absent if the range is
+   * unaffected.
    */
   readonly keptSince?: number;
 }
 
 /**
- * Another server may lack what the one before acknowledged last; with other data all that was stored is gone.
+ * A different `server` may have lost the most recently acknowledged writes. Different `data` means that all
+ * stored data is gone.
  */
 export interface StoreIdentity {
   readonly server: string;
@@ -77,18 +78,18 @@ export interface StoreIdentity {
 
 export interface MetricsStore {
   readonly kind: 'redis' | 'embedded' | 'memory';
-  /** What an operator should change about the store, in words; undefined when all is well. */
+  /** A warning for the operator about the store's configuration, or undefined if there is none. */
   readonly caveat?: string | undefined;
   /**
-   * Outcomes in the order of `reports`. @throws {Fault} `unavailable` when the store does not answer or is
-   * full.
+   * Writes reports and returns their outcomes in the same order.
+   * @throws {Fault} `unavailable` if the store is unreachable or full.
    */
   write(reports: readonly Report[], options: WriteOptions): Promise<readonly WriteOutcome[]>;
   /** The report of `hostId` at exactly `timestamp` (Unix seconds). */
   point(hostId: string, timestamp: number): Promise<Report | undefined>;
   /**
-   * Reports with start <= timestamp < end (Unix seconds), oldest first, at most `limit`; fewer only when
-   * there are no more. With `select` a store may leave out other metrics.
+   * Returns up to `limit` reports with start <= timestamp < end (Unix seconds), oldest first. A shorter
+   * result means that there are no more. With `select`, a store may omit the other metrics.
    */
   range(
     hostId: string,
@@ -98,26 +99,28 @@ export interface MetricsStore {
     select?: MetricSelection,
   ): Promise<StoredRange>;
   host(hostId: string): Promise<StoredHost | undefined>;
-  /** Ids of all hosts, the one seen last first; `offset` and `limit` page. */
+  /** Returns a page of host IDs, most recently seen first. */
   hostIds(offset: number, limit: number): Promise<string[]>;
   /**
-   * Deletes all that is stored of these hosts; those that are not there are fine. @throws as {@link write}.
-   * @param deleted where a log has the deletion.
+   * Deletes all data of these hosts, ignoring unknown ones. @throws as {@link write}.
+   * @param deleted the log position of the deletion.
    * @param to as for {@link write}.
    */
   forget(hostIds: readonly string[], deleted?: LogPosition, to?: StoreIdentity): Promise<void>;
-  /** Who it is: up to a second ago, or now when `isFresh`. */
+  /** Returns the store's identity, which may be cached for a second unless `isFresh` is set. */
   identity(isFresh?: boolean): Promise<StoreIdentity>;
   close(): Promise<void>;
 }
 
-/** What a report has left of its lifetime, milliseconds; none when it is 0 or less. */
+/** Returns a report's remaining lifetime in milliseconds. Zero or less means that it has expired. */
 export function leftMsOf(report: Report, options: WriteOptions, ownNowMs: number): number {
   const { timestamp, hostId } = report;
   return timestamp * 1_000 + retentionMsOf(options, hostId) - writtenAtMs(report, options, ownNowMs);
 }
 
-/** The time by which a report's lifetime counts, Unix milliseconds: not before its own, if that has come. */
+/**
+ * Returns the time from which the remaining lifetime counts, in Unix ms: at least a past report's own time.
+ */
 export function writtenAtMs({ timestamp }: Report, { nowMs }: WriteOptions, ownNowMs: number): number {
   return Math.max(nowMs ?? ownNowMs, Math.min(timestamp * 1_000, ownNowMs));
 }

@@ -1,4 +1,4 @@
-/** The program of a `PackThread`: it answers each job with its chunks, in the order in which they came. */
+/** The worker of a `PackThread`. It replies to each job with its chunks, in the order received. */
 import { parentPort } from 'node:worker_threads';
 import { encodeChunkTable } from '@ringwatch/metrics';
 import type { PackAnswer, PackJob } from './embedded/pack-thread.ts';

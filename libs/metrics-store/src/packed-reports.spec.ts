@@ -20,7 +20,7 @@ function windowOf(stored: readonly Uint8Array[]): PackedWindow {
   );
 }
 
-test('the same reports merged give the same bytes, in whatever parts they came', () => {
+test('merging the same reports yields the same bytes, however they were split', () => {
   const parts = fc.array(fc.array(fc.nat(39), { minLength: 1 }), { minLength: 1 });
   fc.assert(
     fc.property(parts, (times) => {
@@ -38,7 +38,7 @@ test('the same reports merged give the same bytes, in whatever parts they came',
   );
 });
 
-test('a report keeps its own lifetime when it is merged, and is gone when that is over', () => {
+test('a merged report keeps its own lifetime and expires with it', () => {
   const stored = [
     ...packReports([report(2), report(6)], 2_000),
     ...packReports([report(4)], 3_000),

@@ -1,9 +1,9 @@
 /**
- * Reports of one host as chunks, for the stores that keep packed history. Each window of
- * {@link CHUNK_WINDOW_SECONDS} has chunks of its own; of several the first that has a timestamp counts.
+ * Converts a host's reports to and from chunks, for the stores of packed history. Each window of {@link
+ * CHUNK_WINDOW_SECONDS} has its own chunks. If several contain a timestamp, the first one wins.
  *
- * 1. Merging the same reports gives the same bytes, in whatever parts they came.
- * 2. A report keeps its own lifetime when it is merged.
+ * 1. Merging the same reports yields the same bytes, however they were split into writes.
+ * 2. Merging preserves the lifetime of each report.
  *
  * Tested by packed-reports.spec.ts.
  */
@@ -24,14 +24,14 @@ import {
 import { chunkWindowStart } from '@ringwatch/redis-keyspace';
 import { leftMsOf, retentionMsOf, type WriteOptions, type WriteOutcome } from './metrics-store.ts';
 
-/** Clocks that differ by less are taken for equal. */
+/** Clocks that differ by less than this are treated as equal. */
 const SAME_TIME_MS = 30_000;
 const LIFETIME_SECONDS_MAX = 2 ** 32 - 1;
-/** A chunk of so many reports takes hardly more for each than a larger one. */
+/** With this many rows, a chunk is nearly as compact per report as a larger one. */
 const ROWS_ENOUGH = 50;
 
 /**
- * How long reports of a host live after their own time, seconds; `ownNowMs` is what the store's clock says.
+ * Returns the lifetime of a host's reports in seconds, from their timestamps. `ownNowMs` is the store's time.
  */
 export function lifetimeOf(hostId: string, options: WriteOptions, ownNowMs: number): number {
   const aheadMs = ownNowMs - (options.nowMs ?? ownNowMs);
@@ -39,19 +39,19 @@ export function lifetimeOf(hostId: string, options: WriteOptions, ownNowMs: numb
   return Math.min(Math.max(Math.ceil(lifetimeMs / 1_000), 0), LIFETIME_SECONDS_MAX);
 }
 
-/** Reports of a call that are packed together: of one host and one window, by their places in the call. */
+/** The reports of one host and window in a write, which are packed together. `places` are their indices. */
 export interface Batch {
   readonly hostId: string;
   readonly window: number;
   readonly places: number[];
-  /** All of them as chunks, where a `PackThread` has made those. */
+  /** The chunks of the whole batch, if a `PackThread` packed it ahead. */
   readonly ahead?: { readonly chunks: readonly PackedChunk[]; readonly lifetimeSeconds: number };
 }
 
-/** A batch is some milliseconds of work. */
+/** Limits a batch to a few milliseconds of work. */
 const BATCH_REPORTS_MAX = 2_000;
 
-/** Parts reports by host and window; those of a host stay in their order. */
+/** Groups reports by host and window, preserving the order of each host's reports. */
 export function batchesOf(reports: readonly Report[], windowSeconds: number): Batch[] {
   const batches: Batch[] = [];
   const open = new Map<string, Batch>();
@@ -69,17 +69,18 @@ export function batchesOf(reports: readonly Report[], windowSeconds: number): Ba
   return batches;
 }
 
-/** Reports that are to be packed, and what is told of them. */
+/** The reports of one write, and their outcomes. */
 export interface WriteCall {
   readonly reports: readonly Report[];
   readonly options: WriteOptions;
-  /** By the place of each. */
+  /** Indexed like `reports`. */
   readonly outcomes: WriteOutcome[];
 }
 
 /**
- * Tells the outcomes of a batch. @returns its reports that are new, and all that are stored when these are.
- * @param find what is stored of a timestamp already.
+ * Records the outcomes of a batch.
+ * @param find returns the stored report with a timestamp.
+ * @returns the new reports (`fresh`), and the new and duplicate ones together (`stored`).
  */
 export function admitBatch(
   { reports, options, outcomes }: WriteCall,
@@ -107,21 +108,21 @@ export function admitBatch(
   return { fresh, stored };
 }
 
-/** A chunk as it is written. */
+/** An encoded chunk. */
 export interface PackedChunk {
   readonly bytes: Buffer;
   /** When its last report expires, Unix seconds. */
   readonly expirySeconds: number;
 }
 
-/** Packs reports of one host, each of another time, into as few chunks as can be. */
+/** Packs one host's reports, which must have distinct timestamps, into as few chunks as possible. */
 export function packReports(reports: readonly Report[], lifetimeSeconds: number): PackedChunk[] {
   return chunkRowsOf(reports).map((rows) =>
     packedChunk(encodeChunk(rows, lifetimeSeconds), rows, lifetimeSeconds),
   );
 }
 
-/** As {@link packReports}, for the reports of a batch that {@link admitBatch} found new. */
+/** Like {@link packReports}, for the reports of a batch that {@link admitBatch} found to be new. */
 export function packFresh(
   { places, ahead }: Batch,
   fresh: readonly Report[],
@@ -131,7 +132,7 @@ export function packFresh(
   return isPacked ? ahead.chunks : packReports(fresh, lifetimeSeconds);
 }
 
-/** The reports of each chunk that {@link packReports} makes. */
+/** Splits reports into the rows of the chunks that {@link packReports} creates. */
 export function chunkRowsOf(reports: readonly Report[]): (readonly Report[])[] {
   const parts: (readonly Report[])[] = [];
   for (const alike of isAlikeInOrder(reports) ? [reports] : bySchema(reports)) {
@@ -145,7 +146,7 @@ export function packedChunk(bytes: Buffer, rows: readonly Report[], lifetimeSeco
   return { bytes, expirySeconds: (rows.at(-1) as Report).timestamp + lifetimeSeconds };
 }
 
-/** True of most: they have one schema and ascend in time. */
+/** Detects the common case: a single schema and ascending timestamps. */
 function isAlikeInOrder(reports: readonly Report[]): boolean {
   for (let i = 1; i < reports.length; i++) {
     const [before, report] = [reports[i - 1] as Report, reports[i] as Report];
@@ -154,7 +155,7 @@ function isAlikeInOrder(reports: readonly Report[]): boolean {
   return reports.length > 0;
 }
 
-/** The reports of each schema, ascending in time. */
+/** Groups reports by schema, and sorts each group by timestamp. */
 function bySchema(reports: readonly Report[]): (readonly Report[])[] {
   const lists = new Map<string, Report[]>();
   for (const report of reports) listOf(lists, report.schema.hash).push(report);
@@ -163,7 +164,7 @@ function bySchema(reports: readonly Report[]): (readonly Report[])[] {
     .map((hash) => listOf(lists, hash).sort((a, b) => a.timestamp - b.timestamp));
 }
 
-/** The list under `key`, made when it is missing. */
+/** Returns the list under `key`, creating it if needed. */
 function listOf<K, T>(lists: Map<K, T[]>, key: K): T[] {
   const known = lists.get(key);
   if (known !== undefined) return known;
@@ -186,15 +187,15 @@ interface StoredChunk {
   readonly schema: Schema;
 }
 
-/** What is stored of a host in one window. */
+/** The stored chunks of one host in one window. */
 export class PackedWindow {
-  /** What cannot be read, a sentence for each chunk. */
+  /** One message per unreadable chunk. */
   readonly unreadable: string[] = [];
   readonly #chunks: StoredChunk[] = [];
 
   /**
-   * @param stored its chunks, the first that was written first.
-   * @param schemaOf the schema of a hash. @throws {Fault} `data_loss` when it is lost.
+   * @param stored the chunks, in the order in which they were written.
+   * @param schemaOf returns the schema with a hash, or throws `data_loss` if it is missing.
    */
   constructor(
     private readonly hostId: string,
@@ -211,17 +212,17 @@ export class PackedWindow {
     }
   }
 
-  /** Timestamp of the newest report, whether it still lives; -Infinity when there is none. */
+  /** The timestamp of the newest report, expired or not, or -Infinity if there is none. */
   get newest(): number {
     return Math.max(Number.NEGATIVE_INFINITY, ...this.#chunks.map(({ chunk }) => lastOf(chunk)));
   }
 
-  /** The report of exactly `timestamp` (Unix seconds) that lives at `nowMs`. */
+  /** Returns the report at exactly `timestamp` (Unix seconds), unless it has expired at `nowMs`. */
   find(timestamp: number, nowMs: number): Report | undefined {
     return this.reports(timestamp, justAfter(timestamp), nowMs).find((one) => one.timestamp === timestamp);
   }
 
-  /** As {@link find} for many: what is there is unpacked once, as soon as one of them is found. */
+  /** Like {@link find}, for repeated lookups. The window is unpacked once, on the first hit. */
   finder(nowMs: number): (timestamp: number) => Report | undefined {
     let living: ReadonlyMap<number, Report> | undefined;
     return (timestamp) => {
@@ -234,7 +235,7 @@ export class PackedWindow {
     };
   }
 
-  /** Those with start <= timestamp < end (Unix seconds) that live at `nowMs`, oldest first. */
+  /** Returns the unexpired reports with start <= timestamp < end (Unix seconds), oldest first. */
   reports(start: number, end: number, nowMs: number, select?: MetricSelection): Report[] {
     const living = this.#chunks.map((stored) => this.#livingOf(stored, nowMs, { start, end, select }));
     if (living.length === 1) return living[0] as Report[];
@@ -243,9 +244,9 @@ export class PackedWindow {
     return [...first.values()].sort((a, b) => a.timestamp - b.timestamp);
   }
 
-  /** The same reports in fewer chunks; undefined when that is hardly worth it. */
+  /** Repacks the reports into fewer chunks. Returns undefined if the gain would be small. */
   merged(nowMs: number): PackedChunk[] | undefined {
-    if (this.unreadable.length > 0 || this.#isGood()) return undefined;
+    if (this.unreadable.length > 0 || this.#isCompact()) return undefined;
     const taken = new Set<number>();
     const byLifetime = new Map<number, Report[]>();
     for (const stored of this.#chunks) {
@@ -265,8 +266,8 @@ export class PackedWindow {
     return unpackReports(this.hostId, chunk, schema, { ...options, start: Math.max(start, bornAfter) });
   }
 
-  /** True when each chunk is large enough, and all are one after the other. */
-  #isGood(): boolean {
+  /** True if every chunk is large enough and no chunks overlap in time. */
+  #isCompact(): boolean {
     if (this.#chunks.length < 2) return true;
     const spans = this.#chunks.map(({ chunk }) => {
       const timestamps = chunk.timestamps();

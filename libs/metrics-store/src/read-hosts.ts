@@ -1,6 +1,6 @@
 /**
- * Ranges of many hosts as a stream of pages, host after host. Of the hosts that follow a few first pages are
- * read ahead, however slow the reader is: so much is in memory at most.
+ * Streams a time range of many hosts as pages, one host after another. The first pages of the next few hosts
+ * are prefetched, which bounds memory use however slow the consumer is.
  */
 import { checkIntegers } from '@ringwatch/kernel';
 import { justAfter } from '@ringwatch/metrics';
@@ -11,13 +11,13 @@ export interface ReadHostsOptions {
   /** start <= timestamp < end, Unix seconds. */
   readonly start: number;
   readonly end: number;
-  /** Reports in a page, 1 to 10,000. Default 1,000. */
+  /** Reports per page, 1 to 10,000. Default 1,000. */
   readonly pageReports?: number;
-  /** Hosts that are read ahead, 0 to 64. Default 4. */
+  /** The number of hosts to prefetch, 0 to 64. Default 4. */
   readonly ahead?: number;
 }
 
-/** Some reports of one host, oldest first; the next page goes on after them. */
+/** A page of one host's reports, oldest first. The next page continues after the last of them. */
 export interface HostPage extends StoredRange {
   readonly hostId: string;
 }
@@ -27,7 +27,7 @@ const PAGE_REPORTS_MAX = 10_000;
 const AHEAD = 4;
 const AHEAD_MAX = 64;
 
-/** @throws {Fault} `invalid_argument` for the options; as `MetricsStore.range`. */
+/** @throws {Fault} `invalid_argument` for invalid options; otherwise as `MetricsStore.range`. */
 export async function* readHosts(
   store: Pick<MetricsStore, 'range'>,
   { hostIds, start, end, pageReports = PAGE_REPORTS, ahead = AHEAD }: ReadHostsOptions,
@@ -38,7 +38,7 @@ export async function* readHosts(
   );
   const read = (hostId: string, from: number): Promise<StoredRange> => {
     const page = store.range(hostId, from, end, pageReports);
-    // It is thrown when its turn comes, if that does.
+    // The error is thrown when the page is consumed, which may never happen.
     page.catch(() => undefined);
     return page;
   };

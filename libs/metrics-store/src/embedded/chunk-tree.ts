@@ -1,11 +1,11 @@
 /**
- * The chunks of the embedded store, by window and host: what is written together lies together, and what
- * expires is at the front. All that changes them belongs into a transaction.
+ * The chunks of the embedded store, keyed by window and host. Chunks that are written together are adjacent,
+ * and the oldest are at the front. Every mutation must run inside a transaction.
  *
- * 1. Of a window's chunks the first that has a timestamp counts, so they are read in the order of their
- *    serials.
- * 2. Work in parts remembers where it was; what it has done already it finds done.
- * 3. A window is read for what has expired when its next chunk does, not each second.
+ * 1. If several chunks of a window contain a timestamp, the first one wins, so chunks are read in serial
+ * order.
+ * 2. Incremental work remembers its position, and repeating a step is harmless.
+ * 3. A window is scanned for expired chunks only when its next chunk expires.
  *
  * Tested by embedded-store.spec.ts and libs/metrics-store/src/metrics-store.spec.ts.
  */
@@ -20,17 +20,17 @@ type ChunkKey = [window: number, hostId: string, serial: number];
 type HostKey = [window: number, hostId: string];
 type ExpiryKey = [expirySeconds: number, window: number];
 
-/** Windows that are over for so long are merged: late reports mostly come before. */
+/** A window is merged this long after it ends, by which time most late reports have arrived. */
 const SETTLED_SECONDS = 60;
-/** Under this the last serial is kept: the clock may be set back while nothing runs. */
+/** The key of the last serial. It is persisted because the clock may be set back between runs. */
 const SERIAL = 'serial';
-/** Keys that are looked at together. */
+/** Keys per scan step. */
 const PAGE = 1_000;
 /** The limits of one page of a read, which holds the event loop for a fraction of a millisecond. */
 const PAGE_BYTES = 256 * 1024;
 const PAGE_WINDOWS = 48;
 
-/** Of what lmdb says of a tree, the pages. */
+/** The page counts in lmdb's statistics of a tree. */
 interface TreeStats {
   readonly pageSize: number;
   readonly treeBranchPageCount: number;
@@ -49,14 +49,14 @@ export class ChunkTree {
   readonly #chunks: Database<Buffer, ChunkKey>;
   readonly #unmerged: Database<string, HostKey>;
   readonly #expiries: Database<string, ExpiryKey>;
-  /** By window when its next chunk expires, as {@link #expiries} has it. */
+  /** The next chunk expiry of each window: the inverse index of {@link #expiries}. */
   readonly #due: Database<number, number>;
-  /** Next expiries by window; what a failed transaction leaves does no harm. */
+  /** Next expiries that are not yet persisted, by window. Leftovers of a failed transaction are harmless. */
   readonly #unnoted = new Map<number, number>();
   #serial: number;
-  /** The chunk that a sweep goes on with. */
+  /** The chunk at which the current sweep resumes. */
   #sweepFrom: ChunkKey | undefined;
-  /** What expires next in its window, of what it has passed. */
+  /** The earliest expiry among the chunks that the sweep has passed in its current window. */
   #sweepNext = Infinity;
 
   constructor(private readonly options: ChunkTreeOptions) {
@@ -68,17 +68,17 @@ export class ChunkTree {
     this.#due = root.openDB({ name: 'window-due', encoding: 'json' });
   }
 
-  /** Starts of the windows that have chunks of a host and reach into start <= time < end, ascending. */
+  /** Yields the starts of the windows that overlap [start, end) and have chunks of the host, ascending. */
   *windowsOf(hostId: string, start: number, end: number): Generator<number, void, undefined> {
-    for (const [window, isItsOwn] of this.#search(hostId, start, end)) if (isItsOwn) yield window;
+    for (const [window, hasChunks] of this.#search(hostId, start, end)) if (hasChunks) yield window;
   }
 
-  /** The windows that are looked into for a host, and whether it has chunks there. */
+  /** Yields each window that the search visits, and whether the host has chunks in it. */
   *#search(
     hostId: string,
     start: number,
     end: number,
-  ): Generator<readonly [window: number, isItsOwn: boolean], void, undefined> {
+  ): Generator<readonly [window: number, hasChunks: boolean], void, undefined> {
     const { windowSeconds } = this.options;
     let window = chunkWindowStart(Math.max(start, 0), windowSeconds);
     while (window < end) {
@@ -89,7 +89,7 @@ export class ChunkTree {
     }
   }
 
-  /** What is stored of a host in a window. */
+  /** Reads the chunks of a host in one window. */
   read(hostId: string, window: number): PackedWindow {
     const stored = Array.from(this.#chunks.getRange(spanOf(hostId, window)), ({ value }) => value);
     return new PackedWindow(hostId, stored, this.options.schemaOf);
@@ -131,7 +131,7 @@ export class ChunkTree {
     }
   }
 
-  /** Says when the first of what was added expires, and which serials are taken. */
+  /** Persists the earliest expiry of the added chunks, and the last serial. */
   noteExpiries(): void {
     for (const [window, expiry] of this.#unnoted) {
       const due = this.#due.get(window) ?? Infinity;
@@ -148,7 +148,7 @@ export class ChunkTree {
     else this.#due.removeSync(window);
   }
 
-  /** It may be worth merging a window once it is over. */
+  /** Marks a window as a candidate for merging once it has ended. */
   markUnmerged(hostId: string, window: number): void {
     this.#unmerged.putSync([window, hostId], '');
   }
@@ -158,18 +158,18 @@ export class ChunkTree {
   }
 
   /**
-   * Removes all of a host from the window `from` on, until `isOver`, but one step at least. @returns the
-   * window to go on with; undefined when nothing is left.
+   * Removes a host's chunks from window `from` onwards, until `isOver`. Always makes at least one step.
+   * @returns the window at which to resume, or undefined if nothing is left.
    */
   forget(hostId: string, from: number, isOver: () => boolean): number | undefined {
-    for (const [window, isItsOwn] of this.#search(hostId, from, Infinity)) {
-      if (isItsOwn) this.remove(hostId, window);
+    for (const [window, hasChunks] of this.#search(hostId, from, Infinity)) {
+      if (hasChunks) this.remove(hostId, window);
       if (isOver()) return window + this.options.windowSeconds;
     }
     return undefined;
   }
 
-  /** True when a window may be merged. */
+  /** True if a window ended long enough ago to be merged. */
   isOver(window: number): boolean {
     return window < this.#mergeEnd()[0];
   }
@@ -179,7 +179,7 @@ export class ChunkTree {
     return this.#unmerged.getKeysCount({ end: this.#mergeEnd(), limit: 1 }) > 0;
   }
 
-  /** Merges windows that are over, until `isOver`. True when there is more to do. */
+  /** Merges ended windows until `isOver`. Returns true if work remains. */
   merge(isOver: () => boolean): boolean {
     const nowMs = this.options.clock.nowMs();
     for (const key of Array.from(this.#unmerged.getKeys({ end: this.#mergeEnd(), limit: PAGE }))) {
@@ -202,7 +202,7 @@ export class ChunkTree {
   }
 
   /**
-   * Removes chunks that have expired, until `isOver`. @returns how many reports, and whether there is more.
+   * Removes expired chunks until `isOver`. @returns the number of reports removed, and whether work remains.
    */
   sweep(isOver: () => boolean): { readonly swept: number; readonly isMore: boolean } {
     const nowMs = this.options.clock.nowMs();
@@ -226,27 +226,27 @@ export class ChunkTree {
         this.#chunks.removeSync(chunkKey);
       }
       this.#sweepFrom = undefined;
-      // An earlier release noted each second.
+      // Earlier releases stored an expiry entry for every second. Those extra entries are only removed.
       if (this.#due.get(window) === due) this.#noteDue(window, due, this.#sweepNext);
       else this.#expiries.removeSync(key);
     }
     return { swept, isMore: this.isSweepDue() };
   }
 
-  /** A part of a sweep was not written: it begins anew. */
-  sweepAnew(): void {
+  /** Restarts the sweep, after one of its transactions failed. */
+  restartSweep(): void {
     this.#sweepFrom = undefined;
   }
 
-  /** What all chunks take in the database. */
+  /** The disk space that all chunks use. */
   get bytes(): number {
     const stats = this.#chunks.getStats() as TreeStats;
     return stats.pageSize * (stats.treeBranchPageCount + stats.treeLeafPageCount + stats.overflowPages);
   }
 
   /**
-   * Removes chunks of the oldest window, until `isOver`; one that still goes on stays. @returns when the next
-   * one begins, Unix seconds; undefined when nothing was removed.
+   * Removes chunks of the oldest window until `isOver`. A window that is still open is never removed.
+   * @returns the start of the next window in Unix seconds, or undefined if nothing was removed.
    */
   dropOldest(isOver: () => boolean): number | undefined {
     const { clock, windowSeconds } = this.options;
@@ -260,7 +260,7 @@ export class ChunkTree {
     return next;
   }
 
-  /** Only what begins before is over. */
+  /** The exclusive upper bound of the windows that can be merged. */
   #mergeEnd(): HostKey {
     const { clock, windowSeconds } = this.options;
     return [chunkWindowStart(clock.nowMs() / 1_000 - SETTLED_SECONDS, windowSeconds)] as unknown as HostKey;
@@ -270,19 +270,19 @@ export class ChunkTree {
     return [Math.floor(this.options.clock.nowMs() / 1_000) + 1] as unknown as ExpiryKey;
   }
 
-  /** Grows, over restarts too. */
+  /** Serials increase monotonically, including across restarts. */
   #nextSerial(): number {
     this.#serial = Math.max(this.#serial + 1, this.options.clock.nowMs() * 1_000);
     return this.#serial;
   }
 }
 
-/** All chunks of a host in a window. */
+/** The key range of a host's chunks in one window. */
 function spanOf(hostId: string, window: number): { readonly start: ChunkKey; readonly end: ChunkKey } {
   return { start: [window, hostId, 0], end: [window, hostId, Number.MAX_VALUE] };
 }
 
-/** What cannot be read has expired. */
+/** An unreadable chunk counts as expired. */
 function lifeOf(bytes: Buffer): { readonly rows: number; readonly expiryMs: number } {
   try {
     const chunk = openChunk(bytes);

@@ -1,21 +1,22 @@
 import type { Clock, Fault, Logger } from '@ringwatch/kernel';
 
 export interface EmbeddedStoreOptions {
-  /** Folder of the database; created when missing. One process at a time. */
+  /** The database folder, created if missing. Only one process may use it at a time. */
   readonly folder: string;
   readonly clock?: Clock;
   readonly logger?: Logger;
-  /** Width of the windows of packed history, seconds. A database keeps the one that it began with. */
+  /** The window width of packed history, in seconds. An existing database keeps its original width. */
   readonly windowSeconds?: number;
   /**
-   * What packed reports may take: beyond it the oldest go. The file is a little larger. Default: no limit.
+   * The size limit of packed reports; beyond it, the oldest are dropped. The file is slightly larger.
+   * Default: no limit.
    */
   readonly bytesMax?: number;
   /**
-   * A module that imports `@ringwatch/metrics-store/worker`, or that one itself: with it large writes are
-   * packed in a thread of their own. Default: in the event loop.
+   * The URL of `@ringwatch/metrics-store/worker`, or of a module that imports it. If set, large writes are
+   * packed in a worker thread. Default: packing runs in the event loop.
    */
   readonly workerUrl?: URL;
-  /** The database can no longer be trusted: see `LmdbTransactions`. */
+  /** Called when the database has failed permanently. See `LmdbTransactions`. */
   readonly onBroken?: (fault: Fault) => void;
 }

@@ -23,9 +23,9 @@ function report(timestamp: number, value = 1): Report {
   return { ...common, timestamp, schema: schemaOf(['x']), values: packValues([value]) };
 }
 
-test('of two reports of one time in one write the second is told to be a conflict', async () => {
+test('the second of two reports with one timestamp in a write is a conflict', async () => {
   const [store] = await emptyStore();
-  // Between them lies another window.
+  // A report of another window separates them.
   const outcomes = await store.write([report(WINDOW), report(WINDOW + 601), report(WINDOW, 2)], DAY);
   expect(outcomes).toMatchObject(['written', 'written', { kept: { timestamp: WINDOW } }]);
   await store.close();
@@ -45,7 +45,7 @@ test('a window that gets late reports after it was merged is merged again', asyn
   await root.close();
 });
 
-test('a host that is deleted while its reports are written is gone with them', async () => {
+test('deleting a host also deletes its writes in flight', async () => {
   const [store] = await emptyStore();
   const writing = store.write(
     Array.from({ length: 10_000 }, (_, i) => report(WINDOW - 60_000 + 6 * i)),
@@ -56,7 +56,7 @@ test('a host that is deleted while its reports are written is gone with them', a
   await store.close();
 });
 
-test('beyond its size the oldest windows go first, and answers say so, over restarts too', async () => {
+test('above the size limit the oldest windows are dropped and reported, across restarts', async () => {
   const bytesMax = 100_000;
   const [store, folder] = await emptyStore({ bytesMax });
   const reports = madeUpReports({ host: 1, start: WINDOW - 60_000, rows: 6_600, stepSeconds: 10 });
@@ -75,7 +75,7 @@ test('beyond its size the oldest windows go first, and answers say so, over rest
   await again.close();
 });
 
-test('two calls that make room at a time let go no more than one does', async () => {
+test('two concurrent makeRoom calls drop no more than one does', async () => {
   const reports = madeUpReports({ host: 1, start: WINDOW - 60_000, rows: 6_600, stepSeconds: 10 });
   const { hostId } = reports[0] as Report;
   const left: number[] = [];
@@ -106,10 +106,10 @@ test('a window that is written again is unpacked once, not for each of its repor
   await store.close();
 });
 
-test('a host is deleted however many windows others have, and no write waits for long', async () => {
+test('deleting a host does not block writes, however many windows other hosts have', async () => {
   const [store] = await emptyStore();
   const year = { retentionMs: 366 * 86_400_000 };
-  // Looking into so many takes longer than a part of a transaction may.
+  // Scanning this many windows takes longer than one transaction's time slice.
   const others = Array.from({ length: 5_000 }, (_, i) => report(WINDOW - 600 * i));
   await store.write([...others, { ...report(WINDOW), hostId: 'b' }], year);
   await Promise.all([store.forget(['b']), store.write([{ ...report(WINDOW + 1), hostId: 'c' }], year)]);
@@ -118,7 +118,7 @@ test('a host is deleted however many windows others have, and no write waits for
   await store.close();
 });
 
-test('a window is looked through when its next chunk expires, not each second', async () => {
+test('a window is scanned when its next chunk expires, not every second', async () => {
   const [store, folder] = await emptyStore();
   for (let at = 0; at < 100; at++) await store.write([report(WINDOW + at)], DAY);
   await store.close();

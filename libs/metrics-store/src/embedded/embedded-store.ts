@@ -1,25 +1,25 @@
 /**
- * The store inside the process, on lmdb: what a deployment without Redis uses. Reports are packed into chunks
+ * The in-process store for deployments without Redis, built on lmdb. Reports are packed into chunks
  * (docs/internals/formats/chunk.md), a few for each host and window.
  *
  *     chunks    [window, hostId, serial]      → a chunk; serials grow
- *     unmerged  [window, hostId]              → ''; where there may be several small ones
+ *     unmerged  [window, hostId]              → ''; the window may have several small chunks
  *     expiries  [expiry in s, window]         → ''; when some chunk of a window expires
  *     summaries [partition, window, part]     → window summary (docs/internals/formats/summary.md)
- *     rollups   [hostId, day]                 → what a host did in the hours of a day
+ *     rollups   [hostId, day]                 → the hourly rollups of a host for one day
  *     schemas   hash                          → keys joined by "\n"
  *     hosts     hostId                        → JSON: first, last seen, labels, the newest report
- *     meta      "identity"                    → random, made with the database
+ *     meta      "identity"                    → random, created with the database
  *               "window"                      → width of the windows, seconds
- *               "kept since"                  → there was no room for what is dated before, Unix seconds
+ *               "kept since"                  → older reports were dropped for space, Unix seconds
  *
- * 1. lmdb works in the event loop: a transaction is short, and what is left goes on after what waits.
+ * 1. lmdb runs in the event loop, so transactions are short. Remaining work queues behind waiting work.
  * 2. Expired reports are invisible at once, whether swept or not.
- * 3. A report newer than all that were ever tried of its host cannot be there already, so it is written
- *    without looking.
- * 4. Memory changes after a commit, never before: what a failed one brought is brought again.
- * 5. Windows that are over are merged behind; until then all their chunks are read.
- * 6. Beyond its size the oldest windows go first, and answers say so.
+ * 3. A report that is newer than every attempted write of its host cannot be a duplicate, so it is written
+ *    without a lookup.
+ * 4. In-memory state changes only after a commit, so a retry repeats everything a failed commit wrote.
+ * 5. Ended windows are merged in the background. Until then, reads visit all their chunks.
+ * 6. Above the size limit the oldest windows are dropped, and query results report it (`keptSince`).
  */
 import { randomUUID } from 'node:crypto';
 import { type Clock, Fault, silentLogger, type Logger } from '@ringwatch/kernel';
@@ -67,13 +67,13 @@ import { StoredSchemas } from './stored-schemas.ts';
 import { Summaries } from '../summaries/summaries.ts';
 import { WaitingNotes } from './waiting-notes.ts';
 
-/** What is known once a transaction is committed. */
+/** The in-memory changes to apply once a transaction has committed. */
 interface Written {
-  /** Batches that are done. */
+  /** The number of batches written so far. */
   readonly until: number;
   readonly hosts: Map<HostEntry, KnownHost>;
   readonly schemas: Set<Schema>;
-  /** Windows that are to be merged. */
+  /** The windows that were marked for merging. */
   readonly marked: Map<HostEntry, number>;
   readonly notesSaved: () => void;
 }
@@ -103,7 +103,7 @@ export class EmbeddedStore implements MetricsStore {
   readonly #notes = new WaitingNotes((key, note) => this.#root.putSync(`note/${key}`, note));
   readonly #transactions: LmdbTransactions;
   readonly #writing = new Set<Promise<void>>();
-  /** When the deletion that was begun last is over. */
+  /** Resolves when the most recent deletion has finished. */
   #deleted: Promise<void> = Promise.resolve();
   #closed = false;
   #cancelMaintenance: (() => void) | undefined;
@@ -132,14 +132,13 @@ export class EmbeddedStore implements MetricsStore {
   }
 
   /**
-   * Opens or creates the database in `options.folder`. @throws {Fault} `data_loss` when it is damaged,
-   * `unavailable` when it cannot be opened.
+   * Opens or creates the database in `options.folder`.
+   * @throws {Fault} `data_loss` if it is corrupt, `unavailable` if it cannot be opened.
    */
   static async open(options: EmbeddedStoreOptions): Promise<EmbeddedStore> {
     checkLmdbFile(options.folder);
     try {
-      // Batches of its own making would have promises that no caller could await; we write in transactions
-      // only.
+      // lmdb's automatic batches create promises that no caller could await, so we use only transactions.
       const root = open<string, string>({
         path: options.folder,
         maxDbs: 10,
@@ -152,12 +151,15 @@ export class EmbeddedStore implements MetricsStore {
       if (root.get('window') === undefined) await root.put('window', String(windowSeconds));
       const window = Number(root.get('window'));
       if (window !== windowSeconds)
-        options.logger?.warn({ window, wanted: windowSeconds }, 'the embedded store keeps its windows');
+        options.logger?.warn(
+          { window, wanted: windowSeconds },
+          'the embedded store keeps its original window width',
+        );
       const store = new EmbeddedStore(options, identity, root);
       await store.#packRawReports();
       return store;
     } catch (error) {
-      const detail = `the embedded store in ${options.folder} does not open`;
+      const detail = `cannot open the embedded store in ${options.folder}`;
       throw new Fault('unavailable', detail, { cause: error });
     }
   }
@@ -186,7 +188,7 @@ export class EmbeddedStore implements MetricsStore {
   }
 
   forget(hostIds: readonly string[]): Promise<void> {
-    // What is being written of them goes, too; what comes after it waits.
+    // The deletion waits for writes in flight, so it covers them. Later writes wait for the deletion.
     const deleted = Promise.all([this.#deleted, ...this.#writing]).then(() => this.#forget(hostIds));
     this.#deleted = deleted.then(noop, noop);
     return deleted;
@@ -206,7 +208,7 @@ export class EmbeddedStore implements MetricsStore {
     }
   }
 
-  /** Of what it has packed of a partition; see {@link SummariesOptions}. */
+  /** Returns the summaries of a partition's packed history. See {@link SummariesOptions}. */
   summariesOf(partition: number, log: string): Summaries {
     const common = { values: this.#summaryValues, store: this, clock: this.#clock };
     return new Summaries({ ...common, windowSeconds: this.windowSeconds, partition, log });
@@ -218,7 +220,10 @@ export class EmbeddedStore implements MetricsStore {
     if (found === undefined && window.unreadable[0] !== undefined)
       throw new Fault('data_loss', window.unreadable[0]);
     if (found === undefined && timestamp < this.#keptSince)
-      throw new Fault('data_loss', 'the store had no room for what is so old');
+      throw new Fault(
+        'data_loss',
+        'the embedded store dropped reports this old to stay within its size limit',
+      );
     return found && upgradeReport(found);
   }
 
@@ -271,17 +276,17 @@ export class EmbeddedStore implements MetricsStore {
     return { server: 'embedded', data: this.#identity };
   }
 
-  /** What {@link remember} was given under `key`; '' when nothing was. */
+  /** Returns the note that {@link remember} stored under `key`, or '' if there is none. */
   recall(key: string): string {
     return this.#notes.get(key) ?? this.#root.get(`note/${key}`) ?? '';
   }
 
-  /** Keeps a note, which is saved with the next write or soon: never before what was written until now. */
+  /** Stores a note. It is persisted with the next write or within seconds, never ahead of earlier writes. */
   remember(key: string, note: string): void {
     this.#notes.set(key, note);
   }
 
-  /** Copies the database to a folder that exists, as it is at one moment. */
+  /** Copies a consistent snapshot of the database to an existing folder. */
   async copyTo(folder: string): Promise<void> {
     await this.#saveNotes();
     await this.#root.backup(folder, true);
@@ -291,7 +296,7 @@ export class EmbeddedStore implements MetricsStore {
     this.#closed = true;
     this.#cancelMaintenance?.();
     await this.#maintaining;
-    // Closing would wait for whatever broke it.
+    // Closing a broken database would hang on the failure that broke it.
     if (this.#transactions.isBroken) return this.#packer?.end();
     await Promise.all([this.#deleted, ...this.#writing]);
     await this.#packer?.end();
@@ -304,7 +309,7 @@ export class EmbeddedStore implements MetricsStore {
     let swept = 0;
     for (let isMore = this.#chunks.isSweepDue(); isMore && !this.#closed;) {
       const done = this.#transactions.run((isOver) => this.#chunks.sweep(isOver));
-      void done.catch(() => this.#chunks.sweepAnew());
+      void done.catch(() => this.#chunks.restartSweep());
       const step = await done;
       swept += step.swept;
       isMore = step.isMore;
@@ -312,38 +317,38 @@ export class EmbeddedStore implements MetricsStore {
     return swept;
   }
 
-  /** Puts together the chunks of windows that are over. */
+  /** Merges the chunks of windows that have ended. */
   async merge(): Promise<void> {
     for (let isMore = this.#chunks.isMergeDue(); isMore && !this.#closed;)
       isMore = await this.#transactions.run((isOver) => this.#chunks.merge(isOver));
   }
 
-  /** Lets the oldest windows go while there are more bytes than there may be; another call may do so, too. */
+  /** Drops the oldest windows while the store exceeds its size limit. Safe to call concurrently. */
   async makeRoom(): Promise<void> {
     while (!this.#closed && this.#chunks.bytes > this.#bytesMax) {
       const next = await this.#transactions.run((isOver) => {
         const dropped = this.#chunks.bytes > this.#bytesMax ? this.#chunks.dropOldest(isOver) : undefined;
-        // A late report may have come to a window that had gone already.
+        // A late report may have recreated a window that was already dropped.
         const since = dropped && Math.max(dropped, this.#keptSince);
         if (since !== undefined) this.#root.putSync(KEPT_SINCE, String(since));
         return since;
       });
       if (next === undefined) return;
       if (next > this.#keptSince)
-        this.#logger.warn({ keptSince: next }, 'the embedded store is full: its oldest reports go');
+        this.#logger.warn({ keptSince: next }, 'the embedded store is full; dropping its oldest reports');
       this.#keptSince = next;
     }
   }
 
-  /** What was written before there was packed history lives on as that does. */
+  /** Migrates the raw reports of an earlier release to packed history, with the history retention. */
   async #packRawReports(): Promise<void> {
     const decode = (hostId: string, columns: Buffer): Report => this.#schemas.decode(hostId, columns);
     const lifetime = { retentionMs: DEFAULT_RETENTION.historyMs };
     const packed = await packRawReports(this.#root, decode, (reports) => this.write(reports, lifetime));
-    if (packed > 0) this.#logger.info({ packed }, 'the reports of an earlier release are packed');
+    if (packed > 0) this.#logger.info({ packed }, 'packed the raw reports of an earlier release');
   }
 
-  /** In a transaction: batches from `from` on. */
+  /** Writes batches, starting at index `from`. Must run inside a transaction. */
   #writeFrom(call: WriteCall, batches: readonly Batch[], from: number, isOver: () => boolean): Written {
     const hosts = new Map<HostEntry, KnownHost>();
     const schemas = new Set<Schema>();
@@ -364,7 +369,7 @@ export class EmbeddedStore implements MetricsStore {
         schemas.add(schema);
       }
       this.#chunks.add(hostId, window, packFresh(batch, fresh, lifetimeOf(hostId, call.options, nowMs)));
-      // A window that had reports before may have a chunk for each call.
+      // A window that already had reports may now have one chunk per write, so mark it for merging.
       const isMarked = (marked.get(host) ?? host.unmergedWindow) === window && !this.#chunks.isOver(window);
       if (known !== undefined && known.lastSeen >= window && !isMarked) {
         this.#chunks.markUnmerged(hostId, window);
@@ -391,8 +396,8 @@ export class EmbeddedStore implements MetricsStore {
       this.#maintaining = this.#maintain()
         .catch(async (error: unknown) => {
           this.#logger.warn({ error: String(error) }, 'maintenance of the embedded store failed');
-          // Reading tells of a failed disk too, and sooner than a transaction that waits.
-          await this.#transactions.look(error);
+          // A failed read also reveals a disk failure, and sooner than a transaction that hangs.
+          await this.#transactions.checkFailure(error);
         })
         .then(() => this.#scheduleMaintenance());
     });

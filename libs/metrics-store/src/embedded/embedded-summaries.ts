@@ -1,6 +1,6 @@
 /**
- * Summaries in the embedded database, by partition and window; hourly rollups by host and day. What has
- * outlived its time goes when its partition or host gets something new.
+ * Stores summaries in the embedded database by partition and window, and hourly rollups by host and day.
+ * Expired values are removed when their partition or host is next written.
  */
 import type { Schema } from '@ringwatch/metrics';
 import type { SummaryPart } from '@ringwatch/redis-keyspace';
@@ -52,7 +52,7 @@ export class EmbeddedSummaries implements SummaryValues {
     this.schemas.committed(lacking);
   }
 
-  /** In a transaction: removes the days of a host. */
+  /** Removes the rollups of a host. Must run inside a transaction. */
   forget(hostId: string): void {
     removeRange(this.#days, [hostId, 0], [hostId, Infinity]);
   }
@@ -78,7 +78,7 @@ export class EmbeddedSummaries implements SummaryValues {
     } else {
       const { partition, window, part } = place;
       this.#summaries.putSync([partition, window, part], value);
-      // What was not there before the directory lives for a moment only.
+      // Prune only on a conditional write. The in-progress marker is too short-lived to define a cutoff.
       if (known !== undefined)
         removeRange(this.#summaries, [partition, 0, 0], [partition, window - leftMs / 1_000, 0]);
     }
@@ -86,7 +86,9 @@ export class EmbeddedSummaries implements SummaryValues {
   }
 }
 
-/** What begins so long before a new value as that has left is as old as any gets. */
+/**
+ * Removes [start, end). Callers prune the values that precede a new one by more than its remaining lifetime.
+ */
 function removeRange<Key extends SummaryKey | DayKey>(
   from: Database<Buffer, Key>,
   start: Key,

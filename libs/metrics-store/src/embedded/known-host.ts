@@ -1,30 +1,30 @@
-/** What the embedded store keeps in memory of each host, and how it is saved. */
+/** The per-host state that the embedded store keeps in memory, and its persisted form. */
 import { encodeColumns, type Labels, type Report } from '@ringwatch/metrics';
 
-/** As it is saved. */
+/** The persisted form of a host. */
 export interface HostDocument {
   readonly firstSeen: number;
   readonly lastSeen: number;
   readonly labels?: Labels;
-  /** Base64 of the newest report in columns. */
+  /** The newest report in the `columns` codec, as Base64. */
   readonly latest: string;
 }
 
-/** A host of which reports are stored. */
+/** A host that has stored reports. */
 export interface KnownHost {
   readonly firstSeen: number;
   readonly lastSeen: number;
   readonly labels: Labels | undefined;
-  /** The newest report in columns. */
+  /** The newest report in the `columns` codec. */
   readonly latest: Buffer;
 }
 
 export interface HostEntry {
-  /** Timestamp of the newest report that was ever tried, whether its commit succeeded or not. */
+  /** The timestamp of the newest report whose write was attempted, whether or not it committed. */
   newestTried: number;
-  /** Undefined until a report of it was committed. */
+  /** Undefined until a report of the host has been committed. */
   known: KnownHost | undefined;
-  /** The window that was marked last as one to merge. */
+  /** The window that was most recently marked for merging. */
   unmergedWindow?: number;
 }
 
@@ -35,7 +35,7 @@ export class HostMemory {
     return this.#hosts.get(hostId);
   }
 
-  /** The host's entry, made when it is missing: then nothing is stored of it. */
+  /** Returns the host's entry, and creates it if the host has no stored reports yet. */
   of(hostId: string): HostEntry {
     const known = this.#hosts.get(hostId);
     if (known !== undefined) return known;
@@ -44,7 +44,7 @@ export class HostMemory {
     return host;
   }
 
-  /** Takes in what was saved. */
+  /** Loads a persisted host. */
   restore(hostId: string, known: KnownHost): void {
     this.#hosts.set(hostId, { newestTried: known.lastSeen, known });
   }
@@ -53,7 +53,7 @@ export class HostMemory {
     this.#hosts.delete(hostId);
   }
 
-  /** Ids of the hosts with reports, the one that reported last first. */
+  /** Returns the IDs of the hosts that have reports, most recently seen first. */
   newestFirst(): string[] {
     const seen: [hostId: string, lastSeen: number][] = [];
     for (const [hostId, { known }] of this.#hosts)
@@ -64,7 +64,7 @@ export class HostMemory {
 
 type Finder = (timestamp: number) => Report | undefined;
 
-/** What is stored of a host at a timestamp. For one that is newer than all before, `open` is not called. */
+/** Returns a lookup of a host's stored report by timestamp. It skips `open` for a new latest timestamp. */
 export function finderOf(host: HostEntry, open: () => Finder): Finder {
   let find: Finder | undefined;
   return (timestamp) => {
@@ -74,7 +74,7 @@ export function finderOf(host: HostEntry, open: () => Finder): Finder {
   };
 }
 
-/** What is known of a host after more of its reports were stored: at least one, in any order. */
+/** Returns a host's state after storing `reports`, which must be non-empty and may be in any order. */
 export function afterReports(known: KnownHost | undefined, reports: readonly Report[]): KnownHost {
   let [oldest, newest] = [reports[0] as Report, reports[0] as Report];
   for (const report of reports) {

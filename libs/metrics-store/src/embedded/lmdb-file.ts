@@ -1,6 +1,6 @@
 /**
- * Looks at an lmdb file before lmdb maps it: a file that is cut, or a page that is damaged, ends the process
- * by a signal there. The layout is that of lmdb-js' `mdb.c` on 64-bit little-endian machines.
+ * Validates an lmdb file before lmdb maps it, because a truncated file or a corrupt page kills the process
+ * with a signal. The layout is that of lmdb-js' `mdb.c` on 64-bit little-endian machines.
  *
  *     page    8 B number | 8 B transaction | u16 pad | u16 flags | u16 lower | u16 upper | offsets of nodes
  *     meta    a page, from byte 24: u32 magic | u32 version | 8 B address | 8 B map size
@@ -8,9 +8,9 @@
  *             | 8 B boot
  *     tree    u32 pad | u16 flags | u16 depth | 4 × 8 B counts | 8 B root
  *
- * 1. Both metas are whole, and the file reaches to the last page of the one that lmdb will take: the newest,
- *    or, when the machine was started since and the newest had not been synced, the other.
- * 2. Every page of its trees is looked at (lmdb-tree.ts).
+ * 1. Both meta pages must be valid, and the file must reach the last page of the one that lmdb will use: the
+ *    newer one, or the older one if the machine rebooted before the newer one was synced.
+ * 2. Every page of its trees is checked (lmdb-tree.ts).
  */
 import { closeSync, fstatSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,9 +21,9 @@ const META_BYTES = 168;
 const MAGIC = 0xbeefc0de;
 const VERSION = 2;
 const FLAG_META = 0x08;
-/** The free list's keys are transactions. */
+/** The keys of the free list are transaction IDs. */
 const TRANSACTION_BYTES = 8;
-/** Offsets in a larger file are no safe integers. */
+/** Offsets in a larger file would not be safe integers. */
 const FILE_BYTES_MAX = 2n ** 52n;
 /** A flag of the free list: the transaction was not yet synced. */
 const FLAG_UNSYNCED = 0x1000;
@@ -38,15 +38,15 @@ interface Meta {
 }
 
 /**
- * Checks the database in `folder`; none there is fine.
- * @throws {Fault} `data_loss` / `store_damaged`, naming the file; `unavailable` when it cannot be read.
+ * Validates the database in `folder`. A missing database passes.
+ * @throws {Fault} `data_loss` / `store_damaged`, naming the file; `unavailable` if it cannot be read.
  */
 export function checkLmdbFile(folder: string): void {
   const path = join(folder, 'data.mdb');
-  // lmdb does not survive another thing in place of its files.
+  // lmdb crashes if one of its paths is not a regular file.
   for (const each of [join(folder, 'lock.mdb'), path])
     if (statSync(each, { throwIfNoEntry: false })?.isFile() === false)
-      throw new Fault('unavailable', `${each} is no file`);
+      throw new Fault('unavailable', `${each} is not a regular file`);
   let file: number | undefined;
   let flaw: string | undefined;
   try {
@@ -69,21 +69,22 @@ function flawOf(file: number): string | undefined {
   if (sizeBytes === 0) return undefined;
   const first = readMeta(file, 0);
   const second = first && readMeta(file, first.pageBytes);
-  if (first === undefined || second === undefined) return 'a first page is not that of a database';
-  const { pageBytes, lastPage, trees } = taken(first, second);
+  if (first === undefined || second === undefined) return 'a meta page is invalid';
+  const { pageBytes, lastPage, trees } = activeMeta(first, second);
   const neededBytes = (lastPage + 1n) * BigInt(pageBytes);
-  if (neededBytes > BigInt(sizeBytes)) return `it has ${sizeBytes} bytes of at least ${neededBytes}`;
+  if (neededBytes > BigInt(sizeBytes))
+    return `the file has ${sizeBytes} bytes, expected at least ${neededBytes}`;
   const readPage = (number: number): Buffer | undefined => read(file, number * pageBytes, pageBytes);
   return new TreeWalk(pageBytes, Number(lastPage), readPage).flawOf(trees);
 }
 
-/** The one that lmdb goes on from. */
-function taken(first: Meta, second: Meta): Meta {
+/** Returns the meta page that lmdb will use. */
+function activeMeta(first: Meta, second: Meta): Meta {
   const [newest, other] = first.transaction >= second.transaction ? [first, second] : [second, first];
   return newest.isSynced || newest.boot === thisBoot() || second.transaction === 0n ? newest : other;
 }
 
-/** What lmdb-js makes of the machine's boot id: the digits before the first dash. */
+/** Returns the machine's boot ID as lmdb-js reads it: the hex digits before the first dash. */
 function thisBoot(): bigint {
   try {
     const [digits] = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').split('-');
@@ -111,7 +112,7 @@ function readMeta(file: number, at: number): Meta | undefined {
   };
 }
 
-/** `bytes` bytes from `at`, or undefined when the file ends before. */
+/** Reads `bytes` bytes at offset `at`. Returns undefined if the file is too short. */
 function read(file: number, at: number, bytes: number): Buffer | undefined {
   const buffer = Buffer.alloc(bytes);
   return readSync(file, buffer, 0, bytes, at) === bytes ? buffer : undefined;

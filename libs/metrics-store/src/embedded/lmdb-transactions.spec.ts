@@ -2,7 +2,7 @@ import { FakeClock } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
 import { LmdbTransactions } from './lmdb-transactions.ts';
 
-/** Transactions that fail with `message`, and how often they were found broken. */
+/** Creates transactions that fail with `message`, and counts the calls of `onBroken`. */
 function scene() {
   const disk = { isFull: false, message: '' };
   const broken: string[] = [];
@@ -21,7 +21,7 @@ function scene() {
 }
 
 test.each(['Input/output error', 'MDB_PANIC: Update of meta page failed'])(
-  '%s breaks it, once',
+  '%s marks the database as broken, once',
   async (message) => {
     const { broken, fail } = scene();
     await fail(message);
@@ -30,7 +30,7 @@ test.each(['Input/output error', 'MDB_PANIC: Update of meta page failed'])(
   },
 );
 
-test('an error of a full disk breaks nothing, also when there is room again', async () => {
+test('a full disk does not break the database, even after space is freed', async () => {
   const { disk, broken, clock, fail } = scene();
   disk.isFull = true;
   await fail('No space left on device');

@@ -1,28 +1,28 @@
 /**
- * Transactions of an lmdb database. Their work is done in the event loop, so each is short, and they run one
- * after the other: lmdb would run all that wait in one go.
+ * Runs lmdb transactions. Their work runs in the event loop, so each one is short and they run one at a time;
+ * lmdb would otherwise run all queued transactions in one go.
  *
- * A transaction that does not end in time, or whose disk fails, breaks the database for good: lmdb may wait
- * or write anywhere then. `onBroken` is called once; the process should end, without closing the database.
+ * A timeout or a disk failure marks the database as permanently broken, because lmdb may then hang or write
+ * anywhere. `onBroken` is called once, and the process should exit without closing the database.
  */
 import { Fault, sleep, startWatchdog, toFault, type Clock } from '@ringwatch/kernel';
 import type { RootDatabase } from 'lmdb';
 import { isDiskError, isLost, reasonOf } from './lmdb-failure.ts';
 
-/** After this much work an urgent transaction ends; half of it cost a broker a tenth of its reports. */
+/** The time slice of an urgent transaction. Halving it cost a broker a tenth of its ingest throughput. */
 const URGENT_SLICE_MS = 20;
-/** After this much any other one: what comes in meanwhile waits for several of them. */
+/** The time slice of other transactions. It is short because a new request may wait for several of them. */
 const SLICE_MS = 5;
 /** A transaction that takes longer is considered hung. A pause of the whole process does not count. */
 const TRANSACTION_MAX_MS = 15_000;
-/** What failed on a full disk may be told when there is room again. */
+/** An error caused by a full disk may be reported up to this long after space was freed. */
 const FULL_SINCE_MS = 10_000;
 
 const noop = (): void => undefined;
 
 export interface LmdbTransactionsOptions {
   readonly root: Pick<RootDatabase<string, string>, 'transaction'>;
-  /** Is the database's disk full now? */
+  /** Checks whether the database's disk is currently full. */
   readonly isFull: () => Promise<boolean>;
   readonly clock: Clock;
   readonly onBroken: (fault: Fault) => void;
@@ -31,7 +31,7 @@ export interface LmdbTransactionsOptions {
 export class LmdbTransactions {
   #last: Promise<unknown> = Promise.resolve();
   #broken: Fault | undefined;
-  /** When the disk was seen full last, monotonic. */
+  /** The monotonic time at which the disk was last seen full. */
   #fullAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(private readonly options: LmdbTransactionsOptions) {}
@@ -41,8 +41,8 @@ export class LmdbTransactions {
   }
 
   /**
-   * Runs `work` as one transaction, after those that were begun before. `isOver` tells it to leave the rest
-   * to the next one. Behind work that is not urgent the event loop has as much time for itself.
+   * Runs `work` as one transaction, after all earlier ones. `isOver` tells `work` to leave the rest to a
+   * later transaction. Work that is not urgent is followed by an equally long pause for the event loop.
    * @throws {Fault} `unavailable`
    */
   run<T>(work: (isOver: () => boolean) => T, isUrgent = (): boolean => false): Promise<T> {
@@ -63,21 +63,21 @@ export class LmdbTransactions {
     return done;
   }
 
-  /** Looks whether `error`, from outside of a transaction, says that the disk has failed. */
-  async look(error: unknown): Promise<void> {
+  /** Marks the database as broken if `error` indicates corruption or a disk failure. */
+  async checkFailure(error: unknown): Promise<void> {
     const { isFull, clock } = this.options;
     if (await isFull()) this.#fullAtMs = clock.monotonicMs();
     const wasFull = clock.monotonicMs() - this.#fullAtMs < FULL_SINCE_MS;
     if (isLost(error) || (isDiskError(error) && !wasFull)) this.#break(toFault(error, 'unavailable'));
   }
 
-  /** When a commit fails, lmdb rejects a second promise, which it hangs on the error: see `reasonOf`. */
+  /** When a commit fails, lmdb also rejects a promise that is attached to the error. See `reasonOf`. */
   async #run<T>(work: () => T): Promise<T> {
     if (this.#broken !== undefined) throw this.#broken;
     const { root, clock } = this.options;
     let cancel = (): void => undefined;
     const late = new Promise<never>((_, reject) => {
-      const message = `a transaction of the embedded store did not end in ${TRANSACTION_MAX_MS} ms`;
+      const message = `an embedded store transaction did not finish within ${TRANSACTION_MAX_MS} ms`;
       cancel = startWatchdog(clock, TRANSACTION_MAX_MS, () => reject(new Fault('unavailable', message)));
     });
     try {
@@ -86,7 +86,7 @@ export class LmdbTransactions {
       const reason = await reasonOf(error, clock);
       const fault = toFault(reason, 'unavailable');
       if (error instanceof Fault) this.#break(fault);
-      else await this.look(reason);
+      else await this.checkFailure(reason);
       throw fault;
     } finally {
       cancel();

@@ -1,15 +1,15 @@
 /**
- * Walks the trees of an lmdb file. There are no checksums, so what is found is what lmdb would stumble over:
- * pages that are not where they say, of another kind or level, named twice, or whose nodes lie outside of
+ * Walks the trees of an lmdb file. lmdb has no checksums, so the walk finds only structural corruption: a
+ * page with the wrong number, type or level, a page referenced twice, or a node outside its page.
  * them.
  *
  *     node    u16 × 2 data bytes, or child with the next | u16 flags | u16 key bytes | key | data
- *     data    as it is; a tree, 48 B; or 8 B page | 8 B transaction | 8 B pages of an overflow run
+ *     data    inline; a tree, 48 B; or 8 B page | 8 B transaction | 8 B pages of an overflow run
  *
- * 1. Each page is read once; after {@link PAGES_MAX} the rest is trusted, so that a start is not held up.
+ * Each page is read once. Pages beyond {@link PAGES_MAX} are trusted, which bounds the startup time.
  */
 
-/** 4 GiB of pages of 4 KiB: a few seconds. */
+/** 4 GiB of 4 KiB pages, which takes a few seconds to check. */
 const PAGES_MAX = 1_048_576;
 const HEADER_BYTES = 24;
 const NODE_BYTES = 8;
@@ -22,17 +22,17 @@ const NODE_OVERFLOW = 0x01;
 const NODE_TREE = 0x02;
 /** Deeper than any tree of 2^48 pages. */
 const DEPTH_MAX = 32;
-/** A root of this page number is none: the tree is empty. */
+/** The root page number of an empty tree. */
 const NO_PAGE = 2n ** 64n - 1n;
 
 export interface Tree {
   readonly depth: number;
   readonly root: bigint;
-  /** What each key takes, where they are of one size: that of transactions in the free list. */
+  /** The key size, if it is fixed, as for the transaction IDs in the free list. */
   readonly keyBytes?: number;
 }
 
-/** A page that has to be looked at, with its level: 1 is a leaf. */
+/** A page that still has to be checked. Level 1 is a leaf. */
 interface Due {
   readonly number: bigint;
   readonly level: number;
@@ -51,14 +51,14 @@ export class TreeWalk {
     this.#seen = new Uint8Array(Math.min(lastPage + 1, 2 ** 31));
   }
 
-  /** The first thing wrong, in words. */
+  /** Describes the first corruption found, or returns undefined. */
   flawOf(trees: readonly Tree[]): string | undefined {
     for (const tree of trees) this.#add(tree);
     for (let pages = 0; pages < PAGES_MAX; pages++) {
       const due = this.#due.pop();
       if (due === undefined) return undefined;
-      if (!this.#claim(due.number, 1n)) return `page ${due.number} is outside of the file, or used twice`;
-      if (!this.#isWhole(due)) return `page ${due.number} is damaged`;
+      if (!this.#claim(due.number, 1n)) return `page ${due.number} is outside the file or referenced twice`;
+      if (!this.#isValidPage(due)) return `page ${due.number} is damaged`;
     }
     return undefined;
   }
@@ -67,7 +67,7 @@ export class TreeWalk {
     if (root !== NO_PAGE) this.#due.push({ number: root, level: depth, keyBytes });
   }
 
-  /** Marks pages as used; false when they are already, or are none. */
+  /** Marks pages as used. Returns false if they are already used or out of range. */
   #claim(number: bigint, count: bigint): boolean {
     if (number < 2n || count < 1n || number + count - 1n > BigInt(this.lastPage)) return false;
     for (let at = Number(number); at < Number(number + count); at++) {
@@ -77,13 +77,13 @@ export class TreeWalk {
     return true;
   }
 
-  #isWhole(due: Due): boolean {
+  #isValidPage(due: Due): boolean {
     const { number, level } = due;
     const page = this.readPage(Number(number));
     if (page === undefined || page.readBigUInt64LE(0) !== number) return false;
     if (level < 1 || level > DEPTH_MAX) return false;
     if (page.readUInt16LE(18) !== (level === 1 ? FLAG_LEAF : FLAG_BRANCH)) return false;
-    // Counted from the end of the header, as the offsets of nodes are.
+    // Both bounds are relative to the end of the header, like node offsets.
     const [lower, upper] = [page.readUInt16LE(20), page.readUInt16LE(22)];
     if (lower < 2 || lower % 2 !== 0 || lower > upper || upper > this.pageBytes - HEADER_BYTES) return false;
     for (let at = HEADER_BYTES; at < HEADER_BYTES + lower; at += 2) {
@@ -118,7 +118,7 @@ export class TreeWalk {
     return false;
   }
 
-  /** A run of pages of which the first alone has a header. */
+  /** Checks an overflow run, in which only the first page has a header. */
   #isOverflow(page: Buffer, at: number, dataBytes: number): boolean {
     const number = page.readBigUInt64LE(at);
     const count = page.readBigUInt64LE(at + 16);
@@ -130,7 +130,7 @@ export class TreeWalk {
   }
 }
 
-/** A tree as a meta, or a leaf of the main tree, holds it. */
+/** Decodes a tree descriptor from a meta page or from a leaf of the main tree. */
 export function treeAt(bytes: Buffer, at: number): Tree {
   return { depth: bytes.readUInt16LE(at + 6), root: bytes.readBigUInt64LE(at + 40) };
 }

@@ -33,7 +33,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(folder, { recursive: true }));
 
-/** Of one window, in any order, some of them of the same time; one host has more than fits a job. */
+/** Random reports of one window, some with equal timestamps. One host has more than fit in a job. */
 function anyReports(random: SeededRandom): Report[] {
   const below = (end: number): number => Math.floor(random.next() * end);
   return Array.from({ length: 3_000 }, (_, i) => {
@@ -60,7 +60,7 @@ function threadOf(url: URL) {
   return { clock, thread, pack };
 }
 
-test('its chunks are those of the event loop, also side by side and in memory that was used', async () => {
+test('its chunks equal those of the event loop, also concurrently and with reused buffers', async () => {
   const { pack } = threadOf(workerUrl);
   const hexOf = (chunks: ReturnType<typeof packReports>) =>
     chunks.map(({ bytes, expirySeconds }) => [bytes.toString('hex'), expirySeconds]);
@@ -79,7 +79,7 @@ test('its chunks are those of the event loop, also side by side and in memory th
   await check(3);
 });
 
-test('the thread begins with a large write, ends when no more come, and begins again', async () => {
+test('the thread starts on a large write, exits when idle, and starts again', async () => {
   const { clock, thread, pack } = threadOf(workerUrl);
   const reports = anyReports(new SeededRandom(1));
   await pack(reports.slice(0, 100));
@@ -91,7 +91,7 @@ test('the thread begins with a large write, ends when no more come, and begins a
   expect((await pack(reports)).every(({ ahead }) => ahead !== undefined)).toBe(true);
 });
 
-test('a thread that hangs is ended though more work comes, and the store packs instead', async () => {
+test('a hung thread is terminated despite new work, and the store packs instead', async () => {
   const { clock, pack } = threadOf(programOf('setInterval(() => {}, 1000)'));
   const reports = anyReports(new SeededRandom(1)).filter(({ hostId }) => hostId !== 'host-0');
   const packed = pack(reports);
@@ -106,7 +106,7 @@ test.each([
   { thread: 'throws', url: programOf('throw new Error("broken")') },
   { thread: 'cannot be made', url: new URL('https://example.org/worker.js') },
 ])(
-  'a store whose thread $thread takes new reports, duplicates and conflicts as the one in memory',
+  'a store whose thread $thread handles new reports, duplicates and conflicts like MemoryStore',
   async ({ url }) => {
     const clock = new FakeClock(NOW_MS);
     const store = await EmbeddedStore.open({

@@ -1,10 +1,10 @@
 /**
- * Packs large writes in a thread of its own, before it is known whether their reports are new, as nearly all
- * are. A store loses nothing without it: what was not packed ahead it packs itself.
+ * Packs large writes in a worker thread, speculatively: nearly all reports turn out to be new. The thread is
+ * only an optimisation, because the store packs any batch that was not packed ahead.
  *
- * 1. Its chunks have the bytes of those that `packReports` makes.
- * 2. A thread that fails or hangs costs no write, and the next large one starts another.
- * 3. The thread is there only while it has work, and {@link IDLE_MS} longer: a small fleet never starts it.
+ * 1. Its chunks are byte-identical to those of `packReports`.
+ * 2. If the thread fails or hangs, no write is lost, and the next large write starts a new thread.
+ * 3. The thread starts on demand and exits after {@link IDLE_MS} without work. A small fleet never starts it.
  *
  * Tested by pack-thread.spec.ts.
  */
@@ -13,11 +13,11 @@ import { TimeSlices, type Clock, type Logger } from '@ringwatch/kernel';
 import { cellsOf, splitChunks, tabulate, type ChunkTable, type Report } from '@ringwatch/metrics';
 import { chunkRowsOf, lifetimeOf, packedChunk, type Batch, type WriteCall } from '../packed-reports.ts';
 
-/** Fewer reports are packed within a slice of the event loop. */
+/** Smaller writes are packed in the event loop, where they fit in one time slice. */
 const REPORTS_MIN = 2_000;
-/** Of a job, unless one batch has more: 2 MiB. */
+/** The maximum size of a job (2 MiB), unless a single batch is larger. */
 const JOB_CELLS = 256 * 1024;
-/** Memory of so many jobs is used again: fresh pages cost more than to fill them. */
+/** The number of job buffers kept for reuse. Allocating fresh pages costs more than filling them. */
 const SPARES_MAX = 16;
 const IDLE_MS = 30_000;
 
@@ -31,7 +31,7 @@ export interface PackJob {
 
 export interface PackAnswer {
   readonly cells: Cells;
-  /** A chunk for each table, one after the other. */
+  /** One chunk per table, concatenated. */
   readonly bytes: Uint8Array<ArrayBuffer>;
 }
 
@@ -51,7 +51,7 @@ interface Planned {
 
 interface Running {
   readonly worker: Worker;
-  /** For each job under way, the oldest first. Undefined: the thread has ended. */
+  /** One callback per job in flight, oldest first. It receives undefined if the thread has exited. */
   readonly waiting: ((answer: PackAnswer | undefined) => void)[];
   readonly spares: Cells[];
 }
@@ -66,7 +66,7 @@ export class PackThread {
     return this.#running !== undefined;
   }
 
-  /** `batches`, with `ahead` where they were packed. */
+  /** Returns `batches`, with `ahead` set on those that the thread packed. */
   async pack({ reports, options }: WriteCall, batches: readonly Batch[]): Promise<readonly Batch[]> {
     if (reports.length < REPORTS_MIN) return batches;
     const { clock } = this.options;
@@ -89,7 +89,7 @@ export class PackThread {
     return (await Promise.all(jobs)).flat();
   }
 
-  /** Ends the thread; what it was packing is left to the store. */
+  /** Terminates the thread. The store packs the unfinished jobs itself. */
   async end(): Promise<void> {
     const running = this.#running;
     this.#running = undefined;
@@ -103,7 +103,7 @@ export class PackThread {
     const { worker, waiting, spares } = this.#running;
     const cells = count > JOB_CELLS ? new Float64Array(count) : (spares.pop() ?? new Float64Array(JOB_CELLS));
     worker.postMessage(jobOf(planned, cells), [cells.buffer]);
-    // More work is no sign that the thread lives.
+    // A new job does not prove that the thread is alive, so it must not reset a running timer.
     if (waiting.length === 0) this.#endUnlessAnswered(this.#running);
     const answer = await new Promise<PackAnswer | undefined>((resolve) => waiting.push(resolve));
     if (answer === undefined) return planned.map(({ batch }) => batch);
@@ -117,21 +117,21 @@ export class PackThread {
     });
   }
 
-  /** Ends a thread that stays silent: it is idle, or hangs. */
+  /** Terminates the thread if it stays silent, which means that it is idle or hung. */
   #endUnlessAnswered({ waiting }: Running): void {
     const { clock, logger } = this.options;
     this.#cancelEnd?.();
     this.#cancelEnd = clock.after(IDLE_MS, () => {
-      if (waiting.length > 0) logger.warn({ jobs: waiting.length }, 'the thread that packs reports hangs');
+      if (waiting.length > 0) logger.warn({ jobs: waiting.length }, 'the packing thread is not responding');
       void this.end();
     });
   }
 
-  /** Undefined: the system has no thread to give. */
+  /** Returns undefined if the thread cannot be created. */
   #start(): Running | undefined {
     const { workerUrl, logger } = this.options;
     const failed = (error: unknown): void =>
-      logger.warn({ error: String(error) }, 'the thread that packs reports failed');
+      logger.warn({ error: String(error) }, 'the packing thread failed');
     try {
       const running: Running = { worker: new Worker(workerUrl), waiting: [], spares: [] };
       running.worker

@@ -14,7 +14,7 @@ function report(hostId: string, timestamp: number): Report {
   return { hostId, timestamp, intervalMs: 1_000, labels: { os: 'linux' }, schema, values, late: false };
 }
 
-test('a database of before packed history keeps its reports, a damaged one aside', async () => {
+test('a database that predates packed history keeps all but its corrupt reports', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'ringwatch-raw-'));
   const root = open<string, string>({
     path: folder,

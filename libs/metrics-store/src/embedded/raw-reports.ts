@@ -1,8 +1,8 @@
 /**
- * The reports of an embedded database that was written before there was packed history: a record for each.
+ * Migrates an embedded database that predates packed history and has one record per report.
  *
  *     reports   [hostId, timestamp]  → f64 expiry, Unix ms | codec columns
- *     expiries  of no use any more
+ *     expiries  obsolete
  */
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -33,8 +33,8 @@ function hasRawTable(root: RootDatabase<string, string>): boolean {
 }
 
 /**
- * Hands them to `pack` in pages, and removes them when all are packed.
- * @param decode reads codec columns. @throws {Fault} when a report is damaged: it is left out.
+ * Passes the raw reports to `pack` in pages, then drops their tables. A corrupt report is skipped.
+ * @param decode decodes the `columns` codec.
  */
 export async function packRawReports(
   root: RootDatabase<string, string>,

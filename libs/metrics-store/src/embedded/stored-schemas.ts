@@ -1,4 +1,4 @@
-/** The schemas of reports in the embedded store: those that were seen are in memory. */
+/** The report schemas of the embedded store, with an in-memory cache. */
 import { Fault } from '@ringwatch/kernel';
 import { upgradeReport } from '@ringwatch/metrics/internal';
 import {
@@ -13,17 +13,17 @@ import type { Database } from 'lmdb';
 
 export class StoredSchemas {
   readonly #known = new SchemaTable();
-  /** Written in a transaction that may fail yet, by their hashes. */
+  /** Schemas written by a transaction that has not committed yet, by hash. */
   readonly #written = new Map<string, Schema>();
 
-  /** @param database keys of a schema, joined by "\n", by its hash. */
+  /** @param database maps the hash of a schema to its keys, joined by "\n". */
   constructor(private readonly database: Database<string, string>) {}
 
   has({ hash }: Schema): boolean {
     return this.#known.get(hash) !== undefined;
   }
 
-  /** In a transaction: writes it if it is new. {@link committed} has to follow. */
+  /** Writes a schema if it is new. Call it inside a transaction, and call {@link committed} afterwards. */
   write(schema: Schema): void {
     const { hash, keys } = schema;
     if (this.#known.get(hash) !== undefined) return;
@@ -38,7 +38,7 @@ export class StoredSchemas {
     }
   }
 
-  /** @throws {Fault} `data_loss` when it is lost. */
+  /** @throws {Fault} `data_loss` if the schema is missing. */
   get(hash: string): Schema {
     const known = this.#known.get(hash) ?? this.#written.get(hash);
     if (known !== undefined) return known;
@@ -55,7 +55,7 @@ export class StoredSchemas {
     return hashes.filter(isStored).map((hash) => this.get(hash));
   }
 
-  /** @throws {Fault} `data_loss` when it cannot be read. */
+  /** @throws {Fault} `data_loss` if the report cannot be decoded. */
   decode(hostId: string, columns: Buffer): Report {
     return upgradeReport(decodeColumns(hostId, columns, this.get(columnsSchemaHash(columns))));
   }

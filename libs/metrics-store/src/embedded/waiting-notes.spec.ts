@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { WaitingNotes } from './waiting-notes.ts';
 
-test('a note waits until a transaction that has it is committed', () => {
+test('a note stays buffered until its transaction commits', () => {
   const saved: string[] = [];
   const notes = new WaitingNotes((key, note) => void saved.push(`${key} ${note}`));
   notes.set('flushed', '1');

@@ -1,4 +1,4 @@
-/** Notes that wait for a transaction of the embedded store to take them along. */
+/** Buffers notes until the next transaction of the embedded store persists them. */
 export class WaitingNotes {
   readonly #notes = new Map<string, string>();
 
@@ -17,12 +17,12 @@ export class WaitingNotes {
     this.#notes.set(key, note);
   }
 
-  /** Writes all, inside a transaction. @returns what to call when that is committed. */
+  /** Writes all notes inside a transaction. @returns a function to call after the commit. */
   save(): () => void {
     const saved = [...this.#notes];
     for (const [key, note] of saved) this.put(key, note);
     return () => {
-      // Another one may have come meanwhile.
+      // Keep a note that was replaced in the meantime.
       for (const [key, note] of saved) if (this.#notes.get(key) === note) this.#notes.delete(key);
     };
   }

@@ -1,4 +1,4 @@
-/** Whether summaries and hourly rollups in Redis can be read, with all that they need. */
+/** Checks that the summaries and hourly rollups in Redis are readable and have their parts and schemas. */
 import { decodeDay, decodeDirectory, type TableHead } from '@ringwatch/metrics';
 import type { KeyedCommand } from '@ringwatch/redis-client';
 import type { KeyRef, Keyspace } from '@ringwatch/redis-keyspace';
@@ -6,8 +6,8 @@ import type { KeyRef, Keyspace } from '@ringwatch/redis-keyspace';
 type Ask = (commands: readonly KeyedCommand[]) => Promise<readonly unknown[]>;
 type SummaryRef = Extract<KeyRef, { readonly kind: 'summary' | 'rollup' }>;
 
-/** True when the value is whole; so is one that went meanwhile, and one that is being made. */
-export async function isSummaryWhole(
+/** True if the value is intact, has been removed in the meantime, or is still being built. */
+export async function isSummaryIntact(
   key: string,
   ref: SummaryRef,
   keyspace: Keyspace,
@@ -25,7 +25,7 @@ export async function isSummaryWhole(
     const all = tables.flatMap((day) => day ?? []);
     return all.every(({ head, body }) => head.isWhole(body)) && areThere(all.map(({ head }) => head));
   }
-  // The parts are looked at with their directory.
+  // The other parts are checked together with their directory.
   if (ref.part !== 0) return true;
   const get = { key, name: 'get', args: [key], isBinary: true };
   const [value] = (await ask([get])) as [Buffer | null];
@@ -37,12 +37,12 @@ export async function isSummaryWhole(
   const bodies = await ask(parts.map((part) => ({ key: part, name: 'get', args: [part], isBinary: true })));
   const isWhole = directory.tables.every(({ head }, i) => head.isWhole((bodies[i] ?? Buffer.of()) as Buffer));
   if (isWhole && (await areThere(directory.tables.map(({ head }) => head)))) return true;
-  // It may have been made again just now.
+  // The summary may have been rebuilt during the check.
   const [now] = (await ask([get])) as [Buffer | null];
   return now === null || !now.equals(value);
 }
 
-/** Undefined when it cannot be read. */
+/** Returns undefined if decoding fails. */
 function read<T>(decode: () => T): T | undefined {
   try {
     return decode();

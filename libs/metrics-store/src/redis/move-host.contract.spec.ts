@@ -1,4 +1,4 @@
-/** Hosts that move from one Redis to another: two places in one server. */
+/** Moves hosts between two stores, which are two keyspaces on one server. */
 import { MetricSelection } from '@ringwatch/metrics';
 import { moveHost, RedisHistory, RedisStore, type MovedHost } from '../index.ts';
 import { Redis } from 'ioredis';
@@ -51,7 +51,7 @@ describe.runIf(redis.available)('a host that moves', () => {
     });
   };
 
-  test('takes all along, and can come back without a report in between', async () => {
+  test('keeps all its data, and can move back without a new report', async () => {
     await write(first, 'back', [100, 2, 1], 7);
     expect(await move('back', first, second, 20)).toEqual({ copied: 3, staying: 0 });
     expect([await agesIn(first, 'back'), await agesIn(second, 'back')]).toEqual([[], [100, 2, 1]]);
@@ -59,7 +59,7 @@ describe.runIf(redis.available)('a host that moves', () => {
     expect([await agesIn(first, 'back'), await agesIn(second, 'back')]).toEqual([[100, 2, 1], []]);
   });
 
-  test('takes its packed history along, of a day and more', async () => {
+  test('keeps more than a day of packed history', async () => {
     const [packed, packedTo] = ['first', 'second'].map((name) =>
       RedisHistory.open({ url, prefix: `${run}-${name}` }),
     ) as [RedisHistory, RedisHistory];
@@ -95,7 +95,7 @@ describe.runIf(redis.available)('a host that moves', () => {
     await Promise.all([packed.close(), packedTo.close()]);
   });
 
-  test('stays while it has reports that are older than they live now', async () => {
+  test('stays while it has reports older than the current retention', async () => {
     await write(first, 'older', [1_800, 1], 7, 4 * RETENTION_MS);
     expect(await move('older', first, second, 20)).toEqual({ copied: 1, staying: 1 });
     expect(await agesIn(first, 'older')).toEqual([1_800, 1]);
@@ -116,13 +116,13 @@ describe.runIf(redis.available)('a host that moves', () => {
     await client.quit();
   });
 
-  test('is gone from the first one, though that was written further than the others', async () => {
+  test('is deleted from the source even if the source is ahead of the other stores', async () => {
     await write(first, 'ahead', [2, 1], 22);
     expect(await move('ahead', first, second, 20, 25)).toEqual({ copied: 2, staying: 0 });
     expect([await agesIn(first, 'ahead'), await agesIn(second, 'ahead')]).toEqual([[], [2, 1]]);
   });
 
-  test('takes all along when its metadata is lost', async () => {
+  test('keeps all its data when its metadata is lost', async () => {
     await write(first, 'unknown', [200, 1], 7);
     const client = new Redis(url);
     expect(await client.del(`${run}-first:monitor:hosts:unknown`)).toBe(1);

@@ -1,9 +1,10 @@
 /**
- * Moves what one Redis has of a host to another one, newest first. It can be ended anywhere and begun again.
+ * Moves a host's data from one Redis to another, newest first. It can be interrupted and restarted at any
+ * point.
  *
- * 1. Nothing is removed before the other one has all of it, read back and compared by a checksum. What the
- *    other one does not take keeps the host where it is.
- * 2. A host that is deleted meanwhile stays deleted: what is copied says up to where of the log it was there.
+ * 1. The source is deleted only after all data has been read back from the destination and compared by
+ * checksum. If the destination rejects any report, the host stays in the source.
+ * 2. A host that is deleted during the move stays deleted, because each copy carries its log position.
  *
  * Tested by libs/metrics-store/src/redis/move-host.contract.spec.ts.
  */
@@ -15,29 +16,29 @@ import type { StoredRange } from '../metrics-store.ts';
 import type { RedisHistory } from './redis-history.ts';
 import type { RedisStore } from './redis-store.ts';
 
-/** The raw reports or the packed history of one Redis, and where they go. */
+/** The source and destination of one storage tier: raw reports or packed history. */
 export interface MovedStore<Store extends RedisStore | RedisHistory = RedisStore | RedisHistory> {
   readonly from: Store;
   readonly to: Store;
-  /** How long its reports live after their own time, milliseconds. */
+  /** The retention of this tier, in milliseconds. */
   readonly retentionMs: number;
 }
 
 export interface MoveHostOptions {
   readonly stores: readonly MovedStore[];
-  /** All have what the log has up to `index`, deletions too; none has more than up to `appliedIndex`. */
+  /** Every store has applied the log up to `index`, including deletions, and none beyond `appliedIndex`. */
   readonly settled: LogPosition & { readonly appliedIndex: number };
   readonly nowMs: () => number;
-  /** Called before so many reports are copied; resolves when it is their turn. */
+  /** A rate limiter. It is called before `reports` reports are copied, and resolves when they may be. */
   readonly pace: (reports: number) => Promise<void>;
 }
 
 export interface MovedHost {
-  /** That were not in the other one yet. */
+  /** The number of reports that the destination did not have yet. */
   readonly copied: number;
   /**
-   * That stay where they are, and the host with them: the other one has something else of that time, or they
-   * are older than reports live now, or cannot be read.
+   * The number of reports that could not be moved, and that keep the host in the source. They conflict with
+   * the destination, are older than the current retention, or are unreadable.
    */
   readonly staying: number;
 }
@@ -48,10 +49,10 @@ interface Span {
   readonly end: number;
 }
 
-/** Read and copied together: a minute of raw reports, or a window of packed history. */
+/** The unit of copying is a minute of raw reports, or a window of packed history. */
 const RAW_SECONDS = 60;
 const WINDOW_REPORTS_MAX = 100_000;
-/** What expires so soon may be gone in one of them only. */
+/** A report this close to its expiry may be gone from only one of the two stores. */
 const EXPIRING_MS = 5_000;
 
 export async function moveHost(hostId: string, options: MoveHostOptions): Promise<MovedHost> {
@@ -67,15 +68,16 @@ export async function moveHost(hostId: string, options: MoveHostOptions): Promis
       staying += moved.staying;
     }
   }
-  // A write counts as of its last entry, which may be beyond `index`: a removal before that would be ignored.
+  // A write is tagged with its last log entry, which may be after `index`. A deletion at an earlier position
+  // would be ignored.
   const removed = { log: settled.log, index: settled.appliedIndex };
   if (staying === 0) for (const { from } of stores) await from.forget([hostId], removed);
   return { copied, staying };
 }
 
 /**
- * All times, newest first. The outermost spans are open: what cannot be read, or is not in the host's
- * metadata, may lie before the oldest report or after the newest one.
+ * Returns spans that cover all time, newest first. The outermost spans are unbounded, because unreadable or
+ * unlisted data may lie before the oldest report or after the newest.
  */
 async function spansOf(hostId: string, from: MovedStore['from']): Promise<readonly Span[]> {
   const seconds = 'windowSeconds' in from ? from.windowSeconds : RAW_SECONDS;
@@ -103,13 +105,13 @@ async function copyReports(
     return reports.filter((report) => !there.has(checksumOf(report)));
   };
   const { reports, unreadable } = await read(from);
-  // Behind a full answer there may be more.
+  // A full page may be followed by more reports.
   const unread = unreadable.length + (reports.length === WINDOW_REPORTS_MAX ? 1 : 0);
   const copied = reports.length === 0 ? [] : await lacking(reports);
   if (copied.length === 0) return { copied: 0, staying: unread };
   await pace(copied.length);
   await to.write(copied, { retentionMs, nowMs: nowMs(), logged: settled });
-  // What was deleted or has expired meanwhile is in neither.
+  // A report that was deleted or has expired in the meantime is in neither store.
   const left = (await lacking(copied)).length === 0 ? [] : await lacking((await read(from)).reports);
   const expiresMs = nowMs() + EXPIRING_MS - retentionMs;
   const isExpiring = ({ timestamp }: Report): boolean =>
@@ -118,7 +120,7 @@ async function copyReports(
   return { copied: copied.length - left.length, staying: staying + unread };
 }
 
-/** Over all that a report says. */
+/** Hashes the whole content of a report. */
 function checksumOf({ timestamp, intervalMs, schema, labels, values }: Report): string {
   const sorted = Object.entries(labels ?? {}).sort(([a], [b]) => (a < b ? -1 : 1));
   const said = JSON.stringify([timestamp, intervalMs, schema.hash, sorted]);

@@ -9,7 +9,7 @@ import { testServer } from '../../../../tools/services/index.mjs';
 const server = testServer('redis');
 const url = server.available ? server.url : '';
 
-describe.runIf(server.available)('looking through the keys of a Redis', () => {
+describe.runIf(server.available)('the Redis audit', () => {
   const prefix = `audit-${process.pid}`;
   const keyspace = new Keyspace({ prefix });
   const redis = new Redis(url, { lazyConnect: true });
@@ -31,7 +31,7 @@ describe.runIf(server.available)('looking through the keys of a Redis', () => {
     await client.close();
   });
 
-  test('what ringwatch writes is clean, and counted', async () => {
+  test('counts the keys that ringwatch writes, without findings', async () => {
     const { found, stats } = await audit();
     expect(found).toEqual({ dangling: 0, unlisted: 0, immortal: 0, foreign: 0, damaged: 0 });
     const byKind = new Map(stats.map((one) => [one.kind, one]));
@@ -40,7 +40,7 @@ describe.runIf(server.available)('looking through the keys of a Redis', () => {
     expect(byKind.get('report')?.bytes).toBeGreaterThan(10_000);
   });
 
-  test('what does not fit together is named, and indices are mended when that is wanted', async () => {
+  test('reports inconsistencies, and repairs indices on request', async () => {
     await redis.del(keyspace.report('h0', now));
     await redis.zrem(keyspace.reportIndex('h1'), keyspace.report('h1', now - 1));
     await redis.persist(keyspace.report('h2', now - 2));
@@ -55,7 +55,7 @@ describe.runIf(server.available)('looking through the keys of a Redis', () => {
     expect((await audit()).found).toMatchObject({ dangling: 0, unlisted: 0 });
   });
 
-  test('packed history that is damaged, lost its schema or is not listed is named', async () => {
+  test('reports packed history that is corrupt, unlisted or without its schema', async () => {
     const history = RedisHistory.open({ url, keyspace });
     await vi.waitFor(() => history.identity());
     const hosts = ['p0', 'p1', 'p2', 'p3'];
@@ -77,7 +77,7 @@ describe.runIf(server.available)('looking through the keys of a Redis', () => {
     ).toEqual([chunkOf('p1'), chunkOf('p2')]);
   });
 
-  test('summaries and rollups that are damaged, or lost a part, are named', async () => {
+  test('reports summaries and rollups that are corrupt or lack a part', async () => {
     const history = RedisHistory.open({ url, keyspace });
     await vi.waitFor(() => history.identity());
     const hour = Math.floor(now / 3_600 - 2) * 3_600;
@@ -106,7 +106,7 @@ describe.runIf(server.available)('looking through the keys of a Redis', () => {
     );
   });
 
-  test('an index of any length is mended whole', async () => {
+  test('repairs an index of any length completely', async () => {
     const members = Array.from({ length: 1_500 }, (_, i) => [
       now - i / 2,
       keyspace.report('long', now - i / 2),

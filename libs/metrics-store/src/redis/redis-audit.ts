@@ -1,10 +1,11 @@
 /**
- * Looks through the keys of a Redis: how many there are of each kind and what they take, and what does not
- * fit together. Nothing is changed unless that is asked for, and then only what is certain at that moment.
+ * Audits the keys of a Redis: counts them by kind, estimates their memory, and finds inconsistencies. It
+ * changes nothing unless repair is requested, and then fixes only entries that are certainly wrong at that
+ * moment.
  *
- * 1. Reads in pages, so that the servers answer others meanwhile.
- * 2. What is written or expires meanwhile is no finding, nor is a report that an index names for a while
- *    after it has expired: that of a host that is silent is not written any more.
+ * 1. Keys are read in pages, so the servers stay responsive.
+ * 2. Concurrent writes and expiries are not findings. Neither is an index entry of an expired report, which
+ * remains when a host stops reporting.
  */
 import { openChunk, splitChunks } from '@ringwatch/metrics';
 import {
@@ -25,13 +26,16 @@ import {
   type KeyRef,
   type Keyspace,
 } from '@ringwatch/redis-keyspace';
-import { isSummaryWhole } from './audit-summaries.ts';
+import { isSummaryIntact } from './audit-summaries.ts';
 
 /**
- * `dangling`: an index names a report that is not there; `unlisted`: a report, a window of packed history
- * or a host is there, and what should lead to it does not; `immortal`: a key that should expire does not;
- * `foreign`: under our prefix and not ours; `damaged`: packed history that cannot be read, has reports of
- * another window or two of one time, or needs a schema that is lost; the same of summaries.
+ * The kinds of inconsistency:
+ * - `dangling`: an index entry refers to a missing report.
+ * - `unlisted`: a report, a window of packed history or a host is missing from its index.
+ * - `immortal`: a key that should expire has no TTL.
+ * - `foreign`: an unknown key has our prefix.
+ * - `damaged`: packed history or a summary is unreadable or lacks its schema, or a window has reports outside
+ *   its range or with duplicate timestamps.
  */
 export type FindingKind = 'dangling' | 'unlisted' | 'immortal' | 'foreign' | 'damaged';
 
@@ -43,49 +47,49 @@ export interface Finding {
 export interface KeyStats {
   readonly kind: KeyKind;
   readonly count: number;
-  /** What they take in memory with all that goes with them, from some of them; bytes. */
+  /** Their memory use in bytes, including overhead, extrapolated from a sample. */
   readonly bytes: number;
 }
 
 export interface RedisAudit {
   readonly stats: readonly KeyStats[];
-  /** Of each kind of finding, how many. */
+  /** The number of findings of each kind. */
   readonly found: Readonly<Record<FindingKind, number>>;
   /** The first {@link EXAMPLES_MAX} findings. */
   readonly examples: readonly Finding[];
-  /** Members of indices that came or left, when it was to repair. */
+  /** The number of index entries that the repair added or removed. */
   readonly mended: number;
 }
 
 export interface AuditOptions {
   readonly client: RedisClient;
   readonly keyspace: Keyspace;
-  /** Deployment prefix of the keyspace with its colon; default none. */
+  /** The deployment prefix of the keyspace, including its colon. Default: none. */
   readonly prefix?: string;
-  /** How long reports live, milliseconds. Default 15 minutes. */
+  /** The retention of raw reports, in milliseconds. Default 15 minutes. */
   readonly retentionMs?: number;
-  /** Mends indices. Default false. */
+  /** Repair the indices. Default false. */
   readonly isRepairing?: boolean;
-  /** Called now and then with the number of keys that were looked at. */
+  /** Called periodically with the number of keys scanned so far. */
   readonly onProgress?: ((keys: number) => void) | undefined;
 }
 
 const PAGE = 500;
-/** What expires within this time may have done so while it was looked at. */
+/** A report that expires within this time may have expired during the check. */
 const PAGE_MS = 1_000;
 const EXAMPLES_MAX = 20;
-/** Memory is asked for one key of so many: it costs a server more than the others. */
+/** MEMORY USAGE is expensive, so it is run on one key in this many. */
 const SAMPLED = 16;
 
 type ChunkRef = Extract<KeyRef, { readonly kind: 'chunk' }>;
 
-/** A key with what it is. */
+/** A key and its parsed form. */
 interface Found {
   readonly key: string;
   readonly ref: KeyRef;
 }
 
-/** Looks at everything once. @throws {Fault} see `redisFault`. */
+/** Scans all keys once. @throws {Fault} see `redisFault`. */
 export async function auditRedis(options: AuditOptions): Promise<RedisAudit> {
   const audit = new Audit(options);
   const { client, prefix = '', onProgress } = options;
@@ -95,7 +99,7 @@ export async function auditRedis(options: AuditOptions): Promise<RedisAudit> {
       const reply = await server.call('scan', cursor, 'MATCH', `${prefix}monitor:*`, 'COUNT', String(PAGE));
       const [next, keys] = reply as [string, string[]];
       cursor = next;
-      for (let from = 0; from < keys.length; from += PAGE) await audit.look(keys.slice(from, from + PAGE));
+      for (let from = 0; from < keys.length; from += PAGE) await audit.check(keys.slice(from, from + PAGE));
       onProgress?.((seen += keys.length));
     }
   }
@@ -126,24 +130,24 @@ class Audit {
     return { stats, found: this.#found, examples: this.#examples, mended: this.#mended };
   }
 
-  async look(keys: readonly string[]): Promise<void> {
+  async check(keys: readonly string[]): Promise<void> {
     const known = keys.flatMap((key): Found[] => {
       const ref = this.#options.keyspace.parse(key);
       if (ref === undefined) this.#add('foreign', key);
       return ref === undefined ? [] : [{ key, ref }];
     });
     await this.#count(known);
-    await this.#lookAtLifetimes(known);
-    await this.#lookAtReports(known);
-    await this.#lookAtHosts(known);
-    for (const { key, ref } of known) if (ref.kind === 'chunk') await this.#lookAtWindow(key, ref);
+    await this.#checkLifetimes(known);
+    await this.#checkReports(known);
+    await this.#checkHosts(known);
+    for (const { key, ref } of known) if (ref.kind === 'chunk') await this.#checkWindow(key, ref);
     for (const { key, ref } of known) {
       if (ref.kind !== 'summary' && ref.kind !== 'rollup') continue;
       const ask = (commands: readonly KeyedCommand[]): Promise<readonly unknown[]> => this.#ask(commands);
-      if (!(await isSummaryWhole(key, ref, this.#options.keyspace, ask))) this.#add('damaged', key);
+      if (!(await isSummaryIntact(key, ref, this.#options.keyspace, ask))) this.#add('damaged', key);
     }
     for (const { key, ref } of known)
-      if (ref.kind === 'report-index') await this.#lookAtIndex(key, ref.hostId);
+      if (ref.kind === 'report-index') await this.#checkIndex(key, ref.hostId);
   }
 
   async #count(known: readonly Found[]): Promise<void> {
@@ -162,13 +166,13 @@ class Audit {
     }
   }
 
-  async #lookAtLifetimes(known: readonly Found[]): Promise<void> {
+  async #checkLifetimes(known: readonly Found[]): Promise<void> {
     const mortal = known.filter(({ ref }) => lifetimeMsOf(ref.kind, DEFAULT_RETENTION) !== undefined);
     const left = await this.#ask(mortal.map(({ key }) => ({ key, name: 'pttl', args: [key] })));
     for (const [i, { key }] of mortal.entries()) if (left[i] === -1) this.#add('immortal', key);
   }
 
-  async #lookAtReports(known: readonly Found[]): Promise<void> {
+  async #checkReports(known: readonly Found[]): Promise<void> {
     const reports = known.filter(({ ref }) => ref.kind === 'report');
     const { keyspace } = this.#options;
     const scores = await this.#ask(
@@ -180,26 +184,26 @@ class Audit {
     const unlisted = reports.filter((_, i) => scores[i] === null);
     const still = await this.#ask(unlisted.map(({ key }) => ({ key, name: 'exists', args: [key] })));
     for (const [i, { key, ref }] of unlisted.entries()) {
-      // Of an old one that was written by a clock that is behind, the key may outlive its place in the index.
+      // An old report that was written with a slow clock can outlive its index entry.
       if (still[i] !== 1 || ref.kind !== 'report' || this.#hasExpired(ref.timestamp)) continue;
       this.#add('unlisted', key);
-      await this.#mend(ref.hostId, [ref.timestamp]);
+      await this.#repair(ref.hostId, [ref.timestamp]);
     }
   }
 
-  async #lookAtHosts(known: readonly Found[]): Promise<void> {
+  async #checkHosts(known: readonly Found[]): Promise<void> {
     const all = this.#options.keyspace.hosts();
     const hosts = known.flatMap(({ key, ref }) => (ref.kind === 'host' ? [{ key, hostId: ref.hostId }] : []));
     const seen = await this.#ask(hosts.map(({ key }) => ({ key, name: 'hget', args: [key, 'last_seen'] })));
     const scores = await this.#ask(
       hosts.map(({ hostId }) => ({ key: all, name: 'zscore', args: [all, hostId] })),
     );
-    // One that was deleted was last seen never.
+    // A deleted host has no `last_seen` field.
     for (const [i, { key }] of hosts.entries())
       if (seen[i] !== null && scores[i] === null) this.#add('unlisted', key);
   }
 
-  async #lookAtWindow(key: string, { hostId, windowStart }: ChunkRef): Promise<void> {
+  async #checkWindow(key: string, { hostId, windowStart }: ChunkRef): Promise<void> {
     const { keyspace } = this.#options;
     const host = keyspace.host(hostId);
     const { packedFirst, packedLast, packedWindow } = HOST_FIELDS;
@@ -216,7 +220,7 @@ class Audit {
     if (hashes === undefined || there.includes(0)) this.#add('damaged', key);
   }
 
-  async #lookAtIndex(index: string, hostId: string): Promise<void> {
+  async #checkIndex(index: string, hostId: string): Promise<void> {
     for (let from = 0, more = true; more;) {
       const range = [index, from, from + REPORTS_PER_CALL_MAX - 1];
       const [page] = await this.#ask([{ key: index, name: 'zrange', args: range }]);
@@ -230,7 +234,7 @@ class Audit {
         if (!this.#hasExpired(ref.timestamp)) this.#add('dangling', key);
         return [ref.timestamp];
       });
-      const left = await this.#mend(hostId, timestamps);
+      const left = await this.#repair(hostId, timestamps);
       from += members.length - left;
     }
   }
@@ -240,8 +244,8 @@ class Audit {
     return timestamp * 1_000 + retentionMs <= Date.now() + PAGE_MS;
   }
 
-  /** @returns how many entries of the index came or left. */
-  async #mend(hostId: string, timestamps: readonly number[]): Promise<number> {
+  /** @returns the number of index entries added or removed. */
+  async #repair(hostId: string, timestamps: readonly number[]): Promise<number> {
     const { client, keyspace, isRepairing = false, retentionMs = DEFAULT_RETENTION.rawMs } = this.#options;
     if (!isRepairing || timestamps.length === 0) return 0;
     const call = mendIndexCall(keyspace, { ...DEFAULT_RETENTION, rawMs: retentionMs }, hostId, timestamps);
@@ -255,7 +259,7 @@ class Audit {
     if (this.#examples.length < EXAMPLES_MAX) this.#examples.push({ kind, key });
   }
 
-  /** Replies; null where the key is of another type than ours would be. */
+  /** Sends commands and returns their replies, with null for a key of the wrong type. */
   async #ask(commands: readonly KeyedCommand[]): Promise<readonly unknown[]> {
     return (await this.#options.client.send(commands)).map(([error, value]) => {
       if (error === null) return value;
@@ -266,8 +270,8 @@ class Audit {
 }
 
 /**
- * Hashes of the schemas that chunks need; undefined when they cannot be read, or have anything but one report
- * for each of their times, from `start` to before `end`.
+ * Returns the hashes of the schemas that the chunks need. Returns undefined if the chunks are unreadable,
+ * repeat a timestamp, or have one outside [start, end).
  */
 function schemasOf(value: Buffer, start: number, end: number): readonly string[] | undefined {
   try {

@@ -1,7 +1,7 @@
 import type { RedisCommand } from '@ringwatch/redis-client';
 import type { Keyspace } from '@ringwatch/redis-keyspace';
 
-/** What a store sends and its scripts call; `docs/operations/redis.md` lists them. */
+/** The commands that the stores and their scripts use. `docs/operations/redis.md` lists them. */
 export function commandsOf(keys: Keyspace): readonly RedisCommand[] {
   const [report, index, host] = [keys.report('h', 1), keys.reportIndex('h'), keys.host('h')];
   return [

@@ -1,4 +1,4 @@
-/** What packed history in Redis does beyond the contract of all stores. */
+/** The behaviour of packed history in Redis beyond the common store contract. */
 import { openChunk, splitChunks, toPlain } from '@ringwatch/metrics';
 import { RedisHistory, RedisLink, RedisStore, type WriteOptions } from '../index.ts';
 import { Keyspace } from '@ringwatch/redis-keyspace';
@@ -30,7 +30,7 @@ describe.runIf(server.available)('packed history in Redis', () => {
   const timesOf = async (store: RedisHistory, host: string): Promise<number[]> =>
     (await store.range(host, 0, Infinity, 1_000)).reports.map(({ timestamp }) => timestamp - WINDOW);
 
-  test('two that write the same window at the same time lose nothing of each other', async () => {
+  test('concurrent writers of one window do not lose reports', async () => {
     const writeAll = async (store: RedisHistory, first: number): Promise<void> => {
       for (let at = first; at < 40; at += 2)
         expect(await store.write([reportOf('both', WINDOW + at, { x: at })], HOUR)).toEqual(['written']);
@@ -39,7 +39,7 @@ describe.runIf(server.available)('packed history in Redis', () => {
     expect(await timesOf(one, 'both')).toEqual(Array.from({ length: 40 }, (_, i) => i));
   });
 
-  test('a writer knows of what another one wrote in the meantime', async () => {
+  test('a writer sees the reports that another writer added', async () => {
     const write = (store: RedisHistory, at: number): Promise<readonly unknown[]> =>
       store.write([reportOf('meantime', WINDOW + at, { x: at })], HOUR);
     expect([await write(one, 1), await write(other, 5), await write(one, 2)].flat()).toEqual(
@@ -48,7 +48,7 @@ describe.runIf(server.available)('packed history in Redis', () => {
     expect(await write(one, 5)).toEqual(['duplicate']);
   });
 
-  test('the same reports in whatever parts come to the same bytes', async () => {
+  test('the same reports yield the same bytes, however they are split', async () => {
     const reports = [5, 1, 3, 2, 4].map((at) => reportOf('parts', WINDOW + at, { x: at }));
     for (const [i, report] of reports.entries()) await (i % 2 === 0 ? one : other).write([report], HOUR);
     const value = await redis.getBuffer(keyspace.chunk('parts', WINDOW));
@@ -65,7 +65,7 @@ describe.runIf(server.available)('packed history in Redis', () => {
     expect(Math.abs(ttl - leftMs)).toBeLessThan(10_000);
   });
 
-  test('what is sent late by a leader of before brings no deleted host back', async () => {
+  test('a delayed write from a previous leader does not restore a deleted host', async () => {
     const write = (at: number, index: number): Promise<readonly unknown[]> =>
       one.write([reportOf('gone', WINDOW + at, { x: 1 })], { ...HOUR, logged: { log: 'l', index } });
     expect(await write(1, 5)).toEqual(['written']);
@@ -76,7 +76,7 @@ describe.runIf(server.available)('packed history in Redis', () => {
     expect(await timesOf(one, 'gone')).toEqual([3]);
   });
 
-  test('a history in windows of another width is read and not written', async () => {
+  test('history with a different window width is readable but not writable', async () => {
     await one.write([reportOf('width', WINDOW + 1, { x: 1 })], HOUR);
     const narrow = RedisHistory.open({ url, keyspace, windowSeconds: 5 });
     await vi.waitFor(() => narrow.identity());
@@ -86,7 +86,7 @@ describe.runIf(server.available)('packed history in Redis', () => {
     await narrow.close();
   });
 
-  test('a value that was damaged is said to be, and the next reports are kept all the same', async () => {
+  test('a corrupt value is reported, and later reports are still stored', async () => {
     await one.write([reportOf('bad', WINDOW + 1, { x: 1 })], HOUR);
     await redis.setrange(keyspace.chunk('bad', WINDOW), 40, 'damage');
     const { reports, unreadable } = await other.range('bad', 0, Infinity, 10);
@@ -98,7 +98,7 @@ describe.runIf(server.available)('packed history in Redis', () => {
   test.each([
     ['was cut off', (value: Buffer) => value.subarray(0, -1)],
     ['is of a later version', (value: Buffer) => Buffer.concat([Buffer.from([2]), value.subarray(1)])],
-  ])('a value that %s is said to be, and stays', async (why, change) => {
+  ])('a value that %s is reported and kept', async (why, change) => {
     const host = why.replaceAll(' ', '-');
     const key = keyspace.chunk(host, WINDOW);
     await one.write([reportOf(host, WINDOW + 1, { x: 1 })], HOUR);
@@ -144,7 +144,7 @@ describe.runIf(server.available)('packed history in Redis', () => {
     await store.close();
   });
 
-  test('no window that a leader of before begins outlives the deletion of its host', async () => {
+  test('no window that a previous leader creates outlives the deletion of its host', async () => {
     const link = new RedisLink({ url, keyspace });
     const { client, keys, schemas, state, clock } = link;
     const write = (at: number, index: number): Promise<unknown> =>
@@ -172,7 +172,7 @@ describe.runIf(server.available)('packed history in Redis', () => {
     await deleting.close();
   });
 
-  test('a deletion that raw reports hear of late does nothing to a host that has come again', async () => {
+  test('a delayed deletion of raw reports does not affect a host that has reported again', async () => {
     const raw = new RedisStore({ url, keyspace });
     await vi.waitFor(() => raw.identity());
     const write = (at: number, index: number): Promise<unknown> =>
@@ -186,7 +186,7 @@ describe.runIf(server.available)('packed history in Redis', () => {
     await raw.close();
   });
 
-  test('a schema that is lost is named, and comes again with the next reports that need it', async () => {
+  test('a lost schema is reported, and rewritten with the next reports that need it', async () => {
     const report = reportOf('schema', WINDOW + 1, { only_here: 1 });
     await one.write([report], HOUR);
     await redis.del(keyspace.schema(report.schema.hash));

@@ -1,10 +1,9 @@
 /**
- * Packed history in Redis: `monitor:chunks:{host}:{window}` holds what a host reported in ten minutes. The
- * keys are the users' contract (libs/redis-keyspace), the values are drawn in
- * docs/internals/formats/chunk.md.
+ * Packed history in Redis. `monitor:chunks:{host}:{window}` holds ten minutes of a host's reports. The keys
+ * are a public contract (libs/redis-keyspace), and docs/internals/formats/chunk.md specifies the values.
  *
- * 1. A report is invisible as soon as it has expired, although its window lives until the last one has.
- * 2. The metadata of a host say in which windows it has a history: nothing is searched for.
+ * 1. A report is invisible as soon as it expires, although its window lives until its last report expires.
+ * 2. A host's metadata records the range of its windows, so reads never scan for keys.
  *
  * Tested by libs/metrics-store/src/metrics-store.contract.spec.ts.
  */
@@ -41,17 +40,17 @@ import { Summaries } from '../summaries/summaries.ts';
 import type { SummaryValues } from '../summaries/summary-values.ts';
 
 export interface RedisHistoryOptions extends RedisLinkOptions {
-  /** Width of the windows, seconds: the same for all that write. Default 600. */
+  /** The window width in seconds. All writers must use the same value. Default 600. */
   readonly windowSeconds?: number;
 }
 
-/** Reports in one round of commands, about: some milliseconds of work. */
+/** The approximate number of reports per round of commands: a few milliseconds of work. */
 const ROUND_REPORTS = 2_000;
-/** Behind a log's name: how far packed history has it. */
+/** Appended to a log ID to name the watermark of packed history. */
 const PACKED = '/packed';
-/** Merging takes so much of the time that writing does. */
+/** The time budget for merging, as a fraction of the time spent writing. */
 const MERGE_PART = 0.5;
-/** Windows that are read at a time; at first fewer, for a few reports may be wanted only. */
+/** Windows per read. The count starts low and doubles, because the caller may need only a few reports. */
 const FIRST_WINDOWS = 8;
 const WINDOWS_MAX = 144;
 /** Windows in one page of undecoded chunks. */
@@ -59,7 +58,7 @@ const PAGE_WINDOWS = 48;
 
 type FetchedWindows = Awaited<ReturnType<HistoryLink['client']['read']>>;
 
-/** Reports with start <= timestamp < end (Unix seconds), and which of their metrics. */
+/** The reports with start <= timestamp < end (Unix seconds), and the metrics to read from them. */
 interface Wanted {
   readonly start: number;
   readonly end: number;
@@ -73,7 +72,7 @@ export class RedisHistory implements MetricsStore {
   readonly #windows: RedisWindows;
   readonly #ranges = new SharedReads<StoredRange>();
 
-  /** Summaries and rollups as they are stored. */
+  /** Access to the encoded summaries and rollups. */
   readonly summaryValues: SummaryValues;
 
   /** @param windowSeconds see {@link RedisHistoryOptions}. */
@@ -87,7 +86,7 @@ export class RedisHistory implements MetricsStore {
     this.summaryValues = new RedisSummaries(link);
   }
 
-  /** Connects by itself. @throws {Fault} `invalid_argument` for the URL. */
+  /** Connects automatically. @throws {Fault} `invalid_argument` for an invalid URL. */
   static open({ windowSeconds, ...options }: RedisHistoryOptions): RedisHistory {
     return new RedisHistory(new RedisLink({ clock: expiryClock(), ...options }), windowSeconds);
   }
@@ -106,7 +105,7 @@ export class RedisHistory implements MetricsStore {
     return call.outcomes;
   }
 
-  /** Of what it has packed of a partition; see {@link SummariesOptions}. */
+  /** Returns the summaries of a partition's packed history. See {@link SummariesOptions}. */
   summariesOf(partition: number, log: string): Summaries {
     const common = { values: this.summaryValues, store: this, clock: this.#link.clock };
     return new Summaries({ ...common, windowSeconds: this.windowSeconds, partition, log });
@@ -164,7 +163,7 @@ export class RedisHistory implements MetricsStore {
         const call = forgetChunksCall(this.#link.keys, DEFAULT_RETENTION, hostId, some, isLast, deleted);
         return this.#link.client.call(scriptCommand(FORGET_CHUNKS, call));
       };
-      // From here on nothing of before begins another window. Below 0 something newer is there.
+      // After this call, no earlier write can create a window. A reply of -1 means that newer data exists.
       let reply = await unlink([], false);
       const windows = await this.#windowsOf(hostId, 0, Infinity);
       for (let isLast = false; !isLast && reply !== -1;) {
@@ -181,7 +180,7 @@ export class RedisHistory implements MetricsStore {
     return this.#link.identity(isFresh);
   }
 
-  /** See `RedisState.readWatermark`; beside that of the raw reports. */
+  /** See `RedisState.readWatermark`. This watermark is separate from that of the raw reports. */
   readWatermark(partition: number, logId: string): Promise<number | undefined> {
     return this.#link.state.readWatermark(partition, logId + PACKED);
   }
@@ -191,7 +190,7 @@ export class RedisHistory implements MetricsStore {
     return this.#link.state.keepWatermark(partition, logId + PACKED, index);
   }
 
-  /** What an operator should change about the servers, in words. */
+  /** A warning for the operator about the servers' configuration. */
   get caveat(): string | undefined {
     return this.#link.caveat;
   }
@@ -214,7 +213,7 @@ export class RedisHistory implements MetricsStore {
     while ((ahead !== undefined || windows.length > 0) && found < limit) {
       const fetched = await (ahead ?? next());
       ahead = undefined;
-      // While this is unpacked Redis may send on, if that will be needed.
+      // Prefetch the next windows while unpacking these, if they will probably be needed.
       const expected = (found * (seen + fetched.replies.length)) / Math.max(1, seen);
       if (windows.length > 0 && seen > 0 && expected < limit) ahead = next();
       const read = await this.#unpack(hostId, fetched, wanted).catch((error: unknown) => {
@@ -227,9 +226,9 @@ export class RedisHistory implements MetricsStore {
       unreadable.push(...read.unreadable);
       stalenessMs = Math.max(stalenessMs, fetched.stalenessMs);
     }
-    // More was found than expected.
+    // The limit was reached earlier than expected, so the prefetch is unused.
     ahead?.catch(() => undefined);
-    const all = together(pages);
+    const all = concatReports(pages);
     const reports = found > limit ? all.slice(0, limit) : all;
     return { reports, unreadable, ...(stalenessMs > 0 && { stalenessMs }) };
   }
@@ -243,7 +242,7 @@ export class RedisHistory implements MetricsStore {
     return client.read(commands);
   }
 
-  /** What some windows have of what is wanted. */
+  /** Unpacks the wanted reports from fetched windows. */
   async #unpack(
     hostId: string,
     { replies }: FetchedWindows,
@@ -259,10 +258,10 @@ export class RedisHistory implements MetricsStore {
       found.push(content.reports(start, end, this.#link.clock.nowMs(), select));
       unreadable.push(...content.unreadable);
     }
-    return { reports: together(found), unreadable };
+    return { reports: concatReports(found), unreadable };
   }
 
-  /** Starts of the windows in which a host may have reports of start <= timestamp < end, ascending. */
+  /** Returns the starts of the host's windows that may overlap [start, end), ascending. */
   async #windowsOf(hostId: string, start: number, end: number): Promise<number[]> {
     const key = this.#link.keys.host(hostId);
     const { packedFirst, packedLast, packedWindow } = HOST_FIELDS;
@@ -277,12 +276,12 @@ export class RedisHistory implements MetricsStore {
   }
 }
 
-/** Much faster than to push them one by one. */
-function together(lists: readonly (readonly Report[])[]): readonly Report[] {
+/** `concat` is much faster than pushing the reports one by one. */
+function concatReports(lists: readonly (readonly Report[])[]): readonly Report[] {
   return ([] as readonly Report[]).concat(...lists);
 }
 
-/** Batches in rounds that each have a few thousand reports; of a host one in each. */
+/** Splits batches into rounds of a few thousand reports, with at most one batch per host in each. */
 function roundsOf(batches: readonly Batch[]): Batch[][] {
   const rounds: Batch[][] = [];
   let hosts = new Set<string>();

@@ -1,4 +1,4 @@
-/** What Redis knows of hosts: the metadata of each, and the list of all. */
+/** Host data in Redis: the metadata of each host, and the index of all hosts. */
 import type { Labels, Report } from '@ringwatch/metrics';
 import { isWrongType } from '@ringwatch/redis-client';
 import { DEFAULT_RETENTION, HOST_FIELDS, lifetimeMsOf } from '@ringwatch/redis-keyspace';
@@ -6,7 +6,7 @@ import type { StoredHost } from '../metrics-store.ts';
 import type { HistoryLink } from './redis-link.ts';
 import type { ReportCodec } from './report-codec.ts';
 
-/** A process that takes so long between two commands may have been frozen, milliseconds. */
+/** A gap this long between two commands suggests that the process was paused, in milliseconds. */
 const FROZEN_MS_MIN = 500;
 const HOSTS_TTL_MS = lifetimeMsOf('hosts', DEFAULT_RETENTION) as number;
 
@@ -37,14 +37,14 @@ export class RedisHosts {
     };
   }
 
-  /** Ids of all, the one seen last first. */
+  /** Returns a page of host IDs, most recently seen first. */
   async ids(offset: number, limit: number): Promise<string[]> {
     const key = this.link.keys.hosts();
     const args = [key, offset, offset + limit - 1];
     return (await this.link.client.call({ key, name: 'zrevrange', args })) as string[];
   }
 
-  /** Lists hosts by the newest reports of each, which were written at `writtenMs`, monotonic. */
+  /** Adds hosts to the index, given each one's newest report and the monotonic time of the write. */
   async add(newest: readonly Report[], writtenMs: number): Promise<void> {
     if (newest.length === 0) return;
     const { client, keys, clock } = this.link;
@@ -55,7 +55,7 @@ export class RedisHosts {
       { key, name: 'pexpire', args: [key, HOSTS_TTL_MS] },
     ];
     for (const [error] of await client.send(commands)) if (error !== null) this.link.passOver(error);
-    // Who was frozen meanwhile may have listed what was deleted since.
+    // If this process was paused, it may just have indexed hosts that were deleted during the pause.
     if (clock.monotonicMs() - writtenMs < FROZEN_MS_MIN) return;
     await this.#unlistDeleted(newest.map(({ hostId }) => hostId));
   }
@@ -77,7 +77,7 @@ export class RedisHosts {
   }
 }
 
-/** Nothing of ours is under a key that holds a value of another kind. */
+/** Treats a key of the wrong type as empty, because it holds none of our data. */
 export function ignoreWrongType(error: unknown): string[] {
   if (isWrongType(error)) return [];
   throw error;

@@ -1,4 +1,4 @@
-/** One Redis, as the stores of raw reports and of packed history share it: who it is, and its schemas. */
+/** The Redis connection, identity and schemas that the raw and packed stores have in common. */
 import { silentLogger, sleep, type Clock, type Logger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import {
@@ -18,20 +18,20 @@ import { RedisState } from './redis-state.ts';
 export interface RedisLinkOptions {
   /** See `parseRedisUrl`. */
   readonly url: string;
-  /** Default: as documented; on a Redis Cluster with the host's name in braces. */
+  /** Default: the documented keys. On a Redis Cluster, the host name is in braces as a hash tag. */
   readonly keyspace?: Keyspace;
-  /** See `Keyspace`, of the default one. */
+  /** The prefix of the default `Keyspace`. */
   readonly prefix?: string | undefined;
-  /** Who answers `range`. Default `primary`. */
+  /** The server that handles `range`. Default `primary`. */
   readonly reads?: ReadsFrom | undefined;
   readonly clock?: Clock;
   readonly logger?: Logger;
 }
 
-/** A server that is there answers within this time. */
+/** A reachable server responds within this time. */
 const CONNECT_MS = 500;
 
-/** What packed history needs of a Redis: a simulated one will do. */
+/** The part of a link that packed history needs, so that simulations can substitute it. */
 export interface HistoryLink extends Pick<
   RedisLink,
   'keys' | 'schemas' | 'clock' | 'identity' | 'caveat' | 'passOver'
@@ -50,7 +50,7 @@ export class RedisLink implements HistoryLink {
   readonly #check: RedisCheck;
   readonly #begun: Promise<unknown>;
 
-  /** Connects by itself. @throws {Fault} `invalid_argument` for the URL. */
+  /** Connects automatically. @throws {Fault} `invalid_argument` for an invalid URL. */
   constructor(options: RedisLinkOptions) {
     const { url, reads, clock = systemClock, logger = silentLogger, prefix } = options;
     const profile = parseRedisUrl(url).mode === 'cluster' ? 'tagged' : 'bare';
@@ -66,7 +66,7 @@ export class RedisLink implements HistoryLink {
     this.#begun = Promise.race([ready, sleep(systemClock, CONNECT_MS)]);
   }
 
-  /** See `RedisState.identity`. Gives the first connection a moment. */
+  /** See `RedisState.identity`. Waits briefly for the first connection. */
   async identity(isFresh = false): Promise<StoreIdentity> {
     await this.#begun;
     this.#check.refresh();
@@ -75,14 +75,14 @@ export class RedisLink implements HistoryLink {
     return identity;
   }
 
-  /** What an operator should change about the servers, in words. */
+  /** A warning for the operator about the servers' configuration. */
   get caveat(): string | undefined {
     return this.#check.refusal === undefined ? this.state.caveat : `redis: ${this.#check.refusal}`;
   }
 
-  /** A value of another kind under a key of ours costs that key. @throws {Fault} for any other error. */
+  /** Logs a WRONGTYPE error, which affects only its own key. @throws {Fault} for any other error. */
   passOver(error: Error): void {
     if (!isWrongType(error)) throw redisFault(error);
-    this.#logger.warn({ error: error.message }, 'a value of another kind is under a key of ours');
+    this.#logger.warn({ error: error.message }, 'a ringwatch key in Redis holds a value of the wrong type');
   }
 }

@@ -1,4 +1,4 @@
-/** Redis behind Sentinels and as a cluster: the same contract, and what only they do. */
+/** Runs the store contract against Sentinel and Redis Cluster, and tests their specific behaviour. */
 import { RedisHistory, RedisStore } from '../index.ts';
 import { Keyspace } from '@ringwatch/redis-keyspace';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
@@ -13,12 +13,10 @@ import {
 import { describeMetricsStore, FOR_A_MINUTE } from '../metrics-store.suite.ts';
 import { reportOf } from '@ringwatch/metrics/internal';
 
-/**
- * Writing goes on within this time after a primary was killed, milliseconds; three times what is promised.
- */
+/** Writes must resume within this time after a primary is killed: three times the documented bound. */
 const FAILOVER_MS_MAX = 3 * 8_000;
 
-// Where one server can be had, several can.
+// If one server can be started, so can several.
 const { available } = testServer('redis');
 
 describe.skipIf(!available).each([
@@ -47,7 +45,7 @@ describe.skipIf(!available).each([
     return store;
   });
 
-  test('says how far it has a log, and that it is emptied when one server is', async () => {
+  test('stores watermarks, and detects that a single server was emptied', async () => {
     const store = await open('state');
     const before = await store.identity();
     expect(await store.readWatermark(3, 'log')).toBe(0);
@@ -60,7 +58,7 @@ describe.skipIf(!available).each([
     await store.close();
   });
 
-  test('has replicas answer for ranges, and the primary where none does', async () => {
+  test('reads ranges from replicas, and falls back to the primary', async () => {
     const keyspace = new Keyspace({ profile, prefix: 'reads' });
     const store = new RedisStore({ url: group.url, keyspace, reads: 'replica' });
     await vi.waitFor(() => store.identity(), { timeout: 10_000 });
@@ -84,7 +82,7 @@ describe.skipIf(!available).each([
     await store.close();
   });
 
-  test('goes on when a primary is killed, as another server', { timeout: 60_000 }, async () => {
+  test('continues with a new identity after a primary is killed', { timeout: 60_000 }, async () => {
     const store = await open('failover');
     const reports = Array.from({ length: 60 }, (_, i) => reportOf(`h${i}`, 1, { x: i }));
     await store.write(reports, FOR_A_MINUTE);

@@ -1,6 +1,4 @@
-/**
- * The schemas that stored reports need, each under `monitor:schema:{hash}`: the writer keeps them alive.
- */
+/** The schemas of stored reports, each under `monitor:schema:{hash}`. Writers keep renewing their TTL. */
 import { Fault, type Clock } from '@ringwatch/kernel';
 import { SchemaTable, type Schema } from '@ringwatch/metrics';
 import { scriptCommand, type KeyedCommand, type RedisClient } from '@ringwatch/redis-client';
@@ -13,9 +11,7 @@ import {
 } from '@ringwatch/redis-keyspace';
 import type { StoreIdentity } from '../metrics-store.ts';
 
-/**
- * A schema is written again after this long, so that it outlives every report that needs it, milliseconds.
- */
+/** A schema is rewritten after this long, so that it outlives every report that needs it. */
 const REFRESH_MS = 3_600_000;
 
 export interface RedisSchemasOptions {
@@ -25,23 +21,23 @@ export interface RedisSchemasOptions {
 }
 
 interface Written {
-  /** Monotonic. */
+  /** The monotonic time of the write. */
   readonly atMs: number;
-  /** How long it was to be kept. */
+  /** The TTL that was set. */
   readonly ttlMs: number;
 }
 
 export class RedisSchemas {
   readonly table = new SchemaTable();
-  /** The last write of each, by its hash, to the server as it is known. */
+  /** The last write of each schema to the current server, by hash. */
   #written = new Map<string, Written>();
   #identity = '';
 
   constructor(private readonly options: RedisSchemasOptions) {}
 
   /**
-   * The writes of schemas that are due, and what to call when they have succeeded.
-   * @param historyMs how long the reports that need them live.
+   * Returns the schema writes that are due, and a function to call once they have succeeded.
+   * @param historyMs the retention of the reports that need the schemas.
    */
   writesFor(
     schemas: Iterable<Schema>,
@@ -57,27 +53,29 @@ export class RedisSchemas {
     const commands = Array.from(due, ({ hash, keys }): KeyedCommand => {
       return scriptCommand(WRITE_SCHEMA, writeSchemaCall(this.options.keyspace, hash, keys, ttlMs));
     });
-    // The server may turn out to be another one before it answers: then this tells nothing of it.
+    // Capture the map: if the server changes before it replies, this write must not count for the new one.
     const known = this.#written;
     const written = (): void => {
       const atMs = this.options.clock.monotonicMs();
       for (const schema of due) {
         known.set(schema.hash, { atMs, ttlMs });
-        // What is written is read without asking for it.
+        // Cache the schema, so that reads need not fetch it.
         this.table.intern(schema);
       }
     };
     return { commands, written };
   }
 
-  /** Another server may lack them: they are written again with the next reports that need them. */
+  /**
+   * Sets the server's identity. After a change, schemas are rewritten with the next reports that use them.
+   */
   belongTo({ server, data }: StoreIdentity): void {
     const identity = `${server}/${data}`;
     if (identity !== this.#identity) this.#written = new Map();
     this.#identity = identity;
   }
 
-  /** @throws {Fault} `data_loss` when it is not there. */
+  /** @throws {Fault} `data_loss` if the schema is missing. */
   async get(hash: string): Promise<Schema> {
     const known = this.table.get(hash);
     if (known !== undefined) return known;

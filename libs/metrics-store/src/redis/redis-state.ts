@@ -1,9 +1,9 @@
 /**
- * Who the servers of a Redis are, and how far they say to have the log.
+ * Tracks the identity of the Redis servers and the watermarks stored on them.
  *
- * 1. Another server, or one that was emptied, gives another identity, also when it is one of many.
- * 2. A watermark is as old as the reports beside it: each server of a cluster has one of its own, and the
- *    least of them counts.
+ * 1. The identity changes when any server is replaced or loses its data.
+ * 2. A watermark is stored beside the reports that it covers. Each cluster node has its own, and the lowest
+ * one counts.
  */
 import { createHash } from 'node:crypto';
 import { Fault, type Clock } from '@ringwatch/kernel';
@@ -20,21 +20,21 @@ import {
 import { DEFAULT_RETENTION, lifetimeMsOf, type Keyspace } from '@ringwatch/redis-keyspace';
 import type { StoreIdentity } from '../metrics-store.ts';
 
-/** From this part of its memory on a server is about to refuse. */
+/** Warn when a server uses this fraction of its `maxmemory`, because it will soon reject writes. */
 const FULLNESS_MAX = 0.9;
 const LIFETIME_MS = lifetimeMsOf('watermark', DEFAULT_RETENTION) as number;
-/** In a cluster a watermark takes a command for each of its places. */
+/** The minimum interval between watermark writes in a cluster, where each takes a command per copy. */
 const KEEP_EVERY_MS = 5_000;
-/** An identity is looked at again after this long, milliseconds. */
+/** How long an identity is cached. */
 const IDENTITY_AGE_MAX_MS = 1_000;
 
 export class RedisState {
   #identity: Promise<StoreIdentity> | undefined;
   #identityAtMs = 0;
-  /** The identity behind the present connections; undefined until it is read. */
+  /** The identity of the currently connected servers. Undefined until it has been read. */
   #known: StoreIdentity | undefined;
   #caveat: string | undefined;
-  /** When the watermark of a partition was kept last, monotonic. */
+  /** The monotonic time at which each partition's watermark was last written. */
   readonly #keptAtMs = new Map<number, number>();
 
   constructor(
@@ -48,14 +48,15 @@ export class RedisState {
     });
   }
 
-  /** What an operator should change about the servers, in words. */
+  /** A warning for the operator about the servers' configuration. */
   get caveat(): string | undefined {
     return this.#caveat;
   }
 
   /**
-   * Run ids, replication ids and canaries: another of them means another server, or the same one with another
-   * past, or one that was emptied. Asked anew when a connection is, once a second, and when `isFresh`.
+   * Derives the identity from run IDs, replication IDs and canaries. It changes if a server is replaced, has
+   * a different data history, or was emptied. It is reread after a reconnect, once a second, and if
+   * `isFresh`.
    */
   identity(isFresh: boolean): Promise<StoreIdentity> {
     const nowMs = this.clock.monotonicMs();
@@ -65,7 +66,7 @@ export class RedisState {
       this.#identity = identity;
       identity.then(
         (known) => {
-          // Unless a connection was lost meanwhile.
+          // Discard the result if a connection was lost in the meantime.
           if (this.#identity === identity) this.#known = known;
         },
         () => {
@@ -77,18 +78,18 @@ export class RedisState {
   }
 
   /**
-   * @throws {Fault} `unavailable` when what is sent now may come to others than those that `wanted` tells
-   * of.
+   * @throws {Fault} `unavailable` if commands sent now might reach servers with an identity other than
+   * `wanted`.
    */
   check(wanted: StoreIdentity | undefined): void {
     const known = this.#known;
     if (wanted === undefined || (known?.server === wanted.server && known.data === wanted.data)) return;
-    throw new Fault('unavailable', 'another Redis may have taken over: who it is has to be asked first');
+    throw new Fault('unavailable', 'Redis may have failed over; retry after its identity has been checked');
   }
 
   /**
-   * Up to which index of the log `logId` all reports of a partition are here. 0 for none, undefined when it
-   * cannot be said.
+   * Returns the index of log `logId` up to which all reports of a partition are stored: 0 if none are, or
+   * undefined if the watermark is unreadable.
    */
   async readWatermark(partition: number, logId: string): Promise<number | undefined> {
     const keys = this.#watermarksOf(partition);
@@ -98,8 +99,8 @@ export class RedisState {
   }
 
   /**
-   * Nothing waits for it: behind a watermark that got lost, reports are written again. False when that of a
-   * cluster, which is in many places, was kept just now.
+   * Writes a watermark in the background. Losing it is safe: the reports after the previous one are
+   * rewritten. Returns false if the write was skipped because of the rate limit in a cluster.
    */
   keepWatermark(partition: number, logId: string, index: number): boolean {
     const keys = this.#watermarksOf(partition);
@@ -145,7 +146,7 @@ function caveatOf(infos: readonly ServerInfo[]): string | undefined {
   const fullness = Math.max(...infos.map((info) => info.fullness ?? 0));
   if (fullness < FULLNESS_MAX) return undefined;
   const percent = Math.round(fullness * 100);
-  return `redis has ${percent} % of its maxmemory in use, and takes no reports when it is full`;
+  return `redis has ${percent} % of its maxmemory in use, and will reject reports when it is full`;
 }
 
 function indexOf([error, text]: RedisReply): number {
@@ -154,7 +155,7 @@ function indexOf([error, text]: RedisReply): number {
   throw redisFault(error);
 }
 
-/** Several texts as one of bounded length. */
+/** Combines several strings into one of bounded length. */
 function oneOf(texts: readonly string[]): string {
   return texts.length === 1 ? (texts[0] as string) : createHash('sha256').update(texts.join()).digest('hex');
 }

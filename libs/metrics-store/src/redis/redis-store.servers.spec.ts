@@ -1,4 +1,4 @@
-/** The store contract on the servers that users may have besides the Redis of this machine. */
+/** Runs the store contract against other supported servers and versions. */
 import { RedisHistory, RedisStore } from '../index.ts';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
@@ -33,7 +33,7 @@ describe('Valkey 8', () => {
   describeStores('valkey', () => server.url);
 });
 
-describe('Redis 7 by a user who has the commands of 6.2 only', () => {
+describe('Redis 7 with a user who is limited to the commands of 6.2', () => {
   beforeAll(async () => {
     await start();
     const redis = new Redis(server.url);
@@ -50,7 +50,7 @@ describe('Redis 7 by a user who has the commands of 6.2 only', () => {
 describe('Redis 6.0', () => {
   beforeAll(() => start('redis-6.0'), 120_000);
   afterAll(stop);
-  test('is refused by its name', async () => {
+  test('is rejected as too old', async () => {
     const store = new RedisStore({ url: server.url });
     await store.ready();
     await expect(store.identity()).rejects.toMatchObject({
@@ -61,7 +61,7 @@ describe('Redis 6.0', () => {
   });
 });
 
-/** What takes a command from a user that 6.2 did not have, by its documentation: name, value, … */
+/** Returns the ACL rules that deny a command added after 6.2, given its COMMAND DOCS entry. */
 function newerThan62(name: string, documentation: unknown): string[] {
   const fields = documentation as readonly unknown[];
   const since = String(fields[fields.indexOf('since') + 1]);

@@ -3,7 +3,7 @@ import { packValues, schemaOf } from '@ringwatch/metrics';
 import { expect, onTestFinished, test } from 'vitest';
 import { RedisStore } from '../index.ts';
 
-/** The address of a server that answers INFO with `info`, scripts with `script`, all else with OK. */
+/** Returns the URL of a fake server that replies `info` to INFO, `script` to scripts, and otherwise OK. */
 async function serverThatSays(info: string, script = '+OK'): Promise<string> {
   const sockets = new Set<Socket>();
   const server = createServer((socket) => {
@@ -26,14 +26,14 @@ async function serverThatSays(info: string, script = '+OK'): Promise<string> {
 test.each([
   ['an old server', 'redis_version:6.0.16', 'redis_too_old', /Redis 6\.0\.16.* 6\.2\.0/],
   ['a node of a cluster', 'redis_version:7.2.4\r\ncluster_enabled:1', 'redis_is_cluster', /cluster/],
-])('%s is refused before anything is written, by name', async (_title, info, reason, words) => {
+])('%s is rejected with its reason before any write', async (_title, info, reason, words) => {
   const store = new RedisStore({ url: await serverThatSays(info) });
   onTestFinished(() => store.close());
   const fault = (): Promise<unknown> => store.identity().catch((error: unknown) => error);
   await expect.poll(fault).toMatchObject({ reason, detail: expect.stringMatching(words) });
 });
 
-test('a server that became a replica is named in its own words', async () => {
+test('a server that became a replica is reported with its own error', async () => {
   const url = await serverThatSays('redis_version:7.2.4', "-READONLY You can't write against a replica.");
   const store = new RedisStore({ url });
   onTestFinished(() => store.close());
@@ -47,5 +47,5 @@ test('a server that became a replica is named in its own words', async () => {
   await expect
     .poll(write)
     .toMatchObject({ code: 'unavailable', detail: expect.stringContaining('READONLY') });
-  expect(said.join()).not.toContain('enableOfflineQueue'); // The client speaks of its own options so.
+  expect(said.join()).not.toContain('enableOfflineQueue'); // ioredis mentions this option in its error.
 });

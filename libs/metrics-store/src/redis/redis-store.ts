@@ -1,11 +1,11 @@
 /**
- * Reports in Redis in the raw layout: one hash per report, a time index and metadata per host, an index of
- * hosts. The keys are the users' contract (libs/redis-keyspace); one script writes all that belongs to a host
- * in one step. A server, a primary behind Sentinels and a Redis Cluster serve alike.
+ * Raw reports in Redis: a hash per report, a time index and metadata per host, and an index of hosts. The
+ * keys are a public contract (libs/redis-keyspace). One script writes all keys of a host atomically.
+ * Standalone, Sentinel and Cluster deployments are supported.
  *
- * 1. What the servers may have lost is told by {@link RedisStore.identity}; the schemas that reports need are
- *    then written again with them.
- * 2. A value of another kind under one of the keys costs that key only.
+ * 1. {@link RedisStore.identity} changes when the servers may have lost data. Schemas are then rewritten with
+ * the reports that need them.
+ * 2. A key that holds a value of the wrong type affects only that key.
  */
 import { Fault, SharedReads } from '@ringwatch/kernel';
 import { sameReport, type Report } from '@ringwatch/metrics';
@@ -37,22 +37,22 @@ import { ReportCodec, type CodecName } from './report-codec.ts';
 import { ReportReader } from './report-reader.ts';
 
 export interface RedisStoreOptions extends RedisLinkOptions {
-  /** How reports are written; both are always read. Default `json`. */
+  /** The codec for writes. Reads accept both codecs. Default `json`. */
   readonly codec?: CodecName | ((hostId: string) => CodecName);
 }
 
-/** Members of an index that are asked for at a time. */
+/** Index entries per request. */
 const INDEX_PAGE = 1_000;
-/** Reports that are read at a time, at least. */
+/** The minimum number of reports per read. */
 const READ_PAGE_MIN = 100;
 
 /**
- * Reports that are sent together, about: each takes some 10 µs to format. With fewer, Redis runs out of work
- * while this process does something else.
+ * The approximate number of reports per round of commands; formatting one takes about 10 µs. With fewer,
+ * Redis would sit idle while this process does other work.
  */
-const REPORTS_PER_TURN = 600;
+const REPORTS_PER_ROUND = 600;
 
-/** Part of a write: the reports of one host, with their positions in the whole. */
+/** The reports of one host in a write, with their indices in that write. */
 interface HostGroup {
   readonly reports: Report[];
   readonly positions: number[];
@@ -66,7 +66,7 @@ export class RedisStore implements MetricsStore {
   readonly #reader: ReportReader;
   readonly #ranges = new SharedReads<StoredRange>();
 
-  /** Connects by itself. @throws {Fault} `invalid_argument` for the URL. */
+  /** Connects automatically. @throws {Fault} `invalid_argument` for an invalid URL. */
   constructor({ codec = 'json', ...options }: RedisStoreOptions) {
     this.#link = new RedisLink(options);
     const { client, schemas } = this.#link;
@@ -75,14 +75,14 @@ export class RedisStore implements MetricsStore {
     this.#reader = new ReportReader(client, this.#codec);
   }
 
-  /** Resolves when it is connected. @throws {Fault} as `RedisClient.ready`. */
+  /** Resolves once connected. @throws {Fault} as `RedisClient.ready`. */
   ready(): Promise<void> {
     return this.#link.client.ready();
   }
 
   async write(reports: readonly Report[], options: WriteOptions): Promise<readonly WriteOutcome[]> {
     const outcomes = new Array<WriteOutcome>(reports.length);
-    for (const groups of turnsOf(groupByHost(reports))) {
+    for (const groups of roundsOf(groupByHost(reports))) {
       const written = (await this.#writeGroups(groups, options)).values();
       for (const { positions } of groups)
         for (const position of positions) outcomes[position] = written.next().value as WriteOutcome;
@@ -90,7 +90,7 @@ export class RedisStore implements MetricsStore {
     return outcomes;
   }
 
-  /** Tells of each report, group after group. */
+  /** Writes the groups and returns the outcome of each report, in group order. */
   async #writeGroups(groups: readonly HostGroup[], options: WriteOptions): Promise<readonly WriteOutcome[]> {
     this.#link.state.check(options.to);
     const reports = groups.flatMap((group) => group.reports);
@@ -103,9 +103,9 @@ export class RedisStore implements MetricsStore {
       const count = groups[i]?.reports.length as number;
       return error === null ? readWriteReports(reply) : new Array<WriteReportOutcome>(count).fill('refused');
     });
-    const outcomes = await this.#compared(reports, found.flat());
+    const outcomes = await this.#resolveConflicts(reports, found.flat());
     schemas.written();
-    const there = groups.filter((_, i) => found[i]?.some(isThere));
+    const there = groups.filter((_, i) => found[i]?.some(isStored));
     await this.#hosts.add(
       there.map((group) => newestOf(group.reports)),
       repliedMs,
@@ -132,8 +132,7 @@ export class RedisStore implements MetricsStore {
     const reports: Report[] = [];
     const unreadable: string[] = [];
     let stalenessMs = 0;
-    // Members whose data has expired cost no place, so a page of the index may fill less than one of the
-    // answer.
+    // Entries of expired reports do not count towards the limit, so several index pages may be needed.
     for (let more = true; more && reports.length < limit;) {
       const span = [index, from, until, 'WITHSCORES', 'LIMIT', 0, INDEX_PAGE];
       const named = await this.#link.client.read([{ key: index, name: 'zrangebyscore', args: span }]);
@@ -177,12 +176,12 @@ export class RedisStore implements MetricsStore {
         const call = forgetHostCall(this.#link.keys, DEFAULT_RETENTION, hostId, reports, deleted);
         reply = await this.#link.client.call(scriptCommand(FORGET_HOST, call));
       } while (reply === 1);
-      // Below 0 it has come again.
+      // A negative reply means that the host has reported again since its deletion.
       if (reply === 0) await this.#hosts.unlist([hostId]);
     }
   }
 
-  /** Keys of the oldest reports of a host, as its index has them; what else is there is taken out. */
+  /** Returns the keys of a host's oldest reports from its index, and removes foreign entries from it. */
   async #indexed(hostId: string): Promise<readonly string[]> {
     const key = this.#link.keys.reportIndex(hostId);
     const page = { key, name: 'zrange', args: [key, 0, REPORTS_PER_CALL_MAX - 1] };
@@ -211,7 +210,7 @@ export class RedisStore implements MetricsStore {
     return this.#link.state.keepWatermark(partition, logId, index);
   }
 
-  /** What an operator should change about the servers, in words. */
+  /** A warning for the operator about the servers' configuration. */
   get caveat(): string | undefined {
     return this.#link.caveat;
   }
@@ -234,18 +233,18 @@ export class RedisStore implements MetricsStore {
     return scriptCommand(WRITE_REPORTS, call);
   }
 
-  /** Other bytes may say the same: those of another codec, or of a report that came late this time. */
-  async #compared(
+  /** Decodes apparent conflicts and compares them. Equal reports can differ in their codec or `late` flag. */
+  async #resolveConflicts(
     reports: readonly Report[],
     found: readonly WriteReportOutcome[],
   ): Promise<readonly WriteOutcome[]> {
-    const others = reports.filter((_, i) => isOther(found[i]));
+    const others = reports.filter((_, i) => hasDifferentBytes(found[i]));
     const { reports: stored } = await this.#reader.read(
       others.map(({ hostId, timestamp }) => ({ hostId, key: this.#link.keys.report(hostId, timestamp) })),
     );
     const kept = stored.values();
     return found.map((outcome, i) => {
-      if (!isOther(outcome)) return outcome;
+      if (!hasDifferentBytes(outcome)) return outcome;
       const { value } = kept.next();
       const other = value instanceof Fault ? undefined : value;
       return other !== undefined && sameReport(other, reports[i] as Report) ? 'duplicate' : { kept: other };
@@ -253,18 +252,18 @@ export class RedisStore implements MetricsStore {
   }
 }
 
-/** Other bytes were there first. */
-function isOther(outcome: WriteReportOutcome | undefined): outcome is 'conflict' | 'other-codec' {
+/** True if different bytes were already stored under the key. */
+function hasDifferentBytes(outcome: WriteReportOutcome | undefined): outcome is 'conflict' | 'other-codec' {
   return outcome === 'conflict' || outcome === 'other-codec';
 }
 
-function isThere(outcome: WriteReportOutcome): boolean {
+function isStored(outcome: WriteReportOutcome): boolean {
   return outcome !== 'refused' && outcome !== 'expired';
 }
 
 /**
- * Reports by host, each group at most as large as one script call may be; equal (host, timestamp) keep their
- * order.
+ * Groups reports by host, within the size limit of one script call. Reports with the same host and timestamp
+ * keep their order.
  */
 function groupByHost(reports: readonly Report[]): HostGroup[] {
   const groups: HostGroup[] = [];
@@ -282,19 +281,19 @@ function groupByHost(reports: readonly Report[]): HostGroup[] {
   return groups;
 }
 
-/** Parts of a write that are sent one after the other, so that each is made within milliseconds. */
-function turnsOf(groups: readonly HostGroup[]): HostGroup[][] {
-  const turns: HostGroup[][] = [];
+/** Splits a write into sequential rounds, each of which takes only milliseconds to prepare. */
+function roundsOf(groups: readonly HostGroup[]): HostGroup[][] {
+  const rounds: HostGroup[][] = [];
   let room = 0;
   for (const group of groups) {
     if (room <= 0) {
-      turns.push([]);
-      room = REPORTS_PER_TURN;
+      rounds.push([]);
+      room = REPORTS_PER_ROUND;
     }
-    turns.at(-1)?.push(group);
+    rounds.at(-1)?.push(group);
     room -= group.reports.length;
   }
-  return turns;
+  return rounds;
 }
 
 function newestOf(reports: readonly Report[]): Report {

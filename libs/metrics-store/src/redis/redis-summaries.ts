@@ -30,7 +30,7 @@ export class RedisSummaries implements SummaryValues {
     const replies = await this.link.client.send(values.map((value) => this.#writeOf(value)));
     return replies.map(([error, reply]) => {
       if (error !== null) this.link.passOver(error);
-      // Where another program has a value of its own, trying again is of no use.
+      // A retry cannot replace another program's value, so report the write as done.
       return error !== null || reply === 1;
     });
   }

@@ -1,10 +1,10 @@
 /**
- * Writes packed history to Redis: the chunks of a host and window, one after the other in one value.
+ * Writes packed history to Redis. One value holds the concatenated chunks of a host and window.
  *
- * 1. A window is written only if it still is what is known of it; otherwise what is there is merged with what
- *    comes. So no writer undoes another one, and all that merge the same reports write the same.
- * 2. Reports that come in several calls are put behind those before. When their window is over it is merged,
- *    which takes a part of the time that writing does.
+ * 1. A window is written by compare-and-swap. On a mismatch, the stored content is merged with the new
+ * reports. Writers therefore never overwrite each other, and equal reports merge to equal bytes.
+ * 2. Later writes are appended to the window. Once the window has ended it is merged, within a fraction of
+ * the time spent writing.
  *
  * Tested by libs/metrics-store/src/redis/redis-history.contract.spec.ts.
  */
@@ -38,19 +38,19 @@ import {
 } from '../packed-reports.ts';
 import type { HistoryLink } from './redis-link.ts';
 
-/** Others may write the same windows; each try begins with what they wrote. */
+/** Compare-and-swap attempts. Each retry starts from the content that the other writer stored. */
 const TRIES = 8;
-/** Hosts whose newest window is known. */
+/** The maximum number of hosts whose newest window is cached. */
 const KNOWN_MAX = 50_000;
-/** Windows that are over for so long are merged: late reports mostly come before. */
+/** A window is merged this long after it ends, by which time most late reports have arrived. */
 const SETTLED_SECONDS = 60;
-/** Windows that wait to be merged; beyond that they stay as they are. */
+/** The maximum number of windows queued for merging. Further windows stay unmerged. */
 const UNMERGED_MAX = 100_000;
-/** Windows that are merged at a time. */
+/** Windows per merge round. */
 const MERGED_TOGETHER = 16;
 const NOTHING = knownChunks(undefined);
 
-/** The newest window of a host, as it was left here. */
+/** The state of a host's newest window after this process last wrote it. */
 interface KnownWindow {
   readonly window: number;
   readonly known: KnownChunks;
@@ -58,32 +58,32 @@ interface KnownWindow {
   readonly newest: number;
 }
 
-/** A window with what is there. */
+/** A window with its stored content. */
 interface ReadWindow {
   readonly known: KnownChunks;
   readonly chunks: readonly Uint8Array[];
   readonly content: PackedWindow;
 }
 
-/** What is to be written in a window. */
+/** A pending write to one window. */
 interface Draft {
   readonly batch: Batch;
   readonly known: KnownChunks;
   readonly chunks: readonly PackedChunk[];
-  /** Ascending in time, at least one. */
+  /** Non-empty and sorted by timestamp. */
   readonly reports: readonly Report[];
   readonly isAppended: boolean;
-  /** Timestamp of the newest report that the window has then, also by others. */
+  /** The newest timestamp in the window after the write, including other writers' reports. */
   readonly newest: number;
 }
 
-/** Of a draft whose windows are as wide as ours. */
+/** The outcome of a draft whose window width matches the stored one. */
 type Outcome = Exclude<WriteChunksOutcome, 'other windows'>;
 
 export class RedisWindows {
-  /** By host, the one that was written last at the end. */
+  /** The newest window of each host, least recently written first. */
   readonly #known = new Map<string, KnownWindow>();
-  /** By their keys. */
+  /** The windows to merge, by Redis key. */
   readonly #unmerged = new Map<string, Batch>();
 
   constructor(
@@ -92,8 +92,8 @@ export class RedisWindows {
   ) {}
 
   /**
-   * Writes batches, each of another window, and tells their outcomes.
-   * @returns the newest report of each that was written.
+   * Writes batches, which must be for distinct windows, and records their outcomes.
+   * @returns the newest report of each batch that was written.
    */
   async write(call: WriteCall, batches: readonly Batch[]): Promise<readonly Report[]> {
     const newest: Report[] = [];
@@ -101,7 +101,10 @@ export class RedisWindows {
     let open = batches;
     for (let tries = 0; open.length > 0; tries++) {
       if (tries === TRIES)
-        throw new Fault('unavailable', 'others write the same windows of packed history all the time');
+        throw new Fault(
+          'unavailable',
+          `packed history write conflicted with other writers ${TRIES} times; retry`,
+        );
       const drafts = open.flatMap((batch) => this.#draft(call, batch, there.get(batch)) ?? []);
       const outcomes = await this.#send(drafts, call.options);
       const again: Batch[] = [];
@@ -120,7 +123,7 @@ export class RedisWindows {
     return newest;
   }
 
-  /** Merges windows that are over, until `untilMs` (monotonic). */
+  /** Merges ended windows until the monotonic time `untilMs`. */
   async merge(options: WriteOptions, untilMs: number): Promise<void> {
     const { clock, client } = this.link;
     const overSince = clock.nowMs() / 1_000 - SETTLED_SECONDS - this.windowSeconds;
@@ -141,13 +144,13 @@ export class RedisWindows {
         if (chunks !== undefined && reports.length > 0)
           drafts.push({ batch, known, chunks, reports, isAppended: false, newest: content.newest });
       }
-      // Where another writer came first all is as it left it. They may be of another partition, whose log has
-      // these reports elsewhere.
+      // If another writer got there first, its version stays. No log position is sent, because the windows
+      // may belong to another partition, whose log positions are unrelated.
       await this.#send(drafts, { ...options, logged: undefined });
     }
   }
 
-  /** What `stored` has. @throws {Fault} when schemas cannot be asked for now. */
+  /** Decodes a stored window. @throws {Fault} if its schemas cannot be fetched right now. */
   async read(hostId: string, stored: StoredChunks): Promise<ReadWindow> {
     const chunks = stored === undefined ? [] : splitChunks(stored);
     await this.schemasOf(chunks);
@@ -175,7 +178,7 @@ export class RedisWindows {
     });
   }
 
-  /** Undefined: there is nothing to write. */
+  /** Returns undefined if there is nothing to write. */
   #draft(call: WriteCall, batch: Batch, there: ReadWindow | undefined): Draft | undefined {
     const nowMs = this.link.clock.nowMs();
     const find = there?.content.finder(nowMs) ?? (() => undefined);
@@ -188,11 +191,11 @@ export class RedisWindows {
     if (there === undefined) {
       const last = this.#known.get(batch.hostId);
       const isNext = last?.window === batch.window && last.newest < (reports[0] as Report).timestamp;
-      // What is there unexpectedly comes with the reply.
+      // If the stored content differs from the assumed one, the reply contains it.
       return { batch, known: isNext ? last.known : NOTHING, chunks, reports, isAppended: isNext, newest };
     }
     if (there.content.unreadable.length > 0) {
-      // Behind what was cut off they could not be found: they come in front each time.
+      // Chunks after a truncated one would be unreachable, so new chunks always go in front.
       const kept = there.chunks.map((bytes) => ({ bytes: Buffer.from(bytes), expirySeconds: 0 }));
       const all = [...chunks, ...kept];
       return { batch, known: there.known, chunks: all, reports, isAppended: false, newest: Infinity };
@@ -247,7 +250,7 @@ export class RedisWindows {
   }
 
   #otherWindows({ hostId }: Batch): Fault {
-    const detail = `the packed history of ${hostId} is not in windows of ${this.windowSeconds} s`;
+    const detail = `the packed history of ${hostId} has a window width other than ${this.windowSeconds} s`;
     return new Fault('unavailable', detail, { reason: 'history_window' });
   }
 
@@ -266,7 +269,7 @@ export class RedisWindows {
   }
 }
 
-/** @throws {Fault} for an error, but that a value of another kind is there. */
+/** @throws {Fault} for any error except WRONGTYPE. */
 function valueOf([error, value]: RedisReply): unknown {
   if (error !== null && !isWrongType(error)) throw redisFault(error);
   return value;

@@ -16,13 +16,13 @@ const report: Report = {
   late: false,
 };
 
-/** The keys of the schemas that a write of the report brings, and what to call when it has succeeded. */
+/** Returns the schema keys that writing the report would set, and its success callback. */
 function write(codec: ReportCodec): { readonly keys: readonly string[]; readonly succeeded: () => void } {
   const { commands, written } = codec.schemasFor([report]);
   return { succeeded: written, keys: commands.map(({ key }) => key) };
 }
 
-test('a schema is written again when the server turned out to be another one during a write', () => {
+test('a schema is rewritten if the server changed during a write', () => {
   const keyspace = new Keyspace();
   const client = { call: async () => null };
   const schemas = new RedisSchemas({ client, keyspace, clock: new FakeClock() });

@@ -1,6 +1,6 @@
 /**
- * How a report lies in its hash: codec `json` is readable by anything; `columns` is small and fast, and needs
- * its schema.
+ * Encodes a report for its Redis hash. Any tool can read the `json` codec. The `columns` codec is smaller and
+ * faster, but needs the report's schema.
  */
 import { Fault, toFault } from '@ringwatch/kernel';
 import {
@@ -60,7 +60,7 @@ export class ReportCodec {
     }
   }
 
-  /** As {@link decode}; instead of a fault that no later try cures it resolves with one that names `key`. */
+  /** Like {@link decode}, but returns a permanent fault, which names `key`, instead of throwing it. */
   async read(hostId: string, key: string, codec: string, data: Buffer): Promise<Report | Fault> {
     try {
       return await this.decode(hostId, codec, data);
@@ -70,16 +70,16 @@ export class ReportCodec {
     }
   }
 
-  /** See {@link RedisSchemas.writesFor}: of the schemas that `reports` need. */
+  /** Returns the writes for the schemas that `reports` need. See {@link RedisSchemas.writesFor}. */
   schemasFor(reports: readonly Report[]): { commands: readonly KeyedCommand[]; written: () => void } {
     const needed = reports.filter(({ hostId }) => this.nameOf(hostId) !== 'json');
     return this.schemas.writesFor(needed.map(({ schema }) => schema));
   }
 }
 
-/** What is under `key` was changed by hand, or its schema is lost: `data_loss`, or `unimplemented`. */
+/** The fault for a report that was edited externally or lost its schema: `data_loss` or `unimplemented`. */
 export function unreadable(key: string, cause: unknown): Fault {
   const { code, detail } = toFault(cause, 'data_loss');
-  const told = code === 'unimplemented' ? code : 'data_loss';
-  return new Fault(told, `the report under ${key} cannot be read: ${detail}`, { cause });
+  const faultCode = code === 'unimplemented' ? code : 'data_loss';
+  return new Fault(faultCode, `the report under ${key} cannot be read: ${detail}`, { cause });
 }

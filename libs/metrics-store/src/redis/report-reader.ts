@@ -1,4 +1,4 @@
-/** Reads reports in Redis by their keys, as many in a call as its scripts take. */
+/** Reads raw reports from Redis by key, in batches of the size that the script accepts. */
 import type { Fault } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
 import { isWrongType, redisFault, scriptCommand, type RedisClient } from '@ringwatch/redis-client';
@@ -17,7 +17,7 @@ export interface ReportPlace {
 
 export interface ReadReports {
   readonly reports: readonly (Report | Fault | undefined)[];
-  /** All that was there so long ago is in it, milliseconds. */
+  /** An upper bound on how stale the result is, in milliseconds. */
   readonly stalenessMs: number;
 }
 
@@ -28,8 +28,8 @@ export class ReportReader {
   ) {}
 
   /**
-   * Reports in the order of their keys; undefined for one that has expired, and why for one that cannot be
-   * read. With `mayBeOld` another server than the primary may say so.
+   * Returns reports in the order of their keys: undefined for an expired report, and a fault for an
+   * unreadable one. With `mayBeOld`, a replica may serve the read.
    */
   async read(places: readonly ReportPlace[], mayBeOld = false): Promise<ReadReports> {
     const calls = callsFor(places);
@@ -54,7 +54,7 @@ export class ReportReader {
   }
 }
 
-/** Keys that are read in one call each: those of a host are on one server. */
+/** Groups the keys into script calls. Each call has a single host, whose keys are on one server. */
 function callsFor(places: readonly ReportPlace[]): readonly string[][] {
   const calls: string[][] = [];
   let last: string | undefined;

@@ -76,7 +76,7 @@ export async function readableHoursIn(bytes: Uint8Array, values: SummaryValues):
   }
 }
 
-/** What a day has. @throws {Fault} `data_loss` when it cannot be read. */
+/** Decodes the rollups of a day. @throws {Fault} `data_loss` if they are unreadable. */
 async function hoursIn(bytes: Uint8Array, values: Pick<SummaryValues, 'schema'>): Promise<Hours> {
   const tables = decodeDay(bytes);
   const schemas = new Map<string, Schema>();

@@ -2,7 +2,7 @@ import { Fault } from '@ringwatch/kernel';
 import type { Schema } from '@ringwatch/metrics';
 import type { AskedValue, PlacedValue, SummaryPlace, SummaryValues } from '../index.ts';
 
-/** Keeps summaries in memory, for ever. */
+/** Keeps summaries in memory, without expiry. */
 export class MemorySummaryValues implements SummaryValues {
   readonly #values = new Map<string, Uint8Array>();
   readonly #schemas = new Map<string, Schema>();

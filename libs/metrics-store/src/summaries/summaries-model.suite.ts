@@ -1,9 +1,9 @@
 /**
- * Tries to find summaries that lie: reports are written late and again, several make the same summaries, and
- * some of them are killed, while others read.
+ * A model test that looks for incorrect summaries. Reports are written late and repeatedly, while several
+ * builders, some of which are killed, and several readers run concurrently.
  *
- * 1. A summary that is there tells of every report that was acknowledged before it was asked for.
- * 2. In the end all windows have one, and the hours what their windows have.
+ * 1. An existing summary covers every report that was acknowledged before the read.
+ * 2. Eventually every window has a summary, and every hour matches its windows.
  */
 import { randomBelow, type Random } from '@ringwatch/kernel';
 import {
@@ -28,13 +28,13 @@ export interface SummariesModelOptions extends Pick<SummariesOptions, 'clock' | 
   readonly store: MetricsStore;
   readonly random: Random;
   readonly partition: number;
-  /** Begins the names of all hosts. */
+  /** The prefix of all host names. */
   readonly prefix: string;
 }
 
 class Killed extends Error {}
 
-/** @throws {Error} what a summary does not tell. */
+/** @throws {Error} if a summary omits a report. */
 export async function checkSummaries(options: SummariesModelOptions): Promise<void> {
   await new SummariesModel(options).run();
 }
@@ -43,7 +43,7 @@ class SummariesModel {
   readonly #options: SummariesModelOptions;
   readonly #start: number;
   readonly #hostIds: readonly string[];
-  /** Acknowledged, by host and time. */
+  /** The acknowledged reports, by host and timestamp. */
   readonly #known = new Map<string, Report>();
   readonly #windows: readonly number[];
   #isOver = false;
@@ -74,7 +74,7 @@ class SummariesModel {
     return new Summaries({ partition, log: 'log', values, store, clock, windowSeconds: WINDOW_SECONDS });
   }
 
-  /** As a broker does. @returns whether all is there. */
+  /** Builds the missing summaries as a broker does. @returns whether none is missing. */
   async #makeMissing(summaries: Summaries): Promise<boolean> {
     let isMade = true;
     for (const window of await summaries.missing(this.#windows)) {
@@ -110,11 +110,11 @@ class SummariesModel {
     const { random } = this.#options;
     const hostId = this.#hostIds[randomBelow(random, HOSTS)] as string;
     const timestamp = this.#start + randomBelow(random, HOURS * 3_600);
-    // The same content for a time: what comes twice is a duplicate.
+    // The content depends only on the timestamp, so a repeated report is a duplicate.
     return reportOf(hostId, timestamp, { load1: timestamp % 7, n_total: timestamp - this.#start });
   }
 
-  /** Makes what is missing, and is killed now and then. */
+  /** Builds missing summaries, and is killed at random. */
   async #makeAll(): Promise<void> {
     while (!this.#isOver) {
       const summaries = this.#summaries(this.#mortal());
@@ -127,7 +127,7 @@ class SummariesModel {
     }
   }
 
-  /** Dies after a while, between any two steps. */
+  /** Returns storage that simulates a crash between two random steps. */
   #mortal(): SummaryValues {
     const { values, random } = this.#options;
     let left = randomBelow(random, 60);
@@ -206,7 +206,7 @@ class SummariesModel {
 
   async #pause(): Promise<void> {
     for (let turns = randomBelow(this.#options.random, 30); turns > 0; turns--) await Promise.resolve();
-    // What a store waits for has its turn.
+    // Let the store's pending I/O run.
     await new Promise((resolve) => setImmediate(resolve));
   }
 }

@@ -1,4 +1,4 @@
-/** Summaries in the stores that keep them. */
+/** Tests summaries against each store that supports them. */
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -28,7 +28,7 @@ function describeSummaries(name: string, open: () => Promise<Summarised>): void 
     });
     afterAll(() => store.close());
 
-    test('tell of all that was acknowledged', async () => {
+    test('cover every acknowledged report', async () => {
       const { values } = store.summariesOf(0, 'log').options;
       for (let seed = 0; seed < SEEDS; seed++) {
         const options = { values, store, clock: systemClock, random: new SeededRandom(seed) };
@@ -37,7 +37,7 @@ function describeSummaries(name: string, open: () => Promise<Summarised>): void 
       }
     }, 60_000);
 
-    test('a host that is deleted takes its hours along', async () => {
+    test('deleting a host deletes its hourly rollups', async () => {
       const hour = Math.floor(Date.now() / 3_600_000 - 2) * 3_600;
       const windows = Array.from({ length: 6 }, (_, i) => hour + i * 600);
       const hostIds = ['gone', 'here'];

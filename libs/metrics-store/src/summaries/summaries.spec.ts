@@ -11,14 +11,14 @@ const SEEDS = 100;
 const HOUR_MS = 3_600_000;
 const HOSTS = ['brief', 'long'];
 
-/** Published whatever happened meanwhile. */
+/** A planted bug: publishes without the compare-and-swap. */
 class Uncompared extends MemorySummaryValues {
   override write(values: readonly PlacedValue[]): Promise<boolean[]> {
     return super.write(values.map(({ place, bytes, leftMs }) => ({ place, bytes, leftMs })));
   }
 }
 
-/** What a writer removes stays. */
+/** A planted bug: ignores invalidations. */
 class Unremoved extends MemorySummaryValues {
   override async remove(): Promise<void> {}
 }
@@ -36,7 +36,7 @@ async function run(seed: number, values: MemorySummaryValues): Promise<void> {
   });
 }
 
-/** Two hosts over an hour, of which one keeps its reports for a short time. */
+/** Two hosts over one hour, one of which has a short retention. */
 async function twoHosts(): Promise<{
   readonly clock: FakeClock;
   readonly write: (hostId: string, second: number) => Promise<void>;
@@ -68,7 +68,7 @@ async function twoHosts(): Promise<{
   };
 }
 
-test('a summary of many hosts leaves the event loop in between', async () => {
+test('summarising many hosts yields to the event loop', async () => {
   const clock = new FakeClock();
   const [store, values] = [new MemoryStore(clock), new MemorySummaryValues()];
   const hostIds = Array.from({ length: 100 }, (_, i) => `host-${i}`);
@@ -98,7 +98,7 @@ test('a summary of many hosts leaves the event loop in between', async () => {
   expect(pauses).toBeGreaterThan(10);
 });
 
-test('an hour keeps what was reported in it, when that has expired and it is made again', async () => {
+test('a rebuilt hour keeps the reports that have expired since', async () => {
   const { clock, write, makeAll, reportsOf } = await twoHosts();
   for (let minute = 0; minute < 60; minute++) for (const hostId of HOSTS) await write(hostId, minute * 60);
   await makeAll();
@@ -108,14 +108,14 @@ test('an hour keeps what was reported in it, when that has expired and it is mad
   expect([await reportsOf('brief'), await reportsOf('long')]).toEqual([60, 61]);
 });
 
-test('what was made by another log, or for another number of partitions, is made anew', async () => {
+test('summaries of another log or partition count are rebuilt', async () => {
   const { write, makeAll } = await twoHosts();
   await write('long', 1);
   expect([await makeAll(), await makeAll(), await makeAll('other')]).toEqual([6, 0, 6]);
 });
 
 describe('summaries', () => {
-  test('tell of all that was acknowledged, whichever process makes them and is killed', async () => {
+  test('cover every acknowledged report, whichever builder is killed', async () => {
     for (let seed = 0; seed < SEEDS; seed++)
       await expect(run(seed, new MemorySummaryValues()), `seed ${seed}`).resolves.toBeUndefined();
   });

@@ -1,17 +1,18 @@
 /**
- * What all hosts of a partition did in a window, computed from their reports as they are stored: a question
- * about the fleet reads one value for hundreds of hosts. The six windows of an hour come to a row for each of
- * its hosts, which outlives the reports.
+ * Per-window summaries of all hosts in a partition, computed from the stored reports. A fleet query reads one
+ * value for hundreds of hosts. The six windows of an hour are combined into an hourly rollup per host, which
+ * outlives the reports.
  *
- * 1. A window's directory is there only while it tells of every report that was acknowledged: a writer of
- *    reports removes it afterwards, before it acknowledges them, and it is published only if that has not
- *    happened meanwhile.
- * 2. So it is with the mark that the rows of an hour tell of all its windows. It is removed after the
- *    directories, and computed from them.
- * 3. What is missing is made again, by any process that finds it missing: nothing needs to be remembered.
- * 4. A directory tells how far the log was in the store: a host that is newer has another past.
+ * 1. A window's directory exists only while it covers every acknowledged report. A writer removes it after
+ * writing reports and before acknowledging them, and a new directory is published only if no removal happened
+ * while it was built.
+ * 2. The same holds for the marker which states that an hour's rollups cover all its windows. It is removed
+ * after the directories and computed from them.
+ * 3. Any process can rebuild a missing summary, so no process needs to remember anything.
+ * 4. A directory records the log index that the store had reached. Its rows do not apply to a host that was
+ * created after that index.
  *
- * Tested by libs/metrics-store/src/summaries/summaries.spec.ts and summaries.contract.spec.ts.
+ * Tested by summaries.spec.ts and summaries.contract.spec.ts.
  */
 import { randomUUID } from 'node:crypto';
 import { crc32 } from 'node:zlib';
@@ -52,17 +53,17 @@ import type { PlacedValue, SummaryPlace, SummaryValues } from './summary-values.
 const HOUR_SECONDS = 3_600;
 const DAY_SECONDS = 86_400;
 const ROLLUP_MS = lifetimeMsOf('rollup', DEFAULT_RETENTION) as number;
-/** What is being made begins with this, and what is there with its version. */
+/** The first byte of an in-progress marker. A finished value starts with its format version. */
 const BEING_MADE = 0;
-/** A process that makes a summary is done by then, or gone. */
+/** The TTL of an in-progress marker. By then, the process that wrote it has finished or died. */
 const MAKING_MS = 10 * 60_000;
-/** Reports that are read at a time, and hosts at once. */
+/** Reports per page, and hosts to prefetch. */
 const PAGE_REPORTS = 1_000;
 const HOSTS_AHEAD = 8;
 
 export interface SummariesOptions {
   readonly partition: number;
-  /** Names the log that has its reports, and how many partitions there are: for another one all is made. */
+  /** Identifies the partition's log and the partition count. If it changes, all summaries are rebuilt. */
   readonly log: string;
   readonly values: SummaryValues;
   readonly store: Pick<MetricsStore, 'range'>;
@@ -72,29 +73,29 @@ export interface SummariesOptions {
 
 /** A window that is to be summarised. */
 export interface MadeWindow {
-  /** Its start, Unix seconds. */
+  /** The window's start, in Unix seconds. */
   readonly window: number;
-  /** All that may have reported in it, when it is asked. */
+  /** Returns all hosts that may have reported in the window. */
   readonly hostIds: () => readonly string[];
   /**
    * The rows belong to the hosts that existed at this log index: the store has applied every deletion up to
    * it. It is read together with {@link hostIds}, so it may be a getter.
    */
   readonly index: number;
-  /** How long it is kept after its end, milliseconds. */
+  /** The retention of the summary, in milliseconds from the end of the window. */
   readonly lifetimeMs: number;
 }
 
 /** An hour whose windows all have summaries; see {@link MadeWindow}. */
 export interface MadeHour extends Pick<MadeWindow, 'lifetimeMs'> {
-  /** Its start, Unix seconds. */
+  /** The hour's start, in Unix seconds. */
   readonly hour: number;
-  /** True when a host is the one that it was at `index` of the log: it was not deleted since. */
+  /** True if the host existed at log index `index` and has not been deleted since. */
   readonly isKnown: (hostId: string, index: number) => boolean;
 }
 
 export class Summaries {
-  /** What is there begins with it. */
+  /** The prefix of every finished value that belongs to this log. */
   readonly #head: Buffer;
 
   constructor(readonly options: SummariesOptions) {
@@ -105,7 +106,7 @@ export class Summaries {
     return this.options.windowSeconds;
   }
 
-  /** Reports were written: what was told of their windows and hours no longer holds. */
+  /** Invalidates the summaries of the windows and hours to which `reports` were written. */
   async changed(reports: readonly Report[]): Promise<void> {
     const startsOf = (seconds: number): number[] => {
       const starts = new Set<number>();
@@ -122,17 +123,17 @@ export class Summaries {
     await values.remove(startsOf(HOUR_SECONDS).map((hour) => this.#placeOf(hour, '1h')));
   }
 
-  /** Those of `windows` that have no summary. */
+  /** Returns the windows in `windows` that have no summary. */
   missing(windows: readonly number[]): Promise<number[]> {
     return this.#missing(windows, (window) => this.#placeOf(window));
   }
 
-  /** Those of `hours` whose rollups may not tell of all windows. */
+  /** Returns the hours in `hours` whose rollups may not cover all their windows. */
   missingHours(hours: readonly number[]): Promise<number[]> {
     return this.#missing(hours, (hour) => this.#placeOf(hour, '1h'));
   }
 
-  /** Makes the summary of a window that is over. False when it is missing still: reports came meanwhile. */
+  /** Builds the summary of an ended window. Returns false if a concurrent write invalidated it. */
   async make(made: MadeWindow): Promise<boolean> {
     const { values } = this.options;
     const { window, lifetimeMs } = made;
@@ -148,7 +149,7 @@ export class Summaries {
     return isMade === true;
   }
 
-  /** Writes the rows of an hour, which is made of whole windows. False as {@link make}, or when one lacks. */
+  /** Builds the rollups of an hour of whole windows. Returns false if invalidated or a summary is missing. */
   async makeHour({ hour, isKnown, lifetimeMs }: MadeHour): Promise<boolean> {
     const place = this.#placeOf(hour, '1h');
     const token = await this.#begin(place);
@@ -169,7 +170,8 @@ export class Summaries {
       }
     }
     if (!(await this.#writeHour(hour, rows))) return false;
-    // A host that was deleted meanwhile may have got its rows after its deletion.
+    // Remove the rollups of hosts that were deleted meanwhile, which may have been written after the
+    // deletion.
     const gone = [...rows.keys()].filter((hostId) => !isKnown(hostId, indexOf.get(hostId) as number));
     await this.options.values.remove(gone.map((hostId) => ({ hostId, day: rollupPeriodStart(hour) })));
     const leftMs = (hour + HOUR_SECONDS) * 1_000 + lifetimeMs - this.options.clock.nowMs();
@@ -180,8 +182,8 @@ export class Summaries {
   }
 
   /**
-   * Some series in each of `windows`; undefined where there is no summary.
-   * @throws {Fault} when the store does not answer.
+   * Reads the selected series for each of `windows`, with undefined for a window that has no summary.
+   * @throws {Fault} if the store is unavailable.
    */
   async read(
     windows: readonly number[],
@@ -211,14 +213,14 @@ export class Summaries {
       try {
         return own.map((read) => ({ ...read(), index: directory.index }));
       } catch (error) {
-        // Its parts are those of another directory: it was made again meanwhile.
+        // The summary was rebuilt meanwhile, so the parts belong to a different directory.
         if (error instanceof Fault && error.code === 'data_loss') return undefined;
         throw error;
       }
     });
   }
 
-  /** Some series of a host in the hours that begin from `start` on and before `end`, ascending. */
+  /** Reads the selected series of a host for the hours that start in [start, end), ascending. */
   async hours(
     hostId: string,
     start: number,
@@ -268,7 +270,7 @@ export class Summaries {
     return directories;
   }
 
-  /** Host by host, from what the store has. */
+  /** Summarises the stored reports of each host in a window. */
   async #summarise({ window, hostIds }: MadeWindow): Promise<HostSummary[]> {
     const hosts: HostSummary[] = [];
     const span = { start: window, end: window + this.windowSeconds };
@@ -299,12 +301,12 @@ export class Summaries {
     return { partition: this.options.partition, window, part };
   }
 
-  /** True of what is whole, and of this log. */
+  /** True if the value is finished and belongs to this log. */
   #isOurs(bytes: Uint8Array): boolean {
     return this.#head.equals(bytes.subarray(0, this.#head.length));
   }
 
-  /** Marks what is being made. What removes the mark keeps it from being published. */
+  /** Writes an in-progress marker. Removing the marker prevents the result from being published. */
   async #begin(place: SummaryPlace): Promise<Buffer> {
     const bytes = Buffer.from(`${String.fromCharCode(BEING_MADE)}${randomUUID()}`);
     await this.options.values.write([{ place, bytes, leftMs: MAKING_MS }]);
@@ -312,8 +314,8 @@ export class Summaries {
   }
 
   /**
-   * All that the summary of a window tells, with the index that it tells of; undefined when it is missing.
-   * One that is damaged is removed, and so made again.
+   * Returns all rows of a window's summary with their log index, or undefined if it is missing. A corrupt
+   * summary is removed, so that it is rebuilt.
    */
   async #hostsIn(window: number): Promise<(HostSummary & { readonly index: number })[] | undefined> {
     const { values } = this.options;
@@ -352,7 +354,7 @@ export class Summaries {
       // A corrupt day is replaced.
       const hours = new Map(before && (await readableHoursIn(before, values)));
       const row = rows.get(place.hostId) as Summary;
-      // What has expired meanwhile is in what was written before.
+      // Keep a stored rollup that covers more reports: some of them may have expired since.
       if ((hours.get(hour)?.reports ?? 0) <= row.reports) hours.set(hour, row);
       written.push({ place, bytes: encodeDay(hours), leftMs, known: { value: before } });
       await slices.pause();
@@ -361,7 +363,7 @@ export class Summaries {
   }
 }
 
-/** One that cannot be read is as good as none: it is made again. */
+/** An unreadable directory counts as missing, so it is rebuilt. */
 function decoded(bytes: Uint8Array, like: Directory | undefined): Directory | undefined {
   try {
     return decodeDirectory(bytes, like);
@@ -370,7 +372,9 @@ function decoded(bytes: Uint8Array, like: Directory | undefined): Directory | un
   }
 }
 
-/** @param bytes of the body, from `at` on. @throws {Fault} `data_loss` when they belong to another head. */
+/**
+ * @param bytes the table body from offset `at`. @throws {Fault} `data_loss` if it does not match the head.
+ */
 function readSeries(
   { hostIds, head }: HostTable,
   schema: Schema,

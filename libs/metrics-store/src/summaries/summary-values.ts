@@ -1,15 +1,17 @@
-/** Where summaries and hourly rollups are kept, as a port: in Redis, and in the embedded database. */
+/** The storage interface for summaries and hourly rollups, implemented for Redis and the embedded store. */
 import type { Schema } from '@ringwatch/metrics';
 import type { DerivedValue, SummaryPart } from '@ringwatch/redis-keyspace';
 
-/** Part of a partition's window, or a day of a host; times are Unix seconds of their start. */
+/**
+ * The key of a value: one part of a partition's window, or a host's day. Times are starts in Unix seconds.
+ */
 export type SummaryPlace =
   | { readonly partition: number; readonly window: number; readonly part: SummaryPart }
   | { readonly hostId: string; readonly day: number };
 
 export interface AskedValue {
   readonly place: SummaryPlace;
-  /** Only these bytes of it. */
+  /** Read only this byte range. */
   readonly span?: { readonly at: number; readonly bytes: number };
 }
 
@@ -18,13 +20,13 @@ export interface PlacedValue extends DerivedValue {
 }
 
 export interface SummaryValues {
-  /** In the order of what was asked for; undefined where nothing is. */
+  /** Returns the values in request order, with undefined for missing ones. */
   read(asked: readonly AskedValue[]): Promise<(Uint8Array | undefined)[]>;
-  /** Writes each value that finds what its writer knows. @returns of each whether it did. */
+  /** Writes each value if the stored one equals its `known` value. @returns whether each was written. */
   write(values: readonly PlacedValue[]): Promise<boolean[]>;
   remove(places: readonly SummaryPlace[]): Promise<void>;
-  /** @throws {Fault} `data_loss` when it is lost. */
+  /** @throws {Fault} `data_loss` if the schema is missing. */
   schema(hash: string): Promise<Schema>;
-  /** Keeps schemas for what lives for so long, milliseconds. */
+  /** Stores schemas so that they outlive values with a lifetime of `lifetimeMs`. */
   keepSchemas(schemas: Iterable<Schema>, lifetimeMs: number): Promise<void>;
 }
