@@ -1,6 +1,5 @@
 /**
- * Fakes of a replica's ports for tests: a log that commits at once, and a store that can fail or be another
- * one.
+ * Test fakes of a replica's ports: a log that commits immediately, and a store that can fail or be replaced.
  */
 import { Fault } from '@ringwatch/kernel';
 import { FakeClock, MemoryLogger, SeededRandom, settle } from '@ringwatch/kernel/fake';
@@ -11,13 +10,13 @@ import type { FeedEvent } from './read/feed.ts';
 import type { LogEntry, ReplicaLog, StorageTarget, StoredRange, StoreOutcome } from './ports.ts';
 import { Replica, type ReplicaOptions } from './replica.ts';
 
-/** A log in memory whose entries are applied as soon as they are proposed. */
+/** An in-memory log whose entries are applied as soon as they are proposed. */
 export class MemoryReplicaLog implements ReplicaLog {
   readonly logId = 'memory';
   readonly entries: LogEntry[] = [];
-  /** The log is kept from here on. */
+  /** The first index that the log keeps. */
   heldFrom = 0;
-  /** What every call is refused with. */
+  /** If set, every call is rejected with this fault. */
   fault: Fault | undefined;
   replica: Replica | undefined;
 
@@ -43,7 +42,7 @@ export class MemoryReplicaLog implements ReplicaLog {
   }
 }
 
-/** A shared store that remembers. */
+/** An in-memory shared store. */
 export class MemoryTarget implements StorageTarget {
   readonly id = 'memory';
   readonly scope = 'shared';
@@ -101,7 +100,7 @@ const RETAINED_MS = 60_000;
 const SHARE_BYTES = 1_000_000;
 const schema = schemaOf(['load1']);
 
-/** A replica that leads over these fakes, in virtual time. */
+/** A leading replica over these fakes, in virtual time. */
 export class ReplicaBench {
   readonly clock = new FakeClock();
   readonly log = new MemoryReplicaLog();
@@ -137,12 +136,12 @@ export class ReplicaBench {
     });
   }
 
-  /** Seconds of the fake wall clock. */
+  /** The fake wall-clock time in seconds. */
   get now(): number {
     return this.clock.nowMs() / 1_000;
   }
 
-  /** Hands reports over as listeners do. */
+  /** Submits reports as the broker's ingest path does. */
   send(...reports: Report[]): Promise<{ readonly statuses: Uint8Array }> {
     const block = new Block(encodeBlock(reports));
     const records: number[] = [];
@@ -157,7 +156,7 @@ export class ReplicaBench {
     return [...(await submitted).statuses];
   }
 
-  /** Events of the feed until `count` came or nothing comes any more. */
+  /** Collects feed events until there are `count` of them or the feed goes idle. */
   async collect(fromIndex: number, count: number, logId = 'memory'): Promise<FeedEvent[]> {
     const abort = new AbortController();
     const events: FeedEvent[] = [];
@@ -188,7 +187,7 @@ export class ReplicaBench {
   }
 }
 
-/** A report of one metric. */
+/** Creates a report with a single metric. */
 export function loadReport(hostId: string, timestamp: number, load = 1): Report {
   return {
     hostId,

@@ -31,7 +31,7 @@ function proposed<K extends ControlKind>({ log }: ReplicaBench, kind: K): Contro
   });
 }
 
-test('a log that may keep nothing keeps what a store of its own has not taken', async () => {
+test('a log with a share of zero still retains what a local store has not flushed', async () => {
   const store = Object.assign(new MemoryTarget(), { scope: 'local' });
   const bench = newBench({ target: store });
   await bench.clock.advance(10);
@@ -44,7 +44,7 @@ test('a log that may keep nothing keeps what a store of its own has not taken', 
   expect(store.written.map(({ hostId }) => hostId)).toEqual(['a', 'b']);
 });
 
-test('a leader whose clock is hours ahead forgets no report and no host by it', async () => {
+test('a leader whose clock is hours ahead deletes no report and no host', async () => {
   const bench = newBench({ retainedMs: HOUR_MS, hostRetentionMs: HOUR_MS });
   await bench.submit(report('a', bench.now));
   await bench.clock.advance(70_000);
@@ -55,7 +55,7 @@ test('a leader whose clock is hours ahead forgets no report and no host by it', 
   expect([proposed(bench, 'trim'), proposed(bench, 'forget')]).toEqual([[], []]);
 });
 
-test('a log that was hours ahead goes back to the time that its senders have', async () => {
+test('a log that was hours ahead returns to the time of its senders', async () => {
   const bench = newBench();
   await bench.replica.follow();
   bench.clock.jumpWall(3 * HOUR_MS);
@@ -69,7 +69,7 @@ test('a log that was hours ahead goes back to the time that its senders have', a
   expect(Math.abs(bench.replica.state.timeMs - bench.clock.nowMs())).toBeLessThan(2_000);
 });
 
-test('a host that reports while its end is on the way stays', async () => {
+test('a host that reports while its deletion is in flight is kept', async () => {
   const bench = newBench({ hostRetentionMs: HOUR_MS });
   await bench.submit(report('a', bench.now));
   const propose = bench.log.propose.bind(bench.log);
@@ -85,7 +85,7 @@ test('a host that reports while its end is on the way stays', async () => {
   expect([commits.length, bench.replica.state.hosts.get('a')?.hostId]).toEqual([1, 'a']);
 });
 
-test('reports that come while routes are on their way are rounded by those', async () => {
+test('reports submitted during a route change are rounded by the new routes', async () => {
   const limits = { newHostsPerHourMax: 1_000, newSchemasPerHostHourMax: 100 };
   const routes = [{ hosts: '*', cluster: 'main', digits: 3 }];
   const settings = { current: limits as PartitionSettings };
@@ -107,7 +107,7 @@ test('reports that come while routes are on their way are rounded by those', asy
   expect(bench.replica.state.hosts.get('a')?.latestValues.readDoubleLE(0)).toBe(0.123);
 });
 
-test('changed settings hold for the partition from the next second on', async () => {
+test('changed settings apply to the partition within a second', async () => {
   let newHostsPerHourMax = 1_000;
   const bench = newBench({ settings: () => ({ newHostsPerHourMax, newSchemasPerHostHourMax: 100 }) });
   await bench.clock.advance(2_000);
@@ -116,7 +116,7 @@ test('changed settings hold for the partition from the next second on', async ()
   expect(proposed(bench, 'settings')).toEqual([{ newHostsPerHourMax: 7, newSchemasPerHostHourMax: 100 }]);
 });
 
-test('while the log takes its time nothing is proposed again', async () => {
+test('nothing is proposed twice while the log is slow', async () => {
   let newHostsPerHourMax = 1_000;
   const bench = newBench({ settings: () => ({ newHostsPerHourMax, newSchemasPerHostHourMax: 100 }) });
   await bench.clock.advance(2_000);
@@ -136,7 +136,7 @@ test('while the log takes its time nothing is proposed again', async () => {
   expect(bench.replica.state.settings).toMatchObject({ newHostsPerHourMax: 8 });
 });
 
-test('what is flushed is logged every few seconds, not with every write', async () => {
+test('watermarks are logged every few seconds, not with every write', async () => {
   const bench = newBench();
   for (let second = 0; second < 30; second++) {
     await bench.submit(report('a', bench.now));
@@ -146,7 +146,7 @@ test('what is flushed is logged every few seconds, not with every write', async 
   expect([length > 3, length < 10]).toEqual([true, true]);
 });
 
-test('a report that follows a trim brings its schema again, if only what is trimmed had it', async () => {
+test('a report after a trim includes its schema if only trimmed entries had it', async () => {
   const bench = newBench();
   const rare = { ...report('a', bench.now), schema: schemaOf(['rare']) };
   await bench.submit(rare);
@@ -167,7 +167,7 @@ test('a report that follows a trim brings its schema again, if only what is trim
   expect(bench.replica.state.firstIndex).toBeGreaterThan(1);
 });
 
-test('the log is trimmed in steps, for each is an entry of its own', async () => {
+test('the log is trimmed in large steps, because each trim is an entry', async () => {
   const bench = newBench();
   for (let second = 0; second < 200; second++) {
     await bench.submit(report('a', bench.now));

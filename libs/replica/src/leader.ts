@@ -1,13 +1,14 @@
 /**
- * What only the leader of a partition does: it takes reports, and proposes what moves retention, watermarks
- * and hosts. All of it is checked again when it is applied, so nothing depends on who leads.
+ * The leader's duties in a partition: accepting reports, and proposing trims, watermarks and host deletions.
+ * Every entry is validated again when it is applied, so the state does not depend on who leads.
  *
- * 1. The log is trimmed by age as far as the target is believed to have everything, and beyond its share by
- *    size as far as the target has acknowledged it.
- * 2. What cannot be undone is proposed only when its age is certain (`LeaderClock.isOlder`).
- * 3. An entry names by hash only schemas that the applied state knows, and that no trim on its way may drop.
- * 4. Reports are rounded by the routes that hold where they are logged: those that come while others are on
- *    their way wait for them.
+ * 1. The log is trimmed by age up to the target's `believed` index. Beyond its share, it is trimmed by size
+ * up to the target's `flushed` index.
+ * 2. An irreversible change is proposed only when the age that justifies it is certain
+ * (`LeaderClock.isOlder`).
+ * 3. An entry refers to a schema by hash only if the applied state has it and no trim in flight can drop it.
+ * 4. Reports are rounded by the routes in effect at their log position, so they wait for a settings change
+ * that is in flight.
  */
 import type { Logger } from '@ringwatch/kernel';
 import type { Selection } from '@ringwatch/metrics';
@@ -35,40 +36,40 @@ export interface LeaderOptions {
   readonly log: ReplicaLog;
   readonly retained: RetainedLog;
   readonly clock: LeaderClock;
-  /** What the log's retention depends on. */
+  /** The flush progress that limits trimming. */
   readonly targets: Pick<Targets, 'trimMax' | 'watermarks'>;
-  /** The name under which the log knows the main target; undefined: it is this replica's own. */
+  /** The ID of the main target in the log, or undefined if the target is local. */
   readonly sharedTarget: string | undefined;
-  /** Memory for an entry, by its bytes. */
+  /** Allocates the buffer for an entry. */
   readonly allocate: (bytes: number) => Buffer;
   readonly defer: (run: () => void) => void;
   readonly settings: () => PartitionSettings;
-  /** How far the log reaches back, milliseconds. */
+  /** The retention of the log, in milliseconds. */
   readonly retainedMs: number;
-  /** A host that was silent for longer is forgotten, milliseconds. */
+  /** A host that is silent for longer than this is deleted, in milliseconds. */
   readonly hostRetentionMs: number;
 }
 
-/** A watermark is logged this often at most, a trim and silent hosts as often. */
+/** The minimum intervals between watermark entries, and between scans for silent hosts. */
 const WATERMARK_EVERY_MS = 5_000;
 const FORGET_EVERY_MS = 60_000;
-/** The log is trimmed by at least this part of what it keeps, so that entries about it are few. */
+/** A trim must free at least 1/16 of the retained log, which keeps trim entries rare. */
 const TRIM_PART = 16;
-/** Of so many submissions one tells the leader's clock what time its sender thinks it is. */
+/** One submission in this many gives the leader clock a sample of its sender's time. */
 const HEARD_EVERY = 8;
-/** Hosts that one entry forgets at most. */
+/** The maximum number of hosts that one entry deletes. */
 const FORGET_HOSTS_MAX = 1_000;
 
 export class Leader {
   readonly submissions: Submissions;
   readonly #options: LeaderOptions;
   #submitted = 0;
-  /** First index that is retained when all trims on their way are applied. */
+  /** The first retained index once all trims in flight are applied. */
   #trimmingTo = 0;
   #watermarkAtMs = Number.NEGATIVE_INFINITY;
   #hostsAtMs = Number.NEGATIVE_INFINITY;
   #maintaining = false;
-  /** Settings on their way. */
+  /** The settings change in flight, if any. */
   #changing: Promise<unknown> | undefined;
 
   constructor(options: LeaderOptions) {
@@ -79,7 +80,7 @@ export class Leader {
     });
   }
 
-  /** The time that it puts into entries, Unix milliseconds. */
+  /** The time with which entries are stamped, in Unix milliseconds. */
   get nowMs(): number {
     return this.#options.clock.nowMs();
   }
@@ -102,7 +103,7 @@ export class Leader {
     return log.propose(controlEntry(kind, body, clock.nowMs()), true);
   }
 
-  /** Logs reports again whose hosts were there at index `asOf`. */
+  /** Appends copies of reports whose hosts existed at index `asOf`. */
   carry(selections: readonly Selection[], asOf: number): Promise<number> {
     const { log, clock } = this.#options;
     const knows = (hash: string): boolean => this.#isKnown(hash);
@@ -127,7 +128,7 @@ export class Leader {
     return schema !== undefined && schema.lastIndex >= this.#trimmingTo;
   }
 
-  /** Proposes what is due; `shareBytes` is what the partition may keep of the log. Never rejects. */
+  /** Proposes the entries that are due. `shareBytes` is the partition's log share. Never rejects. */
   async maintain(shareBytes: number): Promise<void> {
     if (this.#maintaining) return;
     this.#maintaining = true;
@@ -144,7 +145,7 @@ export class Leader {
     const { state, clock, settings } = this.#options;
     const nowMs = clock.nowMs();
     if (nowMs < state.timeMs - LEAP_MS) await this.propose('clock', {});
-    // Each change of routes is remembered for a while.
+    // Each route change is kept for a while, and their number is limited.
     const isTaken = state.routes.periods.length < PERIODS_MAX;
     if (isTaken && JSON.stringify(settings()) !== JSON.stringify(state.settings)) await this.#change();
     await this.#logWatermarks(nowMs);
@@ -166,7 +167,7 @@ export class Leader {
     const { targets, state } = this.#options;
     if (nowMs - this.#watermarkAtMs < WATERMARK_EVERY_MS) return;
     for (let i = 0; i < targets.watermarks.length; i++) {
-      // Read each time: while one is logged another may move.
+      // Reread the list each time, because a watermark may advance while another is being logged.
       const mark = targets.watermarks[i] as Watermark;
       const known = state.targets.get(mark.target);
       if (known?.flushed === mark.flushed && known.believed === mark.believed) continue;
@@ -195,7 +196,7 @@ export class Leader {
     });
   }
 
-  /** Proposes to forget some of the hosts that have not been heard of for too long. */
+  /** Proposes the deletion of a batch of hosts that have been silent for too long. */
   async #forgetSilentHosts(nowMs: number): Promise<void> {
     const { state, clock, hostRetentionMs } = this.#options;
     if (nowMs - this.#hostsAtMs < FORGET_EVERY_MS || !clock.isOlder(hostRetentionMs)) return;

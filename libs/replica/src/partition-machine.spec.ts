@@ -4,7 +4,7 @@ import { assert, expect, test } from 'vitest';
 import { loadReport, ReplicaBench } from './fake.ts';
 import { PartitionMachine, type SnapshotParts } from './partition-machine.ts';
 
-test('what cannot be read ends the partition, and nothing follows', async () => {
+test('unreadable data stops the partition, and nothing further is applied', async () => {
   const bench = new ReplicaBench();
   const faults: string[] = [];
   const onFailed = ({ code }: Fault): void => void faults.push(code);
@@ -17,7 +17,7 @@ test('what cannot be read ends the partition, and nothing follows', async () => 
   await bench.close();
 });
 
-test('a snapshot is that of one moment although the one before was given up amid its parts', async () => {
+test('a snapshot is consistent even if the previous one was abandoned midway', async () => {
   const bench = new ReplicaBench();
   const { now, replica } = bench;
   const hosts = Array.from({ length: 1_000 }, (_, i) => `web-${i}`);

@@ -1,30 +1,30 @@
 /**
- * A partition's replica as the state machine of a Raft group. An entry or a snapshot that cannot be read ends
- * the partition here, and nothing else.
+ * Adapts a partition's replica to the state machine interface of a Raft group. An unreadable entry or
+ * snapshot stops only this partition on this node.
  */
 import { Fault } from '@ringwatch/kernel';
 import { PartitionState, SnapshotReader, writeSnapshot, type PartitionSettings } from '@ringwatch/partition';
 import type { Replica } from './replica.ts';
 
-/** A committed entry, as a log's driver hands it out. */
+/** A committed entry, as the log driver delivers it. */
 export interface CommittedEntry {
   readonly index: number;
   readonly data: Uint8Array;
 }
 
-/** A snapshot in parts: undefined after the last one. */
+/** A snapshot as a sequence of parts. `next` returns undefined after the last part. */
 export interface SnapshotParts {
   next(): Uint8Array | undefined;
   close(): void;
 }
 
-/** Structural, like the ports: it is a `StateMachine` of `@ringwatch/raft-node`. */
+/** Structurally implements `StateMachine` of `@ringwatch/raft-node`. */
 export class PartitionMachine {
   #replica: Replica;
-  /** The snapshot that was begun last. */
+  /** The most recently started snapshot. */
   #parts: ReturnType<typeof writeSnapshot> | undefined;
 
-  /** @param replicaOf makes a replica of a state: a snapshot brings another one. */
+  /** @param replicaOf creates the replica for a state. Restoring a snapshot creates a new one. */
   constructor(
     settings: PartitionSettings,
     private readonly onFailed: (fault: Fault) => void,
@@ -44,11 +44,11 @@ export class PartitionMachine {
   }
 
   snapshot(done: (source: SnapshotParts) => void): void {
-    // The one before was given up by its reader, if it is not whole; there can be one at a time.
+    // Only one snapshot can be open. If the previous one is unfinished, its reader has abandoned it.
     this.#parts?.return();
     const parts = writeSnapshot(this.#replica.state);
     this.#parts = parts;
-    // The state is that of this moment: its first part is made now.
+    // Create the first part now, which fixes the state that the snapshot captures.
     let next: IteratorResult<Buffer, void> | undefined = parts.next();
     done({
       next: () => {
@@ -69,7 +69,7 @@ export class PartitionMachine {
     source.close();
   }
 
-  /** Without `done` nothing follows: the entry after it means nothing without it. */
+  /** On a fault, `done` is never called. That halts the log, because later entries depend on this one. */
   #unlessUnreadable(work: () => void, done: () => void): void {
     try {
       work();

@@ -1,12 +1,12 @@
 /**
- * What a replica needs of the world. Structural: a Raft group and the stores of libs/metrics-store satisfy
- * them.
+ * The external interfaces of a replica. A Raft group and the stores of libs/metrics-store satisfy them
+ * structurally.
  */
 import type { Hours, MetricSelection, Report, SummarisedHosts, SummarisedHour } from '@ringwatch/metrics';
 import type { ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
 import type { StoreIdentity } from '@ringwatch/partition';
 
-/** An entry of the log, as it is read back. */
+/** A log entry that was read back. */
 export interface LogEntry {
   readonly index: number;
   readonly data: Buffer;
@@ -14,54 +14,53 @@ export interface LogEntry {
 
 /** The partition's log on this node. */
 export interface ReplicaLog {
-  /** Its identity: indices of another one mean nothing here. */
+  /** The identity of the log. Indices of different logs are not comparable. */
   readonly logId: string;
   /**
-   * Resolves with the index when the entry is committed and was applied here. Only the leader may. With
-   * `relieves` a full log takes it too, for by such entries it is freed.
-   * @throws {Fault} reason `entry_too_large` when a smaller one would be taken.
+   * Proposes an entry, and resolves with its index once it is committed and applied here. Leader only. With
+   * `relieves`, even a full log accepts the entry, because such entries free space.
+   * @throws {Fault} reason `entry_too_large` if a smaller entry would be accepted.
    */
   propose(data: Buffer, relieves?: boolean): Promise<number>;
   /**
-   * Committed entries from `from` on, in order: at least one, then up to `bytesMax`.
-   * @throws {Fault} `out_of_range` when the log does not reach back so far, `unavailable` when it cannot be
-   *   read.
+   * Reads committed entries from index `from` onwards: at least one, and then up to `bytesMax`.
+   * @throws {Fault} `out_of_range` if `from` has been truncated; `unavailable` if the log cannot be read.
    */
   read(from: number, bytesMax: number): Promise<readonly LogEntry[]>;
-  /** The log keeps everything from `index` on, whatever its limit says; it may forget what lies before. */
+  /** Pins the entries from `index` onwards, regardless of the size limit. Earlier ones may be truncated. */
   hold(index: number): void;
 }
 
-/** Where the log has something. */
+/** A position in a log. */
 export interface LogPosition {
-  /** Another one once the log may have lost its end: what then comes at an index is something else. */
+  /** The log's name. It changes when the log may have lost its tail, because indices are then reused. */
   readonly log: string;
   readonly index: number;
 }
 
-/** What targets know a log by that may have lost its end so often. */
+/** Returns the name under which targets know a log that may have lost its tail `ends` times. */
 export function logNameOf(logId: string, ends: number): string {
   return ends === 0 ? logId : `${logId}+${ends}`;
 }
 
-/** What a write of reports comes with. */
+/** The options of a write to a target. */
 export interface TargetWrite {
-  /** How long reports of a host live after their own time, milliseconds. */
+  /** The retention of a host's reports, in milliseconds from their timestamps. */
   readonly retentionMs: (hostId: string) => number;
-  /** The time by which that counts, Unix milliseconds. */
+  /** The current time for retention, in Unix milliseconds. */
   readonly nowMs: number;
-  /** The last entry that has some of them. */
+  /** The position of the last entry that contributes reports. */
   readonly logged?: LogPosition;
   /** See {@link StorageTarget.write}. */
   readonly to?: StoreIdentity;
-  /** False while no sender waits for it, nor will soon: a store in this process may take its time. */
+  /** Returns false while no sender is waiting or about to. An in-process store may then write slowly. */
   readonly isUrgent?: () => boolean;
 }
 
 /**
- * What became of a report: `expired` when its lifetime is over, or its host was deleted after it; `refused`
- * when it will never be stored; and where other content is there first and stays, that, as far as it can be
- * read.
+ * The outcome of writing a report. `expired`: it is past its retention, or its host was deleted later.
+ * `refused`: it can never be stored. `kept`: a different report was stored first, given here if it is
+ * readable.
  */
 export type StoreOutcome =
   | 'written'
@@ -74,22 +73,22 @@ export type StoreOutcome =
 export interface StoredRange {
   /** Oldest first. */
   readonly reports: readonly Report[];
-  /** A sentence for each report that cannot be read. */
+  /** One message per unreadable report. */
   readonly unreadable: readonly string[];
-  /** All that was there so long ago is in it, milliseconds. Absent: it is of this moment. */
+  /** An upper bound on how stale the result is, in milliseconds. Absent if it is current. */
   readonly stalenessMs?: number;
   /**
-   * The target had no room for what is dated before, Unix seconds. Absent: nothing of the range has gone
-   * so.
+   * Reports before this time (Unix seconds) were dropped for lack of space. Absent if the range is
+   * unaffected.
    */
   readonly keptSince?: number;
 }
 
-/** A window of a partition whose summary is to be made. */
+/** A request to summarise one window of a partition. */
 export interface MadeWindow {
-  /** Its start, Unix seconds. */
+  /** The window's start, in Unix seconds. */
   readonly window: number;
-  /** All that may have reported in it, when it is asked: a summary may have to wait for its turn. */
+  /** Returns all hosts that may have reported in the window. It is a function because the work may queue. */
   readonly hostIds: () => readonly string[];
   /**
    * The rows belong to the hosts that existed at this log index: the target has applied every deletion up to
@@ -100,33 +99,31 @@ export interface MadeWindow {
   readonly lifetimeMs: number;
 }
 
-/** An hour whose rollups are to be made. */
+/** A request to build the rollups of one hour. */
 export interface MadeHour extends Pick<MadeWindow, 'lifetimeMs'> {
-  /** Its start, Unix seconds. */
+  /** The hour's start, in Unix seconds. */
   readonly hour: number;
-  /** True when a host is the one that it was at `index` of the log: it was not deleted since. */
+  /** True if the host existed at log index `index` and has not been deleted since. */
   readonly isKnown: (hostId: string, index: number) => boolean;
 }
 
-/** What all hosts of the partition did in the windows of packed history. Times are Unix seconds. */
+/** The per-window summaries of a partition's packed history. Times are Unix seconds. */
 export interface WindowSummaries {
   readonly windowSeconds: number;
-  /** Those of `windows` that have none. */
+  /** Returns the windows in `windows` that have no summary. */
   missing(windows: readonly number[]): Promise<number[]>;
-  /** Those of `hours` whose rollups may lack reports. */
+  /** Returns the hours in `hours` whose rollups may lack reports. */
   missingHours(hours: readonly number[]): Promise<number[]>;
-  /** False when it is missing still, for reports came meanwhile. */
+  /** Builds a window's summary. Returns false if a concurrent write invalidated it. */
   make(made: MadeWindow): Promise<boolean>;
-  /**
-   * As {@link make}, of an hour that is made of whole windows; false too while one of them has no summary.
-   */
+  /** Like {@link make}, for an hour of whole windows. Also returns false if one of them has no summary. */
   makeHour(made: MadeHour): Promise<boolean>;
-  /** In the order of `windows`; undefined where there is none. */
+  /** Returns the summaries in the order of `windows`, with undefined for missing ones. */
   read(
     windows: readonly number[],
     select: MetricSelection,
   ): Promise<(readonly SummarisedHosts[] | undefined)[]>;
-  /** Of the hours that begin from `start` on and before `end`; see {@link missingHours}. */
+  /** Returns a host's rollups for the hours that start in [start, end). See {@link missingHours}. */
   hours(hostId: string, start: number, end: number, select: MetricSelection): Promise<SummarisedHour[]>;
   /** The rollups of a host on those of `days` that have any, by day; undefined for a corrupt day. */
   readRollups?(hostId: string, days: readonly number[]): Promise<ReadonlyMap<number, Hours | undefined>>;
@@ -134,37 +131,37 @@ export interface WindowSummaries {
   mergeRollups?(hostId: string, day: number, hours: Hours): Promise<void>;
 }
 
-/** A place that reports are flushed to and history is read from. */
+/** A store to which reports are flushed and from which history is read. */
 export interface StorageTarget {
-  /** Known under this name in the log. */
+  /** The target's name in the log. */
   readonly id: string;
   /**
-   * `shared`: all replicas see the same, the leader flushes. `local`: this replica's own, which keeps with
-   * each write how far it got.
+   * `shared`: all replicas use the same store, and the leader flushes. `local`: the store belongs to this
+   * replica, and saves its flush progress with each write.
    */
   readonly scope: 'shared' | 'local';
-  /** Bytes of the log that one write takes best; default 64 KiB. */
+  /** The preferred number of log bytes per write. Default 64 KiB. */
   readonly writeBytes?: number;
   /**
-   * Reports gather for a write until the next multiple of this time, unless there are as many bytes before;
-   * partitions write one after the other then. Milliseconds, default 0.
+   * The batch interval in milliseconds. Reports are batched until the next multiple of it, or until they
+   * reach `writeBytes`. Partitions then write one after another. Default 0.
    */
   readonly gatherMs?: number;
-  /** How long it keeps reports of a host after their own time, milliseconds. */
+  /** The retention of a host's reports, in milliseconds from their timestamps. */
   readonly retentionMs: (hostId: string) => number;
-  /** Of packed history. {@link write} removes those that no longer hold. */
+  /** Packed history only. {@link write} invalidates the summaries that it outdates. */
   readonly summaries?: WindowSummaries;
-  /** Runs `work`, a write, when its turn among those of all partitions has come. Default: at once. */
+  /** Runs `work`, a write, in a queue slot shared by all partitions. Default: runs it immediately. */
   readonly turn?: <T>(work: () => Promise<T>) => Promise<T>;
   /**
-   * Writes reports and tells of each, in their order, what became of it; equal ones again are fine. Rejects
-   * when it may work later, and without a try when the target is another one than `to` by now: it may lack
-   * what came before.
+   * Writes reports idempotently, and returns their outcomes in order. Rejects on a transient error. Also
+   * rejects, without writing, if the target's identity is no longer `to`, because it may have lost earlier
+   * writes.
    */
   write(reports: readonly Report[], options: TargetWrite): Promise<readonly StoreOutcome[]>;
   /**
-   * Deletes all that is stored of these hosts; those that are not there are fine. A shared target takes
-   * nothing of them from then on that the log has before `deleted`, also when it is sent late.
+   * Deletes all data of these hosts, ignoring unknown ones. From then on, a shared target rejects their
+   * reports from log positions before `deleted`, even if those arrive late.
    */
   forget(hostIds: readonly string[], deleted: LogPosition, to: StoreIdentity): Promise<void>;
   identity(isFresh?: boolean): Promise<StoreIdentity>;
@@ -180,35 +177,35 @@ export interface StorageTarget {
   /** Packed history only: one page of a host's chunks, undecoded. Without it, scans use {@link range}. */
   chunks?(hostId: string, range: ChunkRange): Promise<StoredChunks>;
   /**
-   * Of a shared target: up to which index of the log `logId` it says itself that it has everything, for it
-   * may come back with an older copy of its data. 0 when it has nothing, undefined when it cannot say.
+   * Shared targets only. Reads the target's own record of the index up to which it has log `logId`, which
+   * reveals a restore from an older copy. Returns 0 if it has nothing, or undefined if it cannot tell.
    */
   readWatermark?(logId: string): Promise<number | undefined>;
   /**
-   * Of a shared target: keeps beside the reports that it has everything up to `index`; never rejects. False
-   * when it was told so just now, and wants to be told again later.
+   * Shared targets only. Records beside the reports that the target has everything up to `index`. Never
+   * throws. Returns false if the write was rate-limited and should be repeated later.
    */
   keepWatermark?(logId: string, index: number): boolean;
-  /** Of a local target: what it remembers of the log `logId`. */
+  /** Local targets only. Loads the persisted mark for log `logId`. */
   recall?(logId: string): Promise<FlushMark | undefined>;
-  /** Of a local target: remembers it, with the next write or soon; never rejects. */
+  /** Local targets only. Persists the mark with the next write, or soon. Never throws. */
   remember?(logId: string, mark: FlushMark): void;
 }
 
-/** What is remembered of a target. */
+/** The persisted flush progress of a target. */
 export interface FlushMark {
   readonly identity: StoreIdentity;
-  /** Everything up to here is acknowledged by it. */
+  /** The target has acknowledged everything up to this index. */
   readonly flushed: number;
-  /** Everything up to here outlives a failover of it. */
+  /** Everything up to this index is assumed to survive a failover of the target. */
   readonly believed: number;
-  /** It lacks reports that are dated up to this, and the log no longer has them; Unix seconds. */
+  /** The target lacks reports dated up to this time (Unix seconds), and the log no longer has them. */
   readonly lostUntil?: number;
-  /** How often the log may have lost its end, because members were gone for good. Absent: never. */
+  /** How many times the log may have lost its tail through the permanent loss of members. Absent if never. */
   readonly ends?: number;
-  /** What came after `believed` and up to here was logged again later. Absent: nothing was. */
+  /** The reports after `believed` and up to this index have later copies in the log. Absent if none do. */
   readonly carried?: number;
-  /** It has heard of what was deleted up to here. Absent: up to `flushed`. */
+  /** The target has applied the host deletions up to this index. Default: `flushed`. */
   readonly heard?: number;
 }
 

@@ -17,7 +17,7 @@ function newBench(options?: Partial<ReplicaOptions>): ReplicaBench {
 }
 
 describe('submit', () => {
-  test('puts concurrent batches into one entry and tells each its own outcome', async () => {
+  test('combines concurrent batches into one entry, and returns each its own outcome', async () => {
     const bench = newBench();
     const now = bench.now;
     const one = bench.send(report('a', now), report('b', now));
@@ -27,7 +27,7 @@ describe('submit', () => {
     expect([...(await two).statuses]).toEqual([ReportStatus.duplicate]);
   });
 
-  test('refuses what is too large for the log, and not what came with it', async () => {
+  test('refuses a batch that is too large for the log, but not concurrent ones', async () => {
     const bench = newBench();
     const { now, log } = bench;
     const propose = log.propose.bind(log);
@@ -43,7 +43,7 @@ describe('submit', () => {
     expect(await refusal).toMatchObject({ reason: 'entry_too_large' });
   });
 
-  test('refuses when the store is too far behind, and takes reports again after', async () => {
+  test('refuses while the store is too far behind, and accepts again afterwards', async () => {
     const bench = newBench();
     bench.target.isFailing = true;
     bench.shareBytes = 2_000;
@@ -55,7 +55,7 @@ describe('submit', () => {
     expect(await bench.submit(report('b', bench.now))).toEqual([0]);
   });
 
-  test('tells the outcome later the further the store is behind', async () => {
+  test('delays acknowledgements more the further the store is behind', async () => {
     const bench = newBench();
     await bench.clock.advance(10);
     bench.target.isFailing = true;
@@ -70,7 +70,7 @@ describe('submit', () => {
     expect(await sent).toBe(true);
   });
 
-  test('is refused by a replica that does not lead, and learns its outcome when that ends', async () => {
+  test('is refused when the replica stops leading, and accepted when it leads again', async () => {
     const bench = newBench();
     const sent = bench.send(report('a', bench.now));
     const [refusal] = await Promise.all([sent.catch((error: unknown) => error), bench.replica.follow()]);
@@ -81,7 +81,7 @@ describe('submit', () => {
   });
 });
 
-test('a replica that is told again that it leads goes on, and after its end it does not begin', async () => {
+test('lead() is idempotent, and has no effect after stop', async () => {
   const bench = newBench();
   const { flusher } = bench.replica;
   bench.replica.lead();
@@ -91,7 +91,7 @@ test('a replica that is told again that it leads goes on, and after its end it d
   expect(bench.replica.isLeading).toBe(false);
 });
 
-test('what is in flight when a replica stops leading learns its own outcome', async () => {
+test('a submission in flight gets its own outcome when leadership ends', async () => {
   const bench = newBench();
   const { now, log } = bench;
   await bench.submit(report('a', now, 1));
@@ -110,7 +110,7 @@ test('what is in flight when a replica stops leading learns its own outcome', as
 });
 
 describe('retention', () => {
-  test('lets go of what is old and flushed', async () => {
+  test('trims old entries that are flushed', async () => {
     const bench = newBench();
     await bench.submit(report('a', bench.now));
     const first = bench.reportsIndex;
@@ -121,7 +121,7 @@ describe('retention', () => {
     expect(await bench.submit(report('a', bench.now - 100))).toEqual([ReportStatus.late]);
   });
 
-  test('keeps what the store has not taken, however old', async () => {
+  test('retains unflushed entries, however old', async () => {
     const bench = newBench();
     await bench.clock.advance(10);
     bench.target.isFailing = true;
@@ -168,7 +168,7 @@ describe('feed', () => {
     ]);
   });
 
-  test('tells only with the last part of a reset that it is complete', async () => {
+  test('marks only the last part of a reset as complete', async () => {
     const bench = newBench();
     await bench.submit(...Array.from({ length: 501 }, (_, i) => report(`host-${i}`, bench.now)));
     const parts = await bench.collect(0, 2);
@@ -186,7 +186,7 @@ describe('feed', () => {
     expect(events.map((event) => event.kind === 'applied' && event.index)).toEqual(indices.slice(2));
   });
 
-  test('ends with its replica, though its reader would go on', async () => {
+  test('ends when its replica stops', async () => {
     const bench = newBench();
     const events = bench.replica.feed.read({ logId: 'memory', fromIndex: 1 }, new AbortController().signal);
     const next = events.next();
@@ -194,7 +194,7 @@ describe('feed', () => {
     expect(await next).toMatchObject({ done: true });
   });
 
-  test('asks a log that cannot be read once a second', async () => {
+  test('retries an unreadable log once a second', async () => {
     const bench = newBench({ cache: new EntryCache(1) });
     for (let i = 0; i < 3; i++) await bench.submit(report('a', bench.now + i));
     let reads = 0;
@@ -219,7 +219,7 @@ describe('feed', () => {
 });
 
 describe('deleting a host', () => {
-  test('reaches store, queries and subscribers between what came before and what comes after', async () => {
+  test('reaches the store, queries and subscribers in log order', async () => {
     const bench = newBench();
     const now = bench.now;
     await bench.submit(report('a', now), report('b', now));
@@ -242,7 +242,7 @@ describe('deleting a host', () => {
     ]);
   });
 
-  test('hides its history until the store has forgotten it', async () => {
+  test('hides its history until the store has applied the deletion', async () => {
     const bench = newBench();
     const now = bench.now;
     await bench.submit(report('a', now));
@@ -254,12 +254,12 @@ describe('deleting a host', () => {
     expect([reports.map(({ timestamp }) => timestamp), missing]).toEqual([[now + 1], []]);
   });
 
-  test('that is not there says so', async () => {
+  test('fails with not_found for an unknown host', async () => {
     const bench = newBench();
     await expect(bench.replica.deleteHost('a')).rejects.toMatchObject({ code: 'not_found' });
   });
 
-  test('happens by itself after a long silence', async () => {
+  test('happens automatically after a long silence', async () => {
     const bench = newBench({ hostRetentionMs: 3_600_000 });
     await bench.submit(report('silent', bench.now), report('loud', bench.now));
     for (let minute = 0; minute < 62; minute++) {
@@ -271,9 +271,9 @@ describe('deleting a host', () => {
   });
 });
 
-test('what a log has before the first entry of a partition is not asked for', async () => {
+test('log entries before the first entry of the partition are never read', async () => {
   const bench = newBench({ cache: new EntryCache(1) });
-  // A group begins with entries of its own, and may have forgotten them.
+  // A Raft group starts with its own entries, and may have truncated them.
   bench.log.entries.push({ index: 1, data: Buffer.alloc(0) });
   bench.log.heldFrom = 2;
   bench.target.isFailing = true;
@@ -288,7 +288,7 @@ test('a log that cannot be read for a while is read again', async () => {
   await bench.submit(report('a', bench.now));
   await bench.submit(report('b', bench.now));
   await bench.clock.advance(10);
-  // Another store makes the flusher go back to what has left the cache.
+  // A replaced store makes the flusher go back to entries that were evicted from the cache.
   bench.log.read = () => Promise.reject(new Fault('unavailable', 'input/output error'));
   bench.target.written.length = 0;
   Object.assign(bench.target, { server: 'second', data: 'second' });
@@ -301,7 +301,7 @@ test('a log that cannot be read for a while is read again', async () => {
   expect(bench.target.written).toHaveLength(2);
 });
 
-test('nothing happens after stop, even if it came amid the maintenance of that second', async () => {
+test('nothing runs after stop, even if stopped during maintenance', async () => {
   const bench = newBench();
   await bench.submit(report('a', bench.now));
   const maintained = bench.clock.advance(1_000);

@@ -1,13 +1,13 @@
 /**
- * One replica of a partition at work, over ports.
+ * A running replica of a partition. The log and the stores are injected (ports.ts).
  *
  *     every replica   apply → retained log, hosts, feed, queries; its own target
  *     the leader      submit → log → apply → acknowledge; shared targets (targets.ts); watermarks, trims
  *                     (leader.ts)
  *
- * 1. What `submit` resolved is committed and applied; no target is on that path.
+ * 1. When `submit` resolves, its reports are committed and applied. It never waits for a target.
  * 2. `lead`, `follow` and `stop` are safe at any moment, and nothing runs after `stop`.
- * 3. The log keeps what is retained; what a trim let go of it may forget.
+ * 3. The log pins all retained entries, and may truncate the trimmed ones.
  *
  * Tested by the simulation in libs/testing/src/replica-simulation.
  */
@@ -45,21 +45,21 @@ export interface ReplicaOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** The state as the snapshot left it, or a new one. */
+  /** The state restored from a snapshot, or a new state. */
   readonly state: PartitionState;
   readonly log: ReplicaLog;
-  /** Of the main storage cluster. */
+  /** The target of the main storage cluster. */
   readonly target: StorageTarget;
-  /** Those of the others that the routes name, when the main one is shared. */
+  /** Returns the target of another cluster that the routes name. Used only if the main target is shared. */
   readonly otherTarget?: (cluster: string) => StorageTarget;
   /** Shared by the partitions of a process. */
   readonly cache: EntryCache;
-  /** Calls `run` at the end of the turn: `setImmediate`. */
+  /** Calls `run` at the end of the event-loop tick, like `setImmediate`. */
   readonly defer: (run: () => void) => void;
   readonly settings: () => PartitionSettings;
-  /** How far the log reaches back, milliseconds. Default 15 min. */
+  /** The retention of the log, in milliseconds. Default 15 min. */
   readonly retainedMs?: number;
-  /** A host that was silent for longer is forgotten, milliseconds. Default 15 days. */
+  /** A host that is silent for longer than this is deleted, in milliseconds. Default 15 days. */
   readonly hostRetentionMs?: number;
 }
 
@@ -79,13 +79,13 @@ export class Replica {
   readonly #sources: RecentQueryOptions;
   readonly #late = new LateReports();
   readonly #logged: LoggedSpans;
-  /** What its target, or a shared one while it led, did not take. */
+  /** The reports that a target rejected while this replica was flushing to it. */
   readonly refused = new RefusedReports();
   readonly targets: Targets;
   readonly #summaries: SummaryMaker;
   #leader: Leader | undefined;
-  /** Why nothing is taken. */
-  #over: Fault | undefined;
+  /** Set by `stop`. Later submissions are rejected with this fault. */
+  #stopFault: Fault | undefined;
 
   constructor(options: ReplicaOptions) {
     checkIntegers(options, { retainedMs: { min: 1 }, hostRetentionMs: { min: 1 } });
@@ -135,12 +135,12 @@ export class Replica {
     return this.#options.state;
   }
 
-  /** Of the main target. */
+  /** The flusher of the main target. */
   get flusher(): Flusher {
     return this.targets.main;
   }
 
-  /** What does not take its reports from here, with the name of its storage cluster. */
+  /** The storage clusters to which this replica currently fails to write, with their flushers. */
   get failing(): readonly (readonly [cluster: string, flusher: Flusher])[] {
     return this.isFlushing ? this.targets.failing : [];
   }
@@ -149,12 +149,12 @@ export class Replica {
     return this.#leader !== undefined;
   }
 
-  /** The time by which its hosts were last seen, Unix milliseconds: a leader's clock does not leap. */
+  /** The time against which hosts' last-seen times are compared, in Unix ms. On a leader it does not jump. */
   get nowMs(): number {
     return this.#leader?.nowMs ?? this.#options.clock.nowMs();
   }
 
-  /** The time by which stored reports expire: no single clock that is ahead may hurry that. */
+  /** The time by which stored reports expire. A single clock that is ahead cannot advance it. */
   get #certainMs(): number {
     return this.#leader?.certainMs ?? Math.min(this.#options.clock.nowMs(), this.state.timeMs);
   }
@@ -165,40 +165,40 @@ export class Replica {
   }
 
   /**
-   * How far back the log has all reports, milliseconds: a store that is lost gets so much again. Infinity
-   * where nothing was trimmed.
+   * The age of the oldest retained entry in milliseconds, which is how much a lost store can recover from the
+   * log. Infinity if nothing has been trimmed.
    */
   get reachMs(): number {
     const { firstMs } = this.#retained.ledger;
     return this.state.firstIndex === 1 || firstMs === undefined ? Infinity : this.nowMs - firstMs;
   }
 
-  /** True when this replica writes the targets: each its own, and the leader shared ones. */
+  /** True if this replica writes its targets: always for a local one, and as leader for shared ones. */
   get isFlushing(): boolean {
     return this.isLeading || !this.targets.isShared;
   }
 
-  /** Bytes of the log that wait for this replica to write them. */
+  /** The log bytes that this replica has yet to flush. */
   get unflushedBytes(): number {
     return this.isFlushing ? this.targets.waitingBytes : 0;
   }
 
-  /** The targets have everything up to here, or it was logged again later. */
+  /** Up to this index, every report is flushed or has a later copy in the log. */
   get flushed(): number {
     return this.targets.flushed;
   }
 
-  /** Its own target lacks reports that are dated up to this, Unix seconds; those of others may have them. */
+  /** The local target lacks reports dated up to this time (Unix seconds). Other replicas may have them. */
   get lostUntil(): number | undefined {
     return this.targets.isShared ? undefined : this.flusher.mark?.lostUntil;
   }
 
-  /** What its own target has is known; of a shared one nothing has to be. */
+  /** True once the local target's progress is known. Always true for a shared target. */
   get knowsTarget(): boolean {
     return this.targets.isShared || this.flusher.mark !== undefined;
   }
 
-  /** How long reports of a host are kept after their own time, milliseconds. */
+  /** Returns the retention of a host's reports, in milliseconds from their timestamps. */
   retentionMsOf(hostId: string): number {
     return Math.max(...this.targets.historiesOf(hostId).map(({ target }) => target.retentionMs(hostId)));
   }
@@ -208,7 +208,7 @@ export class Replica {
     return new PartitionScan(this.#sources, scan).parts();
   }
 
-  /** Gives its target older reports of one host, unless that is forgotten meanwhile. */
+  /** Backfills the target with older reports of one host, unless the host has been deleted meanwhile. */
   async fill({ hostId, sinceIndex }: HostRecord, reports: readonly Report[]): Promise<void> {
     const { target, state } = this.#options;
     const { turn = (work) => work() } = target;
@@ -224,12 +224,12 @@ export class Replica {
     return this.flusher.filled(lostUntil, stillUntil);
   }
 
-  /** True while so much of the log waits for the main target that its reports are refused. */
+  /** True while the main target's backlog is so large that its reports are refused. */
   get isFull(): boolean {
     return this.isFlushing && this.targets.fillOf(MAIN_CLUSTER) > FILL_MAX;
   }
 
-  /** What the log's driver calls for each committed entry, in order. @throws {Fault} what cannot be read. */
+  /** Applies a committed entry. The log driver calls it in order. @throws {Fault} if it is unreadable. */
   apply(index: number, data: Buffer): AppliedEntry {
     const { state, log } = this.#options;
     const applied = state.apply(index, data);
@@ -251,16 +251,16 @@ export class Replica {
   }
 
   /**
-   * Begins to work, after everything that the log held at the start was applied, and `after` a replica
-   * before it has ended.
+   * Starts flushing a local target once the previous replica has stopped (`after`). Call it after applying
+   * all entries that the log held at startup.
    */
   start(after?: Promise<void>): void {
     this.targets.start(after);
   }
 
-  /** Takes reports from now on. Everything that was in the log when this node was elected must be applied. */
+  /** Starts accepting reports. All entries from before this node's election must have been applied. */
   lead(): void {
-    if (this.#leader !== undefined || this.#over !== undefined) return;
+    if (this.#leader !== undefined || this.#stopFault !== undefined) return;
     const { clock, state, log, target, logger, defer, settings, cache } = this.#options;
     const { retainedMs = RETAINED_MS, hostRetentionMs = HOST_RETENTION_MS } = this.#options;
     this.#leader = new Leader({
@@ -279,16 +279,16 @@ export class Replica {
     });
     this.targets.lead(this.#leader);
     if (this.targets.isShared) this.#summaries.reset();
-    // The first reports of a new partition go by its routes already.
+    // Propose the settings now, so that the first reports of a new partition already follow its routes.
     void this.#leader.maintain(this.targets.shareBytes);
   }
 
-  /** Members of the group are gone for good, and with them perhaps the end of the log. */
+  /** Call when group members were lost permanently, and possibly the tail of the log with them. */
   lostEnd(): void {
     this.targets.lostEnd();
   }
 
-  /** Takes no reports any more: another node leads, or none. */
+  /** Stops accepting reports, because this node is no longer the leader. */
   async follow(): Promise<void> {
     await this.#resign(
       new Fault('unavailable', 'this node does not lead the partition', { reason: 'not_leader' }),
@@ -296,11 +296,11 @@ export class Replica {
     );
   }
 
-  /** Flushes for at most `drainMs` and ends everything. */
+  /** Flushes for at most `drainMs`, then stops all work. */
   async stop(drainMs: number): Promise<void> {
-    this.#over ??= new Fault('unavailable', 'this partition was stopped here', { reason: 'stopped' });
+    this.#stopFault ??= new Fault('unavailable', 'this partition was stopped here', { reason: 'stopped' });
     this.feed.end();
-    await this.#resign(this.#over, drainMs);
+    await this.#resign(this.#stopFault, drainMs);
     await this.targets.stop(drainMs);
   }
 
@@ -313,12 +313,12 @@ export class Replica {
   }
 
   /**
-   * Stores reports; resolves when they are committed and applied.
-   * @throws {Fault} `unavailable`: `not_leader`, `log_full` while the target of all of them is too far
-   *   behind, or the log's own refusal.
+   * Stores reports, and resolves when they are committed and applied.
+   * @throws {Fault} `unavailable` with reason `not_leader`, or `log_full` if the targets of all the reports
+   * are too far behind; or the log's own fault.
    */
   submit(selection: Selection): Promise<Outcome> {
-    if (this.#leader === undefined) return Promise.reject(this.#over ?? notLeader());
+    if (this.#leader === undefined) return Promise.reject(this.#stopFault ?? notLeader());
     const { taken, fill, outcomeOf } = admit(selection, this.state.routes, (cluster) =>
       this.targets.fillOf(cluster),
     );
@@ -331,23 +331,23 @@ export class Replica {
     const outcome = outcomeOf === undefined ? submitted : submitted.then(outcomeOf);
     const paceMs = paceMsOf(fill);
     if (paceMs === 0) return outcome;
-    return outcome.then((told) => sleep(this.#options.clock, paceMs).then(() => told));
+    return outcome.then((result) => sleep(this.#options.clock, paceMs).then(() => result));
   }
 
   /**
-   * Forgets a host because a client asked for it: its record and recent reports now, its history when the
-   * flusher comes to it. Resolves with the log index.
+   * Deletes a host on a client's request. Its record and recent reports go immediately, and its history when
+   * the flusher reaches the entry. Resolves with the log index.
    * @param by the client's name.
    * @throws {Fault} `not_found` / `host_not_found`.
    */
   async deleteHost(hostId: string, by = ''): Promise<number> {
-    if (this.#leader === undefined) throw this.#over ?? notLeader();
+    if (this.#leader === undefined) throw this.#stopFault ?? notLeader();
     const before = this.state.hosts.get(hostId);
     if (before === undefined) throw hostNotFound(hostId);
     return this.#leader.propose('forget', { hostIds: [hostId], by });
   }
 
-  /** Call each second: the leader proposes what is due. `shareBytes` is the partition's share of the log. */
+  /** Runs periodic maintenance; call it every second. `shareBytes` is the partition's share of the log. */
   async maintain(shareBytes: number): Promise<void> {
     this.targets.shareBytes = shareBytes;
     if (this.isFlushing) void this.#summaries.look(this.targets.written);

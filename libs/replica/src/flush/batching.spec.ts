@@ -7,7 +7,7 @@ function newBench(): ReplicaBench {
   return bench;
 }
 
-test('does not wait for more when there is enough for a write', async () => {
+test('writes a full batch immediately', async () => {
   const bench = newBench();
   Object.assign(bench.target, { gatherMs: 500, writeBytes: 1_000 });
   await bench.clock.advance(1_700);
@@ -16,7 +16,7 @@ test('does not wait for more when there is enough for a write', async () => {
   expect(bench.target.written).toHaveLength(40);
 });
 
-test('stops gathering as soon as there is enough for a write', async () => {
+test('stops batching as soon as the batch is full', async () => {
   const bench = newBench();
   Object.assign(bench.target, { gatherMs: 5_000, writeBytes: 1_000 });
   await bench.clock.advance(1_700);
@@ -28,7 +28,7 @@ test('stops gathering as soon as there is enough for a write', async () => {
   expect(bench.target.written).toHaveLength(41);
 });
 
-test('what a full write leaves goes on gathering, until its time is over', async () => {
+test('the remainder of a full batch keeps batching until its deadline', async () => {
   const bench = newBench();
   Object.assign(bench.target, { gatherMs: 5_000, writeBytes: 1_000 });
   await bench.clock.advance(1_700);
@@ -41,7 +41,7 @@ test('what a full write leaves goes on gathering, until its time is over', async
   expect(bench.target.written).toHaveLength(42);
 });
 
-test('what a full write leaves waits no longer when its time has passed meanwhile', async () => {
+test('the remainder of a full batch is written at once if its deadline has passed', async () => {
   const bench = newBench();
   Object.assign(bench.target, { gatherMs: 60_000, writeBytes: 1_000 });
   await bench.clock.advance(1_700);
@@ -54,7 +54,7 @@ test('what a full write leaves waits no longer when its time has passed meanwhil
   expect(bench.target.written).toHaveLength(41);
 });
 
-test('gathers for a store that takes few large writes, but not when it stops', async () => {
+test('batches for a store that prefers large writes, but not during shutdown', async () => {
   const bench = newBench();
   Object.assign(bench.target, { gatherMs: 500 });
   await bench.clock.advance(10);
@@ -70,7 +70,7 @@ test('gathers for a store that takes few large writes, but not when it stops', a
   expect(bench.target.written).toHaveLength(2);
 });
 
-test('waits for no more when nothing that waits has reports', async () => {
+test('does not wait if the unflushed entries have no reports', async () => {
   const bench = newBench();
   Object.assign(bench.target, { gatherMs: 600_000 });
   await bench.clock.advance(20_000);

@@ -1,35 +1,35 @@
 /**
- * When a target that takes few large writes gets its next one: see `StorageTarget.gatherMs`.
+ * Schedules the writes to a target that prefers few large ones. See `StorageTarget.gatherMs`.
  *
- * 1. A full write leaves at once. What it leaves goes on gathering, for it would make chunks of a row or two,
- *    but no longer than it would have without that write.
- * 2. What has gathered when the time is over is written as a whole, however many writes it takes.
+ * 1. A full batch is written immediately. The remainder keeps batching, to avoid chunks of one or two rows,
+ * but its original deadline still applies.
+ * 2. At the deadline, everything batched so far is written, however many writes that takes.
  *
  * Tested by batching.spec.ts.
  */
 import type { FlusherOptions } from './flusher-options.ts';
 
-/** Of the log, in one write; an entry is never parted. */
+/** The default number of log bytes per write. An entry is never split. */
 export const WRITE_BYTES = 64 * 1024;
-/** Of the time for which reports gather: partitions write spread over so much of it. */
+/** Partitions spread their writes at random over this fraction of the batch interval. */
 const SPREAD_PART = 0.1;
-/** Of it, for so much longer reports gather: what hosts tell of its end has come by then. */
+/** Batching continues for this fraction past the interval, so that its last reports have arrived. */
 const LATE_PART = 0.02;
 
-export class Gathering {
-  /** Up to here reports have gathered for long enough. */
-  #gathered = 0;
-  /** When those after them will have, monotonic; undefined until they are looked at. */
+export class WriteBatcher {
+  /** Reports up to this index have reached their deadline. */
+  #dueIndex = 0;
+  /** The monotonic deadline of the later reports. Undefined until `leftMs` first sees them. */
   #dueMs: number | undefined;
 
   constructor(private readonly options: FlusherOptions) {}
 
-  /** How long what was logged after `flushed` may still wait; 0: it is to be written now. */
+  /** Returns how long the entries after `flushed` may still wait. Zero means that they are due. */
   leftMs(flushed: number): number {
     const { clock, retained, target, random, nowMs } = this.options;
     const { gatherMs = 0, writeBytes = WRITE_BYTES } = target;
     if (gatherMs === 0 || retained.newestReports <= flushed) this.end();
-    if (flushed < this.#gathered) return 0;
+    if (flushed < this.#dueIndex) return 0;
     this.#dueMs ??=
       clock.monotonicMs() + (1 + LATE_PART + random.next() * SPREAD_PART) * gatherMs - (nowMs() % gatherMs);
     if (retained.ledger.bytesAfter(flushed) >= writeBytes) return 0;
@@ -39,9 +39,9 @@ export class Gathering {
     return 0;
   }
 
-  /** What waits now waits no longer. */
+  /** Makes everything that is waiting due now. */
   end(): void {
-    this.#gathered = this.options.state.appliedIndex;
+    this.#dueIndex = this.options.state.appliedIndex;
     this.#dueMs = undefined;
   }
 }

@@ -8,7 +8,7 @@ import { RetainedLog } from '../log/retained-log.ts';
 
 const identity = { server: 's', data: 'd' };
 
-/** What is remembered of a target when a log that begins after entry 100 was carried on up to 120. */
+/** Returns a target's mark after a log that starts after entry 100 was carried forward up to 120. */
 async function carried(mark: Omit<FlushMark, 'identity'>): Promise<FlushMark | undefined> {
   let remembered: FlushMark | undefined;
   const carrier = new Carrier({
@@ -22,18 +22,18 @@ async function carried(mark: Omit<FlushMark, 'identity'>): Promise<FlushMark | u
   return remembered;
 }
 
-test('what a failover may cost that the log no longer has counts as had', async () => {
+test('trimmed entries that the target acknowledged are assumed to survive a failover', async () => {
   const mark = { flushed: 110, believed: 90 };
   expect(await carried(mark)).toEqual({ identity, flushed: 110, believed: 100, carried: 120 });
 });
 
-test('what a trim let go of before the target was written again is lost', async () => {
+test('entries that were trimmed before the target was rewritten are lost', async () => {
   const mark = { flushed: 95, believed: 90 };
   const lost = { lostUntil: 7, heard: 95 };
   expect(await carried(mark)).toEqual({ identity, flushed: 100, believed: 100, carried: 120, ...lost });
 });
 
-/** A carrier over a log of three reports, of which the first is not packed; and the sizes of its copies. */
+/** Creates a carrier over three reports, the first of which is not packed, and records the copy sizes. */
 async function overThreeReports({ refusals = 0, failing = ['raw', 'packed'] } = {}) {
   const bench = new ReplicaBench();
   for (const host of ['a', 'b', 'c']) await bench.submit(loadReport(host, bench.now));
@@ -63,34 +63,34 @@ async function overThreeReports({ refusals = 0, failing = ['raw', 'packed'] } = 
   return { carry, copies, end: state.appliedIndex };
 }
 
-test('places share a copy, at the same time or one after the other', async () => {
+test('tiers share a copy, concurrently or one after the other', async () => {
   const { carry, copies, end } = await overThreeReports();
   expect(await Promise.all([carry('packed'), carry('raw')])).toEqual([end, end]);
   expect(await carry('raw', end - 1)).toBe(end);
   expect(copies).toEqual([3]);
 });
 
-test('a place that lacks more than was copied gets a copy of all that it lacks', async () => {
+test('a tier that lacks more than was copied gets a copy of everything it lacks', async () => {
   const { carry, copies, end } = await overThreeReports();
   await carry('raw', end - 1);
   await carry('packed');
   expect(copies).toEqual([1, 3]);
 });
 
-test('a place that keeps up has no part in the copy', async () => {
+test('the reports of a tier that keeps up are not copied', async () => {
   const { carry, copies } = await overThreeReports({ failing: ['packed'] });
   await carry('packed');
   await carry('raw');
   expect(copies).toEqual([2, 3]);
 });
 
-test('places that are slow at the same time share a copy, too', async () => {
+test('tiers that lag at the same time also share a copy', async () => {
   const { carry, copies } = await overThreeReports({ failing: [] });
   await Promise.all([carry('packed'), carry('raw')]);
   expect(copies).toEqual([3]);
 });
 
-test('a copy that the log refused counts for no place', async () => {
+test('a copy that the log refused counts for no tier', async () => {
   const { carry, copies, end } = await overThreeReports({ refusals: 1 });
   const outcomes = await Promise.allSettled([carry('raw'), carry('packed')]);
   expect(outcomes).toMatchObject([{ status: 'rejected' }, { value: end }]);

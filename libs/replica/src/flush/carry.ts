@@ -1,13 +1,14 @@
 /**
- * Logs again what a storage cluster may lack, so that the log can forget the original entries: an unreachable
- * cluster then holds up no hosts but its own.
+ * Carries reports forward: appends a copy of the reports that a storage cluster may lack, so that the
+ * original entries can be trimmed. An unreachable cluster then blocks only its own hosts. A "place" is a
+ * storage tier of a cluster: its raw reports or its packed history.
  *
- * 1. Nothing that a place may lack is left behind: `carried` moves on when the entries are committed.
- * 2. Reports of hosts that were deleted stay behind; the target is told of the deletions when it can be
- *    reached again: `heard` keeps from where on.
- * 3. The places of a cluster, raw reports and packed history, share one copy. Where there are several, as
- *    after a change of leader, one is carried on.
- * 4. What belongs only to a place that keeps up stays behind.
+ * 1. No report that a tier may lack is dropped: `carried` advances only after the copies are committed.
+ * 2. Reports of deleted hosts are not copied. The target receives the deletions when it is reachable again,
+ * starting after `heard`.
+ * 3. The tiers of a cluster share one copy. If several copies exist, as after a leader change, only one is
+ * carried forward.
+ * 4. Reports that belong only to a tier that keeps up are not copied.
  *
  * Tested by carry.spec.ts, targets.spec.ts and the simulation in libs/testing/src/replica-simulation.
  */
@@ -20,57 +21,57 @@ import { countedRecords, type RetainedLog, type TakesHost } from '../log/retaine
 export interface CarrierOptions {
   readonly retained: RetainedLog;
   readonly state: Pick<PartitionState, 'appliedIndex' | 'forgottenUntil' | 'hosts'>;
-  /** Where what the log has of a host at an index belongs. */
+  /** Returns the tiers to which a host's reports at a log index are routed. */
   readonly placesAt: (hostId: string, index: number) => readonly string[];
-  /** Places of the cluster that take no reports just now. */
+  /** Returns the tiers of the cluster that are currently failing. */
   readonly failing: () => readonly string[];
-  /** Logs reports whose hosts were there at index `asOf`. */
+  /** Appends copies of reports whose hosts existed at index `asOf`. */
   readonly log: (selections: readonly Selection[], asOf: number) => Promise<unknown>;
 }
 
-/** What is known of a target that has not answered yet. */
+/** The mark of a target that has not responded yet. */
 export const NEVER_REACHED: FlushMark = { identity: { server: '', data: '' }, flushed: 0, believed: 0 };
 
 type Remember = (mark: FlushMark) => Promise<void>;
 
-/** What is a target's own, of several. */
+/** One target's share of the reports, when there are several targets. */
 export interface OwnReports {
   readonly takes: TakesHost;
   /** See {@link Carrier.carry}. */
   readonly carry: (mark: FlushMark, remember: Remember) => Promise<void>;
-  /** True while the log keeps much for it that others have. */
+  /** True while this target alone keeps the log from trimming a large part that other targets have. */
   readonly isInTheWay: () => boolean;
 }
 
-/** What `places` have in the entries after `after` up to `until`; its copy comes later than that. */
+/** The reports of `places` in the entries (`after`, `until`]. Their copies are appended after `until`. */
 interface Span {
   readonly places: ReadonlySet<string>;
   readonly after: number;
   readonly until: number;
-  /** It has its copy up to here. */
+  /** Entries up to this index have been copied. */
   done: number;
-  /** The reports that have one, until all have. */
+  /** Keys of the reports copied so far, for deduplication. Cleared when the span is complete. */
   readonly logged: Set<string>;
 }
 
-/** Of one cluster, for as long as this replica leads. */
+/** Carries the reports of one cluster forward. It lives for one leadership term of this replica. */
 export class Carrier {
   #span: Span | undefined;
-  /** The places that are being carried on. */
+  /** The tiers that are currently being carried forward. */
   readonly #carried = new Set<string>();
-  /** Resolves when no place reads or logs a part. */
+  /** Serialises copying: resolves when no tier is reading or appending a part. */
   #turn: Promise<unknown> = Promise.resolve();
 
   constructor(private readonly options: CarrierOptions) {}
 
-  /** How far a place gets from `index` by the copies that are there. */
+  /** Returns the index up to which existing copies cover a tier, starting from `index`. */
   copiedFrom(place: string, index: number): number {
     return Math.max(index, this.#spanAt(place, index)?.done ?? index);
   }
 
   /**
-   * Carries a place on: to the end of what is in the log now, or of what another place has begun with.
-   * @param mark what is known of its target.
+   * Carries a tier forward to the current end of the log, or to the end of a span that another tier started.
+   * @param mark the flush progress of its target.
    */
   async carry(place: string, mark: FlushMark, remember: Remember): Promise<void> {
     this.#carried.add(place);
@@ -83,8 +84,8 @@ export class Carrier {
     for (let until = state.appliedIndex; coveredBy(known) < until;) {
       const trimmed = retained.firstIndex - 1;
       if (coveredBy(known) < trimmed) {
-        // What the log has forgotten the target had, but a failover of it may cost that now; unless it was
-        // replaced while a trim was on its way.
+        // The target had the trimmed entries, though a failover could now lose them. The exception is a
+        // target that was replaced while a trim was in flight: it has lost them already.
         const { flushed, carried = 0, heard = flushed } = known;
         const lost = Math.max(flushed, carried) < trimmed ? { ...lossOf(state), heard } : {};
         known = { ...known, ...lost, believed: trimmed, flushed: Math.max(flushed, trimmed) };
@@ -104,7 +105,7 @@ export class Carrier {
     return span?.places.has(place) === true && span.after <= index && index < span.until ? span : undefined;
   }
 
-  /** @returns a span that is done further than `index`. */
+  /** @returns a span that has been copied beyond `index`. */
   async #copyBeyond(place: string, index: number): Promise<Span> {
     const span = this.#spanAt(place, index) ?? {
       places: new Set([...this.#carried, ...this.options.failing()]),
@@ -117,7 +118,7 @@ export class Carrier {
     try {
       while (span.done <= index && span.done < span.until) span.done = await this.#copyPart(span);
     } catch (error) {
-      // It names reports that may have no copy.
+      // Discard the span, because `logged` may list reports whose copy failed.
       this.#span = undefined;
       throw error;
     }
@@ -125,10 +126,10 @@ export class Carrier {
     return span;
   }
 
-  /** @returns index of the last entry whose reports were logged again. */
+  /** @returns the index of the last entry that was copied. */
   async #copyPart({ places, done, until, logged }: Span): Promise<number> {
     const { retained, state, placesAt, log } = this.options;
-    // What comes later has the copies that were just made.
+    // Later entries include the copies that were just appended.
     const entries = (await retained.read(done + 1)).filter(({ index }) => index <= until);
     const isThere = (hostId: string, index: number): boolean =>
       placesAt(hostId, index).some((place) => places.has(place)) &&
@@ -149,7 +150,7 @@ export class Carrier {
   }
 }
 
-/** Up to here the target has everything even after a failover, or finds it later in the log. */
+/** Up to this index, every report either survives a failover of the target or has a later copy in the log. */
 function coveredBy({ believed, carried = 0 }: FlushMark): number {
   return Math.max(believed, carried);
 }

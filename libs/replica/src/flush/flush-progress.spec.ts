@@ -1,21 +1,21 @@
 import { expect, test } from 'vitest';
 import { FlushProgress, TRAIL_MS } from './flush-progress.ts';
 
-test('what a target was told is believed when it is the same one a minute later', () => {
+test('a watermark is believed once the target is unchanged a minute later', () => {
   const progress = new FlushProgress(4, 2);
   progress.acknowledged(5);
-  progress.told(1_000);
+  progress.watermarkWritten(1_000);
   progress.confirmed(1_000 + TRAIL_MS - 1);
   expect({ flushed: progress.flushed, believed: progress.believed }).toEqual({ flushed: 5, believed: 2 });
   progress.confirmed(1_000 + TRAIL_MS);
   expect(progress.believed).toBe(5);
 });
 
-test('what it was told later is believed later', () => {
+test('a later watermark is believed later', () => {
   const progress = new FlushProgress(0, 0);
   for (const [index, atMs] of [1_000, 1_900, 3_000].entries()) {
     progress.acknowledged(index + 1);
-    progress.told(atMs);
+    progress.watermarkWritten(atMs);
   }
   progress.confirmed(1_900 + TRAIL_MS);
   expect(progress.believed).toBe(1);

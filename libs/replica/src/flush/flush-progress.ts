@@ -1,24 +1,24 @@
 /**
- * How far a target has the log.
+ * Tracks how far a target has stored the log.
  *
- * 1. `flushed` is the last index up to which it has acknowledged everything.
- * 2. `believed` follows when the target was heard of {@link TRAIL_MS} after it was told how far it has the
- *    log, as the same one: what it was told last it may still lose in a failover.
+ * 1. `flushed` is the last index up to which the target has acknowledged everything.
+ * 2. `believed` is the last index that is assumed to survive a failover. It reaches a watermark once the
+ * target still has the same identity {@link TRAIL_MS} after that watermark was written.
  */
 
-/** What a target was told is believed when it is still the same one so long after it, milliseconds. */
+/** A watermark is assumed to be replicated if the target is unchanged this long after it was written. */
 export const TRAIL_MS = 60_000;
-/** What it was told within so many milliseconds counts as one, at their end. */
+/** Watermarks written within one step are merged, and dated at the end of the step. */
 const STEP_MS = 1_000;
 
-interface Told {
+interface Watermark {
   readonly index: number;
   readonly atMs: number;
 }
 
 export class FlushProgress {
-  /** Not believed yet, oldest first. */
-  readonly #told: Told[] = [];
+  /** The watermarks that `believed` has not reached yet, oldest first. */
+  readonly #pending: Watermark[] = [];
   #flushed: number;
   #believed: number;
 
@@ -35,22 +35,22 @@ export class FlushProgress {
     return this.#believed;
   }
 
-  /** The target has everything up to `index`. */
+  /** Records that the target has everything up to `index`. */
   acknowledged(index: number): void {
     this.#flushed = index;
   }
 
-  /** It was told so. `nowMs` is monotonic. */
-  told(nowMs: number): void {
+  /** Records that `flushed` was written to the target as its watermark, at the monotonic time `nowMs`. */
+  watermarkWritten(nowMs: number): void {
     const atMs = Math.ceil(nowMs / STEP_MS) * STEP_MS;
-    if (this.#told.at(-1)?.atMs === atMs) this.#told.pop();
-    this.#told.push({ index: this.#flushed, atMs });
+    if (this.#pending.at(-1)?.atMs === atMs) this.#pending.pop();
+    this.#pending.push({ index: this.#flushed, atMs });
   }
 
-  /** The target is the same one at `nowMs`, monotonic. */
+  /** Records that the target's identity is unchanged at the monotonic time `nowMs`. */
   confirmed(nowMs: number): void {
-    while (this.#told[0] !== undefined && this.#told[0].atMs <= nowMs - TRAIL_MS) {
-      this.#believed = (this.#told.shift() as Told).index;
+    while (this.#pending[0] !== undefined && this.#pending[0].atMs <= nowMs - TRAIL_MS) {
+      this.#believed = (this.#pending.shift() as Watermark).index;
     }
   }
 }

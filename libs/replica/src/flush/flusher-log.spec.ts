@@ -1,4 +1,6 @@
-/** What a flusher tells a shared store of time and of the log, so that several leaders may write there. */
+/**
+ * Tests the time and log position that a flusher sends to a shared store, which several leaders may write.
+ */
 import { afterEach, expect, test } from 'vitest';
 import { loadReport as report, ReplicaBench } from '../fake.ts';
 import type { StorageTarget } from '../ports.ts';
@@ -6,7 +8,7 @@ import type { StorageTarget } from '../ports.ts';
 let bench: ReplicaBench;
 afterEach(() => bench.close());
 
-test('tells where the log has what it writes, and what it deletes', async () => {
+test('sends the log position of each write and deletion', async () => {
   bench = new ReplicaBench();
   const told: unknown[] = [];
   const { replica } = bench;
@@ -21,7 +23,7 @@ test('tells where the log has what it writes, and what it deletes', async () => 
   expect(told).toEqual([at(deletion - 1), ['a'], at(deletion)]);
 });
 
-test('lets no report expire by the wrong clock of who leads', async () => {
+test('a wrong leader clock does not expire reports', async () => {
   bench = new ReplicaBench();
   const leftMs: number[] = [];
   const target: StorageTarget = bench.target;
@@ -38,7 +40,7 @@ test('lets no report expire by the wrong clock of who leads', async () => {
   expect(Math.min(...leftMs)).toBeGreaterThan(800_000);
 });
 
-test('deletes again only what was deleted, not what came later', async () => {
+test('a replayed deletion does not remove later reports', async () => {
   bench = new ReplicaBench();
   const { replica } = bench;
   const target: StorageTarget = bench.target;
@@ -60,7 +62,7 @@ test('deletes again only what was deleted, not what came later', async () => {
   expect(deletions).toEqual([['a'], { log: 'memory', index: deletion }]);
 });
 
-test('begins anew, as of another log, when that may have lost its end', async () => {
+test('restarts under a new log name when the log may have lost its tail', async () => {
   bench = new ReplicaBench();
   const logs = new Set<string | undefined>();
   const target: StorageTarget = bench.target;

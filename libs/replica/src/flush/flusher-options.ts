@@ -1,4 +1,4 @@
-/** What a flusher works with. */
+/** The dependencies of a flusher. */
 import type { Clock, Logger, Random } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
 import type { PartitionState } from '@ringwatch/partition';
@@ -14,25 +14,25 @@ export interface FlusherOptions {
   readonly retained: RetainedLog;
   readonly target: StorageTarget;
   readonly state: Pick<PartitionState, 'appliedIndex' | 'forgottenUntil' | 'forgotten'>;
-  /** Of several targets: what is this one's own. */
+  /** Returns this target's share of the reports, or undefined if it is the only target. */
   readonly own: () => OwnReports | undefined;
-  /** Takes what the target will never take; the log keeps it as long as it keeps anything. */
+  /** Records the reports that the target permanently rejects. They stay in the log until it is trimmed. */
   readonly refused: RefusedReports;
-  /** The time by which that counts, Unix milliseconds. */
+  /** The current time for retention, in Unix milliseconds. */
   readonly nowMs: () => number;
-  /** Name of the log. */
+  /** The ID of the log. */
   readonly logId: string;
-  /** What is remembered: by the log, or by a local target itself. */
+  /** Loads the persisted mark, from the log or from a local target. */
   readonly recall: () => Promise<FlushMark | undefined>;
-  /** True when senders wait for what is behind, or will have to soon. */
+  /** True if senders are being slowed by the backlog, or soon will be. */
   readonly isUrgent: () => boolean;
-  /** How far the target itself says to have the log. */
+  /** Reads the watermark that is stored in the target. */
   readonly readWatermark: (log: string) => Promise<number | undefined>;
   readonly keepWatermark: (log: string, index: number) => boolean;
-  /** Remembers it, durably when it resolves. */
+  /** Persists a mark. It is durable when the promise resolves. */
   readonly remember: (mark: FlushMark) => Promise<void>;
-  /** Reports are in the target. */
+  /** Called after reports were written to the target. */
   readonly onWritten: (reports: readonly Report[]) => void;
-  /** The target has more than before. */
+  /** Called when the flush progress advances. */
   readonly onFlushed: (mark: FlushMark) => void;
 }

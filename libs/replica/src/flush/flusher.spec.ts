@@ -19,7 +19,7 @@ function newBench(options?: Partial<ReplicaOptions>): ReplicaBench {
   return bench;
 }
 
-/** `store` as a replica's own, which remembers `mark`. */
+/** Wraps `store` as a local target with the persisted mark `mark`. */
 function ownTarget(store: MemoryTarget, mark?: FlushMark): StorageTarget {
   return {
     id: 'own',
@@ -36,7 +36,7 @@ function ownTarget(store: MemoryTarget, mark?: FlushMark): StorageTarget {
 }
 
 describe('flush', () => {
-  test('writes what comes after the end that a log has lost', async () => {
+  test('writes the entries that follow a lost log tail', async () => {
     const store = new MemoryTarget();
     const identity = { server: 'first', data: 'first' };
     const target = ownTarget(store, { identity, flushed: 100, believed: 100 });
@@ -49,7 +49,7 @@ describe('flush', () => {
     expect(logger.lines.map(({ message }) => message)).toContain('the log has lost its end');
   });
 
-  test('keeps a log that has lost its end until the store has what came after it', async () => {
+  test('retains a log that lost its tail until the store has the later entries', async () => {
     const store = new MemoryTarget();
     const identity = { server: 'first', data: 'first' };
     const bench = newBench({ target: ownTarget(store, { identity, flushed: 100, believed: 100 }) });
@@ -62,7 +62,7 @@ describe('flush', () => {
     expect(store.written.map(({ hostId }) => hostId)).toEqual(['a', 'b']);
   });
 
-  test('goes on for a while when the partition stops', async () => {
+  test('drains for a while when the partition stops', async () => {
     const bench = newBench();
     bench.target.isFailing = true;
     await bench.submit(report('a', bench.now));
@@ -74,7 +74,7 @@ describe('flush', () => {
     expect(bench.target.written).toHaveLength(1);
   });
 
-  test('that never began ends at once', async () => {
+  test('stops immediately if it never started', async () => {
     const clock = new FakeClock();
     const state = { appliedIndex: 5, forgottenUntil: () => 0 };
     const flusher = new Flusher({ clock, state } as unknown as FlusherOptions);
@@ -86,7 +86,7 @@ describe('flush', () => {
     await stopped;
   });
 
-  test('asks a store nothing more when its turn comes after the end', async () => {
+  test('sends nothing to the store if its write slot comes after the stop', async () => {
     const bench = newBench();
     await bench.clock.advance(10);
     const turns: (() => void)[] = [];
@@ -105,7 +105,7 @@ describe('flush', () => {
     expect([turns.length, asked]).toEqual([1, 0]);
   });
 
-  test('writes nothing that it has read when the end came meanwhile', async () => {
+  test('does not write entries that it read if it was stopped meanwhile', async () => {
     const bench = newBench({ cache: new EntryCache(1) });
     await bench.clock.advance(10);
     bench.target.isFailing = true;
@@ -124,7 +124,7 @@ describe('flush', () => {
     expect([reads.length, bench.target.written]).toEqual([1, []]);
   });
 
-  test('carries every accepted report to the store once', async () => {
+  test('writes every accepted report to the store once', async () => {
     const bench = newBench();
     const now = bench.now;
     await bench.submit(...Array.from({ length: 250 }, (_, i) => report('a', now - i / 10)));
@@ -134,7 +134,7 @@ describe('flush', () => {
     expect(bench.replica.unflushedBytes).toBe(0);
   });
 
-  test('says and counts a late report of which the store has another', async () => {
+  test('logs and counts a late report that conflicts with the store', async () => {
     const logger = new MemoryLogger();
     const bench = newBench({ logger });
     const timestamp = bench.now;
@@ -154,7 +154,7 @@ describe('flush', () => {
     expect(bench.target.written.map(({ hostId }) => hostId)).toEqual(['a', 'b']);
   });
 
-  test('waits for a store that does not answer and loses nothing', async () => {
+  test('waits for an unreachable store and loses nothing', async () => {
     const bench = newBench();
     await bench.clock.advance(10);
     bench.target.isFailing = true;
@@ -179,7 +179,7 @@ describe('flush', () => {
     expect(bench.target.written.map(({ hostId }) => hostId).toSorted()).toEqual(['a', 'b']);
   });
 
-  test('tells what a failover lost that the log had let go of, also after another leader began', async () => {
+  test('reports trimmed entries that a failover lost, even after a leader change', async () => {
     const bench = newBench();
     const { now } = bench;
     await bench.submit(report('a', now));
@@ -197,7 +197,7 @@ describe('flush', () => {
     expect([reports, missing]).toMatchObject([[], [{ what: 'history', to: now }]]);
   });
 
-  test('counts the reports that the store will never take', async () => {
+  test('counts the reports that the store permanently rejects', async () => {
     const bench = newBench();
     const { now } = bench;
     await bench.clock.advance(10);
@@ -207,7 +207,7 @@ describe('flush', () => {
     expect(bench.replica.refused.count).toBe(1);
   });
 
-  test('finds out that a store is another one although nothing is to be written', async () => {
+  test('detects a replaced store while idle', async () => {
     const store = new MemoryTarget();
     const bench = newBench({ target: ownTarget(store) });
     await bench.submit(report('a', bench.now));
@@ -218,7 +218,7 @@ describe('flush', () => {
     expect(store.written).toHaveLength(1);
   });
 
-  test('has it in the log that a store is another one before it is written again', async () => {
+  test('records a replaced store in the log before rewriting it', async () => {
     const bench = newBench();
     await bench.submit(report('a', bench.now));
     await bench.clock.advance(1_000);
@@ -234,7 +234,7 @@ describe('flush', () => {
     expect(logged).toMatchObject([{ identity: { data: 'second' }, flushed: 0 }]);
   });
 
-  test('says once that a store fails', async () => {
+  test('logs a store failure once', async () => {
     const logger = new MemoryLogger();
     const bench = newBench({ logger });
     await bench.clock.advance(10);
@@ -242,12 +242,12 @@ describe('flush', () => {
     await bench.submit(report('a', bench.now));
     await bench.clock.advance(20_000);
     const said = logger.lines.filter(
-      ({ message }) => message === 'reports do not get into the store; trying again',
+      ({ message }) => message === 'cannot write reports to the store; retrying',
     );
     expect(said).toHaveLength(1);
   });
 
-  test('to a server that came back with an old copy of its data writes all that the copy lacks', async () => {
+  test('rewrites everything that a server restored from an old copy lacks', async () => {
     const bench = newBench({ retainedMs: 600_000 });
     let watermark: number | undefined;
     const keepWatermark = (_logId: string, index: number): void => void (watermark = index);
@@ -264,22 +264,25 @@ describe('flush', () => {
     expect(bench.target.written.map(({ hostId }) => hostId)).toEqual(['a', 'b']);
   });
 
-  test.each([0, 50])('to a server that says %i leaves what the log never forgot', async (watermark) => {
-    const bench = newBench();
-    // Of another log: one that was lost, or that of another cluster.
-    bench.target.written.push(report('from-before', bench.now - 1_000));
-    for (let i = 0; i < 300; i++) {
-      await bench.submit(report('a', bench.now));
-      await bench.clock.advance(1_000);
-    }
-    const kept = bench.target.written.length;
-    Object.assign(bench.target, { readWatermark: async () => watermark, keepWatermark: () => undefined });
-    bench.target.server = 'restarted';
-    await bench.clock.advance(10_000);
-    expect(bench.target.written).toHaveLength(kept);
-  });
+  test.each([0, 50])(
+    'keeps reports from another log on a restarted server with watermark %i',
+    async (watermark) => {
+      const bench = newBench();
+      // A report from another log: a lost one, or that of another cluster.
+      bench.target.written.push(report('from-before', bench.now - 1_000));
+      for (let i = 0; i < 300; i++) {
+        await bench.submit(report('a', bench.now));
+        await bench.clock.advance(1_000);
+      }
+      const kept = bench.target.written.length;
+      Object.assign(bench.target, { readWatermark: async () => watermark, keepWatermark: () => undefined });
+      bench.target.server = 'restarted';
+      await bench.clock.advance(10_000);
+      expect(bench.target.written).toHaveLength(kept);
+    },
+  );
 
-  test('to another store than before lets the log go of what only the old one lacks', async () => {
+  test('after a switch of stores, trims the entries that only the old store lacks', async () => {
     const before = newBench();
     await before.submit(report('a', before.now));
     await before.clock.advance(10_000);
@@ -296,7 +299,7 @@ describe('flush', () => {
     expect(state.firstIndex).toBeGreaterThan(first);
   });
 
-  test('forgets hosts in a store that was unavailable when they were deleted', async () => {
+  test('deletes hosts in a store that was unavailable at the time of the deletion', async () => {
     const before = newBench();
     const old = before.now;
     await before.submit(report('a', old), report('b', old), report('c', old));
@@ -315,7 +318,7 @@ describe('flush', () => {
     expect(store.written.filter(({ timestamp }) => timestamp === old)).toMatchObject([{ hostId: 'c' }]);
   });
 
-  test('to a store that the log does not know says what the log cannot give it any more', async () => {
+  test('records the trimmed range as lost for a store that the log does not know', async () => {
     const before = newBench();
     const old = before.now;
     await before.submit(report('a', old));

@@ -1,21 +1,21 @@
 /**
- * Carries applied reports from the retained log to one storage target, one write after the other: the
- * partitions of a process write side by side.
+ * Writes applied reports from the retained log to one storage target, one write at a time. The partitions of
+ * a process flush concurrently.
  *
- * 1. The log is the queue: the flusher is a cursor over it, so it holds nothing that a crash could lose.
- * 2. A write has all reports of its entries, and is tried until it succeeds, with backoff. Writing again is
- *    harmless.
- * 3. The target's identity is compared with the remembered one before the first write, and at each later one.
- *    On another server everything is written again that it does not say to have, on other data everything
- *    that is retained; the lower index is remembered first.
- * 4. A host is forgotten after all that was logged before is written, and before anything that came after;
- *    also when the log was trimmed before the target saw that, or the target has lost it since.
- * 5. What a target of this replica's own has lost, another replica may have: it is written besides.
- * 6. A shared target is told where in the log a deletion stands, and what is written: so nothing that an
- *    earlier leader sends late brings a host back.
- * 7. A log that cannot be read is a reason to wait, as a target is: the cursor stays where it was.
- * 8. Of several targets each gets the reports of its own hosts, and all deletions. One that is in the way has
- *    its reports logged again (`Carrier`), and begins after them.
+ * 1. The log is the queue and the flusher is a cursor over it, so a crash loses nothing.
+ * 2. A write contains all reports of its entries, and is retried with backoff until it succeeds. Writes are
+ * idempotent.
+ * 3. The target's identity is compared with the persisted one before every write. A different server gets
+ * everything after its own watermark again, and a target with different data gets the whole retained log. The
+ * lower index is persisted first.
+ * 4. A host is deleted after all earlier entries are written and before any later one. This also holds if the
+ * log was trimmed before the target saw the deletion, or if the target has lost the deletion since.
+ * 5. Reports that a local target has lost may exist on another replica, and are backfilled separately.
+ * 6. A shared target receives the log position of every write and deletion, so a delayed write from a
+ * previous leader cannot restore a deleted host.
+ * 7. A log read error is retried like a target error, and the cursor does not move.
+ * 8. With several targets, each receives the reports of its own hosts and all deletions. If one blocks
+ * trimming, its reports are carried forward (`Carrier`) and it resumes at the copies.
  *
  * Tested by the simulation in libs/testing/src/replica-simulation.
  */
@@ -24,7 +24,7 @@ import type { Report } from '@ringwatch/metrics';
 import { NEVER_REACHED } from './carry.ts';
 import { FlushProgress } from './flush-progress.ts';
 import type { FlusherOptions } from './flusher-options.ts';
-import { Gathering, WRITE_BYTES } from './batching.ts';
+import { WriteBatcher, WRITE_BYTES } from './batching.ts';
 import type { StoreIdentity } from '@ringwatch/partition';
 import { logNameOf, type FlushMark, type LogPosition, type StoreOutcome } from '../ports.ts';
 import { deletionsAfter, lossOf, resumptionOf } from './resumption.ts';
@@ -33,9 +33,9 @@ import { forgottenHosts, reportsOf, type RetainedEntry } from '../log/retained-l
 const BACKOFF_BASE_MS = 100;
 const BACKOFF_MAX_MS = 2_000;
 const DRAIN_POLL_MS = 20;
-/** While reports gather, their bytes are looked at this often. */
-const GATHER_LOOK_MS = 250;
-/** An idle target is asked how it is this often, milliseconds. */
+/** How often the size of a pending batch is checked. */
+const BATCH_POLL_MS = 250;
+/** How often an idle target is probed. */
 const PROBE_EVERY_MS = 2_000;
 
 export type FlusherState = 'ok' | 'failing';
@@ -43,31 +43,31 @@ export type FlusherState = 'ok' | 'failing';
 export class Flusher {
   #progress = new FlushProgress(0, 0);
   #identity: StoreIdentity | undefined;
-  #isOther = true;
+  #needsResync = true;
   #lostUntil: number | undefined;
-  /** How often the log may have lost its end, as the target knows it; and whether it has again. */
+  /** How many times the log may have lost its tail, as known to the target, and whether it just has again. */
   #ends = 0;
   #hasLostEnd = false;
   /** See `FlushMark.carried`. */
   #carried = 0;
-  /** What the target was told last of how far it has the log. */
+  /** The last watermark that was written to the target. */
   #watermark: number | undefined;
   #state: FlusherState = 'ok';
   #detail = '';
   #wake: (() => void) | undefined;
   #running: Promise<void> | undefined;
-  readonly #gathering: Gathering;
-  /** From the begin of the end on nothing gathers any more. */
+  readonly #batcher: WriteBatcher;
+  /** Aborted when shutdown begins, which disables batching. */
   readonly #drain = new AbortController();
   readonly #stop = new AbortController();
 
   constructor(private readonly options: FlusherOptions) {
-    this.#gathering = new Gathering(options);
+    this.#batcher = new WriteBatcher(options);
   }
 
-  /** What the target has now; undefined before it was asked who it is. */
+  /** The target's current flush progress. Undefined until its identity has been checked. */
   get mark(): FlushMark | undefined {
-    if (this.#identity === undefined || this.#isOther) return undefined;
+    if (this.#identity === undefined || this.#needsResync) return undefined;
     const { flushed, believed } = this.#progress;
     return {
       identity: this.#identity,
@@ -79,12 +79,14 @@ export class Flusher {
     };
   }
 
-  /** The log may forget what came up to here, as far as {@link mark} tells. */
+  /** The index up to which {@link mark} allows the log to be trimmed. */
   get position(): number | undefined {
-    return this.#identity === undefined || this.#isOther ? undefined : Math.max(this.flushed, this.#carried);
+    return this.#identity === undefined || this.#needsResync
+      ? undefined
+      : Math.max(this.flushed, this.#carried);
   }
 
-  /** Everything up to here is in the target, as far as is known. */
+  /** The index up to which the target is known to have everything. */
   get flushed(): number {
     return this.#progress.flushed;
   }
@@ -93,13 +95,14 @@ export class Flusher {
     return this.#state;
   }
 
-  /** Why it is failing, in the target's or the log's own words. */
+  /** The error message of the target or the log, while the flusher is failing. */
   get detail(): string {
     return this.#detail;
   }
 
   /**
-   * The target has been given what it had lost up to `lostUntil`, but for what is dated up to `stillUntil`.
+   * Records that the target's loss up to `lostUntil` was backfilled, except for reports dated up to
+   * `stillUntil`.
    */
   async filled(lostUntil: number, stillUntil?: number): Promise<void> {
     if (this.#lostUntil !== lostUntil) return;
@@ -108,26 +111,28 @@ export class Flusher {
   }
 
   /**
-   * Other entries may come at indices that the target has heard of: from now on it is told of another log,
-   * and gets everything that is retained as from there.
+   * Records that the log may have lost its tail, so indices that the target has seen may be reused. The
+   * target gets a new log name, and the whole retained log is written again under it.
    */
   lostEnd(): void {
     this.#hasLostEnd = true;
-    this.#isOther = true;
+    this.#needsResync = true;
   }
 
-  /** Something was applied. */
+  /** Wakes the flusher after an entry was applied. */
   applied(): void {
     this.#wake?.();
   }
 
-  /** Begins `after` the one before has ended: its last write must not come behind what is written now. */
+  /**
+   * Starts once the previous flusher has ended (`after`), so that its last write cannot overtake new ones.
+   */
   start(after: Promise<void> = Promise.resolve()): void {
     assert(this.#running === undefined, 'a flusher is started once');
     this.#running = after.then(() => this.#run());
   }
 
-  /** Flushes what is applied, for at most `drainMs`, and ends; at once if it never began. */
+  /** Flushes the applied entries for at most `drainMs`, then stops. Returns immediately if never started. */
   async stop(drainMs: number): Promise<void> {
     const { clock, state } = this.options;
     const untilMs = clock.monotonicMs() + (this.#running === undefined ? 0 : drainMs);
@@ -143,15 +148,15 @@ export class Flusher {
     const { signal } = this.#stop;
     while (!signal.aborted) {
       if (this.options.own()?.isInTheWay() === true) await this.#persist(() => this.#carry());
-      if (this.#isOther) await this.#persist(() => this.#begin());
+      if (this.#needsResync) await this.#persist(() => this.#begin());
       else if (this.flushed < this.options.state.appliedIndex) {
-        await this.#gather();
-        if (!this.#isOther) await this.#persist(() => this.#flushNext());
-      } else await this.#rest();
+        await this.#awaitBatch();
+        if (!this.#needsResync) await this.#persist(() => this.#flushNext());
+      } else await this.#awaitWork();
     }
   }
 
-  /** Invariant 3: from where this target has to be written. */
+  /** Determines the index from which the target must be written (invariant 3). */
   async #begin(): Promise<void> {
     const { target, retained, recall, remember, logger, state } = this.options;
     const identity = await target.identity();
@@ -160,7 +165,7 @@ export class Flusher {
     this.#ends = known?.ends ?? 0;
     let kept = known === undefined ? 0 : await this.#keptOf(known, identity);
     if (kept > state.appliedIndex) {
-      // The store has what the log lacks. Other entries will come at these indices.
+      // The store is ahead of the log, so these indices will be reused for different entries.
       logger.error({ hasUntil: state.appliedIndex, hadUntil: kept }, 'the log has lost its end');
       kept = state.appliedIndex;
     }
@@ -180,20 +185,22 @@ export class Flusher {
     };
     if (JSON.stringify(mark) !== JSON.stringify(known)) await remember(mark);
     const from = { target: target.id, fromIndex: mark.flushed + 1 };
-    if (mark.flushed < (known?.flushed ?? 0)) logger.warn(from, 'the store is another one: writing again');
+    if (mark.flushed < (known?.flushed ?? 0))
+      logger.warn(from, 'the store has changed; rewriting reports from the log');
     this.#identity = identity;
     this.#lostUntil = mark.lostUntil;
     this.#carried = mark.carried ?? 0;
     this.#progress = new FlushProgress(mark.flushed, mark.believed);
     this.#watermark = undefined;
     this.#hasLostEnd = false;
-    this.#isOther = false;
+    this.#needsResync = false;
     this.#setState('ok');
   }
 
   /**
-   * Up to where this server has the log: with other data nothing. Another server may have started from an
-   * older copy of the data; one that cannot say it is believed to have what outlives a failover.
+   * Returns the index up to which the server has the log, which is 0 if its data was replaced. A different
+   * server may have started from an older copy. Without a readable watermark, it is assumed to have
+   * `believed`.
    */
   async #keptOf(
     { identity, flushed, believed }: FlushMark,
@@ -209,14 +216,14 @@ export class Flusher {
     const { recall, remember } = this.options;
     const own = this.options.own();
     const known = this.mark ?? (await recall()) ?? NEVER_REACHED;
-    // From now on it is known by what is remembered of it.
-    this.#isOther = true;
+    // From here on, only the persisted mark describes the target.
+    this.#needsResync = true;
     await own?.carry(known, remember);
   }
 
   /**
-   * Hosts that were forgotten by entries that the log no longer has, after `flushed`: what the target has of
-   * them is older, also when they have come again.
+   * Replays the deletions after `flushed` that were trimmed from the log. The target's data of those hosts
+   * predates the deletion, even if they have reported again.
    */
   async #forgetMissed(flushed: number, to: StoreIdentity): Promise<void> {
     const { target, state } = this.options;
@@ -224,7 +231,7 @@ export class Flusher {
       await target.forget(hostIds, this.#positionOf(index), to);
   }
 
-  /** What the target knows the log by. */
+  /** The name under which the target knows the log. */
   get #log(): string {
     return logNameOf(this.options.logId, this.#ends);
   }
@@ -233,8 +240,8 @@ export class Flusher {
     return { log: this.#log, index };
   }
 
-  /** Waits for work, or for the time to ask the target how it is. */
-  async #rest(): Promise<void> {
+  /** Waits for new entries, or until the next probe is due. */
+  async #awaitWork(): Promise<void> {
     let cancel = (): void => undefined;
     const woken = new Promise<void>((resolve) => {
       this.#wake = resolve;
@@ -246,7 +253,7 @@ export class Flusher {
     if (this.flushed >= this.options.state.appliedIndex) await this.#probe();
   }
 
-  /** A target that nothing is written to may be gone, or another one, all the same. */
+  /** An idle target can also fail or be replaced. */
   async #probe(): Promise<void> {
     try {
       if (await this.#isSameTarget()) this.#setState('ok');
@@ -255,34 +262,35 @@ export class Flusher {
     }
   }
 
-  /** False when everything has to begin anew. @throws when the target does not answer. */
+  /** Returns false if the flusher must resynchronise. @throws if the target is unreachable. */
   async #isSameTarget(): Promise<boolean> {
     const { server, data } = await this.options.target.identity();
-    this.#isOther ||= server !== this.#identity?.server || data !== this.#identity.data;
-    if (this.#isOther) return false;
+    this.#needsResync ||= server !== this.#identity?.server || data !== this.#identity.data;
+    if (this.#needsResync) return false;
     this.#progress.confirmed(this.options.clock.monotonicMs());
-    // Not right after a write: another server, which lacks what came before, may have taken that one.
+    // The watermark is written only after this identity check. Directly after a write it would be unsafe: a
+    // different server, which lacks the earlier reports, may have accepted that write.
     if (this.#watermark !== this.flushed && this.options.keepWatermark(this.#log, this.flushed)) {
-      this.#progress.told(this.options.clock.monotonicMs());
+      this.#progress.watermarkWritten(this.options.clock.monotonicMs());
       this.#watermark = this.flushed;
     }
     return true;
   }
 
-  /** Waits until a write is due. Ends early when the target has become another one. */
-  async #gather(): Promise<void> {
+  /** Waits until a write is due. Returns early if the target's identity changes. */
+  async #awaitBatch(): Promise<void> {
     const { clock } = this.options;
     const { signal } = this.#drain;
     let probedAtMs = clock.monotonicMs();
-    while (!signal.aborted && !this.#isOther) {
-      const leftMs = this.#gathering.leftMs(this.flushed);
+    while (!signal.aborted && !this.#needsResync) {
+      const leftMs = this.#batcher.leftMs(this.flushed);
       if (leftMs === 0) return;
-      await sleep(clock, Math.min(leftMs, GATHER_LOOK_MS), signal);
+      await sleep(clock, Math.min(leftMs, BATCH_POLL_MS), signal);
       if (clock.monotonicMs() - probedAtMs < PROBE_EVERY_MS) continue;
       probedAtMs = clock.monotonicMs();
       await this.#probe();
     }
-    this.#gathering.end();
+    this.#batcher.end();
   }
 
   async #flushNext(): Promise<void> {
@@ -290,19 +298,19 @@ export class Flusher {
     await turn(() => this.#writeNext());
   }
 
-  /** The end waits for it, too. */
+  /** A shutdown also waits for the write, which makes it urgent. */
   #isUrgent(): boolean {
     return this.#drain.signal.aborted || this.options.isUrgent();
   }
 
   async #writeNext(): Promise<void> {
-    // Its turn may come late: behind writes that a target did not answer.
+    // The write slot may be granted after the stop, if it was queued behind writes that hung.
     if (this.#stop.signal.aborted) return;
     const { retained, target, nowMs } = this.options;
     const from = this.flushed + 1;
     if (from < retained.firstIndex) {
-      // The log did not wait for a target of this replica's own.
-      this.#isOther = true;
+      // The log was trimmed past this local target.
+      this.#needsResync = true;
       return;
     }
     if (!(await this.#isSameTarget())) return;
@@ -332,7 +340,7 @@ export class Flusher {
     if (this.mark !== undefined) this.options.onFlushed(this.mark);
   }
 
-  /** Those of many entries are made in slices: the thread is not for the store alone. */
+  /** Decodes the reports in time slices, so that a large write does not block the event loop. */
   async #reportsIn(entries: readonly RetainedEntry[]): Promise<readonly Report[]> {
     const { clock, own } = this.options;
     const reports: Report[] = [];
@@ -344,7 +352,7 @@ export class Flusher {
     return reports;
   }
 
-  /** Tries `work` until it succeeds, the flusher stops, or there is something more urgent. */
+  /** Retries `work` until it succeeds, the flusher stops, or its reports must be carried forward first. */
   async #persist(work: () => Promise<void>): Promise<void> {
     const { clock, random, own } = this.options;
     for (let attempt = 0; !this.#stop.signal.aborted; attempt++) {
@@ -358,7 +366,7 @@ export class Flusher {
     }
   }
 
-  /** What the target will never take is said, counted, and not tried again. */
+  /** Logs and counts the reports that the target permanently rejected. They are not retried. */
   #countRefused(outcomes: readonly StoreOutcome[], reports: readonly Report[]): void {
     const { refused, logger } = this.options;
     const count = refused.take(reports, outcomes);
@@ -371,7 +379,7 @@ export class Flusher {
     this.#state = state;
     const { logger, target } = this.options;
     if (state === 'failing')
-      logger.warn({ target: target.id, error: detail }, 'reports do not get into the store; trying again');
-    else logger.info({ target: target.id }, 'reports get into the store again');
+      logger.warn({ target: target.id, error: detail }, 'cannot write reports to the store; retrying');
+    else logger.info({ target: target.id }, 'the store accepts reports again');
   }
 }

@@ -1,14 +1,15 @@
 /**
- * Acknowledged reports that the target did not take, because it had other content for their host and time, or
- * can never store them: how many of each host, and the last ones with what is there instead.
+ * Tracks acknowledged reports that the target rejected, because it has different content for the same host
+ * and timestamp or can never store them. Keeps a count per host, and the latest examples with the stored
+ * content.
  */
 import type { Report } from '@ringwatch/metrics';
 import type { StoreOutcome } from '../ports.ts';
 
-/** One of them. */
+/** A rejected report. */
 export interface RefusedReport {
   readonly refused: Report;
-  /** What the target has in its place; undefined when that cannot be read, or when there is nothing. */
+  /** The report that the target has instead. Undefined if there is none or it is unreadable. */
   readonly kept: Report | undefined;
 }
 
@@ -23,25 +24,25 @@ export const REFUSED_OF_HOST_MAX = 10;
 
 export class RefusedReports {
   #count = 0;
-  /** The host that was refused last comes last. */
+  /** Ordered by the time of the host's latest rejection. */
   readonly #hosts = new Map<string, HostRefusals>();
 
-  /** Of all hosts together. */
+  /** The total across all hosts. */
   get count(): number {
     return this.#count;
   }
 
-  /** The host that was refused last. */
+  /** The host of the most recent rejection. */
   get lastHost(): string | undefined {
     return [...this.#hosts.keys()].at(-1);
   }
 
-  /** What is known of a host; of so many hosts only those that were refused last are remembered. */
+  /** Returns a host's rejections. Only the `HOSTS_MAX` most recently rejected hosts are tracked. */
   of(hostId: string): HostRefusals {
     return this.#hosts.get(hostId) ?? { count: 0, last: [] };
   }
 
-  /** Takes those of `reports` that were not taken, by the outcome of each. @returns how many. */
+  /** Records the reports whose outcome is a rejection or a conflict. @returns their number. */
   take(reports: readonly Report[], outcomes: readonly StoreOutcome[]): number {
     const before = this.#count;
     for (let i = 0; i < outcomes.length; i++) {
@@ -71,7 +72,7 @@ export class RefusedReports {
   }
 }
 
-/** Its values are a part of a whole entry of the log, which would stay in memory with them. */
+/** Copies the values, which would otherwise keep their whole log entry in memory. */
 function ownCopy(report: Report): Report {
   return { ...report, values: Buffer.from(report.values) };
 }

@@ -14,7 +14,7 @@ test.each([
   expect(resumption).toMatchObject({ flushed, believed, hasLost, heard: kept });
 });
 
-test('a target that was away is told of every deletion that it missed', () => {
+test('a target that was unreachable receives every deletion that it missed', () => {
   const mark = { identity, flushed: 80, believed: 80, carried: 90, heard: 50 };
   expect(resumptionOf({ mark, kept: 80, trimmed: 80 })).toMatchObject({ flushed: 90, heard: 50 });
 });

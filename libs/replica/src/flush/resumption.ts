@@ -1,34 +1,33 @@
 /**
- * From where a storage target has to be written when a flusher begins, by what is remembered of it and by
- * what it says to have.
+ * Computes where a flusher resumes, from the persisted mark and the target's own watermark.
  *
- * 1. What it may lack is written again, from the log if that still has it, else from where it was logged
- *    again (`carried`).
- * 2. What is in neither is lost, and the target is known to lack it.
- * 3. It is told of each deletion after what it has, also of those that the log no longer has.
+ * 1. Reports that the target may lack are rewritten from their original entries if those are retained, and
+ * otherwise from their copies (`carried`).
+ * 2. Reports that are in neither are lost, and the mark records the gap.
+ * 3. The target receives every deletion after its position, including deletions that were trimmed.
  */
 import type { PartitionState } from '@ringwatch/partition';
 import type { FlushMark } from '../ports.ts';
 
 export interface Known {
-  /** What is remembered of it, if anything. */
+  /** The persisted mark of the target, if any. */
   readonly mark: FlushMark | undefined;
-  /** It has everything up to here. */
+  /** The target has everything up to this index. */
   readonly kept: number;
-  /** The log no longer has what came up to here. */
+  /** The log has been trimmed up to and including this index. */
   readonly trimmed: number;
 }
 
 export interface Resumption extends Pick<FlushMark, 'flushed' | 'believed' | 'carried'> {
-  /** True when it lacks something that the log no longer has. */
+  /** True if the target lacks reports that the log no longer has. */
   readonly hasLost: boolean;
-  /** It has heard of what was deleted up to here; what came after has to be told before anything else. */
+  /** The target has applied the deletions up to this index. Later ones must be replayed before any write. */
   readonly heard: number;
 }
 
 export function resumptionOf({ mark, kept, trimmed }: Known): Resumption {
   const { believed = 0, carried = 0 } = mark ?? {};
-  // What came after `believed` was logged again after `carried`.
+  // The entries between `believed` and `carried` have copies after `carried`.
   const covered = kept >= believed ? carried : 0;
   const flushed = Math.max(kept, trimmed, covered);
   const hasLost = Math.max(kept, covered) < trimmed;
@@ -42,15 +41,13 @@ export function resumptionOf({ mark, kept, trimmed }: Known): Resumption {
   };
 }
 
-/** What a target lacks that the log no longer has. */
+/** Describes the gap of a target that lacks trimmed entries. */
 export function lossOf(state: Pick<PartitionState, 'forgottenUntil'>): Pick<FlushMark, 'lostUntil'> {
   const until = state.forgottenUntil();
   return until > Number.NEGATIVE_INFINITY ? { lostUntil: until } : {};
 }
 
-/**
- * Hosts that were forgotten after `index`, by the entries that did it; `forgotten` has them in this order.
- */
+/** Returns the hosts deleted after `index`, grouped by log index. `forgotten` must be in log order. */
 export function deletionsAfter(
   index: number,
   forgotten: ReadonlyMap<string, number>,

@@ -17,7 +17,7 @@ function reportAt(timestamp: number): Report {
   return { hostId: 'a', timestamp, intervalMs: 1_000, labels: undefined, schema, values, late: false };
 }
 
-/** A partition with one host, whose log and target are told by hand. */
+/** A partition with one host, whose log and target the test controls. */
 class Scene {
   readonly clock = new FakeClock();
   /** An hour begins. */
@@ -74,7 +74,7 @@ class Scene {
     this.ledger.append(this.state.appliedIndex, this.clock.nowMs(), 100);
   }
 
-  /** @returns starts of the windows that were made, from that of now on. */
+  /** @returns the starts of the windows that were summarised, relative to the scene's start. */
   async look(flushed = this.state.appliedIndex): Promise<number[]> {
     const before = this.made.length;
     await this.maker.look([{ target: this.target, flushed }]);
@@ -83,7 +83,7 @@ class Scene {
   }
 }
 
-test('a window has its summary made when it is over, and all is written that was logged before', async () => {
+test('a window is summarised once it has ended and its entries are flushed', async () => {
   const scene = new Scene();
   scene.log();
   expect(await scene.look()).toEqual([]);
@@ -97,7 +97,7 @@ test('a window has its summary made when it is over, and all is written that was
   expect(made?.hostIds()).toEqual(['a']);
 });
 
-test('one that reports came to is made again, and one that failed is tried again', async () => {
+test('a window is summarised again after new reports or a failure', async () => {
   const scene = new Scene();
   await scene.look();
   await scene.clock.advance(2 * WINDOW * 1_000);
@@ -113,7 +113,7 @@ test('one that reports came to is made again, and one that failed is tried again
   expect(await scene.look()).toEqual([0]);
 });
 
-test('an hour is made after its windows, also after those without reports', async () => {
+test('an hour is rolled up after its windows, including empty ones', async () => {
   const scene = new Scene();
   await scene.look();
   await scene.clock.advance(5 * WINDOW * 1_000);

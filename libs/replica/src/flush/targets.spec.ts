@@ -42,7 +42,7 @@ function hostsIn({ written }: MemoryTarget): string[] {
   return written.map(({ hostId }) => hostId);
 }
 
-test('a store that comes into use knows the log by the name that it has by now', async () => {
+test('a newly used store gets the current name of the log', async () => {
   bench = new RoutedBench();
   await bench.clock.advance(3_000);
   bench.replica.lostEnd();
@@ -51,7 +51,7 @@ test('a store that comes into use knows the log by the name that it has by now',
   expect(bench.replica.state.targets.get('storage/second')?.ends).toBe(1);
 });
 
-test('hosts go where their route leads from then on, and are read in both places', async () => {
+test('hosts follow a new route from then on, and are read from both targets', async () => {
   bench = new RoutedBench();
   const first = bench.now;
   await bench.submit(report('db-1', first), report('web-1', first));
@@ -73,14 +73,14 @@ test('hosts go where their route leads from then on, and are read in both places
   expect(bench.replica.targets.placesOf('db-1')).toEqual(places);
 });
 
-test('a cluster that has not answered yet is not said to be anybody', async () => {
+test('a cluster that has not responded yet has no identity', async () => {
   bench = new RoutedBench();
   bench.second.isFailing = true;
   await bench.route(TO_SECOND);
   expect(bench.replica.targets.placesOf('db-1')).toMatchObject({ cluster: 'second', identity: undefined });
 });
 
-test('values are rounded from a change of routes on, in answers of the log and in the store', async () => {
+test('values are rounded after a route change, in both the log and the store', async () => {
   bench = new RoutedBench();
   await bench.route([{ hosts: 'db-*', cluster: 'main', digits: 3 }]);
   const first = bench.now;
@@ -96,7 +96,7 @@ test('values are rounded from a change of routes on, in answers of the log and i
   expect(bench.replica.targets.placesOf('db-1').digits).toBe(3);
 });
 
-test('the log has once what waits for both places of an unreachable cluster', async () => {
+test('both tiers of an unreachable cluster share one copy in the log', async () => {
   bench = new RoutedBench();
   await bench.route(TO_SECOND, 'raw+packed');
   bench.second.isFailing = true;
@@ -111,7 +111,7 @@ test('the log has once what waits for both places of an unreachable cluster', as
   expect(bench.replica.targets.waitingBytes).toBeLessThan(1.1 * once);
 });
 
-test('an unreachable cluster holds up only its own hosts, and gets all that they reported', async () => {
+test('an unreachable cluster blocks only its own hosts, and later gets all their reports', async () => {
   bench = new RoutedBench();
   await bench.route(TO_SECOND);
   bench.second.isFailing = true;
@@ -126,7 +126,7 @@ test('an unreachable cluster holds up only its own hosts, and gets all that they
   const { firstIndex } = bench.replica.state;
   expect(firstIndex).toBeGreaterThan(20);
   expect(bench.replica.failing.map(([cluster]) => cluster)).toEqual(['second']);
-  // It is still in the log, although what came long after it is not.
+  // The report is still in the log, although much later entries have been trimmed.
   const { reports, missing } = await bench.replica.query.range('db-1', begun, begun + 1, 10);
   expect([reports.length, missing]).toEqual([1, []]);
   bench.second.isFailing = false;
@@ -135,7 +135,7 @@ test('an unreachable cluster holds up only its own hosts, and gets all that they
   expect(bench.replica.failing).toEqual([]);
 });
 
-test('too many reports for an unreachable cluster are refused, those beside them are taken', async () => {
+test('excess reports for an unreachable cluster are refused, and others in the request accepted', async () => {
   bench = new RoutedBench();
   await bench.route(TO_SECOND);
   bench.second.isFailing = true;
@@ -148,7 +148,7 @@ test('too many reports for an unreachable cluster are refused, those beside them
   await expect(bench.send(db)).rejects.toMatchObject({ reason: 'log_full' });
 });
 
-test('a cluster that was unreachable is told of a host that was deleted meanwhile', async () => {
+test('a cluster that was unreachable receives a deletion that it missed', async () => {
   bench = new RoutedBench();
   await bench.route(TO_SECOND);
   await bench.submit(report('db-1', bench.now), report('db-2', bench.now));
@@ -179,7 +179,7 @@ test('a log beyond its limit is not filled further for an unreachable cluster', 
   expect(bytes()).toBeLessThan(3 * before);
 });
 
-test('an unreachable cluster is told of all deletions, however many there were', async () => {
+test('an unreachable cluster receives all deletions, however many there were', async () => {
   bench = new RoutedBench();
   await bench.route(TO_SECOND);
   await bench.submit(report('db-1', bench.now));
@@ -199,7 +199,7 @@ test('an unreachable cluster is told of all deletions, however many there were',
   expect(hostsIn(bench.second)).toEqual([]);
 });
 
-test('one that is gone for good, and has no route any more, is given up', async () => {
+test('a permanently lost cluster without routes is abandoned', async () => {
   bench = new RoutedBench(60_000);
   await bench.route(TO_SECOND);
   bench.second.isFailing = true;

@@ -1,12 +1,12 @@
 /**
- * Where the reports of a partition go: a target for each place that its routes name, which is a storage
- * cluster's raw reports or its packed history; and a flusher for each that this replica writes: its own
- * target always, shared ones while it leads.
+ * Routes the reports of a partition to its storage targets. There is one target per "place": a storage tier
+ * (raw reports or packed history) of a storage cluster. This replica runs a flusher for its local target at
+ * all times, and for shared targets while it leads.
  *
- * 1. A place gets the reports of its own hosts, and every deletion. The log may forget what all have.
- * 2. A cluster that is behind does not keep from the log's end what others have: see `Carrier`.
- * 3. The waiting reports of all clusters share the log; beyond that those are refused that belong to a
- *    cluster which has more than an even part.
+ * 1. A tier receives the reports of its own hosts and every deletion. The log may trim what all tiers have.
+ * 2. A lagging cluster does not block the trimming of reports that the others have. See `Carrier`.
+ * 3. The unflushed reports of all clusters share the log's capacity. When it is exhausted, reports are
+ * refused for the clusters that use more than an equal share.
  */
 import { Fault, type Clock, type Logger, type Random } from '@ringwatch/kernel';
 import {
@@ -22,7 +22,7 @@ import {
 import type { Report } from '@ringwatch/metrics';
 import { Carrier, NEVER_REACHED, type CarrierOptions, type OwnReports } from './carry.ts';
 import { Flusher } from './flusher.ts';
-import { PlaceBytes } from './tier-bytes.ts';
+import { TierBytes } from './tier-bytes.ts';
 import { logNameOf, type FlushMark, type History, type LogPosition, type StorageTarget } from '../ports.ts';
 import type { RefusedReports } from './refused-reports.ts';
 import type { RetainedLog } from '../log/retained-log.ts';
@@ -35,7 +35,7 @@ export interface TargetsOptions {
   readonly state: PartitionState;
   readonly logId: string;
   readonly main: StorageTarget;
-  /** The target of another place; absent where there is none. */
+  /** Returns the target of any other tier. Absent if there are no others. */
   readonly others?: ((place: string) => StorageTarget) | undefined;
   readonly retained: RetainedLog;
   readonly refused: RefusedReports;
@@ -44,52 +44,52 @@ export interface TargetsOptions {
   readonly onWritten: (target: StorageTarget, reports: readonly Report[]) => void;
 }
 
-/** What shared targets need of the leader. */
+/** The leader operations that shared targets need. */
 export interface TargetLeader {
   propose(kind: 'watermark', body: Watermark): Promise<number>;
   carry: CarrierOptions['log'];
 }
 
-/** Names of the storage clusters that have reports of a host. */
+/** The storage clusters that hold a host's reports. */
 export interface HostPlaces {
-  /** Where its new ones go, and who that is, as far as is known. */
+  /** The cluster that receives new reports, and its identity if known. */
   readonly cluster: string;
   readonly identity: StoreIdentity | undefined;
-  /** Where they went, as far as something may be left. */
+  /** Previous clusters that may still hold reports. */
   readonly before: readonly string[];
   /**
-   * All of them have what the log has up to `index`, none has more than up to `appliedIndex`, and nothing
-   * more will come to those of before. Undefined while they are behind the last change of routes.
+   * All these clusters have the log up to `index`, none has more than `appliedIndex`, and the previous ones
+   * will receive nothing further. Undefined until they have caught up with the last route change.
    */
   readonly settled: (LogPosition & { readonly appliedIndex: number }) | undefined;
-  /** Significant digits that its new values are rounded to; undefined: they are not. */
+  /** The significant digits to which new values are rounded. Undefined if they are not rounded. */
   readonly digits: number | undefined;
 }
 
-/** From this part of the log's share on that waits for targets they hurry: senders are slowed down soon. */
+/** Writes become urgent when this fraction of the log share is unflushed, because backpressure is near. */
 const URGENT_PART = 0.4;
-/** Reports are dated ahead by less. */
+/** An upper bound on how far in the future a report can be dated. */
 const AHEAD_MS_MAX = 3_600_000;
-/** A cluster is in the way when it keeps this part of the log that others have already. */
+/** A cluster blocks trimming when it pins this fraction of the log that other clusters have flushed. */
 const HELD_PART = 0.25;
 
 export class Targets {
-  /** What the partition may keep of the log. */
+  /** The partition's share of the log capacity, in bytes. */
   shareBytes = Number.POSITIVE_INFINITY;
   readonly #options: TargetsOptions;
   readonly #targets = new Map<string, StorageTarget>();
   readonly #flushers = new Map<string, Flusher>();
   readonly #carriers = new Map<string, Carrier>();
-  readonly #bytes: PlaceBytes;
+  readonly #bytes: TierBytes;
   #leader: TargetLeader | undefined;
-  /** Resolves when the flushers before have ended. */
+  /** Resolves when the previous flushers have stopped. */
   #ended: Promise<unknown> = Promise.resolve();
-  /** The next flushers have to know. */
+  /** Remembers a lost log tail for flushers that are created later. */
   #hasLostEnd = false;
 
   constructor(options: TargetsOptions) {
     this.#options = options;
-    this.#bytes = new PlaceBytes(options.state, options.retained.ledger);
+    this.#bytes = new TierBytes(options.state, options.retained.ledger);
     this.#targets.set(MAIN_CLUSTER, options.main);
     this.#flushers.set(MAIN_CLUSTER, this.#newFlusher(MAIN_CLUSTER));
   }
@@ -102,7 +102,7 @@ export class Targets {
     return this.#flushers.get(MAIN_CLUSTER) as Flusher;
   }
 
-  /** Undefined where this replica does not write. */
+  /** Returns undefined for a tier that this replica does not write. */
   flusherOf(place: string): Flusher | undefined {
     return this.#flushers.get(place);
   }
@@ -113,31 +113,31 @@ export class Targets {
     return begun.map(([place, flusher]) => writtenPlace(this.#targetOf(place), flusher));
   }
 
-  /** Clusters that do not take their reports, with a flusher that says why. */
+  /** The clusters whose writes are failing, each with the flusher that has the error. */
   get failing(): readonly (readonly [cluster: string, flusher: Flusher])[] {
     const { routes } = this.#options.state;
-    // One that no host is routed to any more, and that needs nothing, is not missed.
+    // Ignore a tier that has no routes and no unflushed reports.
     const failing = [...this.#flushers].filter(
       ([place, { state }]) => state === 'failing' && (routes.isRouted(place) || this.#waitingOf(place) > 0),
     );
     return [...new Map(failing.map(([place, flusher]) => [clusterOf(place), flusher]))];
   }
 
-  /** All have everything up to here, or it was logged again later. */
+  /** Up to this index, every report is flushed or has a later copy in the log. */
   get flushed(): number {
     return Math.min(...this.#places.map((place) => this.#reachOf(place, positionOf(this.markOf(place)))));
   }
 
-  /** Bytes of the log that wait for any cluster. */
+  /** The unflushed log bytes of all clusters. */
   get waitingBytes(): number {
     return this.#clusters.reduce((sum, cluster) => sum + this.#waitingOfCluster(cluster), 0);
   }
 
-  /** Up to where the log may be trimmed by age, and by size. */
+  /** The limits for trimming the log by age and by size. */
   get trimMax(): { readonly byAge: number; readonly bySize: number } {
     const marks = this.#places.map((place): Pick<FlushMark, 'flushed' | 'believed' | 'carried'> => {
       const known = this.#flushers.get(place)?.mark;
-      // Before it was asked who it is, only what was logged again counts.
+      // Until the target's identity has been checked, only carried entries may be trimmed.
       return known ?? { flushed: 0, believed: 0, carried: this.markOf(place)?.carried ?? 0 };
     });
     const least = (of: 'flushed' | 'believed'): number =>
@@ -145,7 +145,7 @@ export class Targets {
     return { byAge: least('believed'), bySize: least('flushed') };
   }
 
-  /** What the log should know of them: of each that was reached. */
+  /** The watermarks to record in the log, one per shared target that has been reached. */
   get watermarks(): readonly Watermark[] {
     if (!this.isShared) return [];
     return Array.from(
@@ -154,19 +154,19 @@ export class Targets {
     ).filter((mark) => mark !== undefined);
   }
 
-  /** What a target has: as its flusher knows, or the log while none runs here or it does not answer. */
+  /** Returns a target's progress from its flusher, or from the log if no flusher here knows it. */
   markOf(place: string): FlushMark | undefined {
     return this.#writerOf(place)?.mark ?? this.#options.state.targets.get(this.#idOf(place));
   }
 
-  /** What a leader knew of a shared one is of no use once another one writes to it. */
+  /** A former leader's flusher is out of date once another replica writes the shared target. */
   #writerOf(place: string): Flusher | undefined {
     return this.isShared && this.#leader === undefined ? undefined : this.#flushers.get(place);
   }
 
   /**
-   * Where the history of a host may be, the one that had it first at the front.
-   * @param sinceIndex the log has no report of it before.
+   * Returns the targets that may hold a host's history, oldest route first.
+   * @param sinceIndex the host has no reports in the log before this index.
    */
   historiesOf(hostId: string, sinceIndex = 0): readonly History[] {
     const { state, nowMs } = this.#options;
@@ -176,14 +176,14 @@ export class Targets {
     return places.map((place) => ({ target: this.#targetOf(place), mark: () => this.markOf(place) }));
   }
 
-  /** Where all is that the log ever had of a host, if one place has it. */
+  /** Returns the target that holds a host's entire history, or undefined if it is split. */
   placeOf(hostId: string): History | undefined {
     const { sinceIndex = Infinity } = this.#options.state.hosts.get(hostId) ?? {};
     const [history, other] = this.historiesOf(hostId, sinceIndex);
     return other === undefined ? history : undefined;
   }
 
-  /** Where the reports of a host are. */
+  /** Returns the storage clusters that hold a host's reports. */
   placesOf(hostId: string): HostPlaces {
     const { routes, appliedIndex } = this.#options.state;
     const cluster = this.isShared ? routes.clusterAt(hostId, Infinity) : MAIN_CLUSTER;
@@ -197,14 +197,14 @@ export class Targets {
     return { cluster, identity, before, settled, digits: routes.digitsAt(hostId, Infinity) };
   }
 
-  /** How full the log is of what waits for a cluster: from 1 on it has more than its share. */
+  /** Returns a cluster's backlog as a fraction of its log share. Above 1, it exceeds the share. */
   fillOf(cluster: string): number {
     if (this.#isAlone) return this.#waitingOf(cluster) / this.shareBytes;
     const even = this.#waitingOfCluster(cluster) * this.#clusters.length;
     return Math.min(even, this.waitingBytes) / this.shareBytes;
   }
 
-  /** Takes in an applied entry. */
+  /** Processes an applied entry. */
   applied(applied: AppliedEntry): void {
     const { kind } = applied.entry;
     if (this.isShared) this.#bytes.count(applied);
@@ -213,12 +213,12 @@ export class Targets {
     for (const flusher of this.#flushers.values()) flusher.applied();
   }
 
-  /** Of a target of this replica's own: begins `after` a replica before it has ended. */
+  /** Starts the flusher of a local target, once the previous replica has stopped (`after`). */
   start(after?: Promise<void>): void {
     if (!this.isShared) this.main.start(after);
   }
 
-  /** Shared ones are written from now on. */
+  /** Starts flushing the shared targets. */
   lead(leader: TargetLeader): void {
     this.#leader = leader;
     if (!this.isShared) return;
@@ -228,18 +228,18 @@ export class Targets {
     this.#hasLostEnd = false;
   }
 
-  /** Another replica writes the shared ones; they are flushed for at most `drainMs` before. */
+  /** Drains the shared targets for at most `drainMs`, then leaves them to the next leader. */
   async resign(drainMs: number): Promise<void> {
     this.#leader = undefined;
     if (this.isShared) await this.#end([...this.#flushers.values()], drainMs);
   }
 
-  /** Flushes a target of this replica's own for at most `drainMs`, and ends. */
+  /** Drains a local target for at most `drainMs`, then stops. */
   async stop(drainMs: number): Promise<void> {
     if (!this.isShared) await this.main.stop(drainMs);
   }
 
-  /** Members of the group are gone for good, and with them perhaps the end of the log. */
+  /** Call when group members were lost permanently, and possibly the tail of the log with them. */
   lostEnd(): void {
     this.#hasLostEnd = this.#leader === undefined;
     for (const flusher of this.#flushers.values()) flusher.lostEnd();
@@ -268,7 +268,7 @@ export class Targets {
     return target;
   }
 
-  /** Routes have changed, or ended: other places may be in use. */
+  /** Starts and stops flushers to match the tiers in use, after routes changed or expired. */
   #follow(): void {
     if (this.#leader === undefined || !this.isShared) return;
     const places = this.#places;
@@ -295,7 +295,7 @@ export class Targets {
     await ended;
   }
 
-  /** Up to here a place has everything, or finds it later in the log: a report and its copy wait once. */
+  /** Extends a tier's position over existing copies, so that a report and its copy count once. */
   #reachOf(place: string, position: number): number {
     return this.#carriers.get(clusterOf(place))?.copiedFrom(place, position) ?? position;
   }
@@ -305,7 +305,7 @@ export class Targets {
     return this.#bytes.after(place, this.#reachOf(place, position));
   }
 
-  /** What waits for several of its places waits once. */
+  /** A report that waits for several tiers of the cluster counts once. */
   #waitingOfCluster(cluster: string): number {
     return Math.max(...this.#placesOf(cluster).map((place) => this.#waitingOf(place)));
   }
@@ -319,8 +319,9 @@ export class Targets {
   }
 
   /**
-   * Invariant 2. What others do not have yet they keep themselves. One that is unreachable, and that no host
-   * is routed to any more, is not waited for; nor one for which the other place of its cluster has a copy.
+   * True if the tier should be carried forward (invariant 2). Entries that other clusters have not flushed do
+   * not count against it. A failing tier is always carried if it has no routes, or if the other tier of its
+   * cluster already made a copy.
    */
   #isInTheWay(place: string, carrier: Carrier): boolean {
     const { routes } = this.#options.state;
@@ -333,7 +334,7 @@ export class Targets {
       const { flushed = 0 } = this.markOf(other) ?? {};
       if (flushed > own) held += this.#bytes.after(other, own) - this.#bytes.after(other, flushed);
     }
-    // The share is nothing while the log is beyond its limit.
+    // The share is zero while the log exceeds its limit.
     return held > HELD_PART * Math.max(this.shareBytes, this.#options.retained.ledger.bytes);
   }
 
@@ -347,7 +348,8 @@ export class Targets {
         placesAt: (hostId, index) => state.routes.placesAt(hostId, index),
         failing: () => this.#placesOf(cluster).filter((place) => this.#isFailing(place)),
         log: async (selections, asOf) => {
-          if (this.#leader === undefined) throw new Fault('unavailable', 'another broker leads');
+          if (this.#leader === undefined)
+            throw new Fault('unavailable', 'another broker leads this partition');
           await this.#leader.carry(selections, asOf);
         },
       });
@@ -387,7 +389,7 @@ export class Targets {
   }
 }
 
-/** The log may forget what came up to here, as far as this target needs it. */
+/** The index up to which this target allows the log to be trimmed. */
 function positionOf(mark: FlushMark | undefined): number {
   return Math.max(mark?.flushed ?? 0, mark?.carried ?? 0);
 }

@@ -1,10 +1,14 @@
-/** How many bytes of the retained log are the reports of each place, where hosts go different ways. */
+/**
+ * Counts the bytes of the retained log that belong to each storage tier, when hosts have different routes.
+ */
 import { MAIN_CLUSTER, ReportStatus, type AppliedEntry, type PartitionState } from '@ringwatch/partition';
 import { Ledger } from '../log/ledger.ts';
 import { blockIn } from '../log/retained-log.ts';
 
-export class PlaceBytes {
-  /** Of the main place the bytes that are not its own, for what is no report counts there. */
+export class TierBytes {
+  /**
+   * The main tier's ledger counts the bytes that are not its own, so that non-report bytes count towards it.
+   */
   readonly #ledgers = new Map<string, Ledger>();
 
   /** @param all the ledger of the whole log. */
@@ -13,7 +17,7 @@ export class PlaceBytes {
     private readonly all: Ledger,
   ) {}
 
-  /** Notes how much of an entry belongs to which place. */
+  /** Records how many bytes of an entry belong to each tier. */
   count({ entry, index, statuses }: AppliedEntry): void {
     const { routes, timeMs } = this.state;
     const block = blockIn(entry);
@@ -33,7 +37,7 @@ export class PlaceBytes {
     }
   }
 
-  /** The bytes of a place in the entries after `index`. */
+  /** Returns a tier's bytes in the entries after `index`. */
   after(place: string, index: number): number {
     const all = this.all.bytesAfter(index);
     if (this.state.routes.isUniform) return all;
@@ -41,12 +45,12 @@ export class PlaceBytes {
     return place === MAIN_CLUSTER ? all - noted : noted;
   }
 
-  /** The log has forgotten what came before `index`. */
+  /** Drops the counts of the trimmed entries before `index`. */
   dropBefore(index: number): void {
     for (const ledger of this.#ledgers.values()) ledger.dropBefore(index);
   }
 
-  /** A place is not in use any more. */
+  /** Drops the counts of a tier that is no longer in use. */
   delete(place: string): void {
     this.#ledgers.delete(place);
   }

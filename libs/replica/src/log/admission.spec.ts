@@ -8,6 +8,6 @@ test.each([
   [0.74, 400],
   [0.8, 500],
   [2, 500],
-])('when %d of the share waits, senders are told %d ms later', (fill, ms) => {
+])('a backlog of %d of the share delays acknowledgements by %d ms', (fill, ms) => {
   expect(paceMsOf(fill)).toBeCloseTo(ms);
 });

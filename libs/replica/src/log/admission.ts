@@ -1,38 +1,38 @@
 /**
- * Which reports are taken while storage clusters are behind: those of a cluster for which too much of the log
- * waits are refused, the others of the same request are not.
+ * Admission control while storage clusters lag. Reports for a cluster with too large a backlog are refused,
+ * and the other reports of the same request are accepted.
  */
 import type { Selection } from '@ringwatch/metrics';
 import { MAIN_CLUSTER, ReportStatus, type StorageRoutes } from '@ringwatch/partition';
 import type { Outcome } from './submissions.ts';
 
-/** New reports are refused when this part of the log's share waits for their cluster. */
+/** Reports are refused when their cluster's backlog exceeds this fraction of the log share. */
 export const FILL_MAX = 0.8;
-/** From this part on senders are slowed down. */
+/** Backpressure starts at this fraction. */
 const PACED_FILL = 0.5;
-/** Halfway from there to the refusal, and at most. */
+/** The delay halfway between `PACED_FILL` and `FILL_MAX`, and the maximum delay. */
 const PACE_MS = 100;
 const PACE_MS_MAX = 500;
 
 export interface Admission {
-  /** What is taken; undefined: nothing. */
+  /** The admitted reports, or undefined if there are none. */
   readonly taken: Selection | undefined;
-  /** Of the clusters that they go to the least part of the log's share that waits. */
+  /** The smallest backlog among the reports' clusters, as a fraction of the log share. */
   readonly fill: number;
-  /** The outcome of all that were asked for, from that of those that are taken; undefined: it is the same. */
+  /** Expands the outcome of the admitted reports to the whole request. Absent if all were admitted. */
   readonly outcomeOf?: (taken: Outcome) => Outcome;
 }
 
 /**
- * How much later an outcome is told, milliseconds: senders wait for it before they send much more, and the
- * store keeps up. It rises steeply towards the refusal, after which they would pause for seconds.
+ * Returns the delay of an acknowledgement in milliseconds. Senders wait for it before they send much more,
+ * which lets the store keep up. It rises steeply towards a refusal, which would pause them for seconds.
  */
 export function paceMsOf(fill: number): number {
   if (fill <= PACED_FILL) return 0;
   return Math.min(PACE_MS_MAX, (PACE_MS * (fill - PACED_FILL)) / Math.max(0, FILL_MAX - fill));
 }
 
-/** @param fillOf the part of the log's share that waits for a cluster. */
+/** @param fillOf returns a cluster's backlog as a fraction of the log share. */
 export function admit(
   selection: Selection,
   routes: StorageRoutes,

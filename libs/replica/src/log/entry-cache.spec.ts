@@ -12,7 +12,7 @@ function ownerOf(cache: EntryCache) {
   return { sizes, add };
 }
 
-test('the oldest entries of all partitions leave first, and the newest one stays', () => {
+test('the oldest entries across partitions are evicted first, and the newest stays', () => {
   const cache = new EntryCache(100);
   const [one, two] = [ownerOf(cache), ownerOf(cache)];
   one.add(40);

@@ -1,20 +1,20 @@
-/** The memory that the partitions of a process share for their newest entries. */
+/** The cache of recent log entries that all partitions of a process share. */
 
-/** A partition's entries in memory. */
+/** The cached entries of one partition. */
 export interface Evictable {
-  /** Lets the oldest go. @returns its bytes; 0 when there is none. */
+  /** Evicts the oldest entry. @returns its size in bytes, or 0 if there is none. */
   evict(): number;
 }
 
 const CACHE_BYTES_MAX = 256 * 1024 * 1024;
 
-/** Entries that are made one after the other share an allocation of this size: each has its price. */
+/** Consecutive entries share a slab of this size, because each allocation is expensive. */
 const SLAB_BYTES = 256 * 1024;
 
-/** Holds the newest entries of all partitions, in the order in which they were applied, up to a limit. */
+/** Caches the newest entries of all partitions in apply order, up to a size limit. */
 export class EntryCache {
   #slab: Buffer = Buffer.alloc(0);
-  /** Whose entry came when; a place is reused once it was passed. */
+  /** The owner of each entry, oldest first. Evicted positions are compacted away periodically. */
   #order: Evictable[] = [];
   #next = 0;
   #bytes = 0;
@@ -25,10 +25,7 @@ export class EntryCache {
     return this.#bytes;
   }
 
-  /**
-   * Memory for an entry that is about to be made; other threads can see it. Its places are aligned to 8
-   * bytes.
-   */
+  /** Allocates a buffer for a new entry. It is 8-byte aligned and can be shared with other threads. */
   allocate(bytes: number): Buffer {
     if (bytes > SLAB_BYTES / 4) return Buffer.from(new SharedArrayBuffer(bytes));
     if (bytes > this.#slab.length) this.#slab = Buffer.from(new SharedArrayBuffer(SLAB_BYTES));
@@ -37,7 +34,7 @@ export class EntryCache {
     return memory;
   }
 
-  /** `owner` has one more entry; the newest one always stays. */
+  /** Accounts for a new entry of `owner`, and evicts old ones. The newest entry is never evicted. */
   add(owner: Evictable, bytes: number): void {
     this.#order.push(owner);
     this.#bytes += bytes;

@@ -1,6 +1,6 @@
 /**
- * Where the retained late reports lie in the log. The partition's own index leaves them out, for only the
- * history knows what was there before; but a store may lose what it had of them, and get it again.
+ * Indexes the late reports in the retained log. The partition's own index omits them, because only the store
+ * knows whether an earlier report has the same key. They are still needed if the store loses them.
  */
 import { recordFingerprint, Timeline, ReportStatus, type Place } from '@ringwatch/partition';
 import { blockIn, type RetainedEntry } from './retained-log.ts';
@@ -9,8 +9,8 @@ export class LateReports {
   readonly #byHost = new Map<string, Timeline>();
 
   /**
-   * Takes in the late reports of an applied entry; of several for one timestamp the first stays, where it was
-   * logged last.
+   * Indexes the late reports of an applied entry. For each timestamp the first content wins, at its most
+   * recent log position.
    */
   add({ entry, index, statuses }: RetainedEntry): void {
     const block = blockIn(entry);
@@ -29,14 +29,14 @@ export class LateReports {
   }
 
   /**
-   * Those of a host with start <= timestamp < end, oldest first, at most `limit`. `lastIndex` is the last one
-   * applied.
+   * Returns the log positions of up to `limit` late reports of a host in [start, end), oldest first.
+   * `lastIndex` is the last applied index.
    */
   placesOf(hostId: string, start: number, end: number, limit: number, lastIndex: number): Place[] {
     return this.#byHost.get(hostId)?.range(start, end, limit, lastIndex) ?? [];
   }
 
-  /** The log is retained from `firstIndex` on. */
+  /** Drops the reports before `firstIndex`, the first retained index. */
   trim(firstIndex: number, lastIndex: number): void {
     for (const [hostId, late] of this.#byHost) {
       late.forgetBefore(firstIndex, lastIndex);

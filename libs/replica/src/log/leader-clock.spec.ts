@@ -5,7 +5,9 @@ import { AGREEMENT_MS, LEAP_MS, LeaderClock } from './leader-clock.ts';
 const HOUR_MS = 3_600_000;
 const LEAPS_MS = [HOUR_MS, -HOUR_MS];
 
-/** Lets `seconds` pass; in each `hostIds` report, by clocks that are `aheadMs` ahead of the wall's. */
+/**
+ * Advances time by `seconds`. Each second, `hostIds` report with clocks `aheadMs` ahead of the wall clock.
+ */
 async function pass(
   clock: FakeClock,
   leader: LeaderClock,
@@ -20,7 +22,7 @@ async function pass(
   }
 }
 
-test('a small difference is slewed away, a tenth of the time that passes', async () => {
+test('a small offset is slewed away at a tenth of the elapsed time', async () => {
   const clock = new FakeClock();
   const leader = new LeaderClock(clock, clock.nowMs() + 1_000);
   await clock.advance(5_000);
@@ -50,7 +52,7 @@ test.each(LEAPS_MS)('a leap of %d ms is followed when most senders agree with it
   expect(leader.nowMs() - clock.nowMs()).toBe(0);
 });
 
-test('an age is certain when the monotonic clock has seen it, or senders agree with the time', async () => {
+test('an age is certain if it elapsed on the monotonic clock or senders agree on the time', async () => {
   const clock = new FakeClock();
   const leader = new LeaderClock(clock, clock.nowMs() + HOUR_MS);
   expect(leader.isOlder(10_000)).toBe(false);
@@ -63,7 +65,7 @@ test('an age is certain when the monotonic clock has seen it, or senders agree w
   expect(right.isOlder(HOUR_MS)).toBe(true);
 });
 
-test('hosts whose old reports are sent do not drag the certain time along', async () => {
+test('hosts that replay old reports do not hold back the certain time', async () => {
   const clock = new FakeClock();
   const leader = new LeaderClock(clock, clock.nowMs());
   const first = new LeaderClock(clock, 0);
@@ -80,7 +82,7 @@ test('hosts whose old reports are sent do not drag the certain time along', asyn
   expect(leader.certainMs()).toBe(clock.nowMs() - HOUR_MS + LEAP_MS);
 });
 
-test('old reports of many hosts, one of each, do not drag it along for long', async () => {
+test('single old reports from many hosts hold back the certain time only briefly', async () => {
   const clock = new FakeClock();
   const leader = new LeaderClock(clock, clock.nowMs());
   for (let i = 0; i < 100; i++) leader.heard(`h${i}`, clock.nowMs() - 72 * HOUR_MS);

@@ -1,48 +1,47 @@
 /**
- * The time that a leader puts into entries. What hosts and people are told hangs on it, so a wrong clock of
- * this machine must not drag it along.
+ * The clock with which a leader stamps entries. Host status and retention depend on it, so it must not follow
+ * a faulty system clock.
  *
- * 1. It goes on from the log's time by the monotonic clock, and slews towards the wall clock.
- * 2. A leap of the wall clock counts only when most senders agree with it for {@link AGREEMENT_MS}; until
- *    then the time goes on as it did.
- * 3. What was `isOlder` than an age may be forgotten for good: senders agree with the time, or the monotonic
- *    clock has seen the age pass.
- * 4. A host whose reports do not go on as our monotonic clock does sends old ones: it says nothing of the
- *    time. One that was heard once may be such a host, and counts for {@link UNSURE_MS}.
+ * 1. It advances from the log's time by the monotonic clock, and slews towards the wall clock.
+ * 2. It follows a wall-clock jump only after most senders have agreed with the jump for {@link AGREEMENT_MS}.
+ * 3. Data may be deleted by age only if `isOlder` holds: either senders agree with the time, or that age has
+ * elapsed on the monotonic clock.
+ * 4. A host whose timestamps do not advance with the monotonic clock is replaying old reports, and is
+ * ignored. A host that was seen only once might be such a host, so it counts only for {@link UNSURE_MS}.
  *
  * Tested by leader-clock.spec.ts.
  */
 import type { Clock } from '@ringwatch/kernel';
 
-/** A difference from the wall clock that is slewed away; a larger one is a leap. */
+/** An offset from the wall clock up to this size is slewed away. A larger one is a jump. */
 export const LEAP_MS = 5_000;
-/** Senders have to agree with a leap for so long. */
+/** How long senders must agree with a jump before it is followed. */
 export const AGREEMENT_MS = 10_000;
-/** Of each elapsed millisecond at most this part is added or left out. */
+/** The maximum slew rate, as a fraction of the elapsed time. */
 const SLEW = 0.1;
-/** Hosts report more often than this. */
+/** An upper bound on the interval between a host's reports. */
 const UNSURE_MS = 60_000;
-/** Senders whose newest clocks are looked at. */
+/** The number of most recent senders whose clocks are tracked. */
 const SENDERS_MAX = 64;
 
 interface Sender {
-  /** How far its clock is ahead of the monotonic one, milliseconds. */
+  /** The offset of the sender's clock from the monotonic clock, in milliseconds. */
   readonly aheadMs: number;
-  /** Monotonic; see 4. */
+  /** The monotonic time until which the sample counts (invariant 4). */
   readonly countsUntilMs: number;
 }
 
 export class LeaderClock {
   #timeMs: number;
   #atMs: number;
-  /** Since when most senders agree with the wall clock, although it differs from our time; monotonic. */
+  /** The monotonic time since which most senders have agreed with a wall clock that differs from ours. */
   #agreedSinceMs: number | undefined;
   readonly #senders = new Map<string, Sender>();
   readonly #sinceMs: number;
-  /** Time of the log's last entry before it led; 0 in an empty log. */
+  /** The time of the last log entry before this leader's term, or 0 for an empty log. */
   readonly #logMs: number;
 
-  /** @param logMs time of the log's last entry. A clock that is behind it has to be confirmed by senders. */
+  /** @param logMs the time of the last log entry. Senders must confirm a wall clock that is behind it. */
   constructor(
     private readonly clock: Clock,
     logMs: number,
@@ -52,7 +51,7 @@ export class LeaderClock {
     this.#atMs = this.#sinceMs = clock.monotonicMs();
   }
 
-  /** Unix milliseconds. Goes back only by a leap that was confirmed. */
+  /** Returns the time in Unix milliseconds. It goes back only on a confirmed jump. */
   nowMs(): number {
     const atMs = this.clock.monotonicMs();
     const elapsedMs = atMs - this.#atMs;
@@ -70,8 +69,8 @@ export class LeaderClock {
   }
 
   /**
-   * As {@link nowMs}, but never ahead of what senders agree on, or the log had before any is heard: for
-   * what is gone for good when its time has come.
+   * Like {@link nowMs}, but never ahead of the senders' consensus, or of the log's time while there are no
+   * senders. Use it for irreversible expiry.
    */
   certainMs(): number {
     const nowMs = this.nowMs();
@@ -80,13 +79,13 @@ export class LeaderClock {
     return Math.min(nowMs, Number.isNaN(sendersMs) ? loggedMs : sendersMs + LEAP_MS);
   }
 
-  /** True when what happened `ageMs` ago by our time has really had that time. */
+  /** True if it is certain that an event `ageMs` ago by this clock really is that old. */
   isOlder(ageMs: number): boolean {
     const nowMs = this.nowMs();
     return this.#atMs - this.#sinceMs >= ageMs || Math.abs(this.#sendersMs() - nowMs) <= LEAP_MS;
   }
 
-  /** A host reported at `timestampMs` by its own clock, just now. */
+  /** Records that a host has just sent a report with the timestamp `timestampMs`. */
   heard(hostId: string, timestampMs: number): void {
     const aheadMs = timestampMs - this.clock.monotonicMs();
     const before = this.#senders.get(hostId);
@@ -109,7 +108,7 @@ export class LeaderClock {
     return atMs - this.#agreedSinceMs >= AGREEMENT_MS;
   }
 
-  /** What time it is by the median of the senders; NaN without any. */
+  /** Returns the median of the senders' clocks, or NaN if there are no senders. */
   #sendersMs(): number {
     const live = [...this.#senders.values()].filter(({ countsUntilMs }) => countsUntilMs > this.#atMs);
     const ahead = live.map(({ aheadMs }) => aheadMs).sort((a, b) => a - b);

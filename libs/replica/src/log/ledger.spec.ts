@@ -18,7 +18,7 @@ const anyStep: fc.Arbitrary<Step> = fc.oneof(
   fc.record({ kind: fc.constant('drop' as const), count: fc.nat(4) }),
 );
 
-test('it knows index, time and bytes as a plain list does, also when time went back', () => {
+test('the ledger matches a plain list, even when time goes back', () => {
   fc.assert(
     fc.property(fc.array(anyStep, { maxLength: 200 }), fc.nat(40), fc.nat(60), (steps, bytes, timeMs) => {
       const ledger = new Ledger();

@@ -1,17 +1,17 @@
 /**
- * Index, time and size of each retained entry. Indices have gaps: Raft's own entries are not the partition's.
- * Mutable and on the hot path: an append and a drop at the front are the usual cases.
+ * The index, time and size of each retained entry. Indices have gaps, because Raft's own entries are omitted.
+ * The class is mutable and on the hot path, and is optimised for appending and for dropping from the front.
  */
 const INITIAL = 64;
 
 export class Ledger {
   #indices = new Float64Array(INITIAL);
   #timesMs = new Float64Array(INITIAL);
-  /** Bytes of all entries up to and including this one, since the start. */
+  /** The cumulative size of all entries ever appended, up to and including each one. */
   #bytes = new Float64Array(INITIAL);
   #start = 0;
   #end = 0;
-  /** Bytes of what was dropped. */
+  /** The total size of the dropped entries. */
   #droppedBytes = 0;
 
   get length(): number {
@@ -28,7 +28,7 @@ export class Ledger {
     return this.#start < this.#end ? this.#timesMs[this.#start] : undefined;
   }
 
-  /** Bytes of all entries that are in it. */
+  /** The total size of the retained entries. */
   get bytes(): number {
     return this.#bytesBefore(this.#end) - this.#droppedBytes;
   }
@@ -36,7 +36,7 @@ export class Ledger {
   append(index: number, timeMs: number, bytes: number): void {
     if (this.#end === this.#indices.length) this.#makeRoom();
     const before = this.#bytesBefore(this.#end);
-    // The log's time was set back: what was dated later is as old as this at least.
+    // If the log's time was set back, clamp the later times so that they stay sorted.
     for (let at = this.#end - 1; at >= this.#start && (this.#timesMs[at] as number) > timeMs; at--)
       this.#timesMs[at] = timeMs;
     this.#indices[this.#end] = index;
@@ -57,12 +57,12 @@ export class Ledger {
     return this.#bytesBefore(this.#end) - this.#bytesBefore(this.#search(this.#indices, index + 1));
   }
 
-  /** The first entry that is not older than `timeMs`; undefined when all are. */
+  /** Returns the index of the first entry at or after `timeMs`, or undefined if there is none. */
   since(timeMs: number): number | undefined {
     return this.#indexAt(this.#search(this.#timesMs, timeMs));
   }
 
-  /** The first of the newest entries that have at most `bytes` together; undefined when there is none. */
+  /** Returns the first index of the longest suffix that fits in `bytes`, or undefined if none fits. */
   newest(bytes: number): number | undefined {
     const surplus = this.#bytesBefore(this.#end) - bytes;
     if (surplus <= this.#droppedBytes) return this.#indexAt(this.#start);
@@ -73,12 +73,12 @@ export class Ledger {
     return position < this.#end ? this.#indices[position] : undefined;
   }
 
-  /** Bytes of all entries before the one at `position`, since the start. */
+  /** Returns the cumulative size of all entries before `position`. */
   #bytesBefore(position: number): number {
     return position === this.#start ? this.#droppedBytes : (this.#bytes[position - 1] as number);
   }
 
-  /** First position whose number is not less than `wanted`. */
+  /** Returns the first position whose value is at least `wanted`. */
   #search(numbers: Float64Array, wanted: number): number {
     let low = this.#start;
     let high = this.#end;

@@ -10,7 +10,7 @@ function entryAt(index: number, timestamps: readonly number[]): Pick<RetainedEnt
   return { index, entry: { kind: 'reports', block } as unknown as RetainedEntry['entry'] };
 }
 
-test('the last entry with reports of a time is needed, also of what came late', () => {
+test('a time range needs the last entry with reports in it, including late ones', () => {
   const logged = new LoggedSpans(3);
   logged.add(entryAt(5, [600, 610, 659]));
   logged.add(entryAt(6, [660]));

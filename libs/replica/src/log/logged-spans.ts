@@ -1,6 +1,6 @@
 /**
- * Of which times the retained log has reports, and where the last ones: a store that does not have the log up
- * to there may lack them.
+ * Records, for each minute of report time, the last log entry that has reports in it. A store that has not
+ * flushed up to that entry may lack reports of that minute.
  *
  * Tested by logged-spans.spec.ts.
  */
@@ -9,13 +9,13 @@ import { blockIn, type RetainedEntry } from './retained-log.ts';
 const SPAN_SECONDS = 60;
 
 export class LoggedSpans {
-  /** Index of the last entry with reports of a span, by its start. */
+  /** The index of the last entry with reports in each span, by the span's start. */
   readonly #lastOf = new Map<number, number>();
 
-  /** @param before what was logged up to here may be of any time: it is not looked at again. */
+  /** @param before entries up to this index are not scanned, so they may have reports of any time. */
   constructor(private readonly before: number) {}
 
-  /** Hot path: reports of an entry are mostly of one span. */
+  /** This is a hot path. It is optimised for entries whose reports fall in a single span. */
   add({ entry, index }: Pick<RetainedEntry, 'entry' | 'index'>): void {
     const block = blockIn(entry);
     if (block === undefined) return;
@@ -28,12 +28,12 @@ export class LoggedSpans {
     }
   }
 
-  /** The log is retained from `firstIndex` on. */
+  /** Drops the spans whose last entry precedes `firstIndex`, the first retained index. */
   trim(firstIndex: number): void {
     for (const [span, index] of this.#lastOf) if (index < firstIndex) this.#lastOf.delete(span);
   }
 
-  /** Up to where a store has to have the log, to have all reports of start <= timestamp < end. */
+  /** Returns the index up to which a store must be flushed to have all reports in [start, end). */
   neededFor(start: number, end: number): number {
     let needed = this.before;
     for (let span = Math.floor(start / SPAN_SECONDS) * SPAN_SECONDS; span < end; span += SPAN_SECONDS)

@@ -18,7 +18,7 @@ async function retainedOf() {
   return { log, retained, trim };
 }
 
-test('what became of reports is known of the entries that are retained, and of no others', async () => {
+test('report statuses are kept for retained entries only', async () => {
   const { retained, trim } = await retainedOf();
   await trim(3);
   const duplicate = Uint8Array.of(ReportStatus.duplicate);
@@ -26,7 +26,7 @@ test('what became of reports is known of the entries that are retained, and of n
   expect(await retained.read(3)).toMatchObject([{ index: 3, statuses: duplicate }, { index: 4 }, {}]);
 });
 
-test('an entry that a trim lets go of while it is read is gone', async () => {
+test('reading an entry that is trimmed concurrently fails', async () => {
   const { retained, trim } = await retainedOf();
   const read = retained.read(1);
   await trim(3);

@@ -1,10 +1,9 @@
 /**
- * The recent past of one partition: its applied entries from the first retained one on. The newest are in
- * memory, the others are read back from the log.
+ * The applied entries of one partition, from the first retained index onwards. The newest are cached in
+ * memory, and the others are read back from the log.
  *
- * 1. The memory is shared by the partitions of a process (`EntryCache`): the oldest entry of all leaves
- *    first.
- * 2. What became of each report is known of every retained entry, read back or not.
+ * 1. The partitions of a process share the cache (`EntryCache`), which evicts the oldest entry overall.
+ * 2. The status of every report in a retained entry is known, whether or not the entry is cached.
  */
 import { assert, Fault } from '@ringwatch/kernel';
 import {
@@ -27,9 +26,9 @@ import type { EntryCache } from './entry-cache.ts';
 import { Ledger } from './ledger.ts';
 import type { LogEntry, ReplicaLog } from '../ports.ts';
 
-/** Bytes that a reader is given at a time: it makes objects of all their reports. */
+/** The default size of one read. It is small because the reader creates an object for every report. */
 const READ_BYTES = 128 * 1024;
-/** A look into the log's files is worth more. */
+/** The minimum size of a read from the log's files, which has a higher fixed cost. */
 const READ_BACK_BYTES = 1024 * 1024;
 
 /** An applied entry with the schemas of its block, when it carries reports. */
@@ -42,10 +41,10 @@ export class RetainedLog {
   #newestReports = 0;
   /** The newest entries, without gaps, by index. */
   readonly #cached = new Map<number, { readonly entry: RetainedEntry; readonly bytes: number }>();
-  /** First index from which on all entries are in memory. */
+  /** All entries from this index onwards are cached. */
   #cachedFrom: number;
-  /** Statuses of the retained entries in which not everything was accepted. */
-  readonly #odd = new Map<number, Uint8Array>();
+  /** The statuses of the retained entries that have a report with a status other than `accepted`. */
+  readonly #statuses = new Map<number, Uint8Array>();
 
   constructor(
     private readonly state: PartitionState,
@@ -65,24 +64,24 @@ export class RetainedLog {
     return this.#newestReports;
   }
 
-  /** Takes in the entry that was just applied. */
+  /** Adds the entry that was just applied. */
   add(applied: AppliedEntry, bytes: number): RetainedEntry {
     const entry = { ...applied, schemas: this.#schemasOf(applied) };
     this.ledger.append(applied.index, this.state.timeMs, bytes);
     if (blockIn(applied.entry) !== undefined) this.#newestReports = applied.index;
-    if (applied.statuses.some((status) => status !== 0)) this.#odd.set(applied.index, applied.statuses);
+    if (applied.statuses.some((status) => status !== 0)) this.#statuses.set(applied.index, applied.statuses);
     this.#cached.set(applied.index, { entry, bytes });
     this.cache.add(this, bytes);
-    if (applied.entry.kind === 'trim') this.#forget();
+    if (applied.entry.kind === 'trim') this.#dropTrimmed();
     return entry;
   }
 
-  /** What became of the reports of a retained entry; undefined: all were accepted. */
+  /** Returns the report statuses of a retained entry, or undefined if all were accepted. */
   statusesOf(index: number): Uint8Array | undefined {
-    return this.#odd.get(index);
+    return this.#statuses.get(index);
   }
 
-  /** For the cache: lets the oldest entry in memory go. @returns its bytes; 0 when there is none. */
+  /** Evicts the oldest cached entry, for `EntryCache`. @returns its size in bytes, or 0 if there is none. */
   evict(): number {
     for (const [index, { bytes }] of this.#cached) {
       this.#cached.delete(index);
@@ -93,13 +92,12 @@ export class RetainedLog {
   }
 
   /**
-   * Entries from `from` on, in order, as many as are at hand and have about `bytesMax`; none only when there
-   * is none.
-   * @throws {Fault} `out_of_range` when `from` is not retained any more, `unavailable`.
+   * Reads about `bytesMax` of entries from index `from` onwards. The result is empty only if there are none.
+   * @throws {Fault} `out_of_range` if `from` has been trimmed; `unavailable`.
    */
   async read(from: number, bytesMax = READ_BYTES): Promise<readonly RetainedEntry[]> {
     if (from >= this.#cachedFrom) return this.#readCached(from, bytesMax);
-    // The log may begin with entries of its own, and need not have those before the first of ours.
+    // The log may start with Raft's own entries, and may have dropped those before our first entry.
     const begin = Math.max(from, this.ledger.first ?? from);
     const read = await this.log.read(begin, Math.max(bytesMax, READ_BACK_BYTES));
     if (from < this.firstIndex) throw gone(from);
@@ -126,7 +124,7 @@ export class RetainedLog {
     return { ...applied, schemas: this.#schemasOf(applied) };
   }
 
-  /** Without its keys where it is lost: reports of it count nowhere. */
+  /** A missing schema is returned without keys. Its reports are not counted anywhere. */
   #schemasOf({ entry }: AppliedEntry): readonly Schema[] {
     return (blockIn(entry)?.schemas ?? []).map((named) => {
       const hash = named.hash.toString('hex');
@@ -134,29 +132,29 @@ export class RetainedLog {
     });
   }
 
-  #forget(): void {
+  #dropTrimmed(): void {
     this.ledger.dropBefore(this.firstIndex);
-    for (const index of this.#odd.keys()) {
+    for (const index of this.#statuses.keys()) {
       if (index >= this.firstIndex) break;
-      this.#odd.delete(index);
+      this.#statuses.delete(index);
     }
   }
 }
 
-/** A trim came first: the reader has to look again at what is retained. */
+/** The fault for a read that raced with a trim. The reader must check the retained range again. */
 function gone(index: number): Fault {
   return new Fault('out_of_range', `entry ${index} is not retained any more`, { reason: 'not_retained' });
 }
 
-/** True of a host, and of what the log has of it at an index. */
+/** A filter on a host's reports at a log index. */
 export type TakesHost = (hostId: string, index: number) => boolean;
 
-/** The reports of an entry, be they new or logged again. */
+/** Returns the reports of an entry, whether they are new or carried copies. */
 export function blockIn(entry: Entry): Block | undefined {
   return entry.kind === 'reports' || entry.kind === 'carried' ? entry.block : undefined;
 }
 
-/** True when an entry has new reports that count, accepted or late. */
+/** True if an entry has new reports with the status `accepted` or `late`. */
 export function hasReports({ entry, statuses }: AppliedEntry): boolean {
   return entry.kind === 'reports' && statuses.some(counts);
 }
@@ -165,9 +163,9 @@ function counts(status: number): boolean {
   return status === ReportStatus.accepted || status === ReportStatus.late;
 }
 
-/** What {@link reportsOf} tells, as a block. `knows`: see `gatherBlock`. */
+/** Returns the same reports as {@link reportsOf}, as a block. For `knows`, see `gatherBlock`. */
 export function blockOf({ entry, statuses, schemas }: RetainedEntry, knows: KnowsSchema): Buffer {
-  assert(entry.kind === 'reports', 'only reports are told as a block');
+  assert(entry.kind === 'reports', 'only a reports entry can be encoded as a block');
   const { block } = entry;
   const records: number[] = [];
   const late: number[] = [];
@@ -179,7 +177,7 @@ export function blockOf({ entry, statuses, schemas }: RetainedEntry, knows: Know
   return gatherBlock([{ block, schemas, records }], { knows, late });
 }
 
-/** The records of an entry that count and whose host `takes` holds for; none: an empty list. */
+/** Returns the accepted and late records of an entry that pass `takes`, or an empty list. */
 export function countedRecords(
   { entry, index, statuses, schemas }: RetainedEntry,
   takes: TakesHost,
@@ -192,9 +190,7 @@ export function countedRecords(
   return records.length === 0 ? [] : [{ block, schemas, records }];
 }
 
-/**
- * The reports of an entry that count, accepted ones and late ones marked so; with `takes` those of its hosts.
- */
+/** Returns the accepted and late reports of an entry, the latter with `late` set. `takes` filters by host. */
 export function reportsOf({ entry, index, statuses, schemas }: RetainedEntry, takes?: TakesHost): Report[] {
   const reports: Report[] = [];
   const block = blockIn(entry);
@@ -208,7 +204,7 @@ export function reportsOf({ entry, index, statuses, schemas }: RetainedEntry, ta
   return reports;
 }
 
-/** The hosts that an entry forgot. */
+/** Returns the hosts that an entry deleted. */
 export function forgottenHosts({ entry, statuses }: AppliedEntry): string[] {
   if (entry.kind !== 'forget') return [];
   return entry.body.hostIds.filter((_, i) => statuses[i] !== ForgetStatus.kept);

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { loadReport } from '../fake.ts';
 import { ENTRY_BYTES, Submissions } from './submissions.ts';
 
-/** Submissions to a log that commits when it is told to. */
+/** Creates submissions over a log that commits on demand. */
 function newSubmissions() {
   const commits: (() => void)[] = [];
   const submissions = new Submissions({
@@ -17,14 +17,14 @@ function newSubmissions() {
   return { submissions, commits };
 }
 
-/** The same report, so many times. */
+/** Returns `count` copies of one report. */
 function selectionOf(count: number): Selection {
   const report = loadReport('a', 0);
   const block = new Block(encodeBlock([report]));
   return { block, schemas: [report.schema], records: new Array<number>(count).fill(block.start) };
 }
 
-test('reports that wait are bounded, and taken again when others are applied', async () => {
+test('the queue is bounded, and accepts reports again once others are applied', async () => {
   const { submissions, commits } = newSubmissions();
   const large = selectionOf(100_000);
   const refusals: unknown[] = [];
@@ -42,7 +42,7 @@ test('reports that wait are bounded, and taken again when others are applied', a
   expect([taken > 0, commits.length, refusals.length]).toEqual([true, 1, 10 - taken]);
 });
 
-test('reports gather while others are on their way, until they fill an entry', async () => {
+test('reports are batched while others are in flight, until they fill an entry', async () => {
   const { submissions, commits } = newSubmissions();
   const small = selectionOf(1);
   const many = selectionOf(Math.ceil(ENTRY_BYTES / 40));

@@ -1,19 +1,19 @@
 /**
- * Gathers the reports of concurrent batches, so that many small requests share an entry and its sync, or the
- * way to the broker that makes it.
+ * Group commit: combines the reports of concurrent requests, so that they share one log entry and its fsync,
+ * or one request to the leader.
  *
- * 1. With nothing in flight reports leave at the end of the turn; otherwise they gather until the last ones
- *    are stored, or until there are {@link ENTRY_BYTES}.
- * 2. Each submission learns the outcome of its own reports, in their order.
+ * 1. With nothing in flight, reports are sent at the end of the event-loop tick. Otherwise they are batched
+ * until the writes in flight finish or the batch reaches {@link ENTRY_BYTES}.
+ * 2. Each submission receives the statuses of its own reports, in order.
  * 3. Submissions that are too large together are stored one by one.
- * 4. What waits is bounded; beyond that it is refused at once.
+ * 4. The queue is bounded. Submissions beyond the limit are refused immediately.
  */
 import { Fault } from '@ringwatch/kernel';
 import { selectedBytes, type Selection } from '@ringwatch/metrics';
 
-/** Reports leave at once when there is so much of them. */
+/** A batch is sent as soon as it reaches this size. */
 export const ENTRY_BYTES = 256 * 1024;
-/** Bytes that may wait, in flight included. */
+/** The limit of queued bytes, including those in flight. */
 const WAITING_BYTES_MAX = 32 * 1024 * 1024;
 const RETRY_AFTER_MS = 1_000;
 
@@ -32,9 +32,9 @@ interface Submission {
 }
 
 export interface SubmissionsOptions {
-  /** Resolves when all are durable and applied; the statuses follow the order of the selections. */
+  /** Resolves when all reports are durable and applied. The statuses follow the order of the selections. */
   readonly store: (selections: readonly Selection[]) => Promise<Outcome>;
-  /** Calls `run` at the end of the turn. */
+  /** Calls `run` at the end of the event-loop tick. */
   readonly defer: (run: () => void) => void;
 }
 
@@ -44,13 +44,13 @@ export class Submissions {
   #inFlightBytes = 0;
   #inFlight = 0;
   #isDeferred = false;
-  #over: Fault | undefined;
+  #stopFault: Fault | undefined;
 
   constructor(private readonly options: SubmissionsOptions) {}
 
-  /** Resolves when the selected reports are durable and applied. @throws {Fault} why they are not. */
+  /** Resolves when the selected reports are durable and applied. @throws {Fault} if they were not stored. */
   submit(selection: Selection): Promise<Outcome> {
-    if (this.#over !== undefined) return Promise.reject(this.#over);
+    if (this.#stopFault !== undefined) return Promise.reject(this.#stopFault);
     const bytes = selectedBytes(selection);
     if (this.#stagedBytes + this.#inFlightBytes + bytes > WAITING_BYTES_MAX)
       return Promise.reject(queueFull());
@@ -62,9 +62,9 @@ export class Submissions {
     });
   }
 
-  /** Takes nothing any more; what is staged is refused, what is in flight learns its outcome. */
+  /** Stops accepting submissions. Staged ones are rejected with `why`, and those in flight complete. */
   stop(why: Fault): void {
-    this.#over = why;
+    this.#stopFault = why;
     for (const { reject } of this.#staged.splice(0)) reject(why);
   }
 
@@ -108,5 +108,9 @@ export class Submissions {
 
 function queueFull(): Fault {
   const options = { reason: 'log_queue_full', retryAfterMs: RETRY_AFTER_MS };
-  return new Fault('unavailable', 'too many reports wait for the log of this partition', options);
+  return new Fault(
+    'unavailable',
+    `the write queue of this partition is full (limit ${WAITING_BYTES_MAX / 2 ** 20} MiB); retry in 1 s`,
+    options,
+  );
 }

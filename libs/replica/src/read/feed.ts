@@ -1,9 +1,9 @@
 /**
- * Applied reports as a stream, from a log index on: the upstream of every subscription.
+ * Streams applied reports from a log index onwards. This is the source of every subscription.
  *
- * 1. A feed has no queue of its own: it is a cursor over the retained log, as fast as its reader.
- * 2. A cursor of another log, or before the first retained index, gets a reset: the newest report of every
- *    host, then all that follows. No gap, no duplicate, or a reset.
+ * 1. A feed has no queue. It is a cursor over the retained log that advances at its reader's pace.
+ * 2. A cursor from another log, or before the first retained index, gets a reset: the newest report of every
+ * host, followed by all later entries. Without a reset there are no gaps and no duplicates.
  */
 import { Fault, sleep, type Clock } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
@@ -18,7 +18,7 @@ export type FeedEvent =
       readonly reports: readonly Report[];
       readonly complete: boolean;
     }
-  /** An entry with reports that count: see {@link reportsOf} and {@link blockOf}. */
+  /** An entry with accepted or late reports. See {@link reportsOf} and {@link blockOf}. */
   | { readonly kind: 'applied'; readonly index: number; readonly entry: RetainedEntry }
   | { readonly kind: 'forgotten'; readonly index: number; readonly hostIds: readonly string[] }
   | { readonly kind: 'idle'; readonly index: number };
@@ -30,11 +30,11 @@ export interface FeedCursor {
   readonly fromIndex: number;
 }
 
-/** Reports in one event of a reset. */
+/** The maximum number of reports per reset event. */
 const RESET_REPORTS = 500;
-/** Silence after which an idle event tells that the stream lives, milliseconds. */
+/** After this long without entries, an `idle` event serves as a heartbeat. */
 export const IDLE_MS = 1_000;
-/** A log that cannot be read is tried again after this long, milliseconds. */
+/** The delay before a failed log read is retried. */
 const RETRY_MS = 1_000;
 
 export interface FeedOptions {
@@ -50,12 +50,12 @@ export class Feed {
 
   constructor(private readonly options: FeedOptions) {}
 
-  /** Tells waiting readers that something was applied. */
+  /** Wakes the waiting readers after an entry was applied. */
   wake(): void {
     for (const wake of this.#waiting) wake();
   }
 
-  /** The replica has stopped: what is applied from now on comes elsewhere, and so do its readers. */
+  /** Ends all streams because the replica has stopped. Readers must resubscribe to its successor. */
   end(): void {
     this.#isOver = true;
     this.wake();
@@ -81,22 +81,22 @@ export class Feed {
     }
   }
 
-  /** None when a trim came first, or the log cannot be read now. */
+  /** Returns no entries if the read raced with a trim or the log is temporarily unreadable. */
   async #entries(from: number, signal: AbortSignal): Promise<readonly RetainedEntry[]> {
     const { retained, clock, state } = this.options;
     try {
       return await retained.read(from);
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
-      // Behind a snapshot the log lacks what the state retains, until the trims that follow are applied.
+      // After a snapshot restore, the log lacks entries that the state retains until later trims are applied.
       if (from >= state.firstIndex) await sleep(clock, RETRY_MS, signal);
       return [];
     }
   }
 
   /**
-   * The newest report of every host as of `index`, in one or more events. What they are is looked up at once,
-   * so it is one instant's picture.
+   * Yields the newest report of every host as of `index`, in one or more events. All reports are collected up
+   * front, so they form a consistent snapshot.
    */
   *#reset(index: number): Generator<FeedEvent> {
     const { logId, state } = this.options;
@@ -111,7 +111,7 @@ export class Feed {
     }
   }
 
-  /** True when something was applied, false after {@link IDLE_MS} of silence or an abort. */
+  /** Resolves with true when an entry is applied, or false after {@link IDLE_MS} or an abort. */
   #awaitApplied(signal: AbortSignal): Promise<boolean> {
     return new Promise((resolve) => {
       const finish = (applied: boolean): void => {

@@ -26,7 +26,7 @@ const range: FleetRange = {
   budget: { reports: 100 },
 };
 
-/** Each had a load of `load` in ten reports. */
+/** Builds a summary in which each host has ten reports with the value `load`. */
 function summarised(hostIds: readonly string[], load: number, index = 5): SummarisedHosts {
   const stats = new Float64Array(hostIds.length * STATS);
   for (const row of hostIds.keys()) stats.set([10, load, load, 10 * load, load], row * STATS);
@@ -39,9 +39,9 @@ function targetWith(windows: readonly (readonly SummarisedHosts[] | undefined)[]
 }
 
 interface Scene {
-  /** False when the history of a host is in several places. */
+  /** Returns false if a host's history is split across targets. */
   readonly isWhole?: (hostId: string) => boolean;
-  /** Windows with reports that are in the log only, by their number. */
+  /** The numbers of the windows that have unflushed reports. */
   readonly unwritten?: readonly number[];
 }
 
@@ -80,7 +80,7 @@ async function valuesOf(
   return Array.from(totals, ([step, { series, sum }]) => [step / WINDOW, series, sum] as const);
 }
 
-test('summaries answer, and reports where one is missing', async () => {
+test('summaries are used where they exist, and reports otherwise', async () => {
   const { fleet, asked } = queryOf([[summarised(['a', 'b'], 1)], undefined, undefined]);
   expect(await valuesOf(fleet)).toEqual([
     [0, 2, 2],
@@ -92,7 +92,7 @@ test('summaries answer, and reports where one is missing', async () => {
   expect(missing).toEqual([{ what: 'recent', why: 'slow' }]);
 });
 
-test('hosts that are not asked for, and the past of a deleted one, do not count', async () => {
+test('unselected hosts and data from before a deletion do not count', async () => {
   const { fleet } = queryOf([[summarised(['a', 'b', 'other'], 1)], [summarised(['a', 'b'], 2, 8)], []]);
   const hosts = [host('a'), host('b', 7)];
   expect(await valuesOf(fleet, { ...range, hosts })).toEqual([
@@ -101,7 +101,7 @@ test('hosts that are not asked for, and the past of a deleted one, do not count'
   ]);
 });
 
-test('a host whose history is in several places is read from there', async () => {
+test('a host whose history is split is read from reports', async () => {
   const windows = [[summarised(['a', 'b'], 1)], [], []];
   const { fleet, asked } = queryOf(windows, { isWhole: (hostId) => hostId === 'a' });
   expect((await valuesOf(fleet))[0]).toEqual([0, 2, 8]);
@@ -114,14 +114,14 @@ test('a window with reports that are not written yet is read from reports', asyn
   expect(asked).toEqual(['a 0 1', 'b 0 1']);
 });
 
-test('a range is looked at only as far as there may be reports', async () => {
+test('a range is clamped to the times at which reports can exist', async () => {
   const { fleet, asked } = queryOf([]);
   await fleet.totals({ ...range, start: -1e9 * WINDOW, end: 1e9 * WINDOW, budget: { reports: 1e6 } });
   const spans = asked.filter((one) => one.startsWith('a')).map((one) => one.split(' ').map(Number));
   expect([spans[0]?.[1], spans.at(-1)?.[2]]).toEqual([3 - 144, 3 + 6]);
 });
 
-test('what is too much to be read is said to be missing', async () => {
+test('a range beyond the report budget is returned as a gap', async () => {
   const { fleet } = queryOf([undefined, undefined, undefined]);
   const { missing } = await fleet.totals({ ...range, budget: { reports: 0 } });
   expect(missing).toMatchObject([{ what: 'history', to: 3 * WINDOW }]);

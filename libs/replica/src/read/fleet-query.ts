@@ -1,9 +1,10 @@
 /**
- * What hosts of a partition did together: from the summaries of their windows, and where there is none from
- * their reports, in the log and in the stores.
+ * Aggregates series across the hosts of a partition. It reads window summaries, and falls back to reports
+ * from the log and the stores for windows without one.
  *
- * 1. A host counts once: by the summaries of the store that has all its history, or else by its reports.
- * 2. What a host did before it was deleted does not count.
+ * 1. A host counts once: through the summaries of the store that has its entire history, or else through its
+ * reports.
+ * 2. Data from before a host's deletion does not count.
  *
  * Tested by fleet-query.spec.ts.
  */
@@ -24,38 +25,38 @@ import { MissingParts, type Missing } from './missing.ts';
 import type { History, StorageTarget } from '../ports.ts';
 import type { RecentQuery } from './recent-query.ts';
 
-/** Hosts whose reports are read at once, and reports at a time. */
+/** The number of hosts read concurrently, and of reports per page. */
 const HOSTS_TOGETHER = 16;
 const PAGE_REPORTS = 5_000;
-/** Windows that are read at once. */
+/** Windows per read. */
 const WINDOWS_TOGETHER = 36;
-/** Of hosts whose history is in several places. */
+/** The assumed retention of a host whose history is split across targets. */
 const RETENTION_MS = 400 * 86_400_000;
-/** Hosts may be ahead by so much. */
+/** An upper bound on how far a host's clock may be ahead. */
 const AHEAD_SECONDS = 3_600;
-/** Where there are no summaries. */
+/** The window width for targets without summaries. */
 const WINDOW_SECONDS = 600;
 
 export interface FleetRange extends SeriesTotalsOptions {
   readonly hosts: readonly HostRecord[];
   readonly select: MetricSelection;
-  /** Unix seconds, both at the start of a window, which are so wide. */
+  /** Unix seconds. Both bounds must be multiples of `windowSeconds`. */
   readonly start: number;
   readonly end: number;
   readonly windowSeconds: number;
-  /** Reports that may be read where summaries are missing: all partitions of a question share it. */
+  /** The number of reports that may be read in place of missing summaries, shared by all partitions. */
   readonly budget: { reports: number };
 }
 
 export interface FleetTotals {
-  /** By the start of each step. */
+  /** Keyed by the start of each step. */
   readonly totals: ReadonlyMap<number, StepTotal>;
   readonly missing: readonly Missing[];
 }
 
 export interface FleetQueryOptions {
   readonly query: Pick<RecentQuery, 'range'>;
-  /** Where the whole history of a host is, if one place has it. */
+  /** Returns the target that holds a host's entire history, if there is one. */
   readonly placeOf: (hostId: string) => History | undefined;
   readonly logged: Pick<LoggedSpans, 'neededFor'>;
   /** Unix milliseconds. */
@@ -64,7 +65,7 @@ export interface FleetQueryOptions {
   readonly defer: (run: () => void) => void;
 }
 
-/** Hosts whose whole history is in one place; undefined: in several. */
+/** The hosts whose entire history is in `place`. If that is undefined, their history is split. */
 interface Group {
   readonly place: History | undefined;
   readonly hosts: Map<string, HostRecord>;
@@ -75,7 +76,7 @@ type Add = (span: SeriesSpan) => void;
 export class FleetQuery {
   constructor(private readonly options: FleetQueryOptions) {}
 
-  /** Width of the windows that have summaries; that of a host without any where there are several. */
+  /** The width of summarised windows. With several targets, it is that of the default route. */
   get windowSeconds(): number {
     return this.options.placeOf('')?.target.summaries?.windowSeconds ?? WINDOW_SECONDS;
   }
@@ -86,7 +87,7 @@ export class FleetQuery {
     const totals = new SeriesTotals(range);
     const missing = new MissingParts();
     const { from, end } = this.#reachOf(range);
-    // What counters go on from.
+    // An increase needs the preceding counter values as its baseline.
     const first = aggregation === 'increase' ? from - Math.max(stepSeconds, windowSeconds) : from;
     for (let at = first; at < end; at += WINDOWS_TOGETHER * windowSeconds) {
       const count = Math.min(WINDOWS_TOGETHER, (end - at) / windowSeconds);
@@ -94,13 +95,13 @@ export class FleetQuery {
       const found = await Promise.all(groups.map((group) => this.#read(group, windows, range, missing)));
       for (const [i, window] of windows.entries())
         for (const adders of found) adders[i]?.((span) => totals.add(window, span));
-      // Others have their turn.
+      // Yield to the event loop.
       await new Promise<void>((resolve) => this.options.defer(resolve));
     }
     return { totals: totals.totals(start), missing: missing.all };
   }
 
-  /** Only so far back, and ahead, may there be any reports. */
+  /** Clamps the range to the times at which reports can exist. */
   #reachOf({ start, end, windowSeconds, hosts }: FleetRange): {
     readonly from: number;
     readonly end: number;
@@ -126,7 +127,7 @@ export class FleetQuery {
     return [...groups.values()];
   }
 
-  /** For each of `windows`, which follow each other, what hosts did: by summaries, or else by reports. */
+  /** Reads consecutive `windows` from their summaries, or else from reports. */
   async #read(
     { place, hosts }: Group,
     windows: readonly number[],
@@ -152,7 +153,7 @@ export class FleetQuery {
     return found;
   }
 
-  /** For each of `windows`, which follow each other, what the reports of hosts come to. */
+  /** Summarises the hosts' reports for each of the consecutive `windows`. */
   async #readReports(
     hosts: ReadonlyMap<string, HostRecord>,
     windows: readonly number[],
@@ -182,7 +183,7 @@ export class FleetQuery {
     const byWindow = windows.map((): Report[] => []);
     for (let from: number | undefined = start; from !== undefined;) {
       if (budget.reports <= 0) {
-        const why = 'there are no summaries of it yet, and too many reports to be read';
+        const why = 'the range has no summaries yet, and too many reports to read instead';
         missing.add([{ what: 'history', from, to: end, why }]);
         break;
       }
@@ -210,7 +211,7 @@ async function readSummaries(
   try {
     return (await place?.summaries?.read(windows, select)) ?? [];
   } catch {
-    // Reading the reports tells why it fails.
+    // The fallback to reports will surface the error.
     return [];
   }
 }

@@ -8,12 +8,12 @@ const START = 1_000 * HOUR;
 const ALL = new MetricSelection([]);
 
 interface Scene {
-  /** Hours that may lack reports, have no row, or whose last report is not written; from the start on. */
+  /** The hours that may lack reports, have no rollup, or are not fully flushed, counted from the start. */
   readonly lacking?: readonly number[];
   readonly silent?: readonly number[];
   readonly unwritten?: readonly number[];
   readonly retentionHours?: number;
-  /** Where in the log the host was deleted; the place has it up to 5. */
+  /** The log index of the host's deletion. The target is flushed up to 5. */
   readonly deletedAt?: number;
 }
 
@@ -44,7 +44,7 @@ function told(spans: readonly HourSpan[]): unknown[] {
   return spans.map(({ start, end, hours }) => [start - START, end - START, hours?.length]);
 }
 
-test('whole hours are known, and what lies around them only by its reports', async () => {
+test('whole hours come from rollups, and the partial hours around them from reports', async () => {
   expect(told(await spansOf(60, 3 * HOUR + 5))).toEqual([
     [60, HOUR, undefined],
     [HOUR, 3 * HOUR, 2],
@@ -72,7 +72,7 @@ test('hours outlive the reports and their summaries', async () => {
   expect(told(await spansOf(0, 9 * HOUR, scene))).toEqual([[0, 9 * HOUR, 9]]);
 });
 
-test('what a host did before it was deleted is not told, though the place has it still', async () => {
+test('rollups from before a deletion are ignored while the target still has them', async () => {
   expect(told(await spansOf(0, HOUR, { deletedAt: 5 }))).toEqual([[0, HOUR, 1]]);
   expect(told(await spansOf(0, HOUR, { deletedAt: 6 }))).toEqual([[0, HOUR, undefined]]);
 });

@@ -1,5 +1,5 @@
 /**
- * What a host did hour by hour, as far as its hourly rollups are certain to tell of all its reports.
+ * Reads a host's hourly rollups, for the hours in which they are certain to cover all its reports.
  *
  * Tested by hour-query.spec.ts.
  */
@@ -8,14 +8,14 @@ import type { LoggedSpans } from '../log/logged-spans.ts';
 import type { History } from '../ports.ts';
 
 const HOUR_SECONDS = 3_600;
-/** Rollups live no longer. */
+/** The retention of rollups. */
 const KEPT_SECONDS = 400 * 86_400;
 
 export interface HourQueryOptions {
-  /** Where the whole history of a host is, if one place has it. */
+  /** Returns the target that holds a host's entire history, if there is one. */
   readonly placeOf: (hostId: string) => History | undefined;
   readonly logged: Pick<LoggedSpans, 'neededFor'>;
-  /** Where in the log hosts were deleted last. */
+  /** The log index of each host's last deletion. */
   readonly forgotten: ReadonlyMap<string, number>;
   /** Unix milliseconds. */
   readonly nowMs: () => number;
@@ -25,14 +25,14 @@ export interface HourQueryOptions {
 export interface HourSpan {
   readonly start: number;
   readonly end: number;
-  /** All that was reported in it; undefined: only the reports say. */
+  /** The rollups that cover the span completely. Undefined if it must be read from reports. */
   readonly hours: readonly SummarisedHour[] | undefined;
 }
 
 export class HourQuery {
   constructor(private readonly options: HourQueryOptions) {}
 
-  /** Parts that together are the range, in their order. Never rejects. */
+  /** Splits the range into consecutive spans with and without rollups. Never rejects. */
   async spans(hostId: string, start: number, end: number, select: MetricSelection): Promise<HourSpan[]> {
     const nowSeconds = this.options.nowMs() / 1_000;
     const first = Math.ceil(Math.max(start, nowSeconds - KEPT_SECONDS) / HOUR_SECONDS) * HOUR_SECONDS;
@@ -47,12 +47,12 @@ export class HourQuery {
       const certain = hours.filter((hour) => !lacking.has(hour.start));
       return spansOf({ start, end }, certain);
     } catch {
-      // Reading the reports tells why it fails.
+      // The fallback to reports will surface the error.
       return [unknown];
     }
   }
 
-  /** Of `hours` those that may have more reports, or fewer, than their rollups tell of. */
+  /** Returns the starts of the hours whose rollups may not match their reports. */
   async #lacking(
     hostId: string,
     { target, mark }: History,
@@ -62,7 +62,7 @@ export class HourQuery {
     const { flushed = 0, lostUntil = Number.NEGATIVE_INFINITY } = mark() ?? {};
     const starts = hours.map(({ start }) => start);
     if ((forgotten.get(hostId) ?? 0) > flushed) return new Set(starts);
-    // What says so ends with the reports; the rollups, made before, live on.
+    // An hour's completeness marker expires with its reports, while its rollups live on.
     const keptSince = (nowMs() - target.retentionMs(hostId)) / 1_000 + HOUR_SECONDS;
     const kept = starts.filter((hour) => hour >= keptSince);
     // Reports that have begun to expire cannot replace a rollup, even while some of them are unflushed.
@@ -73,7 +73,7 @@ export class HourQuery {
   }
 }
 
-/** An hour without a row is read from reports: there may be none. */
+/** An hour without a rollup is read from reports, of which there may be none. */
 function spansOf(
   { start, end }: Pick<HourSpan, 'start' | 'end'>,
   hours: readonly SummarisedHour[],

@@ -1,4 +1,4 @@
-/** What an answer lacks: of `what` the part from `from` to `to` (Unix seconds; absent: without end). */
+/** A gap in a response: `what` is missing from `from` to `to` (Unix seconds; absent means unbounded). */
 export interface Missing {
   readonly what: 'history' | 'recent' | 'report' | 'dropped';
   readonly from?: number;
@@ -6,32 +6,32 @@ export interface Missing {
   readonly why: string;
 }
 
-/** Reasons that an answer tells; of unreadable reports each has its own. */
+/** The maximum number of distinct reasons in a response. Each unreadable report has its own reason. */
 const REASONS_MAX = 20;
 
-/** What the parts of an answer lack, told once for each reason: from the first to the last. */
+/** Merges the gaps of a response into one per reason, spanning from the first to the last. */
 export class MissingParts {
   readonly #byReason = new Map<string, Missing>();
-  #untold = 0;
+  #omitted = 0;
 
   add(missing: readonly Missing[]): void {
-    for (const lack of missing) {
-      const reason = `${lack.what} ${lack.why}`;
+    for (const gap of missing) {
+      const reason = `${gap.what} ${gap.why}`;
       const known = this.#byReason.get(reason);
-      if (known === undefined && this.#byReason.size === REASONS_MAX) this.#untold++;
-      else this.#byReason.set(reason, known === undefined ? lack : together(known, lack));
+      if (known === undefined && this.#byReason.size === REASONS_MAX) this.#omitted++;
+      else this.#byReason.set(reason, known === undefined ? gap : mergeGaps(known, gap));
     }
   }
 
   get all(): readonly Missing[] {
-    const told = [...this.#byReason.values()];
-    if (this.#untold === 0) return told;
-    return [...told, { what: 'report', why: `and ${this.#untold} more gaps` }];
+    const gaps = [...this.#byReason.values()];
+    if (this.#omitted === 0) return gaps;
+    return [...gaps, { what: 'report', why: `and ${this.#omitted} more gaps` }];
   }
 }
 
-/** What two parts lack for the same reason. */
-function together(one: Missing, other: Missing): Missing {
+/** Merges two gaps that have the same reason. */
+function mergeGaps(one: Missing, other: Missing): Missing {
   const { what, why } = one;
   const [from, to] = [
     Math.min(one.from ?? 0, other.from ?? 0),

@@ -19,7 +19,7 @@ function newBench(options?: Partial<ReplicaOptions>): ReplicaBench {
 }
 
 describe('queries', () => {
-  test('see what is acknowledged although the store has not', async () => {
+  test('see acknowledged reports that are not flushed yet', async () => {
     const bench = newBench();
     bench.target.isFailing = true;
     const now = bench.now;
@@ -28,7 +28,7 @@ describe('queries', () => {
     expect(reports.map((found) => valueAt(found, 0))).toEqual([7]);
   });
 
-  test('tell a point from the next one that a clock can name', async () => {
+  test('distinguish a timestamp from the next representable one', async () => {
     const bench = newBench();
     const now = bench.now;
     await bench.submit(report('a', now + 2 ** -22));
@@ -48,7 +48,7 @@ describe('queries', () => {
     expect(second).toMatchObject({ nextStart: undefined, missing: [] });
   });
 
-  test('go on in pages where the history alone has more', async () => {
+  test('continue paging when only the history has more', async () => {
     const bench = newBench();
     const now = bench.now;
     bench.target.written.push(...[3, 2, 1].map((ago) => report('a', now - ago)));
@@ -56,7 +56,7 @@ describe('queries', () => {
     expect([first.reports.length, first.nextStart]).toEqual([2, now - 1]);
   });
 
-  test('are complete from the first report of a host on, also while the store does not answer', async () => {
+  test('are complete from the first report of a host, even while the store is down', async () => {
     const bench = newBench();
     const now = bench.now;
     await bench.submit(report('a', now));
@@ -65,7 +65,7 @@ describe('queries', () => {
     expect([answer.reports.length, answer.missing]).toEqual([1, []]);
   });
 
-  test('find the newest report that the log has let go of, at its exact time', async () => {
+  test('find the newest trimmed report at its exact timestamp', async () => {
     const bench = newBench();
     const old = bench.now;
     await bench.submit(report('a', old, 7));
@@ -75,7 +75,7 @@ describe('queries', () => {
     expect(reports.map((found) => valueAt(found, 0))).toEqual([7]);
   });
 
-  test('say what is missing, from when to when and why, while the store does not answer', async () => {
+  test('return a gap with its range and reason while the store is down', async () => {
     const bench = newBench();
     const now = bench.now;
     await bench.submit(report('a', now));
@@ -86,7 +86,7 @@ describe('queries', () => {
     expect(answer.missing).toEqual([{ what: 'history', from: now - 10, to: expect.closeTo(now), why }]);
   });
 
-  test.each(['server', 'data'])('do not trust a store that has just got another %s', async (part) => {
+  test.each(['server', 'data'])('do not trust a store whose %s has just changed', async (part) => {
     const bench = newBench();
     const now = bench.now;
     await bench.submit(report('a', now));
@@ -96,12 +96,12 @@ describe('queries', () => {
     expect(missing).toMatchObject([{ why: 'the store was replaced, and is written again' }]);
   });
 
-  test('do not take the answer of a store that was replaced meanwhile for complete', async () => {
+  test('do not treat the response of a store that was replaced meanwhile as complete', async () => {
     const bench = newBench();
     const now = bench.now;
     await bench.submit(report('a', now));
     await bench.clock.advance(10);
-    // The flusher finds it out before the query does: the other one may have what was forgotten.
+    // The flusher detects the change before the query does. The new store may have the trimmed reports.
     bench.target.range = async () => {
       bench.target.server = 'second';
       await bench.clock.advance(5_000);
@@ -111,7 +111,7 @@ describe('queries', () => {
     expect(missing).toMatchObject([{ why: 'the store was replaced, and is written again' }]);
   });
 
-  test('say that the store lacks what a trim let go of while it was being replaced', async () => {
+  test('return a gap for reports that were trimmed while the store was being replaced', async () => {
     const bench = newBench();
     const old = bench.now;
     await bench.submit(report('a', old));
@@ -130,7 +130,7 @@ describe('queries', () => {
     expect(missing).toMatchObject([{ what: 'history', why: 'the store was replaced, and is written again' }]);
   });
 
-  test('name the first reports of the store that cannot be read, and count the rest', async () => {
+  test('list the first unreadable reports of the store, and count the rest', async () => {
     const bench = newBench();
     const now = bench.now;
     await bench.submit(report('a', now));
@@ -163,7 +163,7 @@ describe('queries', () => {
     expect(reports.map((found) => valueAt(found, 0))).toEqual([5]);
   });
 
-  test('read no more late reports than they are asked for', async () => {
+  test('read no more late reports than the limit', async () => {
     const bench = newBench({ cache: new EntryCache(1) });
     const old = bench.now;
     await bench.submit(report('a', old));
@@ -182,7 +182,7 @@ describe('queries', () => {
     expect(reads).toBeLessThan(10);
   });
 
-  test('do not vouch for a late report while the store, which may have another, is unreachable', async () => {
+  test('flag a late report as uncertain while the store is unreachable', async () => {
     const bench = newBench();
     const old = bench.now;
     await bench.submit(report('a', old, 1));

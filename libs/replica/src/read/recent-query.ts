@@ -1,15 +1,15 @@
 /**
- * Reads of one host: the recent past from the retained log, what lies before from the history, merged by
+ * Reads one host's reports: recent ones from the retained log and older ones from the stores, merged by
  * timestamp.
  *
- * 1. The retained log has what was acknowledged and is not flushed yet. Of a late report's key the history
- *    may have another content, which then came first and wins.
- * 2. It has everything of a host that is dated after the newest report that was forgotten of it; the history
- *    is asked only for what lies before.
- * 3. What cannot be read is told with its range and its reason: an answer is complete or says what it lacks.
- * 4. Of a host that was forgotten the history is not asked before it has forgotten it too.
- * 5. A host whose route has changed may have a history in several places; what came first wins there, too. Of
- *    two late reports for one time that is not known, and is told.
+ * 1. The retained log has every acknowledged report that is not flushed yet. If the store has different
+ * content under the key of a late report, the store's came first and wins.
+ * 2. The log has all of a host's reports that are newer than its newest trimmed report, so the store is
+ * queried only for older ones.
+ * 3. A response is complete, or lists each unreadable range as a gap with its reason.
+ * 4. After a host is deleted, queries skip a store until that store has applied the deletion.
+ * 5. After a route change, a host may have history in several targets, and the first write still wins. The
+ * order of two late reports with one timestamp is unknown, which is reported as a gap.
  */
 import { Fault } from '@ringwatch/kernel';
 import { justAfter, sameReport, type MetricSelection, type Report } from '@ringwatch/metrics';
@@ -20,22 +20,22 @@ import type { History, StorageTarget, StoredRange } from '../ports.ts';
 import { HistoryCheck, isReadable } from './history-check.ts';
 import { blockIn, type RetainedEntry, type RetainedLog } from '../log/retained-log.ts';
 
-/** A trim may come between the index and the log; the second look sees it. */
+/** A trim can occur between the index lookup and the log read. A retry sees the trimmed state. */
 const TRIES = 3;
-/** Parts of a range that are read back at once, and the places that are worth one. */
+/** The maximum number of concurrent log reads, and the minimum number of reports that justifies one. */
 const PARTS_MAX = 4;
 const PART_PLACES_MIN = 200;
 
-/** Both came late, and the host went to another place between them, or back. */
+/** Both reports were late, and the host's route changed between them. */
 const UNKNOWN_FIRST = 'it is not known which came first';
 
 export interface RangeAnswer {
   /** Oldest first. */
   readonly reports: readonly Report[];
-  /** Where to go on when the limit was reached, Unix seconds. */
+  /** The start of the next page in Unix seconds, if the limit was reached. */
   readonly nextStart: number | undefined;
   readonly missing: readonly Missing[];
-  /** What came into the history since then may be missing, milliseconds; 0: nothing is. */
+  /** Writes to the history within this many milliseconds may be missing. Zero if the result is current. */
   readonly stalenessMs: number;
 }
 
@@ -43,13 +43,13 @@ export interface RecentQueryOptions {
   readonly state: PartitionState;
   readonly retained: RetainedLog;
   readonly late: LateReports;
-  /** Where the history of a host may be, the place that had it first at the front. */
+  /** Returns the targets that may hold a host's history, oldest route first. */
   readonly historiesOf: (hostId: string) => readonly History[];
 }
 
 type Read = Omit<RangeAnswer, 'nextStart'>;
 
-/** Asks a history for what it has before `until`, Unix seconds. */
+/** Queries a target for the reports before `until`, in Unix seconds. */
 type AskHistory = (target: StorageTarget, until: number) => Promise<StoredRange>;
 
 export class RecentQuery {
@@ -64,14 +64,14 @@ export class RecentQuery {
     const read = await this.#read(hostId, timestamp, justAfter(timestamp), 1, ask);
     const { reports: near, missing, stalenessMs } = read;
     const reports = near.filter((report) => report.timestamp === timestamp);
-    // Another one may have come before a late one: see 1.
+    // A late report may be superseded by an earlier write (invariant 1).
     const isCertain = reports[0]?.late === false;
     return { reports, nextStart: undefined, missing: isCertain ? [] : missing, stalenessMs };
   }
 
   /**
-   * Reports of `hostId` with start <= timestamp < end (Unix seconds), oldest first, at most `limit`. What
-   * `select` leaves out may be left out.
+   * Returns up to `limit` reports of `hostId` with start <= timestamp < end (Unix seconds), oldest first.
+   * Metrics that `select` excludes may be omitted.
    */
   async range(
     hostId: string,
@@ -80,10 +80,10 @@ export class RecentQuery {
     limit: number,
     select?: MetricSelection,
   ): Promise<RangeAnswer> {
-    // One more than the limit tells whether anything follows.
+    // Read one report beyond the limit to find out whether more follow.
     const ask: AskHistory = async (target, until) => {
       const stored = await target.range(hostId, start, until, limit + 1, select);
-      // Some stores narrow them, and some do not: what they have is compared.
+      // Only some stores apply the selection. Apply it to all, because their reports are compared.
       return select === undefined
         ? stored
         : { ...stored, reports: stored.reports.map((report) => select.apply(report)) };
@@ -100,7 +100,7 @@ export class RecentQuery {
     const recent = await read(() => state.placesOf(hostId, start, end, limit));
     const lateOnes = await read(() => late.placesOf(hostId, start, end, limit, state.appliedIndex));
     const waiting = lateOnes.map((report) => ({ ...report, late: true }));
-    // A trim may have come meanwhile: what it let go of is asked for below.
+    // Read this after the log: a concurrent trim may have moved reports to the range queried below.
     const completeAfter = state.retainedAfter(hostId);
     if (start > completeAfter) return { reports: merge(waiting, recent), missing, stalenessMs: 0 };
     const until = Math.min(end, justAfter(completeAfter));
@@ -117,7 +117,7 @@ export class RecentQuery {
     return { reports: merge(merge(waiting, older), recent), missing, stalenessMs };
   }
 
-  /** From the log, entry by entry. */
+  /** Reads reports from the retained log, and records a gap if that fails. */
   async #recent(
     placesOf: () => Place[],
     start: number,
@@ -141,7 +141,7 @@ export class RecentQuery {
     }
   }
 
-  /** In a few parts at once: while one is looked at, the log's thread reads the next. */
+  /** Reads several parts concurrently, so that the log's thread fetches one while another is decoded. */
   async #readPlaces(places: readonly Place[]): Promise<Report[]> {
     const inLog = places.toSorted((a, b) => a.index - b.index);
     const size = Math.max(PART_PLACES_MIN, Math.ceil(inLog.length / PARTS_MAX));
@@ -150,7 +150,7 @@ export class RecentQuery {
     return (await Promise.all(parts)).flat().sort((a, b) => a.timestamp - b.timestamp);
   }
 
-  /** Entry by entry; those that lie close together are read in one go. */
+  /** Reads reports in log order. Nearby entries are fetched in a single read. */
   async #readPart(places: readonly Place[]): Promise<Report[]> {
     const reports: Report[] = [];
     let read: readonly RetainedEntry[] = [];
@@ -169,7 +169,7 @@ export class RecentQuery {
   }
 }
 
-/** What a history has of a host, from `start` on and before `until`, and what it lacks; never rejects. */
+/** Reads a host's reports in [start, until) from one target, with any gaps. Never rejects. */
 async function askOne(
   history: History,
   ask: AskHistory,
@@ -190,8 +190,8 @@ async function askOne(
 }
 
 /**
- * Of several for one time the one that came first: no late one, and of the first place. Oldest first. Where
- * that is not certain it is told.
+ * Merges histories, oldest report first. For each timestamp the first write wins: a report that is not late,
+ * and then the one in the earliest target. Records a gap if the order is uncertain.
  */
 function firstOfEach(histories: readonly (readonly Report[])[], missing: Missing[]): readonly Report[] {
   if (histories.length === 1) return histories[0] as readonly Report[];
@@ -201,7 +201,10 @@ function firstOfEach(histories: readonly (readonly Report[])[], missing: Missing
     const known = first.get(timestamp);
     if (known === undefined || (known.late && !late)) first.set(timestamp, report);
     else if (known.late && !sameReport(known, report))
-      missing.push({ what: 'report', why: `of ${timestamp} there are two, and ${UNKNOWN_FIRST}` });
+      missing.push({
+        what: 'report',
+        why: `two reports have the timestamp ${timestamp}, and ${UNKNOWN_FIRST}`,
+      });
   }
   return [...first.values()].sort((a, b) => a.timestamp - b.timestamp);
 }

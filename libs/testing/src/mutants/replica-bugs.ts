@@ -23,7 +23,7 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     'The data of the previous store is not rewritten.',
     {
       file: FLUSHER,
-      find: 'this.#isOther ||= server !== this.#identity?.server || data !== this.#identity.data;',
+      find: 'this.#needsResync ||= server !== this.#identity?.server || data !== this.#identity.data;',
       replace: '',
     },
   ),
