@@ -6,13 +6,16 @@ import type { Reporter } from 'vitest/node';
 
 const conditions = ['@ringwatch/source'];
 const tempRoot = fileURLToPath(new URL('tools/temp-root.ts', import.meta.url));
+const waitTimeout = fileURLToPath(new URL('tools/wait-timeout.ts', import.meta.url));
 
 /** Suites that `vitest run --mode SUITE` selects instead of the unit specs: `*.SUITE.spec.ts`. */
 const SUITES = ['contract', 'simulation', 'e2e', 'servers'];
 
 /** These timeouts detect hung tests, not slow ones: CI may be ten times slower than a workstation. */
-const UNIT_TIMEOUT_MS = 20_000;
-const SUITE_TIMEOUT_MS = 60_000;
+const UNIT_TIMEOUT_MS = 120_000;
+const SUITE_TIMEOUT_MS = 180_000;
+/** As in tools/wait-timeout.ts. */
+const WAIT_TIMEOUT_MS = 15_000;
 
 /** Writes errors outside any test, such as a crashed worker, to `test-results/SUITE.errors.txt`. */
 function outsideTests(suite: string): Reporter {
@@ -53,6 +56,8 @@ export function vitestConfig(overrides: ViteUserConfig['test'] = {}): ViteUserCo
         testTimeout: timeoutMs,
         hookTimeout: timeoutMs,
         globalSetup: [tempRoot],
+        setupFiles: [waitTimeout],
+        expect: { poll: { timeout: WAIT_TIMEOUT_MS } },
         // Unit specs share their worker's modules, because loading them per spec costs a third of the run
         // time.
         isolate: suite !== 'unit',

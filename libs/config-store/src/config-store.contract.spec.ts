@@ -108,10 +108,10 @@ describe.skipIf(urls === undefined)(`configuration on real servers ${missing}`, 
 
     test('without Consul a write is refused as unavailable, and reading goes on from memory', async () => {
       await write({ intervalMs: 500 });
-      await vi.waitFor(async () => expect((await store.list('brokers')).documents).toHaveLength(1));
       await plugs.consul.pull();
       await expect(write({ intervalMs: 600 })).rejects.toMatchObject({ code: 'unavailable' });
-      expect(await store.get('brokers', 'settings')).toMatchObject({ value: { intervalMs: 500 } });
+      // The store's memory follows Consul and Redis asynchronously, and `list` does not wait for it.
+      await expect.poll(() => store.get('brokers', 'settings')).toMatchObject({ value: { intervalMs: 500 } });
     });
 
     test.each([
