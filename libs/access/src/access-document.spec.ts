@@ -2,11 +2,11 @@ import { expect, test } from 'vitest';
 import { checkNewDates } from './access-dates.ts';
 import { readAccess } from './access-document.ts';
 import { AccessRules } from './access-rules.ts';
-import { hashOf, partsOf, tokenOf, TOKEN_BYTES, type TokenParts } from './token.ts';
+import { hashSecret, parseToken, formatToken, TOKEN_BYTES, type TokenParts } from './token.ts';
 
-const token = tokenOf(Buffer.alloc(TOKEN_BYTES, 0xab));
-const { id, secret } = partsOf(token) as TokenParts;
-const hash = hashOf(secret).toString('hex');
+const token = formatToken(Buffer.alloc(TOKEN_BYTES, 0xab));
+const { id, secret } = parseToken(token) as TokenParts;
+const hash = hashSecret(secret).toString('hex');
 const NOW = Date.parse('2026-01-01');
 
 function textWith(rule: object, sections: object = {}): string {

@@ -10,21 +10,21 @@ import {
   type Need,
   type TokenRule,
 } from './index.ts';
-import { hashOf, partsOf, tokenIn, tokenOf, TOKEN_BYTES, type TokenParts } from './token.ts';
+import { hashSecret, parseToken, extractToken, formatToken, TOKEN_BYTES, type TokenParts } from './token.ts';
 
 const NOW = Date.parse('2027-01-01T00:00:00Z');
-const token = tokenOf(randomBytes(TOKEN_BYTES));
-const { id, secret } = partsOf(token) as TokenParts;
+const token = formatToken(randomBytes(TOKEN_BYTES));
+const { id, secret } = parseToken(token) as TokenParts;
 
 function documentWith(more: Partial<TokenRule> = {}): AccessDocument {
-  const rule = { name: 'grafana', role: 'viewer', hash: hashOf(secret).toString('hex'), ...more };
+  const rule = { name: 'grafana', role: 'viewer', hash: hashSecret(secret).toString('hex'), ...more };
   return { version: 1, roles: { viewer: ['read', 'metrics'] }, tokens: { [id]: rule } };
 }
 
 const rulesWith = (more?: Partial<TokenRule>): AccessRules =>
   AccessRules.parse(JSON.stringify(documentWith(more)));
 
-test('a token has the rights of its role, and no other', () => {
+test('a token has exactly the rights of its role', () => {
   const identity = rulesWith().identify(token, NOW);
   expect(identity).toMatchObject({ name: 'grafana', role: 'viewer' });
   expect(() => checkRight(identity, 'read')).not.toThrow();
@@ -34,13 +34,13 @@ test('a token has the rights of its role, and no other', () => {
 test.each([
   [{ revoked: '2026-12-31' }, 'was revoked'],
   [{ expires: '2026-12-31T23:59:59Z' }, 'has expired'],
-])('with %j it is worth nothing', (more, why) => {
+])('a token with %j is refused', (more, why) => {
   expect(() => rulesWith(more).identify(token, NOW)).toThrow(why);
-  // Who does not have it learns nothing of it.
+  // A client without the secret does not learn the token's state.
   expect(() => rulesWith(more).identify(`rw_${id}_${'a'.repeat(43)}`, NOW)).toThrow('is not known');
 });
 
-test('rights to report and to read can be for some hosts', () => {
+test('the report and read rights can be limited to some hosts', () => {
   const rulesOf = (...rights: readonly string[]): AccessRules =>
     AccessRules.parse(JSON.stringify({ ...documentWith(), roles: { viewer: rights } }));
   const hosts = ['web-1', 'db-1', 'db:2', 'x'];
@@ -54,7 +54,7 @@ test('rights to report and to read can be for some hosts', () => {
   expect(rulesOf(...Array.from({ length: 65 }, (_, i) => `read:${i}`)).unreadable).toMatch('more than 64');
 });
 
-test('who may read some hosts may not read what is about all', () => {
+test('a client restricted to some hosts may not read data about all hosts', () => {
   const identityOf = (right: string): Identity =>
     AccessRules.parse(JSON.stringify({ ...documentWith(), roles: { viewer: [right] } })).identify(token, NOW);
   expect(() => checkRight(identityOf('read:web-*'), 'read')).not.toThrow();
@@ -62,7 +62,7 @@ test('who may read some hosts may not read what is about all', () => {
   for (const right of ['read', 'read:*']) expect(() => checkRight(identityOf(right), 'read:*')).not.toThrow();
 });
 
-test('who may configure some families may not configure the others', () => {
+test('a client restricted to some configuration families may not configure others', () => {
   const may = (right: string, need: Need): boolean => {
     const rules = AccessRules.parse(JSON.stringify({ ...documentWith(), roles: { viewer: [right] } }));
     try {
@@ -78,7 +78,7 @@ test('who may configure some families may not configure the others', () => {
   expect(needs.map((need) => may('read:routes', need))).toEqual([false, false, false, false]);
 });
 
-test('nothing but the token itself is taken', () => {
+test('only the exact token is accepted', () => {
   const rules = rulesWith();
   const isTaken = (given: string | undefined): boolean => {
     try {
@@ -101,18 +101,18 @@ test('nothing but the token itself is taken', () => {
   expect([isTaken(undefined), isTaken(token)]).toEqual([false, true]);
 });
 
-test('it comes as Bearer, or as the password of Basic', () => {
+test('a token is read from a Bearer header or from the Basic password', () => {
   const basic = (pair: string): string => `Basic ${Buffer.from(pair).toString('base64')}`;
   for (const header of [`Bearer ${token}`, `bearer  ${token}`, basic(`any:${token}`), basic(`:${token}`)])
-    expect(tokenIn(header)).toBe(token);
+    expect(extractToken(header)).toBe(token);
   for (const header of [undefined, '', token, `Digest ${token}`, basic(token), `Bearer ${'a'.repeat(9_000)}`])
-    expect(tokenIn(header)).toBeUndefined();
+    expect(extractToken(header)).toBeUndefined();
 });
 
-test('no header makes it throw or take long', () => {
+test('no Authorization header causes an exception or slow parsing', () => {
   const schemes = fc.constantFrom('Bearer ', 'Basic ', 'basic', '');
   const headers = fc.sample(fc.tuple(schemes, fc.string({ maxLength: 12_000 })), 1_000);
-  const longest = headers.map((parts) => tokenIn(parts.join(''))?.length ?? 0);
+  const longest = headers.map((parts) => extractToken(parts.join(''))?.length ?? 0);
   expect(Math.max(...longest)).toBeLessThanOrEqual(8_192);
 });
 
@@ -154,9 +154,9 @@ test.each([
 ])(
   'a rule that cannot be read allows nothing, and the others hold: %s',
   (place, { roles, tokens, ...rest }) => {
-    const other = tokenOf(randomBytes(TOKEN_BYTES));
-    const { id: otherId, secret: otherSecret } = partsOf(other) as TokenParts;
-    const rule = { name: 'agent', role: 'sender', hash: hashOf(otherSecret).toString('hex') };
+    const other = formatToken(randomBytes(TOKEN_BYTES));
+    const { id: otherId, secret: otherSecret } = parseToken(other) as TokenParts;
+    const rule = { name: 'agent', role: 'sender', hash: hashSecret(otherSecret).toString('hex') };
     const document = {
       ...rest,
       roles: { ...roles, sender: ['report'] },

@@ -13,7 +13,7 @@ import { HostScope } from './host-scope.ts';
 import { splitRight, type Need, type Right, type ScopedRight } from './rights.ts';
 import type { AccessDocument, IssuerRule, RoleLimits } from './rule-format.ts';
 import type { Session } from './session-keys.ts';
-import { hashOf, partsOf } from './token.ts';
+import { hashSecret, parseToken } from './token.ts';
 
 /** The claims of a signed token whose signature has been verified. */
 export interface Claims {
@@ -85,7 +85,7 @@ export class AccessRules {
     this.warnings = warnings;
   }
 
-  /** Invariant 4. @throws {Fault} `invalid_argument` for a text that has no rules at all. */
+  /** Skips invalid rules (invariant 4). @throws {Fault} `invalid_argument` if the whole text is unusable. */
   static parse(text: string): AccessRules {
     const { document, unreadable, warnings } = parseAccess(text);
     return new AccessRules(document, unreadable?.detail, warnings);
@@ -94,10 +94,10 @@ export class AccessRules {
   /** @throws {Fault} `unauthenticated`: the token is missing, unknown, revoked or expired. */
   identify(token: string | undefined, nowMs: number): Identity {
     if (token === undefined || token === '') throw unauthenticated('a token is needed', 'token_missing');
-    const parts = partsOf(token);
+    const parts = parseToken(token);
     const known = this.#tokens.get(parts?.id ?? '');
-    const isRight = timingSafeEqual(hashOf(parts?.secret ?? ''), known?.hash ?? NO_HASH);
-    if (known === undefined || !isRight) throw unauthenticated('the token is not known', 'token_unknown');
+    const isMatch = timingSafeEqual(hashSecret(parts?.secret ?? ''), known?.hash ?? NO_HASH);
+    if (known === undefined || !isMatch) throw unauthenticated('the token is not known', 'token_unknown');
     // Only a client that has the secret learns of revocation or expiry.
     return validNow(known, nowMs);
   }
@@ -125,13 +125,17 @@ export class AccessRules {
       throw unauthenticated('the token has expired', 'token_expired');
     if (after !== undefined && iat * 1_000 < Date.parse(after))
       throw unauthenticated('the token was revoked', 'token_revoked');
-    const said = [claims[claim]].flat();
-    const [, role] = Object.entries(roles).find(([value]) => said.includes(value)) ?? [];
+    const claimValues = [claims[claim]].flat();
+    const [, role] = Object.entries(roles).find(([value]) => claimValues.includes(value)) ?? [];
     const rights = this.#roles.get(role ?? '');
     if (rights !== undefined) return { id: `${sub} of ${iss}`, name: sub, ...rights };
-    throw new Fault('permission_denied', `nothing in the claim ${JSON.stringify(claim)} is a role here`, {
-      reason: 'role_missing',
-    });
+    throw new Fault(
+      'permission_denied',
+      `the claim ${JSON.stringify(claim)} has no value that maps to a role`,
+      {
+        reason: 'role_missing',
+      },
+    );
   }
 }
 

@@ -1,41 +1,41 @@
 import { compileGlob, Fault } from '@ringwatch/kernel';
 
-/** Patterns that one scope may have: each is tried on every host. */
+/** Maximum patterns in one scope. Every pattern is tested against every host. */
 export const PATTERNS_MAX = 64;
 
-/** The hosts that a right is for, by patterns of their ids. */
+/** The hosts that a right covers, as glob patterns over host ids. */
 export class HostScope {
   static readonly ALL = new HostScope(['*']);
-  /** `web-*`, in order, none twice; `*` alone is for all hosts. */
+  /** Sorted, distinct patterns such as `web-*`. A single `*` covers all hosts. */
   readonly patterns: readonly string[];
-  readonly #tests: readonly ((hostId: string) => boolean)[];
+  readonly #matchers: readonly ((hostId: string) => boolean)[];
 
   constructor(patterns: readonly string[]) {
     this.patterns = patterns.includes('*') ? ['*'] : [...new Set(patterns)].sort();
-    this.#tests = this.patterns.map(compileGlob);
+    this.#matchers = this.patterns.map(compileGlob);
   }
 
   get isAll(): boolean {
     return this.patterns[0] === '*';
   }
 
-  /** The same for scopes that are for the same patterns. */
+  /** A map key that is equal for scopes with equal patterns. */
   get key(): string {
     return JSON.stringify(this.patterns);
   }
 
   has(hostId: string): boolean {
-    return this.#tests.some((isOne) => isOne(hostId));
+    return this.#matchers.some((matches) => matches(hostId));
   }
 
-  /** Why a host is none of these, whether it exists or not: `permission_denied` / `host_not_permitted`. */
+  /** Returns `permission_denied` (`host_not_permitted`) for a host outside the scope, existing or not. */
   faultOf(hostId: string): Fault | undefined {
     if (this.has(hostId)) return undefined;
     const detail = `your token is for the hosts ${this.patterns.join(', ')} only`;
     return new Fault('permission_denied', detail, { reason: 'host_not_permitted' });
   }
 
-  /** @throws {Fault} {@link faultOf}. */
+  /** @throws {Fault} the result of {@link faultOf}, if the host is outside the scope. */
   check(hostId: string): void {
     const fault = this.faultOf(hostId);
     if (fault !== undefined) throw fault;

@@ -3,13 +3,21 @@ export { AccessRules, checkRight, SKEW_SECONDS, type Claims, type Identity } fro
 export { RIGHTS, type Need, type Right } from './rights.ts';
 export type { AccessDocument, IssuerRule, RoleLimits, TokenRule } from './rule-format.ts';
 export { HostScope, PATTERNS_MAX } from './host-scope.ts';
-export { Meter } from './meter.ts';
 export {
   NONCE_BYTES,
   readSessionKeys,
   SESSION_KEY_BYTES,
   SessionKeys,
-  sessionKeysText,
+  formatSessionKeys,
   type Session,
 } from './session-keys.ts';
-export { hashOf, isSigned, partsOf, tokenIn, tokenOf, TOKEN_BYTES, type TokenParts } from './token.ts';
+export {
+  hashSecret,
+  isJwt,
+  parseToken,
+  extractToken,
+  formatToken,
+  TOKEN_BYTES,
+  type TokenParts,
+} from './token.ts';
+export { hashOf, isSigned, Meter, partsOf, sessionKeysText, tokenIn, tokenOf } from './deprecated.ts';

@@ -6,29 +6,29 @@ import {
   readSessionKeys,
   SESSION_KEY_BYTES,
   SessionKeys,
-  sessionKeysText,
+  formatSessionKeys,
 } from './session-keys.ts';
 
 const keysAfter = (text?: string): string =>
-  sessionKeysText(randomBytes(6), randomBytes(SESSION_KEY_BYTES), (text && readSessionKeys(text)) || []);
+  formatSessionKeys(randomBytes(6), randomBytes(SESSION_KEY_BYTES), (text && readSessionKeys(text)) || []);
 const session = { id: 'ab12', tokenId: '3f9a0c2e71d4', generation: 2, expiresAtMs: 1_800_000_000_000 };
 const first = keysAfter();
 const keys = SessionKeys.parse(first);
 const sealed = keys.seal(session, randomBytes(NONCE_BYTES));
 
-test('a session is opened by all who have the key', () => {
+test('every process with the key can open a session', () => {
   expect(SessionKeys.parse(first).open(sealed)).toEqual(session);
   expect(keys.seal(session, randomBytes(NONCE_BYTES))).not.toBe(sealed);
   expect(sealed).not.toContain(session.tokenId);
 });
 
-test('it outlives one change of the key, and not two', () => {
+test('a session survives one key rotation, but not two', () => {
   const second = keysAfter(first);
   expect(SessionKeys.parse(second).open(sealed)).toEqual(session);
   expect(SessionKeys.parse(keysAfter(second)).open(sealed)).toBeUndefined();
 });
 
-test('nothing else opens one', () => {
+test('text that the keys did not seal is rejected', () => {
   const characters = fc.constantFrom(...sealed.split(''), '.', '=');
   const changed = fc
     .tuple(fc.nat(sealed.length), fc.nat(3), fc.string({ unit: characters, maxLength: 4 }))
@@ -42,7 +42,7 @@ test('nothing else opens one', () => {
   );
 });
 
-test('no bit of it can be changed', () => {
+test('changing any bit invalidates a sealed session', () => {
   const [id = '', text = ''] = sealed.split('.');
   const bytes = Buffer.from(text, 'base64url');
   for (let bit = 0; bit < bytes.length * 8; bit++) {

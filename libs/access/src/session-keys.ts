@@ -1,10 +1,11 @@
 /**
- * Sessions of browsers, sealed so that only our gateways can read and make them: AES-256-GCM (NIST SP
- * 800-38D) with a key that all gateways share.
+ * Encrypts and authenticates ("seals") browser sessions with AES-256-GCM (NIST SP 800-38D), under keys that
+ * all gateways share. The API is synchronous, so it uses `node:crypto` rather than the asynchronous JWE of
+ * jose.
  *
- * 1. The first key seals, all of them open. A new one is put first and the newest of before stays: of two
- *    changes the second ends the sessions that began before the first.
- * 2. What was not sealed by one of the keys opens nothing.
+ * 1. The first key seals, and every key opens. A rotation keeps the previous newest key, so a session
+ *    survives one rotation and ends at the second.
+ * 2. Text that none of the keys sealed is rejected.
  *
  * Tested by session-keys.spec.ts.
  */
@@ -13,9 +14,9 @@ import { assert, Fault } from '@ringwatch/kernel';
 import { parseJson } from '@ringwatch/kernel/internal/text';
 
 export interface Session {
-  /** Of this session alone. */
+  /** Unique to this session. */
   readonly id: string;
-  /** The token that it began with, and the generation of that. */
+  /** The id and generation of the token that started the session. */
   readonly tokenId: string;
   readonly generation: number;
   /** Unix milliseconds. */
@@ -28,7 +29,7 @@ interface SessionKey {
 }
 
 export const SESSION_KEY_BYTES = 32;
-/** Random bytes that sealing takes: never the same twice. */
+/** Length of the random nonce for `seal`. A nonce must never be reused. */
 export const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 const CIPHER = 'aes-256-gcm';
@@ -38,13 +39,13 @@ const KEYS_MAX = 8;
 export class SessionKeys {
   readonly #keys: readonly SessionKey[];
 
-  /** @param keys the newest first. */
+  /** @param keys ordered newest first. */
   constructor(keys: readonly SessionKey[]) {
-    assert(keys.length > 0, 'there is a key');
+    assert(keys.length > 0, 'at least one session key is required');
     this.#keys = keys;
   }
 
-  /** As {@link sessionKeysText} writes them. @throws {Fault} `invalid_argument`. */
+  /** Parses the output of {@link formatSessionKeys}. @throws {Fault} `invalid_argument`. */
   static parse(text: string): SessionKeys {
     return new SessionKeys(readSessionKeys(text));
   }
@@ -58,12 +59,12 @@ export class SessionKeys {
     return `${keyId}.${Buffer.concat(sealed).toString('base64url')}`;
   }
 
-  /** Undefined for what none of the keys has sealed. */
+  /** Decrypts a session. Returns undefined if none of the keys sealed it. */
   open(sealed: string): Session | undefined {
     const [, keyId, text = ''] = SEALED.exec(sealed) ?? [];
     const known = this.#keys.find(({ id }) => id === keyId);
     const bytes = Buffer.from(text, 'base64url');
-    // Several texts can stand for the same bytes.
+    // Several base64url strings decode to the same bytes; only the canonical string is accepted.
     if (known === undefined || bytes.toString('base64url') !== text) return undefined;
     const decipher = createDecipheriv(CIPHER, known.key, bytes.subarray(0, NONCE_BYTES), {
       authTagLength: TAG_BYTES,
@@ -86,33 +87,39 @@ export class SessionKeys {
 }
 
 /**
- * `{"keys":[{"id":"3f9a0c2e71d4","key":"base64"}]}`, the newest first.
+ * Parses a key file, which lists the newest key first: `{"keys":[{"id":"3f9a0c2e71d4","key":"base64"}]}`.
  * @throws {Fault} `invalid_argument`.
  */
 export function readSessionKeys(text: string): readonly SessionKey[] {
-  const { keys } = parsed(text);
+  const { keys } = parseKeyFile(text);
   const isList = Array.isArray(keys) && keys.length > 0 && keys.length <= KEYS_MAX;
-  if (!isList) throw unclear(`"keys" is a list of 1 to ${KEYS_MAX}`);
+  if (!isList) throw invalid(`"keys" must be a list of 1 to ${KEYS_MAX} keys`);
   return keys.map((given: unknown, i) => {
     const { id, key } = (given ?? {}) as { readonly id?: unknown; readonly key?: unknown };
     const bytes = Buffer.from(typeof key === 'string' ? key : '', 'base64');
     if (typeof id !== 'string' || !/^[0-9a-f]{12}$/.test(id) || bytes.length !== SESSION_KEY_BYTES)
-      throw unclear(`keys[${i}] has an id of twelve hex digits, and ${SESSION_KEY_BYTES} bytes in base64`);
+      throw invalid(
+        `keys[${i}] needs an id of 12 hex digits and a key of ${SESSION_KEY_BYTES} bytes in base64`,
+      );
     return { id, key: bytes };
   });
 }
 
-/** With a new key before those that are there, of which the newest stays. */
-export function sessionKeysText(id: Uint8Array, key: Uint8Array, before: readonly SessionKey[] = []): string {
+/** Returns a key file with the new key first, followed by the newest key of `before`. */
+export function formatSessionKeys(
+  id: Uint8Array,
+  key: Uint8Array,
+  before: readonly SessionKey[] = [],
+): string {
   const keys = [{ id: Buffer.from(id).toString('hex'), key: Buffer.from(key) }, ...before.slice(0, 1)];
   const written = keys.map((one) => ({ id: one.id, key: one.key.toString('base64') }));
   return `${JSON.stringify({ keys: written }, undefined, 2)}\n`;
 }
 
-function parsed(text: string): { readonly keys?: unknown } {
+function parseKeyFile(text: string): { readonly keys?: unknown } {
   return parseJson(text, { source: 'session keys: the text', reason: 'bad_session_keys' }) ?? {};
 }
 
-function unclear(detail: string): Fault {
+function invalid(detail: string): Fault {
   return new Fault('invalid_argument', `session keys: ${detail}`, { reason: 'bad_session_keys' });
 }

@@ -11,3 +11,4 @@ export { Semaphore } from './semaphore.ts';
 export { TimeSlices } from './time-slices.ts';
 export { Slots, SharedReads } from './deprecated.ts';
 export { startWatchdog } from './watchdog.ts';
+export { TokenBucket } from './token-bucket.ts';

@@ -11,8 +11,7 @@
  *    1013.
  * 4. A rejected frame leaves the subscriptions unchanged.
  */
-import { Fault, toFault } from '@ringwatch/kernel';
-import { TokenBucket } from './token-bucket.ts';
+import { Fault, toFault, TokenBucket } from '@ringwatch/kernel';
 import type { ChannelSnapshot, ChannelUpdate, LiveChannel } from './channel.ts';
 import { Delivery } from './delivery.ts';
 import { encodeFrame, type ClientFrame, type SubscribeFrame } from './frame.ts';
@@ -58,8 +57,8 @@ export class LiveSession {
   readonly #deliveries = new Map<string, Delivery>();
   #closed = false;
   #slowSinceMs: number | undefined;
-  readonly #frames = new TokenBucket(CLIENT_FRAMES_BURST, CLIENT_FRAMES_PER_SECOND);
-  readonly #subscribes = new TokenBucket(SUBSCRIBES_BURST, SUBSCRIBES_PER_SECOND);
+  readonly #frames = new TokenBucket(CLIENT_FRAMES_PER_SECOND, 0, CLIENT_FRAMES_BURST);
+  readonly #subscribes = new TokenBucket(SUBSCRIBES_PER_SECOND, 0, SUBSCRIBES_BURST);
   #strikes = 0;
 
   /** @param refusalOf authorizes frames. By default, the viewer may send any frame. */
@@ -73,7 +72,7 @@ export class LiveSession {
   /** Handles a message from the client. */
   receive(text: string, at: SessionMoment): readonly SessionEffect[] {
     if (this.#closed) return [];
-    if (!this.#frames.take(at.monotonicMs)) return this.#rejectRateLimited();
+    if (!this.#frames.tryTake(1, at.monotonicMs)) return this.#rejectRateLimited();
     this.#strikes = 0;
     let frame: ClientFrame;
     try {
@@ -97,8 +96,8 @@ export class LiveSession {
     const known = this.#deliveries.has(frame.id);
     if (!known && this.#deliveries.size >= SUBSCRIPTIONS_MAX)
       return [errorEffect(subscriptionLimitFault(), frame.id)];
-    if (!this.#subscribes.take(nowMs))
-      return [errorEffect(subscribeRateFault(this.#subscribes.waitMs), frame.id)];
+    if (!this.#subscribes.tryTake(1, nowMs))
+      return [errorEffect(subscribeRateFault(Math.ceil(this.#subscribes.waitMs(nowMs, 1))), frame.id)];
     return [...this.#drop(frame.id), { kind: 'open', frame }];
   }
 
