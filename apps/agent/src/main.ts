@@ -15,7 +15,7 @@ import {
   startProcess,
 } from '@ringwatch/service';
 import { httpsOf, processCertificates } from '@ringwatch/tls';
-import { channelCredentials, guestCredentials } from '@ringwatch/tls/grpc';
+import { channelCredentials, tokenCredentials } from '@ringwatch/tls/grpc';
 import { Agent } from './agent.ts';
 import { agentConfig } from './config.ts';
 import { endProcess } from './end-process.ts';
@@ -49,7 +49,7 @@ await runService(service, async () => {
   const credentials =
     tokenFile === undefined
       ? channelCredentials(certificates)
-      : guestCredentials({ tokenFile, authority, clock: systemClock, logger });
+      : tokenCredentials({ tokenFile, authority, clock: systemClock, logger });
   const started = new Agent({ config, brokers: addresses.list, credentials, clock: systemClock, logger });
   agent = started;
   started.publish(metrics, readiness);

@@ -2,13 +2,13 @@ import { mkdtempSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { Authority, replaceKey, writeCertificates } from './authority.ts';
+import { Authority, rotateCaKey, writeCertificates } from './authority.ts';
 import { checkCertificates } from './certificate-set.ts';
 
 const newFolder = (): string => mkdtempSync(join(tmpdir(), 'ringwatch-tls-'));
 const DAY_MS = 86_400_000;
 
-test('an authority that is opened again issues certificates that fit', async () => {
+test('a reopened CA issues valid certificates', async () => {
   const folder = newFolder();
   const founded = await Authority.found(folder, 'prod');
   const opened = await Authority.open(folder);
@@ -18,7 +18,7 @@ test('an authority that is opened again issues certificates that fit', async () 
   expect(Math.round((set.expiresAtMs - Date.now()) / DAY_MS)).toBe(90);
 });
 
-test('there is one authority in a folder, and its key is for its owner', async () => {
+test('a folder holds one CA, whose key only its owner can read', async () => {
   const folder = newFolder();
   await Authority.found(folder, 'prod');
   await expect(Authority.found(folder, 'prod')).rejects.toThrow('[already_exists]');
@@ -27,28 +27,28 @@ test('there is one authority in a folder, and its key is for its owner', async (
   for (const name of ['ca-key.pem', 'key.pem']) expect(statSync(join(folder, name)).mode & 0o077).toBe(0);
 });
 
-test('a name that no certificate can carry is refused', async () => {
+test('an invalid member name is refused', async () => {
   await expect(Authority.found(newFolder(), 'no name')).rejects.toThrow('[invalid_argument]');
   const authority = await Authority.found(newFolder(), 'prod');
   await expect(authority.issue({ role: 'broker', name: 'a/b' })).rejects.toThrow('[invalid_argument]');
 });
 
-test('a new key takes over in three steps, and what is renewed between them fits', async () => {
+test('key rotation takes three steps, and certificates renewed between them stay valid', async () => {
   const folder = newFolder();
   const old = await Authority.found(folder, 'prod');
   const broker = { role: 'broker', name: 'b1' } as const;
   let before = await old.issue(broker);
   const said: string[] = [];
   for (let step = 0; step < 3; step++) {
-    said.push(await replaceKey(folder));
+    said.push(await rotateCaKey(folder));
     const next = await (await Authority.open(folder)).issue(broker);
-    // Processes that have renewed theirs already, and those that have not, trust each other.
+    // Processes with renewed and with previous certificates trust each other.
     for (const ca of [before.ca, next.ca])
       for (const texts of [before, next]) checkCertificates({ ...texts, ca }, Date.now());
     before = next;
   }
   expect(said).toEqual(['both are trusted', 'the new one issues', 'the old one is forgotten']);
   expect(() => checkCertificates({ ...before, ca: old.certificate }, Date.now())).toThrow(
-    'not of this authority',
+    'not issued by a trusted CA',
   );
 });

@@ -1,11 +1,11 @@
 /**
- * A small certificate authority, for clusters that have none of their own. It is a folder with `ca.pem`,
- * which every process needs, and `ca-key.pem`, which none does: keep it where no process runs.
+ * A small certificate authority (CA) for clusters that have none. It is a folder with `ca.pem`, which every
+ * process needs, and `ca-key.pem`, which no process needs: keep that key off the cluster's machines.
  *
- * 1. Certificates are for one member each, of the authority's cluster, and short-lived.
- * 2. Keys are readable for their owner only.
- * 3. A new key takes the place of the old one in steps, between which all certificates are renewed: both are
- *    trusted, the new one issues, the old one is forgotten. A step that was interrupted is taken again.
+ * 1. Each certificate is short-lived and names one member of the CA's cluster.
+ * 2. Only the owner can read key files.
+ * 3. Key rotation has three steps: trust both keys, issue with the new key, remove the old key. All
+ *    certificates must be renewed between steps. An interrupted step can be repeated.
  *
  * Tested by authority.spec.ts.
  */
@@ -35,17 +35,17 @@ import { uriOf, type TlsMember } from './tls-member.ts';
 export const DAYS_DEFAULT = 90;
 const AUTHORITY_DAYS = 3_650;
 const DAY_MS = 86_400_000;
-/** Clocks of other machines may be behind. */
-const EARLIER_MS = 3_600_000;
+/** Certificates are backdated by this much to tolerate clock skew. */
+const BACKDATE_MS = 3_600_000;
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 const KEY_NAME = 'ca-key.pem';
-/** Of the authority that is to follow. */
+/** The CA's next key, during a rotation. */
 const NEXT_KEY_NAME = 'next-key.pem';
 const SUBJECT = 'CN=';
 
-/** Whom to certify. */
+/** The subject of a certificate request. */
 export interface Applicant extends Omit<TlsMember, 'cluster'> {
-  /** Host names and IP addresses by which browsers and other clients of HTTPS reach it. */
+  /** Host names and IP addresses that HTTPS clients use to reach the process. */
   readonly addresses?: readonly string[];
 }
 
@@ -54,24 +54,26 @@ interface Lifetime {
   readonly notAfter: Date;
 }
 
-/** What a step of {@link replaceKey} has come to. */
+/** The state after a step of {@link rotateCaKey}: both CAs trusted, new CA issuing, or old CA removed. */
 export type ReplaceStep = 'both are trusted' | 'the new one issues' | 'the old one is forgotten';
 
 export class Authority {
   private constructor(
-    /** PEM; of several the one that issues has {@link key}. */
+    /** The trusted CA certificates, PEM. The issuing certificate is the one that matches {@link key}. */
     readonly certificate: string,
     private readonly issuer: X509Certificate,
     private readonly key: webcrypto.CryptoKey,
   ) {}
 
-  /** Makes one in `folder`. @throws {Fault} `already_exists` where one is. */
+  /** Creates a CA in `folder`. @throws {Fault} `already_exists` if the folder has one. */
   static async found(folder: string, cluster: string): Promise<Authority> {
-    // A folder with the certificate of a process has `ca.pem`, too.
-    const taken = [KEY_NAME, CERTIFICATE_FILES.ca].find((name) => existsSync(join(folder, name)));
-    if (taken !== undefined)
-      throw new Fault('already_exists', `${folder} has ${taken} already`, { reason: 'authority_exists' });
-    // Refuses a name that no certificate of its members could carry.
+    // A process's certificate folder also has a `ca.pem`, which must not be overwritten.
+    const existing = [KEY_NAME, CERTIFICATE_FILES.ca].find((name) => existsSync(join(folder, name)));
+    if (existing !== undefined)
+      throw new Fault('already_exists', `cannot create a CA: ${folder} already contains ${existing}`, {
+        reason: 'authority_exists',
+      });
+    // Validates the cluster name before anything is written.
     uriOf({ cluster, role: 'operator', name: 'ca' });
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     const { key, certificate } = await selfSigned(cluster);
@@ -80,18 +82,18 @@ export class Authority {
     return Authority.open(folder);
   }
 
-  /** @throws {Fault} `not_found` when there is none in `folder`. */
+  /** Opens an existing CA. @throws {Fault} `not_found` if `folder` has none. */
   static async open(folder: string): Promise<Authority> {
     const [certificate, key] = [CERTIFICATE_FILES.ca, KEY_NAME].map((name) => {
       const path = join(folder, name);
       if (existsSync(path)) return readFileSync(path, 'utf8');
-      throw new Fault('not_found', `no authority in ${folder}: ${name} is not there`, {
+      throw new Fault('not_found', `no CA in ${folder}: ${name} is missing`, {
         reason: 'no_authority',
       });
     }) as [string, string];
     const issuer = issuerWith(key, certificate);
     if (issuer === undefined)
-      throw new Fault('data_loss', `${KEY_NAME} in ${folder} is not the key of ca.pem`, {
+      throw new Fault('data_loss', `${KEY_NAME} in ${folder} does not match any certificate in ca.pem`, {
         reason: 'other_key',
       });
     const bytes = createPrivateKey(key).export({ type: 'pkcs8', format: 'der' });
@@ -99,17 +101,17 @@ export class Authority {
     return new Authority(certificate, new X509Certificate(issuer), signingKey);
   }
 
-  /** The cluster whose members it names. */
+  /** The cluster for which this CA issues certificates. */
   get cluster(): string {
     return this.issuer.subject.slice(SUBJECT.length);
   }
 
-  /** A certificate with a new key. @throws {Fault} `invalid_argument` for a name that none can carry. */
+  /** Issues a certificate with a new key. @throws {Fault} `invalid_argument` for an invalid name. */
   async issue({ addresses = [], ...member }: Applicant, days = DAYS_DEFAULT): Promise<CertificateTexts> {
     const uri = uriOf({ ...member, cluster: this.cluster });
     const { notAfter } = lifetime(days);
     if (notAfter > this.issuer.notAfter) {
-      const detail = `the authority ends before that, on ${this.issuer.notAfter.toISOString()}`;
+      const detail = `the CA expires before the certificate, on ${this.issuer.notAfter.toISOString()}`;
       throw new Fault('invalid_argument', detail, { reason: 'authority_ends' });
     }
     const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
@@ -125,7 +127,7 @@ export class Authority {
         new BasicConstraintsExtension(false),
         new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
         new ExtendedKeyUsageExtension([ExtendedKeyUsage.serverAuth, ExtendedKeyUsage.clientAuth]),
-        new SubjectAlternativeNameExtension([{ type: 'url', value: uri }, ...addresses.map(nameOf)]),
+        new SubjectAlternativeNameExtension([{ type: 'url', value: uri }, ...addresses.map(toAltName)]),
         await AuthorityKeyIdentifierExtension.create(this.issuer.publicKey),
       ],
     });
@@ -134,8 +136,8 @@ export class Authority {
   }
 }
 
-/** Takes the next step towards a new key. After each every certificate has to be renewed. */
-export async function replaceKey(folder: string): Promise<ReplaceStep> {
+/** Performs the next step of a CA key rotation. Renew every certificate after each step. */
+export async function rotateCaKey(folder: string): Promise<ReplaceStep> {
   const { cluster, certificate } = await Authority.open(folder);
   const [caPath, keyPath, nextPath] = [CERTIFICATE_FILES.ca, KEY_NAME, NEXT_KEY_NAME].map((name) =>
     join(folder, name),
@@ -154,11 +156,11 @@ export async function replaceKey(folder: string): Promise<ReplaceStep> {
   return 'both are trusted';
 }
 
-/** Writes what a process takes by `--certificates`; one that runs takes it within seconds. */
+/** Writes a folder for `--certificates`. A running process reloads it within seconds. */
 export async function writeCertificates(folder: string, texts: CertificateTexts): Promise<void> {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
-  for (const [what, name] of Object.entries(CERTIFICATE_FILES))
-    await replaceFile(join(folder, name), texts[what as keyof CertificateTexts]);
+  for (const [kind, name] of Object.entries(CERTIFICATE_FILES))
+    await replaceFile(join(folder, name), texts[kind as keyof CertificateTexts]);
 }
 
 async function selfSigned(cluster: string): Promise<Pick<CertificateTexts, 'key' | 'certificate'>> {
@@ -178,7 +180,7 @@ async function selfSigned(cluster: string): Promise<Pick<CertificateTexts, 'key'
   return { key: await pemOf(keys.privateKey), certificate: `${certificate.toString('pem')}\n` };
 }
 
-/** The one of `certificates` that has this key, PEM. */
+/** Returns the certificate in the PEM bundle `certificates` that matches the private key. */
 function issuerWith(key: string, certificates: string): string | undefined {
   const own = createPrivateKey(key);
   return readPem(certificates).find((text) => new NodeCertificate(text).checkPrivateKey(own));
@@ -186,17 +188,19 @@ function issuerWith(key: string, certificates: string): string | undefined {
 
 function lifetime(days: number): Lifetime {
   const nowMs = Date.now();
-  return { notBefore: new Date(nowMs - EARLIER_MS), notAfter: new Date(nowMs + days * DAY_MS) };
+  return { notBefore: new Date(nowMs - BACKDATE_MS), notAfter: new Date(nowMs + days * DAY_MS) };
 }
 
-/** @throws {Fault} `invalid_argument` for what is neither a host name nor an address. */
-function nameOf(value: string): { readonly type: 'dns' | 'ip'; readonly value: string } {
+/** @throws {Fault} `invalid_argument` unless `value` is a host name or an IP address. */
+function toAltName(value: string): { readonly type: 'dns' | 'ip'; readonly value: string } {
   if (isIP(value) !== 0) return { type: 'ip', value };
   if (/^(\*\.)?[A-Za-z0-9-]+(\.[A-Za-z0-9-]+)*$/.test(value)) return { type: 'dns', value };
-  throw new Fault('invalid_argument', `${JSON.stringify(value)} is no host name`, { reason: 'bad_address' });
+  throw new Fault('invalid_argument', `${JSON.stringify(value)} is not a host name or IP address`, {
+    reason: 'bad_address',
+  });
 }
 
-/** Positive, as X.509 wants it. */
+/** Returns a random serial number. X.509 requires it to be positive. */
 function serialNumber(): string {
   const bytes = randomBytes(16);
   bytes[0] = ((bytes[0] as number) & 0x7f) | 1;
@@ -208,3 +212,6 @@ async function pemOf(key: webcrypto.CryptoKey): Promise<string> {
   const lines = bytes.toString('base64').match(/.{1,64}/g) as string[];
   return `-----BEGIN PRIVATE KEY-----\n${lines.join('\n')}\n-----END PRIVATE KEY-----\n`;
 }
+
+/** @deprecated Use {@link rotateCaKey}. */
+export const replaceKey = rotateCaKey;

@@ -63,7 +63,7 @@ function buildChain(
     last = issuer;
   }
   const remedy = 'put its root CA in ca.pem and any intermediates after it in certificate.pem';
-  throw unusable(`the certificate is not of this authority: ${remedy}`);
+  throw unusable(`the certificate was not issued by a trusted CA: ${remedy}`);
 }
 
 /** A CA that was renewed with the same key has several certificates; the valid one that expires last wins. */

@@ -1,9 +1,9 @@
 /**
- * The three texts that a process needs for TLS, checked as a whole: what does not fit together is not used.
+ * Validates a process's CA bundle, certificate and private key as a set. An inconsistent set is refused.
  *
- * 1. The key is that of the certificate, and the certificate chains to a root CA in `ca`.
- * 2. All of them are valid now, and will do for both ends of a connection. The certificate names a member.
- * 3. What TLS itself does not take is not taken here.
+ * 1. The key matches the certificate, and the certificate chains to a root CA in `ca`.
+ * 2. The chain is currently valid for both server and client use, and the certificate names a member.
+ * 3. The TLS library accepts the set.
  *
  * Tested by certificates.spec.ts.
  */
@@ -15,17 +15,17 @@ import { addressesIn, memberIn, type TlsMember } from './tls-member.ts';
 
 /** PEM. */
 export interface CertificateTexts {
-  /** Authorities that are trusted; several while one replaces another. */
+  /** The trusted CAs. There are several during a CA rotation. */
   readonly ca: string;
-  /** That of the process, then those between it and an authority. */
+  /** The process's certificate, followed by any intermediate CAs. */
   readonly certificate: string;
   readonly key: string;
 }
 
 export interface CertificateSet {
-  /** Whom the certificate names. */
+  /** The member that the certificate identifies. */
   readonly member: TlsMember;
-  /** Names and addresses for clients of HTTPS. */
+  /** Host names and IP addresses for HTTPS clients. */
   readonly addresses: readonly string[];
   /** The earliest expiry in the chain, root included: Unix milliseconds. */
   readonly expiresAtMs: number;
@@ -35,7 +35,7 @@ export interface CertificateSet {
     readonly cert: string;
     readonly key: string;
     readonly minVersion: 'TLSv1.3';
-    /** No tickets: a session is then resumed from a cache only, and Node keeps none. */
+    /** Disables session tickets. Node keeps no session cache either, so sessions are never resumed. */
     readonly secureOptions: number;
   };
 }
@@ -44,21 +44,24 @@ const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 const CURVES = new Set(['prime256v1', 'secp384r1', 'secp521r1']);
 const RSA_BITS_MIN = 2_048;
 
-/** @throws {Fault} `failed_precondition`, reason `certificate_unusable`, with what is wrong. */
+/** @throws {Fault} `failed_precondition`, reason `certificate_unusable`, naming the problem. */
 export function checkCertificates({ ca, certificate, key }: CertificateTexts, nowMs: number): CertificateSet {
-  const authorities = read('the authority', ca);
-  const [own, ...between] = read('the certificate', certificate) as [X509Certificate, ...X509Certificate[]];
+  const authorities = read('the CA certificate', ca);
+  const [own, ...intermediates] = read('the certificate', certificate) as [
+    X509Certificate,
+    ...X509Certificate[],
+  ];
   const member = memberIn(own.subjectAltName);
-  if (member === undefined) throw unusable('the certificate names no member of a cluster');
-  if (!isKeyOf(key, own)) throw unusable('the key is not that of the certificate');
+  if (member === undefined) throw unusable('the certificate has no single ringwatch:// member URI');
+  if (!isKeyOf(key, own)) throw unusable('the key does not match the certificate');
   checkKeyType(own);
-  const chain = verifyChain(own, between, authorities, nowMs);
+  const chain = verifyChain(own, intermediates, authorities, nowMs);
   const secureOptions = constants.SSL_OP_NO_TICKET;
   const context = { ca, cert: certificate, key, minVersion: 'TLSv1.3', secureOptions } as const;
   try {
     createSecureContext(context);
   } catch (error) {
-    throw unusable(`TLS does not take them: ${toFault(error).detail}`);
+    throw unusable(`the TLS library rejects the files: ${toFault(error).detail}`);
   }
   const addresses = addressesIn(own.subjectAltName);
   return {
@@ -76,21 +79,22 @@ function checkKeyType({ publicKey }: X509Certificate): void {
     type === 'ed25519' ||
     (type === 'ec' && CURVES.has(details.namedCurve ?? '')) ||
     (type?.startsWith('rsa') === true && (details.modulusLength ?? 0) >= RSA_BITS_MIN);
-  if (!isStrong) throw unusable('TLS 1.3 does not take such a key');
+  if (!isStrong)
+    throw unusable('unsupported key type: use Ed25519, P-256, P-384, P-521, or RSA of 2048 bits or more');
 }
 
-/** The certificates in a text, one by one. */
+/** Splits a PEM bundle into its certificates. */
 export function readPem(pem: string): readonly string[] {
   return pem.match(CERTIFICATE) ?? [];
 }
 
-function read(what: string, pem: string): X509Certificate[] {
+function read(label: string, pem: string): X509Certificate[] {
   const texts = readPem(pem);
-  if (texts.length === 0) throw unusable(`${what} is not there`);
+  if (texts.length === 0) throw unusable(`${label} is missing: expected a PEM block`);
   try {
     return texts.map((text) => new X509Certificate(text));
   } catch (error) {
-    throw unusable(`${what} cannot be read: ${toFault(error).detail}`);
+    throw unusable(`${label} cannot be read: ${toFault(error).detail}`);
   }
 }
 

@@ -21,7 +21,7 @@ async function opened(): Promise<{
   readonly certificates: Certificates;
   readonly clock: FakeClock;
   readonly logger: MemoryLogger;
-  /** Lets it read the files again. */
+  /** Advances the clock until the files are reloaded. */
   readonly look: () => Promise<void>;
 }> {
   const folder = newFolder();
@@ -31,13 +31,13 @@ async function opened(): Promise<{
   const certificates = Certificates.open(folder, { clock, logger });
   const look = async (): Promise<void> => {
     await clock.advance(1_000);
-    // The files are read meanwhile.
+    // The reload runs in the background.
     await expect.poll(() => clock.pending, { interval: 1 }).toBeGreaterThan(0);
   };
   return { certificates, clock, logger, look };
 }
 
-test('files that are replaced one by one are taken when all fit, and not before', async () => {
+test('files that are replaced one by one are loaded only when all of them match', async () => {
   const { certificates, logger, look } = await opened();
   const before = certificates.current;
   const renewed: string[] = [];
@@ -48,7 +48,7 @@ test('files that are replaced one by one are taken when all fit, and not before'
   expect(certificates.current).toBe(before);
   expect(certificates.problem).toBeUndefined();
   await look();
-  expect(certificates.problem).toContain('the key is not that of the certificate');
+  expect(certificates.problem).toContain('the key does not match the certificate');
   expect(logger.lines.map(({ message }) => message)).toEqual(['changed files are not used']);
   writeFileSync(join(certificates.folder, 'key.pem'), next.key);
   await look();
@@ -61,18 +61,18 @@ const unusable: readonly [
   string,
   (texts: CertificateTexts) => Partial<CertificateTexts> | Promise<CertificateTexts>,
 ][] = [
-  ['the certificate is not there', () => ({ certificate: '' })],
+  ['the certificate is missing', () => ({ certificate: '' })],
   [
     'the certificate cannot be read',
     ({ certificate }) => ({ certificate: certificate.replace(/MII\w/, 'AAAA') }),
   ],
   ['the key cannot be read', () => ({ key: 'no key' })],
-  ['the certificate is not of this authority', () => ({ ca: other.certificate })],
+  ['the certificate was not issued by a trusted CA', () => ({ ca: other.certificate })],
   ['the certificate expired on', () => authority.issue(b1, -1 / 48)],
   ['ringwatch://prod/broker/b2', () => authority.issue({ role: 'broker', name: 'b2' })],
 ];
 
-test.each(unusable)('the last ones stay in use when %s', async (why, change) => {
+test.each(unusable)('the previous files stay in use when %s', async (why, change) => {
   const { certificates, look } = await opened();
   const before = certificates.current;
   await writeCertificates(certificates.folder, {
@@ -86,7 +86,7 @@ test.each(unusable)('the last ones stay in use when %s', async (why, change) => 
   certificates.close();
 });
 
-test('a file that is missing is named, at the start and later', async () => {
+test('a missing file is named, both at startup and on reload', async () => {
   const { certificates, look, clock } = await opened();
   rmSync(join(certificates.folder, 'key.pem'));
   await look();
@@ -96,7 +96,7 @@ test('a file that is missing is named, at the start and later', async () => {
   certificates.close();
 });
 
-test('while one authority replaces another, certificates of both are taken', async () => {
+test('certificates of both CAs are accepted during a CA rotation', async () => {
   const { certificates, look } = await opened();
   const ca = `${authority.certificate}${other.certificate}`;
   await writeCertificates(certificates.folder, { ...(await authority.issue(b1)), ca });

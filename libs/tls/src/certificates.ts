@@ -1,9 +1,9 @@
 /**
- * The certificate of a process, from a folder with `ca.pem`, `certificate.pem` and `key.pem`, renewed by
- * writing these files: see {@link FollowedFiles}.
+ * A process's certificates, loaded from a folder with `ca.pem`, `certificate.pem` and `key.pem`. To renew
+ * them, overwrite the files; {@link FollowedFiles} reloads them.
  *
- * 1. The three are taken together, and only if they fit.
- * 2. A process keeps its name and cluster: a certificate of another member is not taken.
+ * 1. The three files are loaded together, and only if they are consistent.
+ * 2. A process keeps its identity: a renewed certificate for another member is refused.
  *
  * Tested by certificates.spec.ts.
  */
@@ -14,18 +14,18 @@ import { checkCertificates, type CertificateSet } from './certificate-set.ts';
 import { uriOf } from './tls-member.ts';
 
 export const CERTIFICATE_FILES = { ca: 'ca.pem', certificate: 'certificate.pem', key: 'key.pem' } as const;
-/** A stranger may come again and again: all are counted, and each reason is logged once in this time. */
+/** A refused peer may retry often. Every refusal is counted, but each reason is logged once per interval. */
 const REFUSAL_EVERY_MS = 10_000;
-/** Reasons that are logged in that time; more are only counted. */
+/** Maximum distinct reasons logged per interval. Further reasons are only counted. */
 const REASONS_MAX = 8;
 
 export interface CertificatesOptions {
   readonly clock: Clock;
   /** Default: silent. */
   readonly logger?: Logger;
-  /** For programs that end soon: the files are not read again. */
+  /** Disables reloading, for short-lived programs. */
   readonly readsOnce?: boolean;
-  /** Told of those who are refused, in the place of the log: where another thread counts them. */
+  /** Receives refusals in place of the counter and the log, so that another thread can count them. */
   readonly onRefused?: (why: string, what: object) => void;
 }
 
@@ -34,7 +34,7 @@ export class Certificates {
   readonly #options: CertificatesOptions;
   readonly #files: FollowedFiles<CertificateSet>;
   #refusals = 0;
-  /** The reasons that were logged since `#loggedSinceMs`. */
+  /** The reasons logged since `#loggedSinceMs`. */
   readonly #logged = new Set<string>();
   #loggedSinceMs = Number.NEGATIVE_INFINITY;
 
@@ -49,7 +49,7 @@ export class Certificates {
     });
   }
 
-  /** @throws {Fault} `failed_precondition` when the files are not there, or do not fit. */
+  /** @throws {Fault} `failed_precondition` if the files are missing or inconsistent. */
   static open(folder: string, options: CertificatesOptions): Certificates {
     try {
       return new Certificates(folder, options);
@@ -59,27 +59,27 @@ export class Certificates {
     }
   }
 
-  /** What is in use. */
+  /** The certificate set in use. */
   get current(): CertificateSet {
     return this.#files.current;
   }
 
-  /** Why what lies in the folder now is not in use; undefined when it is. */
+  /** The reason why the folder's current files were refused, or undefined if they are in use. */
   get problem(): string | undefined {
     return this.#files.problem;
   }
 
-  /** By the clock that certificates are held to, Unix milliseconds. */
+  /** The time against which certificates are validated, Unix milliseconds. */
   nowMs(): number {
     return this.#options.clock.nowMs();
   }
 
-  /** Connections and calls that this process refused because of the certificate at the other end. */
+  /** Number of connections and calls refused because of the peer's certificate. */
   get refusals(): number {
     return this.#refusals;
   }
 
-  /** Counts one. @param what of the connection helps to find who it was. */
+  /** Records a refusal. @param what log fields that identify the peer. */
   refused(why: string, what: object): void {
     const { clock, logger = silentLogger, onRefused } = this.#options;
     if (onRefused !== undefined) return onRefused(why, what);
@@ -90,10 +90,10 @@ export class Certificates {
     }
     if (this.#logged.has(why) || this.#logged.size >= REASONS_MAX) return;
     this.#logged.add(why);
-    logger.warn({ ...what, why, refusals: this.#refusals }, 'refused a process by its certificate');
+    logger.warn({ ...what, why, refusals: this.#refusals }, 'refused a peer because of its certificate');
   }
 
-  /** Calls `listener` with every renewed set. @returns how to stop. */
+  /** Calls `listener` after each renewal. @returns a function that unsubscribes. */
   onRenewed(listener: (set: CertificateSet) => void): () => void {
     return this.#files.onChanged(listener);
   }
@@ -106,7 +106,7 @@ export class Certificates {
     const [ca = '', certificate = '', key = ''] = texts;
     const set = checkCertificates({ ca, certificate, key }, this.#options.clock.nowMs());
     if (before === undefined || uriOf(set.member) === uriOf(before.member)) return set;
-    const detail = `it is of ${uriOf(set.member)}, and this is ${uriOf(before.member)}`;
+    const detail = `the certificate is for ${uriOf(set.member)}, but this process is ${uriOf(before.member)}`;
     throw new Fault('failed_precondition', detail, { reason: 'certificate_of_another_member' });
   }
 }

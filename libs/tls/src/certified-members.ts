@@ -1,4 +1,4 @@
-/** Members of a cluster with certificates, for tests: each has a folder of its own. */
+/** Creates CAs and member certificates for tests, each in its own temporary folder. */
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -31,7 +31,7 @@ export async function memberOf(authority: Authority, role: Role, name = 'm1'): P
   return certificates;
 }
 
-/** Call it at the end: they read their files each second. */
+/** Stops the file polling of all members. Call it after the tests. */
 export function closeMembers(): void {
   for (const certificates of opened.splice(0)) certificates.close();
 }

@@ -1,6 +1,6 @@
 /**
- * Mutual TLS for gRPC. Renewed certificates are used from the next connection on, at both ends. A server may
- * let guests in: clients that show no certificate, and are known by something else.
+ * Mutual TLS for gRPC. Clients and servers use renewed certificates from the next connection on. A server may
+ * also accept token clients (`guests` in the options), which present a token instead of a certificate.
  *
  * Tested by libs/tls/src/mutual-tls-grpc.spec.ts.
  */
@@ -18,25 +18,31 @@ import {
 import { TIMER_MAX_MS, type Clock, type Logger } from '@ringwatch/kernel';
 import { FollowedFiles } from '@ringwatch/kernel/system';
 import type { Certificates } from './certificates.ts';
-import { certifiedUntil, clientOptions, watchHandshakes, serverOptions, strangerIn } from './mutual-tls.ts';
+import {
+  certifiedUntil,
+  clientOptions,
+  watchHandshakes,
+  serverOptions,
+  certificateRefusal,
+} from './mutual-tls.ts';
 import { memberIn, ROLES, type Role } from './tls-member.ts';
-import { WaitingGuests } from './waiting-guests.ts';
+import { PendingConnections } from './pending-connections.ts';
 
-/** Roles that may call a method, `/ringwatch.v1.PeerService/Forward`. */
+/** Returns the roles that may call a method, such as `/ringwatch.v1.PeerService/Forward`. */
 export type RolesOf = (path: string) => readonly Role[];
 
 type Connector = ReturnType<ChannelCredentials['_createSecureConnector']>;
 
 export interface GrpcCallers {
-  /** Which members of the cluster may call what; default: all of them everything. */
+  /** The roles allowed for each method. Default: every member may call every method. */
   readonly rolesOf?: RolesOf;
-  /** Decides about calls of guests; default: there are none. */
+  /** Authorizes calls from clients without a certificate. Default: such clients are refused. */
   readonly guests?: ServerInterceptor | undefined;
-  /** Told of each guest, by its address, whether a call was let in. */
-  readonly waiting?: Pick<WaitingGuests, 'letIn' | 'refuse'>;
+  /** Notified, by peer address, when a token client's call is accepted or refused. */
+  readonly waiting?: Pick<PendingConnections, 'letIn' | 'refuse'>;
 }
 
-/** For a server that members of the cluster may call, each by its role; plain ones without certificates. */
+/** Returns server credentials that authorize members by role, or plaintext ones without `certificates`. */
 export function serverCredentials(
   certificates: Certificates | undefined,
   callers: GrpcCallers = {},
@@ -46,16 +52,16 @@ export function serverCredentials(
     : new MutualServerCredentials(certificates, callers);
 }
 
-/** What a gRPC listener needs: {@link serverCredentials}, and to be watched. */
+/** Returns a listener's {@link serverCredentials} and a hook that guards its TLS connections. */
 export function guardedGrpc(certificates: Certificates | undefined, callers?: GrpcCallers) {
-  const waiting = new WaitingGuests();
+  const waiting = new PendingConnections();
   return {
     credentials: serverCredentials(certificates, { ...callers, waiting }),
     onSecureServer: (server: Server): void => {
       if (certificates === undefined) return;
       server.prependListener('secureConnection', (socket: TLSSocket) => {
-        if (socket.authorized) endWithCertificate(socket, certificates);
-        else if (showsCertificate(socket)) endStranger(socket, certificates);
+        if (socket.authorized) closeAtCertificateExpiry(socket, certificates);
+        else if (hasPeerCertificate(socket)) rejectPeer(socket, certificates);
         else waiting.enter(socket);
       });
       watchHandshakes(server, certificates);
@@ -63,52 +69,60 @@ export function guardedGrpc(certificates: Certificates | undefined, callers?: Gr
   };
 }
 
-/** Open streams would outlive it. If it is renewed in time, the connection is replaced by its age before. */
-function endWithCertificate(socket: TLSSocket, certificates: Certificates): void {
+/**
+ * Closes the connection when the peer's certificate expires, because open streams would outlive it. After a
+ * timely renewal, the maximum connection age replaces the connection first.
+ */
+function closeAtCertificateExpiry(socket: TLSSocket, certificates: Certificates): void {
   const leftMs = certifiedUntil(socket) - certificates.nowMs();
   if (leftMs > TIMER_MAX_MS) return;
   const timer = setTimeout(() => socket.destroy(), leftMs).unref();
   socket.once('close', () => clearTimeout(timer));
 }
 
-/** Guests show none. Node has an empty one of them, and none of a connection that has ended. */
-function showsCertificate(socket: TLSSocket): boolean {
+/** Node returns an empty object if the peer sent no certificate, and null once the socket has closed. */
+function hasPeerCertificate(socket: TLSSocket): boolean {
   return Object.keys(socket.getPeerCertificate() ?? {}).length > 0;
 }
 
-function endStranger(socket: TLSSocket, certificates: Certificates): void {
-  const why = `its certificate is refused: ${String(socket.authorizationError)}`;
+function rejectPeer(socket: TLSSocket, certificates: Certificates): void {
+  const why = `the peer certificate was rejected: ${String(socket.authorizationError)}`;
   certificates.refused(why, { address: socket.remoteAddress });
   socket.destroy();
 }
 
-/** For a client of brokers, or of other processes of the cluster; plain ones without certificates. */
+/** Returns client credentials for members with one of `roles`, or plaintext ones without `certificates`. */
 export function channelCredentials(
   certificates: Certificates | undefined,
   roles: readonly Role[] = ['broker'],
 ): ChannelCredentials {
   return certificates === undefined
     ? ChannelCredentials.createInsecure()
-    : new CurrentChannelCredentials(() => clientOptions(certificates, { roles }));
+    : new ReloadingChannelCredentials(() => clientOptions(certificates, { roles }));
 }
 
-/** How a client connects that has no certificate. */
-export interface GuestOptions {
-  /** File with its token. */
+/** Options of a client that authenticates with a token instead of a certificate. */
+export interface TokenClientOptions {
+  /** Path of the file that holds the token. */
   readonly tokenFile: string;
-  /** File with the authorities that certificates of brokers are of, PEM; default: those of the system. */
+  /** Path of the PEM file with the CAs that sign broker certificates. Default: the system's CAs. */
   readonly authority?: string | undefined;
   readonly clock: Clock;
   readonly logger?: Logger;
-  /** For a program that ends soon. */
+  /** Disables reloading, for short-lived programs. */
   readonly readsOnce?: boolean;
 }
 
 /**
- * For a guest: brokers know it by its token, and it knows them by the names in their certificates. The files
- * are read again when they change. @throws what reading them throws.
+ * Returns credentials that send a token and verify the broker's certificate by host name. The token and CA
+ * files are reloaded when they change.
+ * @throws if a file cannot be read.
  */
-export function guestCredentials({ tokenFile, authority, ...options }: GuestOptions): ChannelCredentials {
+export function tokenCredentials({
+  tokenFile,
+  authority,
+  ...options
+}: TokenClientOptions): ChannelCredentials {
   const paths = [tokenFile, ...(authority === undefined ? [] : [authority])];
   const parse = ([token = '', ca]: readonly string[]) => ({ token: token.trim(), ca });
   const files = new FollowedFiles({ paths, parse, ...options });
@@ -117,9 +131,9 @@ export function guestCredentials({ tokenFile, authority, ...options }: GuestOpti
     metadata.set('authorization', `Bearer ${files.current.token}`);
     answer(null, metadata);
   });
-  return new CurrentChannelCredentials((host) => {
+  return new ReloadingChannelCredentials((host) => {
     const { ca } = files.current;
-    // An address is no name that TLS could ask for.
+    // SNI does not allow IP addresses.
     const server = isIP(host) === 0 ? { host, servername: host } : { host };
     return {
       ...server,
@@ -137,7 +151,7 @@ class MutualServerCredentials extends ServerCredentials {
     const rejectUnauthorized = callers.guests === undefined;
     super({ requestCert, handshakeTimeout, rejectUnauthorized }, certificates.current.context);
     certificates.onRenewed(({ context }) => this.updateSecureContextOptions(context));
-    this.#interceptors = [admitting(certificates, callers)];
+    this.#interceptors = [authorizeCalls(certificates, callers)];
   }
 
   override _getInterceptors(): ServerInterceptor[] {
@@ -149,8 +163,8 @@ class MutualServerCredentials extends ServerCredentials {
   }
 }
 
-/** Connects with what is true at that moment: certificates and tokens change while a client lives. */
-class CurrentChannelCredentials extends ChannelCredentials {
+/** Reads its options at each connection, because certificates and tokens change during a client's life. */
+class ReloadingChannelCredentials extends ChannelCredentials {
   constructor(
     private readonly optionsFor: (host: string) => ConnectionOptions,
     private readonly ownCalls = CallCredentials.createEmpty(),
@@ -183,7 +197,7 @@ class CurrentChannelCredentials extends ChannelCredentials {
   #secure(socket: Socket, host: string): Promise<Socket> {
     const secured = connect({ socket, ALPNProtocols: ['h2'], ...this.optionsFor(host) });
     return new Promise((resolve, reject) => {
-      const ended = (): void => reject(new Error('the connection was closed before it was secure'));
+      const ended = (): void => reject(new Error('the connection closed during the TLS handshake'));
       secured.once('error', reject).once('close', ended);
       secured.once('secureConnect', () => {
         secured.off('error', reject).off('close', ended);
@@ -193,51 +207,60 @@ class CurrentChannelCredentials extends ChannelCredentials {
   }
 }
 
-/** Ends calls of strangers, and of members whose role may not make them, before a message is read. */
-function admitting(
+/** Rejects calls from unauthorized peers and from members with the wrong role, before reading a message. */
+function authorizeCalls(
   certificates: Certificates,
   { rolesOf = () => ROLES, guests, waiting }: GrpcCallers,
 ): ServerInterceptor {
   const { member: own } = certificates.current;
   return (method, call) => {
     const { path } = method;
-    // Undefined unless TLS has found it to be of the authority.
-    const shown = call.getAuthContext().sslPeerCertificate;
-    if (shown === undefined && guests !== undefined) return askGuest(method, call, guests, waiting);
-    const caller = memberIn(shown?.subjectaltname);
-    const details = strangerIn(shown ?? {}, certificates, { roles: rolesOf(path) });
+    // Undefined unless TLS has verified the certificate against the CA.
+    const peerCertificate = call.getAuthContext().sslPeerCertificate;
+    if (peerCertificate === undefined && guests !== undefined)
+      return authorizeTokenClient(method, call, guests, waiting);
+    const caller = memberIn(peerCertificate?.subjectaltname);
+    const details = certificateRefusal(peerCertificate ?? {}, certificates, { roles: rolesOf(path) });
     if (details === undefined) return new ServerInterceptingCall(call);
     certificates.refused(details, { path, address: call.getPeer() });
     const code = caller?.cluster === own.cluster ? status.PERMISSION_DENIED : status.UNAUTHENTICATED;
-    // The call is not handed on, so no handler hears of it.
+    // The call is not forwarded, so no handler runs.
     return new ServerInterceptingCall(call, {
       start: () => call.sendStatus({ code, details: `${path}: ${details}` }),
     });
   };
 }
 
-/** Has `guests` decide, and tells `waiting`: a call that is let in has its metadata handed on. */
-function askGuest(
+/**
+ * Lets `guests` authorize the call and reports the outcome to `waiting`. The call counts as accepted when the
+ * interceptor forwards its metadata.
+ */
+function authorizeTokenClient(
   method: Parameters<ServerInterceptor>[0],
   call: Parameters<ServerInterceptor>[1],
   guests: ServerInterceptor,
   waiting: GrpcCallers['waiting'],
 ): ServerInterceptingCall {
-  let isLetIn = false;
-  const answered = new ServerInterceptingCall(call, {
-    sendStatus: (said, next) => {
-      next(said);
-      if (!isLetIn) waiting?.refuse(call.getPeer());
+  let isAccepted = false;
+  const observed = new ServerInterceptingCall(call, {
+    sendStatus: (callStatus, next) => {
+      next(callStatus);
+      if (!isAccepted) waiting?.refuse(call.getPeer());
     },
   });
-  return new ServerInterceptingCall(guests(method, answered), {
+  return new ServerInterceptingCall(guests(method, observed), {
     start: (next) =>
       next({
-        onReceiveMetadata: (metadata, handOn) => {
-          isLetIn = true;
+        onReceiveMetadata: (metadata, forward) => {
+          isAccepted = true;
           waiting?.letIn(call.getPeer());
-          handOn(metadata);
+          forward(metadata);
         },
       }),
   });
 }
+
+/** @deprecated Use {@link tokenCredentials}. */
+export const guestCredentials = tokenCredentials;
+/** @deprecated Use {@link TokenClientOptions}. */
+export type GuestOptions = TokenClientOptions;

@@ -6,10 +6,10 @@ export {
   guardServer,
   memberAt,
   serverOptions,
-  strangerAt,
-  strangerIn,
+  peerRefusal,
+  certificateRefusal,
   watchHandshakes,
-  type Expected,
+  type ExpectedPeer,
 } from './mutual-tls.ts';
 export {
   httpsOf,
@@ -18,3 +18,4 @@ export {
   type HttpsOptions,
 } from './process-certificates.ts';
 export { addressesIn, memberIn, ROLES, uriOf, type Role, type TlsMember } from './tls-member.ts';
+export { strangerAt, strangerIn, type Expected } from './deprecated.ts';

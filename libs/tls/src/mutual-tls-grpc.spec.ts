@@ -57,18 +57,18 @@ async function call(credentials: ChannelCredentials, path = '/s/echo'): Promise<
   return answer.finally(() => client.close());
 }
 
-test('a member calls what its role may, and no handler hears of the rest', async () => {
+test('a member may call only the methods of its role, and other calls reach no handler', async () => {
   const agent = await memberOf(authority, 'agent', 'a1');
   expect(await call(channelCredentials(agent))).toBe('hello');
   const before = handled;
   expect(await call(channelCredentials(agent), '/s/inner')).toBe(
-    '7: /s/inner: it is agent a1 of prod, not broker',
+    '7: /s/inner: the peer is agent a1 of prod, not broker',
   );
   expect(handled).toBe(before);
   expect(await call(channelCredentials(broker), '/s/inner')).toBe('hello');
 });
 
-test('strangers are not let in, and no server of another role is called', async () => {
+test('unauthorized clients and servers with the wrong role are refused', async () => {
   const other = await newAuthority('prod');
   expect(await call(channelCredentials(undefined))).toMatch(/^14: /);
   expect(await call(channelCredentials(await memberOf(other, 'agent')))).toMatch(/^14: .*certificate/);
@@ -76,7 +76,7 @@ test('strangers are not let in, and no server of another role is called', async 
   expect(await call(channelCredentials(agent, ['gateway']))).toMatch(/^14: .*not gateway/);
 });
 
-test('the authority is replaced in steps, and no call fails', async () => {
+test('no call fails during a CA rotation', async () => {
   const agent = await memberOf(authority, 'agent');
   const next = await newAuthority('prod');
   const both = `${authority.certificate}${next.certificate}`;
@@ -96,6 +96,6 @@ test('the authority is replaced in steps, and no call fails', async () => {
       expect(await call(channelCredentials(agent))).toBe('hello');
     }
   }
-  // What the old one had issued is worth nothing now.
+  // Certificates from the old CA are no longer trusted.
   expect(await call(channelCredentials(await memberOf(authority, 'agent')))).toMatch(/^14: /);
 }, 30_000);

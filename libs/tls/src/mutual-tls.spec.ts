@@ -15,9 +15,9 @@ let authority: Authority;
 let broker: Certificates;
 let server: Server;
 let port: number;
-/** Why the server refused. */
+/** The reasons for the server's refusals. */
 const refusals: string[] = [];
-/** How far its clock is ahead. */
+/** The offset of the server's clock. */
 let aheadMs = 0;
 
 beforeAll(async () => {
@@ -39,7 +39,7 @@ afterAll(() => {
   closeMembers();
 });
 
-/** What the server says, or why there is no connection. */
+/** Returns the server's response, or the connection error. */
 async function said(options: ConnectionOptions): Promise<string> {
   const socket: TLSSocket = connect({ host: '127.0.0.1', port, ...options });
   let text = '';
@@ -56,14 +56,14 @@ test('members of a cluster connect', async () => {
   expect(await said(clientOptions(await memberOf(authority, 'broker', 'b2'), named))).toBe('welcome');
 });
 
-test('one without a certificate, or with one of another authority, is not let in', async () => {
+test('a client without a certificate, or with one from another CA, is refused', async () => {
   expect(await said({ rejectUnauthorized: false })).not.toBe('welcome');
-  expect(refusals.at(-1)).toBe('it shows no certificate');
+  expect(refusals.at(-1)).toBe('the peer presented no certificate');
   const other = await newAuthority('prod');
   const stranger = clientOptions(await memberOf(other, 'broker'), asBroker);
   expect(await said(stranger)).toMatch(/self-signed|issuer/);
   expect(await said({ ...stranger, ca: authority.certificate })).not.toBe('welcome');
-  expect(refusals.at(-1)).toMatch(/^its certificate is refused: /);
+  expect(refusals.at(-1)).toMatch(/^the peer certificate was rejected: /);
 });
 
 async function resumes(options: ConnectionOptions): Promise<boolean> {
@@ -77,7 +77,7 @@ async function resumes(options: ConnectionOptions): Promise<boolean> {
   return isResumed;
 }
 
-test('no session is resumed, and a certificate ends when it says', async () => {
+test('sessions are not resumed, and an expired certificate is refused', async () => {
   const agent = clientOptions(await memberOf(authority, 'agent'), asBroker);
   expect(await resumes(agent)).toBe(false);
   aheadMs = 100 * DAY_MS;
@@ -86,7 +86,7 @@ test('no session is resumed, and a certificate ends when it says', async () => {
   expect(refusals.at(-1)).toContain('whose certificate has expired');
 });
 
-test('connections that never shake hands keep no member out', async () => {
+test('stalled handshakes do not lock members out', async () => {
   const silent = Array.from({ length: 300 }, () =>
     connectPlainly(port, '127.0.0.1').on('error', () => undefined),
   );
@@ -103,26 +103,26 @@ test('TLS 1.2 is refused', async () => {
   );
 });
 
-test('a member of another role, or of another cluster of the same authority, is a stranger', async () => {
+test('a member with another role or cluster is refused, even with the same CA', async () => {
   expect(await said(clientOptions(await memberOf(authority, 'gateway', 'g1'), asBroker))).not.toBe('welcome');
-  expect(refusals.at(-1)).toBe('it is gateway g1 of prod, not broker or agent');
+  expect(refusals.at(-1)).toBe('the peer is gateway g1 of prod, not broker or agent');
   const ofTest = await memberOf(authority, 'broker', 'b2');
   const member = { ...ofTest.current.member, cluster: 'test' };
   const renamed = { current: { ...ofTest.current, member }, nowMs: Date.now } as Certificates;
-  expect(await said(clientOptions(renamed, asBroker))).toBe('it is broker b1 of prod, not of test');
+  expect(await said(clientOptions(renamed, asBroker))).toBe('the peer is broker b1 of prod, not of test');
 });
 
-test('who dials finds out that another one answers', async () => {
+test('a client detects that the server is not the expected member', async () => {
   const agent = await memberOf(authority, 'agent');
   expect(await said(clientOptions(agent, { roles: ['gateway'] }))).toBe(
-    'it is broker b1 of prod, not gateway',
+    'the peer is broker b1 of prod, not gateway',
   );
   expect(await said(clientOptions(agent, { ...asBroker, name: 'b2' }))).toBe(
-    'it is broker b1 of prod, not b2',
+    'the peer is broker b1 of prod, not b2',
   );
 });
 
-test('a server shows a renewed certificate without a restart', async () => {
+test('a server presents a renewed certificate without a restart', async () => {
   const renewed = new Promise((resolve) => broker.onRenewed(resolve));
   const texts = await authority.issue({ role: 'broker', name: 'b1' }, 5);
   await writeCertificates(broker.folder, texts);

@@ -1,11 +1,10 @@
 /**
- * Options by which processes of a cluster connect: each shows its certificate, and looks at that of the
- * other. TLS 1.3.
+ * Mutual TLS 1.3 between the processes of a cluster: each side presents its certificate and verifies the
+ * peer's.
  *
- * 1. Who connects is looked at before anything that it sends is, and ended when it is a stranger.
- * 2. A certificate has to be valid now, and is shown on each connection: no session is resumed.
- * 3. Connections that do not shake hands take the place of members for a moment only: the oldest of them goes
- *    when there are too many.
+ * 1. A server verifies a peer before reading its data, and disconnects an unauthorized peer.
+ * 2. Every connection presents a currently valid certificate; sessions are never resumed.
+ * 3. Stalled handshakes cannot lock members out: when there are too many, the oldest is closed.
  *
  * Tested by libs/tls/src/mutual-tls.spec.ts.
  */
@@ -21,112 +20,112 @@ import { Handshakes } from '@ringwatch/kernel/system';
 import type { Certificates } from './certificates.ts';
 import { memberIn, type Role, type TlsMember } from './tls-member.ts';
 
-/** Who is expected at the other end; another member of the cluster than that is a stranger, too. */
-export interface Expected {
+/** The identity that the peer must have. Any other member of the cluster is refused. */
+export interface ExpectedPeer {
   readonly roles: readonly Role[];
   /** Default: any. */
   readonly name?: string | undefined;
 }
 
-/** What Node tells of the certificate at the other end. */
-type Shown = Partial<Pick<PeerCertificate, 'subjectaltname' | 'valid_to'>>;
+/** The fields of a peer's certificate that are checked. */
+type CertificateFields = Partial<Pick<PeerCertificate, 'subjectaltname' | 'valid_to'>>;
 
-/** What a process does that does not know our authority. */
-const LEFT = 'it ended the connection when it saw our certificate';
+/** The symptom of a peer that does not trust our CA. */
+const PEER_CLOSED = 'the peer closed the connection after receiving our certificate';
 const HANDSHAKE_TIMEOUT_MS = 5_000;
 const REASONS_MAX = 64;
 
-/** For a server that {@link guardServer} guards: it asks for certificates, and the guard looks at them. */
+/** Returns options that request a client certificate. Only {@link guardServer} enforces it. */
 export function serverOptions({ current }: Certificates): TlsOptions {
   const handshakeTimeout = HANDSHAKE_TIMEOUT_MS;
   return { ...current.context, requestCert: true, rejectUnauthorized: false, handshakeTimeout };
 }
 
-/** Ends connections of strangers, and has the server show renewed certificates. */
-export function guardServer(server: Server, certificates: Certificates, expected: Expected): void {
+/** Disconnects unauthorized peers, and makes the server present renewed certificates. */
+export function guardServer(server: Server, certificates: Certificates, expected: ExpectedPeer): void {
   server.once(
     'close',
     certificates.onRenewed(({ context }) => server.setSecureContext(context)),
   );
   server.prependListener('secureConnection', (socket: TLSSocket) => {
-    const why = strangerAt(socket, certificates, expected);
-    if (why === undefined) return;
-    certificates.refused(why, { address: socket.remoteAddress });
+    const problem = peerRefusal(socket, certificates, expected);
+    if (problem === undefined) return;
+    certificates.refused(problem, { address: socket.remoteAddress });
     socket.destroy();
   });
   watchHandshakes(server, certificates);
 }
 
-/** Bounds the connections that do not shake hands, and counts those with whom it does not come about. */
+/** Limits the number of pending handshakes, and counts failed handshakes as refusals. */
 export function watchHandshakes(server: Server, certificates: Certificates): void {
-  /** Node tells of the failure and of the end apart, one after the other. */
+  /** Node reports a handshake's error and its close as separate, consecutive events. */
   const reasons: string[] = [];
   server.on('tlsClientError', (error: NodeJS.ErrnoException & { readonly reason?: string }, socket) => {
     const refusal = socket.authorizationError as Error | string | undefined | null;
     const { code, message, reason = message } = error;
-    if (refusal) reasons.push(`its certificate is refused: ${String(refusal)}`);
-    else reasons.push(code === 'ECONNRESET' ? LEFT : reason);
+    if (refusal) reasons.push(`the peer certificate was rejected: ${String(refusal)}`);
+    else reasons.push(code === 'ECONNRESET' ? PEER_CLOSED : reason);
     if (reasons.length > REASONS_MAX) reasons.shift();
   });
   Handshakes.of(server, (address, bytesRead) => {
-    const why = reasons.shift() ?? LEFT;
-    // Else it only looked whether the port is open.
-    if (bytesRead > 0) certificates.refused(why, { address });
+    const problem = reasons.shift() ?? PEER_CLOSED;
+    // A peer that sent nothing was only probing the port.
+    if (bytesRead > 0) certificates.refused(problem, { address });
   });
 }
 
-/** The connection fails with ERR_TLS_CERT_ALTNAME_INVALID when another one answers than is expected. */
-export function clientOptions(certificates: Certificates, expected: Expected): ConnectionOptions {
+/** Returns client options. An unexpected server identity fails with ERR_TLS_CERT_ALTNAME_INVALID. */
+export function clientOptions(certificates: Certificates, expected: ExpectedPeer): ConnectionOptions {
   return {
     ...certificates.current.context,
     rejectUnauthorized: true,
-    // Processes are known by their names, wherever they are reached.
+    // A process is identified by its member URI, regardless of its address.
     checkServerIdentity: (_host: string, certificate: PeerCertificate) => {
-      const why = strangerIn(certificate, certificates, expected);
-      return why === undefined
+      const problem = certificateRefusal(certificate, certificates, expected);
+      return problem === undefined
         ? undefined
-        : Object.assign(new Error(why), { code: 'ERR_TLS_CERT_ALTNAME_INVALID' });
+        : Object.assign(new Error(problem), { code: 'ERR_TLS_CERT_ALTNAME_INVALID' });
     },
   };
 }
 
-/** Whom the certificate at the other end names. */
+/** Returns the member that the peer's certificate identifies. */
 export function memberAt(socket: Socket): TlsMember | undefined {
   return socket instanceof TLSSocket ? memberIn(socket.getPeerCertificate().subjectaltname) : undefined;
 }
 
-/** When the certificate at the other end does end, Unix milliseconds; never without one. */
+/** Returns the expiry of the peer's certificate in Unix milliseconds, or Infinity without TLS. */
 export function certifiedUntil(socket: Socket): number {
   return socket instanceof TLSSocket ? Date.parse(socket.getPeerCertificate().valid_to) : Infinity;
 }
 
-/** Why the process at the other end is not the one that is expected; undefined when it is. */
-export function strangerAt(
+/** Returns the reason to refuse the socket's peer, or undefined if it is the expected member. */
+export function peerRefusal(
   socket: Socket,
   certificates: Certificates,
-  expected: Expected,
+  expected: ExpectedPeer,
 ): string | undefined {
-  if (!(socket instanceof TLSSocket)) return 'it does not speak TLS';
-  // Node has none of a connection that has ended.
-  const shown = (socket.getPeerCertificate() ?? {}) as Shown;
-  if (Object.keys(shown).length === 0) return 'it shows no certificate';
-  if (!socket.authorized) return `its certificate is refused: ${String(socket.authorizationError)}`;
-  return strangerIn(shown, certificates, expected);
+  if (!(socket instanceof TLSSocket)) return 'the peer does not use TLS';
+  // Node returns null once the socket has closed.
+  const certificate = (socket.getPeerCertificate() ?? {}) as CertificateFields;
+  if (Object.keys(certificate).length === 0) return 'the peer presented no certificate';
+  if (!socket.authorized) return `the peer certificate was rejected: ${String(socket.authorizationError)}`;
+  return certificateRefusal(certificate, certificates, expected);
 }
 
-/** As {@link strangerAt}, by a certificate that TLS has found to be of the authority. */
-export function strangerIn(
-  shown: Shown,
+/** Like {@link peerRefusal}, for a certificate that TLS has already verified against the CA. */
+export function certificateRefusal(
+  certificate: CertificateFields,
   certificates: Pick<Certificates, 'current' | 'nowMs'>,
-  { roles, name }: Expected,
+  { roles, name }: ExpectedPeer,
 ): string | undefined {
   const { member: own } = certificates.current;
-  const other = memberIn(shown.subjectaltname);
-  if (other === undefined) return 'its certificate names no member of a cluster';
-  const who = `it is ${other.role} ${other.name} of ${other.cluster}`;
-  if (certificates.nowMs() >= Date.parse(shown.valid_to ?? ''))
-    return `${who}, whose certificate has expired`;
-  if (other.cluster !== own.cluster) return `${who}, not of ${own.cluster}`;
-  if (!roles.includes(other.role)) return `${who}, not ${roles.join(' or ')}`;
-  return name === undefined || name === other.name ? undefined : `${who}, not ${name}`;
+  const other = memberIn(certificate.subjectaltname);
+  if (other === undefined) return 'the peer certificate has no single ringwatch:// member URI';
+  const identity = `the peer is ${other.role} ${other.name} of ${other.cluster}`;
+  if (certificates.nowMs() >= Date.parse(certificate.valid_to ?? ''))
+    return `${identity}, whose certificate has expired`;
+  if (other.cluster !== own.cluster) return `${identity}, not of ${own.cluster}`;
+  if (!roles.includes(other.role)) return `${identity}, not ${roles.join(' or ')}`;
+  return name === undefined || name === other.name ? undefined : `${identity}, not ${name}`;
 }

@@ -3,10 +3,10 @@ import tls, { type Server, type TlsOptions } from 'node:tls';
 import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { CertificateSet } from './certificate-set.ts';
 import { Certificates } from './certificates.ts';
-import { memberAt, strangerAt } from './mutual-tls.ts';
+import { memberAt, peerRefusal } from './mutual-tls.ts';
 import { ROLES, type Role, type TlsMember } from './tls-member.ts';
 
-/** What a process has to say about its certificate. */
+/** The parts of a process through which its certificate state is reported. */
 export interface CertifiedProcess {
   readonly logger: Logger;
   readonly readiness: {
@@ -19,24 +19,24 @@ export interface CertifiedProcess {
   readonly lifecycle: { on(stage: 'close', name: string, run: () => void): void };
 }
 
-/** For an HTTP listener that speaks TLS. */
+/** The TLS settings of an HTTPS listener. */
 export interface HttpsOptions {
   readonly options: TlsOptions;
-  /** Lets the server show renewed certificates. */
+  /** Makes the server present renewed certificates. */
   readonly follow: (server: Server) => void;
-  /** The process of our cluster at the other end; undefined for every other client. */
+  /** Returns the cluster member at the other end, or undefined for any other client. */
   readonly memberAt: (socket: Socket) => TlsMember | undefined;
 }
 
 /** The default CAs. A named import of this function would fail to link before Node 22.15. */
-const PUBLIC = tls.getCACertificates?.('default') ?? [];
-const ALARM_MS = 14 * 86_400_000;
+const DEFAULT_CAS = tls.getCACertificates?.('default') ?? [];
+const EXPIRY_WARNING_MS = 14 * 86_400_000;
 
 /**
- * Opens the certificates of a process, and says when they end: to `/readyz` from 14 days before, and as a
- * metric. @returns undefined without a folder.
- * @throws {Fault} `failed_precondition` when they cannot be used, `invalid_argument` when they are of a
- *   process of another kind.
+ * Opens a process's certificates and reports their expiry as a metric and, from 14 days before, in `/readyz`.
+ * @returns undefined without a folder.
+ * @throws {Fault} `failed_precondition` if they are unusable, `invalid_argument` if they are for another
+ *   role.
  */
 export function processCertificates(
   folder: string | undefined,
@@ -49,7 +49,7 @@ export function processCertificates(
   const { role: given, name } = certificates.current.member;
   if (given !== role) {
     certificates.close();
-    const detail = `the certificate in ${folder} is of ${given} ${name}, and this is a ${role}`;
+    const detail = `the certificate in ${folder} is for ${given} ${name}, but this process is a ${role}`;
     throw new Fault('invalid_argument', detail, { reason: 'certificate_of_another_role' });
   }
   lifecycle.on('close', 'certificates', () => certificates.close());
@@ -61,35 +61,39 @@ export function processCertificates(
   certificates.onRenewed(trust);
   metrics.gauge(
     'certificate_expiry_timestamp_seconds',
-    'When the certificate of this process ends, Unix seconds',
+    'Expiry time of the certificate chain of this process, in Unix seconds',
     [],
     () => certificates.current.expiresAtMs / 1_000,
   );
   metrics.counter(
     'certificate_refusals_total',
-    'Connections and calls refused because of the certificate at the other end',
+    'Connections and calls refused because of the peer certificate',
     [],
     () => certificates.refusals,
   );
   readiness.watch('certificate', () => {
     const { problem, current } = certificates;
     if (problem !== undefined)
-      return { state: 'degraded', detail: `the renewed one is not used: ${problem}` };
-    if (current.expiresAtMs - clock.nowMs() > ALARM_MS) return { state: 'ok' };
-    return { state: 'degraded', detail: `it ends on ${new Date(current.expiresAtMs).toISOString()}` };
+      return { state: 'degraded', detail: `the renewed certificate was refused: ${problem}` };
+    if (current.expiresAtMs - clock.nowMs() > EXPIRY_WARNING_MS) return { state: 'ok' };
+    return {
+      state: 'degraded',
+      detail: `the certificate expires on ${new Date(current.expiresAtMs).toISOString()}`,
+    };
   });
   return certificates;
 }
 
-/** Clients of this process, as those of Consul and Redis, trust our authority besides all others. */
+/** Adds the cluster's CA to the defaults of this process's TLS clients, such as Consul's and Redis's. */
 function trust({ context }: CertificateSet): void {
-  tls.setDefaultCACertificates?.([...PUBLIC, context.ca]);
+  tls.setDefaultCACertificates?.([...DEFAULT_CAS, context.ca]);
 }
 
 /**
- * Has HTTP listeners speak TLS with the certificate of the process, if it is to. Clients need none: they have
- * tokens. With `asksForCertificates` they may show one; a browser would ask its user for it.
- * @throws {Fault} `invalid_argument` without a certificate, or with one that has no address.
+ * Returns the HTTPS settings for the process's certificate, or undefined unless `isWanted`. Clients use
+ * tokens and need no certificate. `asksForCertificates` requests an optional one, which makes browsers
+ * prompt.
+ * @throws {Fault} `invalid_argument` without a certificate, or if it has no host name or IP address.
  */
 export function httpsOf(
   isWanted: boolean,
@@ -102,13 +106,13 @@ export function httpsOf(
       reason: 'https_without_certificate',
     });
   if (certificates.current.addresses.length === 0) {
-    const detail = 'for --https the certificate needs the names that clients use, by certs issue --address';
+    const detail = '--https needs a certificate with a host name or IP address: use certs issue --address';
     throw new Fault('invalid_argument', detail, { reason: 'certificate_without_address' });
   }
   return {
     options: { ...certificates.current.context, requestCert: asksForCertificates, rejectUnauthorized: false },
     memberAt: (socket) =>
-      strangerAt(socket, certificates, { roles: ROLES }) === undefined ? memberAt(socket) : undefined,
+      peerRefusal(socket, certificates, { roles: ROLES }) === undefined ? memberAt(socket) : undefined,
     follow: (server) => void certificates.onRenewed(({ context }) => server.setSecureContext(context)),
   };
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { memberIn, uriOf } from './tls-member.ts';
 
-test('a member is read back from the names of its certificate', () => {
+test('a member is parsed from the subject alternative names', () => {
   const member = { cluster: 'prod', role: 'broker', name: 'b1.rack-7' } as const;
   expect(memberIn(`DNS:b1.example, URI:${uriOf(member)}, IP Address:10.0.0.1`)).toEqual(member);
 });
@@ -17,7 +17,7 @@ test.each([
   'URI:ringwatch://prod/king/b1',
   'URI:ringwatch://prod/broker/b%31',
   'URI:ringwatch://prod/broker/b1, URI:ringwatch://prod/operator/b1',
-])('%s names none', (names) => {
+])('%s identifies no member', (names) => {
   expect(memberIn(names)).toBeUndefined();
 });
 

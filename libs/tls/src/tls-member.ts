@@ -1,7 +1,6 @@
 /**
- * Whom a certificate names: one process of one cluster, by a URI among its subject alternative names.
- *
- *     ringwatch://{cluster}/{role}/{name}
+ * A certificate identifies one process of one cluster by a URI among its subject alternative names:
+ * `ringwatch://{cluster}/{role}/{name}`.
  *
  * Tested by tls-member.spec.ts.
  */
@@ -19,28 +18,28 @@ export interface TlsMember {
 const SCHEME = 'ringwatch://';
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/;
 
-/** @throws {Fault} `invalid_argument` for a name or a role that no certificate can carry. */
+/** Returns the member's URI. @throws {Fault} `invalid_argument` for an invalid name or role. */
 export function uriOf({ cluster, role, name }: TlsMember): string {
   for (const part of [cluster, name]) {
     if (NAME.test(part)) continue;
-    const detail = `${JSON.stringify(part)} is no name: 1 to 63 letters, digits, ".", "_" and "-"`;
+    const detail = `invalid name ${JSON.stringify(part)}: use 1 to 63 letters, digits, ".", "_" and "-"`;
     throw new Fault('invalid_argument', detail, { reason: 'bad_member_name' });
   }
   if (ROLES.includes(role)) return `${SCHEME}${cluster}/${role}/${name}`;
-  throw new Fault('invalid_argument', `no role ${role}: there are ${ROLES.join(', ')}`, {
+  throw new Fault('invalid_argument', `unknown role ${role}: expected one of ${ROLES.join(', ')}`, {
     reason: 'bad_role',
   });
 }
 
-/** Host names and addresses that a certificate has for HTTPS. */
+/** Returns the host names and IP addresses among the subject alternative names. */
 export function addressesIn(subjectAltName: string | undefined): readonly string[] {
   const names = subjectAltName?.split(', ') ?? [];
   return names.flatMap((name) => /^(?:DNS|IP Address):(.+)$/.exec(name)?.slice(1) ?? []);
 }
 
 /**
- * @param subjectAltName as Node tells it: `DNS:a.example, URI:ringwatch://prod/broker/b1`.
- * @returns undefined for a certificate that names no member, or several.
+ * @param subjectAltName in Node's format: `DNS:a.example, URI:ringwatch://prod/broker/b1`.
+ * @returns the member, or undefined unless the certificate names exactly one.
  */
 export function memberIn(subjectAltName: string | undefined): TlsMember | undefined {
   const names = subjectAltName?.split(', ') ?? [];

@@ -141,11 +141,15 @@ test('Grafana reads from a gateway with the snippet of docs/security/tokens-and-
 });
 
 test.each([
-  { who: 'no certificate', as: 1, logged: 'it shows no certificate' },
-  { who: 'another authority', as: 1, logged: 'its certificate is refused: UNABLE_TO_VERIFY_LEAF_SIGNATURE' },
-  { who: 'another cluster', as: 1, logged: 'it is broker b1 of other, not of test' },
-  { who: 'expired', as: 1, logged: 'its certificate is refused: CERT_HAS_EXPIRED' },
-  { who: 'agent', as: 1, logged: 'it is agent b1 of test, not broker' },
+  { who: 'no certificate', as: 1, logged: 'the peer presented no certificate' },
+  {
+    who: 'another authority',
+    as: 1,
+    logged: 'the peer certificate was rejected: UNABLE_TO_VERIFY_LEAF_SIGNATURE',
+  },
+  { who: 'another cluster', as: 1, logged: 'the peer is broker b1 of other, not of test' },
+  { who: 'expired', as: 1, logged: 'the peer certificate was rejected: CERT_HAS_EXPIRED' },
+  { who: 'agent', as: 1, logged: 'the peer is agent b1 of test, not broker' },
   { who: 'broker', as: 2, logged: 'the certificate of broker b1 does not belong to node' },
 ])('a Raft peer ($who, as b$as) is refused, logged and counted, and changes nothing', async (stranger) => {
   const { who, as, logged } = stranger;
