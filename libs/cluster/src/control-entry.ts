@@ -1,28 +1,26 @@
 /**
- * What the control group's log carries: JSON text, for there is little of it
- * (docs/internals/formats/control-entry.md).
- *
- *     {"v": 1, "timeMs": the leader's time, "kind": …, …}
+ * The entries of the control group's log. They are few, so the encoding is JSON: `{"v": 1, "timeMs": the
+ * leader's time, "kind": …, …}`. See docs/internals/formats/control-entry.md.
  */
 import { Fault } from '@ringwatch/kernel';
 
-/** Where a broker is reached: `host:port` each. */
+/** A broker's listeners, each as `host:port`. */
 export interface MemberAddresses {
-  /** For what brokers ask each other. */
+  /** The listener for requests between brokers. */
   readonly cluster: string;
   readonly raft: string;
   readonly grpc: string;
   readonly http: string;
 }
 
-/** What a broker says of itself. */
+/** A broker's description of itself. */
 export interface MemberProfile {
-  /** Of its data folder: a broker whose disk was wiped is another one. */
+  /** The id of its data folder. A broker whose disk was wiped is a new member. */
   readonly id: string;
   readonly addresses: MemberAddresses;
   readonly zone: string;
   readonly weight: number;
-  /** Newest {@link CLUSTER_VERSION} whose entries it reads. */
+  /** The newest {@link CLUSTER_VERSION} whose entries the broker can read. */
   readonly version: number;
   /**
    * The broker is importing a data folder of release 529322a, so the cluster's history is incomplete. Older
@@ -32,48 +30,48 @@ export interface MemberProfile {
 }
 
 export type ControlEntry = ControlChange & {
-  /** Who asked for it, where that is known; brokers themselves have no name here. */
+  /** The name of the client that requested the change, if known. Absent for changes that brokers propose. */
   readonly by?: string | undefined;
 };
 
 type ControlChange =
-  /** A broker starts: it is new, or its addresses or version may be. */
+  /** Adds a broker, or updates the addresses and version of a known one. */
   | { readonly kind: 'join'; readonly member: MemberProfile }
   | { readonly kind: 'state'; readonly id: string; readonly state: 'active' | 'leaving' | 'down' }
   | { readonly kind: 'weight'; readonly id: string; readonly weight: number }
-  /** While it is on the broker leads nothing, if another one can. */
+  /** A broker in maintenance leads no group that another broker can lead. */
   | { readonly kind: 'maintenance'; readonly id: string; readonly isOn: boolean }
-  /** For good: its number is not given again. */
+  /** Removes a member permanently. Its node id is never reused. */
   | { readonly kind: 'forget'; readonly id: string }
-  /** Which members should hold which partition; `epoch` is the next one. */
+  /** Sets the desired replicas of each partition. `epoch` must be the current epoch plus one. */
   | { readonly kind: 'map'; readonly epoch: number; readonly replicas: readonly (readonly string[])[] }
-  /** Which members do: the partition's leader says so. */
+  /** Records the actual replicas of a partition, as reported by its leader. */
   | {
       readonly kind: 'moved';
       readonly partition: number;
       readonly term: number;
       readonly replicas: readonly string[];
-      /** Who gets a vote there next. */
+      /** The members about to be promoted to voters. */
       readonly rising?: readonly string[];
     }
-  /** Partitions stay on the members that they are on; leaders still change. */
+  /** Pauses or resumes replica moves. Leadership still changes during a pause. */
   | { readonly kind: 'moves'; readonly arePaused: boolean }
-  /** Each member copies history from others no faster; 0: half of its time at most. */
+  /** Limits the rate at which each member copies history. With 0, copying uses at most half of its time. */
   | { readonly kind: 'copying'; readonly bytesPerSecond: number }
-  /** All members read the entries of this version: from now on they may be written. */
+  /** Raises the cluster version, which enables that version's entries. All members must support it. */
   | { readonly kind: 'version'; readonly version: number };
 
-/** Of the entries that this release knows. A cluster writes them once every member does. */
+/** The newest version that this release supports. Its entries are written once every member supports it. */
 export const CLUSTER_VERSION = 6;
-/** From this version on partitions know of several storage clusters. */
+/** The first version in which partitions support several storage clusters. */
 export const STORAGE_ROUTES_VERSION = 4;
-/** From this version on they know of packed history besides raw reports. */
+/** The first version in which partitions support the packed storage tier. */
 export const PACKED_HISTORY_VERSION = 5;
-/** From this version on leaders round values where routes say so. */
+/** The first version in which leaders round values as routes specify. */
 export const ROUNDING_VERSION = 6;
 
 const FORMAT = 1;
-/** Since which version of the cluster there are such entries. */
+/** The cluster version that introduced each kind of entry. */
 const KINDS: Readonly<Record<ControlEntry['kind'], number>> = {
   join: 1,
   state: 1,
@@ -87,7 +85,7 @@ const KINDS: Readonly<Record<ControlEntry['kind'], number>> = {
   copying: 3,
 };
 
-/** The version that a cluster needs before `entry` may be written; of a later release it may be, too. */
+/** Returns the cluster version required to write `entry`, or Infinity for an unknown kind. */
 export function versionFor(entry: ControlEntry): number {
   if (entry.kind === 'moved' && entry.rising !== undefined) return 2;
   return Object.hasOwn(KINDS, entry.kind) ? KINDS[entry.kind] : Infinity;
@@ -97,18 +95,21 @@ export function encodeControl(entry: ControlEntry, timeMs: number): Buffer {
   return Buffer.from(JSON.stringify({ v: FORMAT, timeMs, ...entry }));
 }
 
-/** @throws {Fault} `unimplemented` for an unknown version or kind, `data_loss` for what cannot be read. */
+/** @throws {Fault} `unimplemented` for an unknown version or kind, `data_loss` for invalid JSON. */
 export function readControl(bytes: Uint8Array): ControlEntry & { readonly timeMs: number } {
   let entry: { readonly v?: unknown; readonly kind?: unknown };
   try {
     entry = JSON.parse(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString()) as typeof entry;
   } catch (error) {
-    throw new Fault('data_loss', 'an entry of the control log is no JSON', { cause: error });
+    throw new Fault('data_loss', 'a control log entry is not valid JSON', { cause: error });
   }
-  const { v: format, ...said } = entry;
-  if (format !== FORMAT || typeof said.kind !== 'string' || !Object.hasOwn(KINDS, said.kind)) {
-    const what = `version ${String(format)}, kind ${String(said.kind)}`;
-    throw new Fault('unimplemented', `an entry of the control log is of a later release: ${what}`);
+  const { v: format, ...fields } = entry;
+  if (format !== FORMAT || typeof fields.kind !== 'string' || !Object.hasOwn(KINDS, fields.kind)) {
+    const found = `version ${String(format)}, kind ${String(fields.kind)}`;
+    throw new Fault(
+      'unimplemented',
+      `a control log entry needs a later release (${found}): upgrade this broker`,
+    );
   }
-  return said as unknown as ControlEntry & { readonly timeMs: number };
+  return fields as unknown as ControlEntry & { readonly timeMs: number };
 }

@@ -2,10 +2,10 @@ import type { Fault } from '@ringwatch/kernel';
 import { expect, test } from 'vitest';
 import { encodeControl, type ControlEntry } from './control-entry.ts';
 import { ControlMachine } from './control-machine.ts';
-import type { Founding } from './control-state.ts';
+import type { InitialCluster } from './control-state.ts';
 import { profileOf } from './fake.ts';
 
-const founding: Founding = {
+const founding: InitialCluster = {
   clusterId: 'ours',
   partitions: 1,
   members: [profileOf('a')],
@@ -22,7 +22,7 @@ function newMachine(): { machine: ControlMachine; faults: Fault[] } {
   return { machine, faults };
 }
 
-/** @returns whether the log goes on. */
+/** @returns whether the machine continues to apply entries. */
 function apply(machine: ControlMachine, index: number, entry: ControlEntry | Buffer): boolean {
   const data = Buffer.isBuffer(entry) ? entry : encodeControl(entry, 0);
   let isDone = false;
@@ -30,7 +30,7 @@ function apply(machine: ControlMachine, index: number, entry: ControlEntry | Buf
   return isDone;
 }
 
-test('a proposer learns why its entry changed nothing', () => {
+test('a proposer learns why its entry was refused', () => {
   const { machine } = newMachine();
   expect(apply(machine, 2, { kind: 'forget', id: 'x' })).toBe(true);
   expect(apply(machine, 3, { kind: 'join', member: profileOf('b') })).toBe(true);
@@ -46,7 +46,7 @@ test('a snapshot brings another machine to the same state', () => {
   expect(other.state.snapshot()).toEqual(machine.state.snapshot());
 });
 
-test('an entry of a later release ends the group here', () => {
+test('an entry of a later release stops the group on this node', () => {
   const { machine, faults } = newMachine();
   expect(apply(machine, 2, Buffer.from('{"v":2}'))).toBe(false);
   expect(faults).toMatchObject([{ code: 'unimplemented' }]);

@@ -1,21 +1,21 @@
 /**
- * The control group's state as the state machine of a Raft group. An entry or a snapshot that cannot be read
- * ends the group here: what follows means nothing without it.
+ * Adapts {@link ControlState} to a Raft state machine. An unreadable entry or snapshot stops the group on
+ * this node, because later entries depend on it.
  */
 import { Fault } from '@ringwatch/kernel';
-import { ControlState, type ControlSnapshot, type Founding } from './control-state.ts';
+import { ControlState, type ControlSnapshot, type InitialCluster } from './control-state.ts';
 
-/** How many entries that changed nothing are remembered, for those who proposed them. */
+/** Maximum refusals kept for proposers to look up. */
 const REFUSALS_MAX = 1_000;
 
-/** Structural: it is a `StateMachine` of `@ringwatch/raft-node`. */
+/** Structurally implements `StateMachine` of `@ringwatch/raft-node`. */
 export class ControlMachine {
   #state: ControlState;
   readonly #refusals = new Map<number, Fault>();
 
-  /** @param onChange called after entries, or a snapshot of another node, were applied. */
+  /** @param onChange called after entries or a snapshot have been applied. */
   constructor(
-    private readonly founding: Founding,
+    private readonly founding: InitialCluster,
     private readonly onChange: () => void,
     private readonly onFailed: (fault: Fault) => void,
   ) {
@@ -26,13 +26,15 @@ export class ControlMachine {
     return this.#state;
   }
 
-  /** Why the entry at `index`, just applied, changed nothing; undefined when it did. */
+  /**
+   * Returns the reason why the recently applied entry at `index` was refused, or undefined if it took effect.
+   */
   refusalOf(index: number): Fault | undefined {
     return this.#refusals.get(index);
   }
 
   apply(entries: readonly { readonly index: number; readonly data: Uint8Array }[], done: () => void): void {
-    this.#unlessUnreadable(() => {
+    this.#applyOrFail(() => {
       for (const { index, data } of entries) {
         const refusal = this.#state.apply(index, data);
         if (refusal !== undefined) this.#refusals.set(index, refusal);
@@ -48,17 +50,17 @@ export class ControlMachine {
   }
 
   restore(_index: number, source: { next(): Uint8Array | undefined; close(): void }, done: () => void): void {
-    this.#unlessUnreadable(() => {
+    this.#applyOrFail(() => {
       const parts: Uint8Array[] = [];
       for (let part = source.next(); part !== undefined; part = source.next()) parts.push(part);
-      // A cluster may have begun with what another one had.
+      // The snapshot may come from another cluster's backup, so this cluster keeps its own id.
       const { clusterId } = this.founding;
       this.#state = new ControlState({ ...readSnapshot(Buffer.concat(parts)), clusterId });
     }, done);
     source.close();
   }
 
-  #unlessUnreadable(work: () => void, done: () => void): void {
+  #applyOrFail(work: () => void, done: () => void): void {
     try {
       work();
     } catch (error) {
@@ -76,9 +78,9 @@ function readSnapshot(bytes: Buffer): ControlSnapshot {
   try {
     snapshot = JSON.parse(bytes.toString()) as ControlSnapshot;
   } catch (error) {
-    throw new Fault('data_loss', 'a snapshot of the control group is no JSON', { cause: error });
+    throw new Fault('data_loss', 'a control group snapshot is not valid JSON', { cause: error });
   }
   if ((snapshot.version as number) === 1) return snapshot;
-  const detail = `a snapshot of the control group has version ${String(snapshot.version)}`;
+  const detail = `a control group snapshot has version ${String(snapshot.version)}, expected 1`;
   throw new Fault('unimplemented', detail);
 }

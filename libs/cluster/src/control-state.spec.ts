@@ -3,7 +3,7 @@ import { CLUSTER_VERSION, encodeControl, type ControlEntry } from './control-ent
 import { ControlState } from './control-state.ts';
 import { foundedState, profileOf } from './fake.ts';
 
-/** Applies `entries` one after the other. @returns the reason of the last one's refusal. */
+/** Applies `entries` in order. @returns the reason why the last entry was refused. */
 function apply(state: ControlState, ...entries: ControlEntry[]): string | undefined {
   let reason: string | undefined;
   for (const entry of entries)
@@ -15,7 +15,7 @@ function apply(state: ControlState, ...entries: ControlEntry[]): string | undefi
 }
 
 describe('members', () => {
-  test('get numbers that are never given again', () => {
+  test('get node ids that are never reused', () => {
     const state = foundedState(['a', 'b', 'c']);
     apply(state, { kind: 'join', member: profileOf('d') }, { kind: 'forget', id: 'd' });
     apply(state, { kind: 'join', member: profileOf('d') }, { kind: 'join', member: profileOf('d') });
@@ -27,7 +27,7 @@ describe('members', () => {
     ]);
   });
 
-  test('that come back under other addresses keep their number and the weight that they were given', () => {
+  test('that return with new addresses keep their node id and weight', () => {
     const state = foundedState(['a', 'b', 'c']);
     const moved = { ...profileOf('a'), addresses: profileOf('elsewhere').addresses };
     apply(state, { kind: 'weight', id: 'a', weight: 2 }, { kind: 'state', id: 'a', state: 'down' });
@@ -41,14 +41,14 @@ describe('members', () => {
     });
   });
 
-  test('that hold partitions are not forgotten', () => {
+  test('that hold partitions cannot be removed', () => {
     const state = foundedState(['a', 'b', 'c']);
     expect(apply(state, { kind: 'forget', id: 'a' })).toBe('member_holds_partitions');
     expect(apply(state, { kind: 'forget', id: 'x' })).toBe('unknown_member');
   });
 });
 
-test('of two maps for one epoch the first counts', () => {
+test('the first of two maps for one epoch wins', () => {
   const state = foundedState(['a', 'b', 'c']);
   const replicas = state.map.replicas.map(() => ['a']);
   expect(apply(state, { kind: 'map', epoch: 1, replicas })).toBeUndefined();
@@ -56,14 +56,14 @@ test('of two maps for one epoch the first counts', () => {
   expect(state.map).toEqual({ epoch: 1, replicas });
 });
 
-test('the word of a leader that was replaced does not count', () => {
+test('a placement from a replaced leader is refused', () => {
   const state = foundedState(['a', 'b', 'c']);
   expect(apply(state, { kind: 'moved', partition: 3, term: 5, replicas: ['a', 'b'] })).toBeUndefined();
   expect(apply(state, { kind: 'moved', partition: 3, term: 4, replicas: ['c'] })).toBe('stale_term');
   expect(state.places[3]).toEqual({ term: 5, replicas: ['a', 'b'] });
 });
 
-test('a snapshot is the state', () => {
+test('a snapshot restores the whole state', () => {
   const state = foundedState(['a', 'b', 'c']);
   apply(state, { kind: 'join', member: profileOf('d') }, { kind: 'state', id: 'd', state: 'leaving' });
   const copy = new ControlState(
@@ -84,7 +84,7 @@ test.each([
   );
 });
 
-test('the last broker that stays cannot leave', () => {
+test('the last remaining broker cannot leave', () => {
   const state = foundedState(['a', 'b']);
   const leave = (id: string) =>
     state.apply(state.appliedIndex + 1, encodeControl({ kind: 'state', id, state: 'leaving' }, 0));
@@ -92,7 +92,7 @@ test('the last broker that stays cannot leave', () => {
   expect(leave('b')).toMatchObject({ reason: 'last_member' });
 });
 
-test('the version rises once every member knows it, and none of an older release joins then', () => {
+test('the version rises once every member supports it, and then older releases cannot join', () => {
   const state = foundedState(['a', 'b']);
   const of = (id: string, version: number): ControlEntry => {
     return { kind: 'join', member: { ...profileOf(id), version } };
@@ -106,7 +106,7 @@ test('the version rises once every member knows it, and none of an older release
   expect([state.clusterVersion, state.members.size]).toEqual([later, 2]);
 });
 
-test('one broker can always lead', () => {
+test('at least one broker stays eligible to lead', () => {
   const state = foundedState(['a', 'b']);
   const rest = (id: string, isOn = true): ControlEntry => ({ kind: 'maintenance', id, isOn });
   expect(apply(state, rest('a'))).toBeUndefined();
@@ -116,14 +116,14 @@ test('one broker can always lead', () => {
   expect(Array.from(state.members.values(), ({ inMaintenance }) => inMaintenance)).toEqual([false, true]);
 });
 
-test('a broker that is needed for a majority leaves after those that are down', () => {
+test('a broker that the quorum needs can leave only after the down brokers', () => {
   const state = foundedState(['a', 'b', 'c']);
   const leave = (id: string): ControlEntry => ({ kind: 'state', id, state: 'leaving' });
   expect(apply(state, { kind: 'state', id: 'c', state: 'down' }, leave('b'))).toBe('majority_needed');
   expect(apply(state, leave('c'), leave('b'))).toBeUndefined();
 });
 
-test('what someone asked for is remembered with the name, also when it changed nothing', () => {
+test('a requested change is recorded with its requester, even if it was refused', () => {
   const state = foundedState(['a', 'b', 'c']);
   apply(state, { kind: 'moves', arePaused: true }, { kind: 'weight', id: 'a', weight: 2, by: 'ada' });
   apply(state, { kind: 'weight', id: 'x', weight: 2, by: 'bob' });

@@ -1,14 +1,14 @@
 /**
- * The control group's state machine: who belongs to the cluster, which members should hold which partition,
- * and which do. Deterministic: it changes by entries only.
+ * The control group's state: the cluster's members, and the desired and actual replicas of each partition. It
+ * is deterministic and changes only by applying log entries.
  *
- * 1. A member's number in Raft is given once, by the log, and never again.
- * 2. There is one map for each epoch, and epochs rise by one.
- * 3. A member is forgotten only when no partition is on it, nor should be.
- * 4. Every member reads what may be written: the cluster's version rises once all do, and never falls.
- * 5. What someone asked for is remembered with the name, the last CHANGES_MAX times.
+ * 1. The log assigns each member a Raft node id, which is never reused.
+ * 2. Each epoch has one map, and epochs increase by one.
+ * 3. A member is removed only if it neither holds nor is assigned a partition.
+ * 4. The cluster version rises only when every member supports it, and never falls.
+ * 5. The last CHANGES_MAX requested changes are kept, with the requester's name.
  *
- * An entry that meets another state than its proposer saw changes nothing and says why.
+ * An entry whose precondition no longer holds has no effect, and `apply` returns the reason.
  *
  * Tested by control-state.spec.ts and by the simulation in libs/testing/src/cluster-simulation.
  */
@@ -17,25 +17,25 @@ import { emptyMap, type PartitionMap, type RingMember } from '@ringwatch/hash-ri
 import { readControl, type ControlEntry, type MemberProfile } from './control-entry.ts';
 
 export interface ClusterMember extends MemberProfile {
-  /** Its number in Raft, from 1. */
+  /** The Raft node id, starting at 1. */
   readonly nodeId: number;
   readonly state: NonNullable<RingMember['state']>;
-  /** Time of the entry that gave it its state, Unix milliseconds. */
+  /** The time of the entry that set `state`, Unix milliseconds. */
   readonly sinceMs: number;
-  /** It should lead nothing. */
+  /** If true, the member should not lead any group. */
   readonly inMaintenance?: boolean;
 }
 
-/** Where the replicas of a partition are, by the word of its leader. */
-export interface PartitionPlace {
+/** The actual replicas of a partition, as reported by its leader. */
+export interface PartitionPlacement {
   readonly replicas: readonly string[];
-  /** Who gets a vote there next. */
+  /** The members about to be promoted to voters. */
   readonly rising?: readonly string[] | undefined;
-  /** Of the leader that said so: an older one's word does not count. */
+  /** The reporting leader's term. Reports from earlier terms are refused. */
   readonly term: number;
 }
 
-/** All of the state, as its snapshot has it. */
+/** The complete state, in snapshot form. */
 export interface ControlSnapshot {
   readonly version: 1;
   readonly clusterId: string;
@@ -44,26 +44,26 @@ export interface ControlSnapshot {
   readonly nextNodeId: number;
   readonly members: readonly ClusterMember[];
   readonly map: PartitionMap;
-  readonly places: readonly PartitionPlace[];
+  readonly places: readonly PartitionPlacement[];
   readonly arePaused?: boolean;
   readonly copyBytesPerSecond?: number;
   readonly changes?: readonly NamedChange[];
 }
 
-/** What someone asked for, as the log has it. */
+/** An audit record: a log entry that a named client requested. */
 export type NamedChange = ControlEntry & {
   readonly by: string;
-  /** Of the leader, Unix milliseconds. */
+  /** The leader's time, Unix milliseconds. */
   readonly timeMs: number;
-  /** Why it changed nothing, if it did not. */
+  /** The reason code, if the entry was refused. */
   readonly refusal?: string;
 };
 
-/** A cluster as its first members found it. */
-export interface Founding {
+/** The initial configuration of a cluster, agreed at bootstrap. */
+export interface InitialCluster {
   readonly clusterId: string;
   readonly partitions: number;
-  /** In the order of their numbers, which begin at 1. */
+  /** Ordered by node id, starting at 1. */
   readonly members: readonly MemberProfile[];
   readonly replicas: PartitionMap['replicas'];
 }
@@ -73,7 +73,7 @@ const CHANGES_MAX = 10_000;
 export class ControlState {
   readonly clusterId: string;
   readonly #members = new Map<string, ClusterMember>();
-  readonly #places: PartitionPlace[];
+  readonly #places: PartitionPlacement[];
   #map: PartitionMap;
   #nextNodeId: number;
   #appliedIndex: number;
@@ -95,8 +95,8 @@ export class ControlState {
     for (const member of snapshot.members) this.#members.set(member.id, member);
   }
 
-  /** The state before the first entry; the same for each founding member. */
-  static founded({ clusterId, partitions, members, replicas }: Founding): ControlState {
+  /** Returns the state before the first entry, which is identical on all initial members. */
+  static founded({ clusterId, partitions, members, replicas }: InitialCluster): ControlState {
     return new ControlState({
       version: 1,
       clusterId,
@@ -113,53 +113,53 @@ export class ControlState {
     return this.#appliedIndex;
   }
 
-  /** Entries of later versions are not written yet. */
+  /** The newest version whose entries may be written. */
   get clusterVersion(): number {
     return this.#clusterVersion;
   }
 
-  /** Partitions stay where they are, whatever the map says. */
+  /** Whether replica moves are paused, regardless of the map. */
   get arePaused(): boolean {
     return this.#arePaused;
   }
 
-  /** How fast each member may copy history from others; 0: as it sees fit. */
+  /** The limit on each member's rate of copying history. With 0, members throttle themselves. */
   get copyBytesPerSecond(): number {
     return this.#copyBytesPerSecond;
   }
 
-  /** By id, in the order in which they joined. */
+  /** The members by id, in join order. */
   get members(): ReadonlyMap<string, ClusterMember> {
     return this.#members;
   }
 
-  /** What the next member's number will be: those below it are given, or were. */
+  /** The node id for the next member. All lower ids have been used. */
   get nextNodeId(): number {
     return this.#nextNodeId;
   }
 
-  /** Which members should hold which partition. */
+  /** The desired replicas of each partition. */
   get map(): PartitionMap {
     return this.#map;
   }
 
-  /** By partition. */
-  get places(): readonly PartitionPlace[] {
+  /** The actual replicas, indexed by partition. */
+  get places(): readonly PartitionPlacement[] {
     return this.#places;
   }
 
-  /** What was asked for by name, the oldest first. */
+  /** The changes that named clients requested, oldest first. */
   get changes(): readonly NamedChange[] {
     return this.#changes;
   }
 
-  /** Members that have a vote in a partition, or should have one, or are about to get it. */
+  /** The members that are current, desired or pending voters of any partition. */
   get holders(): ReadonlySet<string> {
-    const told = this.#places.flatMap(({ replicas, rising = [] }) => [...replicas, ...rising]);
-    return new Set([...this.#map.replicas.flat(), ...told]);
+    const reported = this.#places.flatMap(({ replicas, rising = [] }) => [...replicas, ...rising]);
+    return new Set([...this.#map.replicas.flat(), ...reported]);
   }
 
-  /** @returns why the entry changed nothing, if it did not. @throws {Fault} as {@link readControl}. */
+  /** @returns the reason, if the entry was refused. @throws {Fault} as {@link readControl}. */
   apply(index: number, data: Uint8Array): Fault | undefined {
     const entry = readControl(data);
     this.#appliedIndex = index;
@@ -198,7 +198,7 @@ export class ControlState {
           return refusal('old_release', `the cluster has version ${version}: upgrade the broker`);
         const known = this.#members.get(member.id);
         const place = known ?? { nodeId: this.#nextNodeId++, weight: member.weight, inMaintenance: false };
-        // One that leaves goes on leaving, and the operator may have given it another weight.
+        // A rejoin neither cancels a leave nor resets a weight that the operator set.
         const state = known?.state === 'leaving' ? 'leaving' : 'active';
         const sinceMs = known?.state === state ? known.sinceMs : timeMs;
         const { nodeId, weight, inMaintenance = false } = place;
@@ -208,8 +208,8 @@ export class ControlState {
       case 'state':
         if (entry.state === 'leaving') {
           if (this.#isLast(entry.id)) return refusal('last_member', 'the last broker cannot leave');
-          if (this.#isNeeded(entry.id)) {
-            const detail = 'too few brokers would be left to decide: have those that are down leave first';
+          if (this.#isNeededForQuorum(entry.id)) {
+            const detail = 'leaving would break the quorum: remove the brokers that are down first';
             return refusal('majority_needed', detail);
           }
         }
@@ -220,18 +220,19 @@ export class ControlState {
       case 'weight':
         return this.#change(entry.id, () => ({ weight: entry.weight }));
       case 'maintenance':
-        if (entry.isOn && !this.#isLedWithout(entry.id))
+        if (entry.isOn && !this.#hasOtherEligibleLeader(entry.id))
           return refusal('last_member', 'no other broker could lead');
         return this.#change(entry.id, () => ({ inMaintenance: entry.isOn }));
       case 'forget':
-        return this.#forget(entry.id);
+        return this.#removeMember(entry.id);
       case 'map':
         return this.#replaceMap(entry);
       case 'moved': {
         const place = this.#places[entry.partition];
         if (place === undefined) return refusal('unknown_partition', `no partition ${entry.partition}`);
         const { term, replicas, rising } = entry;
-        if (term < place.term) return refusal('stale_term', 'a newer leader has spoken');
+        if (term < place.term)
+          return refusal('stale_term', 'a leader with a newer term has reported this partition');
         this.#places[entry.partition] = { term, replicas, ...(rising && { rising }) };
         return undefined;
       }
@@ -259,8 +260,8 @@ export class ControlState {
     return others.every(({ state }) => state === 'leaving');
   }
 
-  /** No majority would be there without it. One that is down itself is none of it. */
-  #isNeeded(id: string): boolean {
+  /** Whether the remaining members would lack a quorum without this one. False for a member that is down. */
+  #isNeededForQuorum(id: string): boolean {
     const others = Array.from(this.#members.values()).filter((member) => {
       return member.id !== id && member.state !== 'leaving';
     });
@@ -268,7 +269,7 @@ export class ControlState {
     return this.#members.get(id)?.state === 'active' && down >= others.length / 2;
   }
 
-  #isLedWithout(id: string): boolean {
+  #hasOtherEligibleLeader(id: string): boolean {
     const others = Array.from(this.#members.values()).filter((member) => member.id !== id);
     return others.some(({ state, weight, inMaintenance }) => {
       return state === 'active' && weight > 0 && inMaintenance !== true;
@@ -282,7 +283,7 @@ export class ControlState {
     return undefined;
   }
 
-  #forget(id: string): Fault | undefined {
+  #removeMember(id: string): Fault | undefined {
     if (!this.#members.has(id)) return unknownMember(id);
     if (this.holders.has(id)) return refusal('member_holds_partitions', `${id} still holds partitions`);
     this.#members.delete(id);
@@ -292,8 +293,8 @@ export class ControlState {
   #replaceMap({ epoch, replicas }: ControlEntry & { kind: 'map' }): Fault | undefined {
     if (epoch !== this.#map.epoch + 1)
       return refusal('stale_epoch', `the next epoch is ${this.#map.epoch + 1}`);
-    const stranger = replicas.flat().find((id) => !this.#members.has(id));
-    if (stranger !== undefined) return unknownMember(stranger);
+    const unknownId = replicas.flat().find((id) => !this.#members.has(id));
+    if (unknownId !== undefined) return unknownMember(unknownId);
     this.#map = { epoch, replicas };
     return undefined;
   }

@@ -14,7 +14,7 @@ function apply(state: ControlState, entry: ControlEntry, timeMs: number): void {
 }
 
 describe('a member that goes silent', () => {
-  test('keeps its partitions for a minute, and all of them when it is back by then', () => {
+  test('keeps its partitions for a minute, and loses none if it returns by then', () => {
     const state = foundedState(['a', 'b', 'c', 'd']);
     const { map } = state;
     const [down] = dutiesOf(state, ['d'], MINUTE_MS);
@@ -26,7 +26,7 @@ describe('a member that goes silent', () => {
     expect(dutiesOf(state, [], 2 * MINUTE_MS)).toEqual([]);
   });
 
-  test('is given nothing before it has stayed for a minute again', () => {
+  test('gets no partition until it has been back for a minute', () => {
     const state = foundedState(['a', 'b', 'c', 'd']);
     apply(state, { kind: 'state', id: 'd', state: 'down' }, 0);
     apply(state, dutiesOf(state, [], MINUTE_MS)[0] as ControlEntry, MINUTE_MS);
@@ -58,14 +58,14 @@ describe('the voters of the control group', () => {
   });
 });
 
-test('a newcomer that went silent before it was given anything is given nothing', () => {
+test('a new member that goes silent before its first assignment gets no partition', () => {
   const state = foundedState(['a', 'b', 'c']);
   apply(state, { kind: 'join', member: profileOf('d') }, 0);
   apply(state, { kind: 'state', id: 'd', state: 'down' }, MINUTE_MS);
   expect(dutiesOf(state, ['d'], MINUTE_MS)).toEqual([]);
 });
 
-test('a member that leaves is forgotten when its partitions are elsewhere', () => {
+test('a leaving member is removed once its partitions have moved', () => {
   const state = foundedState(['a', 'b', 'c', 'd']);
   apply(state, { kind: 'state', id: 'a', state: 'leaving' }, 0);
   apply(state, dutiesOf(state, [], 1)[0] as ControlEntry, 1);
@@ -75,7 +75,7 @@ test('a member that leaves is forgotten when its partitions are elsewhere', () =
   expect(dutiesOf(state, [], 4)).toEqual([{ kind: 'forget', id: 'a' }]);
 });
 
-test('a plan is what the duties do, and changes nothing', () => {
+test('a plan predicts the proposals and leaves the state unchanged', () => {
   const state = foundedState(['a', 'b', 'c', 'd']);
   const { map } = state;
   const entry = { kind: 'state', id: 'a', state: 'leaving' } as const;
@@ -89,7 +89,7 @@ test('a plan is what the duties do, and changes nothing', () => {
   expect(() => planOf(state, { kind: 'weight', id: 'x', weight: 1 })).toThrow('no member x');
 });
 
-test('members that come and go at random leave every partition where it should be', () => {
+test('random joins and departures leave every partition on its assigned members', () => {
   for (let seed = 1; seed <= 15; seed++) {
     const random = new SeededRandom(seed);
     const pick = <T>(of: readonly T[]): T => of[Math.floor(random.next() * of.length)] as T;
@@ -98,7 +98,7 @@ test('members that come and go at random leave every partition where it should b
     let timeMs = 0;
     const leaders = state.map.replicas.map(([leader]) => leader as string);
     const learners = state.map.replicas.map((): string[] => []);
-    /** What the leader of the control group and those of the partitions do in ten seconds. */
+    /** Simulates ten seconds of work by the control group's leader and the partition leaders. */
     const work = (): void => {
       timeMs += 10_000;
       const silent = Array.from(state.members.keys()).filter((id) => !up.has(id));
@@ -149,7 +149,7 @@ test('members that come and go at random leave every partition where it should b
   }
 });
 
-test('a member leads what it decides for, and gives back what is more than its share', () => {
+test('a voter can take over leadership, and gives up any partition beyond its share', () => {
   const state = foundedState(['a', 'b', 'c', 'd'], 8);
   const leads = (id: string): number => state.map.replicas.filter(([first]) => first === id).length;
   const partition = state.map.replicas.findIndex(
@@ -160,5 +160,5 @@ test('a member leads what it decides for, and gives back what is more than its s
   expect([state.map.replicas[partition]?.[0], leads('a'), leads(before)]).toEqual(['a', 2, 2]);
   expect(dutiesOf(state, [], 2)).toEqual([]);
   const strange = state.map.replicas.findIndex((ids) => !ids.includes('a'));
-  for (const other of [strange, 99]) expect(() => leadBy(state, other, 'a')).toThrow('does not decide');
+  for (const other of [strange, 99]) expect(() => leadBy(state, other, 'a')).toThrow('is not a voter');
 });

@@ -1,10 +1,10 @@
 /**
- * What the leader of the control group has to propose, as a function of the state: the next leader finds the
- * same.
+ * Computes the entries that the control group's leader must propose. They depend only on the state, so a new
+ * leader computes the same entries.
  *
- * 1. A member that went silent keeps its partitions for `holdDownMs`, and one that came back is given none
- *    before it has stayed for as long, if there are enough others: a member that flaps moves nothing.
- * 2. A member that leaves, or has been down for `forgetMs`, is forgotten once it holds nothing.
+ * 1. A silent member keeps its partitions for `holdDownMs`. A returning member gets none until it has been up
+ *    for `holdDownMs`, if there are enough other members. A flapping member therefore moves nothing.
+ * 2. A member that is leaving, or has been down for `forgetMs`, is removed once it holds no partition.
  *
  * Tested by duties.spec.ts.
  */
@@ -15,11 +15,11 @@ import { encodeControl, type ControlEntry } from './control-entry.ts';
 import { ControlState, type ClusterMember } from './control-state.ts';
 
 export interface DutyOptions {
-  /** Replicas of each partition, where there are so many members; default 3. */
+  /** The replication factor, capped by the number of members. Default: 3. */
   readonly replicas?: number;
-  /** Default 60 s. */
+  /** How long a member's state must be stable before partitions move. Default: 60 s. */
   readonly holdDownMs?: number;
-  /** Default 24 h. */
+  /** How long a member may be down before it is removed. Default: 24 h. */
   readonly forgetMs?: number;
 }
 
@@ -28,8 +28,9 @@ export const HOLD_DOWN_MS = 60_000;
 const FORGET_MS = 86_400_000;
 
 /**
- * What to propose now, in this order. `silent`: whom the failure detector found. `timeMs`: the leader's time,
- * as its entries carry it.
+ * Returns the entries to propose now, in order.
+ * @param silent the members that the failure detector reports as unreachable
+ * @param timeMs the leader's time, as recorded in its entries
  */
 export function dutiesOf(
   state: ControlState,
@@ -42,28 +43,28 @@ export function dutiesOf(
   const entries: ControlEntry[] = [];
   for (const { id, state: present } of members)
     if (present === 'active' && silent.includes(id)) entries.push({ kind: 'state', id, state: 'down' });
-  // A map is made of what is applied: the entries above come first.
+  // A map is computed from applied state, so the entries above must be applied first.
   if (entries.length > 0) return entries;
   const { map } = mapFor(state, timeMs, options);
   if (map !== state.map) return [{ kind: 'map', ...map }];
   const { holders } = state;
   for (const { id, state: present, sinceMs } of members) {
-    const isOver = present === 'leaving' || (present === 'down' && timeMs - sinceMs >= forgetMs);
-    if (isOver && !holders.has(id)) entries.push({ kind: 'forget', id });
+    const isRemovable = present === 'leaving' || (present === 'down' && timeMs - sinceMs >= forgetMs);
+    if (isRemovable && !holders.has(id)) entries.push({ kind: 'forget', id });
   }
   return entries;
 }
 
-/** What a change of the members would move. */
+/** The partition moves that a membership change would cause. */
 export interface ClusterPlan {
   readonly changes: readonly PartitionChange[];
-  /** What the map after it lacks. */
+  /** The placement goals that the resulting map cannot meet. */
   readonly limits: readonly MapLimit[];
 }
 
 /**
- * What `entry` would move, after everyone has stayed for long enough; nothing is changed.
- * @throws {Fault} why the entry would change nothing.
+ * Returns the moves that `entry` would cause once all hold-down periods have passed. `state` is unchanged.
+ * @throws {Fault} the reason why the entry would be refused.
  */
 export function planOf(state: ControlState, entry: ControlEntry, options: DutyOptions = {}): ClusterPlan {
   const next = new ControlState(state.snapshot());
@@ -74,10 +75,10 @@ export function planOf(state: ControlState, entry: ControlEntry, options: DutyOp
 }
 
 /**
- * The entry by which a member leads a partition from now on; where it would lead more than its share then,
- * the one that led before gets another partition for it.
- * @throws {Fault} `failed_precondition` when the member does not decide for the partition, or there is none
- *   to give back: the next map would undo it.
+ * Returns the map entry that makes a member the leader of a partition. If the member would then lead more
+ * than its share, the previous leader takes over one of its other partitions.
+ * @throws {Fault} `failed_precondition` if the member is not a voter of the partition, is in maintenance, or
+ *   has no partition to swap, in which case the next map would undo the change.
  */
 export function leadBy(
   state: ControlState,
@@ -88,7 +89,7 @@ export function leadBy(
   const { epoch, replicas } = state.map;
   const [before] = replicas[partition] ?? [];
   if (before === undefined || replicas[partition]?.includes(id) !== true) {
-    const detail = `${id} does not decide for partition ${partition}`;
+    const detail = `${id} is not a voter of partition ${partition}`;
     throw new Fault('failed_precondition', detail, { reason: 'no_replica' });
   }
   if (state.members.get(id)?.inMaintenance === true)
@@ -115,11 +116,11 @@ export function leadBy(
 const CONTROL_VOTERS_MIN = 3;
 const CONTROL_VOTERS_MAX = 5;
 
-/** Those that can lead first, then those in maintenance, then those that are down. */
+/** Sorts members by fitness to lead: available, then in maintenance, then down. */
 export function readiestFirst(members: readonly ClusterMember[]): readonly ClusterMember[] {
-  const lack = ({ state, inMaintenance }: ClusterMember): number =>
+  const rank = ({ state, inMaintenance }: ClusterMember): number =>
     state === 'down' ? 2 : Number(inMaintenance === true);
-  return members.toSorted((a, b) => lack(a) - lack(b));
+  return members.toSorted((a, b) => rank(a) - rank(b));
 }
 
 /**
@@ -137,7 +138,7 @@ export function controlVotersOf(state: ControlState): readonly number[] {
   return [...up, ...down].slice(0, count).map(({ nodeId }) => nodeId);
 }
 
-/** The map that the cluster should have now; that of `state` when nothing has to change. */
+/** Returns the map that the cluster should have now, which is `state.map` itself if nothing must change. */
 function mapFor(
   state: ControlState,
   timeMs: number,
@@ -149,9 +150,9 @@ function mapFor(
     const isSettled = timeMs - member.sinceMs >= holdDownMs;
     return { ...member, state: stateFor(member, placed.has(member.id), isSettled) };
   });
-  // A newcomer that has not stayed for long is better than a replica less.
+  // Using a member that is still in its hold-down period is better than missing a replica.
   const isShort = members.filter(canHold).length < replicas;
-  const all = isShort ? members.map(taken) : members;
+  const all = isShort ? members.map(activateIfJoining) : members;
   return all.some(canHold) ? nextMap(state.map, all, { replicas }) : { map: state.map, limits: [] };
 }
 
@@ -159,13 +160,13 @@ function canHold({ state, weight = 1 }: RingMember): boolean {
   return state === 'active' && weight > 0;
 }
 
-function taken(member: RingMember): RingMember {
+function activateIfJoining(member: RingMember): RingMember {
   return member.state === 'joining' ? { ...member, state: 'active' } : member;
 }
 
-/** How the map has to take a member. */
+/** Returns the state with which a member enters the map computation. */
 function stateFor({ state }: ClusterMember, isPlaced: boolean, isSettled: boolean): ClusterMember['state'] {
-  // Its partitions wait for it for a while; one that has none is given none.
+  // A down member keeps its partitions during the hold-down period, but gets none if it has none.
   if (state === 'down') return isSettled || !isPlaced ? 'down' : 'active';
   if (state === 'active' && !isPlaced && !isSettled) return 'joining';
   return state;

@@ -4,8 +4,8 @@ import { FailureDetector } from './failure-detector.ts';
 const ALL = ['a', 'b', 'c', 'd', 'e'];
 
 /**
- * Who is silent after `seconds` in which each of `witnesses` has said each second for how long it has not
- * heard of the others.
+ * Returns the silent members after `seconds`, during which each of `witnesses` has sent one liveness report
+ * per second.
  */
 function silentAfter(
   seconds: number,
@@ -37,20 +37,20 @@ test('a member that no other hears is silent after 15 s, not before', () => {
   expect(silentAfter(15, ['a', 'b', 'c', 'd'], never('e'))).toEqual(['e']);
 });
 
-test('a member that reports itself is not silent, although no other hears it', () => {
+test('a member that sends reports is not silent, even if no peer hears it', () => {
   expect(silentAfter(60, ALL, never('e'))).toEqual([]);
 });
 
-test('a minority that hears nothing of a member does not count', () => {
+test('a minority cannot declare a member silent', () => {
   const toOne = (of: string, to: string, atMs: number): number => (of === 'e' && to === 'a' ? atMs : 0);
   expect(silentAfter(30, ['a', 'b', 'c', 'd'], toOne)).toEqual([]);
 });
 
-test('a leader that hears of no member accuses none', () => {
+test('an isolated leader declares no member silent', () => {
   expect(silentAfter(60, [], never())).toEqual([]);
 });
 
-test('a member that has just joined has as long to be heard as all others', () => {
+test('a new member gets the full timeout', () => {
   const detector = new FailureDetector();
   const hear = (atMs: number, members: readonly string[]): readonly string[] => {
     for (const id of ['a', 'b', 'c']) detector.report(id, { atMs, silentMs: new Map([['a', 0]]) });
@@ -62,7 +62,7 @@ test('a member that has just joined has as long to be heard as all others', () =
   expect(hear(75_000, ['a', 'b', 'c', 'd'])).toEqual(['d']);
 });
 
-test('a witness that has only just come accuses none that it does not know', () => {
+test('a new witness does not count against members that it does not know yet', () => {
   const detector = new FailureDetector();
   const hear = (atMs: number, newcomers: readonly string[]): readonly string[] => {
     detector.report('a', { atMs, silentMs: new Map([['e', 0]]) });

@@ -1,45 +1,45 @@
 /**
- * Who does not answer any more. Brokers tell the leader of the control group whom they have heard of lately;
- * it does not trust its own connections alone.
+ * Detects unreachable members. Brokers send liveness reports to the control group's leader, so that the
+ * leader does not rely on its own connections alone.
  *
- * 1. A member is silent when a majority of the members that report have not heard of it for `offlineMs`, and
- *    it has not reported itself.
- * 2. A leader that has just been elected waits for as long before it says so of anyone.
+ * 1. A member is silent if it has sent no report for `offlineMs`, and a majority of the reporting members
+ *    have not heard from it for that long.
+ * 2. A newly elected leader waits `offlineMs` before it declares any member silent.
  *
  * Tested by failure-detector.spec.ts.
  */
 export interface DetectorOptions {
-  /** Default 15 s. */
+  /** The time without contact after which a member is silent. Default: 15 s. */
   readonly offlineMs?: number;
 }
 
 const OFFLINE_MS = 15_000;
 
-/** What a member said of the others. */
-export interface Sight {
-  /** When it came, by this broker's monotonic clock. */
+/** One member's report of when it last heard from each of the others. */
+export interface LivenessReport {
+  /** The arrival time of the report, on this broker's monotonic clock. */
   readonly atMs: number;
-  /** For how long the reporter had not heard of each other member, by id, milliseconds. */
+  /** Milliseconds since the reporter last heard from each other member, by member id. */
   readonly silentMs: ReadonlyMap<string, number>;
 }
 
 export class FailureDetector {
   readonly #offlineMs: number;
-  readonly #sights = new Map<string, Sight>();
-  /** Since when each member is looked for. */
+  readonly #reports = new Map<string, LivenessReport>();
+  /** The time at which monitoring of each member began. */
   readonly #sinceMs = new Map<string, number>();
-  /** Since when a witness has said nothing of a member, by both ids. */
+  /** The time since which a witness's reports have omitted a member, keyed by both ids. */
   readonly #unknownSinceMs = new Map<string, number>();
 
   constructor({ offlineMs = OFFLINE_MS }: DetectorOptions = {}) {
     this.#offlineMs = offlineMs;
   }
 
-  report(id: string, sight: Sight): void {
-    this.#sights.set(id, sight);
+  report(id: string, report: LivenessReport): void {
+    this.#reports.set(id, report);
   }
 
-  /** Those of `members` that a majority does not hear. `nowMs`: monotonic, as all times here. */
+  /** Returns the `members` that a majority cannot reach. `nowMs` is monotonic, like all times here. */
   silent(members: readonly string[], nowMs: number): readonly string[] {
     for (const id of members) if (!this.#sinceMs.has(id)) this.#sinceMs.set(id, nowMs);
     const witnesses = members.filter((id) => this.#isFresh(id, nowMs));
@@ -53,9 +53,9 @@ export class FailureDetector {
     });
   }
 
-  /** When `witness` heard of a member last. One that it does not know is silent from its first word on. */
+  /** Returns when `witness` last heard from a member. An omitted member counts from its first omission. */
   #heardMs(witness: string, id: string, nowMs: number): number {
-    const { atMs, silentMs } = this.#sights.get(witness) as Sight;
+    const { atMs, silentMs } = this.#reports.get(witness) as LivenessReport;
     const pair = `${witness} ${id}`;
     const silence = silentMs.get(id);
     if (silence === undefined && !this.#unknownSinceMs.has(pair)) this.#unknownSinceMs.set(pair, nowMs);
@@ -64,7 +64,7 @@ export class FailureDetector {
   }
 
   #isFresh(id: string, nowMs: number): boolean {
-    const sight = this.#sights.get(id);
-    return sight !== undefined && nowMs - sight.atMs < this.#offlineMs;
+    const report = this.#reports.get(id);
+    return report !== undefined && nowMs - report.atMs < this.#offlineMs;
   }
 }

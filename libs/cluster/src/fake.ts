@@ -1,4 +1,4 @@
-/** A made-up cluster for specs and simulations, by `@ringwatch/cluster/fake`. */
+/** Cluster fixtures for specs and simulations, exported as `@ringwatch/cluster/fake`. */
 import { emptyMap, nextMap } from '@ringwatch/hash-ring';
 import { CLUSTER_VERSION, type MemberProfile } from './control-entry.ts';
 import { ControlState } from './control-state.ts';
@@ -13,7 +13,7 @@ export function profileOf(id: string, zone = ''): MemberProfile {
   return { id, addresses, zone, weight: 1, version: CLUSTER_VERSION };
 }
 
-/** A cluster of `ids` that has just been founded. */
+/** Returns the state of a newly bootstrapped cluster with the members `ids`. */
 export function foundedState(ids: readonly string[], partitions = 16): ControlState {
   const members = ids.map((id) => profileOf(id));
   const { replicas } = nextMap(emptyMap(partitions), members).map;

@@ -1,15 +1,15 @@
-/** The members of one Raft group: its first ones, and how its leader changes them. */
+/** The initial membership of a Raft group, and the membership changes that its leader makes. */
 import { confStateOf, type ConfState, type NodeId, type ProgressState } from '@ringwatch/raft';
-import type { Founding } from './control-state.ts';
+import type { InitialCluster } from './control-state.ts';
 import { nextStep, type MoveStep } from './partition-move.ts';
 
-/** A Raft group on this node; a `ThreadGroup` of `@ringwatch/raft-node` is one. */
+/** A Raft group on this node, such as a `ThreadGroup` of `@ringwatch/raft-node`. */
 export interface MovedGroup {
   readonly isLeader: boolean;
   readonly lead: NodeId;
   readonly term: number;
   readonly members: ConfState | undefined;
-  /** Answered by its leader: how far each member is. */
+  /** Returns the replication progress of each member. Only the leader knows it. */
   readonly status: () => Promise<GroupProgress>;
   readonly changeMembers: (change: MemberChange) => Promise<unknown>;
   readonly transferLeadership: (to: NodeId) => Promise<void>;
@@ -40,22 +40,24 @@ const CHANGES: Partial<Readonly<Record<MoveStep['kind'], MemberChange['type']>>>
 
 export interface MoveOptions {
   /**
-   * Entries that a member may lack and still be given a vote, or the lead. Default 16: more than are on their
-   * way under load, and so few that senders do not wait for it.
+   * The maximum lag, in entries, at which a member may get a vote or leadership. The default of 16 exceeds
+   * the entries in flight under load, but is small enough not to delay writers.
    */
   readonly lagMax?: number;
-  /** Members that get neither for now. */
+  /** Members that currently get neither a vote nor leadership. */
   readonly busy?: ReadonlySet<NodeId>;
-  /** Does the present leader go on, if it stays? Default true; else the first that is wanted leads. */
+  /**
+   * If true (default), a leader that remains a voter keeps leading. Otherwise the first wanted voter leads.
+   */
   readonly keepsLeader?: boolean;
 }
 
 const LAG_MAX = 16;
 const NONE: ReadonlySet<NodeId> = new Set();
 
-/** How a group begins on `self`; undefined where it waits to be added, for it joined the cluster later. */
+/** Returns a group's initial membership on `self`, or undefined if `self` joined later and must be added. */
 export function membersAtFirst(
-  { members }: Founding,
+  { members }: InitialCluster,
   self: NodeId,
   voters: readonly NodeId[],
 ): ConfState | undefined {
@@ -65,8 +67,9 @@ export function membersAtFirst(
 }
 
 /**
- * Takes the next step towards `wanted`, with those of `all` that are not wanted as learners, if this node
- * leads the group. @returns the step; undefined when everything is as it should be, or another node leads.
+ * If this node leads the group, performs the next step towards the voters `wanted`, with the rest of `all` as
+ * learners.
+ * @returns the kind of step, or undefined if the group has converged or another node leads.
  */
 export async function moveGroup(
   group: MovedGroup,
@@ -95,7 +98,7 @@ export async function moveGroup(
   return step.kind;
 }
 
-/** Members that are there and lack much of a group that this node leads. */
+/** Returns the active members that lag by more than `lagMax` entries in a group that this node leads. */
 export async function membersBehind(
   group: MovedGroup,
   { lagMax = LAG_MAX }: MoveOptions = {},
@@ -106,7 +109,7 @@ export async function membersBehind(
   return behind.map(({ id }) => id);
 }
 
-/** The same ones, in any order. */
+/** Whether two lists have the same ids, in any order. */
 export function isSame<Id>(ids: readonly Id[], others: readonly Id[] = []): boolean {
   return ids.length === others.length && ids.every((id) => others.includes(id));
 }

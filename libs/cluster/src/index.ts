@@ -10,18 +10,18 @@ export {
   type MemberAddresses,
   type MemberProfile,
 } from './control-entry.ts';
-export { ClusterWork, type ControlPort, type WorkOptions } from './cluster-work.ts';
+export { ClusterReconciler, type ControlPort, type ReconcilerOptions } from './cluster-reconciler.ts';
 export { ControlMachine } from './control-machine.ts';
 export {
   ControlState,
   type ClusterMember,
   type NamedChange,
   type ControlSnapshot,
-  type Founding,
-  type PartitionPlace,
+  type InitialCluster,
+  type PartitionPlacement,
 } from './control-state.ts';
 export { controlVotersOf, dutiesOf, leadBy, planOf, type ClusterPlan, type DutyOptions } from './duties.ts';
-export { FailureDetector, type DetectorOptions, type Sight } from './failure-detector.ts';
+export { FailureDetector, type DetectorOptions, type LivenessReport } from './failure-detector.ts';
 export {
   membersAtFirst,
   moveGroup,
@@ -31,4 +31,14 @@ export {
   type MoveOptions,
 } from './group-moves.ts';
 export { nextStep, type GroupMembers, type MoveStep } from './partition-move.ts';
-export { Founder, proposedFounding, type FoundingOptions, type Greeting } from './founding.ts';
+export { Bootstrapper, proposeInitialCluster, type BootstrapOptions, type Greeting } from './bootstrap.ts';
+export {
+  type Sight,
+  ClusterWork,
+  type WorkOptions,
+  type Founding,
+  Founder,
+  type FoundingOptions,
+  proposedFounding,
+  type PartitionPlace,
+} from './deprecated.ts';

@@ -92,7 +92,7 @@ test.each<Case>([
   expect(nextStep(wanted.split(''), members, following.split(''))).toEqual(step);
 });
 
-/** Takes a step; learners catch up at once. */
+/** Applies a step. Learners catch up immediately. */
 function after({ voters, learners, leader }: GroupMembers, step: MoveStep): GroupMembers {
   const without = (ids: readonly string[]): string[] => ids.filter((id) => id !== step.id);
   switch (step.kind) {
@@ -111,7 +111,7 @@ function after({ voters, learners, leader }: GroupMembers, step: MoveStep): Grou
   }
 }
 
-test('any sets lead to each other, never with fewer members than the smaller one', () => {
+test('any voter set converges to any other, never with fewer voters than the smaller set', () => {
   const set = fc.uniqueArray(fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f', 'g'), {
     minLength: 1,
     maxLength: 5,

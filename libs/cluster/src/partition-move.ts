@@ -1,21 +1,21 @@
 /**
- * How a partition comes from the members that it has to those that it should have: the next step, as its
- * leader takes it. Pure, and a function of what is there: another leader goes on where the last one stopped.
+ * Computes the next step that moves a partition from its current members to its desired members. The step
+ * depends only on the current membership, so a new leader resumes where the previous one stopped.
  *
- * 1. One member changes at a time. It joins as a learner, catches up, gets a vote; only then another leaves.
- * 2. No member is removed before all that should be there have a vote.
- * 3. The leader removes itself last, after it has handed over.
- * 4. Members without a vote may follow: they have everything, and no majority waits for them.
+ * 1. One member changes at a time. It joins as a learner, catches up and is promoted before another leaves.
+ * 2. No voter is removed until all desired voters have been promoted.
+ * 3. The leader is removed last, after it has transferred leadership.
+ * 4. Learners may stay in the group: they replicate the log but do not count towards the quorum.
  *
  * Tested by partition-move.spec.ts.
  */
 
-/** The members of a partition's Raft group, as its leader sees them. `Id`: whatever names a member. */
+/** The members of a partition's Raft group, as its leader sees them. `Id` is the type of a member's id. */
 export interface GroupMembers<Id = string> {
   readonly leader: Id;
   readonly voters: readonly Id[];
   readonly learners: readonly Id[];
-  /** Has the member all that is committed, but for what is on its way? */
+  /** Whether the member has all committed entries, apart from those in flight. */
   readonly isCaughtUp: (id: Id) => boolean;
 }
 
@@ -25,8 +25,9 @@ export type MoveStep<Id = string> =
   | { readonly kind: 'wait'; readonly id: Id };
 
 /**
- * The next step towards `wanted`, whose first should lead; undefined when everything is as it should be.
- * @param following should have everything as well, and no vote.
+ * Returns the next step towards the voters `wanted`, or undefined if the group has converged. The first of
+ * `wanted` is the preferred leader.
+ * @param following the members that should be learners.
  */
 export function nextStep<Id>(
   wanted: readonly Id[],
@@ -34,20 +35,20 @@ export function nextStep<Id>(
   following: readonly Id[] = [],
 ): MoveStep<Id> | undefined {
   const { leader, voters, learners, isCaughtUp } = members;
-  const stranger = learners.find((id) => !wanted.includes(id) && !following.includes(id));
-  if (stranger !== undefined) return { kind: 'remove', id: stranger };
-  const rising = learners.filter((id) => wanted.includes(id));
-  const ready = rising.find(isCaughtUp);
+  const unwanted = learners.find((id) => !wanted.includes(id) && !following.includes(id));
+  if (unwanted !== undefined) return { kind: 'remove', id: unwanted };
+  const candidates = learners.filter((id) => wanted.includes(id));
+  const ready = candidates.find(isCaughtUp);
   if (ready !== undefined) return { kind: 'promote', id: ready };
-  const [behind] = rising;
+  const [behind] = candidates;
   if (behind !== undefined) return { kind: 'wait', id: behind };
   const missing = [...wanted, ...following].find((id) => !voters.includes(id) && !learners.includes(id));
   if (missing !== undefined) return { kind: 'add', id: missing };
   const surplus = voters.filter((id) => !wanted.includes(id));
   const other = surplus.find((id) => id !== leader);
   if (other !== undefined) return { kind: following.includes(other) ? 'demote' : 'remove', id: other };
-  const heir = wanted[0] === leader ? undefined : wanted.find((id) => id !== leader && isCaughtUp(id));
-  // Any that is up to date may lead; the first one should.
-  const isDue = surplus.length > 0 || heir === wanted[0];
-  return heir !== undefined && isDue ? { kind: 'lead', id: heir } : undefined;
+  const successor = wanted[0] === leader ? undefined : wanted.find((id) => id !== leader && isCaughtUp(id));
+  // A departing leader hands over to any caught-up voter; otherwise only the preferred leader takes over.
+  const isDue = surplus.length > 0 || successor === wanted[0];
+  return successor !== undefined && isDue ? { kind: 'lead', id: successor } : undefined;
 }

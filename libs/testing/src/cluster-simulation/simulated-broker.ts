@@ -3,14 +3,14 @@
  * groups. Messages between brokers outside Raft arrive instantly or not at all.
  */
 import {
-  ClusterWork,
+  ClusterReconciler,
   ControlMachine,
   encodeControl,
   type ControlEntry,
   type Founding,
   type MemberProfile,
   type MovedGroup,
-  type Sight,
+  type LivenessReport,
 } from '@ringwatch/cluster';
 import { Fault, type Clock } from '@ringwatch/kernel';
 import type { GroupId, RaftGroup } from '@ringwatch/raft-node';
@@ -80,7 +80,7 @@ export class SimulatedBroker {
     this.silentMs = new Map();
     const { control, partitions, settings } = this.world;
     const machine = this.machine as ControlMachine;
-    const work = new ClusterWork({
+    const work = new ClusterReconciler({
       ...settings,
       member: this.member,
       control: {
@@ -134,7 +134,7 @@ export class SimulatedBroker {
     await group?.propose(encodeControl(entry, this.world.nowMs())).catch(giveUpFaults);
   }
 
-  #sights(): ReadonlyMap<string, Sight> {
+  #sights(): ReadonlyMap<string, LivenessReport> {
     const atMs = (this.#clock as Clock).monotonicMs();
     return new Map(this.world.heardBy(this).map(({ member, silentMs }) => [member.id, { atMs, silentMs }]));
   }

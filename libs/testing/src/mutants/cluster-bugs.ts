@@ -3,7 +3,7 @@ import type { PlantedBug } from './planted-bug.ts';
 
 const MOVE = 'libs/cluster/src/partition-move.ts';
 const MOVES = 'libs/cluster/src/group-moves.ts';
-const WORK = 'libs/cluster/src/cluster-work.ts';
+const WORK = 'libs/cluster/src/cluster-reconciler.ts';
 const STATE = 'libs/cluster/src/control-state.ts';
 const DUTIES = 'libs/cluster/src/duties.ts';
 const DETECTOR = 'libs/cluster/src/failure-detector.ts';
@@ -65,7 +65,7 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: DUTIES,
-        find: 'const all = isShort ? members.map(taken) : members;',
+        find: 'const all = isShort ? members.map(activateIfJoining) : members;',
         replace: 'const all = members;',
       },
     ],
@@ -86,7 +86,7 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
         find: 'if (this.holders.has(id)) return',
         replace: 'if (false) return',
       },
-      { file: DUTIES, find: 'if (isOver && !holders.has(id))', replace: 'if (isOver)' },
+      { file: DUTIES, find: 'if (isRemovable && !holders.has(id))', replace: 'if (isRemovable)' },
     ],
   },
   {

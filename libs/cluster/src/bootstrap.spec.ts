@@ -1,23 +1,23 @@
 import { expect, test } from 'vitest';
 import { SeededRandom } from '@ringwatch/kernel/fake';
-import type { Founding } from './control-state.ts';
+import type { InitialCluster } from './control-state.ts';
 import { profileOf } from './fake.ts';
-import { Founder, type FoundingOptions, type Greeting } from './founding.ts';
+import { Bootstrapper, type BootstrapOptions, type Greeting } from './bootstrap.ts';
 
 const OPTIONS = { expect: 3, partitions: 16 };
 
-/** Brokers that start one after the other and ask each other; `loss` is the part of answers that is lost. */
+/** Simulates brokers that start in sequence and poll each other. `loss` is the fraction of lost responses. */
 class Brokers {
-  readonly founded = new Map<string, Founding>();
-  readonly #founders = new Map<string, Founder>();
+  readonly founded = new Map<string, InitialCluster>();
+  readonly #founders = new Map<string, Bootstrapper>();
 
   constructor(
     private readonly random: SeededRandom,
     private readonly loss: number,
   ) {}
 
-  start(id: string, options: FoundingOptions = OPTIONS): void {
-    this.#founders.set(id, new Founder(profileOf(id), options));
+  start(id: string, options: BootstrapOptions = OPTIONS): void {
+    this.#founders.set(id, new Bootstrapper(profileOf(id), options));
   }
 
   ask(id: string): void {
@@ -32,11 +32,11 @@ class Brokers {
   #answerOf(id: string): Greeting | undefined {
     if (this.random.next() < this.loss) return undefined;
     const founding = this.founded.get(id);
-    return { ...(this.#founders.get(id) as Founder).greeting, ...(founding && { founding }) };
+    return { ...(this.#founders.get(id) as Bootstrapper).greeting, ...(founding && { founding }) };
   }
 }
 
-test('three that see each other found the same cluster, two found none', () => {
+test('three connected brokers bootstrap the same cluster, and two bootstrap none', () => {
   const brokers = new Brokers(new SeededRandom(1), 0);
   const askAll = (): void => ['c', 'a', 'b'].forEach((id) => brokers.ask(id));
   brokers.start('c');
@@ -56,7 +56,7 @@ test('three that see each other found the same cluster, two found none', () => {
 test.each([
   { title: 'partitions', options: { expect: 3, partitions: 8 } },
   { title: 'peers', options: { expect: 2, partitions: 16 } },
-])('brokers that were given other numbers of $title found nothing', ({ options }) => {
+])('brokers that disagree on the number of $title do not bootstrap', ({ options }) => {
   const brokers = new Brokers(new SeededRandom(1), 0);
   const askAll = (): void => ['a', 'b', 'c'].forEach((id) => brokers.ask(id));
   brokers.start('a', options);
@@ -71,7 +71,7 @@ test.each([
   expect(brokers.founded.size).toBe(3);
 });
 
-test('brokers that start at any time, and miss answers, end in one cluster', () => {
+test('brokers form one cluster despite random start times and lost responses', () => {
   for (let seed = 1; seed <= 1_000; seed++) {
     const random = new SeededRandom(seed);
     const ids = ['a', 'b', 'c', 'd', 'e', 'f', 'g'].slice(0, 3 + Math.floor(random.next() * 5));

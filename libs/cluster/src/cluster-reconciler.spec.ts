@@ -1,13 +1,13 @@
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { confStateOf } from '@ringwatch/raft';
 import { expect, test } from 'vitest';
-import { ClusterWork } from './cluster-work.ts';
+import { ClusterReconciler } from './cluster-reconciler.ts';
 import type { ControlEntry } from './control-entry.ts';
 import { foundedState, profileOf } from './fake.ts';
 
 const OFFLINE_MS = 8_000;
 
-test('one that comes back while another one is declared down is not declared down, too', async () => {
+test('a member that returns while another is being declared down stays active', async () => {
   const ids = ['b1', 'b2', 'b3', 'b4', 'b5'];
   const state = foundedState(ids, 1);
   const clock = new FakeClock();
@@ -26,7 +26,7 @@ test('one that comes back while another one is declared down is not declared dow
     proposed.push(entry);
     away.delete('b5');
   };
-  const work = new ClusterWork({
+  const work = new ClusterReconciler({
     offlineMs: OFFLINE_MS,
     member: profileOf('b1'),
     control: { state, group, timeMs: () => clock.nowMs(), propose },

@@ -1,15 +1,15 @@
 /**
- * What each broker does for its cluster, turn by turn. The one that leads the control group looks after the
- * members; those that lead partitions bring them where they should be.
+ * The reconciliation loop that every broker runs. The control group's leader manages membership, and each
+ * partition's leader moves its Raft group towards the partition map.
  *
- * 1. Each step follows from what is there: any broker goes on where another one stopped.
- * 2. One partition after the other; and a member that lacks much of any gets no vote yet and leads none: it
- *    would answer late.
- * 3. Every member follows every partition; those that the map names have a vote.
- * 4. The control group hears who gets a vote in a partition before that one has it: only members without one
- *    are forgotten, because the others do not connect to those any more.
- * 5. The first that the map names leads, once the present leader has done so for `holdDownMs`: one that comes
- *    and goes moves nothing. One in maintenance hands over at once, and leads again when it is over.
+ * 1. Each step depends only on the current state, so any broker can resume another's work.
+ * 2. Partitions move one at a time. A member that lags in any partition gets neither a vote nor leadership,
+ *    because it would add latency.
+ * 3. Every member replicates every partition. The members that the map names are its voters.
+ * 4. A promotion is recorded in the control group before it happens. Only members without a vote may be
+ *    removed, because brokers stop connecting to a removed member.
+ * 5. The map's first replica becomes leader once the current leader has led for `holdDownMs`, so a flapping
+ *    member moves nothing. A member in maintenance hands over at once and leads again afterwards.
  *
  * Tested by the simulation in libs/testing/src/cluster-simulation.
  */
@@ -18,47 +18,47 @@ import type { NodeId } from '@ringwatch/raft';
 import { versionFor, type ControlEntry, type MemberProfile } from './control-entry.ts';
 import type { ControlState } from './control-state.ts';
 import { controlVotersOf, dutiesOf, HOLD_DOWN_MS, readiestFirst, type DutyOptions } from './duties.ts';
-import { FailureDetector, type DetectorOptions, type Sight } from './failure-detector.ts';
+import { FailureDetector, type DetectorOptions, type LivenessReport } from './failure-detector.ts';
 import { isSame, membersBehind, moveGroup, type MovedGroup, type MoveOptions } from './group-moves.ts';
 
-/** The control group, as this broker reaches it. */
+/** This broker's access to the control group. */
 export interface ControlPort {
   readonly state: ControlState;
   readonly group: MovedGroup;
-  /** The time of the entries that this broker proposes, Unix milliseconds. */
+  /** Returns the timestamp for entries that this broker proposes, Unix milliseconds. */
   readonly timeMs: () => number;
-  /** Changes the cluster, by way of its leader. Rejects when nothing has changed, or none knows. */
+  /** Proposes an entry through the leader. Rejects if the entry had no effect or its outcome is unknown. */
   readonly propose: (entry: ControlEntry) => Promise<void>;
 }
 
-export interface WorkOptions extends DetectorOptions, DutyOptions, MoveOptions {
-  /** This broker, as it is now. */
+export interface ReconcilerOptions extends DetectorOptions, DutyOptions, MoveOptions {
+  /** This broker's current profile. */
   readonly member: MemberProfile;
   readonly control: ControlPort;
-  /** By partition. */
+  /** The Raft groups, indexed by partition. */
   readonly partitions: readonly MovedGroup[];
-  /** What members said last of whom they hear, by their ids; this one included. */
-  readonly sights: () => ReadonlyMap<string, Sight>;
+  /** Returns the latest liveness report of each member, including this one, by member id. */
+  readonly sights: () => ReadonlyMap<string, LivenessReport>;
   readonly clock: Clock;
 }
 
-export class ClusterWork {
-  /** While this broker leads the control group. */
+export class ClusterReconciler {
+  /** Defined only while this broker leads the control group. */
   #detector: FailureDetector | undefined;
-  /** Since when this broker leads each partition, monotonic; by partition. */
+  /** The monotonic time at which this broker became leader, by partition. */
   readonly #leadsSinceMs = new Map<number, number>();
 
-  constructor(private readonly options: WorkOptions) {}
+  constructor(private readonly options: ReconcilerOptions) {}
 
-  /** Does what is due. Rejects when something has to wait: the next turn tries again. */
+  /** Runs one reconciliation pass. Rejects if a step must wait; the next pass retries it. */
   async turn(): Promise<void> {
-    await this.#introduce();
-    await this.#lookAfterMembers();
+    await this.#announceProfile();
+    await this.#reconcileMembers();
     await this.#movePartitions();
   }
 
-  /** A member that has come back, or moved, says so. */
-  async #introduce(): Promise<void> {
+  /** Proposes a `join` entry if this member is marked down or its profile has changed. */
+  async #announceProfile(): Promise<void> {
     const { member, control } = this.options;
     const known = control.state.members.get(member.id);
     if (known === undefined || control.group.lead === 0) return;
@@ -69,7 +69,7 @@ export class ClusterWork {
     await control.propose({ kind: 'join', member });
   }
 
-  async #lookAfterMembers(): Promise<void> {
+  async #reconcileMembers(): Promise<void> {
     const { control, sights, clock } = this.options;
     if (!control.group.isLeader) {
       this.#detector = undefined;
@@ -77,24 +77,24 @@ export class ClusterWork {
     }
     const detector = (this.#detector ??= new FailureDetector(this.options));
     const silent = (): readonly string[] => {
-      for (const [id, sight] of sights()) detector.report(id, sight);
+      for (const [id, report] of sights()) detector.report(id, report);
       return detector.silent([...control.state.members.keys()], clock.monotonicMs());
     };
     for (const duty of dutiesOf(control.state, silent(), control.timeMs(), this.options)) {
-      if (duty.kind === 'forget' && this.#isNeeded(duty.id)) continue;
-      // One may have come back while another one was declared down.
+      if (duty.kind === 'forget' && this.#isLeavingVoter(duty.id)) continue;
+      // A member may have returned while an earlier proposal was in flight.
       if (duty.kind === 'state' && !silent().includes(duty.id)) continue;
       await control.propose(duty);
     }
     const voters = controlVotersOf(control.state);
     const keepsLeader = !this.#isInMaintenance;
-    // One that leaves has to hear of it until it is forgotten.
+    // A leaving member must keep receiving the control log until it is removed.
     const all = Array.from(control.state.members.values(), ({ nodeId }) => nodeId);
     await moveGroup(control.group, voters, all, { ...this.options, keepsLeader });
   }
 
-  /** A member that leaves still decides for the control group. One that is down does so no more. */
-  #isNeeded(id: string): boolean {
+  /** Whether a leaving member is still a voter of the control group. A down member is never needed. */
+  #isLeavingVoter(id: string): boolean {
     const { state, group } = this.options.control;
     const member = state.members.get(id);
     return member?.state === 'leaving' && group.members?.voters.includes(member.nodeId) === true;
@@ -102,29 +102,29 @@ export class ClusterWork {
 
   async #movePartitions(): Promise<void> {
     const { partitions } = this.options;
-    // A group that does not answer holds up no other.
+    // An unresponsive group must not block the others.
     const behind = partitions.map((group) => membersBehind(group, this.options).catch(() => []));
     const busy = new Set((await Promise.all(behind)).flat());
     for (const [partition, group] of partitions.entries()) {
       let step = await this.#step(partition, group, busy);
       while (step === 'add' || step === 'promote' || step === 'demote' || step === 'remove')
         step = await this.#step(partition, group, busy);
-      // The next partition has its turn when this one's newcomer has caught up.
+      // The next partition waits until this partition's new member has caught up.
       if (step === 'wait' || step === 'lead') return;
-      if (step === undefined && group.isLeader) await this.#tell(partition, group);
+      if (step === undefined && group.isLeader) await this.#reportPlacement(partition, group);
     }
   }
 
   async #step(partition: number, group: MovedGroup, busy: ReadonlySet<NodeId>): ReturnType<typeof moveGroup> {
     const { state } = this.options.control;
-    const keepsLeader = !this.#leadsForLong(partition, group) && !this.#isInMaintenance;
+    const keepsLeader = !this.#hasLedForHoldDown(partition, group) && !this.#isInMaintenance;
     const options = { ...this.options, busy, keepsLeader };
     const wanted = votersOf(state, partition);
     const { voters, learners } = group.members ?? { voters: wanted, learners: [] };
     if (!state.arePaused) {
       const rising = wanted.filter((id) => !voters.includes(id));
-      if (group.isLeader && rising.length > 0) await this.#tell(partition, group, rising);
-      return moveGroup(group, wanted, stayingIn(state), options);
+      if (group.isLeader && rising.length > 0) await this.#reportPlacement(partition, group, rising);
+      return moveGroup(group, wanted, remainingNodes(state), options);
     }
     const staying = [...wanted.filter((id) => voters.includes(id)), ...voters];
     return moveGroup(group, [...new Set(staying)], [...voters, ...learners], options);
@@ -135,7 +135,7 @@ export class ClusterWork {
     return control.state.members.get(member.id)?.inMaintenance === true;
   }
 
-  #leadsForLong(partition: number, { isLeader }: MovedGroup): boolean {
+  #hasLedForHoldDown(partition: number, { isLeader }: MovedGroup): boolean {
     const { clock, holdDownMs = HOLD_DOWN_MS } = this.options;
     const nowMs = clock.monotonicMs();
     if (!isLeader) this.#leadsSinceMs.delete(partition);
@@ -143,17 +143,21 @@ export class ClusterWork {
     return nowMs - (this.#leadsSinceMs.get(partition) ?? nowMs) >= holdDownMs;
   }
 
-  /** The control group hears where a partition is, and who gets a vote there next. */
-  async #tell(partition: number, { members, term }: MovedGroup, next: readonly NodeId[] = []): Promise<void> {
+  /** Reports a partition's voters, and the members about to be promoted, to the control group. */
+  async #reportPlacement(
+    partition: number,
+    { members, term }: MovedGroup,
+    next: readonly NodeId[] = [],
+  ): Promise<void> {
     const { state, propose } = this.options.control;
     const known = state.places[partition];
     const replicas = idsOf(state, members?.voters ?? []);
     const rising = idsOf(state, next);
-    // What an older leader said may yet be followed by what it says late.
+    // A delayed entry of an earlier leader could overwrite the record, so a promotion needs one of this term.
     const isKnown = isSame(replicas, known?.replicas) && isSame(rising, known?.rising);
     if (isKnown && (rising.length === 0 || known?.term === term)) return;
-    const told = { kind: 'moved', partition, term, replicas } as const;
-    const entry = rising.length === 0 ? told : { ...told, rising };
+    const placement = { kind: 'moved', partition, term, replicas } as const;
+    const entry = rising.length === 0 ? placement : { ...placement, rising };
     if (versionFor(entry) <= state.clusterVersion) await propose(entry);
   }
 }
@@ -163,13 +167,13 @@ function idsOf({ members }: ControlState, nodes: readonly NodeId[]): readonly st
   return found.map(({ id }) => id);
 }
 
-/** Nodes that should vote in a partition, the one that should lead first. */
+/** Returns the nodes that should be voters of a partition, the preferred leader first. */
 function votersOf({ map, members }: ControlState, partition: number): readonly number[] {
   const wanted = (map.replicas[partition] ?? []).flatMap((id) => members.get(id) ?? []);
   return readiestFirst(wanted).map(({ nodeId }) => nodeId);
 }
 
-/** Nodes of the members that do not leave. */
-function stayingIn({ members }: ControlState): readonly number[] {
+/** Returns the nodes of all members that are not leaving. */
+function remainingNodes({ members }: ControlState): readonly number[] {
   return Array.from(members.values()).flatMap(({ state, nodeId }) => (state === 'leaving' ? [] : [nodeId]));
 }
