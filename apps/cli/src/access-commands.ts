@@ -4,12 +4,12 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import {
   AccessRules,
-  hashOf,
-  partsOf,
+  hashSecret,
+  parseToken,
   readSessionKeys,
   SESSION_KEY_BYTES,
-  sessionKeysText,
-  tokenOf,
+  formatSessionKeys,
+  formatToken,
   TOKEN_BYTES,
   type AccessDocument,
   type TokenParts,
@@ -147,11 +147,11 @@ async function addToken(
 ): Promise<string> {
   if (days !== undefined && !/^[1-9]\d{0,4}$/.test(days))
     throw new Failure(`--days ${days} is no number of days`, EXIT.usage);
-  const token = tokenOf(randomBytes(TOKEN_BYTES));
-  const { id, secret } = partsOf(token) as TokenParts;
+  const token = formatToken(randomBytes(TOKEN_BYTES));
+  const { id, secret } = parseToken(token) as TokenParts;
   const expires =
     days === undefined ? {} : { expires: new Date(Date.now() + Number(days) * DAY_MS).toISOString() };
-  const rule = { name, role, hash: hashOf(secret).toString('hex'), ...expires };
+  const rule = { name, role, hash: hashSecret(secret).toString('hex'), ...expires };
   await rules.write({ ...rest, tokens: { ...tokens, [id]: rule } });
   return `${token}\n`;
 }
@@ -166,5 +166,5 @@ async function read(rules: RulesPlace): Promise<AccessDocument> {
 
 async function renewSessionKeys(file: string): Promise<void> {
   const before = existsSync(file) ? readSessionKeys(decodeText(readFileSync(file), { source: file })) : [];
-  await replace(file, sessionKeysText(randomBytes(6), randomBytes(SESSION_KEY_BYTES), before));
+  await replace(file, formatSessionKeys(randomBytes(6), randomBytes(SESSION_KEY_BYTES), before));
 }

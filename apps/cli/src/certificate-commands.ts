@@ -83,7 +83,7 @@ export function addCertificateCommands(program: Command): void {
     .description('gives the authority a new key, in three steps: run it, renew all certificates, and so on')
     .addOption(authorityOption())
     .action(async ({ authority }: Flags) => {
-      const step = await (await authorities()).replaceKey(authority);
+      const step = await (await authorities()).rotateCaKey(authority);
       const isOver = step === 'the old one is forgotten';
       say(`${step}: renew all certificates now${isOver ? '' : ', then run this again'}`);
     });

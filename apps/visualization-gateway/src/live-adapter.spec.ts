@@ -52,7 +52,7 @@ test.each(['UPGRADE /live', 'FRAME /live/ping'])(
   'the gateway does not start while %s says nothing',
   (route) => {
     const { [route]: _, ...rights } = ROUTE_RIGHTS;
-    expect(() => admissionOf([], { rights })).toThrow(`${route} does not say what right it needs`);
+    expect(() => admissionOf([], { rights })).toThrow(`${route} declares no required right`);
   },
 );
 

@@ -7,7 +7,7 @@ function opened() {
   return { clock, log: new AccessLog(clock, logger), said: () => logger.lines.map(({ fields }) => fields) };
 }
 
-test('what a client has met in a minute is one line of each kind', async () => {
+test("one minute of a client's events is logged as one line per kind", async () => {
   const { clock, log, said } = opened();
   const ada = { tokenId: '3f9a0c2e71d4', name: 'ada', address: '10.0.0.1' };
   for (const reason of ['right_missing', 'right_missing', 'token_revoked']) log.refused(ada, reason);
@@ -22,7 +22,7 @@ test('what a client has met in a minute is one line of each kind', async () => {
   expect(clock.pending).toBe(0);
 });
 
-test('an attacker with many addresses fills no log, and all that it tried is counted', async () => {
+test('refusals from many addresses are all counted, in a bounded number of lines', async () => {
   const { clock, log, said } = opened();
   for (let i = 0; i < 1_000; i++) log.refused({ address: `2001:db8::${i}` }, 'token_unknown');
   await clock.advance(60_000);

@@ -1,8 +1,8 @@
 /**
- * Sign-ins and refusals for the log, summed by client and minute.
+ * Logs sign-ins and refusals, aggregated per client and minute.
  *
- * 1. However many clients there are, a minute costs {@link CLIENTS_MAX} lines and one more for each kind.
- * 2. Each one is in a sum.
+ * 1. A minute produces at most {@link CLIENTS_MAX} lines, plus one overflow line per kind.
+ * 2. Every event is counted in exactly one line.
  *
  * Tested by access-log.spec.ts.
  */
@@ -11,29 +11,29 @@ import type { Clock, Logger } from '@ringwatch/kernel';
 export const CLIENTS_MAX = 20;
 const MINUTE_MS = 60_000;
 const MESSAGES = {
-  refusal: 'refused requests by the access rules',
-  'sign-in': 'a client has signed in',
+  refusal: 'access rules refused requests',
+  'sign-in': 'client signed in',
 } as const;
 
-/** By its token where that is right; else by its address alone, for a stranger may claim any name. */
+/** Identifies a client by its token if the secret was correct, otherwise only by its address. */
 export interface LoggedClient {
   readonly tokenId?: string;
   readonly name?: string;
   readonly address?: string | undefined;
 }
 
-interface Sum {
+interface Aggregate {
   readonly kind: keyof typeof MESSAGES;
   readonly client: LoggedClient;
   count: number;
-  /** Of refusals, how often each. */
+  /** The number of refusals by reason. */
   readonly reasons: Record<string, number>;
 }
 
 export class AccessLog {
   readonly #clock: Clock;
   readonly #logger: Logger;
-  readonly #sums = new Map<string, Sum>();
+  readonly #aggregates = new Map<string, Aggregate>();
   #cancel: (() => void) | undefined;
 
   constructor(clock: Clock, logger: Logger) {
@@ -50,25 +50,25 @@ export class AccessLog {
     this.#count('sign-in', client);
   }
 
-  /** Logs what was summed; done by itself a minute after the first one. */
+  /** Logs the aggregates. Runs automatically one minute after the first event. */
   flush(): void {
     this.#cancel?.();
     this.#cancel = undefined;
-    for (const { kind, client, count, reasons } of this.#sums.values()) {
+    for (const { kind, client, count, reasons } of this.#aggregates.values()) {
       if (kind === 'refusal') this.#logger.warn({ ...client, count, reasons }, MESSAGES[kind]);
       else this.#logger.info({ ...client, count }, MESSAGES[kind]);
     }
-    this.#sums.clear();
+    this.#aggregates.clear();
   }
 
-  #count(kind: Sum['kind'], given: LoggedClient): Sum {
+  #count(kind: Aggregate['kind'], given: LoggedClient): Aggregate {
     this.#cancel ??= this.#clock.after(MINUTE_MS, () => this.flush());
-    const own = `${kind} ${given.tokenId ?? given.address}`;
-    const hasRoom = this.#sums.has(own) || this.#sums.size < CLIENTS_MAX;
-    const [key, client] = hasRoom ? [own, given] : [kind, { name: 'all others' }];
-    const sum = this.#sums.get(key) ?? { kind, client, count: 0, reasons: {} };
-    this.#sums.set(key, sum);
-    sum.count++;
-    return sum;
+    const clientKey = `${kind} ${given.tokenId ?? given.address}`;
+    const hasCapacity = this.#aggregates.has(clientKey) || this.#aggregates.size < CLIENTS_MAX;
+    const [key, client] = hasCapacity ? [clientKey, given] : [kind, { name: 'all others' }];
+    const aggregate = this.#aggregates.get(key) ?? { kind, client, count: 0, reasons: {} };
+    this.#aggregates.set(key, aggregate);
+    aggregate.count++;
+    return aggregate;
   }
 }

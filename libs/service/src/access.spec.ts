@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { hashOf, partsOf, tokenOf, TOKEN_BYTES, type TokenRule } from '@ringwatch/access';
+import { hashSecret, parseToken, formatToken, TOKEN_BYTES, type TokenRule } from '@ringwatch/access';
 import { FakeClock, MemoryLogger } from '@ringwatch/kernel/fake';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
 import { expect, test } from 'vitest';
@@ -13,14 +13,14 @@ import { Metrics } from './metrics.ts';
 import { Readiness } from './readiness.ts';
 import { Sessions } from './sessions.ts';
 
-const token = tokenOf(randomBytes(TOKEN_BYTES));
+const token = formatToken(randomBytes(TOKEN_BYTES));
 const headers = { authorization: `Bearer ${token}` };
 
 function opened() {
   const path = join(mkdtempSync(join(tmpdir(), 'ringwatch-access-')), 'access.json');
   const write = (rights: readonly string[], more: Partial<TokenRule> = {}): void => {
-    const { id = '', secret = '' } = partsOf(token) ?? {};
-    const rule = { name: 'a', role: 'r', hash: hashOf(secret).toString('hex'), ...more };
+    const { id = '', secret = '' } = parseToken(token) ?? {};
+    const rule = { name: 'a', role: 'r', hash: hashSecret(secret).toString('hex'), ...more };
     writeFileSync(path, JSON.stringify({ version: 1, roles: { r: rights }, tokens: { [id]: rule } }));
   };
   write(['read']);
@@ -36,7 +36,9 @@ function opened() {
   return { access, write, path, look, readiness, ...parts, close: () => ends.forEach((end) => end()) };
 }
 
-/** With rules in the configuration. @param issuers where each has its keys. */
+/**
+ * Creates an `Access` whose rules are in the configuration. @param issuers the key set URL of each issuer.
+ */
 function configured(issuers: Readonly<Record<string, string>>) {
   const { readiness, close, ...parts } = opened();
   const lifecycle = { on: () => undefined };
@@ -62,7 +64,7 @@ function configured(issuers: Readonly<Record<string, string>>) {
   return { access, change, clock: parts.clock, close };
 }
 
-test('a client may do what its token allows, and is told what it lacks', () => {
+test('a client has the rights of its token, and an error names the missing right', () => {
   const { access, logger, close } = opened();
   expect(access.refusal(headers, 'read')).toBeUndefined();
   expect(access.refusal({ 'x-consul-token': token }, 'read')).toBeUndefined();
@@ -79,27 +81,27 @@ test('a client may do what its token allows, and is told what it lacks', () => {
   expect(JSON.stringify(logger.lines)).not.toContain(token);
 });
 
-test('sign-ins are logged, and those that fail are refusals as any other', async () => {
+test('sign-ins are logged, and a failed sign-in counts as a refusal', async () => {
   const { access, path, clock, logger, metrics, close } = opened();
   access.useSessions(await Sessions.open(`${path}.keys`, clock, logger));
   access.signIn(token, '10.0.0.1');
   expect(() => access.signIn(`${token.slice(0, -4)}AAAA`, '10.0.0.2')).toThrow('not known');
   close();
   expect(logger.lines.map(({ fields }) => fields)).toEqual([
-    { tokenId: partsOf(token)?.id, name: 'a', address: '10.0.0.1', count: 1 },
+    { tokenId: parseToken(token)?.id, name: 'a', address: '10.0.0.1', count: 1 },
     { address: '10.0.0.2', count: 1, reasons: { token_unknown: 1 } },
   ]);
   expect(await metrics.text()).toMatch(/access_refusals_total\{.*token_unknown.*\} 1/);
 });
 
-test('who changed something is logged', () => {
+test('a change is logged with its requester', () => {
   const { access, logger, close } = opened();
   access.changed(access.identify(headers), { method: 'PUT', url: '/x', status: 200 });
   expect(logger.lines[0]?.fields).toMatchObject({ name: 'a', role: 'r', method: 'PUT', status: 200 });
   close();
 });
 
-test('changed rules hold within a second, also for what goes on', async () => {
+test('changed rules apply within a second, also to open streams', async () => {
   const { access, write, look, close } = opened();
   const lost: string[] = [];
   access.watch(headers, 'read', ({ reason }) => lost.push(reason));
@@ -111,7 +113,7 @@ test('changed rules hold within a second, also for what goes on', async () => {
   close();
 });
 
-test('what goes on ends when it is about other hosts', async () => {
+test('a stream ends when its host scope changes', async () => {
   const { access, write, look, close } = opened();
   const lost: string[] = [];
   const watch = (): unknown => access.watch(headers, 'read', ({ reason }) => lost.push(reason));
@@ -125,7 +127,7 @@ test('what goes on ends when it is about other hosts', async () => {
   close();
 });
 
-test('what goes on ends when its token does', async () => {
+test('a stream ends when its token expires', async () => {
   const { access, write, clock, look, close } = opened();
   write(['read'], { expires: new Date(clock.nowMs() + 15_000).toISOString() });
   await look();
@@ -138,7 +140,7 @@ test('what goes on ends when its token does', async () => {
   close();
 });
 
-test('a request that waits for the keys of an issuer is decided by the rules of now', async () => {
+test("a request that waits for an issuer's keys is decided by the current rules", async () => {
   const { access, change, close } = configured({ a: 'https://127.0.0.1:1/' });
   const words = [{ alg: 'ES256', kid: 'k1' }, { iss: 'a' }, {}];
   const text = words.map((word) => Buffer.from(JSON.stringify(word)).toString('base64url')).join('.');
@@ -150,10 +152,10 @@ test('a request that waits for the keys of an issuer is decided by the rules of 
   close();
 });
 
-test('what goes on waits for the keys of its issuer, however often the rules change', async () => {
+test("a stream waits for its issuer's keys, however often the rules change", async () => {
   const { privateKey, publicKey } = await generateKeyPair('ES256');
   const keys = JSON.stringify({ keys: [{ ...(await exportJWK(publicKey)), kid: 'k1', alg: 'ES256' }] });
-  /** By path: sends the answer to a request for keys. */
+  /** Functions that send the response to a key set request, by path. */
   const held = new Map<string | undefined, () => void>();
   const server = createServer(({ url }, response) => {
     if (url === '/at-once') response.end(keys);
@@ -189,7 +191,7 @@ test('what goes on waits for the keys of its issuer, however often the rules cha
   close();
 });
 
-test('rules that cannot be read change nothing, and are told of; at the start they are refused', async () => {
+test('invalid rules are reported and ignored on reload, and refused at startup', async () => {
   const { access, path, look, readiness, close, ...parts } = opened();
   writeFileSync(path, '{');
   await look();
@@ -215,7 +217,7 @@ test.each(['utf8', 'utf16le'] as const)(
   },
 );
 
-test('a revocation with a mistake holds all the same, and no process starts with it', async () => {
+test('a malformed revocation still revokes, and prevents startup', async () => {
   const { access, write, path, look, readiness, clock, logger, close } = opened();
   write(['read'], { revoked: 'yesterday' });
   await look();

@@ -1,12 +1,13 @@
 /**
- * Who may do what, by the rules in a file that is read again each second, or in the configuration. Without
- * rules every client may do everything. A client is known by a token, by one that an issuer has signed, or by
- * its session.
+ * Authenticates and authorizes requests. The rules come from the configuration or from a file that is polled
+ * every second. Without rules, authentication is off. A client presents a ringwatch token, a JWT or a session
+ * cookie.
  *
- * 1. A rule that cannot be read allows nothing; while none can, the last ones stay. `/readyz` says both.
- * 2. What goes on for long is looked at again when the rules change, and now and then.
- * 3. Refusals are counted. They and sign-ins are logged in sums, so that an attacker fills no log.
- * 4. Who changed something is logged, with what came of it.
+ * 1. An invalid rule allows nothing. If the whole document is invalid, the previous rules stay in force.
+ *    `/readyz` reports both cases.
+ * 2. Long-lived streams are authorized again periodically and whenever the rules change.
+ * 3. Refusals are counted. Refusals and sign-ins are logged as aggregates, so a client cannot flood the log.
+ * 4. Each change is logged with its requester and outcome.
  *
  * Tested by access.spec.ts.
  */
@@ -14,9 +15,9 @@ import type { IncomingHttpHeaders } from 'node:http';
 import {
   AccessRules,
   checkRight,
-  isSigned,
-  partsOf,
-  tokenIn,
+  isJwt,
+  parseToken,
+  extractToken,
   type Identity,
   type Need,
 } from '@ringwatch/access';
@@ -38,33 +39,35 @@ export interface AccessOptions {
   readonly lifecycle: Pick<Lifecycle, 'on'>;
 }
 
-/** Something that goes on for as long as a client may. */
-interface Watched {
+/** A stream or socket that stays open only while its client is authorized. */
+interface WatchedStream {
   readonly headers: IncomingHttpHeaders;
-  /** Who it was when it began. */
+  /** The client's identity when the stream opened. */
   readonly identity: Identity;
   readonly need: Need;
   readonly onLost: (fault: Fault) => void;
 }
 
-/** What is known of a client that is refused. */
+/** The known details of a refused client. */
 interface Attempt {
   readonly identity: Identity | undefined;
   readonly token: string | undefined;
   readonly address: string | undefined;
 }
 
-/** In the place of a file: the rules are in the configuration. */
+/** The value of `--access` that selects rules from the configuration instead of a file. */
 export const IN_CONFIGURATION = 'config';
-/** Reason of the end of what goes on, when a client can begin it again with other hosts. */
+/**
+ * The fault reason for a stream that ended because its host scope or limits changed. The client may reopen.
+ */
 export const RIGHTS_CHANGED = 'rights_changed';
-/** A token expires without that the rules change. */
-const LOOK_EVERY_MS = 2_000;
+/** The interval for rechecking streams, because a token can expire without a rule change. */
+const RECHECK_INTERVAL_MS = 2_000;
 
 export class Access {
   readonly #rules: RulesSource;
   readonly #options: AccessOptions;
-  readonly #watched = new Set<Watched>();
+  readonly #watched = new Set<WatchedStream>();
   readonly #signed: SignedTokens;
   #sessions: Sessions | undefined;
   readonly #refusals;
@@ -72,8 +75,8 @@ export class Access {
   #cancel = (): void => undefined;
 
   /**
-   * @param path of the file; {@link IN_CONFIGURATION}: see {@link follow}.
-   * @throws {Fault} `failed_precondition` when the rules cannot be used.
+   * @param path the rules file, or {@link IN_CONFIGURATION} (see {@link follow}).
+   * @throws {Fault} `failed_precondition` if the rules are unusable.
    */
   constructor(path: string, options: AccessOptions) {
     const { clock, logger, metrics, readiness, lifecycle } = options;
@@ -86,7 +89,7 @@ export class Access {
         path === IN_CONFIGURATION
           ? new ConfiguredRules()
           : new FollowedFiles({ paths: [path], parse, clock, logger });
-      // Who starts a process is there to mend it.
+      // Any invalid rule is fatal at startup, when an operator is present to fix it.
       const { unreadable } = this.#rules.current;
       if (unreadable !== undefined) {
         this.#rules.close();
@@ -103,9 +106,9 @@ export class Access {
     this.#rules.onChanged(() => {
       logWarnings();
       this.#signed.forget();
-      void this.#look();
+      void this.#recheckStreams();
     });
-    this.#arm();
+    this.#scheduleRecheck();
     lifecycle.on('close', 'access', () => this.#close());
     this.#refusals = metrics.counter('access_refusals_total', 'Requests refused by the access rules', [
       'reason',
@@ -113,11 +116,11 @@ export class Access {
     readiness.watch('access', () => {
       const { problem, current } = this.#rules;
       if (problem !== undefined)
-        return { state: 'degraded', detail: `the changed rules are not used: ${problem}` };
+        return { state: 'degraded', detail: `the updated rules were refused: ${problem}` };
       if (current.unreadable === undefined) return { state: 'ok' };
       return {
         state: 'degraded',
-        detail: `a rule is left out, with all that needs it: ${current.unreadable}`,
+        detail: `an invalid rule and its dependents are ignored: ${current.unreadable}`,
       };
     });
   }
@@ -128,34 +131,35 @@ export class Access {
   }
 
   /**
-   * Takes the rules from configuration, if that is where they are. @param read what it has now, undefined for
-   * nothing; @param onChange calls a listener when that may have changed; @param ageMs how long ago
-   * the authority last confirmed it.
+   * Subscribes to the rules in the configuration. Does nothing if the rules come from a file.
+   * @param read returns the current document, or undefined if there is none
+   * @param onChange registers a listener for possible changes
+   * @param ageMs returns the time since the source of truth last confirmed the document
    */
   follow(read: () => unknown, onChange: (listener: () => void) => void, ageMs: () => number): void {
     const rules = this.#rules;
     if (!(rules instanceof ConfiguredRules)) return;
     rules.take(read());
     onChange(() => rules.take(read()));
-    const help = 'Since the authority of configuration last confirmed the access rules';
+    const help = 'Seconds since the source of truth last confirmed the access rules';
     this.#options.metrics.gauge('access_rules_age_seconds', help, [], () => ageMs() / 1_000);
   }
 
-  /** Sessions are taken from now on. */
+  /** Enables authentication by session cookie. */
   useSessions(sessions: Sessions): void {
     this.#sessions = sessions;
   }
 
-  /** Calls `decide` when the others can tell of a client: looking into a signed token takes time. */
+  /** Calls `decide` once the synchronous methods can identify the client. A JWT is verified first. */
   prepare(headers: IncomingHttpHeaders, decide: () => void): void {
-    const checked = this.#checked(headers);
+    const checked = this.#verifyJwt(headers);
     if (checked === undefined) decide();
     else void checked.then(decide);
   }
 
   /**
-   * Why a client may not do this: `unauthenticated` or `permission_denied`; undefined when it may.
-   * @param address of the client, for the log.
+   * Returns `unauthenticated` or `permission_denied` if the request is refused, otherwise undefined.
+   * @param address the client's address, for the log.
    */
   refusal(headers: IncomingHttpHeaders, need: Need, address?: string): Fault | undefined {
     let identity: Identity | undefined;
@@ -164,25 +168,26 @@ export class Access {
       checkRight(identity, need);
       return undefined;
     } catch (error) {
-      return this.#refuse(error, { identity, token: tokenOf(headers), address });
+      return this.#refuse(error, { identity, token: requestToken(headers), address });
     }
   }
 
-  /** Who has the token of a request that was let in. @throws {Fault} when it was revoked since. */
+  /** Returns the identity of an accepted request. @throws {Fault} if its token has since been revoked. */
   identify(headers: IncomingHttpHeaders): Identity {
     const rules = this.#rules.current;
     const nowMs = this.#options.clock.nowMs();
-    const token = tokenOf(headers);
+    const token = requestToken(headers);
     const session = token === undefined ? this.#sessions?.in(headers.cookie) : undefined;
     if (session !== undefined) return rules.identifySession(session, nowMs);
-    if (token !== undefined && isSigned(token))
-      return rules.identifyClaims(this.#signed.claimsOf(token), nowMs);
+    if (token !== undefined && isJwt(token)) return rules.identifyClaims(this.#signed.claimsOf(token), nowMs);
     return rules.identify(token, nowMs);
   }
 
-  /** Begins a session for who has a token of ours: the value of `Set-Cookie`. @throws as {@link identify}. */
+  /**
+   * Starts a session for a ringwatch token and returns the `Set-Cookie` value. @throws as {@link identify}.
+   */
   signIn(token: string, address?: string): string {
-    assert(this.#sessions !== undefined, 'sessions are taken');
+    assert(this.#sessions !== undefined, 'sessions are enabled');
     const rules = this.#rules.current;
     let identity: Identity | undefined;
     try {
@@ -195,24 +200,25 @@ export class Access {
     return this.#sessions.begin({ tokenId: identity.id, generation: rules.generationOf(identity) });
   }
 
-  /** Ends the session of a request, and what goes on with it: the value of `Set-Cookie`. */
+  /** Ends the request's session and its streams, and returns the `Set-Cookie` value. */
   signOut({ cookie }: IncomingHttpHeaders): string {
     const sessions = this.#sessions;
-    assert(sessions !== undefined, 'sessions are taken');
+    assert(sessions !== undefined, 'sessions are enabled');
     const isOpen = sessions.in(cookie) !== undefined;
     const ended = sessions.end(cookie);
-    if (isOpen) void this.#look();
+    if (isOpen) void this.#recheckStreams();
     return ended;
   }
 
-  /** A client that was let in has changed something, or tried to. */
+  /** Writes the audit log line for an authorized client's change, successful or not. */
   changed({ id, name, role }: Identity, fields: object): void {
-    this.#options.logger.info({ ...fields, tokenId: id, name, role }, 'a client has asked for a change');
+    this.#options.logger.info({ ...fields, tokenId: id, name, role }, 'client requested a change');
   }
 
   /**
-   * Calls `onLost` once the client may not do it any more, or may do other things ({@link RIGHTS_CHANGED}).
-   * @returns how to stop. @throws as {@link identify}.
+   * Calls `onLost` once, when the client loses the right or its scope changes ({@link RIGHTS_CHANGED}).
+   * @returns a function that stops watching.
+   * @throws as {@link identify}.
    */
   watch(headers: IncomingHttpHeaders, need: Need, onLost: (fault: Fault) => void): () => void {
     const watched = { headers, need, identity: this.identify(headers), onLost };
@@ -220,15 +226,15 @@ export class Access {
     return () => void this.#watched.delete(watched);
   }
 
-  #checked(headers: IncomingHttpHeaders): Promise<void> | undefined {
-    const token = tokenOf(headers);
-    if (token === undefined || !isSigned(token)) return undefined;
+  #verifyJwt(headers: IncomingHttpHeaders): Promise<void> | undefined {
+    const token = requestToken(headers);
+    if (token === undefined || !isJwt(token)) return undefined;
     const checked = this.#signed.check(token, this.#rules.current.issuers);
-    // When the rules have changed meanwhile, it is checked by those of now.
-    return checked?.then(() => this.#checked(headers));
+    // If the rules changed during verification, the token is verified again under the new rules.
+    return checked?.then(() => this.#verifyJwt(headers));
   }
 
-  /** Counts a refusal, and sums it for the log. */
+  /** Counts a refusal and adds it to the aggregated log. */
   #refuse(error: unknown, attempt: Attempt): Fault {
     const fault = toFault(error);
     this.#refusals.inc({ reason: fault.reason });
@@ -236,29 +242,29 @@ export class Access {
     return fault;
   }
 
-  async #look(): Promise<void> {
+  async #recheckStreams(): Promise<void> {
     const rules = this.#rules.current;
-    await Promise.all([...this.#watched].map(async ({ headers }) => this.#checked(headers)));
-    // Other rules have begun a look of their own, and may not have checked every token yet.
+    await Promise.all([...this.#watched].map(async ({ headers }) => this.#verifyJwt(headers)));
+    // Newer rules have started their own recheck, which may not have verified every token yet.
     if (rules !== this.#rules.current) return;
     for (const watched of this.#watched) {
-      const fault = this.#lossOf(watched);
+      const fault = this.#streamRefusal(watched);
       if (fault === undefined) continue;
       this.#watched.delete(watched);
       try {
         watched.onLost(fault);
       } catch (error) {
-        this.#options.logger.error({ error }, 'what a client may not go on with has not ended');
+        this.#options.logger.error({ error }, 'failed to close a stream that lost its authorization');
       }
     }
   }
 
-  #lossOf({ headers, need, identity: before }: Watched): Fault | undefined {
+  #streamRefusal({ headers, need, identity: before }: WatchedStream): Fault | undefined {
     try {
       const now = this.identify(headers);
       checkRight(now, need);
-      if (scopeIn(now) === scopeIn(before)) return undefined;
-      return new Fault('unavailable', 'what it may do has changed: begin again', {
+      if (scopeKey(now) === scopeKey(before)) return undefined;
+      return new Fault('unavailable', 'the rights of the token have changed: reconnect', {
         reason: RIGHTS_CHANGED,
         retryAfterMs: 0,
       });
@@ -267,10 +273,10 @@ export class Access {
     }
   }
 
-  #arm(): void {
-    this.#cancel = this.#options.clock.after(LOOK_EVERY_MS, () => {
-      void this.#look();
-      this.#arm();
+  #scheduleRecheck(): void {
+    this.#cancel = this.#options.clock.after(RECHECK_INTERVAL_MS, () => {
+      void this.#recheckStreams();
+      this.#scheduleRecheck();
     });
   }
 
@@ -285,17 +291,18 @@ export class Access {
 
 function clientOf({ identity, token = '', address }: Attempt, { reason }: Fault): LoggedClient {
   if (identity !== undefined) return { tokenId: identity.id, name: identity.name, address };
-  // These are said only of a token whose secret was right.
-  const tokenId = reason === 'token_revoked' || reason === 'token_expired' ? partsOf(token)?.id : undefined;
+  // These reasons occur only if the secret was correct, so the token id can be trusted.
+  const tokenId =
+    reason === 'token_revoked' || reason === 'token_expired' ? parseToken(token)?.id : undefined;
   return tokenId === undefined ? { address } : { tokenId, address };
 }
 
-/** What a client keeps using for as long as something goes on. */
-function scopeIn({ reads, reports, limits }: Identity): string {
+/** Returns a key for the permissions that a stream captures when it opens. */
+function scopeKey({ reads, reports, limits }: Identity): string {
   return JSON.stringify([reads.patterns, reports.patterns, limits]);
 }
 
-/** Clients of Consul have a header of their own. */
-function tokenOf({ authorization, 'x-consul-token': consul }: IncomingHttpHeaders): string | undefined {
-  return typeof consul === 'string' && consul !== '' ? consul : tokenIn(authorization);
+/** Returns the request's token. Consul clients send theirs in `X-Consul-Token`. */
+function requestToken({ authorization, 'x-consul-token': consul }: IncomingHttpHeaders): string | undefined {
+  return typeof consul === 'string' && consul !== '' ? consul : extractToken(authorization);
 }

@@ -23,7 +23,7 @@ test.each([
     forwarded: '1.1.1.1',
     client: '10.0.0.2',
   },
-  // What the client itself wrote stands in front of what the proxy appended.
+  // Entries that the client wrote precede the entries that the proxy appended.
   {
     title: 'a lie',
     trusted: ['10.0.0.1'],
@@ -81,6 +81,6 @@ test.each([
   '10.0.0.0/-1',
   'fd00::/129',
   '10.0.0.0/8.5',
-])('%j is none', (text) => {
+])('%j is not a network', (text) => {
   expect(isNetwork(text)).toBe(false);
 });

@@ -1,9 +1,10 @@
 /**
- * From which address a request really comes, where a reverse proxy stands in front. Only proxies that are
- * named are believed: any client can send an X-Forwarded-For.
+ * Determines a request's client address behind reverse proxies. Only configured proxies are trusted, because
+ * any client can send an X-Forwarded-For header.
  */
 import type { IncomingMessage } from 'node:http';
 import { BlockList, isIP } from 'node:net';
+import { forwarded } from '@fastify/forwarded';
 import { isLoopback } from './start-process.ts';
 
 const FORWARDED_CHARS_MAX = 4_096;
@@ -13,7 +14,7 @@ export class TrustedProxies {
   readonly #networks = new BlockList();
   readonly #isEmpty: boolean;
 
-  /** @throws what `BlockList` throws for a text that {@link isNetwork} refuses. */
+  /** @throws the error of `BlockList` for an entry that fails {@link isNetwork}. */
   constructor(networks: readonly string[] = []) {
     this.#isEmpty = networks.length === 0;
     for (const network of networks) {
@@ -24,47 +25,47 @@ export class TrustedProxies {
     }
   }
 
-  /** True when connections from `address` are those of many clients. */
+  /** Whether `address` is a trusted proxy. */
   has(address: string): boolean {
     return !this.#isEmpty && isIP(address) !== 0 && this.#networks.check(address, familyOf(address));
   }
 
   /**
-   * The client's address: that of the connection, or, while that is a proxy's, the last of X-Forwarded-For
-   * that is none of ours.
+   * Returns the peer's address or, if the peer is a trusted proxy, the last X-Forwarded-For entry that is not
+   * a trusted proxy. The search stops at the proxy that supplied an invalid entry.
    */
   clientOf({ socket, headers }: Pick<IncomingMessage, 'headers'> & { readonly socket: PeerSocket }): string {
     let client = peerOf(socket);
-    const forwarded = [headers['x-forwarded-for'] ?? []]
-      .flat()
-      .join(',')
-      .slice(-FORWARDED_CHARS_MAX)
-      .split(',');
-    while (this.has(client)) {
-      const before = plain(withoutPort((forwarded.pop() ?? '').trim()));
-      if (isIP(before) === 0) return client;
-      client = before;
+    if (!this.has(client)) return client;
+    const header = [headers['x-forwarded-for'] ?? []].flat().join(',').slice(-FORWARDED_CHARS_MAX);
+    // `forwarded` reads only these fields. It lists the peer first, then the entries from right to left.
+    const request = { socket, headers: { 'x-forwarded-for': header } } as unknown as IncomingMessage;
+    for (const entry of forwarded(request).slice(1)) {
+      const address = unmapIpv4(withoutPort(entry));
+      if (isIP(address) === 0) break;
+      client = address;
+      if (!this.has(client)) break;
     }
     return client;
   }
 }
 
-/** What of a socket tells who is at its other end. */
+/** The part of a socket that identifies its peer. */
 export interface PeerSocket {
   readonly remoteAddress?: string | undefined;
 }
 
-/** The address at the other end of a connection; empty when it is gone. */
+/** Returns the peer's address, or an empty string if the socket has closed. */
 export function peerOf({ remoteAddress = '' }: PeerSocket): string {
-  return plain(remoteAddress);
+  return unmapIpv4(remoteAddress);
 }
 
-/** True for this machine's own addresses. */
+/** Whether the address is a loopback address. */
 export function isLocalPeer(address: string): boolean {
   return address !== '' && isLoopback(address);
 }
 
-/** True for an address, or a network as address and prefix length. */
+/** Whether the text is an IP address or a network in CIDR notation. */
 export function isNetwork(text: string): boolean {
   const [address = '', prefix, ...rest] = text.split('/');
   const family = isIP(address);
@@ -72,8 +73,8 @@ export function isNetwork(text: string): boolean {
   return prefix === undefined || (/^\d{1,3}$/.test(prefix) && Number(prefix) <= (family === 4 ? 32 : 128));
 }
 
-/** IPv4 as IPv6 writes it (`::ffff:10.0.0.1`) is IPv4. */
-function plain(address: string): string {
+/** Converts an IPv4-mapped IPv6 address, such as `::ffff:10.0.0.1`, to IPv4. */
+function unmapIpv4(address: string): string {
   const mapped = /^::ffff:(\d+\.\d+\.\d+\.\d+)$/i.exec(address);
   return mapped?.[1] ?? address;
 }

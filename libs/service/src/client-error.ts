@@ -1,14 +1,14 @@
-/** What the HTTP parser refuses before there is a request: answered like every other fault. */
+/** Converts errors of Node's HTTP parser, which occur before a request exists, to problem documents. */
 import { STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
 import { Fault } from '@ringwatch/kernel';
 import { faultToProblem } from './fault-mapping.ts';
 
-/** A listener of a server's `clientError`: answers a problem document and ends the connection. */
+/** Handles a server's `clientError` event: sends a problem document and closes the connection. */
 export function answerClientError(error: NodeJS.ErrnoException, socket: Socket): void {
-  // One that has not shaken hands reads nothing, and Node leaves its end to us.
+  // After a failed TLS handshake the client cannot read a response, and Node does not close the socket.
   const isUnsecured = /^(ERR_TLS|ERR_SSL|EPROTO)/.test(error.code ?? '');
-  // A client that left, or whose earlier answer is still on its way, cannot be told.
+  // No response is possible if the client has left or another response has already started.
   if (isUnsecured || error.code === 'ECONNRESET' || !socket.writable || socket.bytesWritten > 0) {
     socket.destroy();
     return;
@@ -34,6 +34,6 @@ function faultOfParser(code: string | undefined): Fault {
     case 'ERR_HTTP_REQUEST_TIMEOUT':
       return new Fault('deadline_exceeded', 'the request took too long', { reason: 'request_timeout' });
     default:
-      return new Fault('invalid_argument', 'this is no HTTP request', { reason: 'malformed_request' });
+      return new Fault('invalid_argument', 'the request is not valid HTTP', { reason: 'malformed_request' });
   }
 }

@@ -3,9 +3,11 @@ import type { Identity, Need } from '@ringwatch/access';
 import type { Access } from './access.ts';
 import { TrustedProxies } from './client-address.ts';
 
-/** Who clients are that were let in. Without access rules they have no names, and may do everything. */
+/**
+ * Identifies the clients of accepted requests. Without access rules, clients are anonymous and unrestricted.
+ */
 export class Clients {
-  /** Undefined where there are no rules. */
+  /** Undefined if authentication is off. */
   readonly access: Access | undefined;
   readonly #trustedProxies: TrustedProxies;
 
@@ -14,7 +16,7 @@ export class Clients {
     this.#trustedProxies = trustedProxies;
   }
 
-  /** @throws {Fault} when it may not be here any more. */
+  /** @throws {Fault} if the client's token or session is no longer valid. */
   identify(headers: IncomingHttpHeaders): Identity | undefined {
     return this.access?.identify(headers);
   }
@@ -23,7 +25,7 @@ export class Clients {
     return this.identify(headers)?.name;
   }
 
-  /** What tells a client from the others: its token, or the address that it comes from. */
+  /** Returns a key for per-client limits: the token id, or the client's address without authentication. */
   keyOf(request: IncomingMessage): string {
     return this.identify(request.headers)?.id ?? this.addressOf(request);
   }
@@ -32,7 +34,7 @@ export class Clients {
     return this.#trustedProxies.clientOf(request);
   }
 
-  /** @throws {Fault} `permission_denied` when it may not, for what the route's right does not settle. */
+  /** Checks a right beyond the route's own. @throws {Fault} `permission_denied` if the client lacks it. */
   check(headers: IncomingHttpHeaders, need: Need): void {
     const refusal = this.access?.refusal(headers, need);
     if (refusal !== undefined) throw refusal;

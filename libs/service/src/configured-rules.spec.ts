@@ -1,13 +1,13 @@
-import { hashOf, partsOf, tokenOf, TOKEN_BYTES } from '@ringwatch/access';
+import { hashSecret, parseToken, formatToken, TOKEN_BYTES } from '@ringwatch/access';
 import { expect, test } from 'vitest';
 import { ConfiguredRules } from './configured-rules.ts';
 
-const token = tokenOf(new Uint8Array(TOKEN_BYTES));
-const { id = '', secret = '' } = partsOf(token) ?? {};
-const rule = { name: 'a', role: 'r', hash: hashOf(secret).toString('hex') };
+const token = formatToken(new Uint8Array(TOKEN_BYTES));
+const { id = '', secret = '' } = parseToken(token) ?? {};
+const rule = { name: 'a', role: 'r', hash: hashSecret(secret).toString('hex') };
 const document = { version: 1, roles: { r: ['read'] }, tokens: { [id]: rule } };
 
-test('no client is let in before rules are known, and what was known last stays', () => {
+test('all clients are refused until rules are loaded, and the last valid rules stay in force', () => {
   const rules = new ConfiguredRules();
   let changes = 0;
   rules.onChanged(() => changes++);

@@ -1,20 +1,20 @@
 /**
- * Access rules that are configuration.
+ * Access rules that are stored in the configuration.
  *
- * 1. Until they are known every client is refused.
- * 2. While there are none, or none that can be read, what was known last stays.
+ * 1. Every client is refused until the rules have been loaded.
+ * 2. If the document is later missing or invalid, the last valid rules stay in force.
  *
  * Tested by configured-rules.spec.ts.
  */
 import { AccessRules } from '@ringwatch/access';
 import { toFault } from '@ringwatch/kernel';
 
-/** Where rules come from, and whether they are the newest. */
+/** A source of access rules: a file or the configuration. */
 export interface RulesSource {
   readonly current: AccessRules;
-  /** Why newer ones are not in use. */
+  /** The reason why the source's latest document is not in use. */
   readonly problem: string | undefined;
-  /** @returns how to stop. */
+  /** @returns a function that unsubscribes. */
   onChanged(listener: () => void): () => void;
   close(): void;
 }
@@ -22,7 +22,7 @@ export interface RulesSource {
 export class ConfiguredRules implements RulesSource {
   #current = new AccessRules({ version: 1, roles: {}, tokens: {} });
   #text: string | undefined;
-  #problem: string | undefined = 'they are not known yet';
+  #problem: string | undefined = 'the rules have not been loaded yet';
   readonly #listeners = new Set<() => void>();
 
   get current(): AccessRules {
@@ -33,11 +33,11 @@ export class ConfiguredRules implements RulesSource {
     return this.#problem;
   }
 
-  /** What configuration says now; undefined: nothing. */
+  /** Applies the configuration's current document, which is undefined if there is none. */
   take(document: unknown): void {
     const text = JSON.stringify(document);
     if (text === undefined) {
-      this.#problem = 'configuration has none';
+      this.#problem = 'the configuration has no access rules';
       return;
     }
     try {

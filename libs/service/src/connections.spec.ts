@@ -1,4 +1,4 @@
-/** Listeners under the attacks that locked them out: each has to answer within a second meanwhile. */
+/** A listener must respond within a second while other clients try to exhaust its connections. */
 import { createServer, get, type Server } from 'node:http';
 import { connect, type AddressInfo, type Socket } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
@@ -6,7 +6,7 @@ import { answerClientError } from './client-error.ts';
 import { Connections, SERVER_OPTIONS, TrustedProxies, type ConnectionsOptions } from './index.ts';
 
 const ANSWERED_WITHIN_MS = 1_000;
-/** More than the kernel takes off a server's hands. */
+/** Larger than the kernel's socket buffers. */
 const LONG = Buffer.alloc(100_000_000, 'x');
 const ended: (() => unknown)[] = [];
 afterEach(() => {
@@ -46,7 +46,7 @@ async function dial(port: number, text: string, localAddress = '127.0.0.1'): Pro
   socket.on('error', () => undefined);
   await new Promise((resolve) => socket.once('connect', resolve));
   socket.write(text);
-  if (!text.includes('/long')) socket.resume(); // Or its end would wait behind an answer that is not read.
+  if (!text.includes('/long')) socket.resume(); // Unread data would delay the close.
   return socket;
 }
 
@@ -83,7 +83,7 @@ describe('a listener answers within a second while there are', () => {
   });
 });
 
-test('answers that are not read make room', async () => {
+test('connections with unread responses are evicted', async () => {
   const { port, connections } = await listening({ connectionsMax: 20 });
   const dialled = Array.from({ length: 25 }, () =>
     dial(port, 'GET /long HTTP/1.1\r\nHost: localhost\r\n\r\n'),
@@ -93,7 +93,7 @@ test('answers that are not read make room', async () => {
   expect(connections.size).toBeLessThanOrEqual(20);
 });
 
-test('requests that are sent ahead are answered in turn, and too many end the connection', async () => {
+test('pipelined requests are served in order, and too many close the connection', async () => {
   const { port, waits } = await listening();
   const livezOf = (count: number): string => 'GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n'.repeat(count);
   const some = await dial(
@@ -109,7 +109,7 @@ test('requests that are sent ahead are answered in turn, and too many end the co
   expect(waits()).toBe(1);
 });
 
-test('what is being answered is not given up: the new connection is closed', async () => {
+test('a connection whose request is being handled is not evicted: the new one is closed', async () => {
   const { port, connections } = await listening({ connectionsMax: 2 });
   const waiting = 'GET /wait HTTP/1.1\r\nHost: localhost\r\n\r\n';
   const sockets = await Promise.all([dial(port, waiting), dial(port, waiting)]);
@@ -119,7 +119,7 @@ test('what is being answered is not given up: the new connection is closed', asy
   await expect.poll(() => livez(port).catch(() => 0)).toBe(200);
 });
 
-test('one without a whole request goes before an idle one, and that before a body under way', async () => {
+test('eviction order is: incomplete request, idle, body in flight', async () => {
   const { port, waits } = await listening({ connectionsMax: 3 });
   const closed: string[] = [];
   const named = async (name: string, text: string): Promise<void> =>
@@ -140,8 +140,8 @@ test('one without a whole request goes before an idle one, and that before a bod
   await expect.poll(() => closed).toEqual(['mute', 'idle', 'body']);
 });
 
-// 127.0.0.0/8 is this machine; a listener sees no other address here, so the share is tried on a trusted one.
-test('this machine and trusted proxies have no share, whatever it is', async () => {
+// Tests connect only from loopback, so only the exemption from the per-address limit can be tested.
+test('loopback and trusted proxies are exempt from the per-address limit', async () => {
   const trustedProxies = new TrustedProxies(['10.0.0.0/8']);
   const { port, connections } = await listening({ connectionsPerAddressMax: 1, trustedProxies });
   await Promise.all([dial(port, ''), dial(port, ''), dial(port, '', '127.0.0.9')]);
@@ -155,7 +155,7 @@ test.each([0, -1, 1.5, NaN, '9'])('the limit %j is refused', (connectionsMax) =>
   );
 });
 
-describe('what the parser refuses is a problem document', () => {
+describe('a parser error is a problem document', () => {
   const answerTo = async (text: string, headersTimeoutMs?: number): Promise<string> => {
     const { port, server } = await listening();
     expect(server).toMatchObject({ headersTimeout: 5_000, requestTimeout: 15_000 });

@@ -1,14 +1,14 @@
 /**
- * The connections of an HTTP server, bounded so that no client locks out the others.
+ * Limits the connections of an HTTP server so that no client can lock out the others.
  *
- * 1. A connection beyond the limit takes the place of one that waits for its client: first of those that
- *    never sent a whole request, then of idle ones, then of those with a body under way or an answer that is
- *    not read; the oldest first. Only while all others are being answered the new one is closed.
- * 2. An address has a share of the connections. This machine and trusted proxies have none, for behind them
- *    are many.
- * 3. Headers have to arrive within 5 s and a whole request within 15 s.
- * 4. A connection has one request answered at a time. Those sent ahead wait until the answer before theirs is
- *    read, and too many of them end the connection: else a client gets more work done than it takes answers.
+ * 1. At the limit, a new connection evicts one that is waiting for its client. The order is: connections
+ *    without a complete request, idle connections, then connections with a body in flight or an unread
+ *    response; oldest first within each class. If all are being served, the new connection is closed.
+ * 2. Each address has its own limit. Loopback and trusted proxies are exempt, because they carry many
+ *    clients.
+ * 3. Headers must arrive within 5 s, and the whole request within 15 s.
+ * 4. A connection serves one request at a time. A pipelined request waits until the previous response has
+ *    been read, and too many close the connection, so a client cannot cause work without reading the results.
  */
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
@@ -17,18 +17,18 @@ import { checkIntegers } from '@ringwatch/kernel';
 import { Handshakes } from '@ringwatch/kernel/system';
 import { isLocalPeer, peerOf, TrustedProxies } from './client-address.ts';
 
-/** Connections of a listener at a time. */
+/** Maximum concurrent connections per listener. */
 export const CONNECTIONS_MAX = 512;
-/** Those of one address. */
+/** Maximum concurrent connections per client address. */
 export const CONNECTIONS_PER_ADDRESS_MAX = 128;
-/** Requests that may wait on a connection. */
+/** Maximum pipelined requests waiting on one connection. */
 export const REQUESTS_AHEAD_MAX = 16;
 const HEADERS_TIMEOUT_MS = 5_000;
 const REQUEST_TIMEOUT_MS = 15_000;
 
 /**
- * Options of `http.createServer`: how often Node looks for requests that are too slow. One without a `Host`
- * is refused by the listener, or served where that does not matter; Node would refuse it without a word.
+ * Options for `http.createServer`. Node's own `Host` check is off because its response gives no reason; the
+ * listener refuses such a request itself, or serves it where the host does not matter.
  */
 export const SERVER_OPTIONS = {
   connectionsCheckingInterval: 500,
@@ -38,22 +38,22 @@ export const SERVER_OPTIONS = {
 };
 
 export interface ConnectionsOptions {
-  /** At a time; default {@link CONNECTIONS_MAX}. */
+  /** Maximum concurrent connections. Default: {@link CONNECTIONS_MAX}. */
   readonly connectionsMax?: number;
-  /** Of one address at a time; default {@link CONNECTIONS_PER_ADDRESS_MAX}. */
+  /** Maximum concurrent connections per address. Default: {@link CONNECTIONS_PER_ADDRESS_MAX}. */
   readonly connectionsPerAddressMax?: number;
   readonly trustedProxies?: TrustedProxies;
 }
 
 interface Connection {
   readonly address: string;
-  /** What is being answered, until the client has read it. */
+  /** The response in progress, until the client has read it. */
   answer: ServerResponse | undefined;
-  /** Begin to answer the requests that were sent ahead. */
-  readonly ahead: (() => void)[];
-  /** True once a request was answered. */
+  /** Callbacks that start the pipelined requests. */
+  readonly pipelined: (() => void)[];
+  /** True after the first response. */
   served: boolean;
-  /** A WebSocket now: never given up for another. */
+  /** True for a WebSocket, which is never evicted. */
   upgraded: boolean;
 }
 
@@ -64,8 +64,8 @@ export class Connections {
   #handshakes: Handshakes | undefined;
 
   /**
-   * Bounds the connections of `server` from now on.
-   * @throws {Fault} `invalid_argument` for a limit that is no count.
+   * Starts to limit the connections of `server`.
+   * @throws {Fault} `invalid_argument` unless each limit is a positive integer.
    */
   static of(server: Server, options: ConnectionsOptions = {}): Connections {
     return new Connections(server, options);
@@ -80,7 +80,7 @@ export class Connections {
     };
     server.headersTimeout = HEADERS_TIMEOUT_MS;
     server.requestTimeout = REQUEST_TIMEOUT_MS;
-    // Requests of a server with TLS come by the socket that has shaken hands.
+    // On a TLS server, requests arrive on the socket that the handshake creates.
     const isSecure = server instanceof TlsServer;
     if (isSecure) this.#handshakes = Handshakes.of(server);
     server.on(isSecure ? 'secureConnection' : 'connection', (socket: Socket) => this.#enter(socket));
@@ -91,7 +91,7 @@ export class Connections {
         for (const listener of listeners) listener.call(server, request, response);
       }),
     );
-    // A listener of ours would make a server take upgrades that nothing else wants.
+    // Any `upgrade` listener makes Node accept upgrades, so ours is added only when the app adds its own.
     let follows = false;
     server.on('newListener', (event) => {
       if (event !== 'upgrade' || follows) return;
@@ -104,12 +104,12 @@ export class Connections {
     return this.#open.size;
   }
 
-  /** No connection comes about any more that has not yet. */
+  /** Aborts pending TLS handshakes. */
   close(): void {
     this.#handshakes?.end();
   }
 
-  /** Cuts every connection. */
+  /** Closes every connection immediately. */
   destroy(): void {
     this.close();
     for (const socket of this.#open.keys()) socket.destroy();
@@ -118,16 +118,16 @@ export class Connections {
   #enter(socket: Socket): void {
     const address = peerOf(socket);
     const { connectionsMax, connectionsPerAddressMax } = this.#options;
-    const shares = !isLocalPeer(address) && !this.#options.trustedProxies.has(address);
+    const isLimited = !isLocalPeer(address) && !this.#options.trustedProxies.has(address);
     const own = this.#byAddress.get(address) ?? 0;
-    const hasRoom =
-      (!shares || own < connectionsPerAddressMax || this.#giveUp((one) => one.address === address)) &&
-      (this.#open.size < connectionsMax || this.#giveUp(() => true));
-    if (!hasRoom) {
+    const hasCapacity =
+      (!isLimited || own < connectionsPerAddressMax || this.#evict((one) => one.address === address)) &&
+      (this.#open.size < connectionsMax || this.#evict(() => true));
+    if (!hasCapacity) {
       socket.destroy();
       return;
     }
-    this.#open.set(socket, { address, answer: undefined, ahead: [], served: false, upgraded: false });
+    this.#open.set(socket, { address, answer: undefined, pipelined: [], served: false, upgraded: false });
     this.#byAddress.set(address, (this.#byAddress.get(address) ?? 0) + 1);
     socket.once('close', () => this.#leave(socket));
   }
@@ -140,7 +140,7 @@ export class Connections {
     else this.#byAddress.delete(connection.address);
   }
 
-  /** Calls `begin` when it is the request's turn. */
+  /** Calls `begin` once the connection's earlier requests have finished. */
   #admit({ socket }: IncomingMessage, response: ServerResponse, begin: () => void): void {
     const connection = this.#open.get(socket);
     if (connection === undefined || socket.destroyed) return;
@@ -149,12 +149,12 @@ export class Connections {
       response.once('close', () => {
         connection.answer = undefined;
         connection.served = true;
-        if (!socket.destroyed) connection.ahead.shift()?.();
+        if (!socket.destroyed) connection.pipelined.shift()?.();
       });
       begin();
     };
     if (connection.answer === undefined) answer();
-    else if (connection.ahead.push(answer) > REQUESTS_AHEAD_MAX) socket.destroy();
+    else if (connection.pipelined.push(answer) > REQUESTS_AHEAD_MAX) socket.destroy();
   }
 
   #upgrade(socket: Socket): void {
@@ -162,24 +162,24 @@ export class Connections {
     if (connection !== undefined) connection.upgraded = true;
   }
 
-  /** Closes the connection that is given up first (invariant 1); false when there is none. */
-  #giveUp(among: (connection: Connection) => boolean): boolean {
+  /** Evicts the first connection in the order of invariant 1. Returns false if none can be evicted. */
+  #evict(among: (connection: Connection) => boolean): boolean {
     let first: Socket | undefined;
     let least = Infinity;
     for (const [socket, connection] of this.#open) {
-      const rank = among(connection) ? rankOf(connection) : Infinity;
+      const rank = among(connection) ? evictionRank(connection) : Infinity;
       if (rank < least) [first, least] = [socket, rank];
-      if (least === 0) break; // The oldest of those that go first.
+      if (least === 0) break; // The map is ordered by age, so this is the oldest of the lowest rank.
     }
     if (first === undefined) return false;
-    this.#leave(first); // Its place is free at once.
+    this.#leave(first); // Frees the slot without waiting for the `close` event.
     first.destroy();
     return true;
   }
 }
 
-/** The lower, the sooner it is given up. */
-function rankOf({ answer, served, upgraded }: Connection): number {
+/** Returns the eviction rank. Lower ranks are evicted first, and Infinity never. */
+function evictionRank({ answer, served, upgraded }: Connection): number {
   if (upgraded) return Infinity;
   if (answer === undefined) return served ? 1 : 0;
   return answer.req.complete && !answer.writableEnded ? Infinity : 2;

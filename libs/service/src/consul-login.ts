@@ -1,4 +1,4 @@
-/** How a process reaches Consul and says who it is: for a client that this package does not know. */
+/** Consul connection settings, typed structurally so that this package needs no Consul client. */
 
 interface OwnCertificate {
   readonly cert: string;
@@ -9,7 +9,7 @@ export interface ConsulLogin {
   readonly url: string;
   readonly token: string | undefined;
   readonly tokenFile: string | undefined;
-  /** The certificate of this moment, for a server that asks for one. */
+  /** Returns the current client certificate, for a server that requests one. */
   readonly tls: (() => OwnCertificate) | undefined;
 }
 
@@ -24,7 +24,7 @@ export function consulLoginOf(
 ): ConsulLogin | undefined {
   const { consulUrl: url, consulToken: token, consulTokenFile: tokenFile } = config;
   if (url === undefined) return undefined;
-  // Not its authority: that would take the place of those that the process trusts besides.
+  // The CA is omitted, because passing it would replace the process's other trusted CAs.
   const tls =
     certificates &&
     ((): OwnCertificate => {

@@ -11,7 +11,7 @@ let folder: string;
 beforeEach(() => void (folder = mkdtempSync(join(tmpdir(), 'ringwatch-log-'))));
 afterEach(() => rmSync(folder, { recursive: true }));
 
-/** What was written; the descriptor is closed only when nothing is under way any more. */
+/** Returns the output. The descriptor is closed only after all writes have finished. */
 async function written(
   write: (logger: ReturnType<typeof createLogger>) => void,
   level = 'info',
@@ -50,7 +50,7 @@ test('a flush writes every line, in order', async () => {
   closeSync(fd);
 });
 
-test('a reader that stalls costs no more than the buffer, and is told how many lines it missed', async () => {
+test('a stalled reader costs at most the buffer, and the number of dropped lines is logged', async () => {
   const path = join(folder, 'pipe');
   execFileSync('mkfifo', [path]);
   const fd = openSync(path, constants.O_RDWR);

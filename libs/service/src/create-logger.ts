@@ -1,32 +1,31 @@
 /**
  * Structured logs: one JSON object per line on stdout.
  *
- * 1. Writing never blocks the event loop, and a reader that stalls costs at most {@link
- *    LOG_BUFFER_BYTES_MAX}; what does not fit is dropped and counted, and the count is logged when the reader
- *    is back.
- * 2. Stack traces of a bundle name the sources.
- * 3. Names that mean a secret are redacted whatever field they appear in, two levels deep.
+ * 1. Writing never blocks the event loop. A stalled reader costs at most {@link LOG_BUFFER_BYTES_MAX}.
+ *    Further lines are dropped, and their count is logged when the reader resumes.
+ * 2. Stack traces in a bundle are mapped to source positions.
+ * 3. Fields with the name of a secret are redacted, up to two levels deep.
  */
 import { pino, stdSerializers, stdTimeFunctions, type Logger as PinoLogger } from 'pino';
 import type { Logger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { SourceStacks } from './source-stack.ts';
 
-/** Most bytes of log lines that wait for stdout. */
+/** Maximum bytes of log lines buffered for stdout. */
 export const LOG_BUFFER_BYTES_MAX = 4 * 1024 * 1024;
 
-/** How long a last flush waits for a reader that does not read. */
+/** The timeout of the final flush if the reader has stalled. */
 export const FLUSH_MAX_MS = 1_000;
 
 const SECRET_NAMES = ['password', 'secret', 'token', 'authorization', 'cookie', 'apiKey'];
 const SECRET_PATHS = SECRET_NAMES.flatMap((name) => [name, `*.${name}`, `*.*.${name}`]);
 
-/** A kernel `Logger` with the two things that only a process needs: children and a last flush. */
+/** A kernel `Logger` with child loggers and flushing. */
 export interface ProcessLogger extends Logger {
   child(bindings: Record<string, unknown>): ProcessLogger;
-  /** Resolves when all that was logged is written, or stdout has stalled for {@link FLUSH_MAX_MS}. */
+  /** Resolves when all lines are written, or after {@link FLUSH_MAX_MS}. */
   flush(): Promise<void>;
-  /** Writes what is buffered, blocking; for a crash. A line under way may then come out of order. */
+  /** Writes the buffer synchronously, for a crash. A line in flight may appear out of order. */
   flushSync(): void;
 }
 
@@ -43,9 +42,9 @@ export function createLogger({ name, level = 'info', fd = 1 }: CreateLoggerOptio
   const destination = pino.destination({ fd, sync: false, minLength: 1, maxLength: LOG_BUFFER_BYTES_MAX });
   const stacks = new SourceStacks(systemClock);
   const error = (thrown: Error): object => {
-    const said = stdSerializers.err(thrown);
-    if (typeof said?.stack === 'string') said.stack = stacks.read(said.stack);
-    return said;
+    const serialized = stdSerializers.err(thrown);
+    if (typeof serialized?.stack === 'string') serialized.stack = stacks.read(serialized.stack);
+    return serialized;
   };
   let dropped = 0;
   const logger: PinoLogger = pino(

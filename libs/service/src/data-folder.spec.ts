@@ -12,14 +12,14 @@ const unusable = (why: RegExp) =>
     message: expect.stringMatching(why),
   });
 
-test('a folder is made, with those above it, and left empty', () => {
+test('a folder is created with its parents, and left empty', () => {
   const folder = join(root, 'a', 'b', 'c');
   prepareDataFolder(folder);
   prepareDataFolder(folder);
   expect(readdirSync(folder)).toEqual([]);
 });
 
-test('what is in the way is named', () => {
+test('the error names the obstacle', () => {
   const file = join(root, 'file');
   writeFileSync(file, '');
   expect(() => prepareDataFolder(file)).toThrow(unusable(/it is a file$/));

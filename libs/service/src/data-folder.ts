@@ -1,21 +1,21 @@
-/** The folder that a process keeps its data in: made and tried before anything is opened in it. */
+/** Creates a process's data folder and verifies that it is writable, before any store opens it. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Fault } from '@ringwatch/kernel';
 import { makeFolder } from '@ringwatch/kernel/system';
 
-const WHY: Readonly<Record<string, string>> = {
+const CAUSES: Readonly<Record<string, string>> = {
   EACCES: 'permission denied',
-  EPERM: 'not permitted there',
+  EPERM: 'operation not permitted',
   EROFS: 'it is on a read-only file system',
   ENOSPC: 'the disk is full',
-  ENOENT: 'it cannot be made there',
+  ENOENT: 'it cannot be created at that path',
   ENOTDIR: 'a part of the path is a file',
   EEXIST: 'it is a file',
 };
 
 /**
- * Makes `folder` and those above it, and writes a file in it.
+ * Creates `folder` and its parents, and writes and deletes a probe file.
  * @throws {Fault} `failed_precondition`, reason `data_folder_unusable`.
  */
 export function prepareDataFolder(folder: string): void {
@@ -26,7 +26,7 @@ export function prepareDataFolder(folder: string): void {
     rmSync(probe);
   } catch (error) {
     const { code = '', message } = error as NodeJS.ErrnoException;
-    const detail = `the data folder ${folder} cannot be used: ${WHY[code] ?? message}`;
+    const detail = `the data folder ${folder} cannot be used: ${CAUSES[code] ?? message}`;
     throw new Fault('failed_precondition', detail, { reason: 'data_folder_unusable', cause: error });
   }
 }

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 
 const index = new URL('index.ts', import.meta.url).href;
 
-test('a process whose main thread waits inside a native call ends all the same', async () => {
+test('a process is killed even if its main thread is blocked in a native call', async () => {
   const program = `
     const { Lifecycle, Readiness } = await import('${index}');
     const logger = { debug() {}, info() {}, warn() {}, error() {} };

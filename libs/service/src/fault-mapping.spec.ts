@@ -21,7 +21,7 @@ test.each(['internal', 'unknown', 'data_loss'] as const)('%s leaks neither messa
   expect(JSON.stringify(faultToGrpc(fault))).not.toMatch(/hunter2|secret_place/);
 });
 
-describe('when to come back', () => {
+describe('the retry delay', () => {
   test('is rounded up to seconds for HTTP and given in milliseconds for gRPC', () => {
     const fault = new Fault('unavailable', 'busy', { retryAfterMs: 1_200 });
     expect(faultToProblem(fault).headers['retry-after']).toBe('2');
@@ -35,7 +35,7 @@ describe('when to come back', () => {
     },
   );
 
-  test('is never said for what a retry cannot cure', () => {
+  test('is absent from faults that are not retryable', () => {
     const fault = new Fault('invalid_argument', 'x', { retryAfterMs: 5 });
     expect(faultToProblem(fault).headers).not.toHaveProperty('retry-after');
     expect(faultToGrpc(fault).metadata.get(RETRY_AFTER_METADATA)).toEqual([]);

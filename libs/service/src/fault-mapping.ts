@@ -1,12 +1,11 @@
 /**
- * The one table that maps a fault to a gRPC status and to an HTTP status. Both servers answer by it, so that
- * a client sees the same code, reason and delay whichever it calls.
+ * Maps a fault to a gRPC status and an HTTP status. Both servers use this table, so a client sees the same
+ * code, reason and retry delay over either protocol.
  *
- * 1. What went wrong inside stays inside: `internal`, `unknown` and `data_loss` carry no message and no
- *    reason.
- * 2. `unavailable` and `resource_exhausted` always tell when to come back.
+ * 1. `internal`, `unknown` and `data_loss` expose neither a message nor a reason.
+ * 2. `unavailable` and `resource_exhausted` always include a retry delay.
  *
- * HTTP statuses follow google.rpc.Code; a few reasons are finer than their code ({@link REASON_STATUS}).
+ * HTTP statuses follow google.rpc.Code. A few reasons have a more specific status ({@link REASON_STATUS}).
  */
 import { Metadata, status as GrpcStatus, type StatusObject } from '@grpc/grpc-js';
 import { Fault, type FaultCode } from '@ringwatch/kernel';
@@ -17,7 +16,7 @@ export const REASON_METADATA = 'ringwatch-reason';
 export const RETRY_AFTER_METADATA = 'ringwatch-retry-after-ms';
 
 const RETRY_AFTER_DEFAULT_MS = 1_000;
-/** Trailers and problem documents stay small whatever a message quotes. */
+/** Keeps trailers and problem documents small, even if a message quotes a large input. */
 const DETAIL_CHARS_MAX = 1_024;
 
 const TABLE: Readonly<
@@ -70,7 +69,7 @@ export interface ProblemAnswer {
   readonly body: Problem;
 }
 
-/** True where the message of the fault is for our logs only. */
+/** Whether the fault's message may be logged but not sent to the client. */
 export function isInternal(code: FaultCode): boolean {
   return code === 'internal' || code === 'unknown' || code === 'data_loss';
 }
@@ -80,7 +79,7 @@ export function httpStatusOf(fault: Pick<Fault, 'code' | 'reason'>): number {
   return REASON_STATUS[fault.reason] ?? TABLE[fault.code].http;
 }
 
-/** The fault as an `application/problem+json` answer. */
+/** Converts a fault to an `application/problem+json` response. */
 export function faultToProblem(fault: Fault): ProblemAnswer {
   const status = httpStatusOf(fault);
   const reason = publicReason(fault);
@@ -90,7 +89,7 @@ export function faultToProblem(fault: Fault): ProblemAnswer {
     headers: {
       'content-type': 'application/problem+json; charset=utf-8',
       ...(retryAfterMs === undefined ? {} : { 'retry-after': String(Math.ceil(retryAfterMs / 1_000)) }),
-      // Browsers ask for a password then.
+      // This header makes browsers prompt for a password.
       ...(status === 401 && { 'www-authenticate': 'Basic realm="ringwatch", charset="UTF-8"' }),
     },
     body: {
@@ -113,7 +112,7 @@ export function faultToGrpc(fault: Fault): StatusObject {
   return { code: TABLE[fault.code].grpc, details: publicDetail(fault), metadata };
 }
 
-/** The fault that a bare HTTP status stands for, for errors of the HTTP framework itself. */
+/** Converts an HTTP status to a fault, for errors of the HTTP framework itself. */
 export function faultOfHttpStatus(status: number, message: string, cause?: unknown): Fault {
   const { code, reason } = STATUS_FAULT[status] ?? {
     code: status < 500 ? 'invalid_argument' : 'internal',
@@ -145,14 +144,12 @@ function retryAfterMsOf(fault: Fault): number | undefined {
   return fault.retryable ? fault.retryAfterMs : undefined;
 }
 
-/** Header values are ASCII; a reason that is not is our slip and must not break the answer. */
+/** Header values must be ASCII. An invalid reason is our bug, but must not break the response. */
 function publicReason(fault: Fault): string {
   return !isInternal(fault.code) && /^[\w.-]{1,64}$/.test(fault.reason) ? fault.reason : fault.code;
 }
 
-/**
- * grpc-js runs `encodeURI` over the details, which throws on a lone surrogate that a caller may have sent us.
- */
+/** Replaces lone surrogates from client input, because grpc-js's `encodeURI` call throws on them. */
 function publicDetail(fault: Fault): string {
   if (isInternal(fault.code)) return 'internal error';
   return fault.detail.slice(0, DETAIL_CHARS_MAX).replace(/\p{Surrogate}/gu, '\ufffd');

@@ -30,7 +30,7 @@ test('readyz follows the worst check and says why', async () => {
   expect((await fetch(`${url}/readyz`)).status).toBe(503);
 });
 
-test('a draining process is alive but not ready, and lets go of the connection', async () => {
+test('a draining process is alive but not ready, and closes the connection', async () => {
   const { readiness, url } = await scene();
   readiness.startDraining();
   const ready = await fetch(`${url}/readyz`);
@@ -51,7 +51,7 @@ test('metrics are exposition text with the app on every series', async () => {
   expect(text).toContain('process_resident_memory_bytes');
 });
 
-test('a connection on which nothing comes does not keep it open', async () => {
+test('an idle connection does not delay closing', async () => {
   const { url } = await scene();
   const socket = connect(Number(new URL(url).port), '127.0.0.1');
   await once(socket, 'connect');
@@ -63,7 +63,7 @@ test('a connection on which nothing comes does not keep it open', async () => {
   expect(socket.destroyed).toBe(true);
 });
 
-test('one that only starts says so to those who want more', async () => {
+test('other paths return the configured fault, for a process that is still starting', async () => {
   const starting = new Fault('unavailable', 'starting', { retryAfterMs: 1_000 });
   const sources = { readiness: new Readiness(), metrics: new Metrics('test') };
   server = await HealthServer.listen(sources, '127.0.0.1', 0, starting);

@@ -1,6 +1,6 @@
 /**
- * `/livez`, `/readyz` and `/metrics`, the three paths that every process answers. {@link answerHealth} is the
- * content; {@link HealthServer} serves it alone, for processes without an HTTP listener of their own.
+ * `/livez`, `/readyz` and `/metrics`, which every process serves. {@link answerHealth} builds the responses,
+ * and {@link HealthServer} serves them for processes that have no other HTTP listener.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
@@ -23,7 +23,7 @@ export type HealthPath = (typeof HEALTH_PATHS)[number];
 export interface HealthSources {
   readonly readiness: Readiness;
   readonly metrics: Metrics;
-  /** Default: every client may do everything. */
+  /** Default: authentication is off. */
   readonly access?: Access | undefined;
   /** Default: HTTP is not encrypted. */
   readonly https?: Https | undefined;
@@ -35,13 +35,13 @@ export interface HealthAnswer {
   readonly body: string;
 }
 
-/** What an answer may take at the end. */
+/** The grace period for responses in flight at close. */
 const CLOSE_MS = 250;
 const JSON_TYPE = 'application/json; charset=utf-8';
 
 /**
- * `/livez` says only that the event loop turns; it depends on nothing, or a slow Redis would have us
- * restarted.
+ * Builds the response for a health path. `/livez` shows only that the event loop runs. It has no
+ * dependencies, so a slow Redis cannot cause a restart.
  */
 export async function answerHealth(
   path: HealthPath,
@@ -71,8 +71,9 @@ export class HealthServer {
   }
 
   /**
-   * Binds `host:port`; port 0 picks a free one. @throws the bind's own error.
-   * @param elsewhere what all other paths are answered.
+   * Binds `host:port`. Port 0 picks a free port.
+   * @param elsewhere the fault returned for all other paths.
+   * @throws the bind error.
    */
   static async listen(
     sources: HealthSources,
@@ -90,7 +91,10 @@ export class HealthServer {
       if (path === undefined) refuse(response, elsewhere);
       else if (refusal !== undefined) refuse(response, refusal);
       else if (request.method !== 'GET')
-        refuse(response, new Fault('unimplemented', 'only GET', { reason: 'method_not_allowed' }));
+        refuse(
+          response,
+          new Fault('unimplemented', 'only GET is supported', { reason: 'method_not_allowed' }),
+        );
       else
         void answerHealth(path, sources).then(
           (answer) => send(response, answer),
@@ -99,13 +103,13 @@ export class HealthServer {
       request.resume();
     };
     const { https, access } = sources;
-    const take = (request: IncomingMessage, response: ServerResponse): void => {
+    const handle = (request: IncomingMessage, response: ServerResponse): void => {
       if (access === undefined) answer(request, response);
       else access.prepare(request.headers, () => answer(request, response));
     };
     const server = https
-      ? createSecureServer({ ...SERVER_OPTIONS, ...httpsOptions(https) }, take)
-      : createServer(SERVER_OPTIONS, take);
+      ? createSecureServer({ ...SERVER_OPTIONS, ...httpsOptions(https) }, handle)
+      : createServer(SERVER_OPTIONS, handle);
     if (server instanceof TlsServer) https?.follow(server);
     server.on('clientError', answerClientError);
     const connections = Connections.of(server);
@@ -120,7 +124,7 @@ export class HealthServer {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** Answers what is in flight, then closes; connections on which nothing comes are not waited for. */
+  /** Finishes the responses in flight and closes. Idle connections do not delay it. */
   async close(): Promise<void> {
     this.#connections.close();
     const cancel = systemClock.after(CLOSE_MS, () => this.#server.closeAllConnections());

@@ -23,13 +23,13 @@ test.each([
   });
 });
 
-test('a listener for everyone answers any name', () => {
+test('a non-loopback listener accepts any host name', () => {
   for (const listen of ['0.0.0.0', '::', '10.0.0.1']) {
     expect(hostRefusal(listen, 'metrics.example')).toBeUndefined();
   }
 });
 
-test('a page of another site reads, but changes nothing', () => {
+test('a cross-site request may read but not write', () => {
   for (const site of ['cross-site', 'same-site'])
     expect(siteRefusal('POST', site)).toMatchObject({ reason: 'other_site' });
   for (const site of ['same-origin', 'none', undefined]) expect(siteRefusal('POST', site)).toBeUndefined();
@@ -43,7 +43,7 @@ test.each([
   [{ cookie: 'a=b', host: 'monitor.example' }, 'other_site'],
   [{ cookie: 'a=b', host: 'monitor.example', authorization: 'Bearer x' }, undefined],
   [{ host: 'monitor.example' }, undefined],
-])('what cookies change is asked for by a page of ours: %j', (headers, reason) => {
+])('a write authenticated by cookie must come from the same origin: %j', (headers, reason) => {
   expect(originRefusal('DELETE', headers)?.reason).toBe(reason);
   expect(originRefusal('GET', headers)).toBeUndefined();
 });

@@ -1,15 +1,15 @@
 /**
- * A listener on loopback trusts every local client, and a browser is one: once the name `evil.example`
- * resolves to 127.0.0.1, a page of that name has our origin (DNS rebinding). Its requests still carry the
- * name, so only loopback names are answered there.
+ * Guards against DNS rebinding and cross-site requests. If `evil.example` resolves to 127.0.0.1, its pages
+ * can reach a loopback listener as same-origin. Their requests still carry that host name, so a loopback
+ * listener accepts only loopback names.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { Fault } from '@ringwatch/kernel';
 import { isLoopback } from './start-process.ts';
 
 /**
- * Why a request with this `Host` header is refused by a listener on `listen`: `permission_denied`, reason
- * `host_not_allowed`. Undefined when it is not; beyond loopback any name may be ours.
+ * Returns `permission_denied` (`host_not_allowed`) if a listener on `listen` must refuse this `Host` header.
+ * A non-loopback listener accepts any name.
  */
 export function hostRefusal(listen: string, host: string | undefined): Fault | undefined {
   if (host === undefined || !isLoopback(listen) || isLoopback(hostnameOf(host))) return undefined;
@@ -17,19 +17,19 @@ export function hostRefusal(listen: string, host: string | undefined): Fault | u
 }
 
 /**
- * Why a request is refused that a page of another site makes: the page would read no answer, but the
- * command would be carried out. `permission_denied`, reason `other_site`.
+ * Returns `permission_denied` (`other_site`) for a cross-site write, judged by `Sec-Fetch-Site`. The foreign
+ * page could not read the response, but the write would take effect.
  */
 export function siteRefusal(method: string, site: string | string[] | undefined): Fault | undefined {
-  // Another port of the same host is another site for us: browsers send it the same password.
+  // Another port on the same host counts as cross-site, because browsers send it the same credentials.
   const isOther = site === 'cross-site' || site === 'same-site';
   if (!isOther || method === 'GET' || method === 'HEAD') return undefined;
-  return new Fault('permission_denied', 'pages of other sites change nothing here', { reason: 'other_site' });
+  return new Fault('permission_denied', 'cross-site requests may not make changes', { reason: 'other_site' });
 }
 
 /**
- * Why a request is refused that changes something by the cookies of a browser, and is not of a page of ours:
- * not every browser says {@link siteRefusal}'s header. `permission_denied`, reason `other_site`.
+ * Returns `permission_denied` (`other_site`) for a write that is authenticated by cookie and has a foreign or
+ * missing `Origin`. It backs up {@link siteRefusal}, because not every browser sends `Sec-Fetch-Site`.
  */
 export function originRefusal(method: string, headers: IncomingHttpHeaders): Fault | undefined {
   const { authorization, cookie, origin, host } = headers;
@@ -39,7 +39,7 @@ export function originRefusal(method: string, headers: IncomingHttpHeaders): Fau
   return isOurs ? undefined : siteRefusal(method, 'cross-site');
 }
 
-/** Without port and brackets; empty for what is no host. */
+/** Returns the host name without port and brackets, or an empty string if it is invalid. */
 function hostnameOf(host: string): string {
   const url = `http://${host}`;
   return URL.canParse(url) ? new URL(url).hostname.replace(/^\[|\]$/g, '') : '';

@@ -1,16 +1,16 @@
 import type { Socket } from 'node:net';
 import type { Server as TlsServer, TlsOptions } from 'node:tls';
 
-/** Has a listener speak TLS. */
+/** The TLS settings of an HTTPS listener. */
 export interface Https {
   readonly options: TlsOptions;
-  /** Lets the server show renewed certificates. */
+  /** Makes the server present renewed certificates. */
   readonly follow: (server: TlsServer) => void;
-  /** The process of our cluster at the other end, by its certificate; undefined for every other client. */
+  /** Returns the cluster member that the peer's certificate identifies, or undefined for any other client. */
   readonly memberAt: (socket: Socket) => { readonly role: string } | undefined;
 }
 
-/** A connection that has not shaken hands by then holds no place. */
+/** A connection that has not completed its handshake by then is closed. */
 const HANDSHAKE_TIMEOUT_MS = 5_000;
 
 export function httpsOptions({ options }: Https): TlsOptions {

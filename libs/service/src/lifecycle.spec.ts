@@ -21,7 +21,7 @@ function scene(options: { deadlineMs?: number; noticeMs?: number } = {}) {
 }
 
 describe('shutdown', () => {
-  test('readiness turns first, stages run in order, and close runs the last registered first', async () => {
+  test('readiness fails first, stages run in order, and close tasks run in reverse order', async () => {
     const { lifecycle, readiness, exits } = scene();
     const ran: string[] = [];
     lifecycle.on('close', 'store', () => void ran.push('close store'));
@@ -33,7 +33,7 @@ describe('shutdown', () => {
     expect(exits).toEqual([0]);
   });
 
-  test('a failing task is logged, makes the exit code 1 and keeps nothing else from running', async () => {
+  test('a failing task is logged and sets exit code 1, and the other tasks still run', async () => {
     const { lifecycle, exits, messages } = scene();
     let closed = false;
     lifecycle.on('close', 'store', () => void (closed = true));
@@ -61,7 +61,7 @@ describe('shutdown', () => {
     expect(exits).toEqual([1]);
   });
 
-  test('load balancers get their notice between readiness and the closed listener', async () => {
+  test('the notice period passes between failing readiness and closing the listeners', async () => {
     const { clock, lifecycle, readiness } = scene({ noticeMs: 200 });
     let stopped = false;
     lifecycle.on('stop-accepting', 'http', () => void (stopped = true));
@@ -83,7 +83,7 @@ describe('shutdown', () => {
 });
 
 describe('installed', () => {
-  test('a repeated signal does not end the process twice', async () => {
+  test('a repeated signal does not start a second shutdown', async () => {
     const { lifecycle, exits, messages } = scene();
     const target = new EventEmitter();
     lifecycle.install(target);
@@ -111,7 +111,7 @@ describe('installed', () => {
     },
   );
 
-  test('uninstalling takes every listener off', () => {
+  test('uninstalling removes every listener', () => {
     const target = new EventEmitter();
     scene().lifecycle.install(target)();
     expect(target.eventNames()).toEqual([]);

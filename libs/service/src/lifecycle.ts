@@ -1,16 +1,17 @@
 /**
- * How a process ends. Stages run in order, and within a stage:
+ * Graceful shutdown. The stages run in order:
  *
- * - `stop-accepting` and `drain`: all tasks at once; `drain` is where streams end and in-flight work
- *   finishes.
- * - `close`: one by one, the last registered first, because stores are opened before what uses them.
+ * - `stop-accepting`, then `drain`: a stage's tasks run concurrently. `drain` ends streams and finishes work
+ *   in flight.
+ * - `close`: tasks run sequentially in reverse order, because stores are opened before their users.
  *
- * 1. Readiness turns to 503 before anything else happens.
- * 2. A task that fails is logged and makes the exit code 1; it never keeps the others from running.
- * 3. After the hard deadline the process exits 1 and says which tasks were still running; where the main
- *    thread itself hangs, a second thread kills it a little later.
- * 4. Later signals are ignored: a terminal and a parent often deliver the same Ctrl-C twice.
- * 5. An uncaught exception or unhandled rejection is our bug: logged once, exit 1, no drain on broken state.
+ * 1. `/readyz` returns 503 before any task runs.
+ * 2. A failed task is logged and sets exit code 1. The other tasks still run.
+ * 3. At the deadline the process logs the unfinished tasks and exits with 1. If the main thread is blocked, a
+ *    second thread kills the process shortly afterwards.
+ * 4. Repeated signals are ignored, because a terminal and a parent often both deliver the same Ctrl-C.
+ * 5. An uncaught exception or unhandled rejection is a bug. It is logged once, and the process exits with 1
+ *    without draining, because its state may be corrupt.
  */
 import {
   checkIntegers,
@@ -32,9 +33,9 @@ export interface LifecycleOptions {
   readonly readiness: Readiness;
   /** Default: the system's. */
   readonly clock?: Clock;
-  /** From the signal to a forced exit; default 20 s, above gRPC's 10 s of grace. */
+  /** The time from the signal to a forced exit. Default: 20 s, which exceeds gRPC's 10 s grace period. */
   readonly deadlineMs?: number;
-  /** Between 503 on `/readyz` and closing the listeners, for load balancers to notice; default 0. */
+  /** The delay between failing `/readyz` and closing the listeners, for load balancers. Default: 0. */
   readonly noticeMs?: number;
   /** Default: `process.exit`. */
   readonly exit?: (code: number) => void;
@@ -47,7 +48,7 @@ interface Task {
 
 const TIMES = { max: TIMER_MAX_MS };
 const DEADLINE_DEFAULT_MS = 20_000;
-/** What an exit at the deadline may take before the process is killed. */
+/** The time after the deadline at which the process is killed. */
 const FORCE_AFTER_MS = 2_000;
 
 export class Lifecycle {
@@ -59,14 +60,14 @@ export class Lifecycle {
   #ended: Promise<number> | undefined;
   #exited = false;
 
-  /** @throws {Fault} `invalid_argument` for a time that is none. */
+  /** @throws {Fault} `invalid_argument` for an invalid duration. */
   constructor(options: LifecycleOptions) {
     checkIntegers(options, { deadlineMs: TIMES, noticeMs: TIMES });
     this.#options = options;
     this.#clock = options.clock ?? systemClock;
   }
 
-  /** Aborts as soon as the process starts to end; hand it to whatever waits or loops. */
+  /** Aborts when shutdown starts. Pass it to every wait and loop. */
   get signal(): AbortSignal {
     return this.#stopping.signal;
   }
@@ -75,14 +76,14 @@ export class Lifecycle {
     return this.#options.deadlineMs ?? DEADLINE_DEFAULT_MS;
   }
 
-  /** Registers work for the end of the process. */
+  /** Registers a shutdown task. */
   on(stage: Stage, name: string, run: () => void | Promise<void>): void {
     this.#tasks[stage].push({ name, run });
   }
 
   /**
-   * Listens for SIGTERM, SIGINT and bugs. Called once, by the main program; the function takes the listeners
-   * off again.
+   * Installs handlers for SIGTERM, SIGINT and uncaught errors. The main program calls it once.
+   * @returns a function that removes the handlers.
    */
   install(target: NodeJS.EventEmitter = process): () => void {
     const onSignal = (signal: unknown): void => {
@@ -102,7 +103,7 @@ export class Lifecycle {
     };
   }
 
-  /** Ends the process in order; resolves with the exit code. Calling it again returns the same end. */
+  /** Shuts down gracefully and resolves with the exit code. It is idempotent. */
   shutdown(reason: string, exitCode = 0): Promise<number> {
     this.#ended ??= this.#end(reason, exitCode);
     return this.#ended;
@@ -129,7 +130,7 @@ export class Lifecycle {
     return code;
   }
 
-  /** How many tasks of the stage failed. */
+  /** Runs a stage and returns the number of failed tasks. */
   async #runStage(stage: Stage): Promise<number> {
     const tasks = this.#tasks[stage];
     if (stage !== 'close') {

@@ -1,6 +1,6 @@
 import type { Metrics } from './metrics.ts';
 
-/** What a client uses of one of its limits. */
+/** A client's usage of one of its limits. */
 export interface LimitUse {
   readonly client: string;
   readonly name: string;
@@ -9,17 +9,17 @@ export interface LimitUse {
   readonly max: number;
 }
 
-/** Clients beyond these are not in the metrics: each is a series of its own. */
+/** Bounds the metric's cardinality, because each client and limit is a separate series. */
 const SHOWN_MAX = 100;
 
-/** The nearest to its limit first. */
+/** Sorts by utilization, highest first. */
 export function nearestFirst<T extends LimitUse>(uses: readonly T[]): T[] {
   return uses.toSorted((a, b) => b.used / b.max - a.used / a.max);
 }
 
-/** Tells Prometheus which clients of this process are near their limits. */
+/** Exports the highest limit utilizations of this process's clients as a metric. */
 export function publishLimitUses(metrics: Metrics, read: () => readonly LimitUse[]): void {
-  const help = 'What clients use of their limits at this process; 1: all. Of the 100 nearest';
+  const help = 'Fraction of a client limit in use on this process, for the 100 highest';
   metrics.gauges('ringwatch_client_limit_used_ratio', help, ['client', 'name', 'limit'], () =>
     nearestFirst(read())
       .slice(0, SHOWN_MAX)

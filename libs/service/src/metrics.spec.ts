@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { Metrics } from './index.ts';
 
-/** What `promtool check metrics` refuses in names, of which it knows the type. */
-test('the names of all metrics are what the linter of Prometheus takes', async () => {
+/** Applies the naming rules of `promtool check metrics`. */
+test('all metric names pass the Prometheus linter', async () => {
   const metrics = new Metrics('test');
   metrics.counter('ringwatch_things_total', 'Things', [], () => 1);
   metrics.gauge('ringwatch_things', 'Things');
@@ -21,7 +21,7 @@ test('the names of all metrics are what the linter of Prometheus takes', async (
   }
 });
 
-test('a process that does not sample its event loop has no figures of such samples', async () => {
+test('a process that does not sample its event loop exports no delay statistics', async () => {
   const text = await new Metrics('test', { sampleLoop: false }).text();
   const lags = [...text.matchAll(/^# TYPE (nodejs_eventloop_lag\S*)/gm)].map(([, name]) => name);
   expect(lags).toEqual(['nodejs_eventloop_lag_seconds']);

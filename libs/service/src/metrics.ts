@@ -15,7 +15,7 @@ export const LATENCY_BUCKETS_SECONDS = [
  */
 const MISNAMED = ['resources', 'handles', 'requests'].map((kind) => `nodejs_active_${kind}_total`);
 
-/** What prom-client makes of samples of the event loop's delay. */
+/** The statistics that prom-client derives from event-loop delay samples. */
 const LOOP_DELAYS = ['min', 'max', 'mean', 'stddev', 'p50', 'p90', 'p99'].map(
   (figure) => `nodejs_eventloop_lag_${figure}_seconds`,
 );
@@ -23,8 +23,9 @@ const HOUR_MS = 3_600_000;
 
 export interface MetricsOptions {
   /**
-   * Samples the event loop's delay, default true. That wakes the process a hundred times a second, a fifth of
-   * the work of one that does little; `nodejs_eventloop_lag_seconds` is there without it.
+   * Whether to sample the event-loop delay. Default: true. Sampling wakes the process 100 times a second,
+   * which is a fifth of a mostly idle process's CPU time. `nodejs_eventloop_lag_seconds` is exported either
+   * way.
    */
   readonly sampleLoop?: boolean;
 }
@@ -41,7 +42,7 @@ export class Metrics {
     for (const name of unwanted) this.registry.removeSingleMetric(name);
   }
 
-  /** `name` ends in `_total`. With `read`, the total is kept elsewhere and taken when someone scrapes. */
+  /** Creates a counter, whose `name` ends in `_total`. If given, `read` supplies the total at each scrape. */
   counter<L extends string = never>(
     name: string,
     help: string,
@@ -60,7 +61,7 @@ export class Metrics {
     return new Counter({ name, help, labelNames: [...labelNames], registers: [this.registry], ...collect });
   }
 
-  /** With `read`, the value is taken when someone scrapes; without, its owner sets it. */
+  /** Creates a gauge. If given, `read` supplies the value at each scrape; otherwise the caller sets it. */
   gauge<L extends string = never>(
     name: string,
     help: string,
@@ -78,7 +79,7 @@ export class Metrics {
     return new Gauge({ name, help, labelNames: [...labelNames], registers: [this.registry], ...collect });
   }
 
-  /** One gauge for each of what `read` tells of when someone scrapes: labels and value. */
+  /** Creates a gauge family. `read` supplies the labels and value of each series at each scrape. */
   gauges<L extends string>(
     name: string,
     help: string,

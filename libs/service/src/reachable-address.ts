@@ -1,9 +1,9 @@
-/** Where others reach a process. */
+/** Chooses the address that a process advertises. */
 import { hostname, networkInterfaces } from 'node:os';
 
 const ALL = new Set(['0.0.0.0', '::']);
 
-/** `listen`, or an address of this machine where that means all of them. */
+/** Returns `listen` or, for a wildcard address, an external IPv4 address or the name of this machine. */
 export function reachableAddress(listen: string): string {
   if (!ALL.has(listen)) return listen;
   const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);

@@ -1,16 +1,16 @@
 /**
- * May this process be sent work? A process is ready unless a check failed or it is draining; a degraded check
- * is said but keeps it ready, because a system without Redis still accepts reports.
+ * Tracks whether a process can accept work. It is ready unless a check has failed or it is draining. A
+ * degraded check is reported but keeps the process ready: for example, brokers accept reports without Redis.
  */
 export type CheckState = 'ok' | 'degraded' | 'failed';
 
 export interface Check {
   readonly state: CheckState;
-  /** Why, for people. Absent when `ok` needs no words. */
+  /** A human-readable explanation. Optional when the state is `ok`. */
   readonly detail?: string;
 }
 
-/** What `/readyz` answers. */
+/** The body of a `/readyz` response. */
 export interface ReadinessReport {
   readonly status: 'ready' | 'degraded' | 'failed' | 'draining';
   readonly checks: Readonly<Record<string, Check>>;
@@ -20,12 +20,12 @@ export class Readiness {
   readonly #checks = new Map<string, () => Check>();
   #draining = false;
 
-  /** Adds or replaces the check `name`, read each time someone asks. It must be cheap and must not throw. */
+  /** Adds or replaces a check that is evaluated for each request. `read` must be cheap and must not throw. */
   watch(name: string, read: () => Check): void {
     this.#checks.set(name, read);
   }
 
-  /** Adds or replaces the check `name` by its present state, for owners that know when it changes. */
+  /** Adds or replaces a check with a fixed state, for owners that know when it changes. */
   set(name: string, state: CheckState, detail?: string): void {
     const check: Check = detail === undefined ? { state } : { state, detail };
     this.#checks.set(name, () => check);
@@ -36,7 +36,7 @@ export class Readiness {
     this.#checks.delete(name);
   }
 
-  /** Says from now on that this process wants no more work. There is no way back. */
+  /** Marks the process as draining. This cannot be undone. */
   startDraining(): void {
     this.#draining = true;
   }

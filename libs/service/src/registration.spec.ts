@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { healthOf, reachableAddress, Readiness } from './index.ts';
 
-test('what is ready passes, what is degraded warns, and what wants no work is critical', () => {
+test('ready maps to passing, degraded to warning, and not ready to critical', () => {
   const readiness = new Readiness();
   readiness.set('log', 'ok');
   expect(healthOf(readiness)).toEqual({ status: 'passing', output: '' });
@@ -11,7 +11,7 @@ test('what is ready passes, what is degraded warns, and what wants no work is cr
   expect(healthOf(readiness).status).toBe('critical');
 });
 
-test('a process that listens everywhere is reached somewhere', () => {
+test('a wildcard listen address is replaced by a reachable address', () => {
   expect(reachableAddress('10.0.0.1')).toBe('10.0.0.1');
   expect(['0.0.0.0', '']).not.toContain(reachableAddress('0.0.0.0'));
 });

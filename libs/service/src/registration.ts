@@ -1,4 +1,4 @@
-/** How processes are told apart by those who look for them: for Consul, which this package does not know. */
+/** Service registration for Consul, typed structurally so that this package needs no Consul client. */
 import type { ConsulLogin } from './consul-login.ts';
 import { reachableAddress } from './reachable-address.ts';
 import type { Readiness } from './readiness.ts';
@@ -8,13 +8,13 @@ interface Health {
   readonly output: string;
 }
 
-/** A process as health checkers know it: one that is degraded takes work still. */
+/** Converts readiness to a Consul health status. A degraded process still accepts work. */
 export function healthOf(readiness: Readiness): Health {
   const { status, checks } = readiness.report();
-  const said = Object.entries(checks).filter(([, { state }]) => state !== 'ok');
+  const problems = Object.entries(checks).filter(([, { state }]) => state !== 'ok');
   return {
     status: status === 'ready' ? 'passing' : status === 'degraded' ? 'warning' : 'critical',
-    output: said.map(([name, { state }]) => `${name} ${state}`).join(', '),
+    output: problems.map(([name, { state }]) => `${name} ${state}`).join(', '),
   };
 }
 
@@ -27,7 +27,7 @@ interface Registration extends ConsulLogin {
   };
 }
 
-/** What a process with an HTTP listener is registered as; undefined where no Consul is configured. */
+/** Returns the registration of a process with an HTTP listener, or undefined without Consul. */
 export function registrationOf(
   name: string,
   consul: ConsulLogin | undefined,

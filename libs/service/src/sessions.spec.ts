@@ -9,14 +9,14 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { Sessions } from './sessions.ts';
 
 const HUGE_CHARS = 256 * 1024;
-/** Some fifty times what reading such headers takes; work that grows with the square takes far longer. */
+/** About fifty times the normal parsing time. Quadratic parsing would take far longer. */
 const CPU_MS_MAX = 5_000;
 const started = { tokenId: '3f9a0c2e71d4', generation: 0 };
 const newPath = (): string => join(mkdtempSync(join(tmpdir(), 'ringwatch-sessions-')), 'keys.json');
 const open = (path: string): Promise<Sessions> => Sessions.open(path, new FakeClock(), silentLogger);
 const sent = (setCookie: string): string => `theme=dark; ${setCookie.split(';', 1)[0]}`;
 
-test('a session holds wherever the keys are the same, and its cookie is for this site alone', async () => {
+test('a session is valid in every process with the same keys, and its cookie is same-site', async () => {
   const path = newPath();
   const sessions = await open(path);
   const cookie = sessions.begin(started);
@@ -28,7 +28,7 @@ test('a session holds wherever the keys are the same, and its cookie is for this
   expect(statSync(path).mode & 0o77).toBe(0);
 });
 
-test('who signs out is out, and no other', async () => {
+test('signing out ends only that session', async () => {
   const sessions = await open(newPath());
   const [one, two] = [sent(sessions.begin(started)), sent(sessions.begin(started))];
   expect(sessions.end(one)).toContain('Max-Age=0');
@@ -37,7 +37,7 @@ test('who signs out is out, and no other', async () => {
     expect(sessions.in(nothing)).toBeUndefined();
 });
 
-test('who signs out is out for good, however often others do', async () => {
+test('a signed-out session stays ended, however many others sign out', async () => {
   const clock = new FakeClock();
   const sessions = await Sessions.open(newPath(), clock, silentLogger);
   const [first, other] = [
@@ -51,7 +51,7 @@ test('who signs out is out for good, however often others do', async () => {
   expect(sessions.in(sent(sessions.begin(started)))).toBeDefined();
 });
 
-test('one sign-out a day ends no session of others with the same token', async () => {
+test('one sign-out a day does not end other sessions of the same token', async () => {
   const clock = new FakeClock();
   const sessions = await Sessions.open(newPath(), clock, silentLogger);
   for (let day = 0; day <= 100; day++) {
@@ -64,7 +64,7 @@ test('one sign-out a day ends no session of others with the same token', async (
   sessions.close();
 });
 
-test('no Cookie header makes it throw, or opens a session without the whole cookie', async () => {
+test('no Cookie header causes an exception, and a partial cookie opens no session', async () => {
   const sessions = await open(newPath());
   const [pair = ''] = sessions.begin(started).split(';', 1);
   const [name = '', value = ''] = pair.split('=');
@@ -94,7 +94,7 @@ test('a huge Cookie header costs one attempt to open a cookie, and bounded work'
   const before = process.cpuUsage();
   for (const unit of [';', '=', ' ', 'a=b; ', `${pair}A; `, '__Host-ringwatch=']) {
     opening.mockClear();
-    // Sixteen times what Node takes as headers.
+    // Sixteen times Node's header size limit.
     expect(sessions.in(`${unit.repeat(HUGE_CHARS / unit.length)}x`)).toBeUndefined();
     expect(opening.mock.calls.length).toBeLessThanOrEqual(1);
   }
@@ -102,7 +102,7 @@ test('a huge Cookie header costs one attempt to open a cookie, and bounded work'
   expect((user + system) / 1_000).toBeLessThan(CPU_MS_MAX);
 });
 
-test('keys that cannot be read are refused', async () => {
+test('invalid keys are refused', async () => {
   const path = newPath();
   writeFileSync(path, '{}');
   await expect(open(path)).rejects.toThrow('session keys');

@@ -1,10 +1,10 @@
 /**
- * Sessions of browsers: a cookie in the place of a token, so that no script has it at hand, and no page of
- * another site can use it.
+ * Browser sessions. An HttpOnly, same-site cookie replaces the token, so that scripts cannot read it and
+ * other sites cannot use it.
  *
- * 1. What a cookie holds is sealed ({@link SessionKeys}); all processes with the same keys know it.
- * 2. One that has signed out is worth nothing to this process, until that starts again. For others that have
- *    the same keys it holds until it ends, or the generation of its token is raised.
+ * 1. The cookie is sealed ({@link SessionKeys}), and every process with the same keys accepts it.
+ * 2. Signing out revokes a session in this process until it restarts. Other processes accept the session
+ *    until it expires or its token's generation is incremented.
  *
  * Tested by sessions.spec.ts.
  */
@@ -14,23 +14,23 @@ import {
   NONCE_BYTES,
   SESSION_KEY_BYTES,
   SessionKeys,
-  sessionKeysText,
+  formatSessionKeys,
   type Session,
 } from '@ringwatch/access';
 import type { Clock, Logger } from '@ringwatch/kernel';
 import { FollowedFiles, replaceFile } from '@ringwatch/kernel/system';
 
 const COOKIE = '__Host-ringwatch';
-const HOLDS_SECONDS = 12 * 3_600;
-/** Of one token, sessions that have ended and would still hold; with more all of its sessions end. */
+const LIFETIME_SECONDS = 12 * 3_600;
+/** Maximum revoked, unexpired sessions per token. Beyond it, all sessions of that token are revoked. */
 const ENDED_MAX = 100;
 
 export class Sessions {
   readonly #keys: FollowedFiles<SessionKeys>;
   readonly #clock: Clock;
-  /** By token, the ids of its sessions, and until when each would hold: Unix milliseconds. */
+  /** Revoked sessions: token id → session id → expiry, Unix milliseconds. */
   readonly #ended = new Map<string, Map<string, number>>();
-  /** By token: of its sessions those end that would hold until then, Unix milliseconds. */
+  /** By token id: sessions that expire at or before this time are revoked, Unix milliseconds. */
   readonly #allEnded = new Map<string, number>();
 
   private constructor(path: string, clock: Clock, logger: Logger) {
@@ -39,28 +39,28 @@ export class Sessions {
     this.#clock = clock;
   }
 
-  /** @param path of the keys; made when it is not there. @throws {Fault} when they cannot be used. */
+  /** @param path the key file, which is created if missing. @throws {Fault} if the keys are unusable. */
   static async open(path: string, clock: Clock, logger: Logger): Promise<Sessions> {
     if (!existsSync(path))
-      await replaceFile(path, sessionKeysText(randomBytes(6), randomBytes(SESSION_KEY_BYTES)));
+      await replaceFile(path, formatSessionKeys(randomBytes(6), randomBytes(SESSION_KEY_BYTES)));
     return new Sessions(path, clock, logger);
   }
 
-  /** For one who has shown a token: the value of `Set-Cookie`. */
+  /** Starts a session for an authenticated token and returns the `Set-Cookie` value. */
   begin({ tokenId, generation }: Pick<Session, 'tokenId' | 'generation'>): string {
-    const expiresAtMs = this.#clock.nowMs() + HOLDS_SECONDS * 1_000;
+    const expiresAtMs = this.#clock.nowMs() + LIFETIME_SECONDS * 1_000;
     const session = { id: randomBytes(9).toString('base64url'), tokenId, generation, expiresAtMs };
-    return cookie(this.#keys.current.seal(session, randomBytes(NONCE_BYTES)), HOLDS_SECONDS);
+    return cookie(this.#keys.current.seal(session, randomBytes(NONCE_BYTES)), LIFETIME_SECONDS);
   }
 
-  /** That of a request, unless it has signed out. */
+  /** Returns the session in a `Cookie` header, unless it has been revoked. */
   in(cookies: string | undefined): Session | undefined {
     const sealed = sealedIn(cookies);
     const session = sealed === undefined ? undefined : this.#keys.current.open(sealed);
     return session === undefined || this.#hasEnded(session) ? undefined : session;
   }
 
-  /** Signs out: the value of `Set-Cookie`. */
+  /** Revokes the session and returns the `Set-Cookie` value that clears it. */
   end(cookies: string | undefined): string {
     const session = this.in(cookies);
     if (session !== undefined) this.#end(session);
@@ -78,7 +78,7 @@ export class Sessions {
     for (const [other, untilMs] of ended) if (untilMs <= nowMs) ended.delete(other);
     if (ended.size <= ENDED_MAX) return;
     this.#ended.delete(tokenId);
-    this.#allEnded.set(tokenId, nowMs + HOLDS_SECONDS * 1_000);
+    this.#allEnded.set(tokenId, nowMs + LIFETIME_SECONDS * 1_000);
   }
 
   close(): void {

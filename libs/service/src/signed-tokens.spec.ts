@@ -1,6 +1,6 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { AccessRules, tokenIn, type IssuerRule } from '@ringwatch/access';
+import { AccessRules, extractToken, type IssuerRule } from '@ringwatch/access';
 import { toFault } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import fc from 'fast-check';
@@ -19,11 +19,11 @@ import { SignedTokens } from './signed-tokens.ts';
 const ISSUER = 'https://id.example';
 type Key = Awaited<ReturnType<typeof generateKeyPair>>['privateKey'];
 
-/** The keys that the issuer says it has. */
+/** The keys that the issuer publishes. */
 let published: JWK[] = [];
 let asked = 0;
 let isDown = false;
-/** Answers to requests for `/keys/held`: each is sent when a test calls it. */
+/** Responses to requests for `/keys/held`. Each is sent when a test calls it. */
 const held: (() => void)[] = [];
 const server = createServer(({ url }, response) => {
   asked++;
@@ -74,7 +74,7 @@ beforeEach(async () => {
 });
 afterAll(() => server.close());
 
-test('a token of the issuer has the rights that its claim stands for', async () => {
+test('a token has the rights of the role that its claim maps to', async () => {
   const token = await signed();
   expect(await reasonOf(token)).toBe('ada');
   const roles = { admin: ['operate'] };
@@ -83,14 +83,14 @@ test('a token of the issuer has the rights that its claim stands for', async () 
   expect(access.identifyClaims(claims, clock.nowMs())).toMatchObject({ name: 'ada', role: 'admin' });
   const at = (more: object, ms = 0): unknown =>
     access.identifyClaims({ ...claims, ...more }, clock.nowMs() + ms);
-  expect(() => at({ groups: 'staff' })).toThrow('is a role here');
+  expect(() => at({ groups: 'staff' })).toThrow('has no value that maps to a role');
   expect(() => at({}, 700_000)).toThrow('expired');
   expect(() => at({}, 630_000)).not.toThrow();
-  // Once it was looked into, it costs nothing.
+  // A verified token is cached.
   expect(tokens.check(token, rules())).toBeUndefined();
 });
 
-test('what is not of the issuer, or not for this, is worth nothing', async () => {
+test('a token from another issuer or for another audience is refused', async () => {
   const other = (await generateKeyPair('ES256')).privateKey;
   const none = new UnsecuredJWT({ iss: ISSUER, aud: 'ringwatch', sub: 'ada' }).encode();
   const [header, payload, signature] = (await signed()).split('.');
@@ -118,18 +118,18 @@ test('what is not of the issuer, or not for this, is worth nothing', async () =>
   expect(await reasonOf(await signed({ exp: seconds() - 30 }))).toBe('ada');
 });
 
-test('keys change, and a token of one that is gone ends', async () => {
+test('after a key rotation, a token signed with the removed key is refused', async () => {
   const before = await signed();
   expect(await reasonOf(before)).toBe('ada');
   vi.useFakeTimers({ toFake: ['Date'] });
   try {
     published = [];
     key = await publish('k2');
-    // The keys are asked for again when one is not known, and not more often.
+    // The key set is fetched again only for an unknown key.
     vi.setSystemTime(Date.now() + 31_000);
     await clock.advance(61_000);
     expect(await reasonOf(await signed({}, { kid: 'k2' }))).toBe('ada');
-    // It is looked into behind this one.
+    // This request triggers verification in the background.
     await reasonOf(before);
     await vi.waitFor(async () => expect(await reasonOf(before)).toBe('token_unknown'));
     const seen = asked;
@@ -140,7 +140,7 @@ test('keys change, and a token of one that is gone ends', async () => {
   }
 });
 
-test('an issuer that does not answer ends nothing, and lets no stranger in', async () => {
+test('an unreachable issuer neither invalidates verified tokens nor admits new ones', async () => {
   const known = await signed();
   expect(await reasonOf(known)).toBe('ada');
   tokens = new SignedTokens(clock);
@@ -153,7 +153,7 @@ test('an issuer that does not answer ends nothing, and lets no stranger in', asy
   expect(await reasonOf(known)).toBe('ada');
   vi.useFakeTimers({ toFake: ['Date'] });
   try {
-    // The keys that are at hand are too old by now.
+    // The cached key set has expired by now.
     vi.setSystemTime(Date.now() + 700_000);
     isDown = true;
     for (let minute = 0; minute < 5; minute++) {
@@ -166,17 +166,17 @@ test('an issuer that does not answer ends nothing, and lets no stranger in', asy
   }
 });
 
-test('however many texts are refused, a token that is right stays known', async () => {
+test('refused tokens never evict a valid token from the cache', async () => {
   const token = await signed();
   expect(await reasonOf(token)).toBe('ada');
   for (let i = 0; i <= 10_000; i++) await tokens.check(`a.b.${i}`, rules());
   expect(tokens.claimsOf(token).sub).toBe('ada');
-  // Of the refused ones the oldest is forgotten.
-  expect(() => tokens.claimsOf('a.b.0')).toThrow('was not looked into');
+  // The oldest refused token has been evicted.
+  expect(() => tokens.claimsOf('a.b.0')).toThrow('has not been verified');
   expect(() => tokens.claimsOf('a.b.1')).toThrow('not signed by its issuer');
 });
 
-test('other rules hold at once', async () => {
+test('changed rules apply immediately', async () => {
   const token = await signed();
   await tokens.check(token, new Map());
   expect(() => tokens.claimsOf(token)).toThrow('issuer of the token is not known');
@@ -184,21 +184,21 @@ test('other rules hold at once', async () => {
   expect(await reasonOf(token)).toBe('ada');
 });
 
-test('a check by former rules that ends late says nothing', async () => {
+test('a late verification under previous rules is discarded', async () => {
   const token = await signed();
   const former = tokens.check(token, rules());
   tokens.forget();
   const other = { ...rule(), audience: 'grafana', keys: `${keys}/held` };
   const latter = tokens.check(token, new Map([[ISSUER, other]]));
   await former;
-  expect(() => tokens.claimsOf(token)).toThrow('was not looked into');
+  expect(() => tokens.claimsOf(token)).toThrow('has not been verified');
   await vi.waitFor(() => expect(held).toHaveLength(1));
   held.pop()?.();
   await latter;
-  expect(() => tokens.claimsOf(token)).toThrow('not for this: aud');
+  expect(() => tokens.claimsOf(token)).toThrow('invalid claim: aud');
 });
 
-test('a token that names no key is of any that the issuer has', async () => {
+test("a token without a key id is tried against all of the issuer's keys", async () => {
   await publish('k2');
   const payload = { iss: ISSUER, aud: 'ringwatch', sub: 'ada', iat: seconds(), exp: seconds() + 60 };
   const sign = (by: Key): Promise<string> =>
@@ -207,7 +207,7 @@ test('a token that names no key is of any that the issuer has', async () => {
   expect(await reasonOf(await sign((await generateKeyPair('ES256')).privateKey))).toBe('token_unknown');
 });
 
-/** JSON as text, which no serialiser would write: nested `depth` deep, or about as long. */
+/** Handwritten JSON that is nested `depth` deep, or about as long. */
 const MONSTERS: readonly ((depth: number) => string)[] = [
   (depth) => `${'['.repeat(depth)}${']'.repeat(depth)}`,
   (depth) => `${'{"a":'.repeat(depth)}0${'}'.repeat(depth)}`,
@@ -216,12 +216,12 @@ const MONSTERS: readonly ((depth: number) => string)[] = [
   (depth) => `[${'"b64",'.repeat(depth)}"b64"]`,
   (depth) => '9'.repeat(depth),
 ];
-/** Many times what the run takes; work that grows with the square of the size takes minutes. */
+/** Many times the normal run time. Quadratic work would take minutes. */
 const CPU_MS_MAX = 10_000;
 
 test('huge and deeply nested tokens are refused, with one request for keys and bounded work', async () => {
   const [header = '', payload = '', signature] = (await signed()).split('.');
-  // Of two fields with one name the later one holds.
+  // With duplicate field names, the last one wins.
   const withField = (part: string, name: string, json: string): string => {
     const text = `${Buffer.from(part, 'base64url').toString().slice(0, -1)},"${name}":${json}}`;
     return Buffer.from(text).toString('base64url');
@@ -247,9 +247,9 @@ test('huge and deeply nested tokens are refused, with one request for keys and b
   expect(asked).toBe(1);
 });
 
-test('a token in a header of more than 8,192 characters is not looked into, even a right one', async () => {
+test('a header of more than 8,192 characters is ignored, even with a valid token', async () => {
   const [fits, huge] = [await signed({ pad: 'a'.repeat(5_000) }), await signed({ pad: 'a'.repeat(7_000) })];
-  expect([tokenIn(`Bearer ${fits}`), tokenIn(`Bearer ${huge}`)]).toEqual([fits, undefined]);
+  expect([extractToken(`Bearer ${fits}`), extractToken(`Bearer ${huge}`)]).toEqual([fits, undefined]);
 });
 
 test('a token inside a token is not unwrapped', async () => {
@@ -260,7 +260,7 @@ test('a token inside a token is not unwrapped', async () => {
   expect([await reasonOf(outer), asked]).toEqual(['token_unknown', 0]);
 });
 
-test('no text makes it throw, let in, or work long', async () => {
+test('no malformed token causes an exception, is accepted, or takes long', async () => {
   const token = await signed();
   const part = fc.string({ unit: fc.constantFrom('a', 'b', 'A', 'e', '0', '-', '_'), maxLength: 200 });
   const json = fc.jsonValue().map((value) => Buffer.from(JSON.stringify(value)).toString('base64url'));

@@ -1,19 +1,17 @@
 /**
- * Tokens that someone else has issued and signed (JWT, RFC 7519), found right by the keys of the issuer.
+ * Verifies JWTs (RFC 7519) against their issuer's key set, and caches the results.
  *
- * 1. Only signatures with a public key are taken, of issuers that the rules name, for the audience they name.
- * 2. A token that was right is looked into again after CHECKED_MS, while it is still taken; after STALE_MS it
- *    is not. So long may a key be gone.
- * 3. While keys cannot be had, a token that was right before stays right until it ends.
- * 4. At most KNOWN_MAX tokens that are right are known, and as many that are refused. However many are
- *    refused, those that are right stay known.
- * 5. Keys are asked for again at most each 30 s for tokens of unknown keys, and each second while they cannot
- *    be had.
+ * 1. Only public-key signatures are accepted, and only for the issuers and audiences in the rules.
+ * 2. A valid token is verified again in the background after REVERIFY_MS. After STALE_MS the request waits
+ *    for verification, so STALE_MS bounds the age of a cached result.
+ * 3. While the key set is unreachable, a previously valid token stays valid until it expires.
+ * 4. Valid and refused tokens have separate caches of CACHED_MAX entries, so refusals evict no valid token.
+ * 5. The key set is fetched at most every 30 s for unknown key ids, and every second while it is unreachable.
  *
  * Tested by signed-tokens.spec.ts.
  */
 import type { Claims, IssuerRule } from '@ringwatch/access';
-import { hashOf, SKEW_SECONDS } from '@ringwatch/access';
+import { hashSecret, SKEW_SECONDS } from '@ringwatch/access';
 import { Fault, type Clock } from '@ringwatch/kernel';
 import {
   createRemoteJWKSet,
@@ -24,88 +22,87 @@ import {
   type JWTVerifyGetKey,
   type JWTVerifyOptions,
 } from 'jose';
+import { FifoMap } from 'toad-cache';
 import { fetchKeySet } from './key-set-fetch.ts';
 
 const ALGORITHMS = ['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512', 'ES256', 'ES384', 'ES512', 'EdDSA'];
-const CHECKED_MS = 60_000;
-const STALE_MS = 2 * CHECKED_MS;
-const ASK_AGAIN_MS = 1_000;
-const KNOWN_MAX = 10_000;
+const REVERIFY_MS = 60_000;
+const STALE_MS = 2 * REVERIFY_MS;
+const RETRY_MS = 1_000;
+const CACHED_MAX = 10_000;
 const KEYS_TIMEOUT_MS = 3_000;
 
 interface Outcome {
-  readonly said: Claims | Fault;
+  readonly result: Claims | Fault;
   readonly atMs: number;
 }
 
 export class SignedTokens {
   readonly #clock: Clock;
-  /** By the hashes of the tokens, the oldest first. */
-  readonly #right = new Map<string, Outcome>();
-  readonly #refused = new Map<string, Outcome>();
-  /** Checks by the rules of now: other rules begin with a new map. */
+  /** Keyed by token hash. */
+  readonly #valid = new FifoMap<Outcome>(CACHED_MAX);
+  readonly #refused = new FifoMap<Outcome>(CACHED_MAX);
+  /** Verifications in flight under the current rules. A rule change replaces the map. */
   #pending = new Map<string, Promise<void>>();
-  /** By URL. */
+  /** Key sets by URL. */
   readonly #keys = new Map<string, JWTVerifyGetKey>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** Finds out what {@link claimsOf} says. Undefined when that is known. */
+  /** Verifies a token for {@link claimsOf}. Returns undefined if a cached result can be used. */
   check(token: string, issuers: ReadonlyMap<string, IssuerRule>): Promise<void> | undefined {
-    const key = hashOf(token).toString('base64');
-    const { said, atMs } = this.#known(key) ?? { said: undefined, atMs: Number.NEGATIVE_INFINITY };
+    const key = hashSecret(token).toString('base64');
+    const { result, atMs } = this.#cached(key) ?? { result: undefined, atMs: Number.NEGATIVE_INFINITY };
     const ageMs = this.#clock.monotonicMs() - atMs;
-    if (ageMs < CHECKED_MS) return undefined;
-    const pending = this.#pending.get(key) ?? this.#look(key, token, issuers);
+    if (ageMs < REVERIFY_MS) return undefined;
+    const pending = this.#pending.get(key) ?? this.#verifyAndCache(key, token, issuers);
     this.#pending.set(key, pending);
-    const isRight = said !== undefined && !(said instanceof Fault) && ageMs < STALE_MS;
-    return isRight ? undefined : pending;
+    const isValid = result !== undefined && !(result instanceof Fault) && ageMs < STALE_MS;
+    return isValid ? undefined : pending;
   }
 
-  /** The rules are others: nothing that was found out holds. */
+  /** Discards all results, after a rule change. */
   forget(): void {
-    this.#right.clear();
+    this.#valid.clear();
     this.#refused.clear();
     this.#pending = new Map();
   }
 
-  /** What a token says. @throws {Fault} why it is worth nothing. */
+  /** Returns the cached claims of a token. @throws {Fault} the reason why the token is refused. */
   claimsOf(token: string): Claims {
-    const known = this.#known(hashOf(token).toString('base64'));
+    const known = this.#cached(hashSecret(token).toString('base64'));
     const isStale = known === undefined || this.#clock.monotonicMs() - known.atMs > STALE_MS;
-    if (isStale) throw refused('the token was not looked into');
-    if (known.said instanceof Fault) throw known.said;
-    return known.said;
+    if (isStale) throw refused('the token has not been verified');
+    if (known.result instanceof Fault) throw known.result;
+    return known.result;
   }
 
-  #known(key: string): Outcome | undefined {
-    return this.#right.get(key) ?? this.#refused.get(key);
+  #cached(key: string): Outcome | undefined {
+    return this.#valid.get(key) ?? this.#refused.get(key);
   }
 
-  async #look(key: string, token: string, issuers: ReadonlyMap<string, IssuerRule>): Promise<void> {
+  async #verifyAndCache(key: string, token: string, issuers: ReadonlyMap<string, IssuerRule>): Promise<void> {
     const pending = this.#pending;
     const found = await this.#verify(token, issuers).catch(faultOf);
-    // The rules have changed meanwhile: what was found by the former ones says nothing.
+    // The rules changed during verification, so the result is obsolete.
     if (pending !== this.#pending) return;
     pending.delete(key);
-    const before = this.#right.get(key)?.said;
-    const isUnsure = found instanceof Fault && found.code === 'unavailable';
-    const said = isUnsure && before !== undefined ? before : found;
-    // What could not be told is asked for again soon.
-    const heldMs = isUnsure ? CHECKED_MS - ASK_AGAIN_MS : 0;
-    this.#remember(key, { said, atMs: this.#clock.monotonicMs() - heldMs });
+    const before = this.#valid.get(key)?.result;
+    const isInconclusive = found instanceof Fault && found.code === 'unavailable';
+    const result = isInconclusive && before !== undefined ? before : found;
+    // An inconclusive result is backdated so that it is retried after RETRY_MS.
+    const backdateMs = isInconclusive ? REVERIFY_MS - RETRY_MS : 0;
+    this.#store(key, { result, atMs: this.#clock.monotonicMs() - backdateMs });
   }
 
-  /** Invariant 4. */
-  #remember(key: string, outcome: Outcome): void {
-    this.#right.delete(key);
+  /** Stores a result in the cache for its kind (invariant 4). */
+  #store(key: string, outcome: Outcome): void {
+    this.#valid.delete(key);
     this.#refused.delete(key);
-    const outcomes = outcome.said instanceof Fault ? this.#refused : this.#right;
+    const outcomes = outcome.result instanceof Fault ? this.#refused : this.#valid;
     outcomes.set(key, outcome);
-    const [oldest] = outcomes.keys();
-    if (outcomes.size > KNOWN_MAX && oldest !== undefined) outcomes.delete(oldest);
   }
 
   async #verify(token: string, issuers: ReadonlyMap<string, IssuerRule>): Promise<Claims> {
@@ -129,34 +126,33 @@ export class SignedTokens {
   }
 
   #keysAt(url: string): JWTVerifyGetKey {
-    const keys = this.#keys.get(url) ?? this.#askedRarely(url);
+    const keys = this.#keys.get(url) ?? this.#createKeySet(url);
     this.#keys.set(url, keys);
     return keys;
   }
 
-  /** Invariant 5. */
-  #askedRarely(url: string): JWTVerifyGetKey {
+  /** Returns a remote key set that backs off after a failed fetch (invariant 5). */
+  #createKeySet(url: string): JWTVerifyGetKey {
     const remote = createRemoteJWKSet(new URL(url), {
       timeoutDuration: KEYS_TIMEOUT_MS,
       [customFetch]: fetchKeySet,
     });
     let failure: { readonly error: unknown; readonly atMs: number } | undefined;
     return async (header, token) => {
-      if (failure !== undefined && this.#clock.monotonicMs() - failure.atMs < ASK_AGAIN_MS)
-        throw failure.error;
+      if (failure !== undefined && this.#clock.monotonicMs() - failure.atMs < RETRY_MS) throw failure.error;
       try {
         return await remote(header, token);
       } catch (error) {
-        const isAnswer =
+        const wasFetched =
           error instanceof errors.JWKSNoMatchingKey || error instanceof errors.JWKSMultipleMatchingKeys;
-        if (!isAnswer) failure = { error, atMs: this.#clock.monotonicMs() };
+        if (!wasFetched) failure = { error, atMs: this.#clock.monotonicMs() };
         throw error;
       }
     };
   }
 }
 
-/** A token that names no key may be signed with any of the issuer's. */
+/** Tries each of the issuer's keys, for a token without a key id. */
 async function verifyByAny(
   token: string,
   keys: InstanceType<typeof errors.JWKSMultipleMatchingKeys>,
@@ -172,21 +168,21 @@ async function verifyByAny(
   throw new errors.JWSSignatureVerificationFailed();
 }
 
-/** What the caller may know: not how keys are had. */
+/** Converts a jose error to a fault that reveals nothing about how keys are fetched. */
 function faultOf(error: unknown): Fault {
   if (error instanceof Fault) return error;
   if (error instanceof errors.JWTExpired) return refused('the token has expired', 'token_expired');
   if (error instanceof errors.JWTClaimValidationFailed)
-    return refused(`the token is not for this: ${error.claim}`);
-  const isTheirs =
+    return refused(`the token has a missing or invalid claim: ${error.claim}`);
+  const isBadSignature =
     error instanceof errors.JWKSNoMatchingKey || error instanceof errors.JWSSignatureVerificationFailed;
-  if (isTheirs || error instanceof errors.JWTInvalid || error instanceof errors.JWSInvalid)
+  if (isBadSignature || error instanceof errors.JWTInvalid || error instanceof errors.JWSInvalid)
     return refused('the token is not signed by its issuer');
   if (error instanceof errors.JOSEAlgNotAllowed || error instanceof errors.JOSENotSupported)
-    return refused('the token is signed in a way that is not taken');
-  // jose copies the header, by recursion.
+    return refused('the signature algorithm of the token is not supported');
+  // jose copies the header recursively.
   if (error instanceof RangeError) return refused('the token is nested too deeply');
-  return new Fault('unavailable', 'the keys of the issuer cannot be had', {
+  return new Fault('unavailable', 'cannot fetch the key set of the issuer', {
     cause: error,
     reason: 'issuer_unavailable',
   });

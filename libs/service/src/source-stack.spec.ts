@@ -20,7 +20,7 @@ function bundle(): string {
   return path;
 }
 
-test('positions in a bundle become those of its sources', () => {
+test('bundle positions are mapped to source positions', () => {
   const url = pathToFileURL(bundle()).href;
   const stack = `Error: x (1:2)\n    at async f (${url}:2:1)\n    at ${url}:1:7\n    at node:fs:1:2`;
   expect(new SourceStacks(new FakeClock()).read(stack)).toBe(
@@ -37,7 +37,7 @@ test('a file without a map, or with a broken one, keeps its positions', () => {
   expect(stacks.read(stack)).toBe(stack);
 });
 
-test('maps are read once in ten seconds; positions known before need none', async () => {
+test('source maps are read at most every ten seconds, and cached positions need none', async () => {
   const clock = new FakeClock();
   const stacks = new SourceStacks(clock);
   const [first, second] = [bundle(), bundle()];

@@ -15,7 +15,7 @@ interface Line {
   readonly http?: string;
 }
 
-/** Runs the example of the README; `onLine` may act on the process. */
+/** Runs the example process. `onLine` may act on the process. */
 async function run(
   argv: readonly string[],
   env: Record<string, string>,
@@ -41,7 +41,7 @@ async function run(
   return { code, errors, lines, messages: lines.map((line) => line.msg) };
 }
 
-test('a process prints its configuration and ports, and ends with 0 on SIGTERM', async () => {
+test('a process logs its configuration and ports, and exits with 0 on SIGTERM', async () => {
   const argv = ['--http-port', '0', '--data-dir', '/d'];
   const { code, lines, messages } = await run(argv, {}, (line, kill) => {
     if (line.msg === 'listening') kill();
@@ -63,16 +63,16 @@ test('an unknown RINGWATCH_ variable is named in the log and in a configuration 
   expect((await run([], env, () => undefined)).errors).toContain('did you mean RINGWATCH_DATA_DIR?');
 });
 
-test('a faulty configuration prints to stderr only and ends with 78', async () => {
+test('an invalid configuration is printed to stderr only, with exit code 78', async () => {
   const { code, errors, lines } = await run(['--bogus'], { RINGWATCH_HTTP_PORT: 'abc' }, () => undefined);
   expect([code, lines]).toEqual([78, []]);
   for (const word of ['--bogus', '--http-port', '--data-dir']) expect(errors).toContain(word);
 });
 
-test('a process listens beyond loopback only when it is guarded, or told to without', async () => {
+test('a non-loopback listener needs all security flags or --insecure', async () => {
   const argv = ['--http-port', '0', '--data-dir', '/d', '--listen', '0.0.0.0'];
   const refused = await run(argv, {}, () => undefined);
-  // What is flushed at the end may overtake what is on its way.
+  // The final flush may overtake lines in flight.
   expect([refused.code, refused.messages.toSorted()]).toEqual([78, ['cannot start', 'configuration']]);
   const { lines } = await run([...argv, '--insecure'], {}, (line, kill) => {
     if (line.msg === 'listening') kill();
@@ -81,14 +81,14 @@ test('a process listens beyond loopback only when it is guarded, or told to with
   expect(lines.find((line) => line.level === 'warn')?.msg).toContain(warning);
 });
 
-test('a bug ends the process with 1, logged once, and nothing that was logged is lost', async () => {
+test('an uncaught error is logged once and exits with 1, and no log line is lost', async () => {
   const argv = ['--http-port', '0', '--data-dir', '/d'];
   const { code, messages } = await run(argv, { BUG: '1' }, () => undefined);
   expect(messages).toEqual(['configuration', 'listening', 'uncaught: this is a bug']);
   expect(code).toBe(1);
 });
 
-test('a data folder that cannot be used is said before anything is opened', async () => {
+test('an unusable data folder is reported before anything is opened', async () => {
   const logger = new MemoryLogger();
   const exits: number[] = [];
   const lifecycle = new Lifecycle({ logger, readiness: new Readiness(), exit: (code) => exits.push(code) });
@@ -101,7 +101,7 @@ test('a data folder that cannot be used is said before anything is opened', asyn
   });
 });
 
-test('a start that fails says why in one line, gives back what it opened, and ends with 69', async () => {
+test('a failed start logs one line, releases its resources, and exits with 69', async () => {
   const logger = new MemoryLogger();
   const exits: number[] = [];
   const lifecycle = new Lifecycle({ logger, readiness: new Readiness(), exit: (code) => exits.push(code) });
@@ -118,7 +118,7 @@ test('a start that fails says why in one line, gives back what it opened, and en
   expect([closed, exits]).toEqual([['store', 'lock'], [EXIT_UNAVAILABLE]]);
 });
 
-test('a start that succeeds ends nothing', async () => {
+test('a successful start does not shut down', async () => {
   const logger = new MemoryLogger();
   const lifecycle = new Lifecycle({ logger, readiness: new Readiness(), exit: () => undefined });
   await runService({ logger: logger as never, lifecycle }, async () => 'running');

@@ -1,7 +1,4 @@
-/**
- * The first line of every main program: configuration, log, metrics, readiness and lifecycle, wired together
- * once.
- */
+/** The entry point of every main program: wires up configuration, logs, metrics, readiness and lifecycle. */
 import { isIPv4, isIPv6 } from 'node:net';
 import type { z } from 'zod';
 import { toFault, type Clock } from '@ringwatch/kernel';
@@ -18,7 +15,7 @@ import { Metrics, type MetricsOptions } from './metrics.ts';
 import { Readiness } from './readiness.ts';
 import { releaseStartMemory } from './v8-memory.ts';
 
-/** What a process runs on besides its own parts. */
+/** The shared infrastructure of a process. */
 export interface ServiceProcess<C = unknown> {
   readonly name: string;
   readonly config: Readonly<C>;
@@ -26,12 +23,12 @@ export interface ServiceProcess<C = unknown> {
   readonly metrics: Metrics;
   readonly readiness: Readiness;
   readonly lifecycle: Lifecycle;
-  /** Undefined: every client may do everything. */
+  /** Undefined if authentication is off. */
   readonly access?: Access | undefined;
 }
 
 export interface StartProcessOptions<S extends ConfigSchema> extends LoadConfigOptions<S> {
-  /** From the signal to a forced exit; default 20 s. */
+  /** The time from the signal to a forced exit; default 20 s. */
   readonly shutdownDeadlineMs?: number;
   readonly clock?: Clock;
   /** Default: `process.exit`. */
@@ -81,7 +78,7 @@ interface NetworkConfig {
   readonly insecure?: boolean;
 }
 
-/** A process that is open to the network is guarded, or its operator has said in words that it is not. */
+/** Exits if a non-loopback listener lacks a security flag, unless the operator passed `--insecure`. */
 function checkListener(config: NetworkConfig, logger: ProcessLogger): void {
   const { listen, insecure = false } = config;
   if (listen === undefined || isLoopback(listen)) return;
@@ -93,12 +90,12 @@ function checkListener(config: NetworkConfig, logger: ProcessLogger): void {
     logger.warn({ listen, missing }, `${detail}, as --insecure allows`);
     return;
   }
-  logger.error({ detail: `${detail}: see docs/security/setup.md, or say --insecure` }, 'cannot start');
+  logger.error({ detail: `${detail}: see docs/security/setup.md, or pass --insecure` }, 'cannot start');
   logger.flushSync();
   process.exit(EXIT_CONFIG);
 }
 
-/** Rules that cannot be used are a mistake in the configuration. */
+/** Opens the access rules. Unusable rules are a configuration error. */
 function openAccess(path: string, options: AccessOptions & Pick<ServiceProcess, 'logger'>): Access {
   try {
     return new Access(path, options);
@@ -109,12 +106,12 @@ function openAccess(path: string, options: AccessOptions & Pick<ServiceProcess, 
   }
 }
 
-/** sysexits.h EX_UNAVAILABLE: a port is taken, a data folder is locked or damaged. */
+/** sysexits.h EX_UNAVAILABLE: for example, a port is in use, or the data folder is locked or corrupt. */
 export const EXIT_UNAVAILABLE = 69;
 
 /**
- * Runs `start` once the folder `dataDir` of the configuration, if any, can be used; when either fails, says
- * why in one line, gives back what was opened and exits 69, or 78 where the configuration has to change.
+ * Prepares the configuration's `dataDir`, if any, and runs `start`. On failure it logs one line, releases the
+ * opened resources, and exits with 69, or with 78 for a configuration error.
  */
 export async function runService(
   service: Pick<ServiceProcess, 'logger' | 'lifecycle'> & Partial<Pick<ServiceProcess, 'config'>>,
@@ -128,7 +125,7 @@ export async function runService(
   } catch (error) {
     const { code, reason, detail } = toFault(error, 'unavailable');
     logger.error({ code, reason, detail, error }, 'cannot start');
-    // A mistake in the configuration does not pass.
+    // A configuration error has its own exit code, because a restart cannot fix it.
     await lifecycle.shutdown('cannot start', code === 'invalid_argument' ? EXIT_CONFIG : EXIT_UNAVAILABLE);
   }
 }
@@ -139,14 +136,14 @@ export function isLoopback(host: string): boolean {
   return isIPv6(host) ? host === '::1' : host === 'localhost';
 }
 
-/** `host:port` as an authority: IPv6 addresses get their brackets. */
+/** Formats `host:port`, with brackets around an IPv6 address. */
 export function authorityOf(host: string, port: number): string {
   return isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
 /**
- * The end of every start: gives back its memory, and writes the line by which launchers and tests learn the
- * actual ports.
+ * Completes startup: releases startup memory, and logs the line from which launchers and tests read the
+ * ports.
  */
 export function logListening(
   logger: ProcessLogger,

@@ -1,4 +1,4 @@
-// The example of the README as a process of its own; `start-process.spec.ts` runs it. BUG=1 makes it fail.
+// A minimal process that `start-process.spec.ts` runs. BUG=1 makes it fail.
 import { z } from 'zod';
 import { commonFields, HealthServer, logListening, startProcess } from '../src/index.ts';
 

@@ -1,11 +1,11 @@
-/** Fields that every process has, so that they read, default and document alike. */
+/** Configuration fields that all processes share, so that parsing, defaults and help text agree. */
 import { toFault } from '@ringwatch/kernel';
 import { z } from 'zod';
 import { isNetwork } from '../client-address.ts';
 
 const PORT_MAX = 65_535;
 
-/** Log levels from quiet to loud. */
+/** Log levels, from least to most verbose. */
 export const LOG_LEVELS = ['silent', 'error', 'warn', 'info', 'debug'] as const;
 
 /** A TCP port; 0 picks a free one. */
@@ -19,19 +19,19 @@ export function portField(defaultPort: number, description: string) {
     .describe(`${description}; 0 picks a free port`);
 }
 
-/** URLs with one of the given schemes, `redis` or `https`, with commas between them. Absent by default. */
+/** An optional, comma-separated list of URLs that use one of `schemes`, such as `redis` or `https`. */
 export function urlsField(schemes: readonly string[], description: string) {
   const wanted = schemes.map((scheme) => `${scheme}://`);
-  const isOne = (url: string): boolean =>
+  const isValid = (url: string): boolean =>
     URL.canParse(url) && wanted.some((start) => url.toLowerCase().startsWith(start));
   return z
     .string()
-    .refine((text) => text.split(',').every(isOne), `expected an URL with ${wanted.join(' or ')}`)
+    .refine((text) => text.split(',').every(isValid), `expected a URL with ${wanted.join(' or ')}`)
     .optional()
-    .describe(`${description}; several addresses with commas between them`);
+    .describe(`${description}; separate several addresses with commas`);
 }
 
-/** A text that `parse` takes; a fault that it throws says why not. Absent by default. */
+/** An optional string that `parse` validates. A fault that `parse` throws becomes the error message. */
 export function parsedField(parse: (text: string) => unknown, description: string) {
   return z
     .string()
@@ -62,7 +62,7 @@ export function durationMsField(
     .describe(`${description}, in milliseconds`);
 }
 
-/** For a process that has `consulUrl`: spread these into its schema. */
+/** Fields to spread into the schema of a process that has `consulUrl`. */
 export function consulTokenFields() {
   return {
     consulToken: z.string().min(1).optional().describe('ACL token for Consul').meta({ secret: true }),
@@ -70,20 +70,18 @@ export function consulTokenFields() {
       .string()
       .min(1)
       .optional()
-      .describe('File with the ACL token for Consul, read again when it changes; goes before --consul-token'),
+      .describe('File with the Consul ACL token, reloaded when it changes; overrides --consul-token'),
   };
 }
 
-/** What every process has: spread these into its schema. */
+/** Fields to spread into the schema of every process. */
 export function commonFields(defaults: { readonly httpPort: number }) {
   return {
     listen: z
       .string()
       .min(1)
       .default('127.0.0.1')
-      .describe(
-        'Address that every listener binds; beyond loopback it takes --access, --certificates and --https',
-      ),
+      .describe('Listen address; a non-loopback address requires --access, --certificates and --https'),
     certificates: z
       .string()
       .min(1)
@@ -92,29 +90,27 @@ export function commonFields(defaults: { readonly httpPort: number }) {
     https: z
       .boolean()
       .default(false)
-      .describe('HTTP listeners speak TLS with the certificate, which then needs their names'),
+      .describe('Serve HTTPS with the certificate, which must include the host names that clients use'),
     access: z
       .string()
       .min(1)
       .optional()
       .describe(
-        'File with the tokens that clients need, and what they may do; for brokers and gateways also ' +
-          'config: it is in the configuration. Without it all may do everything',
+        'File with the access rules (tokens and roles). Brokers and gateways also accept "config", ' +
+          'which reads the rules from the configuration. If unset, authentication is off',
       ),
     insecure: z
       .boolean()
       .default(false)
-      .describe(
-        'Listen beyond loopback although something of --access, --certificates and --https is missing',
-      ),
+      .describe('Allow a non-loopback address even if --access, --certificates or --https is missing'),
     httpPort: portField(defaults.httpPort, 'HTTP port'),
     trustedProxies: z
-      .array(z.string().refine(isNetwork, 'expected an address, or a network as address/prefix'))
+      .array(z.string().refine(isNetwork, 'expected an IP address or a network in CIDR notation'))
       .max(64)
       .default([])
       .describe(
-        'Reverse proxies in front, by address or network: what they say in X-Forwarded-For is believed, ' +
-          'and they hold the connections of many',
+        'Addresses or networks of reverse proxies. Their X-Forwarded-For header is trusted, ' +
+          'and they are exempt from the per-address connection limit',
       ),
     logLevel: z.enum(LOG_LEVELS).default('info').describe('Least severe level that is logged'),
   };

@@ -1,6 +1,6 @@
 /**
- * What a configuration schema says about each of its fields, read from zod itself, so that flags,
- * environment, help and the generated reference can never disagree with what is validated.
+ * Derives field descriptions from a zod schema, so that flags, environment variables, help and the generated
+ * reference always match the validation.
  *
  * Field `httpPort` ↔ flag `--http-port` ↔ environment `RINGWATCH_HTTP_PORT`.
  */
@@ -9,13 +9,10 @@ import { z } from 'zod';
 /** A configuration: a flat zod object; every field carries `.describe()`. */
 export type ConfigSchema = z.ZodObject;
 
-/**
- * How the text of a flag becomes a value: `list` fields take their flag repeatedly, or a comma-separated
- * environment.
- */
+/** Determines how a flag's text is parsed. A `list` is a repeated flag or a comma-separated variable. */
 export type FieldKind = 'text' | 'number' | 'boolean' | 'choice' | 'list';
 
-/** One field, in the words of the command line. */
+/** A configuration field as the command line presents it. */
 export interface ConfigField {
   readonly name: string;
   readonly flag: string;
@@ -34,9 +31,7 @@ export interface ConfigField {
 const ENV_PREFIX = 'RINGWATCH_';
 const KEBAB = /[A-Z]/g;
 
-/**
- * Every field of `schema` in its order. Pure; the configuration reference in `docs/` is generated from this.
- */
+/** Describes the fields of `schema` in order. The configuration reference is generated from the result. */
 export function describeConfig(schema: ConfigSchema): readonly ConfigField[] {
   return Object.entries(schema.shape).map(([name, type]) => describeField(name, type as z.ZodType));
 }
@@ -67,7 +62,7 @@ function defaultText(value: unknown): string | undefined {
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
-/** `type` and what it wraps, outermost first; of a pipe, its input side, since that is what a user writes. */
+/** Returns `type` and the types that it wraps, outermost first. For a pipe, it follows the input side. */
 function unwrap(type: z.ZodType): z.ZodType[] {
   const layers = [type];
   for (let layer = innerOf(type); layer !== undefined; layer = innerOf(layer)) layers.push(layer);

@@ -1,10 +1,10 @@
 /**
- * Flags and environment → raw values by field name. A flag beats the environment; everything that is wrong is
- * collected, never thrown, so that the user sees all of it at once.
+ * Reads raw field values from flags and the environment. A flag overrides a variable. Errors are collected
+ * rather than thrown, so that the user sees all of them at once.
  */
 import type { ConfigField } from './config-field.ts';
 
-/** What the command line and the environment said, before validation. */
+/** The values from the command line and the environment, before validation. */
 export interface RawConfig {
   readonly values: Readonly<Record<string, unknown>>;
   /** One sentence per unknown flag, missing value or stray argument. */
@@ -68,13 +68,13 @@ function readFlags(fields: readonly ConfigField[], argv: readonly string[]): Fla
   return { texts, faults, help };
 }
 
-/** An empty variable counts as unset: that is how compose files and unit files switch one off. */
+/** An empty variable counts as unset, because compose files and systemd units disable variables that way. */
 function textsOfEnv(field: ConfigField, text: string | undefined): readonly string[] | undefined {
   if (text === undefined || text === '') return undefined;
   return field.kind === 'list' ? text.split(',').map((part) => part.trim()) : [text];
 }
 
-/** Text that does not look like the field's kind stays text, so that validation names the fault. */
+/** Text that does not parse as the field's kind stays a string, so that validation reports it. */
 function valueOf(field: ConfigField, texts: readonly string[]): unknown {
   const text = texts[0] as string;
   switch (field.kind) {

@@ -81,7 +81,7 @@ describe('faults', () => {
       '✖ unexpected argument "stray"',
       '✖ --log-level needs a value',
       '✖ --http-port (RINGWATCH_HTTP_PORT): Invalid input: expected number, received string, got "abc"',
-      '✖ --redis-url (RINGWATCH_REDIS_URL): expected an URL with redis:// or rediss://, got "http://x"',
+      '✖ --redis-url (RINGWATCH_REDIS_URL): expected a URL with redis:// or rediss://, got "http://x"',
       '✖ --data-dir (RINGWATCH_DATA_DIR) is required: Where data lives',
       '✖ --label (RINGWATCH_LABEL): expected key=value, got ["nope"]',
     ]);
@@ -91,7 +91,7 @@ describe('faults', () => {
     expect(refusalOf(['--data-dir', 'a', '--data-dir', 'b']).text).toContain('--data-dir was given twice');
   });
 
-  test('neither a secret nor the password of an URL appears in a fault', () => {
+  test('neither a secret nor the password of a URL appears in an error', () => {
     const { text } = refusalOf(['--api-token', 'hunter2', '--redis-url', 'http://u:hunter2@x']);
     expect(text).not.toContain('hunter2');
   });
@@ -105,7 +105,7 @@ test('--help names every flag, variable and default, and exits 0', () => {
   expect(text).toContain('default 7101');
 });
 
-test('the description of a schema carries what a reference needs', () => {
+test('describeConfig returns the data for a reference page', () => {
   expect(describeConfig(schema).find((field) => field.name === 'logLevel')).toEqual({
     name: 'logLevel',
     flag: '--log-level',

@@ -231,14 +231,14 @@ describe('http', () => {
     expect(problem.reason).toBe(reason);
   });
 
-  test('our own bug is 500, logged once, and its message stays inside', async () => {
+  test('an internal error is a 500, is logged once, and hides its message', async () => {
     const response = await fetch(`${running.http}/hosts/bug`);
     expect(response.status).toBe(500);
     expect(await response.text()).not.toContain('secret internals');
     expect(logger.lines.filter((line) => line.level === 'error')).toHaveLength(1);
   });
 
-  test('a client that goes away in its body is no fault of ours', async () => {
+  test('a client that disconnects during its body causes no internal error', async () => {
     const socket = await openSocket(running.http);
     const head = 'POST /echo HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n';
     socket.write(`${head}Content-Length: 100\r\n\r\n{`, () => socket.destroy());
@@ -246,7 +246,7 @@ describe('http', () => {
     expect(logger.lines.filter((line) => line.level === 'error')).toEqual([]);
   });
 
-  test('a retryable fault says when to come back', async () => {
+  test('a retryable fault includes Retry-After', async () => {
     expect((await fetch(`${running.http}/hosts/busy`)).headers.get('retry-after')).toBe('2');
   });
 
@@ -280,7 +280,7 @@ describe('grpc', () => {
     ]);
   });
 
-  test('our own bug is INTERNAL without its message', async () => {
+  test('an internal error is INTERNAL and hides its message', async () => {
     const error = await refusal(text.encode({ text: 'bug' }));
     expect([error.code, error.details]).toEqual([status.INTERNAL, 'internal error']);
   });
@@ -296,7 +296,7 @@ describe('grpc', () => {
     expect(await say(text.encode({ text: 'still here' }))).toEqual({ text: 'still here' });
   });
 
-  test('a sender of large messages need not wait for each turn of the event loop', async () => {
+  test('a sender of large messages is not throttled by the flow-control window', async () => {
     const session = connectHttp2(`http://${running.grpc}`);
     const window = await new Promise<number | undefined>((resolve) => {
       session.on('remoteSettings', ({ initialWindowSize }) => {
@@ -357,7 +357,7 @@ describe('drain', () => {
     expect(exits).toEqual([0]);
   });
 
-  test('a request that never ends is cut after the grace', async () => {
+  test('an unfinished request is aborted after the grace period', async () => {
     const slow = fetch(`${running.http}/slow`).then(
       () => 'answered',
       () => 'cut',
@@ -367,7 +367,7 @@ describe('drain', () => {
     expect([await slow, exits]).toEqual(['cut', [0]]);
   });
 
-  test('a call that never ends is cut after the grace', async () => {
+  test('an unfinished call is aborted after the grace period', async () => {
     const call = refusal(text.encode({ text: 'slow' }));
     await until(() => events.includes('slow call started'));
     await lifecycle.shutdown('SIGTERM');

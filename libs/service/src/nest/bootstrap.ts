@@ -1,9 +1,9 @@
 /**
- * Opens the listeners of a Nest app and hands its end to the lifecycle.
+ * Opens the listeners of a Nest app and registers its shutdown with the lifecycle.
  *
- * Up: module init → gRPC → HTTP → the `listening` line. Down: readiness 503 → listeners closed → HTTP and
- * gRPC calls finish → Nest closes (`onModuleDestroy`, `onApplicationShutdown`: stores last) → what the main
- * program registered.
+ * Startup: module init → gRPC → HTTP → the `listening` log line. Shutdown: readiness 503 → listeners close →
+ * HTTP and gRPC calls finish → Nest closes (`onModuleDestroy`, then `onApplicationShutdown` for stores) → the
+ * main program's tasks.
  */
 import 'reflect-metadata';
 import type { Server as TlsServer } from 'node:tls';
@@ -31,25 +31,23 @@ export interface BootstrapOptions extends Pick<
   'logger' | 'lifecycle' | 'readiness' | 'metrics' | 'access'
 > {
   readonly module: Type | DynamicModule;
-  /**
-   * The fields of the process's configuration that its listeners need. `grpcPort` only where `grpc` is given.
-   */
+  /** The configuration fields that the listeners need. `grpcPort` applies only with `grpc`. */
   readonly config: {
     readonly listen: string;
     readonly httpPort: number;
     readonly grpcPort?: number;
     readonly trustedProxies?: readonly string[];
   };
-  /** What each route needs. */
+  /** The right that each route requires. */
   readonly rights: RouteRights;
   /** Default: HTTP is not encrypted. */
   readonly https?: Https | undefined;
   readonly http?: {
     /** Largest request body as received; default 1 MiB. */
     readonly bodyBytesMax?: number;
-    /** Connections at a time; default 512. */
+    /** Maximum concurrent connections; default 512. */
     readonly connectionsMax?: number;
-    /** Of one address, but for this machine and trusted proxies; default 128. */
+    /** Maximum connections per address, except loopback and trusted proxies; default 128. */
     readonly connectionsPerAddressMax?: number;
     /** How long requests and WebSockets may take to finish while draining; default 10 s. */
     readonly drainGraceMs?: number;
@@ -63,32 +61,32 @@ export interface BootstrapOptions extends Pick<
   readonly grpc?: {
     readonly package: string;
     readonly packageDefinition: PackageDefinition;
-    /** Who may connect; default: any process, unencrypted. */
+    /** Default: plaintext, without client authentication. */
     readonly credentials?: ServerCredentials | undefined;
-    /** Called with a server that speaks TLS. */
+    /** Called with each underlying TLS server. */
     readonly onSecureServer?: (server: TlsServer) => void;
     /** Largest message either way; default 4 MiB. */
     readonly messageBytesMax?: number;
     /** How long running calls may take to finish while draining; default 10 s. */
     readonly drainGraceMs?: number;
   };
-  /** Last touches before the app initialises: a WebSocket adapter, pipes. */
+  /** Runs before the app initialises, for example to add a WebSocket adapter or pipes. */
   readonly configure?: (app: NestFastifyApplication) => void | Promise<void>;
   readonly clock?: Clock;
 }
 
-/** An app that listens. */
+/** A started app. */
 export interface RunningApp {
   readonly app: NestFastifyApplication;
   /** `http://127.0.0.1:7101`, with the actual port. */
   readonly http: string;
   /** `127.0.0.1:7102`, with the actual port; absent without `grpc`. */
   readonly grpc?: string;
-  /** And what each needs. */
+  /** The registered routes, with the right that each requires. */
   readonly routes: readonly GuardedRoute[];
 }
 
-/** @throws what the module's own start throws, or the bind's error. */
+/** @throws the module's initialisation error, or the bind error. */
 export async function bootstrap(options: BootstrapOptions): Promise<RunningApp> {
   const { logger, lifecycle, readiness, metrics, config, clock = systemClock } = options;
   const { configure: configureHttp, formPrefix, ...httpOptions } = options.http ?? {};
@@ -118,7 +116,7 @@ export async function bootstrap(options: BootstrapOptions): Promise<RunningApp> 
   await app.init();
   lifecycle.on('drain', 'grpc', () => grpc?.drain());
   await app.startAllMicroservices();
-  // For `localhost` Fastify opens a second server, on ::1, that has none of our guards.
+  // For `localhost`, Fastify would open a second server on ::1 without our guards.
   await app.listen(config.httpPort, config.listen === 'localhost' ? '127.0.0.1' : config.listen);
   lifecycle.on('stop-accepting', 'http', () => http.stopListening());
   lifecycle.on('drain', 'http', () => http.drain());
@@ -132,7 +130,7 @@ export async function bootstrap(options: BootstrapOptions): Promise<RunningApp> 
   return { app, routes, ...addresses };
 }
 
-/** After the global filter, which the microservice inherits. */
+/** Must run after the global filter is installed, because the microservice inherits it. */
 function connectGrpc(app: NestFastifyApplication, options: BootstrapOptions): GrpcListener | undefined {
   const { grpc, config, rights } = options;
   if (grpc === undefined) return undefined;

@@ -1,9 +1,9 @@
 /**
- * Undecodable requests are the caller's fault. grpc-js answers INTERNAL whenever a deserialiser throws, and
- * the wire reader silently replaces broken UTF-8; both would hide whose mistake it was.
+ * Reports undecodable requests as client errors. By default grpc-js returns INTERNAL when a deserialiser
+ * throws, and the wire reader silently replaces invalid UTF-8.
  *
- * 1. The wrapped deserialisers never throw: they return an {@link Undecodable} in place of the message.
- * 2. The interceptor ends such a call with INVALID_ARGUMENT before its handler sees anything of it.
+ * 1. The wrapped deserialisers never throw: they return an {@link Undecodable} instead of the message.
+ * 2. The interceptor ends such a call with INVALID_ARGUMENT, and the handler never sees the message.
  *
  * Tested by bootstrap.spec.ts.
  */
@@ -28,14 +28,13 @@ export class Undecodable {
 
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** `definition` with deserialisers that report instead of throwing. For code that ts-proto generated. */
+/** Wraps the ts-proto deserialisers of `definition` so that they return errors instead of throwing. */
 export function decodeStrictly(definition: PackageDefinition): PackageDefinition {
   return mapValues(definition, (service) => mapValues(service, strictMethod));
 }
 
 function strictMethod(method: MethodDefinition<unknown, unknown>): MethodDefinition<unknown, unknown> {
-  // Generated decoders take a reader in place of bytes; that is the only way to give them a strict text
-  // decoder.
+  // Generated decoders accept a reader instead of bytes, which is the only way to pass a strict text decoder.
   const decode = method.requestDeserialize as unknown as (reader: BinaryReader) => unknown;
   return {
     ...method,

@@ -1,9 +1,8 @@
 /**
- * The last stop of every exception of a Nest app, over HTTP and gRPC alike: turned into a fault, logged if it
- * is our bug, answered from the one table. Controllers therefore throw faults and never catch.
+ * The global exception filter for HTTP and gRPC. It converts an exception to a fault, logs internal errors,
+ * and responds through the fault mapping. Controllers therefore throw faults and never catch them.
  *
- * A client that goes away in the middle of its body makes whatever reads it fail: that is `cancelled`, and
- * no client is left to be answered.
+ * If a client disconnects while sending its body, the resulting read error becomes `cancelled`.
  */
 import { Catch, HttpException, type ArgumentsHost, type ExceptionFilter } from '@nestjs/common';
 import type { FastifyError, FastifyReply, FastifyRequest } from 'fastify';
@@ -11,7 +10,7 @@ import { throwError, type Observable } from 'rxjs';
 import { Fault, toFault, type Logger } from '@ringwatch/kernel';
 import { faultOfHttpStatus, faultToGrpc, faultToProblem, isInternal } from '../fault-mapping.ts';
 
-/** Fastify's error codes whose HTTP status alone says too little. */
+/** Reasons for the Fastify error codes whose HTTP status is too unspecific. */
 const FASTIFY_REASONS: Readonly<Record<string, string>> = {
   FST_ERR_CTP_INVALID_CONTENT_LENGTH: 'content_length_mismatch',
   FST_ERR_BAD_URL: 'malformed_url',
@@ -29,10 +28,13 @@ export class FaultFilter implements ExceptionFilter {
   }
 
   catch(exception: unknown, host: ArgumentsHost): Observable<never> | void {
-    const fault = leftInItsBody(host) ? clientLeft(exception) : faultOf(exception);
+    const fault = isAbortedRequest(host) ? clientLeft(exception) : faultOf(exception);
     if (fault.code === 'cancelled') this.#logger.debug({ reason: fault.reason }, 'request cancelled');
     if (isInternal(fault.code))
-      this.#logger.error({ error: exception, transport: host.getType() }, 'request failed by our fault');
+      this.#logger.error(
+        { error: exception, transport: host.getType() },
+        'request failed with an internal error',
+      );
     if (host.getType() === 'rpc') return throwError(() => faultToGrpc(fault));
     const reply = host.switchToHttp().getResponse<FastifyReply>();
     if (reply.sent || reply.raw.headersSent) return;
@@ -42,18 +44,18 @@ export class FaultFilter implements ExceptionFilter {
   }
 }
 
-/** True when the request was cut off before its end. */
-function leftInItsBody(host: ArgumentsHost): boolean {
+/** Whether the client disconnected before the request was complete. */
+function isAbortedRequest(host: ArgumentsHost): boolean {
   if (host.getType() !== 'http') return false;
   const { raw } = host.switchToHttp().getRequest<FastifyRequest>();
   return raw.destroyed && !raw.complete;
 }
 
 function clientLeft(cause: unknown): Fault {
-  return new Fault('cancelled', 'the client went away', { cause, reason: 'client_left' });
+  return new Fault('cancelled', 'the client disconnected', { cause, reason: 'client_left' });
 }
 
-/** Any exception as a fault; those of Nest and Fastify keep what their status says. */
+/** Converts any exception to a fault. Nest and Fastify errors keep the meaning of their status. */
 export function faultOf(exception: unknown): Fault {
   if (exception instanceof Fault) return exception;
   if (exception instanceof HttpException) return faultOfHttpException(exception);
@@ -63,7 +65,7 @@ export function faultOf(exception: unknown): Fault {
   return toFault(exception);
 }
 
-/** An error of Fastify itself, which carries a code (`FST_ERR_…`) and a status. */
+/** Converts a Fastify error, which has a code (`FST_ERR_…`) and a status. */
 export function faultOfFastify(error: FastifyError): Fault {
   return withReason(faultOfHttpStatus(error.statusCode ?? 500, error.message, error), error);
 }
@@ -73,7 +75,7 @@ function faultOfHttpException(exception: HttpException): Fault {
   return withReason(fault, exception.cause);
 }
 
-/** The fault with the finer reason that its origin gives, if any. */
+/** Adds a more specific reason if the original error implies one. */
 function withReason(fault: Fault, origin: unknown): Fault {
   const code = typeof origin === 'object' && origin !== null && 'code' in origin ? String(origin.code) : '';
   if (code === 'FST_ERR_CTP_INVALID_MEDIA_TYPE')

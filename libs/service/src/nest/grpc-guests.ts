@@ -1,9 +1,9 @@
 /**
- * Decides about gRPC calls of clients that show no certificate: their token, in the metadata
- * `authorization`, has to have the right that the method needs.
+ * Authorizes gRPC calls from clients without a certificate. The token in the `authorization` metadata must
+ * have the right that the method requires.
  *
- * 1. No message of a call that is refused is handed on.
- * 2. A stream ends when its client may not go on, as an open socket does.
+ * 1. No message of a refused call reaches the handler.
+ * 2. A stream ends when its client loses the right, as a WebSocket does.
  *
  * Tested by apps/e2e/src/access/guests.e2e.spec.ts.
  */
@@ -14,7 +14,7 @@ import type { Access } from '../access.ts';
 import { faultToGrpc } from '../fault-mapping.ts';
 import { GuardedRoutes, type RouteRights } from './route-rights.ts';
 
-/** @returns undefined where there are no rules: then there are no guests. */
+/** @returns undefined without access rules, in which case a TLS server requires a client certificate. */
 export function grpcGuests(access: Access | undefined, rights: RouteRights): ServerInterceptor | undefined {
   if (access === undefined) return undefined;
   const routes = new GuardedRoutes(rights);
@@ -29,7 +29,7 @@ export function grpcGuests(access: Access | undefined, rights: RouteRights): Ser
     const refusalOf = (headers: IncomingHttpHeaders): Fault | undefined => {
       const need = routes.needOfCall(path);
       if (need === 'member')
-        return new Fault('permission_denied', 'only processes with a certificate may call it');
+        return new Fault('permission_denied', 'this method requires a client certificate');
       const refusal = access.refusal(headers, need, call.getPeer().replace(/:\d+$/, ''));
       if (refusal === undefined) stopWatching = access.watch(headers, need, refuse);
       return refusal;
@@ -37,12 +37,12 @@ export function grpcGuests(access: Access | undefined, rights: RouteRights): Ser
     return new ServerInterceptingCall(call, {
       start: (next) =>
         next({
-          onReceiveMetadata: (metadata, letIn) => {
+          onReceiveMetadata: (metadata, accept) => {
             const headers = headersOf(metadata);
             access.prepare(headers, () => {
               if (isOver) return;
               const refusal = refusalOf(headers);
-              if (refusal === undefined) letIn(metadata);
+              if (refusal === undefined) accept(metadata);
               else refuse(refusal);
             });
           },
@@ -56,7 +56,7 @@ export function grpcGuests(access: Access | undefined, rights: RouteRights): Ser
   };
 }
 
-/** What a call says of its client, as a request over HTTP would. */
+/** Converts a call's credentials to HTTP headers. */
 export function headersOf(metadata: Metadata): IncomingHttpHeaders {
   const [authorization] = metadata.get('authorization');
   return authorization === undefined ? {} : { authorization: String(authorization) };

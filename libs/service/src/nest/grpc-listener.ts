@@ -1,10 +1,9 @@
 /**
- * Nest's gRPC server with what a public listener needs besides: limits, strict decoding, the port it really
- * got, and a drain that lets calls finish but not for ever.
+ * Extends Nest's gRPC server with limits, strict decoding, the bound port, and a drain with a deadline.
  *
- * 1. A handler that fails before it answers a stream call ends that call; Nest alone would crash the process.
- * 2. {@link GrpcListener.drain} refuses new calls, lets running ones finish, and cuts what is left after the
- *    grace.
+ * 1. A stream handler that throws ends its call. With plain Nest it would crash the process.
+ * 2. {@link GrpcListener.drain} refuses new calls, waits for running calls, and aborts the rest after the
+ *    grace period.
  *
  * Tested by bootstrap.spec.ts.
  */
@@ -14,22 +13,22 @@ import { checkIntegers, TIMER_MAX_MS } from '@ringwatch/kernel';
 import { ServerGrpc } from '@nestjs/microservices';
 import { authorityOf } from '../start-process.ts';
 import { http2ServersOf, widenWindows } from '../widen-windows.ts';
-import { answerTogether } from './answer-together.ts';
+import { pipelineResponses } from './pipeline-responses.ts';
 import { CALL, GuardedRoutes, type GuardedRoute, type RouteRights } from './route-rights.ts';
 import { decodeStrictly, refuseUndecodable, type PackageDefinition } from './decode-strictly.ts';
 
 export interface GrpcListenerOptions {
   readonly host: string;
-  /** 0 picks a free one. */
+  /** Port 0 picks a free port. */
   readonly port: number;
   /** The protobuf package, `ringwatch.v1`. */
   readonly package: string;
   readonly packageDefinition: PackageDefinition;
-  /** Every method that is served has to be in there. */
+  /** Must cover every method that is served. */
   readonly rights: RouteRights;
-  /** Who may connect; default: any process, unencrypted. */
+  /** Default: plaintext, without client authentication. */
   readonly credentials?: ServerCredentials | undefined;
-  /** Called with a server that speaks TLS. */
+  /** Called with each underlying TLS server. */
   readonly onSecureServer?: (server: TlsServer) => void;
   /** Largest message either way; default 4 MiB. */
   readonly messageBytesMax?: number;
@@ -40,10 +39,7 @@ export interface GrpcListenerOptions {
 const MESSAGE_BYTES_MAX = 4 * 1024 * 1024;
 const DRAIN_GRACE_MS = 10_000;
 
-/**
- * Keepalive finds dead peers in 13 s; the connection's age makes long-lived clients resolve and balance
- * again.
- */
+/** Keepalive detects a dead peer in 13 s. The maximum age makes long-lived clients resolve and rebalance. */
 const CHANNEL_OPTIONS: ServerOptions = {
   'grpc.keepalive_time_ms': 10_000,
   'grpc.keepalive_timeout_ms': 3_000,
@@ -68,7 +64,7 @@ export class GrpcListener extends ServerGrpc {
   #server: Server | undefined;
   #port = 0;
 
-  /** @throws {Fault} `invalid_argument` for a number that is none, or out of range. */
+  /** @throws {Fault} `invalid_argument` for a numeric option that is invalid or out of range. */
   constructor(options: GrpcListenerOptions) {
     checkIntegers(options, RANGES);
     super({ package: options.package, packageDefinition: decodeStrictly(options.packageDefinition) });
@@ -76,7 +72,7 @@ export class GrpcListener extends ServerGrpc {
     this.#routes = new GuardedRoutes(options.rights);
   }
 
-  /** What is served, and what it needs. */
+  /** The served methods, with the right that each requires. */
   get routes(): readonly GuardedRoute[] {
     return this.#routes.all;
   }
@@ -103,7 +99,7 @@ export class GrpcListener extends ServerGrpc {
       ...CHANNEL_OPTIONS,
       'grpc.max_receive_message_length': messageBytesMax,
       'grpc.max_send_message_length': messageBytesMax,
-      interceptors: [answerTogether, refuseUndecodable],
+      interceptors: [pipelineResponses, refuseUndecodable],
     });
     this.#port = await new Promise<number>((resolve, reject) => {
       server.bindAsync(authority, credentials, (error, bound) => {
@@ -134,8 +130,8 @@ export class GrpcListener extends ServerGrpc {
   }
 
   /**
-   * Resolves when every call has ended, by itself or by force. `forceShutdown` would be the obvious way, but
-   * without channelz it knows of no sessions and cuts nothing; `drain` does.
+   * Resolves when every call has finished or been aborted. It uses grpc-js's `drain`, because without
+   * channelz `forceShutdown` tracks no sessions and closes nothing.
    */
   async drain(): Promise<void> {
     const server = this.#server;

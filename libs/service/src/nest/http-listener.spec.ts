@@ -34,7 +34,7 @@ async function dial(listener: HttpListener): Promise<Socket> {
   return socket;
 }
 
-/** What comes back first: an answer, or `closed`. */
+/** Returns the first response, or `closed`. */
 function answer(socket: Socket): Promise<string> {
   return new Promise((resolve) => {
     socket.once('data', (data) => resolve(data.toString()));
@@ -53,7 +53,7 @@ const post = (length: number, body = ''): string =>
   'POST /echo HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n' +
   `Content-Length: ${length}\r\n\r\n${body}`;
 
-test('a foreign host name is refused on loopback, but for /livez', async () => {
+test('a foreign host name is refused on loopback, except for /livez', async () => {
   const listener = await opened();
   const refused = await ask(listener, get('/echo', 'evil.example'));
   expect(refused).toMatch(/^HTTP\/1.1 403 /);
@@ -66,7 +66,7 @@ test('a foreign host name is refused on loopback, but for /livez', async () => {
   );
 });
 
-test('a request without a host name is refused with its reason, save health paths and HTTP/1.0', async () => {
+test('a request without Host is refused with a reason, except for health paths and HTTP/1.0', async () => {
   const listener = await opened();
   const refused = await ask(listener, 'GET /echo HTTP/1.1\r\n\r\n');
   expect(refused).toMatch(/^HTTP\/1.1 400 /);
@@ -84,11 +84,11 @@ test.each(['bodyBytesMax', 'bodiesBytesMax', 'idleGraceMs', 'drainGraceMs', 'con
   },
 );
 
-test('a body that is announced too large is refused unread', async () => {
+test('a body whose declared size is too large is refused unread', async () => {
   expect(await ask(await opened(), post(BODY_BYTES_MAX + 1))).toMatch(/^HTTP\/1.1 413 /);
 });
 
-test('a connection too many takes the place of the oldest that says nothing', async () => {
+test('a connection beyond the limit evicts the oldest silent connection', async () => {
   const listener = await opened({ connectionsMax: 2 });
   const first = answer(await dial(listener));
   await dial(listener);
@@ -106,7 +106,7 @@ test.each([
   expect(said).toContain(`"reason":"${reason}"`);
 });
 
-test('bodies that are not finished are refused beyond their total, and make room when they end', async () => {
+test('bodies in flight are refused beyond their total limit, and free capacity when they end', async () => {
   const listener = await opened({ bodiesBytesMax: 2 * BODY_BYTES_MAX });
   const unfinished = [await dial(listener), await dial(listener)];
   for (const socket of unfinished) socket.write(post(BODY_BYTES_MAX, '{'));

@@ -1,17 +1,16 @@
 /**
- * Fastify as a public listener: bounded connections, bodies and parameters, no trusted headers, the health
- * paths, and a drain of its own.
+ * Configures Fastify as a public listener: limits on connections, bodies and parameters, no trusted headers,
+ * the health paths, and a graceful drain.
  *
- * 1. On loopback only loopback names are answered ({@link hostRefusal}), but for `/livez`.
- * 2. Connections are bounded as in {@link Connections}. Bodies under way are bounded together, as announced:
- *    one that is announced and not sent counts as well.
- * 3. What the parser refuses is a problem document too.
- * 4. Every route has a right that it needs ({@link GuardedRoutes}); where there are access rules, they decide
- *    before a body is read.
+ * 1. A loopback listener accepts only loopback host names ({@link hostRefusal}), except for `/livez`.
+ * 2. {@link Connections} limits connections. The total size of bodies in flight is limited by their declared
+ *    lengths, whether or not the bytes have arrived.
+ * 3. Parser errors are returned as problem documents.
+ * 4. Every route requires a right ({@link GuardedRoutes}), which is checked before the body is read.
  *
- * Node's `server.close()` cuts idle keep-alive connections at once, racing with a client that is just sending
- * its next request; Nest waits for them for ever. So {@link HttpListener.drain} stops listening, answers what
- * still comes with `Connection: close`, and only after a grace closes what has gone idle.
+ * Node's `server.close()` closes idle keep-alive connections at once, which races with a client's next
+ * request, and Nest waits for them indefinitely. This listener instead stops accepting, responds to further
+ * requests with `Connection: close`, and closes idle connections after a grace period.
  */
 import { Server as NetServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
@@ -40,7 +39,7 @@ export interface HttpListenerOptions extends HealthSources, ConnectionsOptions {
   readonly listen: string;
   /** Largest request body as received; default 1 MiB. */
   readonly bodyBytesMax?: number;
-  /** Bodies under way together, as announced; default 256 MiB. */
+  /** Maximum total declared size of bodies in flight; default 256 MiB. */
   readonly bodiesBytesMax?: number;
   /** How long idle connections are kept for their next request while draining; default 300 ms. */
   readonly idleGraceMs?: number;
@@ -71,7 +70,7 @@ export class HttpListener {
   readonly #routes: GuardedRoutes;
   #bodiesBytes = 0;
 
-  /** @throws {Fault} `invalid_argument` for a number that is none, or out of range. */
+  /** @throws {Fault} `invalid_argument` for a numeric option that is invalid or out of range. */
   constructor(options: HttpListenerOptions) {
     checkIntegers(options, RANGES);
     this.#options = options;
@@ -103,7 +102,7 @@ export class HttpListener {
     return this.adapter.getInstance();
   }
 
-  /** What was registered, and what it needs. */
+  /** The registered routes, with the right that each requires. */
   get routes(): readonly GuardedRoute[] {
     return this.#routes.all;
   }
@@ -113,16 +112,14 @@ export class HttpListener {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** No new connections from now on; what is connected is still served. */
+  /** Stops accepting connections. Existing connections are still served. */
   stopListening(): void {
     // http.Server.close would cut idle connections; its parent only stops accepting.
     NetServer.prototype.close.call(this.#server);
     this.#connections.close();
   }
 
-  /**
-   * Resolves when the last connection has gone, by itself or by force; upgraded sockets are connections too.
-   */
+  /** Resolves when the last connection, including WebSockets, has closed or been destroyed. */
   async drain(): Promise<void> {
     const { clock, idleGraceMs = IDLE_GRACE_MS, drainGraceMs = DRAIN_GRACE_MS } = this.#options;
     const endMs = clock.monotonicMs() + drainGraceMs;
@@ -144,7 +141,7 @@ export class HttpListener {
     fastify.addHook('onRequest', (request, reply, done) => {
       if (sources.readiness.draining) void reply.header('connection', 'close');
       const decide = (): void => {
-        // Who has left meanwhile is not answered, nor counted: it would never be counted out.
+        // Skip a client that disconnected during verification: its body reservation would never be released.
         if (request.raw.socket.destroyed) return;
         const refusal = this.#admit(request, reply);
         if (refusal === undefined) done();
@@ -153,11 +150,11 @@ export class HttpListener {
       if (sources.access === undefined) decide();
       else sources.access.prepare(request.headers, decide);
     });
-    // Fastify closes the connection on a body that is too large, and a client that is still sending then
-    // loses the answer. Kept open, the rest is read and thrown away, for at most the request timeout.
+    // Fastify closes the connection after an oversized body, so a client that is still sending would miss the
+    // response. Keeping it open discards the rest of the body, for at most the request timeout.
     fastify.addHook('onSend', ({ headers }, reply, _payload, done) => {
       const mode = headers['sec-fetch-mode'];
-      // A page asks for a token by itself; else its browser would, before the page can.
+      // The page has its own token prompt. A Basic challenge would make the browser prompt first.
       const isPage = reply.statusCode === 401 && mode !== undefined && mode !== 'navigate';
       if (isPage) void reply.header('www-authenticate', 'Bearer realm="ringwatch"');
       if (reply.statusCode === 413 && !sources.readiness.draining) void reply.removeHeader('connection');
@@ -179,10 +176,10 @@ export class HttpListener {
     const { url } = request.routeOptions;
     if (refusal !== undefined || url === '/livez') return refusal;
     const { host } = request.headers;
-    // Probes may name no host; a browser always does.
+    // Health probes may omit the Host header; browsers never do.
     if (HEALTH_PATHS.some((path) => path === url)) return hostRefusal(this.#options.listen, host);
     if (host === undefined && request.raw.httpVersion !== '1.0')
-      return new Fault('invalid_argument', 'the request names no host', { reason: 'host_missing' });
+      return new Fault('invalid_argument', 'the request has no Host header', { reason: 'host_missing' });
     return (
       hostRefusal(this.#options.listen, host) ??
       siteRefusal(request.method, request.headers['sec-fetch-site']) ??
@@ -215,23 +212,27 @@ export class HttpListener {
     if (refusal !== undefined || !isChange(method, need, routeOptions.url)) return refusal;
     const identity = access.identify(headers);
     response.once('close', () => {
-      // A client that has not waited may have changed it all the same.
+      // The change may have taken effect even if the client disconnected.
       const status = response.writableFinished ? response.statusCode : undefined;
-      // A refusal is in the sums.
+      // Refusals are already in the aggregated log.
       if (status !== FORBIDDEN) access.changed(identity, { method, url, status, address });
     });
     return undefined;
   }
 
-  /** Counts the body of `request` until it is read or given up. */
+  /** Reserves capacity for the request's body until it has been read or aborted. */
   #reserveBody({ headers, raw, routeOptions }: FastifyRequest): Fault | undefined {
     const { bodiesBytesMax = BODIES_BYTES_MAX } = this.#options;
     const announced =
       headers['transfer-encoding'] === undefined ? Number(headers['content-length'] ?? 0) : Infinity;
-    const bytes = Math.min(announced, routeOptions.bodyLimit); // More is refused unread.
+    const bytes = Math.min(announced, routeOptions.bodyLimit); // A larger body is refused unread.
     if (bytes === 0) return undefined;
     if (this.#bodiesBytes + bytes > bodiesBytesMax) {
-      return new Fault('unavailable', 'too many bodies under way', { reason: 'too_many_bodies' });
+      return new Fault(
+        'unavailable',
+        `request bodies in flight exceed the limit of ${bodiesBytesMax} bytes; retry later`,
+        { reason: 'too_many_bodies' },
+      );
     }
     this.#bodiesBytes += bytes;
     raw.once('close', () => (this.#bodiesBytes -= bytes));
@@ -244,7 +245,7 @@ function refuse(reply: FastifyReply, fault: Fault): void {
   void reply.status(status).headers(headers).send(JSON.stringify(body));
 }
 
-/** Reports are none, nor is what processes write to the embedded Consul all the time. */
+/** Whether a request is an audited change. Reports and writes to the embedded Consul are too frequent. */
 function isChange(method: string, need: Need, route = ''): boolean {
   const isWrite = method !== 'GET' && method !== 'HEAD';
   return isWrite && (need === 'configure' || need === 'operate') && route.startsWith('/api/');

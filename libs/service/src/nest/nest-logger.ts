@@ -1,6 +1,5 @@
 /**
- * Nest's own log lines through ours. Its boot chatter (one line per route and module) is debug; warnings and
- * errors stay.
+ * Forwards Nest's logs to our logger. Its startup lines (one per route and module) are logged at debug level.
  */
 import type { LoggerService } from '@nestjs/common';
 import type { Logger } from '@ringwatch/kernel';

@@ -29,14 +29,16 @@ async function routesWith(rights: RouteRights): Promise<readonly GuardedRoute[]>
   }
 }
 
-test('it tells the patterns that it serves', async () => {
+test('the listener lists the patterns that it serves', async () => {
   expect(await routesWith({ 'PATTERN /ask': 'member', 'PATTERN /tell': 'member' })).toEqual([
     { method: 'PATTERN', url: '/ask', right: 'member' },
     { method: 'PATTERN', url: '/tell', right: 'member' },
   ]);
 });
 
-test('it does not start with a pattern that says nothing, or that asks for a token', async () => {
-  await expect(routesWith({ 'PATTERN /ask': 'member' })).rejects.toThrow('PATTERN /tell does not say');
+test('startup fails for a pattern that declares no right, or a right that needs a token', async () => {
+  await expect(routesWith({ 'PATTERN /ask': 'member' })).rejects.toThrow(
+    'PATTERN /tell declares no required right',
+  );
   await expect(routesWith({ 'PATTERN /*': 'read' })).rejects.toThrow('PATTERN /ask can be for members only');
 });

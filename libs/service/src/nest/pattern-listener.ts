@@ -1,6 +1,6 @@
 /**
- * Nest's TCP transport, on which each pattern has to say what it needs, as routes and calls do. Its messages
- * carry no token: a pattern is for members, whose certificates the owner of the listener checks.
+ * Nest's TCP transport, where each pattern must declare its right, as routes and calls do. Messages carry no
+ * token, so patterns are for members only, and the listener's owner must verify their certificates.
  *
  * Tested by pattern-listener.spec.ts.
  */
@@ -11,13 +11,13 @@ import { GuardedRoutes, PATTERN, type GuardedRoute, type RouteRights } from './r
 export class PatternListener extends ServerTCP {
   readonly #routes: GuardedRoutes;
 
-  /** @param rights every pattern that is served has to be in there. */
+  /** @param rights must cover every pattern that is served. */
   constructor(options: Required<TcpOptions>['options'], rights: RouteRights) {
     super(options);
     this.#routes = new GuardedRoutes(rights);
   }
 
-  /** What is served, and what it needs. */
+  /** The served patterns, with the right that each requires. */
   get routes(): readonly GuardedRoute[] {
     return this.#routes.all;
   }

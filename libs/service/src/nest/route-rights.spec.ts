@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { GuardedRoutes } from './route-rights.ts';
 
-test('a route needs what the table says, by itself or with all below a path', () => {
+test('a route gets its right from an exact entry or a wildcard', () => {
   const routes = new GuardedRoutes({ 'GET /a/:id': 'read', 'GET /a/*': 'operate', 'PUT /*': 'configure' });
   for (const url of ['/a/:id', '/a/b/c', '/a/']) routes.add('GET', url);
   routes.add(['HEAD', 'PUT'], '/a/b');
@@ -10,7 +10,7 @@ test('a route needs what the table says, by itself or with all below a path', ()
   expect([routes.rightFor('HEAD', '/a/b'), routes.rightFor('PUT', '/a/b')]).toEqual(['operate', 'configure']);
 });
 
-test('one that the table does not name is a mistake', () => {
+test('a route that is not in the table fails an assertion', () => {
   const routes = new GuardedRoutes({ 'GET /a': 'read', 'GET /b/*': 'read' });
   for (const [method, url] of [
     ['POST', '/a'],
@@ -18,15 +18,15 @@ test('one that the table does not name is a mistake', () => {
     ['GET', '/b'],
     ['GET', '/'],
   ] as const)
-    expect(() => routes.add(method, url)).toThrow(`${method} ${url} does not say what right it needs`);
+    expect(() => routes.add(method, url)).toThrow(`${method} ${url} declares no required right`);
 });
 
-test('what is below an unknown path has to be named, whatever is above', () => {
+test('routes below an unknown prefix need their own entries, despite outer wildcards', () => {
   const routes = new GuardedRoutes({ 'GET /*': 'read', 'GET /api/*': 'unknown', 'GET /api/a': 'read' });
   for (const url of ['/', '/icon.svg', '/api/a']) routes.add('GET', url);
-  expect(() => routes.add('GET', '/api/b')).toThrow('GET /api/b does not say');
+  expect(() => routes.add('GET', '/api/b')).toThrow('GET /api/b declares no required right');
 });
 
-test('what is not there needs a token as well', () => {
+test('a path that does not exist also needs a token', () => {
   expect(new GuardedRoutes({}).rightFor('GET', undefined)).toBe('read');
 });

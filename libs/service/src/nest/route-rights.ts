@@ -1,6 +1,6 @@
 /**
- * What each route of a listener needs, in one table per process, so that it can be reviewed as one: a route
- * that is not in there does not start.
+ * Each process declares the rights of all its routes in one table, so that they can be reviewed together. A
+ * route that is missing from the table prevents startup.
  *
  * Tested by bootstrap.spec.ts, and for all processes by apps/e2e/src/access/access.e2e.spec.ts.
  */
@@ -8,11 +8,13 @@ import type { Need, Right } from '@ringwatch/access';
 import { assert } from '@ringwatch/kernel';
 
 /**
- * By method and path as it is registered, `GET /hosts/:id`; one that ends in `*` is for all below. `open`
- * needs nothing, and below what is `unknown` each has to be named. Those of gRPC are
- * `CALL /package.Service/Method`, those of Nest's TCP transport `PATTERN /name`, those of a WebSocket
- * `UPGRADE /path` and `FRAME /path/type`. What is for a `member`, with a certificate, no token will do for.
- * Over HTTP a certificate is never the only way: `member or operate`.
+ * Maps a method and registered path, such as `GET /hosts/:id`, to the required right. A trailing `*` covers
+ * all paths below it. Other transports use `CALL /package.Service/Method` (gRPC), `PATTERN /name` (Nest TCP),
+ * and `UPGRADE /path` and `FRAME /path/type` (WebSocket).
+ *
+ * - `open` requires nothing.
+ * - `unknown` cancels outer wildcards, so each route below it needs its own entry.
+ * - `member` requires a cluster certificate. HTTP routes must also allow a token, as in `member or operate`.
  */
 export type RouteRights = Readonly<Record<string, GuardedRoute['right'] | 'unknown'>>;
 
@@ -25,56 +27,58 @@ export interface GuardedRoute {
   readonly right: HttpNeed | 'member';
 }
 
-/** In the place of a method: see {@link RouteRights}. */
+/** Pseudo-methods for transports other than HTTP: see {@link RouteRights}. */
 export const CALL = 'CALL';
 export const PATTERN = 'PATTERN';
 export const UPGRADE = 'UPGRADE';
 export const FRAME = 'FRAME';
-const OF_ALL: RouteRights = { 'GET /livez': 'open', 'GET /readyz': 'open', 'GET /metrics': 'metrics' };
+const HEALTH_RIGHTS: RouteRights = { 'GET /livez': 'open', 'GET /readyz': 'open', 'GET /metrics': 'metrics' };
 
 export class GuardedRoutes {
   readonly #rights: ReadonlyMap<string, RouteRights[string]>;
   readonly #routes = new Map<string, GuardedRoute>();
 
   constructor(rights: RouteRights) {
-    this.#rights = new Map(Object.entries({ ...OF_ALL, ...rights }));
+    this.#rights = new Map(Object.entries({ ...HEALTH_RIGHTS, ...rights }));
   }
 
   get all(): readonly GuardedRoute[] {
     return [...this.#routes.values()];
   }
 
-  /** A route was registered; it has to be in the table. */
+  /** Records a registered route, which must be in the table. */
   add(methods: string | readonly string[], url: string): void {
     for (const method of [methods].flat()) {
       const right = this.#declared(method, url);
-      assert(right !== undefined, `${method} ${url} does not say what right it needs`);
+      assert(right !== undefined, `${method} ${url} declares no required right`);
       this.#routes.set(`${method} ${url}`, { method, url, right });
     }
   }
 
-  /** What a request needs; where nothing is there, to read, so that it cannot be found out. */
+  /**
+   * Returns the required right. An unknown route requires `read`, so anonymous clients cannot probe paths.
+   */
   rightFor(method: string, url: string | undefined): HttpNeed {
     const right = this.#routes.get(`${method} ${url}`)?.right ?? 'read';
-    assert(right !== 'member', 'over HTTP a token has to do, too');
+    assert(right !== 'member', 'an HTTP route must also accept a token');
     return right;
   }
 
-  /** What a guest needs for a call of gRPC. */
+  /** Returns the right that a token client needs for a gRPC method. */
   needOfCall(path: string): Need | 'member' {
     const right = this.#declared(CALL, path);
     return right === undefined || right === 'open' || right === 'member' ? 'member' : needOfToken(right);
   }
 
-  /** What a client needs to open a WebSocket, or to send a frame on it. */
+  /** Returns the right needed to open a WebSocket or to send a frame on it. */
   needOfSocket(method: typeof UPGRADE | typeof FRAME, url: string): Need {
     const right = this.rightFor(method, url);
-    assert(right !== 'open', 'a socket is for who is known');
+    assert(right !== 'open', 'a WebSocket requires authentication');
     return needOfToken(right);
   }
 
   #declared(method: string, url: string): GuardedRoute['right'] | undefined {
-    // What answers GET answers HEAD.
+    // HEAD requires the same right as GET.
     const verb = method === 'HEAD' ? 'GET' : method;
     const exact = this.#rights.get(`${verb} ${url}`);
     if (exact !== undefined && exact !== 'unknown') return exact;
@@ -87,7 +91,7 @@ export class GuardedRoutes {
   }
 }
 
-/** What a client needs that has no certificate. */
+/** Returns the right that a client without a certificate needs. */
 export function needOfToken(right: Exclude<HttpNeed, 'open'>): Need {
   return right.replace(/^member or /, '') as Need;
 }

@@ -1,18 +1,17 @@
 /**
- * grpc-js sends the next message of a stream only when the one before has left, so one in a turn of the event
- * loop: a busy process keeps its acknowledgements back until it runs out of work. With this interceptor the
- * answers to a stream of requests leave together.
+ * Pipelines the responses of a bidirectional stream. grpc-js sends a message only after the previous one has
+ * been written, which is one per event-loop tick, so a busy process would delay acknowledgements until idle.
  *
- * 1. A client that does not read holds the handler back all the same, after {@link UNSENT_MAX} messages.
- * 2. A message that grpc-js refuses ends the call with that status. For this it is the first interceptor.
+ * 1. A client that does not read still applies backpressure, after {@link UNSENT_MAX} messages.
+ * 2. A message that grpc-js refuses ends the call with that status. This must be the first interceptor.
  *
- * Tested by answer-together.spec.ts.
+ * Tested by pipeline-responses.spec.ts.
  */
 import { ServerInterceptingCall, type ServerInterceptor } from '@grpc/grpc-js';
 
 export const UNSENT_MAX = 64;
 
-export const answerTogether: ServerInterceptor = ({ requestStream, responseStream }, call) =>
+export const pipelineResponses: ServerInterceptor = ({ requestStream, responseStream }, call) =>
   requestStream && responseStream ? new PipelinedCall(call) : new ServerInterceptingCall(call);
 
 class PipelinedCall extends ServerInterceptingCall {
@@ -25,7 +24,8 @@ class PipelinedCall extends ServerInterceptingCall {
   }
 
   override sendMessage(message: unknown, sendNext: () => void): void {
-    // grpc-js tells no interceptor that it has ended the call, and one more message keeps the status back.
+    // grpc-js does not notify interceptors that it ended the call, and another message would delay the
+    // status.
     if ('wantTrailers' in this.#wire && this.#wire.wantTrailers === true) return;
     const isFull = ++this.#unsent >= UNSENT_MAX;
     super.sendMessage(message, () => {

@@ -9,18 +9,21 @@ import {
   type ServerInterceptor,
 } from '@grpc/grpc-js';
 import { expect, onTestFinished, test } from 'vitest';
-import { answerTogether, UNSENT_MAX } from './answer-together.ts';
+import { pipelineResponses, UNSENT_MAX } from './pipeline-responses.ts';
 
 type Arguments = Parameters<ServerInterceptor>;
 
-/** A handler that counts for ever, to a client that takes what has come when `read` is called. */
+/** An endless handler, and a client that consumes the received messages when `read` is called. */
 function counting(requestStream: boolean): { readonly read: () => readonly number[] } {
   const unsent: { readonly message: number; readonly left: () => void }[] = [];
   const wire: Partial<Arguments[1]> = {
     sendMetadata: () => undefined,
     sendMessage: (message: number, left) => void unsent.push({ message, left }),
   };
-  const call = answerTogether({ requestStream, responseStream: true } as Arguments[0], wire as Arguments[1]);
+  const call = pipelineResponses(
+    { requestStream, responseStream: true } as Arguments[0],
+    wire as Arguments[1],
+  );
   const send = (message: number): void => call.sendMessage(message, () => send(message + 1));
   send(0);
   const read = (): readonly number[] => {
@@ -31,20 +34,20 @@ function counting(requestStream: boolean): { readonly read: () => readonly numbe
   return { read };
 }
 
-test('answers leave together and in order, and no more of them than may wait for a client', () => {
+test('responses are pipelined in order, up to the backpressure limit', () => {
   const { read } = counting(true);
   for (const from of [0, UNSENT_MAX, 2 * UNSENT_MAX])
     expect(read()).toEqual(Array.from({ length: UNSENT_MAX }, (_, i) => from + i));
 });
 
-test('the messages of a subscription, which may be large, leave one by one', () => {
+test('subscription messages, which may be large, are sent one at a time', () => {
   const { read } = counting(false);
   expect([read(), read()]).toEqual([[0], [1]]);
 });
 
-test('an answer that is too large ends the call with its status, after those before it', async () => {
+test('an oversized response ends the call with its status, after the earlier responses', async () => {
   const same = (bytes: Buffer): Buffer => bytes;
-  const server = new Server({ interceptors: [answerTogether], 'grpc.max_send_message_length': 10 });
+  const server = new Server({ interceptors: [pipelineResponses], 'grpc.max_send_message_length': 10 });
   const answer = (call: ServerDuplexStream<Buffer, Buffer>): void => {
     for (const length of [1, 2, 11, 3, 4]) call.write(Buffer.alloc(length));
   };
