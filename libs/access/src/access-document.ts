@@ -30,9 +30,9 @@ const ISSUER_FIELDS = ['audience', 'keys', 'claim', 'roles', 'after'];
 const LIMIT_FIELDS = ['reportsPerSecond', 'samplesPerSecond', 'newHostsPerHour', 'queries', 'viewers'];
 /** Names appear in logs and terminals, so controls and formatting other than joiners are excluded. */
 const NAME = /^(?! )[\p{L}\p{M}\p{N}\p{P}\p{S}\p{Join_Control} ]{1,64}$/u;
-/** Shorter than a secret, which has 43 characters. */
+/** Field names that an error may quote. They are shorter than a secret, which has 43 characters. */
 const SHOWN_FIELD = /^[ -~]{0,32}$/;
-/** Admits 200,000 tokens. */
+/** Parser limits that allow a document with 200,000 tokens. */
 const JSON_LIMITS: JsonLimits = {
   depthMax: 64,
   itemsMax: 2_000_000,

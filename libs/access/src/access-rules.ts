@@ -31,10 +31,10 @@ export interface Identity {
   readonly name: string;
   readonly role: string;
   readonly rights: ReadonlySet<Right>;
-  /** The hosts that it may report for and query. Empty without the right. */
+  /** The hosts that the client may report for and query. A scope is empty if its right is missing. */
   readonly reports: HostScope;
   readonly reads: HostScope;
-  /** Families of configuration that it may read and write; `*` is for all. */
+  /** The configuration families that the client may read and write; `*` means all. */
   readonly configures: ReadonlySet<string>;
   readonly limits: RoleLimits;
 }
@@ -56,7 +56,7 @@ const NO_HASH = Buffer.alloc(32);
 export class AccessRules {
   readonly #tokens = new Map<string, KnownToken>();
   readonly #roles = new Map<string, RoleRights>();
-  /** By name. */
+  /** The issuer rules, by `iss` claim. */
   readonly issuers: ReadonlyMap<string, IssuerRule>;
   /** The error of the first rule that was left out. */
   readonly unreadable: string | undefined;

@@ -123,7 +123,7 @@ export class ControlState {
     return this.#arePaused;
   }
 
-  /** The limit on each member's rate of copying history. With 0, members throttle themselves. */
+  /** The limit on each member's rate of copying history. With 0, copying uses at most half its time. */
   get copyBytesPerSecond(): number {
     return this.#copyBytesPerSecond;
   }

@@ -111,7 +111,7 @@ export class Authority {
     const uri = uriOf({ ...member, cluster: this.cluster });
     const { notAfter } = lifetime(days);
     if (notAfter > this.issuer.notAfter) {
-      const detail = `the CA expires before the certificate, on ${this.issuer.notAfter.toISOString()}`;
+      const detail = `the CA expires on ${this.issuer.notAfter.toISOString()}: request a shorter lifetime`;
       throw new Fault('invalid_argument', detail, { reason: 'authority_ends' });
     }
     const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);

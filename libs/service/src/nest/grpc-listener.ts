@@ -30,7 +30,7 @@ export interface GrpcListenerOptions {
   readonly credentials?: ServerCredentials | undefined;
   /** Called with each underlying TLS server. */
   readonly onSecureServer?: (server: TlsServer) => void;
-  /** Largest message either way; default 4 MiB. */
+  /** Maximum size of a sent or received message; default 4 MiB. */
   readonly messageBytesMax?: number;
   /** How long running calls may take to finish when the server drains; default 10 s. */
   readonly drainGraceMs?: number;
