@@ -12,7 +12,7 @@ let dataDir: string;
 beforeEach(() => void (dataDir = mkdtempSync(join(tmpdir(), 'ringwatch-agent-'))));
 afterEach(() => rmSync(dataDir, { recursive: true }));
 
-/** Nothing listens on port 1: an agent whose brokers are all unreachable. */
+/** Nothing listens on port 1, so every broker is unreachable. */
 function configOf(...argv: string[]): AgentConfig {
   const all = ['--brokers', '127.0.0.1:1', '--host-id', 'web-1', '--data-dir', dataDir, ...argv];
   const outcome = parseConfig({ name: 'agent', schema: agentConfig, argv: all, env: {} });
@@ -20,7 +20,7 @@ function configOf(...argv: string[]): AgentConfig {
   return outcome.config;
 }
 
-/** Runs an agent until `ticks` measurements are on disk, and ends it. */
+/** Runs an agent until `ticks` measurements are on disk, then stops it. */
 async function runFor(ticks: number, clock: FakeClock, config: AgentConfig) {
   const agent = new Agent({ config, brokers: config.brokers ?? [], clock, logger: new MemoryLogger() });
   const readiness = new Readiness();
@@ -41,7 +41,7 @@ async function runFor(ticks: number, clock: FakeClock, config: AgentConfig) {
   return report;
 }
 
-test('without a broker it measures on, says so, and the next process has every report', async () => {
+test('without a broker the agent is degraded, and buffers reports across a restart', async () => {
   const clock = new FakeClock();
   const report = await runFor(3, clock, configOf('--demo', '2', '--label', 'rack=r7'));
   expect(report).toMatchObject({

@@ -1,4 +1,4 @@
-/** The agent: measure → buffer on disk → ship. Wired here, started by `main.ts`. */
+/** The agent's pipeline: collect metrics, buffer them on disk, and send them. `main.ts` starts it. */
 import { arch, platform } from 'node:os';
 import { join } from 'node:path';
 import { BrokerQueries, IngestStream, type IngestStreamOptions } from '@ringwatch/broker-client';
@@ -13,7 +13,7 @@ import { ReportBuilder } from './report-builder.ts';
 import { sampleEvery } from './sampler.ts';
 import { Shipper } from './shipper.ts';
 
-/** Where the brokers are, and how to connect. */
+/** The brokers' addresses and credentials. */
 type Link = Pick<IngestStreamOptions, 'brokers' | 'credentials'>;
 
 export interface AgentOptions extends Link {
@@ -22,9 +22,9 @@ export interface AgentOptions extends Link {
   readonly logger: Logger;
 }
 
-/** Reports in one buffered record; a tick of many demo hosts is several. */
+/** Maximum reports in one buffered record. A tick with many demo hosts writes several records. */
 const RECORD_REPORTS = 500;
-/** How long the last batches may take at the end; what is left is on disk. */
+/** The time for batches in flight to finish at shutdown. Unacknowledged reports stay on disk. */
 const DRAIN_MS = 2_000;
 /** The deadline for reading one of the host's own reports from a broker. */
 const LOOKUP_DEADLINE_MS = 3_000;
@@ -82,12 +82,12 @@ export class Agent {
         ...this.#demo.map(({ host, builder }) => builder.build(timestamp, host.advance(seconds))),
       ];
       for (let i = 0; i < reports.length; i += RECORD_REPORTS)
-        this.#keep(reports.slice(i, i + RECORD_REPORTS));
+        this.#bufferReports(reports.slice(i, i + RECORD_REPORTS));
       this.#shipper.pump();
     });
   }
 
-  /** Sends what is under way, then leaves the rest on disk. */
+  /** Waits briefly for batches in flight, and leaves the remaining reports on disk. */
   async close(): Promise<void> {
     await Promise.race([this.#shipper.settled(), sleep(this.#options.clock, DRAIN_MS)]);
     this.#shipper.close();
@@ -97,17 +97,17 @@ export class Agent {
     this.#collector.close();
   }
 
-  /** True when threads sit in the kernel: Node cannot end while it waits for them. */
+  /** True while pool threads are blocked in the kernel, which prevents Node from exiting. */
   get stuck(): boolean {
     return this.#collector.stuck;
   }
 
-  /** Says how it goes: to `/readyz` and `/metrics`. */
+  /** Registers the agent's metrics and readiness checks. */
   publish(metrics: Metrics, readiness: Readiness): void {
     const { counts } = this.#shipper;
     metrics.gauge(
       'agent_buffered_reports',
-      'Reports on disk whose outcome is not known',
+      'Buffered reports that no broker has acknowledged yet',
       [],
       () => this.#buffer.waiting,
     );
@@ -115,11 +115,11 @@ export class Agent {
     const counter = (name: string, help: string, read: () => number) => metrics.counter(name, help, [], read);
     counter(
       'agent_dropped_reports_total',
-      'Reports that found no room',
+      'Reports dropped because of buffer limits or disk errors',
       () => this.#buffer.dropped + this.#lost,
     );
     counter('agent_stored_reports_total', 'Reports that a broker stored', () => counts.stored);
-    counter('agent_refused_reports_total', 'Reports refused for good', () => sum(counts.refused));
+    counter('agent_refused_reports_total', 'Reports permanently refused', () => sum(counts.refused));
     readiness.watch('broker', () => {
       const { state } = this.#stream;
       if (state.kind === 'connected') return { state: 'ok', detail: state.broker };
@@ -133,8 +133,8 @@ export class Agent {
     );
   }
 
-  /** A full disk loses reports, counted, but never the agent. */
-  #keep(reports: readonly Report[]): void {
+  /** Buffers reports. On a disk error they are dropped and counted, and the agent keeps running. */
+  #bufferReports(reports: readonly Report[]): void {
     try {
       this.#buffer.append(reports);
       this.#diskFault = undefined;
@@ -146,7 +146,7 @@ export class Agent {
   }
 }
 
-/** What the other of two machines under one id says of itself, as brokers keep it. */
+/** Returns the labels of the stored report, to identify another machine that uses the same host id. */
 async function labelsOfStored(link: Link, { hostId, timestamp }: Report): Promise<Labels | undefined> {
   const queries = new BrokerQueries({ ...link, deadlineMs: LOOKUP_DEADLINE_MS });
   try {

@@ -16,7 +16,7 @@ test('the machine-dependent default does not leak into the reference', () => {
   expect(describeConfig(agentConfig).find((field) => field.name === 'hostId')?.default).toBe('the host name');
 });
 
-test('malformed brokers, labels, host ids and intervals are all named at once', () => {
+test('invalid brokers, labels, host ids and intervals are reported together', () => {
   const argv = ['--brokers', 'nowhere', '--label', '=x', '--host-id', 'a\u0000b', '--interval-ms', '5'];
   const outcome = parse(argv);
   const text = outcome.kind === 'exit' ? outcome.text : '';
@@ -24,7 +24,7 @@ test('malformed brokers, labels, host ids and intervals are all named at once', 
     expect(text).toContain(`✖ ${flag}`);
 });
 
-test('given labels win over what the machine says of itself, and values may hold an equals sign', () => {
+test('configured labels override detected ones, and a value may contain an equals sign', () => {
   expect(labelsOf(['os=plan9', 'k=a=b'], { os: 'linux', arch: 'x64' })).toEqual({
     os: 'plan9',
     arch: 'x64',
@@ -40,7 +40,7 @@ test.each([
   { title: 'no value', given: ['rack='] },
   { title: 'no name', given: ['=r7'] },
   { title: 'a name twice', given: ['rack=r7', 'rack=r8'] },
-])('a label that every broker would refuse ends the start: $title', ({ given }) => {
+])('a label that brokers would refuse prevents startup: $title', ({ given }) => {
   const outcome = parse(given.flatMap((label) => ['--label', label]));
   expect(outcome.kind === 'exit' ? outcome.text : '').toContain('✖ --label');
 });

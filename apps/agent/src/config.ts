@@ -6,7 +6,7 @@ import { z } from 'zod';
 const MIB = 1024 * 1024;
 const address = z.string().regex(/^[^\s:]+:\d{1,5}$|^\[[0-9a-f:]+\]:\d{1,5}$/i, 'expected host:port');
 const labelPair = z.string().superRefine((pair, { addIssue }) => {
-  const [name, value] = partsOf(pair);
+  const [name, value] = splitPair(pair);
   if (name === '' || value === '') addIssue('expected name=value');
   const fault = checkLabels({ [name]: value }, DEFAULT_LIMITS);
   if (fault !== undefined) addIssue(fault.detail);
@@ -17,33 +17,33 @@ export const agentConfig = z.object({
   ...commonFields({ httpPort: 7401 }),
   brokers: z.array(address).min(1).max(64).optional().meta({
     description: 'gRPC addresses of the brokers, host:port',
-    defaultText: 'those that Consul names, else 127.0.0.1:7102',
+    defaultText: 'discovered through Consul, otherwise 127.0.0.1:7102',
   }),
   tokenFile: z
     .string()
     .min(1)
     .optional()
-    .describe('File with a token that brokers ask for, in the place of --certificates'),
+    .describe('File with a token for the brokers; an alternative to --certificates'),
   authority: z.string().min(1).optional().meta({
-    description: 'With --token-file: who the certificates of brokers are of, the ca.pem of their authority',
-    defaultText: 'those that the system knows',
+    description: 'With --token-file: the ca.pem used to verify broker certificates',
+    defaultText: 'the system CAs',
   }),
   consulUrl: urlsField(
     ['http', 'https'],
-    'Consul, or a config-sync with the embedded one, where brokers are found',
+    'URL of Consul, or of config-sync with embedded Consul, for discovering brokers',
   ),
   ...consulTokenFields(),
   hostId: z
     .string()
     .refine((id) => checkHostId(id, DEFAULT_LIMITS) === undefined, 'not a valid host id')
     .default(() => hostname())
-    .meta({ description: 'Name under which this machine reports', defaultText: 'the host name' }),
+    .meta({ description: 'Host id under which this machine reports', defaultText: 'the host name' }),
   label: z
     .array(labelPair)
     .max(DEFAULT_LIMITS.labelsPerReportMax - 2)
     .refine(
-      (pairs) => new Set(pairs.map((pair) => partsOf(pair)[0])).size === pairs.length,
-      'a name is given twice',
+      (pairs) => new Set(pairs.map((pair) => splitPair(pair)[0])).size === pairs.length,
+      'duplicate label name',
     )
     .default([])
     .describe('Label of this machine, name=value'),
@@ -51,28 +51,26 @@ export const agentConfig = z.object({
     .array(z.string().min(1).max(64))
     .max(64)
     .default([])
-    .describe(
-      'Network interface to report though no device is behind it, by name; wg* means all that begin so',
-    ),
+    .describe('Additional network interface to report, such as a virtual one; wg* matches a prefix'),
   networkFilesystems: z
     .boolean()
     .default(false)
-    .describe('Measure the space of file systems that other machines serve (nfs, cifs, ceph, fuse), too'),
-  intervalMs: durationMsField(1_000, 'How often to measure', { minMs: 100, maxMs: 3_600_000 }),
+    .describe('Also measure the space of network and FUSE file systems (nfs, cifs, ceph, fuse)'),
+  intervalMs: durationMsField(1_000, 'Interval between measurements', { minMs: 100, maxMs: 3_600_000 }),
   demo: z
     .number()
     .int()
     .min(0)
     .max(10_000)
     .default(0)
-    .describe('Made-up hosts to report besides this machine'),
-  dataDir: z.string().min(1).default('.ringwatch/agent').describe('Folder of the buffer'),
+    .describe('Number of synthetic hosts to report in addition to this machine'),
+  dataDir: z.string().min(1).default('.ringwatch/agent').describe('Folder for the report buffer'),
   bufferBytesMax: z
     .number()
     .int()
     .min(MIB)
     .default(64 * MIB)
-    .describe('Bytes of reports kept on disk while no broker takes them; the oldest are dropped'),
+    .describe('Maximum bytes of unsent reports on disk; beyond it the oldest are dropped'),
   bufferAgeMaxMs: durationMsField(DEFAULT_LIMITS.pastMaxMs, 'Age at which a buffered report is dropped', {
     minMs: 1_000,
   }),
@@ -80,16 +78,16 @@ export const agentConfig = z.object({
 
 export type AgentConfig = z.output<typeof agentConfig>;
 
-/** `['rack=r7']` as `{ rack: 'r7' }`, beside what the machine says of itself. */
+/** Merges `name=value` pairs over the machine's detected labels. */
 export function labelsOf(
   pairs: readonly string[],
   own: Readonly<Record<string, string>>,
 ): Record<string, string> {
-  return { ...own, ...Object.fromEntries(pairs.map(partsOf)) };
+  return { ...own, ...Object.fromEntries(pairs.map(splitPair)) };
 }
 
-/** Name and value of `name=value`; the value may hold further equals signs. */
-function partsOf(pair: string): [name: string, value: string] {
+/** Splits `name=value` at the first equals sign. */
+function splitPair(pair: string): [name: string, value: string] {
   const cut = pair.indexOf('=');
   return cut < 0 ? ['', ''] : [pair.slice(0, cut), pair.slice(cut + 1)];
 }

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
-test.each([0, 1, 69])('a process whose pool threads are all stuck ends with its code %d', async (code) => {
+test.each([0, 1, 69])('a process whose pool threads are all blocked exits with its code %d', async (code) => {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-end-'));
   const pipe = join(folder, 'pipe');
   execFileSync('mkfifo', [pipe]);

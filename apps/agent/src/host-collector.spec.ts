@@ -7,7 +7,7 @@ import { MemoryLogger } from '@ringwatch/kernel/fake';
 import { checkSchemaKeys, DEFAULT_LIMITS, toPlain } from '@ringwatch/metrics';
 import { HostCollector } from './host-collector.ts';
 import { ReportBuilder } from './report-builder.ts';
-import { askApart } from './space/ask-space.ts';
+import { queryInSubprocess } from './space/query-space.ts';
 
 let root: string;
 beforeEach(() => {
@@ -22,7 +22,7 @@ const place = (fixture: string, name: string): void =>
     readFileSync(new URL(`../testdata/${fixture}.txt`, import.meta.url)),
   );
 
-test('a missing file costs its metrics alone and is logged once until it is back', async () => {
+test('a missing file loses only its own metrics, and is logged once per outage', async () => {
   place('stat', 'stat');
   const logger = new MemoryLogger();
   const collector = new HostCollector(logger, root);
@@ -37,7 +37,7 @@ test('a missing file costs its metrics alone and is logged once until it is back
   expect(logger.lines).toHaveLength(warnings);
 });
 
-test('of nine mounts one refuses: the others are measured each time, and it is named once', async () => {
+test('when one of nine mounts fails, the others are measured and the failure is logged once', async () => {
   const mounts = Array.from({ length: 9 }, (_, i) => join(root, `m${i}`));
   for (const [i, path] of mounts.entries()) if (i !== 3) mkdirSync(path);
   writeFileSync(join(root, 'proc/mounts'), mounts.map((path, i) => `d${i} ${path} ext4 rw 0 0\n`).join(''));
@@ -54,7 +54,7 @@ test('of nine mounts one refuses: the others are measured each time, and it is n
   expect(collector.check().detail).toContain(`${root}/m3: ENOENT`);
 });
 
-test('mounts beyond what is looked at are told, not dropped silently', async () => {
+test('mounts beyond the limit are reported in the readiness check', async () => {
   const lines = Array.from({ length: 70 }, (_, i) => `d${i} /m${i} ext4 rw 0 0\n`);
   writeFileSync(join(root, 'proc/mounts'), lines.join(''));
   const space = { bsize: 1, blocks: 3, bfree: 2, bavail: 1 };
@@ -64,7 +64,7 @@ test('mounts beyond what is looked at are told, not dropped silently', async () 
   expect(collector.check().detail).toContain('6 file systems beyond 64 are not measured');
 });
 
-test('five mounts that never answer, and pipes in place of files, cost themselves only', async () => {
+test('five hung mounts, and pipes in place of files, do not affect other metrics', async () => {
   for (const name of ['stat', 'meminfo', 'net-dev']) place(name, name === 'net-dev' ? 'net/dev' : name);
   for (const name of ['loadavg', 'diskstats']) execFileSync('mkfifo', [join(root, 'proc', name)]);
   const lines = [1, 2, 3, 4, 5].map((i) => `d${i} /stuck${i} ext4 rw 0 0\n`);
@@ -72,7 +72,7 @@ test('five mounts that never answer, and pipes in place of files, cost themselve
   const never = new Promise<never>(() => undefined);
   const collector = new HostCollector(new MemoryLogger(), root, {
     onThread: () => never,
-    apart: (path) => (path === '/' ? askApart('/') : { answer: never }),
+    inSubprocess: (path) => (path === '/' ? queryInSubprocess('/') : { answer: never }),
   });
   const told = (): boolean => collector.check().detail?.includes('/stuck5 does not answer') === true;
   let values: ReadonlyMap<string, number> = new Map();
@@ -84,7 +84,7 @@ test('five mounts that never answer, and pipes in place of files, cost themselve
   expect(collector.stuck).toBe(true);
 });
 
-test('a report holds no more than brokers take: not all of 300 cores, and no path too long', async () => {
+test('a report stays within the broker limits despite 300 cores and long paths', async () => {
   const cores = Array.from({ length: 300 }, (_, i) => `cpu${i} 1 2 3 4 5 6 7 8 0 0\n`);
   writeFileSync(join(root, 'proc/stat'), cores.join(''));
   place('meminfo', 'meminfo');
@@ -98,10 +98,10 @@ test('a report holds no more than brokers take: not all of 300 cores, and no pat
   expect(values.size).toBe(DEFAULT_LIMITS.metricsPerReportMax);
   expect(values.has('filesystem_free_bytes{fstype="ext4",mountpoint="/"}')).toBe(true);
   expect(values.has('memory_total_bytes')).toBe(true);
-  expect(collector.check().detail).toContain('series are too many');
+  expect(collector.check().detail).toContain('series exceed the count or key length limit');
 });
 
-test('a device that is gone is absent, and its set of names is kept until a new one appears', () => {
+test('a removed device is absent, and the schema is kept until a new series appears', () => {
   const builder = new ReportBuilder({ hostId: 'web-1', labels: {}, intervalMs: 1_000 });
   const of = (...keys: string[]) => builder.build(1, new Map(keys.map((key) => [key, 1])));
   const first = of('a', 'b', 'c');
@@ -112,7 +112,7 @@ test('a device that is gone is absent, and its set of names is kept until a new 
   expect(of('a').schema.keys).toEqual(['a']);
 });
 
-test('this machine gives a report that brokers accept, its memory equal to an own reading', async () => {
+test('this machine yields a valid report whose memory matches an independent reading', async () => {
   const values = await new HostCollector(new MemoryLogger()).collect();
   const report = new ReportBuilder({ hostId: 'here', labels: {}, intervalMs: 1_000 }).build(1, values);
   expect(() => checkSchemaKeys(report.schema.keys, DEFAULT_LIMITS)).not.toThrow();
@@ -122,7 +122,7 @@ test('this machine gives a report that brokers accept, its memory equal to an ow
   expect(Object.keys(metrics)).toEqual(expect.arrayContaining(['load1', 'uptime_seconds', 'agent_open_fds']));
 });
 
-test('the schema stays the same object while the keys stay, and follows them when they change', () => {
+test('the schema object is reused until the keys change', () => {
   const builder = new ReportBuilder({ hostId: 'web-1', labels: {}, intervalMs: 1_000 });
   const first = builder.build(
     1,

@@ -1,11 +1,10 @@
 /**
- * This machine's metrics at one instant: a dozen small reads, parsed by `proc/`.
+ * Collects this machine's metrics from about a dozen small files, which the parsers in `proc/` decode.
  *
- * 1. A file that is missing (a container, an odd kernel) costs its metrics and nothing else, and so does a
- *    file system that fails or does not answer (space/space-meter.ts). Each is logged once, and named by
- *    {@link HostCollector.check} until it is well.
- * 2. Counters are read first and at once; only space is waited for.
- * 3. A report never holds more than brokers take. The CPU time of hundreds of cores is what goes first.
+ * 1. A missing file, or a file system that fails or hangs (space/space-meter.ts), loses only its own metrics.
+ *    Each failure is logged once, and {@link HostCollector.check} reports it until it clears.
+ * 2. Counters are read first and synchronously. Only file system space is awaited.
+ * 3. A report never exceeds the brokers' default limits. Per-core CPU time is dropped first.
  */
 import { readdirSync } from 'node:fs';
 import { type Clock, type Logger } from '@ringwatch/kernel';
@@ -20,40 +19,40 @@ import { addNetDev } from './proc/net-dev.ts';
 import { Samples } from './proc/samples.ts';
 import { addStat } from './proc/stat.ts';
 import { readText } from './read-text.ts';
-import { askApart, askOnThread } from './space/ask-space.ts';
+import { queryInSubprocess, queryOnThread } from './space/query-space.ts';
 import { SpaceMeter, type SpaceMeterOptions } from './space/space-meter.ts';
 import { countedDevices } from './sys/block-devices.ts';
 import { reportedInterfaces } from './sys/net-interfaces.ts';
 
-export interface HostCollectorOptions extends Partial<Pick<SpaceMeterOptions, 'onThread' | 'apart'>> {
+export interface HostCollectorOptions extends Partial<Pick<SpaceMeterOptions, 'onThread' | 'inSubprocess'>> {
   readonly clock?: Clock;
-  /** Interfaces to report besides those with a device, by name; `wg*` means all that begin so. */
+  /** Additional interfaces to report, by name. `wg*` matches a prefix. */
   readonly interfaces?: readonly string[];
-  /** Ask file systems that other machines serve, too. */
+  /** Whether to measure network and FUSE file systems too. */
   readonly networkFilesystems?: boolean;
 }
 
 type Source = (samples: Samples) => void;
 
-/** Filesystems looked at; a machine with more has them from other tools. */
+/** Maximum number of file systems measured. */
 const MOUNTS_MAX = 64;
 
 export class HostCollector {
-  /** The least important last. */
+  /** Ordered by decreasing importance. */
   readonly #sources: ReadonlyMap<string, Source>;
   readonly #mounts: string;
   readonly #served: boolean;
   readonly #space: SpaceMeter;
   readonly #logger: Logger;
-  /** Sources that failed last time, so that a missing file is logged once and not each second. */
+  /** The sources whose last read failed, so that a failure is logged once rather than every second. */
   readonly #failing = new Set<string>();
   #leftOut = 0;
-  /** Mounts beyond {@link MOUNTS_MAX}. */
+  /** The number of mounts that are skipped because they exceed {@link MOUNTS_MAX}. */
   #beyond = 0;
 
   /** @param root prefix of `/proc` and `/sys`: `/` on a host, another for tests or a mounted host. */
   constructor(logger: Logger, root = '/', options: HostCollectorOptions = {}) {
-    const { clock = systemClock, onThread = askOnThread, apart = askApart } = options;
+    const { clock = systemClock, onThread = queryOnThread, inSubprocess = queryInSubprocess } = options;
     const { interfaces = [], networkFilesystems = false } = options;
     const prefix = root.replace(/\/$/, '');
     const disks = countedDevices(`${prefix}/sys`);
@@ -65,7 +64,7 @@ export class HostCollector {
     this.#logger = logger;
     this.#mounts = `${prefix}/proc/mounts`;
     this.#served = networkFilesystems;
-    this.#space = new SpaceMeter({ clock, logger, onThread, apart });
+    this.#space = new SpaceMeter({ clock, logger, onThread, inSubprocess });
     this.#sources = new Map<string, Source>([
       ['meminfo', file('meminfo', addMeminfo)],
       ['loadavg', file('loadavg', addLoadavg)],
@@ -77,7 +76,7 @@ export class HostCollector {
     ]);
   }
 
-  /** Values by series key. Never rejects, and never waits for long. */
+  /** Returns the values by series key. It never rejects, and waits only briefly. */
   async collect(): Promise<ReadonlyMap<string, number>> {
     const read = new Samples();
     for (const [name, source] of this.#sources) this.#run(name, () => source(read));
@@ -89,16 +88,16 @@ export class HostCollector {
     return this.#withinLimits(space, read);
   }
 
-  /** For `/readyz`: what is not measured, and why. */
+  /** The readiness check, which names each source that is not measured and the cause. */
   check(): Check {
-    const troubles = this.#space.troubles();
-    if (this.#failing.size > 0) troubles.unshift(`cannot read ${[...this.#failing].join(', ')}`);
-    if (this.#beyond > 0) troubles.push(`${this.#beyond} file systems beyond ${MOUNTS_MAX} are not measured`);
-    if (this.#leftOut > 0) troubles.push(`${this.#leftOut} series are too many, or their names too long`);
-    return troubles.length === 0 ? { state: 'ok' } : { state: 'degraded', detail: troubles.join('; ') };
+    const problems = this.#space.problems();
+    if (this.#failing.size > 0) problems.unshift(`cannot read ${[...this.#failing].join(', ')}`);
+    if (this.#beyond > 0) problems.push(`${this.#beyond} file systems beyond ${MOUNTS_MAX} are not measured`);
+    if (this.#leftOut > 0) problems.push(`${this.#leftOut} series exceed the count or key length limit`);
+    return problems.length === 0 ? { state: 'ok' } : { state: 'degraded', detail: problems.join('; ') };
   }
 
-  /** True while threads sit in the kernel: Node cannot end while it waits for them. */
+  /** True while pool threads are blocked in the kernel, which prevents Node from exiting. */
   get stuck(): boolean {
     return this.#space.stuck;
   }

@@ -20,10 +20,10 @@ import { Agent } from './agent.ts';
 import { agentConfig } from './config.ts';
 import { endProcess } from './end-process.ts';
 
-const NO_BROKERS = 'Consul names no broker, or does not answer: until it does, this address is used';
+const NO_BROKERS = 'Consul is unreachable or lists no broker; using the fallback address meanwhile';
 let agent: Agent | undefined;
 const exit = (code: number): void => endProcess(code, agent?.stuck === true);
-// It runs on every host: small, and asleep between two reports.
+// The agent runs on every host, so it minimizes memory and does not wake between reports.
 const service = startProcess({ name: 'agent', schema: agentConfig, exit, metrics: { sampleLoop: false } });
 const { config, logger, lifecycle, metrics, readiness } = service;
 if (config.demo === 0) preferMemory();
@@ -31,7 +31,7 @@ if (config.demo === 0) preferMemory();
 await runService(service, async () => {
   const { dataDir, listen, httpPort, access } = config;
   if (access === IN_CONFIGURATION)
-    throw new Fault('invalid_argument', 'an agent has no configuration to follow');
+    throw new Fault('invalid_argument', 'an agent does not support --access config: pass a rules file');
   await mkdir(dataDir, { recursive: true });
   lifecycle.on('close', 'lock', acquireFileLock(join(dataDir, 'lock')));
   const certificates = processCertificates(config.certificates, 'agent', service, systemClock);

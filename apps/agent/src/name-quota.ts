@@ -1,69 +1,67 @@
 /**
- * What to send while brokers take no new names from this machine: reports without their new series.
+ * Keeps a host reporting while the brokers refuse new schemas, by omitting its new series.
  *
- * 1. A report that is refused for its names is sent with those that were accepted last; only what is new in
- *    it is lost.
- * 2. A process that was just started asks brokers what they accepted last.
- * 3. Names that were refused are tried again after the delay that the broker gave.
+ * 1. A report that is refused for its schema is resent with the last accepted schema. Only new series are
+ *    lost.
+ * 2. After a restart, the shipper queries the brokers for the last accepted schema.
+ * 3. A refused schema is tried again after the broker's retry delay.
  *
  * Tested by shipper.spec.ts.
  */
 import type { Clock, Fault } from '@ringwatch/kernel';
 import { packValues, valueAt, type Report, type Schema } from '@ringwatch/metrics';
 import type { Check } from '@ringwatch/service';
+import { FifoMap } from 'toad-cache';
 
 const RETRY_MS = 60_000;
-/** Hosts and sets of names that are remembered; a demo has thousands of hosts, but few sets. */
-const REMEMBERED_MAX = 20_000;
+/** Maximum entries in each cache. A demo has thousands of hosts, but few schemas. */
+const CACHED_MAX = 20_000;
 
 export class NameQuota {
   readonly #clock: Clock;
-  /** What brokers took last, by host. */
-  readonly #accepted = new Map<string, Schema>();
-  /** Until when a set of names is not tried again, by its hash. */
-  readonly #refused = new Map<string, number>();
+  /** The last accepted schema, by host id. */
+  readonly #accepted = new FifoMap<Schema>(CACHED_MAX);
+  /** The time until which a refused schema is not retried, by schema hash. */
+  readonly #refused = new FifoMap<number>(CACHED_MAX);
   #untilMs = Number.NEGATIVE_INFINITY;
-  #why = '';
+  #detail = '';
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** The report as it can be sent now. */
+  /** Returns the report, reduced to the last accepted schema if its own is currently refused. */
   fitted(report: Report): Report {
     const untilMs = this.#refused.get(report.schema.hash);
     if (untilMs === undefined || this.#clock.monotonicMs() >= untilMs) return report;
     return this.#reduced(report) ?? report;
   }
 
-  /** Whether it is known what brokers took last of this host. */
+  /** Whether the host's last accepted schema is known. */
   knows(hostId: string): boolean {
-    return this.#accepted.has(hostId);
+    return this.#accepted.get(hostId) !== undefined;
   }
 
-  /** Notes that a broker took a report. */
+  /** Records that a broker accepted a report. */
   accept({ hostId, schema }: Pick<Report, 'hostId' | 'schema'>): void {
     this.#refused.delete(schema.hash);
-    if (this.#accepted.get(hostId) === schema) return;
-    if (this.#accepted.size >= REMEMBERED_MAX) this.#accepted.clear();
     this.#accepted.set(hostId, schema);
   }
 
-  /** What may be sent instead of `report`, whose names were refused; undefined while none were accepted. */
+  /** Records a refused schema. Returns a reduced report to send instead, or undefined if there is none. */
   refuse(report: Report, fault: Fault): Report | undefined {
     const retryMs = fault.retryAfterMs || RETRY_MS;
     const nowMs = this.#clock.monotonicMs();
-    if (this.#refused.size >= REMEMBERED_MAX) this.#refused.clear();
     this.#refused.set(report.schema.hash, nowMs + retryMs);
     this.#untilMs = nowMs + 2 * retryMs;
-    this.#why = fault.detail;
+    this.#detail = fault.detail;
     return this.#reduced(report);
   }
 
-  /** For `/readyz`. */
+  /** The readiness check, which is degraded while series are being omitted. */
   check(): Check {
     if (this.#clock.monotonicMs() >= this.#untilMs) return { state: 'ok' };
-    return { state: 'degraded', detail: `new series are left out: ${this.#why}` };
+    return { state: 'degraded', detail: `new series are left out: ${this.#detail}` };
   }
 
   #reduced(report: Report): Report | undefined {

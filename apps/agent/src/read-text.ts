@@ -1,11 +1,11 @@
 import { constants, readFileSync } from 'node:fs';
 
-/** Node takes numbers as well; its types do not know. */
+/** Node also accepts numeric flags here, although its types do not. */
 const FLAG = (constants.O_RDONLY | constants.O_NONBLOCK) as unknown as string;
 
 /**
- * A file of `/proc` as text. On the main thread, for procfs waits for no disk and the pool's threads may be
- * stuck; should something else lie there, such as a pipe, it is not waited for either.
+ * Reads a `/proc` file on the main thread, because procfs does no disk I/O and the pool's threads may be
+ * blocked. O_NONBLOCK prevents a hang if the path is something else, such as a pipe.
  */
 export function readText(path: string): string {
   return readFileSync(path, { encoding: 'utf8', flag: FLAG });

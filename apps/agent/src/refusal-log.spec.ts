@@ -17,7 +17,7 @@ const conflict = new Fault('already_exists', 'another report is stored', { reaso
 const tooOld = new Fault('out_of_range', 'too old', { reason: 'timestamp_too_old' });
 
 describe('two machines under one host id', () => {
-  test('degrade readiness and cost one line a minute with the labels of the other', async () => {
+  test('degrade readiness and log one line a minute with the labels of the other machine', async () => {
     const [clock, logger] = [new FakeClock(), new MemoryLogger()];
     const log = new RefusalLog(clock, logger, async () => ({ rack: 'r9', os: 'linux' }));
     for (let i = 0; i < 300; i++) {
@@ -46,7 +46,7 @@ describe('two machines under one host id', () => {
     expect(log.check()).toMatchObject({ state: 'degraded', detail: 'another machine reports as web-1 too' });
   });
 
-  test('are told though no broker says how the other is labelled', async () => {
+  test('are reported even if no broker returns the labels of the other machine', async () => {
     const logger = new MemoryLogger();
     const log = new RefusalLog(new FakeClock(), logger, () => Promise.reject(new Fault('unavailable', 'x')));
     log.note(conflict, [reportOf(1), reportOf(2), reportOf(3)]);
@@ -55,14 +55,14 @@ describe('two machines under one host id', () => {
   });
 });
 
-test('one conflict, as after a restart within a second, is no other machine, of however many hosts', () => {
+test('a single conflict per host, as after a quick restart, does not count as a shared host id', () => {
   const log = new RefusalLog(new FakeClock(), new MemoryLogger());
   log.note(conflict, [reportOf(1, 'web-1'), reportOf(1, 'demo-1'), reportOf(1, 'demo-2')]);
   log.note(conflict, [reportOf(1, 'web-1')]);
   expect(log.check()).toEqual({ state: 'ok' });
 });
 
-test('other refusals are told at once and then once a minute, each reason by itself', async () => {
+test('other refusals are logged at once and then once a minute, per reason', async () => {
   const [clock, logger] = [new FakeClock(), new MemoryLogger()];
   const log = new RefusalLog(clock, logger);
   for (let i = 0; i < 121; i++) {

@@ -1,38 +1,38 @@
 /**
- * Reports that brokers will not take, told without flooding the log: the first of a kind at once, then one
- * line a minute.
+ * Logs refused reports with a rate limit: the first refusal of each reason at once, then one line per minute.
  *
- * A report that differs from one stored for the same host and second comes from another machine under this
- * host's id, unless it happens once: an agent that is started again within a second may measure twice.
+ * A conflict is a report that differs from the stored one for the same host and time. Repeated conflicts mean
+ * that another machine uses the same host id. A single conflict can come from a restart within one second.
  */
 import type { Clock, Fault, Logger } from '@ringwatch/kernel';
 import type { Labels, Report } from '@ringwatch/metrics';
 import type { Check } from '@ringwatch/service';
+import { FifoMap } from 'toad-cache';
 
 export const SUMMARY_MS = 60_000;
-/** Two conflicts of a host within this many of its intervals, or a summary's time, are no accident. */
-const TOGETHER_INTERVALS = 3;
-/** Hosts whose conflicts are remembered. */
+/** Two conflicts within this many intervals, or within SUMMARY_MS if longer, indicate a shared host id. */
+const CONFLICT_WINDOW_INTERVALS = 3;
+/** Maximum hosts whose conflicts are tracked. */
 const HOSTS_MAX = 10_000;
 const CONFLICT = 'conflict';
 
-/** The labels of the report that is stored for the host and timestamp of `report`, if that can be known. */
+/** Returns the labels of the stored report with the same host and timestamp, if they are available. */
 export type LabelsOfStored = (report: Report) => Promise<Labels | undefined>;
 
 interface Conflict {
   timestamp: number;
   atMs: number;
-  /** When the one of another timestamp before was met. */
-  beforeMs: number;
-  readonly togetherMs: number;
+  /** The time of the previous conflict with a different timestamp. */
+  previousMs: number;
+  readonly windowMs: number;
   /** The other machine's labels, once they are known. */
   other: Labels | undefined;
 }
 
 export class RefusalLog {
-  /** Refused since the last line of their kind, and when the next is due. */
+  /** By reason: the refusals since the last log line, and when the next line is due. */
   readonly #kinds = new Map<string, { reports: number; nextLineMs: number }>();
-  readonly #conflicts = new Map<string, Conflict>();
+  readonly #conflicts = new FifoMap<Conflict>(HOSTS_MAX);
 
   constructor(
     private readonly clock: Clock,
@@ -40,29 +40,30 @@ export class RefusalLog {
     private readonly labelsOfStored: LabelsOfStored = async () => undefined,
   ) {}
 
-  /** Notes reports that were refused for one reason. */
+  /** Records reports that were refused for one reason. */
   note(fault: Fault, reports: readonly Report[]): void {
     const shared = fault.reason === CONFLICT ? reports.filter((report) => this.#isShared(report)) : [];
     const others = reports.filter((report) => !shared.includes(report));
-    this.#count('shared id', shared, (report, count) => void this.#tellShared(report, count));
+    this.#count('shared id', shared, (report, count) => void this.#logSharedId(report, count));
     this.#count(fault.reason, others, (_, count) => {
       const { reason, code, detail } = fault;
       this.logger.warn({ reason, code, detail, reports: count }, 'brokers refused reports');
     });
   }
 
-  /** For `/readyz`: whether this host's id is this machine's alone. */
+  /** The readiness check, which is degraded while another machine uses the same host id. */
   check(): Check {
     const nowMs = this.clock.monotonicMs();
-    for (const [hostId, conflict] of this.#conflicts) {
-      if (nowMs - conflict.beforeMs >= conflict.togetherMs) continue;
+    for (const hostId of this.#conflicts.keys() as Iterable<string>) {
+      const conflict = this.#conflicts.get(hostId) as Conflict;
+      if (nowMs - conflict.previousMs >= conflict.windowMs) continue;
       const labels = conflict.other === undefined ? '' : `, labelled ${textOf(conflict.other)}`;
       return { state: 'degraded', detail: `another machine reports as ${hostId} too${labels}` };
     }
     return { state: 'ok' };
   }
 
-  #count(kind: string, reports: readonly Report[], tell: (first: Report, count: number) => void): void {
+  #count(kind: string, reports: readonly Report[], log: (first: Report, count: number) => void): void {
     const [first] = reports;
     if (first === undefined) return;
     const nowMs = this.clock.monotonicMs();
@@ -73,27 +74,26 @@ export class RefusalLog {
       kind,
       due ? { reports: 0, nextLineMs: nowMs + SUMMARY_MS } : { ...known, reports: count },
     );
-    if (due) tell(first, count);
+    if (due) log(first, count);
   }
 
-  /** Notes a conflict; true when it is not the only one of its host. */
+  /** Records a conflict, and returns true if the host had another one recently. */
   #isShared({ hostId, timestamp, intervalMs }: Report): boolean {
     const nowMs = this.clock.monotonicMs();
     const known = this.#conflicts.get(hostId);
-    if (known === undefined || nowMs - known.atMs >= known.togetherMs) {
-      const togetherMs = Math.max(SUMMARY_MS, TOGETHER_INTERVALS * intervalMs);
-      const conflict = { timestamp, atMs: nowMs, beforeMs: Number.NEGATIVE_INFINITY, togetherMs };
-      if (this.#conflicts.size >= HOSTS_MAX) this.#conflicts.clear();
+    if (known === undefined || nowMs - known.atMs >= known.windowMs) {
+      const windowMs = Math.max(SUMMARY_MS, CONFLICT_WINDOW_INTERVALS * intervalMs);
+      const conflict = { timestamp, atMs: nowMs, previousMs: Number.NEGATIVE_INFINITY, windowMs };
       this.#conflicts.set(hostId, { ...conflict, other: undefined });
       return false;
     }
-    if (timestamp !== known.timestamp) known.beforeMs = known.atMs;
+    if (timestamp !== known.timestamp) known.previousMs = known.atMs;
     known.timestamp = timestamp;
     known.atMs = nowMs;
-    return nowMs - known.beforeMs < known.togetherMs;
+    return nowMs - known.previousMs < known.windowMs;
   }
 
-  async #tellShared(report: Report, reports: number): Promise<void> {
+  async #logSharedId(report: Report, reports: number): Promise<void> {
     const { hostId, labels } = report;
     const stored = await this.labelsOfStored(report).catch(() => undefined);
     const conflict = this.#conflicts.get(hostId);

@@ -1,8 +1,8 @@
 /**
- * Values by series key → a report in columns.
+ * Builds columnar reports from values by series key.
  *
- * Brokers keep each set of names that a host ever sent, and limit how many are new in an hour. So a set is
- * kept while it can be: a series that is gone is absent, and leaves with the set when a new one appears.
+ * Brokers store every schema that a host sends and limit new schemas per hour, so a schema is reused as long
+ * as possible. A series that disappears becomes an absent value, and is dropped at the next schema change.
  */
 import { packValues, schemaOf, type Labels, type Report, type Schema } from '@ringwatch/metrics';
 
@@ -22,14 +22,14 @@ export class ReportBuilder {
 
   /** @param timestamp Unix seconds. */
   build(timestamp: number, values: ReadonlyMap<string, number>): Report {
-    if (!this.#holds(values)) this.#schema = schemaOf([...values.keys()]);
+    if (!this.#fitsSchema(values)) this.#schema = schemaOf([...values.keys()]);
     const schema = this.#schema;
     const columns = packValues(schema.keys.map((key) => values.get(key) ?? Number.NaN));
     return { ...this.#source, timestamp, schema, values: columns, late: false };
   }
 
-  /** True when the present set names all of `values`, and not many more. */
-  #holds(values: ReadonlyMap<string, number>): boolean {
+  /** Whether the current schema has every key of `values`, and at most twice as many keys. */
+  #fitsSchema(values: ReadonlyMap<string, number>): boolean {
     const { keys } = this.#schema;
     if (keys.length > values.size * 2) return false;
     let present = 0;

@@ -5,7 +5,7 @@ import { sampleEvery } from './sampler.ts';
 
 const START_MS = 1_700_000_000_000;
 
-/** Starts a loop and remembers what it measured. */
+/** Starts a sampling loop and records its measurements. */
 function scene(startMs: number, intervalMs = 1_000) {
   const clock = new FakeClock(startMs);
   const abort = new AbortController();
@@ -20,7 +20,7 @@ const stampsOf = (measured: readonly { timestamp: number }[]): number[] =>
   measured.map((each) => each.timestamp - START_MS / 1_000);
 
 describe('sampling', () => {
-  test('falls on multiples of the interval, wherever it was started', async () => {
+  test('is aligned to multiples of the interval, regardless of the start time', async () => {
     const { clock, measured, stop } = scene(START_MS + 437);
     await clock.advance(3_600);
     await stop();
@@ -45,7 +45,7 @@ describe('sampling', () => {
     expect(measured[5]?.seconds).toBe(4);
   });
 
-  test('a clock that was set right by an hour goes on at once', async () => {
+  test('continues immediately after the clock is set back by an hour', async () => {
     const { clock, measured, stop } = scene(START_MS);
     await clock.advance(2_000);
     clock.jumpWall(-3_600_000);
@@ -54,7 +54,7 @@ describe('sampling', () => {
     expect(stampsOf(measured)).toEqual([1, 2, -3_597, -3_596]);
   });
 
-  test('a timer that is a moment early costs no measurement', async () => {
+  test('skips no measurement when a timer fires slightly early', async () => {
     const { clock, measured, stop } = scene(START_MS);
     await clock.advance(1_999);
     vi.spyOn(clock, 'nowMs').mockReturnValueOnce(START_MS + 1_999);

@@ -1,16 +1,16 @@
 /**
- * When to measure: on every multiple of the interval of wall time, so that reports of all hosts line up.
+ * Schedules measurements at multiples of the interval in wall-clock time, so that all hosts' reports align.
  *
- * 1. One measurement at a time; a slow one makes the next ones wait for their turn, never overlap.
- * 2. No timestamp twice, for (host, timestamp) is the key of a report: after a small step back of the system
- *    clock, measurements pause until it has caught up.
+ * 1. Measurements never overlap: a slow measurement delays the next.
+ * 2. A timestamp is never repeated, because (host, timestamp) is a report's key. After a small backward step
+ *    of the system clock, sampling pauses until the clock has caught up.
  */
 import { sleep, type Clock } from '@ringwatch/kernel';
 
-/** A greater step back is a clock that was set right; time then goes on from there. */
+/** A larger backward step is treated as a clock correction, and sampling continues from the new time. */
 const STEP_BACK_MAX_MS = 60_000;
 
-/** Calls `measure` with Unix seconds until `signal` aborts. What `measure` throws ends the loop. */
+/** Calls `measure` with Unix seconds until `signal` aborts. An error from `measure` ends the loop. */
 export async function sampleEvery(
   intervalMs: number,
   clock: Clock,
@@ -22,7 +22,8 @@ export async function sampleEvery(
   let nowMs = clock.nowMs();
   while (!signal.aborted) {
     await sleep(clock, Math.ceil(intervalMs - (nowMs % intervalMs)), signal);
-    // Read once: after a timer that was early, a second look may be past the moment, and wait for the next.
+    // Read the clock once: after an early timer, a second read could pass the boundary and skip a
+    // measurement.
     nowMs = clock.nowMs();
     const slotMs = Math.floor(nowMs / intervalMs) * intervalMs;
     if (signal.aborted || (slotMs <= lastMs && lastMs - slotMs < STEP_BACK_MAX_MS)) continue;

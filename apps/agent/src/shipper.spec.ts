@@ -23,7 +23,7 @@ const append = (from: number, count: number): void => {
   for (let i = 0; i < count; i++) buffer.append([builder.build(from + i, new Map([['load1', i]]))]);
 };
 
-/** A sink whose answers the test gives, one by one. */
+/** A sink whose responses the test supplies one by one. */
 class HeldSink {
   readonly sent: (readonly Report[])[] = [];
   readonly #answers: { resolve(result: BatchResult): void; reject(fault: Fault): void }[] = [];
@@ -46,7 +46,7 @@ class HeldSink {
   }
 }
 
-test('a backlog goes out oldest first, in few batches, of which at most four are under way', async () => {
+test('a backlog is sent oldest first, in large batches, with at most four in flight', async () => {
   append(1, 3_000);
   const sink = new HeldSink();
   const shipper = new Shipper(buffer, sink, new MemoryLogger());
@@ -61,7 +61,7 @@ test('a backlog goes out oldest first, in few batches, of which at most four are
   expect(buffer.waiting).toBe(0);
 });
 
-test('what was under way when the stream closed is on disk for the next process', async () => {
+test('reports in flight when the stream closes stay on disk for the next process', async () => {
   append(1, 10);
   const sink = new HeldSink();
   const shipper = new Shipper(buffer, sink, new MemoryLogger());
@@ -87,7 +87,7 @@ test('refused reports leave the disk, are counted by reason, and are logged once
   expect([buffer.waiting, logger.lines.length]).toEqual([0, 1]);
 });
 
-/** A broker that takes no other names than these. */
+/** A broker that accepts only these series keys. */
 class FullSink {
   readonly stored: Report[] = [];
   asked = 0;
@@ -111,14 +111,14 @@ class FullSink {
   }
 }
 
-describe.each(['new_schemas_quota', 'schemas_full'])('while brokers answer %s', (reason) => {
+describe.each(['new_schemas_quota', 'schemas_full'])('while brokers respond with %s', (reason) => {
   const churning = (timestamp: number, values: Record<string, number>) =>
     new ReportBuilder({ hostId: 'web-1', labels: {}, intervalMs: 1_000 }).build(
       timestamp,
       new Map(Object.entries(values)),
     );
 
-  test('only what is new is lost, no other report waits, readiness says so, and it heals', async () => {
+  test('only new series are lost, nothing is blocked, and readiness is degraded meanwhile', async () => {
     const clock = new FakeClock();
     const sink = new FullSink(new Set(['cpu', 'load1']), reason);
     const shipper = new Shipper(buffer, sink, new MemoryLogger(), { clock });
@@ -144,7 +144,7 @@ describe.each(['new_schemas_quota', 'schemas_full'])('while brokers answer %s', 
     expect(sink.stored.at(-1)?.schema.keys).toEqual(['cpu', 'load1', 'veth7']);
   });
 
-  test('an agent that was just started leaves out what the newest stored report has not', async () => {
+  test('a restarted agent omits the series that the newest stored report lacks', async () => {
     const sink = new FullSink(new Set(['cpu', 'load1']), reason);
     const keysOfLatest = async () => ['cpu', 'load1'];
     const shipper = new Shipper(buffer, sink, new MemoryLogger(), { clock: new FakeClock(), keysOfLatest });
@@ -155,7 +155,7 @@ describe.each(['new_schemas_quota', 'schemas_full'])('while brokers answer %s', 
     expect([buffer.waiting, shipper.counts.refused]).toEqual([0, {}]);
   });
 
-  test('a set that lasts is tried in full once a minute, not each second', async () => {
+  test('a refused schema is retried once a minute, not every second', async () => {
     const clock = new FakeClock();
     const sink = new FullSink(new Set(['cpu']), reason);
     const shipper = new Shipper(buffer, sink, new MemoryLogger(), { clock });
@@ -169,7 +169,7 @@ describe.each(['new_schemas_quota', 'schemas_full'])('while brokers answer %s', 
   });
 });
 
-test('a host over a quota holds up no other, is tried again, and is refused in the end', async () => {
+test('a host over a quota blocks no other host, is retried, and is finally refused', async () => {
   const clock = new FakeClock();
   const other = new ReportBuilder({ hostId: 'new', labels: {}, intervalMs: 1_000 });
   const stored: string[] = [];
@@ -191,7 +191,7 @@ test('a host over a quota holds up no other, is tried again, and is refused in t
     await clock.advance(1_000);
   }
   expect(stored).toHaveLength(20);
-  expect(buffer.waiting).toBe(40); // What is parked is on disk still.
+  expect(buffer.waiting).toBe(40); // Parked reports are still on disk.
   await clock.advance(300_000);
   expect([buffer.waiting, shipper.counts.refused]).toEqual([0, { new_hosts_quota: 20 }]);
   expect(stored).toHaveLength(20);

@@ -1,10 +1,10 @@
 /**
- * From the buffer to the brokers, oldest first, a few batches under way at a time.
+ * Sends buffered reports to the brokers, oldest first, with a few batches in flight.
  *
- * 1. Reports leave the disk only when their outcome is known: stored, a duplicate, or refused for good, which
- *    is counted and logged.
- * 2. A report refused for its new names is sent again without them (name-quota.ts). Where that cannot be, it
- *    is parked and tried again, and holds up nothing behind it.
+ * 1. A report is deleted from disk only when its outcome is known: stored, duplicate, or permanently refused.
+ *    Refusals are counted and logged.
+ * 2. A report refused for its new series is resent without them (name-quota.ts). If that is impossible, it is
+ *    parked for a retry and does not block later reports.
  */
 import { NAME_QUOTAS, type BatchResult } from '@ringwatch/broker-client';
 import { toFault, type Clock, type Fault, type Logger } from '@ringwatch/kernel';
@@ -14,26 +14,26 @@ import type { DiskBuffer } from './buffer/disk-buffer.ts';
 import { NameQuota } from './name-quota.ts';
 import { RefusalLog, type LabelsOfStored } from './refusal-log.ts';
 
-/** Where reports go; `IngestStream` is one. */
+/** The destination of reports, such as an `IngestStream`. */
 export interface ReportSink {
   send(reports: readonly Report[]): Promise<BatchResult>;
 }
 
-/** What became of reports since start. */
+/** Report outcomes since startup. */
 export interface ShipCounts {
   stored: number;
   duplicates: number;
-  /** By the reason that the broker gave. */
+  /** Keyed by the broker's refusal reason. */
   readonly refused: Record<string, number>;
 }
 
-/** Reports in a batch: a backlog goes out in few large batches. */
+/** Maximum reports per batch, so that a backlog is sent in few large batches. */
 const BATCH_REPORTS = 500;
-/** Batches under way; the sink would queue more, but then they would only wait in memory. */
+/** Maximum batches in flight. Further batches would only queue in memory. */
 const SENDING_MAX = 4;
-/** Sendings of a report that meets a quota which cannot be helped. */
+/** Maximum attempts for a report that exceeds a quota and cannot be reduced. */
 const ATTEMPTS_MAX = 5;
-/** Reports that wait in memory for such a quota; more are refused. */
+/** Maximum reports parked in memory for a retry. Further reports count as refused. */
 export const PARKED_MAX = 1_000;
 const PARKED_MS = 60_000;
 
@@ -49,7 +49,7 @@ export interface ShipperOptions {
   readonly keysOfLatest?: KeysOfLatest;
 }
 
-/** The series keys of the newest report that brokers know of a host, if there is one. */
+/** Returns the series keys of a host's newest stored report, if there is one. */
 export type KeysOfLatest = (hostId: string) => Promise<readonly string[] | undefined>;
 
 export class Shipper {
@@ -62,7 +62,7 @@ export class Shipper {
   readonly #clock: Clock;
   readonly #keysOfLatest: KeysOfLatest;
   readonly #timers = new Set<() => void>();
-  /** Parked batches whose time has come. */
+  /** Parked batches that are due for a retry. */
   readonly #due: Batch[] = [];
   #parked = 0;
   #sending = 0;
@@ -79,7 +79,7 @@ export class Shipper {
     this.refusals = new RefusalLog(this.#clock, logger, options.labelsOfStored);
   }
 
-  /** Sends what waits; to be called whenever something was appended. */
+  /** Sends waiting reports. Call it after every append. */
   pump(): void {
     while (!this.#closed && this.#sending < SENDING_MAX) {
       const batch = this.#due.shift() ?? this.#take();
@@ -93,12 +93,12 @@ export class Shipper {
     if (this.#sending === 0) for (const wake of this.#idle.splice(0)) wake();
   }
 
-  /** Resolves when nothing is under way; what is parked is not. */
+  /** Resolves when no batch is in flight. Parked batches do not count. */
   settled(): Promise<void> {
     return this.#sending === 0 ? Promise.resolve() : new Promise((resolve) => this.#idle.push(resolve));
   }
 
-  /** Takes nothing more from the buffer; what is parked stays on disk. */
+  /** Stops reading from the buffer. Parked reports stay on disk. */
   close(): void {
     this.#closed = true;
     for (const cancel of this.#timers) cancel();
@@ -120,21 +120,21 @@ export class Shipper {
       const later: { report: Report; fault: Fault }[] = [];
       const fitted = reports.map((each) => this.quota.fitted(each));
       const result = await this.#sink.send(fitted);
-      await this.#learnNames(result);
+      await this.#fetchAcceptedSchemas(result);
       const reduced = this.#settle(fitted, result, later, true);
       if (reduced.length > 0) this.#settle(reduced, await this.#sink.send(reduced), later, false);
       if (later.length === 0) done();
       else this.#park(later, attempt, done);
     } catch (error) {
-      // The stream was closed: what was under way stays on disk for the next process.
+      // The stream was closed. Reports in flight stay on disk for the next process.
       this.#closed = true;
       const fault = toFault(error);
       if (fault.code !== 'cancelled') this.#logger.error({ error: fault }, 'cannot send until restarted');
     }
   }
 
-  /** Asks which names brokers have of hosts that met a quota before any report of theirs was accepted. */
-  async #learnNames({ refusals }: BatchResult): Promise<void> {
+  /** Queries the stored schema of each host that hit a quota before this process had a report accepted. */
+  async #fetchAcceptedSchemas({ refusals }: BatchResult): Promise<void> {
     const isOfSeries = ({ reason }: Fault): boolean =>
       NAME_QUOTAS.has(reason) && reason !== 'new_hosts_quota';
     const limited = refusals.filter(({ fault }) => isOfSeries(fault));
@@ -145,11 +145,11 @@ export class Shipper {
         if (keys !== undefined) this.quota.accept({ hostId, schema: schemaOf(keys) });
       }
     } catch (error) {
-      this.#logger.debug({ error }, 'cannot ask which names are known');
+      this.#logger.debug({ error }, 'cannot query the last accepted schema');
     }
   }
 
-  /** Counts what came of `sent`, and returns what is to be sent at once in place of what was refused. */
+  /** Counts the outcomes of `sent`, and returns the reduced reports to send in place of refused ones. */
   #settle(
     sent: readonly Report[],
     { accepted, duplicates, refusals }: BatchResult,

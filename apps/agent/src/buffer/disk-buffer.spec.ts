@@ -50,7 +50,7 @@ function opened(options: Partial<DiskBufferOptions> = {}): DiskBuffer {
   return buffer;
 }
 
-/** As `kill -9` leaves it: the next one opens the same files without a close. */
+/** Simulates `kill -9`: the next buffer opens the same files without a close. */
 const fill = (buffer: DiskBuffer, count: number, from = 1): void => {
   for (let i = 0; i < count; i++) buffer.append([report(from + i, i % 2)]);
 };
@@ -76,7 +76,7 @@ describe('order and content', () => {
     expect(buffer.waiting).toBe(0);
   });
 
-  test('files go as soon as all of theirs is told, in whatever order that happens', () => {
+  test('a file is deleted once all its records are acknowledged, in any order', () => {
     const buffer = opened();
     fill(buffer, 40);
     const taken = upTo(30).flatMap(() => buffer.take(2) ?? []);
@@ -87,14 +87,14 @@ describe('order and content', () => {
     expect(readdirSync(folder)).toEqual([]);
   });
 
-  test('a report beyond the default limits comes back too: a setting may have raised them', () => {
+  test('a report beyond the default limits is read back, because settings can raise them', () => {
     const wide = schemaOf(upTo(DEFAULT_LIMITS.metricsPerReportMax + 1).map((i) => `m${i}`));
     const buffer = opened();
     buffer.append([{ ...report(1), schema: wide, values: packValues(wide.keys.map(() => 2)) }]);
     expect(drain(buffer)).toMatchObject([{ timestamp: 1, schema: { keys: wide.keys } }]);
   });
 
-  test('what is taken is not handed out twice', () => {
+  test('a record is not handed out twice', () => {
     const buffer = opened();
     fill(buffer, 4);
     expect([times(buffer.take(2)?.reports ?? []), times(buffer.take(9)?.reports ?? [])]).toEqual([
@@ -106,7 +106,7 @@ describe('order and content', () => {
 });
 
 describe('restart', () => {
-  test('without a close, everything untold is there again, and new reports follow it', () => {
+  test('after a crash, unacknowledged reports are recovered and new reports follow them', () => {
     fill(opened(), 20);
     const next = opened();
     expect(next.waiting).toBe(20);
@@ -126,7 +126,7 @@ describe('restart', () => {
     }
   });
 
-  test('a flipped bit ends the segment there instead of sending nonsense', () => {
+  test('a flipped bit truncates the segment at that record', () => {
     fill(opened({ segmentBytes: 1e6 }), 5);
     const path = join(folder, readdirSync(folder)[0] as string);
     const bytes = readFileSync(path);
@@ -146,7 +146,7 @@ describe('restart', () => {
 });
 
 describe('bounds', () => {
-  test('above its bytes the oldest go, and they are counted', () => {
+  test('above the size limit, the oldest reports are dropped and counted', () => {
     const buffer = opened({ bytesMax: 2_000 });
     fill(buffer, 100);
     expect(buffer.bytes).toBeLessThanOrEqual(2_000 + 400);
@@ -156,7 +156,7 @@ describe('bounds', () => {
     expect(kept.length).toBeGreaterThan(5);
   });
 
-  test('what is too old to be accepted is dropped and counted', async () => {
+  test('reports beyond the age limit are dropped and counted', async () => {
     const buffer = opened({ ageMaxMs: 60_000 });
     fill(buffer, 10);
     await clock.advance(61_000);
@@ -165,7 +165,7 @@ describe('bounds', () => {
     expect(buffer.dropped).toBeGreaterThan(5);
   });
 
-  test('an outcome for reports that were dropped meanwhile changes nothing', () => {
+  test('acknowledging reports that were already dropped has no effect', () => {
     const buffer = opened({ bytesMax: 1_000 });
     fill(buffer, 3);
     const taken = buffer.take(99);

@@ -1,15 +1,14 @@
 /**
- * Reports that wait for a broker, on disk: they survive a restart of either side.
+ * A disk queue of unacknowledged reports, which survives a restart of the agent or the brokers.
  *
- * 1. Bounded by bytes and by age; the oldest segment goes first, and what was in it is counted as dropped.
- * 2. Records are taken oldest first. A segment's file goes when all its records are told; a restart therefore
- *    sends at most what one segment holds again, and brokers know duplicates.
- * 3. Writes reach the kernel at once but are not synced: losing power may lose the last seconds, as would not
- *    measuring.
- * 4. A torn tail is cut off at start; a segment written before is never appended to.
+ * 1. Size and age are limited. The oldest segment is deleted first, and its reports count as dropped.
+ * 2. Records are read oldest first, and a segment is deleted once all its records are acknowledged. A restart
+ *    therefore resends at most one segment, and brokers discard the duplicates.
+ * 3. Writes are not fsynced, so a power failure can lose the last few seconds.
+ * 4. A torn tail is ignored at startup. Segments of an earlier process are never appended to.
  *
- * I/O is synchronous on purpose: a few kilobytes a second, and no state can change between a look and a
- * write.
+ * I/O is deliberately synchronous: it is a few kilobytes per second, and no state can change between a check
+ * and a write.
  */
 import {
   closeSync,
@@ -44,8 +43,8 @@ export interface DiskBufferOptions {
   readonly segmentBytes?: number;
 }
 
-/** Reports that were taken; `done` says that their outcome is known and they may be removed. */
-export interface Taken {
+/** Reports handed out for sending. Call `done` when their outcome is known, so that they can be deleted. */
+export interface BufferedBatch {
   readonly reports: readonly Report[];
   done(): void;
 }
@@ -61,28 +60,26 @@ interface Segment {
   readonly version: number;
   bytes: number;
   readonly entries: Entry[];
-  /** Schemas met while reading; records refer back to those before them. */
+  /** The schemas read so far. A record may refer to the schemas of earlier records. */
   readonly schemas: SchemaTable;
-  /** Hashes whose keys were written into this segment. */
+  /** The hashes of the schemas whose keys this segment contains. */
   readonly written: Set<string>;
 }
 
 const SEGMENT_BYTES = 256 * 1024;
-/** With the keys of schemas on top this stays far below a message's 4 MiB. */
+/** Keeps a batch, including its schema keys, well below the 4 MiB message limit. */
 const TAKE_BYTES_MAX = 1024 * 1024;
 const SUFFIX = '.segment';
 
 export class DiskBuffer {
   readonly #options: DiskBufferOptions;
-  /** Oldest first; the last one is written to, if it was opened by this process. */
+  /** Oldest first. The last segment is the active one, if this process created it. */
   readonly #segments: Segment[] = [];
   #active: Segment | undefined;
   #nextId = 1;
   #dropped = 0;
 
-  /**
-   * Opens what an earlier process left. @throws {Fault} `failed_precondition` for another version's files.
-   */
+  /** Recovers existing segments. @throws {Fault} `failed_precondition` for an unsupported format version. */
   constructor(options: DiskBufferOptions) {
     this.#options = options;
     mkdirSync(options.folder, { recursive: true });
@@ -100,17 +97,17 @@ export class DiskBuffer {
     return this.#segments.reduce((sum, segment) => sum + segment.bytes, 0);
   }
 
-  /** Reports whose outcome is not known. */
+  /** The number of unacknowledged reports. */
   get waiting(): number {
     return this.#segments.reduce((sum, segment) => sum + reportsLeft(segment), 0);
   }
 
-  /** Reports dropped for want of room or for age since start. */
+  /** The number of reports dropped since startup because of the size or age limit. */
   get dropped(): number {
     return this.#dropped;
   }
 
-  /** Writes what was measured at one instant. @throws the disk's own error; nothing is then half written. */
+  /** Appends the reports of one measurement. @throws the disk error; a partial record is never read back. */
   append(reports: readonly Report[]): void {
     const { clock, segmentBytes = SEGMENT_BYTES } = this.#options;
     if (this.#active === undefined || this.#active.bytes >= segmentBytes) this.#active = this.#openSegment();
@@ -120,7 +117,7 @@ export class DiskBuffer {
     try {
       writeAll(segment.fd, record, segment.bytes);
     } catch (error) {
-      this.#active = undefined; // The next write goes elsewhere; a torn tail is cut off when it is read.
+      this.#active = undefined; // The next write starts a new segment; recovery ignores the torn tail.
       throw error;
     }
     for (const { schema } of reports) segment.written.add(schema.hash);
@@ -129,8 +126,10 @@ export class DiskBuffer {
     this.#enforceBounds();
   }
 
-  /** The oldest waiting records, whole ones, up to about these bounds; undefined when none waits. */
-  take(reportsMax: number, bytesMax = TAKE_BYTES_MAX): Taken | undefined {
+  /**
+   * Returns the oldest waiting records up to the limits, but at least one, or undefined if none is waiting.
+   */
+  take(reportsMax: number, bytesMax = TAKE_BYTES_MAX): BufferedBatch | undefined {
     this.#enforceBounds();
     for (const segment of this.#segments) {
       const entries: Entry[] = [];
@@ -144,7 +143,7 @@ export class DiskBuffer {
         entries.push(entry);
       }
       if (entries.length === 0) continue;
-      // Before reading: a record that cannot be read is not tried for ever.
+      // Mark the records first, so that an unreadable record is not retried forever.
       for (const entry of entries) entry.state = 'taken';
       const reports = entries.flatMap((entry) => read(segment, entry.record));
       return { reports, done: () => this.#done(segment, entries) };
@@ -152,7 +151,7 @@ export class DiskBuffer {
     return undefined;
   }
 
-  /** Keeps on disk what waits, and nothing else. */
+  /** Closes the files, and deletes segments that are fully acknowledged. */
   close(): void {
     this.#active = undefined;
     for (const segment of this.#segments.slice()) {
@@ -185,7 +184,7 @@ export class DiskBuffer {
     return segment;
   }
 
-  /** Drops the oldest segments that are too much or too old, counting what was in them. */
+  /** Drops the oldest segments while the size or age limit is exceeded, and counts their reports. */
   #enforceBounds(): void {
     const { bytesMax, ageMaxMs, clock } = this.#options;
     for (let oldest = this.#segments[0]; oldest !== undefined; oldest = this.#segments[0]) {
@@ -200,7 +199,7 @@ export class DiskBuffer {
   #remove(segment: Segment): void {
     if (segment === this.#active) this.#active = undefined;
     const at = this.#segments.indexOf(segment);
-    if (at < 0) return; // Dropped while its records were under way.
+    if (at < 0) return; // The segment was dropped while its records were in flight.
     this.#segments.splice(at, 1);
     closeSync(segment.fd);
     unlinkSync(segment.path);
@@ -218,7 +217,8 @@ function reportsLeft(segment: Segment): number {
 function read(segment: Segment, record: SegmentRecord): Report[] {
   const payload = Buffer.allocUnsafe(record.length);
   const length = readSync(segment.fd, payload, 0, record.length, record.offset);
-  if (length !== record.length) throw new Fault('data_loss', `${segment.path} became shorter`);
+  if (length !== record.length)
+    throw new Fault('data_loss', `the buffer segment ${segment.path} was truncated`);
   if (segment.version === BATCH_VERSION) return decodeBatchPayload(payload, segment.schemas);
   return decodeBlock(payload, segment.schemas, LIMITS_CEILING);
 }

@@ -1,5 +1,5 @@
 /**
- * A buffer segment byte by byte. Pure: bytes in, records out.
+ * The binary format of a buffer segment. This module does no I/O.
  *
  * ```
  * file    magic "RWBUF" 0 0, version u8 = 2 (8 bytes), then records
@@ -10,7 +10,7 @@
  * first record of the segment that uses it. In version 1, which release 529322a wrote, the payload is
  * a protobuf `Batch`.
  *
- * 1. A record is whole or it is not there: the first bad length or checksum ends the segment (a torn write).
+ * 1. A record is atomic: the first bad length or checksum ends the segment (a torn write).
  * 2. Version 1 is read but never written. A segment of any other version is refused.
  *
  * Tested by disk-buffer.spec.ts.
@@ -25,14 +25,14 @@ const MAGIC = Buffer.from('RWBUF\0\0');
 export const SEGMENT_HEADER = Buffer.from([...MAGIC, SEGMENT_VERSION]);
 const RECORD_HEADER_BYTES = 20;
 const CHECKED_FROM = 8;
-/** A record holds what was measured at one instant; nothing honest comes near this. */
+/** Maximum size of a record. A record holds one measurement, so a larger length means corruption. */
 export const RECORD_BYTES_MAX = 16 * 1024 * 1024;
 
 export interface SegmentRecord {
   readonly timeMs: number;
   /** Number of reports in the payload. */
   readonly reports: number;
-  /** Where the payload lies in the file. */
+  /** The payload's offset in the file. */
   readonly offset: number;
   readonly length: number;
 }
@@ -47,7 +47,7 @@ export function encodeRecord(timeMs: number, reports: number, payload: Uint8Arra
   return record;
 }
 
-/** The record that {@link encodeRecord} made, as it lies at `at` in its file. */
+/** Parses the header of a record from {@link encodeRecord} that starts at file offset `at`. */
 export function placeRecord(record: Buffer, at: number): SegmentRecord {
   return {
     timeMs: record.readDoubleLE(8),
@@ -58,7 +58,7 @@ export function placeRecord(record: Buffer, at: number): SegmentRecord {
 }
 
 /**
- * The whole records of a segment and where they end; what lies behind `end` is torn.
+ * Returns the complete records of a segment and their end offset. Bytes after `end` are a torn write.
  * @throws {Fault} `failed_precondition` / `buffer_version` for another format.
  */
 export function scanSegment(

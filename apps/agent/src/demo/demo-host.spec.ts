@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { checkHostId, DEFAULT_LIMITS, isCounter, schemaOf, checkSchemaKeys } from '@ringwatch/metrics';
 import { DemoHost } from './demo-host.ts';
 
-describe('a made-up host', () => {
-  test('is the same host each time, and another number is another host', () => {
+describe('a synthetic host', () => {
+  test('is determined by its number', () => {
     const run = (number: number): unknown => {
       const host = new DemoHost(number);
       for (let i = 0; i < 50; i++) host.advance(1);
@@ -21,7 +21,7 @@ describe('a made-up host', () => {
     expect(() => checkSchemaKeys(keys, DEFAULT_LIMITS)).not.toThrow();
   });
 
-  test('has values as a kernel has them: whole counters, hundredths of seconds, sectors, KiB', () => {
+  test('has kernel granularity: integer counters, hundredths of seconds, sectors, KiB', () => {
     for (const number of [1, 2, 3, 17]) {
       const host = new DemoHost(number);
       for (let i = 0; i < 200; i++) {

@@ -1,10 +1,9 @@
 /**
- * One made-up host with the metrics that a real one has. Labelled `synthetic="true"`, so that it is not taken
- * for one. Pure.
+ * A synthetic host with realistic metrics, labelled `synthetic="true"` to distinguish it from real hosts.
  *
- * 1. Its counters only grow and its gauges stay in range, so that charts and alerts behave as with real ones.
- * 2. Values are as a kernel has them, so that they cost as much to store: CPU time in hundredths of a second,
- *    disk traffic in sectors, memory in KiB, other counts whole, the load with two digits.
+ * 1. Counters are monotonic and gauges stay in range, so charts and alerts behave as with real hosts.
+ * 2. Values have a kernel's granularity, so they compress like real data: CPU time in hundredths of a second,
+ *    disk traffic in sectors, memory in KiB, other counts as integers, and load with two decimals.
  */
 import { formatSeriesKey, type Labels } from '@ringwatch/metrics';
 import { RandomWalk, seededRandom } from './random-walk.ts';
@@ -16,7 +15,7 @@ const GIB = 1024 ** 3;
 const KIB = 1024;
 const SECTOR_BYTES = 512;
 const TICKS_PER_SECOND = 100;
-/** What a busy core is busy with; it idles for the rest. */
+/** The split of a core's busy time by mode. The remaining time is idle. */
 const BUSY_SHARES = [
   ['user', 0.7],
   ['system', 0.25],
@@ -32,7 +31,7 @@ export class DemoHost {
   readonly #disk: RandomWalk;
   readonly #memoryBytes: number;
   readonly #counters = new Map<string, number>();
-  /** What was not counted yet, being less than one: by what it is of. */
+  /** The fractional amounts carried over to the next step, by counter. */
   readonly #remainders = new Map<string, number>();
   #load = 0;
 
@@ -59,7 +58,7 @@ export class DemoHost {
     this.#disk = new RandomWalk(random, { min: 0, max: 2e8, home: 10 ** (3 + random.next() * 4), step: 1e5 });
   }
 
-  /** Lets `seconds` pass and returns the values by series key. */
+  /** Advances the host by `seconds` and returns its values by series key. */
   advance(seconds: number): ReadonlyMap<string, number> {
     const values = new Map<string, number>();
     let busy = 0;
@@ -81,7 +80,7 @@ export class DemoHost {
     return values;
   }
 
-  /** Shares the ticks that passed out to the modes, and returns how busy the core was. */
+  /** Distributes the elapsed ticks among the CPU modes, and returns the core's utilization. */
   #addCore(values: Map<string, number>, cpu: string, busy: number, seconds: number): number {
     let left = this.#whole(`ticks of ${cpu}`, seconds * TICKS_PER_SECOND, Number.POSITIVE_INFINITY);
     const add = (mode: string, ticks: number): void => {
@@ -95,7 +94,7 @@ export class DemoHost {
     return busy;
   }
 
-  /** Counts `bytes`, in whole units. */
+  /** Adds `bytes` to a counter, in multiples of `unit`. */
   #count(values: Map<string, number>, key: string, bytes: number, unit = 1): void {
     values.set(key, this.#add(key, this.#whole(key, bytes / unit, Number.POSITIVE_INFINITY)) * unit);
   }
@@ -106,7 +105,7 @@ export class DemoHost {
     return total;
   }
 
-  /** The whole part of `amount` and of what was left before, at most `max`; the rest is left for later. */
+  /** Returns the integer part of `amount` plus the carry, at most `max`, and carries the rest over. */
   #whole(of: string, amount: number, max: number): number {
     const due = (this.#remainders.get(of) ?? 0) + amount;
     const whole = Math.min(max, Math.floor(due + 1e-9));

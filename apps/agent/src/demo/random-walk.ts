@@ -1,7 +1,7 @@
-/** Plausible movement for made-up hosts: seeded, so that a demo looks the same each time. Pure. */
+/** Seeded random walks for synthetic hosts, so that a demo is reproducible. */
 import type { Random } from '@ringwatch/kernel';
 
-/** A generator from a 32-bit seed (mulberry32, T. Ettinger). For show, not for secrets. */
+/** A generator with a 32-bit seed (mulberry32, T. Ettinger). It is not cryptographically secure. */
 export function seededRandom(seed: number): Random {
   let state = seed >>> 0;
   return {
@@ -17,13 +17,13 @@ export function seededRandom(seed: number): Random {
 export interface WalkRange {
   readonly min: number;
   readonly max: number;
-  /** Where it drifts back to. */
+  /** The mean to which the value reverts. */
   readonly home: number;
-  /** Largest step a second. */
+  /** The maximum change per second, apart from occasional jumps. */
   readonly step: number;
 }
 
-/** A value that wanders, is drawn home, and now and then jumps, as load does. */
+/** A mean-reverting random walk with occasional jumps, which resembles load. */
 export class RandomWalk {
   readonly #random: Random;
   readonly #range: WalkRange;
@@ -39,7 +39,7 @@ export class RandomWalk {
     return this.#value;
   }
 
-  /** Moves on by `seconds` and returns the new value. */
+  /** Advances the walk by `seconds` and returns the new value. */
   advance(seconds: number): number {
     const { min, max, home, step } = this.#range;
     const jump = this.#random.next() < 0.004 * seconds ? 20 : 1;

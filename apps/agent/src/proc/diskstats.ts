@@ -1,8 +1,8 @@
-/** `/proc/diskstats` (kernel's iostats.rst): the disks whose traffic is in no other's already. */
+/** Parses `/proc/diskstats` (the kernel's iostats.rst), skipping devices whose traffic another one counts. */
 import { countedByName, type CountedDevices } from '../sys/block-devices.ts';
 import { fieldsOf, type Samples } from './samples.ts';
 
-/** The kernel counts sectors of 512 bytes whatever the disk's own are. */
+/** The kernel counts 512-byte sectors, regardless of the disk's sector size. */
 const SECTOR_BYTES = 512;
 
 export function addDiskstats(text: string, samples: Samples, counted: CountedDevices = countedByName): void {

@@ -1,11 +1,11 @@
 /**
- * `/proc/meminfo` (proc_meminfo(5)): memory and swap in bytes.
+ * Parses `/proc/meminfo` (proc_meminfo(5)) into memory and swap sizes in bytes.
  *
- * Kernels before 3.14 do not say what is available, and some containers say more than there is. It is then
- * estimated from what is free or can be made so, and `memory_available_estimated` says that it was.
+ * Kernels before 3.14 omit `MemAvailable`, and some containers report more than the total. Available memory
+ * is then estimated from free and reclaimable memory, and `memory_available_estimated` is set.
  *
- * No part is more than its whole: what is, such as the 18446744073709551612 kB of a counter that fell below
- * zero, is left out; and free swap, which some containers say is more than there is, counts as all of it.
+ * A value above the total, such as the 18446744073709551612 kB of an underflowed counter, is omitted. Free
+ * swap above the swap total, which some containers report, is clamped to the total.
  */
 import { fieldsOf, type Samples } from './samples.ts';
 
@@ -39,7 +39,7 @@ export function addMeminfo(text: string, samples: Samples): void {
   samples.add('memory_available_estimated', 1);
 }
 
-/** What is free, or can be had by dropping caches. Shared memory counts as cached, but cannot be dropped. */
+/** Returns free plus reclaimable memory. Shared memory counts as cached, but cannot be reclaimed. */
 function estimateOf(bytes: ReadonlyMap<string, number>): number {
   const of = (label: string): number => bytes.get(label) ?? 0;
   const cached = Math.max(0, of('Cached:') + of('SReclaimable:') - of('Shmem:'));

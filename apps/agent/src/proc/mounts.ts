@@ -1,11 +1,10 @@
 /**
- * `/proc/mounts`, in the order in which things were mounted: the file systems whose space is measured.
+ * Parses `/proc/mounts`, which is in mount order, and selects the file systems whose space is measured.
  *
- * 1. Of several mounts on one path only the last is seen, and none below a path that was mounted over; asking
- *    for the others would tell the topmost one's numbers under their names.
- * 2. Each device once, by its first mount point (bind mounts repeat the numbers).
- * 3. File systems that another machine or process serves are left out unless wanted, and so is what is
- *    reached through them: each may never answer.
+ * 1. Mounts hidden by a later mount on the same or a parent path are skipped, because statfs would return the
+ *    top mount's numbers for them.
+ * 2. Each device is measured once, at its first mount point, because bind mounts repeat the numbers.
+ * 3. Network and FUSE file systems, and mounts below them, are skipped by default, because they can hang.
  *
  * Tested by parsers.spec.ts.
  */
@@ -37,11 +36,11 @@ export interface Mount {
   readonly device: string;
   readonly mountpoint: string;
   readonly fstype: string;
-  /** Another machine or process serves it, or what it is reached through. */
+  /** True for a network or FUSE file system, or a mount below one. */
   readonly served: boolean;
 }
 
-/** What statfs(2) tells, as Node names it. */
+/** The result of statfs(2), with Node's field names. */
 export interface Space {
   readonly bsize: number;
   readonly blocks: number;
@@ -49,7 +48,7 @@ export interface Space {
   readonly bavail: number;
 }
 
-/** @param withServed whether file systems that others serve are wanted too. */
+/** @param withServed whether to include network and FUSE file systems. */
 export function parseMounts(text: string, withServed = false): readonly Mount[] {
   const visible = visibleMounts(text);
   const byDevice = new Map<string, Mount>();
@@ -67,7 +66,7 @@ function visibleMounts(text: string): ReadonlyMap<string, Omit<Mount, 'served'>>
   const visible = new Map<string, Omit<Mount, 'served'>>();
   for (const [device = '', path = '', fstype = ''] of fieldsOf(text)) {
     const mountpoint = unescapeOctal(path);
-    // The root comes late in the list of a system that changed its root, and hides nothing.
+    // After a pivot_root the root appears late in the list, but hides nothing.
     if (mountpoint !== '/' && visible.size > 0)
       for (const other of visible.keys()) if (other.startsWith(`${mountpoint}/`)) visible.delete(other);
     visible.delete(mountpoint);
@@ -76,7 +75,7 @@ function visibleMounts(text: string): ReadonlyMap<string, Omit<Mount, 'served'>>
   return visible;
 }
 
-/** `/a` and `/a/b` for `/a/b/c`. The root is left out: if that does not answer, nothing does. */
+/** Returns `/a` and `/a/b` for `/a/b/c`. The root is omitted: if it hangs, everything does. */
 function parentsOf(path: string): string[] {
   const parents: string[] = [];
   for (let at = path.indexOf('/', 1); at > 0; at = path.indexOf('/', at + 1)) parents.push(path.slice(0, at));
@@ -90,14 +89,14 @@ export function addSpace(
 ): void {
   const labels = { mountpoint, fstype };
   const { blocks, bfree, bavail, bsize } = space;
-  // What is over-committed has less than nothing left, which an unsigned number tells as very much.
+  // An over-committed file system has negative free space, which appears as a huge unsigned number.
   const within = (part: number): number => (part > blocks || part < 0 ? 0 : part);
   samples.add('filesystem_size_bytes', blocks * bsize, labels);
   samples.add('filesystem_free_bytes', within(bfree) * bsize, labels);
   samples.add('filesystem_available_bytes', within(bavail) * bsize, labels);
 }
 
-/** Blanks and backslashes in paths are written as three octal digits. */
+/** Decodes the three-digit octal escapes that the kernel uses for whitespace and backslashes in paths. */
 function unescapeOctal(path: string): string {
   return path.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)));
 }

@@ -1,5 +1,5 @@
 /**
- * `/proc/net/dev`: traffic per interface, loopback included. A name may touch its first number: `eth0:123`.
+ * Parses `/proc/net/dev`: traffic per interface. The first number may follow the colon directly: `eth0:123`.
  */
 import { reportedByName, type ReportedInterfaces } from '../sys/net-interfaces.ts';
 import type { Samples } from './samples.ts';
@@ -28,7 +28,7 @@ export function addNetDev(
   for (const { device, counts } of lines) {
     if (!wanted.has(device)) continue;
     const fields = counts.trim().split(/\s+/).map(Number);
-    // An interface that never carried anything tells nothing and costs eight series.
+    // An interface that has never carried traffic would add eight useless series.
     if (fields[0] === 0 && fields[8] === 0) continue;
     for (const [column, name] of COLUMNS) samples.add(name, fields[column] ?? Number.NaN, { device });
   }

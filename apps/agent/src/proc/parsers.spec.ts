@@ -56,7 +56,7 @@ test('diskstats: whole disks without partitions and virtual devices', () => {
   });
 });
 
-test('net/dev: also where a name touches its number', () => {
+test('net/dev: also without a space after the name', () => {
   const values = parsed(addNetDev, fixture('net-dev'));
   expect(values).toMatchObject({
     'network_receive_bytes_total{device="eth0"}': 1_234_567_890,
@@ -83,14 +83,14 @@ describe('mounts', () => {
   const of = (...lines: string[]): string[] =>
     parseMounts(lines.map((line) => `${line} rw 0 0`).join('\n')).map(({ mountpoint }) => mountpoint);
 
-  test('of several on one path only the topmost is seen', () => {
+  test('of several mounts on one path, only the topmost is measured', () => {
     expect(of('/dev/sda1 /data xfs', 'tmpfs /data tmpfs')).toEqual([]);
     expect(of('/dev/sda1 /data xfs', 'nas:/x /data nfs4')).toEqual([]);
     expect(of('tmpfs /data tmpfs', '/dev/sda1 /data xfs')).toEqual(['/data']);
     expect(of('systemd-1 /boot autofs', '/dev/sda1 /boot vfat')).toEqual(['/boot']);
   });
 
-  test('below a path that was mounted over none is seen', () => {
+  test('mounts below an overmounted path are skipped', () => {
     expect(of('/dev/sda1 /a xfs', '/dev/sdb1 /a/b ext4', 'tmpfs /a tmpfs')).toEqual([]);
     expect(of('/dev/sda1 /a xfs', 'tmpfs /a tmpfs', '/dev/sdb1 /a/b ext4')).toEqual(['/a/b']);
     expect(of('/dev/sda1 /ab xfs', 'tmpfs /a tmpfs')).toEqual(['/ab']);
@@ -100,11 +100,11 @@ describe('mounts', () => {
     expect(of('/dev/sda1 /boot ext4', 'rootfs / rootfs', '/dev/sda2 / xfs')).toEqual(['/boot', '/']);
   });
 
-  test('a device that was mounted over has its numbers where it still is seen', () => {
+  test('an overmounted device is measured where it is still visible', () => {
     expect(of('/dev/sda1 /a xfs', '/dev/sda1 /b xfs', 'tmpfs /a tmpfs')).toEqual(['/b']);
   });
 
-  test('what others serve, or what lies beyond it, is measured only when it is wanted', () => {
+  test('network file systems and mounts below them are measured only on request', () => {
     const lines = 'nas:/x /nas nfs4 rw 0 0\n/dev/sdb1 /nas/inner ext4 rw 0 0\nx /f fuse.sshfs rw 0 0';
     expect(parseMounts(lines)).toEqual([]);
     expect(parseMounts(lines, true).map(({ mountpoint }) => mountpoint)).toEqual([
@@ -119,7 +119,7 @@ describe('mounts', () => {
   });
 });
 
-describe('memory that a kernel does not say is available is estimated, and marked so', () => {
+describe('available memory is estimated and flagged when the kernel omits it', () => {
   const lines = (...entries: [string, number][]): string =>
     entries.map(([name, kib]) => `${name}: ${kib} kB`).join('\n');
 
@@ -145,7 +145,7 @@ describe('memory that a kernel does not say is available is estimated, and marke
     },
   );
 
-  test('and never more than there is, nor below zero', () => {
+  test('the estimate is between zero and the total', () => {
     const much = parsed(addMeminfo, lines(['MemTotal', 100], ['MemFree', 90], ['Cached', 90]));
     expect(much['memory_available_bytes']).toBe(100 * 1_024);
     const shared = parsed(
@@ -159,11 +159,11 @@ describe('memory that a kernel does not say is available is estimated, and marke
   });
 });
 
-describe('no part of memory is more than its whole', () => {
+describe('no memory value exceeds its total', () => {
   const BELOW_ZERO = '18446744073709551612';
   const of = (text: string): Record<string, number> => parsed(addMeminfo, text.replaceAll(/$/gm, ' kB'));
 
-  test('a counter that fell below zero is left out, of the estimate as well', () => {
+  test('an underflowed counter is omitted, also from the estimate', () => {
     const values = of(`MemTotal: 1000\nMemFree: 100\nCached: ${BELOW_ZERO}\nBuffers: 10`);
     expect(values['memory_available_bytes']).toBe(110 * 1_024);
     expect(values['memory_cached_bytes']).toBeUndefined();
@@ -185,7 +185,7 @@ test.each([
   { title: 'over-committed, as unsigned', space: { bfree: 10, bavail: 2 ** 64 - 100 }, told: [10, 0] },
   { title: 'over-committed, as signed', space: { bfree: -1, bavail: -5 }, told: [0, 0] },
   { title: 'full', space: { bfree: 0, bavail: 0 }, told: [0, 0] },
-])('space that is $title is never more than the file system has, nor below zero', ({ space, told }) => {
+])('space that is $title stays between zero and the file system size', ({ space, told }) => {
   const samples = new Samples();
   addSpace({ device: 'd', mountpoint: '/', fstype: 'ext4' }, { bsize: 1, blocks: 100, ...space }, samples);
   expect([...samples.values.values()]).toEqual([100, ...told]);
@@ -200,7 +200,7 @@ test('loadavg and uptime', () => {
   expect(parsed(addUptime, '3004.20 4446.00\n')).toEqual({ uptime_seconds: 3_004.2 });
 });
 
-describe('what a kernel words differently is left out, never guessed', () => {
+describe('an unrecognized format is skipped, never guessed', () => {
   test.each([
     { title: 'stat', add: addStat },
     { title: 'meminfo', add: addMeminfo },

@@ -1,23 +1,20 @@
 /**
- * What a parser of `/proc` adds to: series keys with their values. Parsers are pure, text to samples; a line
- * or a field that an older or newer kernel words differently is left out, never guessed.
+ * The values that the `/proc` parsers collect, by series key. Parsers are pure functions of the file's text,
+ * and skip any line or field whose format they do not recognize.
  */
 import { formatSeriesKey, type Labels } from '@ringwatch/metrics';
 
 export class Samples {
   readonly values = new Map<string, number>();
 
-  /** Adds one value unless it is not a number. Counters end in `_total`. */
+  /** Adds a value if it is finite. Counter names end in `_total`. */
   add(name: string, value: number, labels?: Labels): void {
     if (Number.isFinite(value))
       this.values.set(labels === undefined ? name : formatSeriesKey(name, labels), value);
   }
 }
 
-/**
- * The lines of `text` as fields separated by blanks; empty lines left out. Only ASCII's blanks separate: a
- * path may hold others.
- */
+/** Splits non-empty lines into fields at ASCII whitespace only, because a path may contain other spaces. */
 export function fieldsOf(text: string): string[][] {
   return text
     .split('\n')

@@ -3,18 +3,18 @@ import { FakeClock, MemoryLogger, settle } from '@ringwatch/kernel/fake';
 import type { Mount, Space } from '../proc/mounts.ts';
 import {
   ANSWER_MAX_MS,
-  APART_EVERY_MS,
+  SUBPROCESS_INTERVAL_MS,
   PROCESSES_MAX,
   SpaceMeter,
   THREADS_MAX,
-  type Question,
+  type SpaceQuery,
 } from './space-meter.ts';
 
 const SPACE: Space = { bsize: 1, blocks: 10, bfree: 5, bavail: 4 };
 const mountsOf = (...paths: string[]): Mount[] =>
   paths.map((path) => ({ device: path, mountpoint: path, fstype: 'ext4', served: false }));
 
-/** File systems of which some are stuck until freed, some take their time, and some refuse. */
+/** Fake file systems that hang until released, respond slowly, or fail. */
 class World {
   readonly clock = new FakeClock();
   readonly logger = new MemoryLogger();
@@ -22,15 +22,15 @@ class World {
   readonly slowMs = new Map<string, number>();
   readonly refusing = new Set<string>();
   readonly onThread: string[] = [];
-  readonly apart: string[] = [];
+  readonly inSubprocess: string[] = [];
   readonly stopped: string[] = [];
   readonly #held: { path: string; free: () => void }[] = [];
   readonly meter = new SpaceMeter({
     clock: this.clock,
     logger: this.logger,
     onThread: (path) => this.#answer(path, this.onThread),
-    apart: (path): Question => ({
-      answer: this.#answer(path, this.apart),
+    inSubprocess: (path): SpaceQuery => ({
+      answer: this.#answer(path, this.inSubprocess),
       stop: () => void this.stopped.push(path),
     }),
   });
@@ -50,7 +50,7 @@ class World {
     await settle();
   }
 
-  /** The paths that were measured, a second later than the last. */
+  /** Returns the paths measured one second after the previous measurement. */
   async measure(mounts: readonly Mount[]): Promise<string[]> {
     await this.clock.advance(1_000);
     const measuring = this.meter.measure(mounts);
@@ -65,34 +65,34 @@ class World {
 }
 
 describe('a file system that', () => {
-  test('refuses costs itself only, each time, and is told once', async () => {
+  test('fails does not affect the others, and is logged once', async () => {
     const world = new World();
     const paths = Array.from({ length: 9 }, (_, i) => `/m${i}`);
     world.refusing.add('/m3');
     for (let i = 0; i < 300; i++)
       expect(await world.measure(mountsOf(...paths))).toEqual(paths.filter((path) => path !== '/m3'));
     expect(world.logger.lines).toHaveLength(1);
-    expect(world.meter.troubles()).toEqual(['/m3: EACCES']);
+    expect(world.meter.problems()).toEqual(['/m3: EACCES']);
     world.refusing.clear();
     expect(await world.measure(mountsOf(...paths))).toEqual(paths);
-    expect(world.meter.troubles()).toEqual([]);
+    expect(world.meter.problems()).toEqual([]);
   });
 
-  test('does not answer is skipped, not asked again, told once, and measured when it is back', async () => {
+  test('hangs is skipped, not queried again, logged once, and measured when it recovers', async () => {
     const world = new World();
     world.stuck.add('/b');
     const mounts = mountsOf('/a', '/b', '/c');
     for (let i = 0; i < 20; i++) expect(await world.measure(mounts)).toEqual(['/a', '/c']);
     expect(world.onThread.filter((path) => path === '/b')).toHaveLength(1);
-    expect(world.meter.troubles()).toEqual(['/b does not answer']);
+    expect(world.meter.problems()).toEqual(['/b does not answer']);
     expect(world.meter.stuck).toBe(true);
     expect(world.logger.lines).toHaveLength(1);
     await world.free('/b');
     expect(await world.measure(mounts)).toEqual(['/a', '/b', '/c']);
-    expect([world.meter.troubles(), world.meter.stuck, world.logger.lines.length]).toEqual([[], false, 2]);
+    expect([world.meter.problems(), world.meter.stuck, world.logger.lines.length]).toEqual([[], false, 2]);
   });
 
-  test('was unmounted while it did not answer is still not asked again', async () => {
+  test('was unmounted while hung is still not queried again', async () => {
     const world = new World();
     world.stuck.add('/a');
     await world.measure(mountsOf('/a', '/b'));
@@ -102,7 +102,7 @@ describe('a file system that', () => {
   });
 });
 
-test('what others serve is asked by processes, so that none of it keeps the agent from ending', async () => {
+test('network file systems are queried by subprocesses, so they cannot block the exit', async () => {
   const world = new World();
   world.stuck.add('/dead');
   const served = mountsOf('/dead', '/nas').map((mount) => ({ ...mount, served: true }));
@@ -110,8 +110,8 @@ test('what others serve is asked by processes, so that none of it keeps the agen
   await world.measure(mounts);
   for (let i = 0; i < 30; i++) expect(await world.measure(mounts)).toEqual(['/nas', '/']);
   expect(new Set(world.onThread)).toEqual(new Set(['/']));
-  expect(world.apart.filter((path) => path === '/dead')).toHaveLength(1);
-  expect([world.meter.stuck, world.meter.troubles()]).toEqual([false, ['/dead does not answer']]);
+  expect(world.inSubprocess.filter((path) => path === '/dead')).toHaveLength(1);
+  expect([world.meter.stuck, world.meter.problems()]).toEqual([false, ['/dead does not answer']]);
 });
 
 test.each([
@@ -126,9 +126,11 @@ test.each([
   for (let i = 0; i < 30; i++) expect(await world.measure(mounts)).toEqual(['/a', '/b', '/c']);
   const stuckOnThreads = world.onThread.filter((path) => path.startsWith('/s'));
   expect(stuckOnThreads).toHaveLength(THREADS_MAX);
-  expect(world.apart.filter((path) => path.startsWith('/s'))).toHaveLength(5 - THREADS_MAX);
-  expect(world.apart.filter((path) => path === '/a').length).toBeLessThanOrEqual(40_000 / APART_EVERY_MS);
-  expect(world.meter.troubles()).toHaveLength(5);
+  expect(world.inSubprocess.filter((path) => path.startsWith('/s'))).toHaveLength(5 - THREADS_MAX);
+  expect(world.inSubprocess.filter((path) => path === '/a').length).toBeLessThanOrEqual(
+    40_000 / SUBPROCESS_INTERVAL_MS,
+  );
+  expect(world.meter.problems()).toHaveLength(5);
   for (const path of order) await world.free(path);
   expect((await world.measure(mounts)).toSorted()).toEqual(order.toSorted());
 });
@@ -145,27 +147,27 @@ test.each([100, 150, 400, 3_000])(
     for (let i = 0; i < 60; i++)
       expect(await world.measure(mounts)).toEqual(mounts.map(({ mountpoint }) => mountpoint));
     expect(world.logger.lines).toHaveLength(lines);
-    expect(world.meter.troubles()).toEqual([]);
+    expect(world.meter.problems()).toEqual([]);
   },
 );
 
-test('however many are stuck, threads and processes are bounded, and what is not asked is told', async () => {
+test('hung mounts use bounded threads and subprocesses, and skipped mounts are reported', async () => {
   const world = new World();
   const stuck = Array.from({ length: 40 }, (_, i) => `/s${i}`);
   for (const path of stuck) world.stuck.add(path);
   for (let i = 0; i < 10; i++) expect(await world.measure(mountsOf(...stuck))).toEqual([]);
-  expect([world.onThread.length, world.apart.length]).toEqual([THREADS_MAX, PROCESSES_MAX]);
-  expect(world.meter.troubles().at(-1)).toBe(
-    `${40 - THREADS_MAX - PROCESSES_MAX} file systems are not asked until others answer`,
+  expect([world.onThread.length, world.inSubprocess.length]).toEqual([THREADS_MAX, PROCESSES_MAX]);
+  expect(world.meter.problems().at(-1)).toBe(
+    `${40 - THREADS_MAX - PROCESSES_MAX} file systems are skipped until hung queries return`,
   );
   world.meter.close();
   expect(world.stopped).toHaveLength(PROCESSES_MAX);
 });
 
-test('one that refuses a process is not asked by another each second', async () => {
+test('a mount whose subprocess fails is not retried every second', async () => {
   const world = new World();
   for (const path of ['/s1', '/s2']) world.stuck.add(path);
   world.refusing.add('/r');
   for (let i = 0; i < 31; i++) await world.measure(mountsOf('/s1', '/s2', '/r'));
-  expect(world.apart.length).toBeLessThanOrEqual(4);
+  expect(world.inSubprocess.length).toBeLessThanOrEqual(4);
 });

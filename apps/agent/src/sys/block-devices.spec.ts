@@ -8,7 +8,7 @@ let sys: string;
 beforeEach(() => void (sys = mkdtempSync(join(tmpdir(), 'ringwatch-sys-'))));
 afterEach(() => rmSync(sys, { recursive: true }));
 
-/** Makes `/sys/block` hold these devices, each with its slaves; a name is virtual when it is in `virtual`. */
+/** Creates a `/sys/block` with these devices and their slaves. Names in `virtual` are virtual devices. */
 function place(devices: Readonly<Record<string, readonly string[]>>, virtual: readonly string[] = []): void {
   mkdirSync(join(sys, 'block'), { recursive: true });
   for (const [device, slaves] of Object.entries(devices)) {
@@ -21,8 +21,8 @@ function place(devices: Readonly<Record<string, readonly string[]>>, virtual: re
 
 const counted = (...names: string[]): string[] => [...countedDevices(sys)(names)];
 
-describe('counted are', () => {
-  test('disks, whatever they are called, and no partitions', () => {
+describe('the counted devices include', () => {
+  test('disks with any name, but no partitions', () => {
     place({ xvda1: [], dasda: [], 'cciss!c0d0': [], nvme0n1: [], sda: [], mmcblk0: [] });
     const disks = ['xvda1', 'dasda', 'cciss!c0d0', 'nvme0n1', 'sda', 'mmcblk0'];
     const partitions = ['dasda1', 'cciss!c0d0p1', 'nvme0n1p1', 'sda15', 'mmcblk0p2'];
@@ -30,7 +30,7 @@ describe('counted are', () => {
     expect(counted('cciss/c0d0', 'cciss/c0d0p1')).toEqual(['cciss/c0d0']);
   });
 
-  test('each layer once: md and dm pass on to their disks what they are asked', () => {
+  test('each layer once, because md and dm forward I/O to their disks', () => {
     place(
       { sda: [], sdb: [], md0: ['sda1', 'sdb1'], 'dm-0': ['md0'], 'dm-1': ['sda', 'sdb'], bcache0: ['sda'] },
       ['md0', 'dm-0', 'dm-1'],
@@ -41,7 +41,7 @@ describe('counted are', () => {
     ]);
   });
 
-  test('no files, pools or memory that look like disks, but what lies on another machine', () => {
+  test('remote disks, but no devices backed by files, pools or memory', () => {
     const virtual = ['loop0', 'zram0', 'zd0', 'drbd1', 'dm-7', 'nbd0', 'ram0'];
     place({ sda: [], ...Object.fromEntries(virtual.map((name) => [name, []])) }, virtual);
     expect(counted('sda', ...virtual, 'loop0p1', 'nbd0p1')).toEqual(['sda', 'nbd0']);
@@ -53,7 +53,7 @@ describe('counted are', () => {
     expect(counted('nvme0n1', 'nvme0n1p1', 'nvme0c0n1', 'nvme0c1n1')).toEqual(['nvme0n1']);
   });
 
-  test('those that are plugged in later, too', () => {
+  test('devices that are plugged in later', () => {
     place({ sda: [] });
     const devices = countedDevices(sys);
     expect([...devices(['sda', 'sda1'])]).toEqual(['sda']);
@@ -62,7 +62,7 @@ describe('counted are', () => {
   });
 });
 
-test('without sysfs a partition is what has its disk beside it', () => {
+test('no partition of a listed disk, even without sysfs', () => {
   const names = [
     'xvda1',
     'sda',

@@ -1,49 +1,48 @@
 /**
- * Which block devices carry traffic that is counted nowhere else, by `/sys/block`: a sum over them takes each
- * layer once.
+ * Uses `/sys/block` to select the block devices whose traffic no other device counts, so that a sum over them
+ * counts each I/O once.
  *
- * 1. `/sys/block` holds whole devices; what is not there is a partition. Xen has disks that are called
- *    `xvda1`, so names tell nothing of that.
- * 2. A device with `slaves` (md, dm, bcache) passes on to them what it is asked, and is left out. So is a
- *    virtual one (loop, zram, zvol, drbd): a file, a pool or memory is behind it. nbd alone has its disk on
- *    another machine.
- * 3. Without `/sys/block` a partition is what has its disk beside it in the list.
+ * 1. `/sys/block` lists whole devices, and any other name is a partition. Names are unreliable: Xen has whole
+ *    disks called `xvda1`.
+ * 2. A device with `slaves` (md, dm, bcache) forwards its I/O and is skipped. So is a virtual device (loop,
+ *    zram, zvol, drbd), which is backed by a file, a pool or memory. nbd is kept, because its disk is remote.
+ * 3. Without `/sys/block`, a name is a partition if its disk is also in the list.
  */
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import { remembering } from './remembering.ts';
+import { cacheSelection } from './cache-selection.ts';
 
-/** Those of these devices that count. */
+/** Selects the devices to count from a list of names. */
 export type CountedDevices = (names: readonly string[]) => ReadonlySet<string>;
 
-/** Drivers' names of what is memory, or a medium to be changed. */
+/** The names of memory-backed devices and removable media. */
 const NO_DISK = /^(loop|ram|zram|fd|sr)\d+(p\d+)?$/;
 const STACKED = /^(md[\d_]|dm-\d|drbd\d|zd\d|bcache\d|nvme\d+c\d)/;
 
 /** @param sys where sysfs is mounted. */
 export function countedDevices(sys: string): CountedDevices {
-  return remembering((names) => {
+  return cacheSelection((names) => {
     const block = `${sys}/block`;
     if (!existsSync(block)) return countedByName(names);
     return new Set(names.filter((name) => isCounted(`${block}/${name.replaceAll('/', '!')}`, name)));
   });
 }
 
-/** The same by names alone. */
+/** Selects devices by name alone, for systems without sysfs. */
 export function countedByName(names: readonly string[]): ReadonlySet<string> {
-  const beside = new Set(names);
+  const listed = new Set(names);
   return new Set(
-    names.filter((name) => !NO_DISK.test(name) && !STACKED.test(name) && !hasItsDiskIn(beside, name)),
+    names.filter((name) => !NO_DISK.test(name) && !STACKED.test(name) && !hasItsDiskIn(listed, name)),
   );
 }
 
 function isCounted(folder: string, name: string): boolean {
   if (NO_DISK.test(name) || !existsSync(folder)) return false;
   if (entriesOf(`${folder}/slaves`).length > 0) return false;
-  if (textOf(`${folder}/hidden`) === '1') return false; // One path of several to an NVMe disk.
+  if (textOf(`${folder}/hidden`) === '1') return false; // One of several paths to an NVMe disk.
   return name.startsWith('nbd') || !isVirtual(folder);
 }
 
-/** `sda1` beside `sda`; a disk whose own name ends in a digit has a `p` between: `nvme0n1p1`. */
+/** Whether the partition's disk is listed: `sda` for `sda1`, or `nvme0n1` for `nvme0n1p1`. */
 function hasItsDiskIn(names: ReadonlySet<string>, name: string): boolean {
   const disk = name.replace(/\d+$/, '');
   if (disk === name) return false;

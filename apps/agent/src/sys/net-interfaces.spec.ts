@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { reportedInterfaces } from './net-interfaces.ts';
-import { ANSWERS_MAX } from './remembering.ts';
+import { CACHE_USES_MAX } from './cache-selection.ts';
 
 let sys: string;
 beforeEach(() => void (sys = mkdtempSync(join(tmpdir(), 'ringwatch-net-'))));
 afterEach(() => rmSync(sys, { recursive: true }));
 
-/** Makes `/sys/class/net` hold these interfaces, each with its entries. */
+/** Creates a `/sys/class/net` with these interfaces and their entries. */
 function place(interfaces: Readonly<Record<string, readonly string[]>>): string[] {
   for (const [name, entries] of Object.entries(interfaces))
     for (const entry of ['', ...entries]) mkdirSync(join(sys, 'class/net', name, entry), { recursive: true });
@@ -20,8 +20,8 @@ const reported = (names: readonly string[], further: readonly string[] = []): st
   ...reportedInterfaces(sys, further)(names),
 ];
 
-describe('reported are', () => {
-  test('interfaces with a device and loopback, whatever they are called', () => {
+describe('the reported interfaces include', () => {
+  test('loopback and interfaces with a device, with any name', () => {
     const names = place({
       lo: [],
       eth0: ['device'],
@@ -36,24 +36,24 @@ describe('reported are', () => {
     expect(reported(names)).toEqual(['lo', 'eth0', 'veth-of-acme', 'wlp2s0']);
   });
 
-  test('others that are asked for by name', () => {
+  test('other interfaces that are requested by name', () => {
     const names = place({ lo: [], eth0: ['device'], wg0: [], wg1: [], bond0: [], bond01: [] });
     expect(reported(names, ['wg*', 'bond0'])).toEqual(['lo', 'eth0', 'wg0', 'wg1', 'bond0']);
     expect(reported(names, ['*'])).toEqual(names);
   });
 
-  test('a virtual function only in its master', () => {
+  test('the master of a virtual function, but not the function itself', () => {
     const names = place({ eth0: ['device'], enP1s1: ['device', 'master/device'] });
     expect(reported(names)).toEqual(['eth0']);
     expect(reported(place({ eth1: ['device', 'master'], bond0: [] }))).toEqual(['eth1']);
   });
 
-  test('inside a container its own, though no device is behind it, but not those of containers in it', () => {
+  test("a container's own interfaces, but not those of nested containers", () => {
     const names = place({ lo: [], eth0: [], veth77: ['master'], 'br-0': ['bridge'], tap3: ['tun_flags'] });
     expect(reported(names)).toEqual(['lo', 'eth0']);
   });
 
-  test('inside a container no VLAN or tunnel over what is reported, and a bond without its ports', () => {
+  test('in a container, a bond but not its ports, and no VLAN or tunnel over a reported interface', () => {
     const names = place({
       lo: [],
       eth0: [],
@@ -67,12 +67,12 @@ describe('reported are', () => {
     expect(reported(names)).toEqual(['lo', 'eth0', 'bond0']);
   });
 
-  test('no longer one that gets its master after it was first seen', () => {
+  test('no interface that has acquired a master since it was first seen', () => {
     const names = place({ eth0: ['device'], enP1s1: ['device'] });
     const interfaces = reportedInterfaces(sys);
     expect(interfaces(names).has('enP1s1')).toBe(true);
     place({ enP1s1: ['master/device'] });
-    for (let i = 0; i < ANSWERS_MAX; i++) interfaces(names);
+    for (let i = 0; i < CACHE_USES_MAX; i++) interfaces(names);
     expect(interfaces(names).has('enP1s1')).toBe(false);
   });
 
@@ -86,7 +86,7 @@ describe('reported are', () => {
     expect(new Set(sets)).toEqual(new Set(['lo,eth0']));
   });
 
-  test('without sysfs, what container engines do not name', () => {
+  test('without sysfs, all names that container engines do not use', () => {
     expect(reported(['lo', 'eth0', 'vethab', 'docker0', 'br-77', 'cali1', 'wg0'])).toEqual([
       'lo',
       'eth0',

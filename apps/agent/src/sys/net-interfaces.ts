@@ -1,36 +1,35 @@
 /**
- * Which network interfaces are reported, by `/sys/class/net`. Each container brings an interface and takes it
- * away again; if it brought its series too, the names of one machine would fill a broker's table.
+ * Uses `/sys/class/net` to select the network interfaces to report. Containers add and remove interfaces all
+ * the time, and reporting those would fill the brokers' schema tables.
  *
- * 1. Reported are those with a device behind them, and loopback. What passes a bridge, a bond, a tunnel or a
- *    container's veth passes one of them, or stays on this machine; so a sum takes each layer once.
- * 2. An interface whose master has a device itself (a virtual function under Hyper-V's netvsc) is counted in
- *    its master.
- * 3. Where no interface has a device, as inside a container, those are reported that are no bridge, no port
- *    of one, no tap, no WireGuard, and on top of no other that is reported (a VLAN).
- * 4. Without `/sys/class/net` the names that container engines give are left out.
- * 5. Others are reported when asked for by name.
+ * 1. Loopback and interfaces with a device are reported. Traffic through a bridge, bond, tunnel or veth also
+ *    passes one of them or stays on this machine, so a sum counts it once.
+ * 2. An interface whose master has a device (a virtual function under Hyper-V's netvsc) counts in its master.
+ * 3. If no interface has a device, as in a container, all are reported except bridges, ports, taps,
+ *    WireGuard, and interfaces on top of a reported one (VLANs).
+ * 4. Without `/sys/class/net`, the names that container engines use are skipped.
+ * 5. Interfaces requested by name are always reported.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { remembering } from './remembering.ts';
+import { cacheSelection } from './cache-selection.ts';
 
-/** Those of these interfaces that are reported. */
+/** Selects the interfaces to report from a list of names. */
 export type ReportedInterfaces = (names: readonly string[]) => ReadonlySet<string>;
 
-const OF_CONTAINERS =
+const CONTAINER_NAMES =
   /^(veth|docker|br-|cali|cni|flannel|lxc|lxdbr|virbr|vnet|tap|podman|cbr|nodelocaldns|kube-)/;
 
-/** Without sysfs, by names alone. */
+/** Selects interfaces by name alone, for systems without sysfs. */
 export function reportedByName(names: readonly string[]): ReadonlySet<string> {
-  return new Set(names.filter((name) => !OF_CONTAINERS.test(name)));
+  return new Set(names.filter((name) => !CONTAINER_NAMES.test(name)));
 }
 
 /**
  * @param sys where sysfs is mounted.
- * @param further names that are reported whatever they are; `wg*` means all that begin so.
+ * @param further names that are always reported. `wg*` matches a prefix.
  */
 export function reportedInterfaces(sys: string, further: readonly string[] = []): ReportedInterfaces {
-  return remembering((names) => {
+  return cacheSelection((names) => {
     const chosen = byDevice(`${sys}/class/net`, names);
     return new Set(names.filter((name) => chosen.has(name) || further.some((one) => matches(one, name))));
   });
@@ -50,7 +49,7 @@ function byDevice(net: string, names: readonly string[]): ReadonlySet<string> {
   return new Set([...candidates].filter((name) => !isOnTop(name)));
 }
 
-/** The interfaces that one passes its traffic to. */
+/** Returns the lower interfaces through which this interface sends its traffic. */
 function lowersOf(folder: string): string[] {
   try {
     const entries = readdirSync(folder).filter((entry) => entry.startsWith('lower_'));
