@@ -1,4 +1,4 @@
-/** What brokers answer over HTTP (their `/api/v1/openapi.json`). */
+/** A client of the brokers' HTTP API, which `/api/v1/openapi.json` describes. */
 import { existsSync, readFileSync } from 'node:fs';
 import http from 'node:http';
 import https from 'node:https';
@@ -20,21 +20,21 @@ export interface GlobalFlags {
   readonly tokenFile?: string;
 }
 
-/** What lets the command in. */
-export interface Keys {
-  /** Folder of an operator's certificate, for what brokers answer over gRPC. */
+/** The CLI's credentials. */
+export interface Credentials {
+  /** The folder of an operator certificate, for gRPC and for verifying HTTPS. */
   readonly certificates?: string | undefined;
-  /** For HTTP. */
+  /** The token for HTTP requests. */
   readonly token?: string | undefined;
 }
 
 type Link = Pick<BrokerQueriesOptions, 'brokers' | 'credentials'>;
 
-/** What too few brokers are left to decide for, and how far the one that was asked has it. */
+/** The groups that have lost their quorum, with the log position of the responding broker in each. */
 export interface Recovery {
-  /** Ids of brokers that nothing is heard of. */
+  /** The ids of the unreachable brokers. */
   readonly gone: readonly string[];
-  /** Something has no leader, and it is too early to say who is gone. */
+  /** True if a group has no leader but it is too early to declare brokers lost. */
   readonly isOpen: boolean;
   readonly isClusterStuck: boolean;
   readonly partitions: readonly {
@@ -46,16 +46,18 @@ export interface Recovery {
   }[];
 }
 
-export interface HostPlaces {
-  /** Where its new reports go. */
+export interface HostStorage {
+  /** The storage cluster that receives the host's new reports. */
   readonly cluster: string;
-  /** Who that is, once it was reached. */
+  /** The identity of that cluster's Redis, or null until a broker has reached it. */
   readonly identity: { readonly server: string; readonly data: string } | null;
-  /** Up to where of the log all that have some are settled; null: not since its route changed. */
+  /**
+   * The log position up to which all stores of the host have settled; null until then after a route change.
+   */
   readonly settled: { readonly log: string; readonly index: number; readonly appliedIndex: number } | null;
 }
 
-/** Of `/readyz`. */
+/** The body of a `/readyz` response. */
 interface Readiness {
   readonly checks?: Readonly<Record<string, { readonly state: string; readonly detail?: string }>>;
 }
@@ -67,19 +69,19 @@ interface Status {
 
 export interface Snapshot {
   readonly name: string;
-  /** On the broker's disk. */
+  /** The path on the broker's disk. */
   readonly folder: string;
   readonly bytes: number;
-  /** It lacks history that is dated up to this, Unix seconds. */
+  /** History up to this time is missing from the snapshot, Unix seconds. */
   readonly lostUntil?: number;
 }
 
 export { EXIT };
 
-/** Why the command has not done what was asked, in words for whom types it. */
+/** An error that the CLI prints for the user, without a stack trace. */
 export class Failure extends Error {
   readonly exitCode: number;
-  /** What the broker calls it, where it said so. */
+  /** The fault reason from the broker's response, if any. */
   readonly reason: string | undefined;
 
   constructor(message: string, exitCode: number = EXIT.failed, reason?: string) {
@@ -98,36 +100,36 @@ const RULES = 'config/access/rules';
 const TIMEOUT_MS = 15_000;
 /** A stopped broker must not delay the list of members for long. */
 const BUILD_MS = 3_000;
-/** Leaders are waited for. */
+/** A recovery waits for leader elections. */
 const RECOVERY_MS = 60_000;
-/** It takes as long as the disk. */
+/** The duration of a snapshot depends on the disk. */
 const SNAPSHOT_MS = 3_600_000;
 
 export class BrokerApi {
   readonly #url: string;
 
-  /** @param url of any broker: `http://host:port`. */
-  readonly #keys: Keys;
+  readonly #credentials: Credentials;
 
-  constructor(url: string, keys: Keys = {}) {
+  constructor(url: string, credentials: Credentials = {}) {
     this.#url = url;
-    this.#keys = keys;
+    this.#credentials = credentials;
   }
 
-  /** @throws {Failure} for a broker that is no address, and a file that is not there. */
+  /** @throws {Failure} for an invalid broker address or a missing token file. */
   static of({ broker, certificates, tokenFile }: GlobalFlags, flag = '--broker'): BrokerApi {
     const scheme = certificates === undefined ? 'http' : 'https';
     const url = broker.includes('://') ? broker : `${scheme}://${broker}`;
-    if (!URL.canParse(url)) throw new Failure(`${flag} ${broker} is no address`, EXIT.usage);
-    if (tokenFile !== undefined && !existsSync(tokenFile)) throw new Failure(`no ${tokenFile}`, EXIT.usage);
+    if (!URL.canParse(url)) throw new Failure(`${flag} ${broker} is not host:port or a URL`, EXIT.usage);
+    if (tokenFile !== undefined && !existsSync(tokenFile))
+      throw new Failure(`the token file ${tokenFile} does not exist`, EXIT.usage);
     const token =
       tokenFile === undefined ? undefined : decodeText(readFileSync(tokenFile), { source: tokenFile }).trim();
     return new BrokerApi(url, { certificates, token });
   }
 
-  /** Another broker of the cluster, `host:port`, by the same keys. */
+  /** Returns a client for another server at `host:port`, with the same credentials. */
   at(address: string | undefined): BrokerApi {
-    return new BrokerApi(`${new URL(this.#url).protocol}//${address}`, this.#keys);
+    return new BrokerApi(`${new URL(this.#url).protocol}//${address}`, this.#credentials);
   }
 
   /** A member of the cluster. One that listens on all addresses is reached at this broker's host name. */
@@ -141,12 +143,12 @@ export class BrokerApi {
 
   /** The same server, for a request that must not reveal the token. */
   get withoutToken(): BrokerApi {
-    return new BrokerApi(this.#url, { certificates: this.#keys.certificates });
+    return new BrokerApi(this.#url, { certificates: this.#credentials.certificates });
   }
 
   /** A request to `/api/v1/PATH`. @returns the parsed response. @throws {Failure} */
   request(method: string, path: string, content?: Content): Promise<unknown> {
-    return this.#ask(method, path, TIMEOUT_MS, content);
+    return this.#request(method, path, TIMEOUT_MS, content);
   }
 
   /** @returns the status and the parsed body, also of an error. @throws {Failure} if nothing responds. */
@@ -156,153 +158,151 @@ export class BrokerApi {
     timeoutMs: number,
   ): Promise<{ status: number; body: unknown }> {
     const response = await this.#send(new URL(path, this.#url), 'POST', timeoutMs, { headers: {}, value });
-    return { status: response.status, body: parsed(response.text) };
+    return { status: response.status, body: tryParseJson(response.text) };
   }
 
   async cluster(): Promise<Cluster> {
-    return (await this.#ask('GET', 'cluster')) as Cluster;
+    return (await this.#request('GET', 'cluster')) as Cluster;
   }
 
-  /** How the brokers that take reports and answer queries are reached over gRPC. */
+  /** Returns the gRPC addresses of the active brokers, and credentials for them. */
   async link(): Promise<Link> {
-    if (this.#url.startsWith('https:') && this.#keys.certificates === undefined)
-      throw new Failure("these brokers have certificates: name an operator's by --certificates", EXIT.usage);
+    if (this.#url.startsWith('https:') && this.#credentials.certificates === undefined)
+      throw new Failure('the brokers use TLS: pass an operator certificate with --certificates', EXIT.usage);
     const { members } = await this.cluster();
     const { hostname } = new URL(this.#url);
     const brokers = members
       .filter(({ state }) => state === 'active')
       .map(({ addresses }) => addresses['grpc'] ?? '')
-      .map((address) => address.replace(/^(0\.0\.0\.0|\[::\]):/, `${hostname}:`)); // It listens on all.
-    return { brokers, credentials: channelCredentials(certificatesIn(this.#keys)) };
+      .map((address) => address.replace(/^(0\.0\.0\.0|\[::\]):/, `${hostname}:`)); // A wildcard address.
+    return { brokers, credentials: channelCredentials(certificatesIn(this.#credentials)) };
   }
 
-  /**
-   * @param change what is to become of a member: `leave`, `leave?force=true`, `maintenance`, or `weight/2`.
-   */
-  async change(id: string, change: string, isOver = false): Promise<void> {
-    const method = isOver ? 'DELETE' : change.startsWith('leave') ? 'POST' : 'PUT';
-    await this.#ask(method, `cluster/members/${encodeURIComponent(id)}/${change}`);
+  /** Applies `leave`, `leave?force=true`, `maintenance` or `weight/2` to a member, or undoes the change. */
+  async change(id: string, change: string, isUndo = false): Promise<void> {
+    const method = isUndo ? 'DELETE' : change.startsWith('leave') ? 'POST' : 'PUT';
+    await this.#request(method, `cluster/members/${encodeURIComponent(id)}/${change}`);
   }
 
-  /** What a change would move. */
+  /** Returns the partition moves that a change would cause. */
   async plan(id: string, change: string): Promise<ClusterPlan> {
-    return (await this.#ask('GET', `cluster/members/${encodeURIComponent(id)}/${change}`)) as ClusterPlan;
+    return (await this.#request('GET', `cluster/members/${encodeURIComponent(id)}/${change}`)) as ClusterPlan;
   }
 
-  /** Which storage clusters have the reports of a host. */
-  async placesOf(hostId: string): Promise<HostPlaces> {
-    return (await this.#ask('GET', `hosts/${encodeURIComponent(hostId)}/storage`)) as HostPlaces;
+  /** Returns the storage state of a host. */
+  async storageOf(hostId: string): Promise<HostStorage> {
+    return (await this.#request('GET', `hosts/${encodeURIComponent(hostId)}/storage`)) as HostStorage;
   }
 
-  /** What says how long reports live. */
+  /** Returns the retention settings. */
   async settings(): Promise<Status['settings']> {
-    return ((await this.#ask('GET', 'status')) as Status).settings;
+    return ((await this.#request('GET', 'status')) as Status).settings;
   }
 
   /** The broker's version and commit; undefined if it is unreachable or too old to report them. */
   async build(): Promise<Build | undefined> {
-    const status = await this.#ask('GET', 'status', BUILD_MS).catch(() => undefined);
+    const status = await this.#request('GET', 'status', BUILD_MS).catch(() => undefined);
     return (status as Status | undefined)?.build;
   }
 
   async planRecovery(): Promise<Recovery> {
-    return (await this.#ask('GET', 'recovery')) as Recovery;
+    return (await this.#request('GET', 'recovery')) as Recovery;
   }
 
-  /** Only the broker's own machine may ask for it. */
+  /** Recovers from quorum loss. The broker accepts this request only from its own machine. */
   async recover(): Promise<Recovery> {
-    return (await this.#ask('POST', 'recovery', RECOVERY_MS)) as Recovery;
+    return (await this.#request('POST', 'recovery', RECOVERY_MS)) as Recovery;
   }
 
-  /** Only the broker's own machine may ask for it. */
+  /** Saves a snapshot. The broker accepts this request only from its own machine. */
   async saveSnapshot(): Promise<Snapshot> {
-    return (await this.#ask('POST', 'snapshots', SNAPSHOT_MS)) as Snapshot;
+    return (await this.#request('POST', 'snapshots', SNAPSHOT_MS)) as Snapshot;
   }
 
   async verifySnapshot(name: string): Promise<Snapshot> {
-    return (await this.#ask('GET', `snapshots/${encodeURIComponent(name)}`, SNAPSHOT_MS)) as Snapshot;
+    return (await this.#request('GET', `snapshots/${encodeURIComponent(name)}`, SNAPSHOT_MS)) as Snapshot;
   }
 
   async raiseVersion(version: number): Promise<void> {
-    await this.#ask('PUT', `cluster/version/${version}`);
+    await this.#request('PUT', `cluster/version/${version}`);
   }
 
   async lead(partition: string, id: string): Promise<void> {
-    await this.#ask('PUT', `cluster/partitions/${partition}/leader/${encodeURIComponent(id)}`);
+    await this.#request('PUT', `cluster/partitions/${partition}/leader/${encodeURIComponent(id)}`);
   }
 
   async pauseMoves(arePaused: boolean): Promise<void> {
-    await this.#ask(arePaused ? 'PUT' : 'DELETE', 'cluster/moves/paused');
+    await this.#request(arePaused ? 'PUT' : 'DELETE', 'cluster/moves/paused');
   }
 
-  /** How fast brokers copy history from each other; 0: as they see fit. */
+  /** Limits the rate of history copying between brokers. With 0, it uses at most half of their time. */
   async limitCopying(bytesPerSecond: string): Promise<void> {
-    await this.#ask('PUT', `cluster/moves/rate/${encodeURIComponent(bytesPerSecond)}`);
+    await this.#request('PUT', `cluster/moves/rate/${encodeURIComponent(bytesPerSecond)}`);
   }
 
-  /** What the broker says of itself: its state, its readiness and its metrics. */
+  /** Returns the broker's status, readiness and metrics, as text. */
   async report(): Promise<object> {
     const read = (path: string): Promise<string> =>
-      send(new URL(path, this.#url), 'GET', TIMEOUT_MS, this.#keys).then(({ text }) => text, String);
+      send(new URL(path, this.#url), 'GET', TIMEOUT_MS, this.#credentials).then(({ text }) => text, String);
     const [status, readiness, metrics] = await Promise.all(
       ['/api/v1/status', '/readyz', '/metrics'].map(read),
     );
     return { status, readiness, metrics };
   }
 
-  /** What it says of itself that is not well. */
-  async complaints(): Promise<readonly string[]> {
-    const { text: said } = await send(new URL('/readyz', this.#url), 'GET', TIMEOUT_MS, this.#keys);
-    const { checks = {} } = (parsed(said) ?? {}) as Readiness;
+  /** Returns the details of the broker's degraded and failed readiness checks. */
+  async failedChecks(): Promise<readonly string[]> {
+    const { text: body } = await send(new URL('/readyz', this.#url), 'GET', TIMEOUT_MS, this.#credentials);
+    const { checks = {} } = (tryParseJson(body) ?? {}) as Readiness;
     return Object.values(checks).flatMap(({ state, detail = state }) => (state === 'ok' ? [] : [detail]));
   }
 
-  /** Access rules in the configuration, and their version, where this is a config-sync; undefined: none. */
+  /** Reads the access rules and their version from config-sync. Returns undefined if there are none. */
   async accessRules(): Promise<RulesDocument | undefined> {
     try {
-      return (await this.#ask('GET', RULES)) as RulesDocument;
+      return (await this.#request('GET', RULES)) as RulesDocument;
     } catch (error) {
       if (error instanceof Failure && error.reason === 'document_missing') return undefined;
       throw error;
     }
   }
 
-  /** Unless someone else has changed them since `version`. */
+  /** Writes the access rules, unless they have changed since `version`. */
   async writeAccessRules(value: AccessDocument, version: string | undefined): Promise<void> {
     const headers: Record<string, string> =
       version === undefined ? { 'if-none-match': '*' } : { 'if-match': `"${version}"` };
-    await this.#ask('PUT', RULES, TIMEOUT_MS, { headers, value });
+    await this.#request('PUT', RULES, TIMEOUT_MS, { headers, value });
   }
 
   async deleteHost(id: string): Promise<void> {
-    await this.#ask('DELETE', `hosts/${encodeURIComponent(id)}`);
+    await this.#request('DELETE', `hosts/${encodeURIComponent(id)}`);
   }
 
-  /** What may be missing where TLS does not come about. */
+  /** Returns a remedy for a connection error that suggests a TLS mismatch. */
   #hint(message: string): string {
-    if (this.#url.startsWith('http:')) return message.includes('hang up') ? '; does it want https:// ?' : '';
-    const isUnknown = this.#keys.certificates === undefined && message.includes('certificate');
-    return isUnknown ? "; name an operator's by --certificates" : '';
+    if (this.#url.startsWith('http:'))
+      return message.includes('hang up') ? '; if the server uses TLS, use https://' : '';
+    const isUnknown = this.#credentials.certificates === undefined && message.includes('certificate');
+    return isUnknown ? '; pass an operator certificate with --certificates' : '';
   }
 
-  /** @returns what it answers, if anything. @throws {Failure} in the broker's own words, where it has any. */
-  async #ask(method: string, path: string, timeoutMs = TIMEOUT_MS, content?: Content): Promise<unknown> {
-    const answer = await this.#send(new URL(`/api/v1/${path}`, this.#url), method, timeoutMs, content);
-    const { status } = answer;
-    const said = parsed(answer.text);
-    if (status < 300) return said;
-    const told = (said ?? {}) as { readonly detail?: string; readonly reason?: string };
-    const { detail: said401 = `${this.#url} answers ${status}`, reason } = told;
-    const detail = reason === 'token_missing' ? `${said401}: --token-file` : said401;
+  /**
+   * @returns the parsed response, if any. @throws {Failure} with the broker's error message, if it sent one.
+   */
+  async #request(method: string, path: string, timeoutMs = TIMEOUT_MS, content?: Content): Promise<unknown> {
+    const response = await this.#send(new URL(`/api/v1/${path}`, this.#url), method, timeoutMs, content);
+    const { status } = response;
+    const body = tryParseJson(response.text);
+    if (status < 300) return body;
+    const problem = (body ?? {}) as { readonly detail?: string; readonly reason?: string };
+    const { detail: message = `${this.#url} returned HTTP ${status}`, reason } = problem;
+    const detail = reason === 'token_missing' ? `${message}: pass --token-file` : message;
     throw new Failure(detail, status === 503 ? EXIT.unavailable : EXIT.failed, reason);
   }
 
-  #send(url: URL, method: string, timeoutMs: number, content?: Content): Promise<Answer> {
-    return send(url, method, timeoutMs, this.#keys, content).catch(({ message }: Error) => {
-      throw new Failure(
-        `nothing answers at ${this.#url}: ${message}${this.#hint(message)}`,
-        EXIT.unavailable,
-      );
+  #send(url: URL, method: string, timeoutMs: number, content?: Content): Promise<HttpResponse> {
+    return send(url, method, timeoutMs, this.#credentials, content).catch(({ message }: Error) => {
+      throw new Failure(`cannot reach ${this.#url}: ${message}${this.#hint(message)}`, EXIT.unavailable);
     });
   }
 }
@@ -313,24 +313,30 @@ interface Content {
   readonly value: unknown;
 }
 
-interface Answer {
+interface HttpResponse {
   readonly status: number;
   readonly text: string;
 }
 
-function certificatesIn({ certificates: folder }: Keys): Certificates | undefined {
+function certificatesIn({ certificates: folder }: Credentials): Certificates | undefined {
   return folder === undefined
     ? undefined
     : Certificates.open(folder, { clock: systemClock, readsOnce: true });
 }
 
-/** `fetch` waits for five minutes at most. */
-function send(url: URL, method: string, timeoutMs: number, keys: Keys, content?: Content): Promise<Answer> {
+/** Sends a request through `node:http`, because `fetch` cannot wait longer than five minutes. */
+function send(
+  url: URL,
+  method: string,
+  timeoutMs: number,
+  credentials: Credentials,
+  content?: Content,
+): Promise<HttpResponse> {
   const { request } = url.protocol === 'https:' ? https : http;
   return new Promise((resolve, reject) => {
     const signal = AbortSignal.timeout(timeoutMs);
-    const { token } = keys;
-    const certificates = url.protocol === 'https:' ? certificatesIn(keys) : undefined;
+    const { token } = credentials;
+    const certificates = url.protocol === 'https:' ? certificatesIn(credentials) : undefined;
     const trust = certificates && clientOptions(certificates, { roles: ROLES });
     const form = content?.value instanceof URLSearchParams ? content.value.toString() : undefined;
     const type = form === undefined ? 'application/json' : 'application/x-www-form-urlencoded';
@@ -339,16 +345,18 @@ function send(url: URL, method: string, timeoutMs: number, keys: Keys, content?:
       ...(content && { ...content.headers, 'content-type': type }),
     };
     const call = request(url, { ...trust, method, signal, headers }, (response) => {
-      text(response).then((said) => resolve({ status: response.statusCode ?? 0, text: said }), reject);
+      text(response).then((body) => resolve({ status: response.statusCode ?? 0, text: body }), reject);
     });
-    call.on('error', (error) => reject(signal.aborted ? new Error(`not in ${timeoutMs / 1_000} s`) : error));
+    call.on('error', (error) =>
+      reject(signal.aborted ? new Error(`timed out after ${timeoutMs / 1_000} s`) : error),
+    );
     call.end(form ?? (content && JSON.stringify(content.value)));
   });
 }
 
-function parsed(said: string): unknown {
+function tryParseJson(body: string): unknown {
   try {
-    return JSON.parse(said);
+    return JSON.parse(body);
   } catch {
     return undefined;
   }

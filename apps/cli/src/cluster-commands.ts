@@ -7,7 +7,7 @@ import { memberOf, planText, recoveryText } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
 import { EXIT } from './exit-codes.ts';
 
-const LOOK_EVERY_MS = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 
 export function addClusterCommands(program: Command, context: CommandContext): void {
   addPlacementCommands(program, context);
@@ -17,10 +17,10 @@ export function addClusterCommands(program: Command, context: CommandContext): v
 function addPlacementCommands(program: Command, { api, print }: CommandContext): void {
   program
     .command('plan <broker> <change> [weight]')
-    .description('what would move if a broker were to "leave", or had another "weight"')
+    .description('preview the partition moves that "leave" or a new "weight" would cause')
     .action(async (given: string, change: string, weight?: string) => {
       if (change !== (weight === undefined ? 'leave' : 'weight'))
-        throw new Failure('say "plan BROKER leave", or "plan BROKER weight NUMBER"', EXIT.usage);
+        throw new Failure('usage: "plan BROKER leave" or "plan BROKER weight NUMBER"', EXIT.usage);
       const { id } = memberOf(await api().cluster(), given);
       const plan = await api().plan(id, weight === undefined ? change : `${change}/${weight}`);
       print(plan, planText(plan));
@@ -28,7 +28,7 @@ function addPlacementCommands(program: Command, { api, print }: CommandContext):
 
   program
     .command('weight <broker> <weight>')
-    .description("its share beside the others'; with 0 it decides for nothing, and still has everything")
+    .description("set a broker's share of partitions; with 0 it replicates all but votes in none")
     .action(async (given: string, weight: string) => {
       const { id } = memberOf(await api().cluster(), given);
       await api().change(id, `weight/${weight}`);
@@ -36,9 +36,10 @@ function addPlacementCommands(program: Command, { api, print }: CommandContext):
 
   program
     .command('maintenance <broker> <on|off>')
-    .description('while it is on others lead, and the broker can be stopped and started without a pause')
+    .description('move leadership off a broker, so that it can restart without interrupting ingest')
     .action(async (given: string, state: string) => {
-      if (state !== 'on' && state !== 'off') throw new Failure(`"on" or "off", not "${state}"`, EXIT.usage);
+      if (state !== 'on' && state !== 'off')
+        throw new Failure(`expected "on" or "off", got "${state}"`, EXIT.usage);
       const { id } = memberOf(await api().cluster(), given);
       await api().change(id, 'maintenance', state === 'off');
       if (state === 'off') return;
@@ -50,7 +51,7 @@ function addPlacementCommands(program: Command, { api, print }: CommandContext):
 
   program
     .command('lead <partition> <broker>')
-    .description('has one of the brokers that decide for a partition lead it; it may give another one for it')
+    .description("make one of a partition's voters its leader; it may give up another partition in exchange")
     .action(async (partition: string, given: string) => {
       const { id } = memberOf(await api().cluster(), given);
       await api().lead(partition, id);
@@ -59,12 +60,12 @@ function addPlacementCommands(program: Command, { api, print }: CommandContext):
   program
     .command('moves <action> [bytes]')
     .description(
-      '"pause": partitions stay where they are; "resume"; "rate": history is copied so fast, a second',
+      '"pause" or "resume" partition moves, or limit the "rate" of history copying in bytes per second',
     )
     .action(async (action: string, bytes?: string) => {
       if (action === 'rate' && bytes !== undefined) return api().limitCopying(bytes);
       if ((action !== 'pause' && action !== 'resume') || bytes !== undefined)
-        throw new Failure('say "moves pause", "moves resume" or "moves rate BYTES"', EXIT.usage);
+        throw new Failure('usage: "moves pause", "moves resume" or "moves rate BYTES"', EXIT.usage);
       return api().pauseMoves(action === 'pause');
     });
 }
@@ -72,13 +73,13 @@ function addPlacementCommands(program: Command, { api, print }: CommandContext):
 function addLifecycleCommands(program: Command, { api, print }: CommandContext): void {
   program
     .command('leave <broker>')
-    .description('has others take over from a broker; it can be stopped when this ends')
-    .option('--force', 'also while another broker copies history, which may then be lost')
+    .description('remove a broker from the cluster; it can be stopped when the command returns')
+    .option('--force', 'do not wait for brokers that are still copying history, which may then be lost')
     .action(async (given: string, { force = false }: { readonly force?: boolean }) => {
       const cluster = await api().cluster();
       const { id, addresses } = memberOf(cluster, given);
       await leave(api(), id, force);
-      // One that leaves does not hear any more how it ends.
+      // Poll another broker, because the leaving broker stops receiving cluster updates.
       const other = cluster.members.find((member) => member.id !== id && member.state === 'active');
       const staying = other === undefined ? api() : api().at(other.addresses['http']);
       await untilMoved(staying, ({ members, partitions }) => {
@@ -90,7 +91,7 @@ function addLifecycleCommands(program: Command, { api, print }: CommandContext):
 
   program
     .command('finalise')
-    .description('after an upgrade of all brokers: lets them use what is new; none of before can come back')
+    .description('enable new formats after all brokers are upgraded; older releases can then no longer join')
     .action(async () => {
       const { version: before, members } = await api().cluster();
       const version = Math.min(...members.map((member) => member.version));
@@ -104,9 +105,9 @@ function addLifecycleCommands(program: Command, { api, print }: CommandContext):
   program
     .command('recover')
     .description(
-      'says what too few brokers are left to decide for; run it on the machine of each that is left',
+      'show the groups that have lost their quorum; run it on the machine of each surviving broker',
     )
-    .option('--unsafe', 'go on without those that are gone, for good: what only they had is lost')
+    .option('--unsafe', 'permanently drop the lost brokers; data that only they had is lost')
     .action(async ({ unsafe = false }: { readonly unsafe?: boolean }) => {
       const recovery = unsafe ? await api().recover() : await api().planRecovery();
       print(recovery, recoveryText(recovery));
@@ -114,45 +115,45 @@ function addLifecycleCommands(program: Command, { api, print }: CommandContext):
 
   program
     .command('snapshot <save|verify> [name]')
-    .description('saves all that the cluster has, on the disk of the broker; one begins with it by --restore')
+    .description("save or verify a snapshot of the cluster on the broker's disk, for a broker's --restore")
     .action(async (action: string, name?: string) => {
       const isSave = action === 'save' && name === undefined;
       if (!isSave && (action !== 'verify' || !/^[\w-]+$/.test(name ?? '')))
-        throw new Failure('say "snapshot save", or "snapshot verify NAME"', EXIT.usage);
+        throw new Failure('usage: "snapshot save" or "snapshot verify NAME"', EXIT.usage);
       const snapshot = name === undefined ? await api().saveSnapshot() : await api().verifySnapshot(name);
       const { lostUntil = 0, folder, bytes } = snapshot;
       const lacks =
-        lostUntil === 0 ? '' : `it lacks history up to ${new Date(lostUntil * 1_000).toISOString()}\n`;
-      print(snapshot, `${snapshot.name}: ${bytes} bytes in ${folder}, as they were saved\n${lacks}`);
+        lostUntil === 0 ? '' : `history is missing up to ${new Date(lostUntil * 1_000).toISOString()}\n`;
+      print(snapshot, `${snapshot.name}: ${bytes} bytes in ${folder}, intact\n${lacks}`);
     });
 }
 
-/** Looks until nothing is left of what `left` picks, and says how much is. */
+/** Polls the cluster and prints progress until `left` returns undefined. */
 async function untilMoved(
   broker: BrokerApi,
   left: (cluster: Cluster) => readonly ClusterPartition[] | undefined,
 ): Promise<void> {
-  for (let told = ''; ; await delay(LOOK_EVERY_MS)) {
+  for (let lastMessage = ''; ; await delay(POLL_INTERVAL_MS)) {
     const cluster = await broker.cluster();
     const partitions = left(cluster);
     if (partitions === undefined) return;
-    if (cluster.movesPaused) throw new Failure('partitions do not move now: ringwatch moves resume');
+    if (cluster.movesPaused) throw new Failure('partition moves are paused: run ringwatch moves resume');
     const now = `${partitions.length} partitions to move\n`;
-    if (now !== told) process.stderr.write(now);
-    told = now;
+    if (now !== lastMessage) process.stderr.write(now);
+    lastMessage = now;
   }
 }
 
-/** Has a broker leave, once no other one still copies what it has. */
+/** Requests a leave, retrying while another broker is still copying history. */
 async function leave(broker: BrokerApi, id: string, isForced: boolean): Promise<void> {
   if (isForced) return broker.change(id, 'leave?force=true');
-  for (let told = ''; ; await delay(LOOK_EVERY_MS)) {
+  for (let lastMessage = ''; ; await delay(POLL_INTERVAL_MS)) {
     try {
       return await broker.change(id, 'leave');
     } catch (error) {
       if (!(error instanceof Failure) || error.reason !== 'history_incomplete') throw error;
-      if (error.message !== told) process.stderr.write(`${error.message}\n`);
-      told = error.message;
+      if (error.message !== lastMessage) process.stderr.write(`${error.message}\n`);
+      lastMessage = error.message;
     }
   }
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Cluster, ClusterMember } from '@ringwatch/contracts';
-import { memberOf, memberRows, partitionRows, planText, table, troubles } from './cluster-view.ts';
+import { memberOf, memberRows, partitionRows, planText, table, listProblems } from './cluster-view.ts';
 
 const member = (id: string, state = 'active'): ClusterMember => ({
   id,
@@ -31,53 +31,53 @@ const clusterOf = (...members: ClusterMember[]): Cluster => ({
 
 const whole = clusterOf(member('aaaa'), member('aabb'), member('cccc'), member('dddd'));
 
-test('a broker is named by the beginning of its id, or by its address', () => {
+test('a broker is identified by an id prefix or by its address', () => {
   expect(memberOf(whole, 'aab').id).toBe('aabb');
   expect(memberOf(whole, 'dddd:7101').id).toBe('dddd');
-  expect(() => memberOf(whole, 'aa')).toThrow('the beginning of 2 ids');
+  expect(() => memberOf(whole, 'aa')).toThrow('matches 2 broker ids');
   expect(() => memberOf(whole, 'x')).toThrow('no broker x');
 });
 
-test('members and partitions stand in columns', () => {
+test('members and partitions are printed as tables', () => {
   const text = table(memberRows(whole, 121_000));
   expect(text.split('\n').slice(0, 2)).toEqual([
     'broker  address    state   since  zone  weight  votes  leads',
-    'aaaa    aaaa:7101  active  2 min  -     1       1      1      looks after the cluster',
+    'aaaa    aaaa:7101  active  2 min  -     1       1      1      control leader',
   ]);
   expect(table(partitionRows(whole)).split('\n')[1]).toBe('0          aaaa    aaaa aabb cccc  +dddd -cccc');
 });
 
-test('a plan says what moves, and what is wrong with the result', () => {
+test('a plan lists the moves and the unmet placement goals', () => {
   const change = { partition: 7, add: ['dddd'], remove: ['aaaa'], lead: 'aabb' };
   expect(
     planText({ changes: [change], limits: ['few_members'] })
       .split('\n')
       .slice(1),
-  ).toEqual(['7          +dddd -aaaa  aabb', 'then partitions have fewer brokers than they should', '']);
+  ).toEqual(['7          +dddd -aaaa  aabb', 'afterwards, some partitions have too few voters', '']);
   expect(planText({ changes: [], limits: [] })).toBe('nothing moves\n');
 });
 
-test('a broker may stop while the others are a majority', () => {
-  expect(troubles(whole, [])).toEqual([]);
-  expect(troubles(whole, [member('aaaa')])).toEqual([]);
+test('a broker may stop if the others form a quorum', () => {
+  expect(listProblems(whole, [])).toEqual([]);
+  expect(listProblems(whole, [member('aaaa')])).toEqual([]);
   const one = clusterOf(member('aaaa'), member('aabb', 'down'), member('cccc'));
-  expect(troubles(one, [])).toEqual(['aabb:7101 (aabb) has been silent for 0 s']);
-  expect(troubles(one, [member('cccc')])).toContain('no majority would be left of the partitions 0');
+  expect(listProblems(one, [])).toEqual(['aabb:7101 (aabb) has been silent for 0 s']);
+  expect(listProblems(one, [member('cccc')])).toContain('each of these partitions would have no quorum: 0');
 });
 
-test('history that is still copied is worth waiting for', () => {
+test('a broker that is still copying history is reported', () => {
   const copying = clusterOf(member('aaaa'), { ...member('aabb'), lacksUntil: 1_700_000_000 });
-  expect(troubles(copying, [])).toEqual(['aabb:7101 (aabb) still copies history from the others']);
+  expect(listProblems(copying, [])).toEqual(['aabb:7101 (aabb) is still copying history']);
 });
 
 test('a replaced broker without a vote is not a problem, and its address names its successor', () => {
   const old = { ...member('zzzz', 'down'), addresses: { http: 'cccc:7101' } };
   const replaced = clusterOf(old, ...whole.members);
-  expect(troubles(replaced, [])).toEqual([]);
+  expect(listProblems(replaced, [])).toEqual([]);
   expect(memberOf(replaced, 'cccc:7101').id).toBe('cccc');
   expect(memberOf(replaced, 'zz').id).toBe('zzzz');
-  expect(troubles({ ...replaced, voters: [...replaced.voters, 'zzzz'] }, [])).toHaveLength(1);
+  expect(listProblems({ ...replaced, voters: [...replaced.voters, 'zzzz'] }, [])).toHaveLength(1);
   const elsewhere = clusterOf(member('zzzz', 'down'), ...whole.members);
-  expect(troubles(elsewhere, [])).toEqual(['zzzz:7101 (zzzz) has been silent for 0 s']);
-  expect(troubles(elsewhere, [member('aaaa')])).toEqual([]);
+  expect(listProblems(elsewhere, [])).toEqual(['zzzz:7101 (zzzz) has been silent for 0 s']);
+  expect(listProblems(elsewhere, [member('aaaa')])).toEqual([]);
 });

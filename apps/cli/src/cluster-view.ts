@@ -1,28 +1,29 @@
-/** A cluster in words: pure. */
+/** Formats the state of a cluster as text. The functions are pure. */
 import type { ClusterPlan } from '@ringwatch/cluster';
 import type { Cluster, ClusterMember, ClusterPartition } from '@ringwatch/contracts';
 import type { Build } from '@ringwatch/service/internal';
 import { Failure, type Recovery } from './broker-api.ts';
 
 const SHORT_CHARS = 8;
-/** Brokers hear of each other each second. */
+/** Brokers exchange heartbeats every second. */
 const SILENT_MS = 3_000;
 
-/** The first characters of an id: enough to tell brokers apart, and taken in place of it. */
+/** Returns a prefix of an id that is long enough to distinguish brokers. Commands accept it as an id. */
 export function shortId(id: string | undefined): string {
   return id === undefined ? '-' : id.slice(0, SHORT_CHARS);
 }
 
-/** The member that `given` means: its id, the beginning of it, or where it is reached. */
+/** Finds the member whose id starts with `given`, or whose HTTP address is `given`. */
 export function memberOf({ members }: Cluster, given: string): ClusterMember {
-  const fitting = members.filter((member) => {
+  const matches = members.filter((member) => {
     return (
       member.id.startsWith(given) || (member.addresses['http'] === given && !isReplaced(member, members))
     );
   });
-  const [member] = fitting;
+  const [member] = matches;
   if (member === undefined) throw new Failure(`no broker ${given}; see ringwatch members`);
-  if (fitting.length > 1) throw new Failure(`${given} is the beginning of ${fitting.length} ids`);
+  if (matches.length > 1)
+    throw new Failure(`${given} matches ${matches.length} broker ids; use a longer prefix`);
   return member;
 }
 
@@ -50,15 +51,13 @@ export function memberRows(
     shortId(id),
     addresses['http'] ?? '-',
     state,
-    sinceMs === 0 ? 'the start' : ago(nowMs - sinceMs),
+    sinceMs === 0 ? 'bootstrap' : ago(nowMs - sinceMs),
     zone || '-',
     String(weight),
     String(partitions.filter(({ replicas }) => replicas.includes(id)).length),
     String(partitions.filter((partition) => partition.leader === id).length),
     ...(builds === undefined ? [] : [builds.get(id)?.version ?? '-', builds.get(id)?.commit ?? '-']),
-    [...(id === leader ? ['looks after the cluster'] : []), ...(inMaintenance ? ['maintenance'] : [])].join(
-      ', ',
-    ),
+    [...(id === leader ? ['control leader'] : []), ...(inMaintenance ? ['maintenance'] : [])].join(', '),
   ]);
   const head = ['broker', 'address', 'state', 'since', 'zone', 'weight', 'votes', 'leads'];
   return [[...head, ...(builds === undefined ? [] : ['version', 'commit']), ''], ...rows];
@@ -71,13 +70,13 @@ export function partitionRows({ partitions }: Cluster): readonly string[][] {
     const moves = [...coming.map((id) => `+${shortId(id)}`), ...going.map((id) => `-${shortId(id)}`)];
     return [String(partition), shortId(leader), replicas.map(shortId).join(' '), moves.join(' ')];
   });
-  return [['partition', 'leader', 'decide', 'moves'], ...rows];
+  return [['partition', 'leader', 'voters', 'moves'], ...rows];
 }
 
 const LIMITS = {
-  few_members: 'partitions have fewer brokers than they should',
-  few_zones: 'partitions have several brokers in one zone',
-  uneven: 'brokers do not get the share that their weight says',
+  few_members: 'some partitions have too few voters',
+  few_zones: 'some partitions have several voters in one zone',
+  uneven: 'the shares of the brokers do not match their weights',
 } as const;
 
 export function planText({ changes, limits }: ClusterPlan): string {
@@ -87,44 +86,43 @@ export function planText({ changes, limits }: ClusterPlan): string {
     lead === undefined ? '' : shortId(lead),
   ]);
   const head = [['partition', 'moves', 'leader']];
-  const notes = limits.map((limit) => `then ${LIMITS[limit]}\n`);
+  const notes = limits.map((limit) => `afterwards, ${LIMITS[limit]}\n`);
   return `${rows.length === 0 ? 'nothing moves\n' : table([...head, ...rows])}${notes.join('')}`;
 }
 
-/** What is lost, or would be, where too few brokers are left. */
+/** Describes the data that a recovery from quorum loss discards, or would discard. */
 export function recoveryText({ gone, isOpen, isClusterStuck, partitions }: Recovery): string {
   if (!isClusterStuck && partitions.length === 0)
-    return isOpen ? 'it is too early to say who is gone\n' : 'a majority is there: nothing to recover\n';
+    return isOpen
+      ? 'too early to tell which brokers are lost; retry shortly\n'
+      : 'every group has a quorum: nothing to recover\n';
   const rows = partitions.map(({ partition, term, lastIndex, lastMs }) => {
     return [String(partition), String(lastIndex), String(term), new Date(lastMs).toISOString()];
   });
   return [
-    `gone for good: ${gone.map(shortId).join(', ')}\n`,
-    'reports that came after this, and that only those had, are lost:\n',
+    `lost brokers: ${gone.map(shortId).join(', ')}\n`,
+    'reports after these log positions are lost if only those brokers had them:\n',
     table([['partition', 'last index', 'term', 'written at'], ...rows]),
   ].join('');
 }
 
-/**
- * What is wrong, and what would be if `stopped` stopped now: partitions that no majority of brokers could
- * decide for.
- */
-export function troubles(
+/** Lists the cluster's problems, including the groups that would lose their quorum without `stopped`. */
+export function listProblems(
   { members, partitions, movesPaused, voters }: Cluster,
   stopped: readonly ClusterMember[],
 ): readonly string[] {
-  // Without a majority none is found to be down.
+  // Without a quorum no member can be marked down, so silence is checked as well.
   const silent = members.filter(({ state, silentMs }) => state === 'down' || silentMs > SILENT_MS);
   const away = [...stopped, ...silent].map(({ id }) => id);
   const numbers = (isMeant: (partition: ClusterPartition) => boolean): string =>
     partitions.flatMap((partition, number) => (isMeant(partition) ? [number] : [])).join(', ');
-  const isStuck = (ids: readonly string[]): boolean =>
+  const lacksQuorum = (ids: readonly string[]): boolean =>
     ids.filter((id) => away.includes(id)).length >= ids.length / 2;
-  const stuck = numbers(({ replicas }) => isStuck(replicas));
-  const left = stopped.length > 0 ? 'would be left' : 'is left';
+  const stuck = numbers(({ replicas }) => lacksQuorum(replicas));
+  const verdict = stopped.length > 0 ? 'would have no quorum' : 'has no quorum';
   const leaderless = numbers(({ leader }) => leader === undefined);
   const copying = members.filter(({ id, lacksUntil }) => lacksUntil !== undefined && !away.includes(id));
-  const isOver = stopped.length === 0 && isStuck(voters);
+  const needsRecovery = stopped.length === 0 && lacksQuorum(voters);
   // A member without a vote does not affect whether another may stop, and a replaced one will not return.
   const voting = new Set([
     ...voters,
@@ -138,18 +136,20 @@ export function troubles(
     ...missed.map(({ addresses, id, silentMs }) => {
       return `${addresses['http']} (${shortId(id)}) has been silent for ${Math.round(silentMs / 1_000)} s`;
     }),
-    ...(leaderless === '' ? [] : [`no broker leads the partitions ${leaderless}`]),
-    ...(isStuck(voters) ? [`no majority ${left} to look after the cluster`] : []),
-    ...(stuck === '' ? [] : [`no majority ${left} of the partitions ${stuck}`]),
-    ...(isOver ? ['start them again; if they are gone for good: ringwatch recover'] : []),
+    ...(leaderless === '' ? [] : [`partitions without a leader: ${leaderless}`]),
+    ...(lacksQuorum(voters) ? [`the control group ${verdict}`] : []),
+    ...(stuck === '' ? [] : [`each of these partitions ${verdict}: ${stuck}`]),
+    ...(needsRecovery
+      ? ['restart the silent brokers; if they are permanently lost, run ringwatch recover']
+      : []),
     ...copying.map(({ addresses, id }) => {
-      return `${addresses['http']} (${shortId(id)}) still copies history from the others`;
+      return `${addresses['http']} (${shortId(id)}) is still copying history`;
     }),
-    ...(movesPaused ? ['partitions do not move: ringwatch moves resume'] : []),
+    ...(movesPaused ? ['partition moves are paused: run ringwatch moves resume'] : []),
   ];
 }
 
-/** Columns as wide as what stands in them. */
+/** Formats rows as left-aligned columns. */
 export function table(rows: readonly string[][]): string {
   const widths = (rows[0] ?? []).map((_, column) =>
     rows.reduce((width, row) => Math.max(width, row[column]?.length ?? 0), 0),

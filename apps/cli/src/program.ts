@@ -19,19 +19,21 @@ export function createProgram(): Command {
     .description('Runs ringwatch, and operates a cluster through any of its brokers.')
     .version(describeBuild('ringwatch'), '--version', 'print the version and the commit')
     .addOption(
-      new Option('-b, --broker <url>', 'a broker').default('http://127.0.0.1:7101').env('RINGWATCH_BROKER'),
+      new Option('-b, --broker <url>', 'the HTTP address of any broker')
+        .default('http://127.0.0.1:7101')
+        .env('RINGWATCH_BROKER'),
     )
     .addOption(
-      new Option('--certificates <folder>', "an operator's, where brokers have certificates").env(
+      new Option('--certificates <folder>', 'folder of an operator certificate, if brokers use TLS').env(
         'RINGWATCH_CERTIFICATES',
       ),
     )
     .addOption(
-      new Option('--token-file <file>', 'with a token for HTTP, where brokers ask for one').env(
+      new Option('--token-file <file>', 'file with a token, if brokers require authentication').env(
         'RINGWATCH_TOKEN_FILE',
       ),
     )
-    .option('--json', 'print what the broker says, as JSON')
+    .option('--json', 'print the response as JSON')
     .exitOverride();
   const context: CommandContext = {
     api: () => BrokerApi.of(program.opts<GlobalFlags>()),
@@ -49,7 +51,7 @@ export function createProgram(): Command {
   addAccessCommands(program);
   program
     .command('completion')
-    .description('prints what completes the commands in bash: source <(ringwatch completion)')
+    .description('print a bash completion script: source <(ringwatch completion)')
     .action(() => {
       const names = program.commands.map((command) => command.name());
       process.stdout.write(`complete -W '${names.join(' ')}' ringwatch\n`);

@@ -1,4 +1,4 @@
-/** What `ringwatch` says of the keys in a Redis, without any broker. */
+/** The commands that inspect Redis keys directly, without a broker. */
 import { auditRedis, type RedisAudit } from '@ringwatch/metrics-store';
 import { parseRedisUrl, RedisClient } from '@ringwatch/redis-client';
 import {
@@ -14,17 +14,14 @@ import { Failure } from './broker-api.ts';
 import { table } from './cluster-view.ts';
 
 const PROFILES: readonly KeyProfile[] = ['bare', 'tagged', 'tagged-day'];
-/**
- * What a report takes in Redis besides its metrics, with its place in the index, and what each metric
- * takes.
- */
+/** Approximate Redis memory for a raw report with its index entry, and for each of its metrics. */
 const REPORT_BYTES = 440;
 const METRIC_BYTES = 26;
-/** What a metric takes in packed history, each time that it is reported. */
+/** Approximate bytes per sample in the packed tier. */
 const PACKED_BYTES = 1.3;
 const MIB = 1024 * 1024;
 
-/** What a key means; undefined when it is none of ours under any profile. */
+/** Describes a key. Returns undefined if it is not a ringwatch key under any profile. */
 export function explainKey(key: string, prefix?: string): object | undefined {
   for (const profile of PROFILES) {
     const keyspace = new Keyspace({ profile, ...(prefix !== undefined && { prefix }) });
@@ -43,8 +40,8 @@ function timesOf(ref: KeyRef): object {
   };
 }
 
-/** Looks through all keys of the Redis at `url`. */
-export async function lookThrough(url: string, isRepairing: boolean, prefix?: string): Promise<RedisAudit> {
+/** Scans all keys of the Redis at `url`, and optionally repairs the indices. */
+export async function scanRedis(url: string, isRepairing: boolean, prefix?: string): Promise<RedisAudit> {
   let client: RedisClient | undefined;
   try {
     const profile = parseRedisUrl(url).mode === 'cluster' ? 'tagged' : 'bare';
@@ -71,17 +68,17 @@ export function statsText({ stats }: RedisAudit): string {
   const rows = stats.map(({ kind, count, bytes }) => {
     return [kind, String(count), (bytes / MIB).toFixed(1), String(Math.round(bytes / count))];
   });
-  return table([['keys of kind', 'count', 'MiB', 'bytes each'], ...rows]);
+  return table([['kind', 'count', 'MiB', 'bytes each'], ...rows]);
 }
 
 export function findingsText({ found, examples, mended }: RedisAudit): string {
   const lines = Object.entries(found).flatMap(([kind, count]) => (count > 0 ? [`${count} ${kind}`] : []));
   const shown = examples.map(({ kind, key }) => `  ${kind}: ${key}`);
-  const repaired = mended > 0 ? [`${mended} entries of indices were mended`] : [];
+  const repaired = mended > 0 ? [`repaired ${mended} index entries`] : [];
   return lines.length === 0 ? 'all is well\n' : `${[...lines, ...shown, ...repaired].join('\n')}\n`;
 }
 
-/** What hosts that report so will need, as text. */
+/** Estimates the Redis memory for a workload, as text. */
 export function needsText(hosts: number, metrics: number, everySeconds: number): string {
   const reports = (hosts * DEFAULT_RETENTION.rawMs) / 1_000 / everySeconds;
   const bytes = (reports + hosts) * (REPORT_BYTES + METRIC_BYTES * metrics);

@@ -1,4 +1,4 @@
-/** Reports from the brokers into files and back, by gRPC: it is the same whatever store the brokers have. */
+/** Exports and imports reports through the brokers' gRPC API, so it works with every kind of store. */
 import { createWriteStream } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import process from 'node:process';
@@ -9,12 +9,12 @@ import { EXIT, Failure, type BrokerApi } from './broker-api.ts';
 import { formatOf, readReports } from './report-files/report-format.ts';
 import type { ReadOptions } from './report-files/text-file.ts';
 import { importReports, type Imported } from './store-import.ts';
-import { StoredReports, type Wanted } from './stored-reports.ts';
+import { StoredReports, type ReportSelection } from './stored-reports.ts';
 import { dataForOutput } from './terminal.ts';
 import { unixSeconds } from './unix-seconds.ts';
 
 export interface ExportOptions {
-  /** Unix seconds or ISO 8601; absent: however old or new. */
+  /** Unix seconds or ISO 8601. An absent bound is unlimited. */
   readonly from?: string;
   readonly to?: string;
   /** Glob of host ids. */
@@ -29,8 +29,8 @@ const DEADLINE_MS = 60_000;
 const END_OF_TIME = 1e11;
 
 /**
- * Writes reports to `file`, which gets its name when it is whole; `-` is standard output.
- * @returns what it has come to.
+ * Writes reports to `file`, or to standard output for `-`. The file gets its name only when it is complete.
+ * @returns the totals and gaps of the export.
  */
 export async function exportReports(
   broker: BrokerApi,
@@ -40,7 +40,7 @@ export async function exportReports(
   const format = formatOf(file, options.format);
   const from = options.from === undefined ? 0 : unixSeconds(options.from);
   const to = options.to === undefined ? END_OF_TIME : unixSeconds(options.to);
-  if (from >= to) throw new Failure('--from is not before --to', EXIT.usage);
+  if (from >= to) throw new Failure('--from must be earlier than --to', EXIT.usage);
   return withStored(broker, { hosts, from, to, metrics }, async (stored) => {
     const content = format.encode(stored.pages());
     if (file === '-')
@@ -59,21 +59,21 @@ export async function importFile(
   rate: number | undefined,
   options: ReadOptions & { readonly format?: string },
 ): Promise<Imported> {
-  return send(broker, readReports(file, { ...options, warn: tell }), rate);
+  return send(broker, readReports(file, { ...options, warn: log }), rate);
 }
 
-export function tell(line: string): void {
+export function log(line: string): void {
   process.stderr.write(`${line}\n`);
 }
 
 async function withStored<R>(
   broker: BrokerApi,
-  wanted: Wanted,
+  wanted: ReportSelection,
   use: (stored: StoredReports) => Promise<R>,
 ): Promise<R> {
   const queries = new BrokerQueries({ ...(await broker.link()), deadlineMs: DEADLINE_MS });
   try {
-    return await use(new StoredReports(queries, wanted, tell));
+    return await use(new StoredReports(queries, wanted, log));
   } finally {
     queries.close();
   }
@@ -84,15 +84,15 @@ export async function send(
   pages: AsyncIterable<readonly unknown[]>,
   rate: number | undefined,
 ): Promise<Imported> {
-  // It tries for as long as it takes: the operator sees why.
+  // The stream retries indefinitely, so each failure is printed.
   const warn = (fields: object): void => {
-    const { detail = 'a broker was lost' } = fields as { readonly detail?: string };
-    tell(`${detail}; trying again`);
+    const { detail = 'lost the connection to a broker' } = fields as { readonly detail?: string };
+    log(`${detail}; trying again`);
   };
   const link = await broker.link();
   const ingest = new IngestStream({ ...link, key: 'ringwatch', logger: { ...silentLogger, warn } });
   try {
-    return await importReports(pages, { ingest, rate, tell });
+    return await importReports(pages, { ingest, rate, log });
   } finally {
     ingest.close();
   }

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Cluster } from '@ringwatch/contracts';
 import type { Command } from 'commander';
 import type { BrokerApi } from './broker-api.ts';
-import { memberRows, membersOf, partitionRows, table, troubles } from './cluster-view.ts';
+import { memberRows, membersOf, partitionRows, table, listProblems } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
 import { EXIT } from './exit-codes.ts';
 
@@ -14,12 +14,12 @@ const CLEAR = Buffer.from('\u001B[H\u001B[J');
 export function addStatusCommands(program: Command, { api, print }: CommandContext): void {
   program
     .command('status')
-    .description('the brokers and what is wrong')
-    .option('--watch', 'again each second')
+    .description('show the brokers and any problems')
+    .option('--watch', 'refresh every second')
     .action(async ({ watch = false }: { readonly watch?: boolean }) => {
       for (;;) {
         const cluster = await api().cluster();
-        const wrong = [...troubles(cluster, []), ...(await failedChecks(api(), cluster))].map(
+        const wrong = [...listProblems(cluster, []), ...(await failedChecks(api(), cluster))].map(
           (line) => `${line}\n`,
         );
         const text = `${table(memberRows(cluster, Date.now()))}\n${wrong.join('') || 'all is well\n'}`;
@@ -47,7 +47,7 @@ export function addStatusCommands(program: Command, { api, print }: CommandConte
 
   program
     .command('partitions')
-    .description('which brokers decide for which partition, and what moves')
+    .description('list the leader, voters and pending moves of each partition')
     .action(async () => {
       const cluster = await api().cluster();
       print(cluster, table(partitionRows(cluster)));
@@ -55,12 +55,12 @@ export function addStatusCommands(program: Command, { api, print }: CommandConte
 
   program
     .command('health')
-    .description(`says what is wrong; ends with ${EXIT.failed} when anything is`)
-    .option('--without <broker|zone>', 'as if it had stopped: may it?')
+    .description(`list problems, and exit with ${EXIT.failed} if there are any`)
+    .option('--without <broker|zone>', 'check whether this broker or zone can be stopped safely')
     .action(async ({ without }: { readonly without?: string }) => {
       const cluster = await api().cluster();
-      const found = [...troubles(cluster, without === undefined ? [] : membersOf(cluster, without))];
-      // What one says of itself; whether it may stop does not depend on it.
+      const found = [...listProblems(cluster, without === undefined ? [] : membersOf(cluster, without))];
+      // Readiness checks do not affect whether a broker can be stopped.
       if (without === undefined) found.push(...(await failedChecks(api(), cluster)));
       process.stdout.write(found.length === 0 ? 'all is well\n' : `${found.join('\n')}\n`);
       if (found.length > 0) process.exitCode = EXIT.failed;
@@ -68,7 +68,7 @@ export function addStatusCommands(program: Command, { api, print }: CommandConte
 
   program
     .command('debug')
-    .description('prints, as JSON, what every broker says of itself; URLs are without their passwords')
+    .description('print the status, readiness and metrics of all brokers as JSON, without URL passwords')
     .action(async () => {
       const cluster = await api().cluster();
       const reports = cluster.members.map(async ({ id, addresses }) => {
@@ -79,12 +79,12 @@ export function addStatusCommands(program: Command, { api, print }: CommandConte
     });
 }
 
-/** The failed readiness checks of each broker. An unreachable broker is reported by `troubles`. */
+/** The failed readiness checks of each broker. An unreachable broker is reported by `listProblems`. */
 async function failedChecks(api: BrokerApi, { members }: Cluster): Promise<readonly string[]> {
   const checks = members.map(async ({ addresses }) => {
     const details = await api
       .at(addresses['http'])
-      .complaints()
+      .failedChecks()
       .catch(() => []);
     return details.map((detail) => `${addresses['http']}: ${detail}`);
   });

@@ -15,7 +15,7 @@ type MoveFlags = Omit<MoveOptions, 'broker' | 'onProgress' | 'rate' | 'windowSec
 };
 
 const redisUrl = (): Option =>
-  new Option('-r, --redis <url>', 'the Redis that has the reports')
+  new Option('-r, --redis <url>', 'the Redis that stores the reports')
     .env('RINGWATCH_REDIS_URL')
     .makeOptionMandatory();
 
@@ -23,25 +23,27 @@ export function addStoreCommands(program: Command, context: CommandContext): voi
   const { api, print } = context;
   program
     .command('forget-host <host>')
-    .description('deletes a host with all its reports')
+    .description('delete a host and all its reports')
     .action(async (host: string) => {
       await api().deleteHost(host);
     });
 
   program
     .command('keys')
-    .description('the keys in Redis')
+    .description('inspect Redis keys')
     .command('explain <key>')
-    .description('says what a key means')
-    .option('--prefix <prefix>', 'that of the deployment')
+    .description('explain a Redis key')
+    .option('--prefix <prefix>', 'the key prefix of the deployment')
     .action(async (key: string, { prefix }: { readonly prefix?: string }) => {
       const { explainKey } = await import('./redis-commands.ts');
       const meaning = explainKey(key, prefix);
-      if (meaning === undefined) throw new Failure(`${key} is no key of ringwatch`);
+      if (meaning === undefined) throw new Failure(`${key} is not a ringwatch key`);
       print(meaning, table(Object.entries(meaning).map(([name, value]) => [name, String(value)])));
     });
 
-  const store = program.command('store').description('what is kept: reports of the brokers, keys in Redis');
+  const store = program
+    .command('store')
+    .description('export, import, back up, restore and check stored data');
   addReportCommands(store, context);
   addBackupCommands(store, context);
   addAuditCommands(store, context);
@@ -51,27 +53,27 @@ export function addStoreCommands(program: Command, context: CommandContext): voi
 function addAuditCommands(store: Command, { print }: CommandContext): void {
   store
     .command('stats')
-    .description('how many keys there are of each kind, and what they take')
+    .description('show the number and size of Redis keys by kind')
     .addOption(redisUrl())
-    .option('--prefix <prefix>', 'that of the deployment')
+    .option('--prefix <prefix>', 'the key prefix of the deployment')
     .action(async ({ redis, prefix }: { readonly redis: string; readonly prefix?: string }) => {
-      const { lookThrough, statsText } = await import('./redis-commands.ts');
-      const audit = await lookThrough(redis, false, prefix);
+      const { scanRedis, statsText } = await import('./redis-commands.ts');
+      const audit = await scanRedis(redis, false, prefix);
       print(audit, statsText(audit));
     });
 
   for (const [name, isRepairing, description] of [
-    ['verify', false, `says what does not fit together; ends with ${EXIT.failed} when anything does not`],
-    ['repair', true, 'makes the indices name what is there'],
+    ['verify', false, `list inconsistencies in Redis, and exit with ${EXIT.failed} if there are any`],
+    ['repair', true, 'repair the Redis indices so that they match the stored data'],
   ] as const) {
     store
       .command(name)
       .description(description)
       .addOption(redisUrl())
-      .option('--prefix <prefix>', 'that of the deployment')
+      .option('--prefix <prefix>', 'the key prefix of the deployment')
       .action(async ({ redis, prefix }: { readonly redis: string; readonly prefix?: string }) => {
-        const { findingsText, lookThrough } = await import('./redis-commands.ts');
-        const audit = await lookThrough(redis, isRepairing, prefix);
+        const { findingsText, scanRedis } = await import('./redis-commands.ts');
+        const audit = await scanRedis(redis, isRepairing, prefix);
         print(audit, findingsText(audit));
         const left = Object.values(audit.found).reduce((sum, count) => sum + count, 0) - audit.mended;
         if (left > 0) process.exitCode = EXIT.failed;
@@ -82,19 +84,19 @@ function addAuditCommands(store: Command, { print }: CommandContext): void {
 function addMoveAndPlanCommands(store: Command, { api, print }: CommandContext): void {
   store
     .command('move')
-    .description('hosts whose route leads to another storage cluster now take their reports with them')
-    .requiredOption('--from <url>', 'the Redis that they are in')
-    .requiredOption('--to <url>', 'the Redis that the route leads to')
-    .requiredOption('--cluster <name>', 'what configuration calls that one')
-    .option('--from-prefix <prefix>', 'that of the keys there')
-    .option('--to-prefix <prefix>', 'that of the keys here')
-    .option('--hosts <glob>', 'only these', '*')
-    .option('--rate <reports>', 'how many a second at most', '10000')
-    .option('--window <seconds>', '--history-window-seconds of the brokers', '600')
+    .description('move the stored reports of hosts whose route now names another storage cluster')
+    .requiredOption('--from <url>', 'the source Redis')
+    .requiredOption('--to <url>', 'the destination Redis, which the route names')
+    .requiredOption('--cluster <name>', 'the name of the destination storage cluster in the configuration')
+    .option('--from-prefix <prefix>', 'the key prefix in the source')
+    .option('--to-prefix <prefix>', 'the key prefix in the destination')
+    .option('--hosts <glob>', 'include only hosts that match', '*')
+    .option('--rate <reports>', 'maximum reports per second', '10000')
+    .option('--window <seconds>', 'the --history-window-seconds value of the brokers', '600')
     .action(async (given: MoveFlags) => {
       const [rate, windowSeconds] = [Number(given.rate), Number(given.window)];
       if (!(rate > 0 && windowSeconds > 0))
-        throw new Failure('--rate and --window are numbers above 0', EXIT.usage);
+        throw new Failure('--rate and --window must be positive numbers', EXIT.usage);
       const { moveHosts } = await import('./store-move.ts');
       const onProgress = (line: string): unknown => process.stderr.write(`${line}\n`);
       const moved = await moveHosts({ ...given, rate, windowSeconds, broker: api(), onProgress }).catch(
@@ -106,17 +108,18 @@ function addMoveAndPlanCommands(store: Command, { api, print }: CommandContext):
       const stay =
         staying.length === 0
           ? ''
-          : `, ${staying.length} stay, for they have reports that the other does not take`;
-      print(moved, `${hosts} hosts moved with ${reports} reports, ${passedOver} belong elsewhere${stay}\n`);
+          : `, ${staying.length} not moved because the destination refused some of their reports`;
+      print(moved, `${hosts} hosts moved with ${reports} reports, ${passedOver} routed elsewhere${stay}\n`);
       if (staying.length > 0) process.exitCode = EXIT.failed;
     });
 
   store
     .command('plan <hosts> <metrics> <seconds>')
-    .description('what Redis will need for so many hosts with so many metrics each, that report so often')
+    .description('estimate Redis memory from the host count, metrics per host and report interval')
     .action(async (...given: readonly string[]) => {
       const [hosts = 0, metrics = 0, seconds = 0] = given.slice(0, 3).map(Number);
-      if (!(hosts > 0 && metrics > 0 && seconds > 0)) throw new Failure('three numbers above 0', EXIT.usage);
+      if (!(hosts > 0 && metrics > 0 && seconds > 0))
+        throw new Failure('hosts, metrics and seconds must be positive numbers', EXIT.usage);
       const { needsText } = await import('./redis-commands.ts');
       process.stdout.write(needsText(hosts, metrics, seconds));
     });

@@ -13,7 +13,7 @@ test('a refusal names the line of its report, and a report in a file needs a tim
   const send = async (reports: readonly Report[]) => {
     return { accepted: 0, late: 0, duplicates: 0, refusals: reports.map((report) => ({ report, fault })) };
   };
-  const { reasons } = await importReports(pages(), { ingest: { send }, tell: () => undefined });
+  const { reasons } = await importReports(pages(), { ingest: { send }, log: () => undefined });
   expect(reasons).toEqual([
     { reason: 'timestamp_invalid', count: 1, detail: expect.stringMatching(/^line 3: timestamp must be/) },
     { reason: 'conflict', count: 1, detail: 'line 7: another report is stored' },

@@ -8,7 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { BATCH_REPORTS_MAX, type IngestStream } from '@ringwatch/broker-client';
 import { Fault } from '@ringwatch/kernel';
 import { JsonReportDecoder, LIMITS_CEILING, SchemaTable, type Report } from '@ringwatch/metrics';
-import { eachSecond } from './each-second.ts';
+import { throttleProgress } from './throttle-progress.ts';
 import type { FilePage } from './report-files/text-file.ts';
 
 export interface ImportOptions {
@@ -16,7 +16,7 @@ export interface ImportOptions {
   /** Maximum reports per second. Default: unlimited. */
   readonly rate?: number;
   /** Receives a progress line every second, and remedies for refusals. */
-  readonly tell: (line: string) => void;
+  readonly log: (line: string) => void;
 }
 
 export interface Imported {
@@ -53,11 +53,11 @@ const SETTINGS: Readonly<Record<string, object>> = {
  */
 export async function importReports(
   pages: AsyncIterable<FilePage>,
-  { ingest, rate = Infinity, tell }: ImportOptions,
+  { ingest, rate = Infinity, log }: ImportOptions,
 ): Promise<Imported> {
   const decoder = new JsonReportDecoder(new SchemaTable(), () => LIMITS_CEILING);
-  const refusals = new Refusals(tell);
-  const progress = eachSecond(tell);
+  const refusals = new Refusals(log);
+  const progress = throttleProgress(log);
   const sum = { accepted: 0, duplicates: 0, late: 0 };
   const lines = new WeakMap<Report, number | undefined>();
   const send = async (batch: readonly Report[]): Promise<void> => {
@@ -100,15 +100,15 @@ function decoded(decoder: JsonReportDecoder, item: unknown): Report | Fault {
 /** Counts refusals by reason, and prints the remedy for each reason once. */
 class Refusals {
   readonly #byReason = new Map<string, { count: number; readonly detail: string }>();
-  readonly #tell: (line: string) => void;
+  readonly #log: (line: string) => void;
   count = 0;
 
-  constructor(tell: (line: string) => void) {
-    this.#tell = tell;
+  constructor(log: (line: string) => void) {
+    this.#log = log;
   }
 
   get reasons(): readonly RefusalReason[] {
-    return Array.from(this.#byReason, ([reason, said]) => ({ reason, ...said }));
+    return Array.from(this.#byReason, ([reason, totals]) => ({ reason, ...totals }));
   }
 
   add({ reason, detail }: Fault, line: number | undefined): void {
@@ -120,15 +120,15 @@ class Refusals {
     }
     this.#byReason.set(reason, { count: 1, detail: line === undefined ? detail : `line ${line}: ${detail}` });
     const settings = SETTINGS[reason];
-    if (settings !== undefined) this.#tell(`${reason}: ${detail}. ${settingText(settings)}`);
+    if (settings !== undefined) this.#log(`${reason}: ${detail}. ${settingText(settings)}`);
   }
 }
 
 function settingText(settings: object): string {
   return [
-    'Brokers take more when they are set to, up to:',
+    'To accept these reports, raise the broker limits, at most to:',
     '  curl -X PUT http://127.0.0.1:7201/api/v1/config/brokers/settings \\',
     `    -H 'content-type: application/json' -d '${JSON.stringify(settings)}'`,
-    'The document is replaced: add what else it has. Then begin again.',
+    'This replaces the whole document, so include any existing settings. Then repeat the import.',
   ].join('\n');
 }

@@ -1,6 +1,6 @@
 /**
- * `ringwatch store move`: hosts whose route leads to another storage cluster now take their reports with
- * them. It can be ended anywhere, and goes on where it was when it is begun again.
+ * `ringwatch store move`: moves the stored reports of hosts whose route now names another storage cluster. It
+ * can be interrupted at any point, and resumes when it is run again.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { compileGlob } from '@ringwatch/kernel';
@@ -11,21 +11,21 @@ import {
   type MovedStore,
   type MoveHostOptions,
 } from '@ringwatch/metrics-store';
-import { EXIT, Failure, type BrokerApi, type HostPlaces } from './broker-api.ts';
+import { EXIT, Failure, type BrokerApi, type HostStorage } from './broker-api.ts';
 
 export interface MoveOptions {
-  /** URLs of the two Redis. */
+  /** The URLs of the source and destination Redis. */
   readonly from: string;
   readonly to: string;
   readonly fromPrefix?: string;
   readonly toPrefix?: string;
-  /** Name of the storage cluster that `to` is. */
+  /** The name of the destination storage cluster. */
   readonly cluster: string;
   /** `--history-window-seconds` of the brokers. */
   readonly windowSeconds: number;
   /** Glob of host ids. */
   readonly hosts: string;
-  /** Reports a second. */
+  /** Maximum reports per second. */
   readonly rate: number;
   readonly broker: BrokerApi;
   readonly onProgress: (line: string) => void;
@@ -34,16 +34,16 @@ export interface MoveOptions {
 export interface Moved {
   readonly hosts: number;
   readonly reports: number;
-  /** Hosts that stay for now: they have reports that the other Redis does not take. */
+  /** Hosts that were not moved, because the destination refused some of their reports. */
   readonly staying: readonly string[];
-  /** Hosts that belong elsewhere, or where they are. */
+  /** Hosts whose route does not name the destination. */
   readonly passedOver: number;
 }
 
 const PAGE = 1_000;
 const SETTLED_POLL_MS = 1_000;
-const TELL_EVERY = 100;
-/** A route that was set just before the command holds in all partitions so much later, milliseconds. */
+const PROGRESS_EVERY = 100;
+/** The time within which a new route takes effect in all partitions. */
 const ROUTED_WITHIN_MS = 3_000;
 
 export async function moveHosts(options: MoveOptions): Promise<Moved> {
@@ -58,8 +58,9 @@ export async function moveHosts(options: MoveOptions): Promise<Moved> {
   ) as [RedisHistory, RedisHistory];
   try {
     await Promise.all([from.ready(), to.ready()]);
-    const there = textOf(await to.identity());
-    if (textOf(await from.identity()) === there) throw new Failure('both are the same Redis', EXIT.usage);
+    const destination = textOf(await to.identity());
+    if (textOf(await from.identity()) === destination)
+      throw new Failure('--from and --to are the same Redis', EXIT.usage);
     const { rawRetentionMs, historyRetentionMs } = await broker.settings();
     const stores: readonly MovedStore[] = [
       { from: packed, to: packedTo, retentionMs: historyRetentionMs },
@@ -69,7 +70,7 @@ export async function moveHosts(options: MoveOptions): Promise<Moved> {
     const moved = { hosts: 0, reports: 0, staying: [] as string[], passedOver: 0 };
     const others = new Set<string>();
     const pace = (reports: number): Promise<void> => delay((reports * 1_000) / rate);
-    for await (const [hostId, settled] of settledHosts(hostIds, there, options)) {
+    for await (const [hostId, settled] of settledHosts(hostIds, destination, options)) {
       if (typeof settled === 'string') {
         others.add(settled);
         moved.passedOver++;
@@ -81,7 +82,10 @@ export async function moveHosts(options: MoveOptions): Promise<Moved> {
       else moved.hosts++;
     }
     if (others.size > 0 && moved.passedOver === hostIds.length)
-      throw new Failure(`no host is routed to ${cluster}, but to ${[...others].join(', ')}`, EXIT.usage);
+      throw new Failure(
+        `no host is routed to ${cluster}; the routes name ${[...others].join(', ')}`,
+        EXIT.usage,
+      );
     return moved;
   } finally {
     await Promise.all([from, to, packed, packedTo].map((store) => store.close()));
@@ -101,50 +105,50 @@ async function allHosts(store: RedisStore): Promise<string[]> {
 }
 
 /**
- * Each host with what {@link settledIn} says of it. Those that seem to belong elsewhere while a new route may
- * still be on its way are asked for again at the end.
+ * Yields each host with its {@link settledIn} result. A host that appears to be routed elsewhere while a new
+ * route may still be propagating is checked again at the end.
  */
 async function* settledHosts(
   hostIds: readonly string[],
-  there: string,
+  destination: string,
   options: MoveOptions,
 ): AsyncGenerator<readonly [hostId: string, settled: MoveHostOptions['settled'] | string]> {
   const routedAtMs = performance.now() + ROUTED_WITHIN_MS;
   const doubtful: string[] = [];
   for (const [i, hostId] of hostIds.entries()) {
-    if (i % TELL_EVERY === 0) options.onProgress(`${i} of ${hostIds.length} hosts`);
+    if (i % PROGRESS_EVERY === 0) options.onProgress(`${i} of ${hostIds.length} hosts`);
     const isEarly = performance.now() < routedAtMs;
-    const settled = await settledIn(there, hostId, options);
+    const settled = await settledIn(destination, hostId, options);
     if (isEarly && typeof settled === 'string') doubtful.push(hostId);
     else yield [hostId, settled];
   }
   if (doubtful.length > 0) await delay(Math.max(0, routedAtMs - performance.now()));
-  for (const hostId of doubtful) yield [hostId, await settledIn(there, hostId, options)];
+  for (const hostId of doubtful) yield [hostId, await settledIn(destination, hostId, options)];
 }
 
 /**
- * Waits until brokers write nothing more of the host to where it was before. The name of another storage
- * cluster: it belongs there.
+ * Waits until the brokers have stopped writing the host's reports to its previous storage cluster.
+ * @returns the settled log position, or the name of another storage cluster if the host is routed there.
  */
 async function settledIn(
-  there: string,
+  destination: string,
   hostId: string,
   { broker, cluster, onProgress }: MoveOptions,
 ): Promise<MoveHostOptions['settled'] | string> {
   for (let polls = 0; ; polls++) {
-    const places = await broker.placesOf(hostId);
+    const places = await broker.storageOf(hostId);
     if (places.cluster !== cluster) return places.cluster;
-    if (places.identity !== null && textOf(places.identity) !== there) {
-      const detail = `--to is not where the brokers have ${cluster}: look at its server, database and prefix`;
+    if (places.identity !== null && textOf(places.identity) !== destination) {
+      const detail = `--to is not the Redis of ${cluster}: check its server, database and prefix`;
       throw new Failure(detail, EXIT.usage);
     }
     if (places.identity !== null && places.settled !== null) return places.settled;
     if (polls === 0)
-      onProgress('waiting until brokers have packed what was reported before the route: up to a window');
+      onProgress('waiting up to one window for the brokers to pack reports from before the route change');
     await delay(SETTLED_POLL_MS);
   }
 }
 
-function textOf({ server, data }: NonNullable<HostPlaces['identity']>): string {
+function textOf({ server, data }: NonNullable<HostStorage['identity']>): string {
   return `${server} ${data}`;
 }

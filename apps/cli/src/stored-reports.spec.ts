@@ -9,7 +9,7 @@ const PAGE = 2;
 const ALL = { hosts: '*', from: 0, to: 100, metrics: [] };
 const schema = schemaOf(['load1']);
 
-/** Hosts with a few reports each, in small pages; `answer` may do something else for a host. */
+/** Hosts with a few reports each, in small pages. `answer` can override the response for a host. */
 function queriesOf(hostIds: readonly string[], answer?: (hostId: string) => Partial<GetMetricsReply>) {
   return {
     asked: [] as string[],
@@ -37,7 +37,7 @@ async function read(stored: StoredReports): Promise<string[]> {
   return read;
 }
 
-test('hosts come one after the other, each with its oldest report first', async () => {
+test('hosts are read in sequence, each oldest report first', async () => {
   const stored = new StoredReports(queriesOf(['a', 'b', 'x', 'c']), { ...ALL, hosts: '*' }, () => undefined);
   const expected = ['a', 'b', 'x', 'c'].flatMap((hostId) =>
     [0, 1, 2, 3, 4].map((time) => `${hostId}${time}`),
@@ -53,7 +53,7 @@ test('no more than a page of a few hosts is read ahead', async () => {
   expect(queries.asked).toEqual(['a 0', 'b 0', 'c 0', 'd 0', 'e 0']);
 });
 
-test('what answers lack is told once a host, and a host that was deleted is passed over', async () => {
+test('a gap is reported once per host, and a deleted host is skipped', async () => {
   const missing: Missing[] = [{ what: 'history', from: 0, to: 60, why: 'the disk is gone' }];
   const answer = (hostId: string): Partial<GetMetricsReply> => {
     if (hostId === 'b') throw new Fault('not_found', 'no host "b" has reported');
@@ -68,7 +68,7 @@ test('what answers lack is told once a host, and a host that was deleted is pass
   expect(stored).toMatchObject({ lacking: 1, lacks: told });
 });
 
-test('a fault that does not pass ends the reading', async () => {
+test('a fault that is not retryable ends the read', async () => {
   const answer = (hostId: string): Partial<GetMetricsReply> => {
     if (hostId === 'c') throw new Fault('invalid_argument', 'no');
     return {};

@@ -1,9 +1,9 @@
 /**
- * The reports that brokers have, host after host, each host's oldest first.
+ * Reads stored reports from the brokers, one host at a time and oldest first.
  *
- * 1. What is in memory does not grow with the range: it is a page of a few hosts, and the ids of all.
- * 2. A broker that does not answer is asked again for about a minute.
- * 3. What answers lack is told, each reason once a host.
+ * 1. Memory does not grow with the range: it holds all host ids, and one page each for a few hosts.
+ * 2. A failed query is retried for about a minute.
+ * 3. Gaps in the responses are reported once per host and reason.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { BrokerQueries } from '@ringwatch/broker-client';
@@ -18,27 +18,27 @@ import {
 import { backoffMs, compileGlob, toFault } from '@ringwatch/kernel';
 import { systemRandom } from '@ringwatch/kernel/system';
 import { unpackAnswer, type Report } from '@ringwatch/metrics';
-import { eachSecond } from './each-second.ts';
+import { throttleProgress } from './throttle-progress.ts';
 
-export interface Wanted {
+export interface ReportSelection {
   /** Glob of host ids. */
   readonly hosts: string;
   /** Half-open: from <= timestamp < to, Unix seconds. */
   readonly from: number;
   readonly to: number;
-  /** Series keys or metric names; none: all. */
+  /** Series keys or metric names. An empty list selects all. */
   readonly metrics: readonly string[];
 }
 
-/** Hosts whose first page is asked for while another one is written. */
-const AHEAD = 4;
-/** Lines about what is missing. */
+/** The number of hosts whose first page is prefetched. */
+const PREFETCH_HOSTS = 4;
+/** Maximum gaps that are listed individually. */
 const LACKS_MAX = 20;
 const ATTEMPTS_MAX = 15;
 const BACKOFF_BASE_MS = 500;
 const BACKOFF_MAX_MS = 10_000;
 
-interface Begun {
+interface Prefetch {
   readonly pages: AsyncGenerator<readonly Report[]>;
   readonly first: Promise<IteratorResult<readonly Report[]>>;
 }
@@ -47,35 +47,35 @@ export class StoredReports {
   hosts = 0;
   hostsDone = 0;
   reports = 0;
-  /** What is missing, in words: the first of it, and how much there is. */
+  /** `lacks` describes the first gaps, and `lacking` counts all of them. */
   readonly lacks: string[] = [];
   lacking = 0;
   readonly #queries: Pick<BrokerQueries, 'getMetrics' | 'listHosts'>;
-  readonly #wanted: Wanted;
-  readonly #tell: (line: string) => void;
+  readonly #wanted: ReportSelection;
+  readonly #log: (line: string) => void;
   readonly #progress: (line: () => string) => void;
 
-  /** @param tell takes what is missing, and once a second how far it is. */
+  /** @param log receives gaps, and a progress line every second. */
   constructor(
     queries: Pick<BrokerQueries, 'getMetrics' | 'listHosts'>,
-    wanted: Wanted,
-    tell: (line: string) => void,
+    wanted: ReportSelection,
+    log: (line: string) => void,
   ) {
     this.#queries = queries;
     this.#wanted = wanted;
-    this.#tell = tell;
-    this.#progress = eachSecond(tell);
+    this.#log = log;
+    this.#progress = throttleProgress(log);
   }
 
-  /** @throws {Fault} of the last attempt, when no broker answers. */
+  /** @throws {Fault} the last attempt's error, if no broker responds. */
   async *pages(): AsyncGenerator<readonly Report[]> {
     const hostIds = await this.#hostIds();
     this.hosts = hostIds.length;
-    const begun: Begun[] = [];
+    const prefetches: Prefetch[] = [];
     for (let next = 0; this.hostsDone < hostIds.length; this.hostsDone++) {
-      while (begun.length <= AHEAD && next < hostIds.length)
-        begun.push(this.#begin(hostIds[next++] as string));
-      const { pages, first } = begun.shift() as Begun;
+      while (prefetches.length <= PREFETCH_HOSTS && next < hostIds.length)
+        prefetches.push(this.#prefetch(hostIds[next++] as string));
+      const { pages, first } = prefetches.shift() as Prefetch;
       for (let page = await first; page.done !== true; page = await pages.next()) {
         this.reports += page.value.length;
         this.#progress(() => `${this.hostsDone} of ${this.hosts} hosts, ${this.reports} reports`);
@@ -84,19 +84,19 @@ export class StoredReports {
     }
   }
 
-  #begin(hostId: string): Begun {
+  #prefetch(hostId: string): Prefetch {
     const pages = this.#pagesOf(hostId);
     const first = pages.next();
-    first.catch(() => undefined); // It is told when it is this host's turn.
+    first.catch(() => undefined); // The rejection is handled when this host is read.
     return { pages, first };
   }
 
   async #hostIds(): Promise<readonly string[]> {
     const hostIds: string[] = [];
-    const lacks = this.#lacksOf('the list of hosts');
+    const lacks = this.#gapReporter('the list of hosts');
     for (let after: string | undefined = ''; after !== undefined;) {
       const request = { after, limit: 0, labels: {}, status: HostStatus.UNSPECIFIED };
-      const reply: ListHostsReply = await patiently(() => this.#queries.listHosts(request));
+      const reply: ListHostsReply = await retryQuery(() => this.#queries.listHosts(request));
       lacks(reply.completeness);
       hostIds.push(...reply.hosts.map(({ hostId }) => hostId));
       after = reply.nextAfter || undefined;
@@ -106,41 +106,41 @@ export class StoredReports {
 
   async *#pagesOf(hostId: string): AsyncGenerator<readonly Report[]> {
     const { from, to: end, metrics } = this.#wanted;
-    const lacks = this.#lacksOf(hostId);
+    const lacks = this.#gapReporter(hostId);
     for (let start: number | undefined = from; start !== undefined;) {
       const reply = await this.#page(hostId, { start, end });
       if (reply === undefined) return;
       lacks(reply.completeness);
-      // That one came late says something of the brokers it is from.
+      // The `late` flag describes delivery to these brokers, so it is not exported.
       const reports = unpackAnswer(hostId, reply).map((report) => ({ ...report, late: false }));
       yield metrics.length === 0 ? reports : reports.filter(({ schema }) => schema.keys.length > 0);
       start = reply.nextStart;
     }
   }
 
-  /** Undefined: the host was deleted meanwhile. */
+  /** Returns undefined if the host has been deleted since the listing. */
   async #page(hostId: string, value: Range): Promise<GetMetricsReply | undefined> {
     const metrics = [...this.#wanted.metrics];
     const request = { hostId, when: { $case: 'range', value }, metrics, limit: 0, packed: true } as const;
     try {
-      return await patiently(() => this.#queries.getMetrics(request));
+      return await retryQuery(() => this.#queries.getMetrics(request));
     } catch (error) {
       if (toFault(error).code === 'not_found') return undefined;
       throw error;
     }
   }
 
-  #lacksOf(whose: string): (completeness: Completeness | undefined) => void {
-    const told = new Set<string>();
+  #gapReporter(subject: string): (completeness: Completeness | undefined) => void {
+    const reported = new Set<string>();
     return (completeness) => {
       for (const missing of completeness?.missing ?? []) {
-        if (told.has(missing.why)) continue;
-        told.add(missing.why);
-        if (this.lacking++ === LACKS_MAX) this.#tell('and more, which is only counted');
+        if (reported.has(missing.why)) continue;
+        reported.add(missing.why);
+        if (this.lacking++ === LACKS_MAX) this.#log('further gaps are only counted');
         if (this.lacking > LACKS_MAX) continue;
-        const lack = `${whose} lacks ${lackText(missing)}`;
+        const lack = `${subject} lacks ${lackText(missing)}`;
         this.lacks.push(lack);
-        this.#tell(lack);
+        this.#log(lack);
       }
     };
   }
@@ -153,15 +153,15 @@ function lackText({ what, from, to, why }: Missing): string {
   return `${what}${since}${until}: ${why}`;
 }
 
-/** Brokers may restart, or elect a leader. */
-export async function patiently<R>(ask: () => Promise<R>): Promise<R> {
+/** Retries a query with backoff, because brokers may restart or elect a leader. */
+export async function retryQuery<R>(query: () => Promise<R>): Promise<R> {
   for (let attempt = 0; ; attempt++) {
     try {
-      return await ask();
+      return await query();
     } catch (error) {
       const { code, retryable } = toFault(error);
-      const isPassing = retryable || code === 'deadline_exceeded';
-      if (!isPassing || attempt === ATTEMPTS_MAX) throw error;
+      const isTransient = retryable || code === 'deadline_exceeded';
+      if (!isTransient || attempt === ATTEMPTS_MAX) throw error;
       await delay(backoffMs(systemRandom, attempt, BACKOFF_BASE_MS, BACKOFF_MAX_MS));
     }
   }

@@ -1,7 +1,8 @@
 import process from 'node:process';
 import { Option, type Command } from 'commander';
 import { EXIT } from '../broker-api.ts';
-import { importedText, inWords, rateOf, type Surroundings } from '../report-commands.ts';
+import type { CommandContext } from '../command-context.ts';
+import { importedText, withFailures, rateOf } from '../report-commands.ts';
 import type { Backup } from './backup-folder.ts';
 import type { ConfigurationFlags } from './configuration-copy.ts';
 import type { Restored } from './restore-backup.ts';
@@ -16,34 +17,34 @@ interface RestoreFlags extends ConfigurationFlags {
 }
 
 /** Adds `store backup` and `store restore`. */
-export function addBackupCommands(store: Command, { api, print }: Surroundings): void {
+export function addBackupCommands(store: Command, { api, print }: CommandContext): void {
   store
     .command('backup <folder>')
-    .description('writes reports, hourly rollups, hosts and configuration to an empty folder')
-    .option('--hosts <glob>', 'only these hosts', '*')
+    .description('write reports, hourly rollups, hosts and configuration to an empty folder')
+    .option('--hosts <glob>', 'include only hosts that match', '*')
     .addOption(configSyncOption())
     .option('--no-configuration', 'leave the configuration out')
     .action(async (folder: string, flags: BackupFlags) => {
-      const { tell } = await import('../report-transfer.ts');
+      const { log } = await import('../report-transfer.ts');
       const { takeBackup } = await import('./take-backup.ts');
-      const backup = await inWords(takeBackup(api(), folder, { ...flags, tell }));
+      const backup = await withFailures(takeBackup(api(), folder, { ...flags, log }));
       print(backup, backupText(backup));
       if (backup.lacks.length > 0) process.exitCode = EXIT.failed;
     });
 
   store
     .command('restore <folder>')
-    .description('verifies a backup and restores it; an interrupted restore can be repeated')
-    .option('--rate <reports>', 'the most reports to send per second')
+    .description('verify a backup and restore it; an interrupted restore can be repeated')
+    .option('--rate <reports>', 'maximum reports per second')
     .addOption(configSyncOption())
     .option('--no-configuration', 'do not restore the configuration')
     .option('--same-redis', 'also restore storage clusters into a system that uses Redis')
     .action(async (folder: string, flags: RestoreFlags) => {
-      const { send, tell } = await import('../report-transfer.ts');
+      const { send, log } = await import('../report-transfer.ts');
       const { restoreBackup } = await import('./restore-backup.ts');
       const [broker, rate] = [api(), rateOf(flags.rate)];
-      const restored = await inWords(
-        restoreBackup(broker, folder, { ...flags, tell, send: (pages) => send(broker, pages, rate) }),
+      const restored = await withFailures(
+        restoreBackup(broker, folder, { ...flags, log, send: (pages) => send(broker, pages, rate) }),
       );
       print(restored, restoredText(restored));
       if (restored.refused > 0 || restored.lacks.length > 0) process.exitCode = EXIT.failed;
@@ -51,7 +52,10 @@ export function addBackupCommands(store: Command, { api, print }: Surroundings):
 }
 
 function configSyncOption(): Option {
-  return new Option('--config-sync <address>', 'host:port of config-sync; default: the one the broker names');
+  return new Option(
+    '--config-sync <address>',
+    'host:port of config-sync; default: as reported by the broker',
+  );
 }
 
 function backupText({ reports, files, parts, lacks }: Backup): string {

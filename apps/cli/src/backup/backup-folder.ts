@@ -16,7 +16,9 @@ import type { Retention } from './backup-routes.ts';
 /** The content of `backup.json`. Version 1 has only reports. */
 export interface Backup {
   readonly version: number;
-  /** When the backup began, ISO 8601. It has all data of that time, and some later data. */
+  /**
+   * The start time of the backup, ISO 8601. The backup has all data from before then, and some later data.
+   */
   readonly time: string;
   /** Glob of the host ids that it covers. */
   readonly hosts: string;
@@ -43,7 +45,7 @@ interface PartFile extends BackupFile {
 
 export const BACKUP_VERSION = 2;
 const INDEX = 'backup.json';
-/** Before compression, which leaves about a tenth. A file ends with the page that reaches it. */
+/** The uncompressed size of a file, about ten times its size on disk. The last page may exceed it. */
 const FILE_CHARS = 512 * 1024 * 1024;
 
 interface FileOptions {

@@ -58,7 +58,7 @@ interface HostReplay {
 export class ReportReplay {
   /** Reports that were not sent because they have expired. */
   expired = 0;
-  /** Those of them that the original's retention would still keep. */
+  /** The expired reports that the original system's retention would still keep. */
   cutShort = 0;
   readonly #options: ReplayOptions;
   readonly #decoder = new JsonReportDecoder(new SchemaTable(), () => LIMITS_CEILING);

@@ -23,7 +23,7 @@ export interface RestoreOptions extends ConfigurationFlags {
   /** Sends reports to the brokers. */
   readonly send: (pages: AsyncIterable<readonly PlainReport[]>) => Promise<Imported>;
   /** Receives notes for the operator. */
-  readonly tell: (line: string) => void;
+  readonly log: (line: string) => void;
 }
 
 export interface Restored extends Imported {
@@ -44,8 +44,8 @@ export async function restoreBackup(
 ): Promise<Restored> {
   const backup = await openBackup(folder);
   if (backup.parts === undefined)
-    options.tell('this backup has version 1: it has no configuration and no rollups older than its reports');
-  for (const gap of backup.lacks) options.tell(gap);
+    options.log('this backup has version 1: it has no configuration and no rollups older than its reports');
+  for (const gap of backup.lacks) options.log(gap);
   const system = await new BackupRoutes(broker).describe().catch((error: unknown) => {
     if (!(error instanceof Failure) || error.exitCode === EXIT.unavailable) throw error;
     return error;
@@ -73,7 +73,7 @@ export async function restoreBackup(
     const { expired, cutShort } = replay;
     const remedy = 'to keep them, raise historyRetentionMs and restore again';
     const note = `${cutShort} reports are older than the retention of this system; ${remedy}`;
-    if (cutShort > 0 && backup.retention === undefined) options.tell(note);
+    if (cutShort > 0 && backup.retention === undefined) options.log(note);
     else if (cutShort > 0) session.gaps.add(note);
     return { ...imported, expired, configuration, lacks: [...session.gaps] };
   } finally {
@@ -97,11 +97,11 @@ async function restoreReportsOnly(
   folder: string,
   { files, parts }: Backup,
   cause: Failure,
-  { send, tell }: RestoreOptions,
+  { send, log }: RestoreOptions,
 ): Promise<Restored> {
   const needs = 'a full restore needs a current broker and the right "operate"';
   const gap = `only reports within the ingest limits are restored; ${needs}: ${cause.message}`;
-  if (parts === undefined) tell(gap);
+  if (parts === undefined) log(gap);
   const imported = await send(readPart(folder, files));
   return {
     ...imported,

@@ -4,7 +4,7 @@ import type { GetLatestReply } from '@ringwatch/contracts';
 import { compileGlob } from '@ringwatch/kernel';
 import { answeredReports, encodeJsonReport, type Report } from '@ringwatch/metrics';
 import { Failure, type BrokerApi } from '../broker-api.ts';
-import { patiently, StoredReports } from '../stored-reports.ts';
+import { retryQuery, StoredReports } from '../stored-reports.ts';
 import { BACKUP_VERSION, createBackupFolder, writeIndex, writePart, type Backup } from './backup-folder.ts';
 import { BackupRoutes, type HostRollups, type SystemDescription } from './backup-routes.ts';
 import { findConfigSync, readConfiguration, type ConfigurationFlags } from './configuration-copy.ts';
@@ -13,7 +13,7 @@ export interface BackupOptions extends ConfigurationFlags {
   /** Glob of host ids. */
   readonly hosts: string;
   /** Receives progress and gaps. */
-  readonly tell: (line: string) => void;
+  readonly log: (line: string) => void;
 }
 
 /** For a whole call; an attempt gets a third. A broker may take seconds to read a page of the history. */
@@ -27,7 +27,7 @@ const OWNER_ONLY = { mode: 0o600 };
 
 /** Writes a backup of the system of `broker` into `folder`, which must be empty. */
 export async function takeBackup(broker: BrokerApi, folder: string, options: BackupOptions): Promise<Backup> {
-  const { hosts, tell } = options;
+  const { hosts, log } = options;
   const time = new Date().toISOString();
   const queries = new BrokerQueries({ ...(await broker.link()), deadlineMs: DEADLINE_MS });
   try {
@@ -36,7 +36,7 @@ export async function takeBackup(broker: BrokerApi, folder: string, options: Bac
     const system = await source.describe();
     const configuration = await writePart(folder, 'configuration', source.configuration(system), OWNER_ONLY);
     const hostFiles = await writePart(folder, 'hosts', source.hosts());
-    const stored = new StoredReports(queries, { hosts, from: 0, to: END_OF_TIME, metrics: [] }, tell);
+    const stored = new StoredReports(queries, { hosts, from: 0, to: END_OF_TIME, metrics: [] }, log);
     const reportFiles = await writePart(folder, 'reports', linesOf(stored.pages()));
     // Rollups come last, so that they cover the reports that expired during the backup.
     const rollups = system === undefined ? [] : await writePart(folder, 'rollups', source.rollups(system));
@@ -99,7 +99,7 @@ class BackupSource {
     const isWanted = compileGlob(this.#options.hosts);
     for (let after: string | undefined = ''; after !== undefined;) {
       const request = { after, hostIds: [], metrics: [], limit: 0 };
-      const reply: GetLatestReply = await patiently(() => this.#queries.getLatest(request));
+      const reply: GetLatestReply = await retryQuery(() => this.#queries.getLatest(request));
       for (const { why } of reply.completeness?.missing ?? []) this.#addGap(`some hosts: ${why}`);
       const reports = answeredReports(reply).filter(({ hostId }) => isWanted(hostId));
       this.#hostIds.push(...reports.map(({ hostId }) => hostId));
@@ -148,7 +148,7 @@ class BackupSource {
 
   #addGap(gap: string): void {
     const sentence = `the backup lacks ${gap}`;
-    if (!this.gaps.has(sentence)) this.#options.tell(sentence);
+    if (!this.gaps.has(sentence)) this.#options.log(sentence);
     this.gaps.add(sentence);
   }
 }

@@ -7,6 +7,7 @@ import {
   timeUnitFault,
   type PlainReport,
 } from '@ringwatch/metrics';
+import { FifoMap } from 'toad-cache';
 import { Failure } from '../broker-api.ts';
 import { ExternalSort } from './external-sort.ts';
 
@@ -79,7 +80,7 @@ async function addFragments(
   sort: ExternalSort<Fragment>,
   file: RowSource,
 ): Promise<void> {
-  const keys = new Map<string, string>();
+  const keys = new FifoMap<string>(CACHED_KEYS_MAX);
   let open: Fragment | undefined;
   for await (const rows of pages) {
     for (const row of rows) {
@@ -103,8 +104,7 @@ async function addFragments(
   if (open !== undefined) sort.add(open);
 }
 
-function cacheKey(keys: Map<string, string>, { metric, position }: MetricRow, file: RowSource): string {
-  if (keys.size === CACHED_KEYS_MAX) keys.clear();
+function cacheKey(keys: FifoMap<string>, { metric, position }: MetricRow, file: RowSource): string {
   try {
     const key = canonicalSeriesKey(metric);
     if (key.length <= LIMITS_CEILING.seriesKeyBytesMax) keys.set(metric, key);

@@ -109,7 +109,7 @@ describe('a sequence of operator actions on one cluster', () => {
     const saved = await ringwatch(broker(0), '--json', 'snapshot', 'save');
     await load.end();
     const { name, folder } = JSON.parse(saved) as Readonly<Record<'name' | 'folder', string>>;
-    expect(await ringwatch(broker(0), 'snapshot', 'verify', name)).toMatch('as they were saved');
+    expect(await ringwatch(broker(0), 'snapshot', 'verify', name)).toMatch(', intact');
     const other = await BrokerCluster.start(1, undefined, [...FLAGS, '--restore', folder]);
     const [restored] = other.brokers as [ChildApp];
     const { id, members } = await settled(restored, 1);
@@ -138,7 +138,7 @@ describe('a sequence of operator actions on one cluster', () => {
     expect(await ringwatch(broker(0), 'recover')).toMatch('nothing to recover');
     await Promise.all([broker(1).kill(), broker(2).kill()]);
     while (!/\n3 /.test(await ringwatch(broker(0), 'recover'))) await delay(500);
-    const gone = /^gone for good: \S{8}, \S{8}\n/;
+    const gone = /^lost brokers: \S{8}, \S{8}\n/;
     expect(await ringwatch(broker(0), 'recover', '--unsafe')).toMatch(gone);
     await settled(broker(0), 1);
     expect(await history.check(broker(0).grpc)).toMatchObject({ missing: 0 });

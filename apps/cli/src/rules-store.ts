@@ -1,34 +1,34 @@
-/** Where access rules are: in a file, or in the configuration, by the URL of a config-sync. */
+/** Reads and writes access rules in a file, or in the configuration through config-sync. */
 import { chmodSync, chownSync, existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { readAccess, type AccessDocument } from '@ringwatch/access';
 import { acquireFileLock, replaceFile } from '@ringwatch/kernel/system';
 import { BrokerApi, Failure, type GlobalFlags } from './broker-api.ts';
 import { decodeText } from '@ringwatch/kernel/internal/text';
 
-export interface RulesPlace {
-  /** Undefined where there are none. */
+export interface RulesStore {
+  /** Returns undefined if there are no rules. */
   read(): Promise<AccessDocument | undefined>;
-  /** After {@link read}. @throws rather than write what no process would take, or undo another change. */
+  /** Must follow {@link read}. @throws if the rules are invalid, or were changed since the read. */
   write(document: AccessDocument): Promise<void>;
 }
 
-/** Has `work` change the rules at `place`, one after the other. */
+/** Runs `work` on the rules at `location`, a path or a URL. A file is locked meanwhile. */
 export async function withRules(
-  place: string,
+  location: string,
   flags: GlobalFlags,
-  work: (rules: RulesPlace) => Promise<void>,
+  work: (rules: RulesStore) => Promise<void>,
 ): Promise<void> {
-  if (place.includes('://')) return work(rulesAt(BrokerApi.of({ ...flags, broker: place })));
-  await alone(place, () => work(rulesIn(place)));
+  if (location.includes('://')) return work(rulesAt(BrokerApi.of({ ...flags, broker: location })));
+  await withFileLock(location, () => work(rulesIn(location)));
 }
 
-/** Has `work` change a file, one after the other. */
-export async function alone(file: string, work: () => Promise<void>): Promise<void> {
+/** Runs `work` while holding the file's lock. */
+export async function withFileLock(file: string, work: () => Promise<void>): Promise<void> {
   const unlock = acquireFileLock(`${file}.lock`);
   await work().finally(unlock);
 }
 
-/** Writes what processes read: they still can afterwards, and a link stays one. */
+/** Replaces a file atomically. It keeps its owner and mode, and a symbolic link stays a link. */
 export async function replace(file: string, text: string): Promise<void> {
   if (!existsSync(file)) return replaceFile(file, text);
   const path = realpathSync(file);
@@ -38,7 +38,7 @@ export async function replace(file: string, text: string): Promise<void> {
   chmodSync(path, mode);
 }
 
-function rulesIn(file: string): RulesPlace {
+function rulesIn(file: string): RulesStore {
   return {
     read: async () =>
       existsSync(file) ? readAccess(decodeText(readFileSync(file), { source: file })) : undefined,
@@ -50,7 +50,7 @@ function rulesIn(file: string): RulesPlace {
   };
 }
 
-function rulesAt(configSync: BrokerApi): RulesPlace {
+function rulesAt(configSync: BrokerApi): RulesStore {
   let version: string | undefined;
   return {
     read: async () => {
@@ -60,8 +60,8 @@ function rulesAt(configSync: BrokerApi): RulesPlace {
     },
     write: async (document) => {
       await configSync.writeAccessRules(document, version).catch((error: unknown) => {
-        const isLate = error instanceof Failure && error.reason === 'version_mismatch';
-        throw isLate ? new Failure('someone else has changed the rules meanwhile: try again') : error;
+        const isConflict = error instanceof Failure && error.reason === 'version_mismatch';
+        throw isConflict ? new Failure('the rules were changed concurrently: try again') : error;
       });
     },
   };
