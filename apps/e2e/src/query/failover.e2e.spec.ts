@@ -1,28 +1,18 @@
 /** The Prometheus API and `ringwatch query` on three brokers, with TLS and tokens. */
-import { execFile } from 'node:child_process';
-import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
-import { ChildApp, stopAll } from '@ringwatch/testing';
+import { readFileSync } from 'node:fs';
+import { stopAll, type ChildApp } from '@ringwatch/testing';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { certificateFlags, guardAll, guardedFolder } from '../certified.ts';
+import { guardedFolder } from '../certified.ts';
 import { CLIENT_TOKEN_FILE } from '../client-credentials.ts';
-import { BrokerCluster } from '../cluster/broker-cluster.ts';
-import { appMain } from '../system.ts';
+import { ringwatch, startGuardedSystem } from './guarded-system.ts';
 
 const WAIT = { timeout: 60_000, interval: 250 };
 const HOSTS = { 'web-1': 'web', 'web-2': 'web', 'db-1': '=db' };
 const NOW = Math.floor(Date.now() / 1_000);
-const folder = mkdtempSync(join(tmpdir(), 'ringwatch-query-'));
-const webTokenFile = join(folder, 'web-token');
 
-let brokers: ChildApp[];
+let brokers: readonly ChildApp[];
+let webTokenFile: string;
 let gateway: ChildApp;
-
-function ringwatch(...words: readonly string[]): Promise<{ stdout: string; stderr: string }> {
-  return promisify(execFile)(process.execPath, [appMain('cli'), ...words]);
-}
 
 async function query(tokenFile: string, ...words: readonly string[]): Promise<string> {
   const keys = [
@@ -40,19 +30,7 @@ async function get(path: string, headers = {}): Promise<{ status: number; body: 
 }
 
 beforeAll(async () => {
-  await guardAll();
-  const flags = await certificateFlags('gateway', 'gateway');
-  const rules = flags[flags.indexOf('--access') + 1] as string;
-  const document = JSON.parse(readFileSync(rules, 'utf8')) as { roles: object };
-  writeFileSync(rules, JSON.stringify({ ...document, roles: { ...document.roles, web: ['read:web-*'] } }));
-  writeFileSync(
-    webTokenFile,
-    (await ringwatch('access', 'token', 'web', '--role', 'web', '--file', rules)).stdout,
-  );
-  ({ brokers } = await BrokerCluster.start(3, folder, ['--partitions', '4']));
-  const addresses = brokers.flatMap(({ grpc }) => ['--brokers', grpc]);
-  const args = ['--http-port', '0', '--data-dir', join(folder, 'gateway'), ...addresses, ...flags];
-  gateway = await ChildApp.start({ main: appMain('visualization-gateway'), args });
+  ({ brokers, gateway, webTokenFile } = await startGuardedSystem());
   const reports = Object.entries(HOSTS).flatMap(([hostId, role]) =>
     [60, 0].map((age) => ({ hostId, timestamp: NOW - age, labels: { role }, metrics: { load1: 2 } })),
   );
