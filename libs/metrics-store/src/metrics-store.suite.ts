@@ -50,8 +50,9 @@ export function describeMetricsStore(name: string, open: () => Promise<MetricsSt
       await expect(checkAgainstModel(store, host('model'))).resolves.toBeUndefined();
     });
 
-    if (/packed|embedded/.test(name))
-      test('a packed store returns the same reports as pages of undecoded chunks', async () => {
+    test.runIf(/packed|embedded/.test(name))(
+      'a packed store returns the same reports as pages of undecoded chunks',
+      async () => {
         const packed = store as EmbeddedStore;
         const hostId = host('chunks');
         // More windows than one page has, with an empty stretch in between.
@@ -72,7 +73,8 @@ export function describeMetricsStore(name: string, open: () => Promise<MetricsSt
         };
         expect(await read()).toEqual(times);
         expect(await read((from) => from > NOW - 1_200)).toEqual(times.slice(-2));
-      });
+      },
+    );
 
     test('streams the ranges of many hosts in pages', async () => {
       const hostIds = ['stream-1', 'stream-2', 'stream-3', 'stream-none'].map(host);

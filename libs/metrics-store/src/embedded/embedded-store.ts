@@ -21,13 +21,12 @@
  * 5. Ended windows are merged in the background. Until then, reads visit all their chunks.
  * 6. Above the size limit the oldest windows are dropped, and query results report it (`keptSince`).
  */
-import { randomUUID } from 'node:crypto';
 import { type Clock, Fault, silentLogger, type Logger } from '@ringwatch/kernel';
 import type { MetricSelection, Report, Schema } from '@ringwatch/metrics';
 import { upgradeReport } from '@ringwatch/metrics/internal';
 import type { ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
-import { CHUNK_WINDOW_SECONDS, chunkWindowStart, DEFAULT_RETENTION } from '@ringwatch/redis-keyspace';
-import { open, type Database, type RootDatabase } from 'lmdb';
+import { chunkWindowStart, DEFAULT_RETENTION } from '@ringwatch/redis-keyspace';
+import type { Database, RootDatabase } from 'lmdb';
 import { ChunkTree } from './chunk-tree.ts';
 import {
   afterReports,
@@ -51,6 +50,7 @@ import type {
   WriteOptions,
   WriteOutcome,
 } from '../metrics-store.ts';
+import { openDatabase } from './open-database.ts';
 import { PackThread } from './pack-thread.ts';
 import {
   admitBatch,
@@ -138,23 +138,7 @@ export class EmbeddedStore implements MetricsStore {
   static async open(options: EmbeddedStoreOptions): Promise<EmbeddedStore> {
     checkLmdbFile(options.folder);
     try {
-      // lmdb's automatic batches create promises that no caller could await, so we use only transactions.
-      const root = open<string, string>({
-        path: options.folder,
-        maxDbs: 10,
-        encoding: 'string',
-        eventTurnBatching: false,
-      });
-      const identity = root.get('identity') ?? randomUUID();
-      await root.put('identity', identity);
-      const { windowSeconds = CHUNK_WINDOW_SECONDS } = options;
-      if (root.get('window') === undefined) await root.put('window', String(windowSeconds));
-      const window = Number(root.get('window'));
-      if (window !== windowSeconds)
-        options.logger?.warn(
-          { window, wanted: windowSeconds },
-          'the embedded store keeps its original window width',
-        );
+      const { root, identity } = await openDatabase(options);
       const store = new EmbeddedStore(options, identity, root);
       await store.#packRawReports();
       return store;

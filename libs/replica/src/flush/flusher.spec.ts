@@ -331,7 +331,7 @@ describe('flush', () => {
     bench.log.entries.push(...before.log.entries);
     await bench.clock.advance(10);
     const { missing } = await bench.replica.query.range('a', old, old + 200, 10);
-    const why = 'the store has lost what the log no longer had';
+    const why = 'the store lost reports that the log no longer retains';
     expect(missing).toEqual([{ what: 'history', to: old, why }]);
   });
 });

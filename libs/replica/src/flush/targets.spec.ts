@@ -135,7 +135,7 @@ test('an unreachable cluster blocks only its own hosts, and later gets all their
   expect(bench.replica.failing).toEqual([]);
 });
 
-test('excess reports for an unreachable cluster are refused, and others in the request accepted', async () => {
+test('excess reports for an unreachable cluster are refused, and the rest are accepted', async () => {
   bench = new RoutedBench();
   await bench.route(TO_SECOND);
   bench.second.isFailing = true;

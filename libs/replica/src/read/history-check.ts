@@ -33,7 +33,11 @@ export class HistoryCheck {
   add({ unreadable = [], stalenessMs = 0, keptSince }: Partial<StoredRange>): void {
     this.stalenessMs = Math.max(this.stalenessMs, stalenessMs);
     if (keptSince !== undefined && !this.gaps.some(({ what }) => what === 'dropped'))
-      this.gaps.push({ what: 'dropped', to: keptSince, why: 'the store had no room for what is older' });
+      this.gaps.push({
+        what: 'dropped',
+        to: keptSince,
+        why: 'older reports were dropped because the store was full',
+      });
     for (const why of unreadable.slice(0, UNREADABLE_MAX)) this.gaps.push({ what: 'report', why });
     const more = unreadable.length - UNREADABLE_MAX;
     if (more > 0) this.gaps.push({ what: 'report', why: `and ${more} more reports` });
@@ -61,7 +65,7 @@ export class HistoryCheck {
       this.gaps.push({
         what: 'history',
         to: lostUntil,
-        why: 'the store has lost what the log no longer had',
+        why: 'the store lost reports that the log no longer retains',
       });
   }
 
