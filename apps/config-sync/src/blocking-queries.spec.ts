@@ -3,7 +3,7 @@ import { BLOCKING_MAX, BLOCKING_PER_ADDRESS_MAX, BlockingQueries } from './block
 
 const busy = expect.objectContaining({ code: 'resource_exhausted', reason: 'kv_busy', retryAfterMs: 1_000 });
 
-test('one more than the limit is refused until one ends', () => {
+test('a query beyond the limit is refused until another ends', () => {
   const queries = new BlockingQueries();
   const leave = Array.from({ length: BLOCKING_MAX }, () => queries.enter(undefined));
   expect(() => queries.enter(undefined)).toThrow(busy);
@@ -12,7 +12,7 @@ test('one more than the limit is refused until one ends', () => {
   expect(() => queries.enter('10.0.0.1')).toThrow(busy);
 });
 
-test('an address has a share, which leaves room for others', () => {
+test('the per-address limit leaves capacity for other clients', () => {
   const queries = new BlockingQueries();
   const leave = Array.from({ length: BLOCKING_PER_ADDRESS_MAX }, () => queries.enter('10.0.0.1'));
   expect(() => queries.enter('10.0.0.1')).toThrow(busy);

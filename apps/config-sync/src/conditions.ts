@@ -1,5 +1,5 @@
 /**
- * HTTP's conditional requests (RFC 9110 section 13) on documents: the entity tag is the version,
+ * HTTP conditional requests (RFC 9110 section 13) for documents. The entity tag is the version,
  * `"epoch-index"`.
  */
 import {
@@ -17,9 +17,9 @@ export function etagOf(version: ConfigVersion): string {
 }
 
 /**
- * What `If-Match: "epoch-index"` and `If-None-Match: *` ask of a write.
- * @throws {Fault} `invalid_argument`, reason `condition_malformed`, for every other form: a condition that is
- *   not understood must not be ignored.
+ * Converts `If-Match: "epoch-index"` or `If-None-Match: *` to write options.
+ * @throws {Fault} `invalid_argument`, reason `condition_malformed`, for any other form, because an
+ * unsupported precondition must not be ignored.
  */
 export function conditionOf(ifMatch: string | undefined, ifNoneMatch: string | undefined): WriteOptions {
   if (ifMatch === undefined && ifNoneMatch === undefined) return {};

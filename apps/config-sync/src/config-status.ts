@@ -9,7 +9,7 @@ import type { Check, Metrics, Readiness } from '@ringwatch/service';
 import type { AuthorityName } from './document-answer.ts';
 import type { StatusAnswer } from './rest-schemas.ts';
 
-/** What config-sync tells about its stores: the status document, readiness checks and gauges. */
+/** Reports the state of config-sync's stores: the status document, readiness checks and gauges. */
 export class ConfigStatus {
   constructor(
     private readonly store: ConfigStore,
@@ -21,7 +21,7 @@ export class ConfigStatus {
     readiness.watch(this.authority, () => checkOf(this.#source('authority'), 'no writes: '));
     const gauge = (name: string, help: string, read: () => number) =>
       metrics.gauge(`ringwatch_config_${name}`, help, [], read);
-    gauge('unreadable', 'Documents of the authority that cannot be read', () => {
+    gauge('unreadable', 'Documents that are unreadable in the source of truth', () => {
       return this.#source('authority').unreadable.length;
     });
     if (this.store.relayReport === undefined) return;
@@ -29,8 +29,12 @@ export class ConfigStatus {
     const report = (): RelayReport => this.#report();
     gauge('repaired', 'Documents repaired in the copy since the start', () => report().repaired);
     gauge('orphans', 'Documents that only the copy has', () => report().orphans.length);
-    gauge('held', 'Families held because too much of them is missing', () => report().held.length);
-    const drift = 'What was found changed behind the back of config-sync since the start';
+    gauge(
+      'held',
+      'Families held because too many of their documents are missing',
+      () => report().held.length,
+    );
+    const drift = 'Changes made outside config-sync that were detected since startup';
     metrics.counter('ringwatch_config_drift_total', drift, [], () => report().driftTotal);
   }
 

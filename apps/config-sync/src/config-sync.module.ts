@@ -8,10 +8,10 @@ import { StoredAnswers, type AuthorityName } from './document-answer.ts';
 import { DocumentsController } from './documents.controller.ts';
 import { StatusController } from './status.controller.ts';
 
-/** All the wiring of config-sync's handlers; the embedded store's is in `kv-routes.ts`, beside Nest. */
+/** Wires the handlers of config-sync. The embedded store's routes are in `kv-routes.ts`, outside Nest. */
 @Module({})
 export class ConfigSyncModule {
-  /** @param consul where it is registered; undefined: nowhere. */
+  /** @param consul the Consul in which to register the service, if any. */
   static of(
     store: ConfigStore,
     status: ConfigStatus,

@@ -52,7 +52,7 @@ async function send(method: string, path: string, body?: unknown, headers: Recor
 }
 
 describe('documents over HTTP', () => {
-  test('put answers value, version and the state of the copy; get and list give it back', async () => {
+  test('put returns the value, version and copy state; get and list return the document', async () => {
     const put = await send('PUT', `${documents}/a`, { enabled: true });
     expect(put).toMatchObject({
       status: 200,
@@ -87,7 +87,7 @@ describe('documents over HTTP', () => {
     });
   });
 
-  test('If-None-Match: * writes only where nothing is', async () => {
+  test('If-None-Match: * writes only if the document does not exist', async () => {
     const condition = { 'if-none-match': '*' };
     expect((await send('PUT', `${documents}/a`, { enabled: true }, condition)).status).toBe(200);
     expect((await send('PUT', `${documents}/a`, { enabled: false }, condition)).value['reason']).toBe(
@@ -95,7 +95,7 @@ describe('documents over HTTP', () => {
     );
   });
 
-  test('a deleted document is gone, and can be made again', async () => {
+  test('a deleted document is gone, and can be recreated', async () => {
     await send('PUT', `${documents}/a`, { enabled: true });
     expect((await send('DELETE', `${documents}/a`)).value).toMatchObject({ deleted: true, changed: true });
     expect((await send('GET', `${documents}/a`)).status).toBe(404);
@@ -189,7 +189,7 @@ describe('documents over gRPC', () => {
 });
 
 describe('the embedded store at /v1/kv', () => {
-  test('feeds a reader over the client of Consul, which sees a change within a second', async () => {
+  test('serves a reader through the Consul client, which sees a change within a second', async () => {
     const kv = new ConsulKv({ url: app.http });
     const reader = new ConfigReader({ kv });
     await reader.start();
@@ -204,7 +204,7 @@ describe('the embedded store at /v1/kv', () => {
     );
   });
 
-  test('goes on answering while 520 queries wait, and tells those that are too many', async () => {
+  test('keeps responding with 520 blocking queries, and rejects the excess', async () => {
     const { value } = await send('PUT', `${documents}/a`, { enabled: true });
     const index = String(value['version']).split('-')[1];
     const end = new AbortController();
@@ -226,7 +226,7 @@ describe('the embedded store at /v1/kv', () => {
     await Promise.allSettled(waiting);
   });
 
-  test('transactions are taken, as by Consul', async () => {
+  test('accepts transactions as Consul does', async () => {
     const steps = [{ KV: { Verb: 'set', Key: 'txn/a', Value: 'eA==' } }];
     const answer = await fetch(`${app.http}/v1/txn`, { method: 'PUT', body: JSON.stringify(steps) });
     expect(answer.status).toBe(200);
@@ -247,8 +247,8 @@ describe('the embedded store at /v1/kv', () => {
   });
 });
 
-describe('a document that was broken by hand in the authority', () => {
-  test('is named in the answer, in readyz and in the status; the last good value stays', async () => {
+describe('a document corrupted by a manual edit in the source of truth', () => {
+  test('is reported in the response, readyz and the status; the last good value stays', async () => {
     await send('PUT', `${documents}/a`, { enabled: true });
     const good = await send('GET', `${documents}/a`);
     await fetch(`${app.http}/v1/kv/ringwatch/config/feature-flags/a`, { method: 'PUT', body: '{"enabled":' });
@@ -276,7 +276,7 @@ describe('a document that was broken by hand in the authority', () => {
     }, VISIBLE_MS);
   });
 
-  test('and was never known is a fault that names it', async () => {
+  test('is a fault that names it if no good version is known', async () => {
     await send('PUT', `${documents}/a`, { enabled: true });
     await fetch(`${app.http}/v1/kv/ringwatch/config/feature-flags/never`, { method: 'PUT', body: 'x' });
     expect(await send('GET', `${documents}/never`)).toMatchObject({
@@ -330,7 +330,7 @@ test('the API is described in OpenAPI, with the schema and an example of each fa
   expect(Object.keys(paths)).toContain('/api/v1/status');
 });
 
-test('readyz names the authority', async () => {
+test('readyz names the source of truth', async () => {
   expect((await send('GET', '/readyz')).value).toEqual({
     status: 'ready',
     checks: { embedded: { state: 'ok' } },

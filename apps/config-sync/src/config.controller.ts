@@ -60,18 +60,18 @@ export class ConfigController {
   }
 
   #optionsOf({ family, ifVersion }: wire.DeleteDocumentRequest, call: Call): WriteOptions {
-    // Without certificates gRPC is open to this machine.
+    // Without certificates, gRPC accepts any local client.
     if (family === 'access' && this.clients.access !== undefined)
       throw new Fault('permission_denied', 'access rules are written over HTTP', { reason: 'http_only' });
     return { by: this.#admit(family, call), ...(ifVersion !== undefined && { ifVersion }) };
   }
 
-  /** @returns who calls, where that is known. @throws {Fault} when its token is for other families. */
+  /** @returns the caller's name, if known. @throws {Fault} if its token does not cover the family. */
   #admit(family: string, call: Call): string | undefined {
     const member = memberIn(call.getAuthContext().sslPeerCertificate?.subjectaltname);
     if (member !== undefined) return `${member.role}/${member.name}`;
     const headers = headersOf(call.metadata);
-    // Where there are certificates, the listener lets no other client in without a token.
+    // With certificates, the listener has already rejected clients that have neither one nor a token.
     if (headers.authorization === undefined) return undefined;
     this.clients.check(headers, `configure:${family}`);
     return this.clients.nameOf(headers);

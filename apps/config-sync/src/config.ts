@@ -10,10 +10,13 @@ export const configSyncConfig = z.object({
     .string()
     .min(1)
     .default('.ringwatch/config-sync')
-    .describe('Folder of the last good copy and, without Consul, of the embedded store'),
-  consulUrl: urlsField(['http', 'https'], 'Consul, the authority; absent means the embedded store'),
+    .describe('Folder for the configuration snapshot and, without Consul, the embedded store'),
+  consulUrl: urlsField(
+    ['http', 'https'],
+    'Consul, the source of truth; if unset, the embedded store is used',
+  ),
   ...consulTokenFields(),
-  redisUrl: parsedField(parsePrimaryUrl, 'Redis that gets the fast copy; absent means none').meta({
+  redisUrl: parsedField(parsePrimaryUrl, 'Redis that receives a copy of the configuration; optional').meta({
     secret: true,
   }),
 });

@@ -1,4 +1,4 @@
-/** Documents as JSON answers: versions as text, the authority by the name of what it is. */
+/** Encodes documents as JSON responses, with versions as text and the source of truth by its actual name. */
 import {
   formatVersion,
   type StoredDocument,
@@ -6,10 +6,10 @@ import {
   type WriteResult,
 } from '@ringwatch/config-store';
 
-/** What this process calls its authority. */
+/** The kind of store that is this process's source of truth. */
 export type AuthorityName = 'consul' | 'embedded';
 
-/** Answers of readings. */
+/** Encodes the responses to reads. */
 export class StoredAnswers {
   constructor(readonly authority: AuthorityName) {}
 

@@ -1,4 +1,4 @@
-/** Documents as messages of the protocol. */
+/** Converts documents to and from gRPC messages. */
 import { canonicalJson, type StoredDocument, type WriteResult } from '@ringwatch/config-store';
 import type { Document } from '@ringwatch/contracts';
 import { parseJson } from '@ringwatch/kernel/internal/text';

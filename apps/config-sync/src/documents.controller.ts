@@ -74,13 +74,13 @@ export class DocumentsController {
 
   #optionsOf(family: string, headers: IncomingHttpHeaders): WriteOptions {
     this.clients.check(headers, `configure:${family}`);
-    // Who may write them may do all the rest.
+    // Writing access rules can grant any right, so it requires `operate`.
     if (family === 'access') this.clients.check(headers, 'operate');
     const { 'if-match': ifMatch, 'if-none-match': ifNoneMatch } = headers;
     return { ...conditionOf(ifMatch, ifNoneMatch), by: this.clients.nameOf(headers) };
   }
 
-  /** An operator's word that what is missing was meant to go. */
+  /** Lets an operator confirm that the missing documents were deleted on purpose. */
   @Post(':family/release')
   @HttpCode(200)
   async release(@Headers() headers: IncomingHttpHeaders, @Param('family') family: string): Promise<object> {

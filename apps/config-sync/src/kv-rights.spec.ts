@@ -20,7 +20,7 @@ test.each([
   ['agent', 'GET /v1/health/service/ringwatch-broker?index=7', true],
   ['agent', 'GET /v1/kv/ringwatch/config/access/rules', false],
   ['agent', 'PUT /v1/agent/service/register', false],
-])('a certificate of the role %s will do for %s: %s', (role, line, may) => {
+])('a certificate with the role %s authorizes %s: %s', (role, line, may) => {
   const [method = '', path = ''] = line.split(/[ ?]/);
   expect(mayMember(role, { method, path })).toBe(may);
 });

@@ -1,9 +1,9 @@
 /**
- * What a process may do in the embedded Consul by its certificate. All else takes a token.
+ * The rights that a certificate grants in the embedded Consul. Everything else requires a token.
  *
- * 1. None changes configuration: who does that can send reports, and the password of Redis, anywhere. Nor can
- *    one fill the store, after which no token could be revoked.
- * 2. An agent, which runs on every host, finds services and nothing else.
+ * 1. No certificate allows changing configuration, which could redirect reports and the Redis password
+ * anywhere. None allows filling the store either, which would prevent revoking tokens.
+ * 2. An agent, which runs on every host, may only discover services.
  *
  * Tested by kv-rights.spec.ts.
  */
@@ -18,11 +18,11 @@ const FOUNDING_PATHS = [FOUNDING_KEY, encodeURIComponent(FOUNDING_KEY)].map(
 
 export interface KvRequest {
   readonly method: string;
-  /** As it was sent. */
+  /** The raw request path, not decoded. */
   readonly path: string;
 }
 
-/** @param role in the certificate. */
+/** @param role the role in the certificate. */
 export function mayMember(role: string, request: KvRequest): boolean {
   const { method, path } = request;
   if (method === 'GET') return role !== 'agent' || isDiscovery(request);
@@ -34,7 +34,7 @@ export function isDiscovery({ method, path }: KvRequest): boolean {
   return method === 'GET' && path.startsWith(HEALTH_PATH);
 }
 
-/** Of a service, or its health: processes do that all the time. */
+/** True for a service registration or a health update, which processes send routinely. */
 export function isRegistration({ path }: KvRequest): boolean {
   return REGISTRATION_PATHS.some((start) => path.startsWith(start));
 }

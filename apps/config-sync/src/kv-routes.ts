@@ -1,10 +1,9 @@
 /**
- * The embedded Consul at `/v1/*`, so that brokers and gateways follow it as they would follow
- * Consul.
+ * Serves the embedded Consul at `/v1/*`, so that brokers and gateways can follow it like a real Consul.
  *
- * It is a scope of its own beside Nest's routes: values are bytes whatever their content type says, and a
- * blocking query ends when its client goes away or the process stops. As many as may wait are
- * {@link BlockingQueries}'s matter; one too many gets 429, after which clients pause.
+ * It has its own Fastify scope outside Nest, because values are raw bytes regardless of content type, and a
+ * blocking query must end when its client disconnects or the process stops. {@link BlockingQueries} limits
+ * their number. Excess queries get 429, after which clients back off.
  */
 import { CONSUL_PATH, handleConsulRequest, type EmbeddedConsul } from '@ringwatch/consul-client';
 import { toFault } from '@ringwatch/kernel';
@@ -24,7 +23,7 @@ export interface KvMount {
   readonly kv: EmbeddedConsul;
   readonly trustedProxies: TrustedProxies;
   readonly access?: Access | undefined;
-  /** Tells which clients are processes of the cluster. */
+  /** Identifies the clients that are processes of the cluster. */
   readonly https?: Https | undefined;
   /** Aborts when the process stops. */
   readonly stopping: AbortSignal;
@@ -63,14 +62,14 @@ export async function mountKv(fastify: FastifyInstance, mount: KvMount): Promise
     };
     const method = ['GET', 'PUT', 'DELETE'];
     scope.route({ method, url: `${CONSUL_PATH}*`, exposeHeadRoute: false, handler });
-    // A route of its own, for it has a right of its own.
+    // A separate route, because it requires a different right.
     scope.route({ method: 'GET', url: `${HEALTH_PATH}*`, exposeHeadRoute: false, handler });
   });
 }
 
 /**
- * Decides what the right of the route does not settle, and logs who changes something.
- * @throws {Fault} when the client may not do this.
+ * Applies the checks that the route's right does not cover, and logs the author of each change.
+ * @throws {Fault} if the client is not authorized.
  */
 function guard({ access, https, trustedProxies }: KvMount, asked: KvRequest, reply: FastifyReply): void {
   if (access === undefined) return;
@@ -82,7 +81,7 @@ function guard({ access, https, trustedProxies }: KvMount, asked: KvRequest, rep
   const refusal = access.refusal(headers, need, address);
   if (refusal !== undefined) throw refusal;
   const changer = asked.method === 'GET' || isRegistration(asked) ? undefined : access.identify(headers);
-  // One that waits ends with its token.
+  // A blocking query is closed when its token is no longer valid.
   const stopWatching = access.watch(headers, need, () => reply.raw.destroy());
   reply.raw.once('close', () => {
     stopWatching();

@@ -2,7 +2,7 @@ import { preferMemory, runService, startProcess } from '@ringwatch/service';
 import { configSyncConfig } from './config.ts';
 import { startConfigSync } from './start-config-sync.ts';
 
-// It does little: a request now and then.
+// config-sync handles few requests, so low memory use matters more than speed.
 preferMemory();
 const service = startProcess({ name: 'config-sync', schema: configSyncConfig });
 await runService(service, () => startConfigSync(service));

@@ -5,18 +5,17 @@ import type { Logger } from '@ringwatch/kernel';
 import type { ConsulLogin } from '@ringwatch/service';
 import type { ConfigSyncConfig } from './config.ts';
 
-/** The store with what it runs on. */
+/** The store and its underlying resources. */
 export interface OpenConfigStore {
   readonly store: ConfigStore;
-  /** The authority, when it is ours. */
+  /** The embedded source of truth, if Consul is not used. */
   readonly embedded: EmbeddedConsul | undefined;
   close(): Promise<void>;
 }
 
 /**
- * Opens the stores that the configuration names. A named one that is unreachable is waited for, never
- * replaced.
- * @throws {Fault} `failed_precondition` or `data_loss` when the embedded store cannot be opened.
+ * Opens the configured stores. An unreachable store is retried, never replaced by a fallback.
+ * @throws {Fault} `failed_precondition` or `data_loss` if the embedded store cannot be opened.
  */
 export async function openConfigStore(
   { redisUrl, dataDir }: ConfigSyncConfig,

@@ -1,4 +1,4 @@
-/** The HTTP API in OpenAPI 3.1, made from the schemas of the families and of the answers. */
+/** The OpenAPI 3.1 description of the HTTP API, generated from the family and response schemas. */
 import { FAMILIES, familySchema, type Family } from '@ringwatch/config-store';
 import { z } from 'zod';
 import { createDocument, type ZodOpenApiOperationObject, type ZodOpenApiPathsObject } from 'zod-openapi';
@@ -14,8 +14,11 @@ import {
   writtenDocument,
 } from './rest-schemas.ts';
 
-const ifMatch = z.string().optional().meta({ description: 'Only if it has this version: "epoch-index"' });
-const ifNoneMatch = z.literal('*').optional().meta({ description: 'Only if there is no such document' });
+const ifMatch = z.string().optional().meta({ description: 'Write only if the version is "epoch-index"' });
+const ifNoneMatch = z
+  .literal('*')
+  .optional()
+  .meta({ description: 'Write only if the document does not exist' });
 const conditions = z.object({ 'if-match': ifMatch, 'if-none-match': ifNoneMatch });
 const query = z.object({
   dryRun: z.boolean().optional().meta({ description: 'Validate the request without writing anything' }),
@@ -23,29 +26,36 @@ const query = z.object({
 
 let made: object | undefined;
 
-/** The document; the same object each time. */
+/** Returns the document, which is built once. */
 export function openApiDocument(): object {
   made ??= createDocument({
     openapi: '3.1.0',
     info: {
       title: 'ringwatch config-sync',
       version: '1',
-      description: 'Configuration documents: read, written and deleted under conditions.',
+      description: 'Reads, writes and deletes configuration documents, with optional preconditions.',
     },
     paths: {
       ...Object.assign({}, ...FAMILIES.map(pathsOf)),
       '/api/v1/config/{family}/release': {
-        post: operation('release', 'Takes what is missing in a family for deleted', releaseAnswer, {
-          path: z.object({ family }),
-        }),
+        post: operation(
+          'release',
+          'Releases a held family by deleting its missing documents',
+          releaseAnswer,
+          {
+            path: z.object({ family }),
+          },
+        ),
       },
-      '/api/v1/status': { get: operation('getStatus', 'How authority and copy stand', statusAnswer) },
+      '/api/v1/status': {
+        get: operation('getStatus', 'The status of the source of truth and the Redis copy', statusAnswer),
+      },
     },
   });
   return made;
 }
 
-/** Each family has paths of its own, because its values have a schema of their own. */
+/** Each family has its own paths, because its values have their own schema. */
 function pathsOf(name: Family): ZodOpenApiPathsObject {
   const id = name.replaceAll(/(?:^|-)([a-z])/g, (_, letter: string) => letter.toUpperCase());
   const value = familySchema(name);

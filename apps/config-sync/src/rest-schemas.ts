@@ -1,4 +1,4 @@
-/** What the HTTP handlers give, as schemas: the OpenAPI document is made from them. */
+/** The response schemas of the HTTP handlers, from which the OpenAPI document is generated. */
 import { FAMILIES } from '@ringwatch/config-store';
 import { FAULT_CODES } from '@ringwatch/kernel';
 import { z } from 'zod';
@@ -7,7 +7,7 @@ export const family = z.enum(FAMILIES as [string, ...string[]]).meta({ id: 'Fami
 export const key = z
   .string()
   .regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$/)
-  .meta({ id: 'Key', description: 'The key of a document. The only one of brokers is settings' });
+  .meta({ id: 'Key', description: 'The key of a document. The brokers family has only the key settings' });
 export const version = z
   .string()
   .regex(/^\d+-\d+$/)
@@ -17,7 +17,7 @@ const sentences = z.array(z.string());
 
 const named = { family, key, version };
 
-/** A document as it is read; `value` is of its family. */
+/** A document in a read response. `value` is the schema of its family. */
 export const storedDocument = <T extends z.ZodType>(value: T) =>
   z.object({
     ...named,
@@ -25,12 +25,12 @@ export const storedDocument = <T extends z.ZodType>(value: T) =>
     hash: z.string().meta({ description: 'SHA-256 of the canonical JSON, hex' }),
     source: z
       .enum(['consul', 'embedded', 'redis', 'snapshot'])
-      .meta({ description: 'Where it is known from' }),
-    ageMs: milliseconds.meta({ description: 'How long ago that source last answered, milliseconds' }),
+      .meta({ description: 'The source that last confirmed the document' }),
+    ageMs: milliseconds.meta({ description: 'Time since that source last responded, milliseconds' }),
     atMs: milliseconds.optional().meta({ description: 'When it was written, Unix milliseconds' }),
-    by: z.string().optional().meta({ description: 'The client that wrote it, where clients have names' }),
+    by: z.string().optional().meta({ description: 'The name of the client that wrote it, if known' }),
     unreadable: z.string().optional().meta({
-      description: 'Why the content of the authority cannot be read; value is then the last good one',
+      description: 'Why the document is unreadable in the source of truth; value is then the last good one',
     }),
   });
 
@@ -48,12 +48,12 @@ export const deletedDocument = z
   .object({ ...writeResult, deleted: z.literal(true) })
   .meta({ id: 'DeletedDocument' });
 export const releaseAnswer = z
-  .object({ family, deleted: z.array(key).meta({ description: 'What was missing, and is deleted now' }) })
+  .object({ family, deleted: z.array(key).meta({ description: 'The missing documents that were deleted' }) })
   .meta({ id: 'Release' });
 
 const source = {
-  fault: z.string().nullable().meta({ description: 'null while it answers' }),
-  held: z.array(family).meta({ description: 'Families of which too much is missing' }),
+  fault: z.string().nullable().meta({ description: 'null while the store responds' }),
+  held: z.array(family).meta({ description: 'Families that lack too many documents' }),
   unreadable: sentences,
 };
 export const statusAnswer = z
@@ -75,7 +75,7 @@ export const statusAnswer = z
           atMs: z.number().meta({ description: 'Unix milliseconds' }),
         }),
       )
-      .meta({ description: 'What was found changed by another hand, the newest last, at most 100' }),
+      .meta({ description: 'The last 100 changes made outside config-sync, oldest first' }),
     driftTotal: z.number().int().min(0),
   })
   .meta({ id: 'Status' });
@@ -88,6 +88,8 @@ export const problem = z
     status: z.number().int(),
     detail: z.string(),
     code: z.enum(FAULT_CODES),
-    reason: z.string().meta({ description: 'Finer than the code: version_mismatch, document_invalid, …' }),
+    reason: z
+      .string()
+      .meta({ description: 'More specific than the code: version_mismatch, document_invalid, …' }),
   })
   .meta({ id: 'Problem', description: 'RFC 9457' });

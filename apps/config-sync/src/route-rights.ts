@@ -1,6 +1,6 @@
 import type { RouteRights } from '@ringwatch/service/nest';
 
-/** What clients need for each route of config-sync. Documents and keys may hold passwords. */
+/** The right that each route of config-sync requires. Documents and keys may contain passwords. */
 export const ROUTE_RIGHTS: RouteRights = {
   'GET /api/v1/status': 'read',
   'GET /api/v1/openapi.json': 'read',
@@ -8,7 +8,7 @@ export const ROUTE_RIGHTS: RouteRights = {
   'PUT /api/v1/config/*': 'configure',
   'POST /api/v1/config/*': 'configure',
   'DELETE /api/v1/config/*': 'configure',
-  // The embedded Consul; kv-rights.ts has what each member may do there.
+  // The embedded Consul. kv-rights.ts defines what each member may do there.
   'GET /v1/health/*': 'member or report',
   'GET /v1/*': 'member or operate',
   'PUT /v1/*': 'member or operate',

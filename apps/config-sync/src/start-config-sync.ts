@@ -23,9 +23,13 @@ import { QUERY_PARAMETERS, ROUTE_RIGHTS } from './route-rights.ts';
 export async function startConfigSync(service: ServiceProcess<ConfigSyncConfig>): Promise<RunningApp> {
   const { config, logger, lifecycle, metrics, readiness } = service;
   if (config.access === IN_CONFIGURATION)
-    throw new Fault('invalid_argument', 'what has the configuration needs its rules in a file', {
-      reason: 'access_not_a_file',
-    });
+    throw new Fault(
+      'invalid_argument',
+      'config-sync cannot use --access config; give it the path of a rules file',
+      {
+        reason: 'access_not_a_file',
+      },
+    );
   const certificates = processCertificates(config.certificates, 'config-sync', service, systemClock);
   const https = httpsOf(config.https, certificates, { asksForCertificates: true });
   const consul = consulLoginOf(config, certificates);

@@ -2,7 +2,7 @@ import { Controller, Get } from '@nestjs/common';
 import { ConfigStatus } from './config-status.ts';
 import { openApiDocument } from './openapi.ts';
 
-/** How configuration stands, and the description of this API. */
+/** Serves the configuration status and the OpenAPI document. */
 @Controller('api/v1')
 export class StatusController {
   constructor(private readonly status: ConfigStatus) {}

@@ -1,9 +1,10 @@
 /**
- * The authority: documents in Consul, or in the embedded store, under one epoch.
+ * Access to the source of truth for configuration, which identifiers call the "authority": the documents in
+ * Consul or the embedded store, under one epoch.
  *
- * 1. A write is a compare-and-set on what was read, so no update is lost between writers.
- * 2. The epoch only rises. It is made by the first write, and raised when the authority turns out to have
- *    gone back. Only {@link Authority.replaceEpoch} writes over one that cannot be read.
+ * 1. Every write is a compare-and-set against the value that was read, so concurrent writers lose no update.
+ * 2. The epoch only increases. The first write creates it, and it is raised when the source of truth was
+ * rolled back. Only {@link Authority.replaceEpoch} overwrites an unreadable epoch.
  *
  * Tested by config-writer.spec.ts and config-relay.spec.ts.
  */
@@ -26,16 +27,16 @@ import {
 } from './document.ts';
 import { DOCUMENTS_MAX, type Family } from './families.ts';
 
-/** A document as it was read, with what a write of it must compare with. */
+/** A document as read, with the index for a compare-and-set. */
 export interface Read {
-  /** Undefined when there is none, or it is unreadable; a deleted document is one. */
+  /** Undefined if the key is missing or unreadable. A tombstone counts as a document. */
   readonly document: ConfigDocument | undefined;
-  /** Why what is there cannot be read; a write replaces it. */
+  /** The reason why the stored value is unreadable. A write replaces such a value. */
   readonly unreadable?: Fault;
   readonly cas: number;
 }
 
-/** Reads and writes documents in the store that all others copy. */
+/** Reads and writes documents in the source of truth. */
 export class Authority {
   readonly #kv: KvStore;
 
@@ -55,17 +56,16 @@ export class Authority {
     }
   }
 
-  /** Everything at this moment. @throws {Fault} `unavailable` while the store cannot be reached. */
+  /** Lists all documents. @throws {Fault} `unavailable` while the store cannot be reached. */
   async list(): Promise<AuthorityState> {
     return decodeListing(await verifiedListing(this.#kv).list(CONFIG_PREFIX));
   }
 
   /**
-   * Writes over `read`; undefined when another process wrote since.
-   * @throws {Fault} `unavailable` while the store cannot be reached (the write may have happened), `aborted`
-   * when
-   *   another writer replaced the document before its version could be read, `resource_exhausted` when the
-   *   family is full.
+   * Replaces the document of `read`. Returns undefined if another process has written it since.
+   * @throws {Fault} `unavailable` while the store cannot be reached (the write may have happened); `aborted`
+   * if another writer replaced the document before its version could be read; `resource_exhausted` if the
+   * family is full.
    */
   async write(
     family: Family,
@@ -90,21 +90,22 @@ export class Authority {
   }
 
   /**
-   * Forgets a deletion, if it is still exactly that. @throws {Fault} `unavailable` while the store cannot be
-   * reached.
+   * Purges a tombstone, unless it has changed.
+   * @throws {Fault} `unavailable` while the store cannot be reached.
    */
   async forget({ family, key, version }: ConfigDocument): Promise<void> {
     await this.#kv.delete(kvKeyOf(family, key), { cas: version.index });
   }
 
   /**
-   * Makes the epoch at least `epoch`, and returns what it is then. @throws {Fault} as {@link decodeEpoch}.
+   * Raises the epoch to at least `epoch`, and returns the result.
+   * @throws {Fault} as {@link decodeEpoch}.
    */
   raiseEpoch(epoch: number): Promise<number> {
     return this.#raiseEpoch(epoch, decodeEpoch);
   }
 
-  /** As {@link raiseEpoch}, where the record of the epoch may be unreadable. */
+  /** Like {@link raiseEpoch}, but also replaces an unreadable epoch record. */
   replaceEpoch(epoch: number): Promise<number> {
     return this.#raiseEpoch(epoch, (meta) => {
       try {
@@ -121,7 +122,7 @@ export class Authority {
       const meta = await this.#kv.get(META_KEY);
       const current = meta === undefined ? 0 : read(meta);
       if (current >= epoch) return current;
-      // A lost race means that another process raised it: look again. Each round the epoch is higher, so this
+      // If the compare-and-set fails, another process raised the epoch. It grows each round, so the loop
       // ends.
       if (await this.#kv.put(META_KEY, encodeEpoch(epoch), { cas: meta?.modifyIndex ?? 0 })) return epoch;
     }
@@ -130,7 +131,7 @@ export class Authority {
   async #checkRoom(family: Family): Promise<void> {
     const { entries } = await this.#kv.list(kvKeyOf(family, ''));
     if (entries.length < DOCUMENTS_MAX) return;
-    const detail = `family ${family} has ${DOCUMENTS_MAX} documents, deleted ones included`;
+    const detail = `family ${family} is full (limit ${DOCUMENTS_MAX} documents, deleted ones included)`;
     throw new Fault('resource_exhausted', detail, { reason: 'family_full' });
   }
 }

@@ -7,7 +7,7 @@ const json = fc
   .filter((value) => !JSON.stringify(value).includes('__proto__')) as fc.Arbitrary<JsonValue>;
 
 describe('canonical JSON', () => {
-  test('is JSON that means the same value', () => {
+  test('parses back to the same value', () => {
     fc.assert(
       fc.property(json, (value) => {
         expect(JSON.parse(canonicalJson(value))).toEqual(JSON.parse(JSON.stringify(value)));
@@ -25,7 +25,7 @@ describe('canonical JSON', () => {
     );
   });
 
-  // The pairs that a joined or stringified form takes for equal.
+  // Pairs that a naive joined or stringified form would treat as equal.
   test.each([
     [{ host_list: ['h1'] }, { host_list: ['h', '1'] }],
     [{ a: 1 }, { a: '1' }],
@@ -36,7 +36,7 @@ describe('canonical JSON', () => {
       [1, [2]],
       [[1], 2],
     ],
-  ])('tells %j from %j', (one, other) => {
+  ])('distinguishes %j from %j', (one, other) => {
     expect(hashOf(canonicalJson(one))).not.toBe(hashOf(canonicalJson(other)));
   });
 

@@ -1,16 +1,16 @@
 /**
- * One text per JSON value, and its hash. Equal content is recognised by its hash, so the text must depend on
- * the value alone: object keys in code unit order, no white space, numbers as JavaScript writes them (as RFC
- * 8785 does).
+ * Canonical JSON and its hash. Equal content is detected by hash, so the text must depend only on the value:
+ * object keys in code unit order, no whitespace, and JavaScript number formatting (as in RFC 8785).
  *
- * 1. Distinct values have distinct texts: 1 is not "1", [] is not {}, and a key is never mistaken for a
- *    value.
- * 2. What JSON cannot hold (undefined, NaN, functions) is refused, never dropped or turned into null.
+ * 1. Distinct values have distinct texts: 1 differs from "1" and [] from {}, and a key is never mistaken for
+ * a value.
+ * 2. Values that JSON cannot represent (undefined, NaN, functions) are rejected, never dropped or turned into
+ * null.
  */
 import { createHash } from 'node:crypto';
 import { Fault } from '@ringwatch/kernel';
 
-/** Anything that JSON can hold. */
+/** Any value that JSON can represent. */
 export type JsonValue =
   | null
   | boolean
@@ -19,10 +19,10 @@ export type JsonValue =
   | readonly JsonValue[]
   | { readonly [key: string]: JsonValue };
 
-/** Nesting of a document; deeper ones are refused before they can exhaust the stack. */
+/** The maximum nesting depth. Deeper documents are rejected before they can exhaust the stack. */
 export const DEPTH_MAX = 32;
 
-/** The canonical text of `value`. @throws {Fault} `invalid_argument` for what JSON cannot hold. */
+/** Returns the canonical JSON of `value`. @throws {Fault} `invalid_argument` for a non-JSON value. */
 export function canonicalJson(value: unknown): string {
   return textOf(value, 0);
 }
@@ -45,7 +45,7 @@ function objectText(value: Readonly<Record<string, unknown>>, depth: number): st
   const fields = Object.keys(value)
     .sort()
     .map((key) => {
-      // Merging such an object somewhere would change every object's prototype.
+      // Merging such an object into another could pollute the prototype of every object.
       if (key === '__proto__') throw refused('it holds the key __proto__');
       return `${JSON.stringify(key)}:${textOf(value[key], depth + 1)}`;
     });

@@ -11,7 +11,7 @@ import { Authority, ConfigReader, ConfigWriter, MemoryCopy, type ConfigReaderOpt
 const ROUNDS_MAX = 400;
 const down = new Fault('unavailable', 'unreachable');
 
-/** The store with a plug that can be pulled. */
+/** A store that can be disconnected. */
 class PluggedStore implements KvStore {
   plugged = true;
   constructor(readonly kv: EmbeddedConsul) {}
@@ -43,7 +43,7 @@ beforeEach(async () => {
 });
 afterEach(() => kv.kv.close());
 
-/** A started reader of both sources; ends with the test. */
+/** Starts a reader of both sources, and closes it when the test ends. */
 async function startReader(options: Partial<ConfigReaderOptions> = {}): Promise<ConfigReader> {
   const reader = new ConfigReader({ kv, copy, clock, random: new SeededRandom(1), ...options });
   onTestFinished(() => reader.close());
@@ -62,7 +62,7 @@ async function eventually(holds: () => boolean): Promise<number> {
 
 const settingsOf = (reader: ConfigReader) => reader.get('brokers', 'settings');
 
-test('a reading says value, version, source and age', async () => {
+test('a reading has a value, version, source and age', async () => {
   const { document } = await writer.put('brokers', 'settings', { intervalMs: 500 });
   const reader = await startReader();
   await eventually(() => settingsOf(reader).value !== undefined);
@@ -72,7 +72,7 @@ test('a reading says value, version, source and age', async () => {
   expect(ageMs).toBeLessThan(1_000);
 });
 
-test('what was never written is absent, without a source', async () => {
+test('a document that was never written is absent and has no source', async () => {
   const reader = await startReader();
   expect(settingsOf(reader)).toMatchObject({
     value: undefined,
@@ -123,7 +123,7 @@ describe('a configured process starts and serves', () => {
     });
   });
 
-  test('with both stopped, from its snapshot, whose age goes on', async () => {
+  test('with both stopped, from its snapshot, whose age keeps growing', async () => {
     const snapshotPath = join(folder, 'snapshot');
     await (await startReader({ snapshotPath })).close();
     kv.plugged = false;
@@ -149,7 +149,7 @@ describe('a configured process starts and serves', () => {
   });
 });
 
-test('goes on with the other source when one stops, and never goes back', async () => {
+test('continues with the other source when one stops, and never goes back', async () => {
   await writer.put('brokers', 'settings', { intervalMs: 500 });
   const reader = await startReader();
   copy.down(down); // From here on the copy is behind.
@@ -168,7 +168,7 @@ test('a lost message costs at most the poll of 5 s', async () => {
   expect(await eventually(() => settingsOf(reader).value?.intervalMs === 900)).toBeLessThanOrEqual(5_000);
 });
 
-test('an unreadable document is not taken, and the last good one stays', async () => {
+test('an unreadable document is ignored, and the last good one stays', async () => {
   await writer.put('brokers', 'settings', { intervalMs: 500 });
   const reader = await startReader();
   await eventually(() => settingsOf(reader).value !== undefined);
@@ -178,7 +178,7 @@ test('an unreadable document is not taken, and the last good one stays', async (
   expect(settingsOf(reader).value).toEqual({ intervalMs: 500 });
 });
 
-test('what cannot be read is named for each source, and is not taken for missing', async () => {
+test('unreadable documents are reported per source, and do not count as missing', async () => {
   for (const key of ['a', 'b', 'c', 'd']) await writer.put('feature-flags', key, { enabled: true });
   const reader = await startReader();
   await eventually(() => reader.list('feature-flags').length === 4);
@@ -193,12 +193,12 @@ test('what cannot be read is named for each source, and is not taken for missing
   ]);
   expect(redis).toMatchObject({ fault: undefined, held: [] });
   expect(redis?.unreadable).toEqual(
-    ['c', 'd'].map((key) => `feature-flags/${key} in the copy: its version is none of ours`),
+    ['c', 'd'].map((key) => `feature-flags/${key} in the copy: its version is not a valid epoch-index pair`),
   );
   expect(reader.list('feature-flags')).toHaveLength(4);
 });
 
-test('a family of the copy that cannot be read costs no other', async () => {
+test('an unreadable family in the copy does not affect the others', async () => {
   await writer.put('brokers', 'settings', { intervalMs: 500 });
   const read = copy.read.bind(copy);
   copy.read = (family) =>

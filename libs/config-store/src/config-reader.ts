@@ -1,14 +1,13 @@
 /**
- * Reads configuration for a process, whatever is unavailable: memory, kept current by Redis and Consul, and a
- * snapshot on disk.
+ * Serves configuration to a process from memory, even during outages. It is kept current from Redis and
+ * Consul, and backed by a snapshot on disk.
  *
- * 1. Every reading says its source, version and age. A version never goes back.
- * 2. Every source is followed on its own, so either may be stopped, at start or later. Redis messages are
- *    hints that lead to a reading; Consul is watched; Redis is read every 5 s and at each (re)connect
- *    besides.
- * 3. What cannot be read or does not pass this process's schemas is reported and not taken: the last good
- *    document stays. A family of the copy that fails costs no other.
- * 4. A process that was ever configured starts from its snapshot when every source is unavailable.
+ * 1. Every reading has its source, version and age. Versions never decrease.
+ * 2. Each source is followed independently, so either can be down at startup or later. Consul is watched.
+ * Redis is read on each pub/sub message (only a hint), on each reconnect, and every 5 s.
+ * 3. A document that is unreadable or fails this process's schemas is reported and ignored, and the last good
+ * version stays. A failure of one family in Redis does not affect the others.
+ * 4. A process that has ever loaded configuration starts from its snapshot when all sources are down.
  */
 import { watchPrefix, type KvListing, type KvStore } from '@ringwatch/consul-client';
 import { silentLogger, sleep, toFault, type Clock, type Logger, type Random } from '@ringwatch/kernel';
@@ -37,33 +36,33 @@ const SNAPSHOT_REFRESH_MS = 60_000;
 const START_WAIT_MS = 5_000;
 
 export interface ConfigReaderOptions {
-  /** The authority. Absent: it is not followed. */
+  /** The source of truth. If absent, it is not followed. */
   readonly kv?: KvStore;
-  /** The fast copy. Absent: it is not followed. */
+  /** The Redis copy. If absent, it is not followed. */
   readonly copy?: FastCopy;
-  /** File of the snapshot. Absent: none is kept. */
+  /** The path of the snapshot. If absent, no snapshot is kept. */
   readonly snapshotPath?: string;
-  /** Called when following has ended, to close what the sources run on. */
+  /** Called after the reader has stopped, to close the sources' connections. */
   readonly onClosed?: () => void;
   readonly clock?: Clock;
   readonly random?: Random;
   readonly logger?: Logger;
 }
 
-/** One document as this process knows it. */
+/** One document as this process currently knows it. */
 export interface ConfigReading<F extends Family = Family> {
   readonly family: F;
   readonly key: string;
-  /** Undefined when there is no such document, or it was deleted. */
+  /** Undefined if the document does not exist or was deleted. */
   readonly value: FamilyValue<F> | undefined;
-  /** {@link NO_VERSION} when nothing is known. */
+  /** {@link NO_VERSION} if the document is unknown. */
   readonly version: ConfigVersion;
   readonly hash: string;
-  /** The source that last confirmed it; 'none' when nothing is known. */
+  /** The source that last confirmed the document, or 'none' if it is unknown. */
   readonly source: Source | 'none';
-  /** How long ago that source last answered, milliseconds; Infinity when none ever did. */
+  /** The time since that source last responded, in milliseconds. Infinity if none ever has. */
   readonly ageMs: number;
-  /** When it was written, Unix milliseconds, and by whom, where that is known. */
+  /** The time of the write in Unix milliseconds, and its author, if known. */
   readonly atMs?: number;
   readonly by?: string;
 }
@@ -72,7 +71,7 @@ interface Contact {
   fault: string | undefined;
   atMs: number | undefined;
   readonly held: Set<Family>;
-  /** By id, why it is. */
+  /** The error of each unreadable document, by ID. */
   unreadable: ReadonlyMap<string, string>;
 }
 
@@ -101,10 +100,7 @@ export class ConfigReader {
     if (options.copy !== undefined) this.#contacts.set('redis', noContact());
   }
 
-  /**
-   * Begins to follow; resolves when something is known from any source, at the latest after 5 s. Never
-   * rejects.
-   */
+  /** Starts following the sources. Resolves once any source has been read, or after 5 s. Never rejects. */
   async start(): Promise<void> {
     const learnt = new Promise<void>((resolve) => (this.#learnt = resolve));
     await this.#loadSnapshot();
@@ -119,7 +115,7 @@ export class ConfigReader {
     patience.abort();
   }
 
-  /** The document as it is known now. */
+  /** Returns the current state of a document. */
   get<F extends Family>(family: F, key: string): ConfigReading<F> {
     const known = this.#table.get(family, key);
     if (known !== undefined) return this.#reading(family, known.document, known.source);
@@ -127,7 +123,7 @@ export class ConfigReader {
     return { family, key, value: undefined, version: NO_VERSION, hash: '', source: 'none', ageMs };
   }
 
-  /** The live documents of a family, by key. */
+  /** Returns the documents of a family that are not deleted, sorted by key. */
   list<F extends Family>(family: F): readonly ConfigReading<F>[] {
     const live = this.#table.list(family).filter(({ document }) => document.text !== undefined);
     return live.map(({ document, source }) => this.#reading(family, document, source));
@@ -139,19 +135,19 @@ export class ConfigReader {
     return () => this.#listeners.delete(listener);
   }
 
-  /** How the configured sources stand. */
+  /** The status of each configured source. */
   get sources(): readonly SourceStatus[] {
     return [...this.#contacts].flatMap(([source, { fault, held, unreadable }]) =>
       source === 'snapshot' ? [] : [{ source, fault, held: [...held], unreadable: [...unreadable.values()] }],
     );
   }
 
-  /** Everything that is known, deleted documents included. */
+  /** All known documents, including tombstones. */
   get documents(): readonly ConfigDocument[] {
     return this.#table.documents;
   }
 
-  /** Ends following, after the snapshot was written. */
+  /** Writes the snapshot and stops following the sources. */
   async close(): Promise<void> {
     this.#end.abort();
     await this.#running;
@@ -164,15 +160,15 @@ export class ConfigReader {
     const take = (): void => {
       if (state === undefined) return;
       const unreadable = new Map(state.unreadable.map(({ id, fault }) => [id, fault.detail]));
-      this.#cannotRead('authority', unreadable);
+      this.#recordUnreadable('authority', unreadable);
       for (const family of FAMILIES) {
-        this.#take(family, ofFamily(state.documents, family), 'authority', [...unreadable.keys()]);
+        this.#merge(family, ofFamily(state.documents, family), 'authority', [...unreadable.keys()]);
       }
     };
     const listener = {
       onContact: (): void => {
         this.#contacted('authority');
-        take(); // An answer without news confirms what is known.
+        take(); // A response without changes still confirms the known documents.
       },
       onListing: (listing: KvListing): void => {
         state = decodeListing(listing);
@@ -214,21 +210,21 @@ export class ConfigReader {
           if (why !== undefined) unreadable.set(idOf(document), `${idOf(document)} in the copy: ${why}`);
         }
         const readable = documents.filter((document) => !unreadable.has(idOf(document)));
-        this.#take(family, readable, 'redis', [...unreadable.keys()]);
+        this.#merge(family, readable, 'redis', [...unreadable.keys()]);
       } catch (error) {
         const { code, detail } = toFault(error);
         if (code === 'unavailable') return this.#lost('redis', detail);
         faults.set(family, detail);
       }
     }
-    this.#cannotRead('redis', unreadable);
+    this.#recordUnreadable('redis', unreadable);
     this.#contacted('redis');
     if (faults.size > 0) this.#lost('redis', familyFaults(faults));
     this.#learnt();
   }
 
-  /** Says what became unreadable, once. */
-  #cannotRead(source: Source, unreadable: ReadonlyMap<string, string>): void {
+  /** Records the unreadable documents, and logs each new error once. */
+  #recordUnreadable(source: Source, unreadable: ReadonlyMap<string, string>): void {
     const contact = this.#contacts.get(source);
     if (contact === undefined) return;
     for (const [id, detail] of unreadable) {
@@ -238,7 +234,7 @@ export class ConfigReader {
     contact.unreadable = unreadable;
   }
 
-  #take(
+  #merge(
     family: Family,
     listing: readonly ConfigDocument[],
     source: Source,
@@ -249,7 +245,10 @@ export class ConfigReader {
     const { changed, held } = this.#table.merge(family, listing, source, keys);
     const contact = this.#contacts.get(source);
     if (held && contact?.held.has(family) === false) {
-      this.#logger.warn({ family, source }, 'a shrunken listing is held; the last good copy stays');
+      this.#logger.warn(
+        { family, source },
+        'ignoring a listing that lacks too many documents; keeping the last good copy',
+      );
     }
     if (held) contact?.held.add(family);
     else contact?.held.delete(family);
@@ -269,7 +268,7 @@ export class ConfigReader {
     if (contact !== undefined) contact.fault = detail;
   }
 
-  /** When a live source last answered, Unix milliseconds; before that, when one had before the snapshot. */
+  /** The time at which a live source last responded, in Unix ms. Falls back to the snapshot's time. */
   #confirmedAtMs(): number | undefined {
     const times = [...this.#contacts.values()].map(({ atMs }) => atMs).filter((atMs) => atMs !== undefined);
     return times.length > 0 ? Math.max(...times) : this.#snapshotAtMs;
@@ -283,7 +282,7 @@ export class ConfigReader {
     const { key, version, hash, text, atMs, by } = document;
     const value = text === undefined ? undefined : valueOf(family, text);
     const confirmedAtMs = source === 'snapshot' ? this.#snapshotAtMs : this.#contacts.get(source)?.atMs;
-    // The copy does not tell.
+    // The Redis copy stores neither the time nor the author of a write.
     const written = { ...(atMs > 0 && { atMs }), ...(by !== undefined && { by }) };
     return { family, key, value, version, hash, source, ageMs: this.#ageMs(confirmedAtMs), ...written };
   }
@@ -295,20 +294,20 @@ export class ConfigReader {
       if (snapshot === undefined) return;
       this.#snapshotAtMs = snapshot.confirmedAtMs;
       const documents = snapshot.documents.filter((document) => whyUnreadable(document) === undefined);
-      for (const family of FAMILIES) this.#take(family, ofFamily(documents, family), 'snapshot');
+      for (const family of FAMILIES) this.#merge(family, ofFamily(documents, family), 'snapshot');
       if (documents.length > 0) this.#learnt();
     } catch (error) {
-      this.#logger.warn({ detail: toFault(error).detail }, 'configuration snapshot not read');
+      this.#logger.warn({ detail: toFault(error).detail }, 'cannot read the configuration snapshot');
     }
   }
 
-  /** Writes the snapshot soon after each change, and now and then so that its age stays true. */
+  /** Writes the snapshot soon after each change, and periodically so that its age stays accurate. */
   async #keepSnapshot(path: string): Promise<void> {
     const { signal } = this.#end;
     let savedAtMs = this.#snapshotAtMs;
     do {
       await this.#snapshotWakeup.wait(SNAPSHOT_REFRESH_MS, signal);
-      await sleep(this.#clock, SNAPSHOT_DELAY_MS, signal); // Changes that come together share a write.
+      await sleep(this.#clock, SNAPSHOT_DELAY_MS, signal); // Debounces bursts of changes.
       const confirmedAtMs = this.#confirmedAtMs();
       const { documents } = this.#table;
       if (confirmedAtMs === undefined || confirmedAtMs === savedAtMs || documents.length === 0) continue;
@@ -316,7 +315,7 @@ export class ConfigReader {
         await writeSnapshot(path, { confirmedAtMs, documents });
         savedAtMs = confirmedAtMs;
       } catch (error) {
-        this.#logger.warn({ detail: toFault(error).detail }, 'configuration snapshot not written');
+        this.#logger.warn({ detail: toFault(error).detail }, 'cannot write the configuration snapshot');
       }
     } while (!signal.aborted);
   }
@@ -326,9 +325,9 @@ function noContact(): Contact {
   return { fault: 'has not answered yet', atMs: undefined, held: new Set(), unreadable: new Map() };
 }
 
-/** Why a document of a copy or of a snapshot is not taken; undefined when it is. */
+/** Returns why a document from the copy or a snapshot is rejected, or undefined if it is valid. */
 function whyUnreadable({ family, version, text }: ConfigDocument): string | undefined {
-  if (isNoVersion(version)) return 'its version is none of ours';
+  if (isNoVersion(version)) return 'its version is not a valid epoch-index pair';
   try {
     if (text !== undefined) checkValue(family, JSON.parse(text));
     return undefined;

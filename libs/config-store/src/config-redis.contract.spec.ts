@@ -1,4 +1,4 @@
-/** The copy of the configuration on Redis servers as operators set them up, and edit them by hand. */
+/** Tests the configuration copy on Redis servers with realistic ACLs and manual edits. */
 import { readFileSync } from 'node:fs';
 import { ConfigStore, COPY_APPLIED, RedisCopy, type ConfigDocument } from './index.ts';
 import { EmbeddedConsul } from '@ringwatch/consul-client';
@@ -36,7 +36,7 @@ describe.skipIf(!server.available)(
       atMs: 1,
     };
 
-    /** A copy as a user with a password and just these commands, keys and channels of its own prefix. */
+    /** Opens a copy as a user who is limited to these commands and to the keys and channels of its prefix. */
     async function copyOf(
       commands: readonly string[],
     ): Promise<{ copy: RedisCopy; name: string; prefix: string }> {
@@ -88,7 +88,7 @@ describe.skipIf(!server.available)(
     );
 
     test.each([['eval'], ['hget', 'hgetall', 'hexists'], ['hset'], ['hdel', 'xadd'], ['publish'], ['multi']])(
-      'a user that may not run %s … is told so by their names, and nothing is written',
+      'a user that may not run %s … gets an error that names them, and nothing is written',
       async (...denied) => {
         const { copy, prefix } = await copyOf(COMMANDS.split(' ').filter((one) => !denied.includes(one)));
         await vi.waitFor(async () => {
@@ -98,7 +98,7 @@ describe.skipIf(!server.available)(
       },
     );
 
-    test('a password that was changed is named in the words of the server, and it heals', async () => {
+    test('a changed password is reported with the server error, and the copy recovers', async () => {
       const { copy, name } = await copyOf(COMMANDS.split(' '));
       await vi.waitFor(async () => expect(await outcome(copy)).toBe('applied'));
       await admin.call('acl', 'setuser', name, 'resetpass', '>other');
@@ -108,26 +108,22 @@ describe.skipIf(!server.available)(
       await vi.waitFor(async () => expect(await outcome(copy)).toBe('same'), 5_000);
     });
 
-    test(
-      'a password that was changed is named within 10 s though all stay connected',
-      { timeout: 30_000 },
-      async () => {
-        const { copy, name } = await copyOf(COMMANDS.split(' '));
-        const kv = await EmbeddedConsul.open();
-        const store = new ConfigStore({ kv, copy });
-        onTestFinished(async () => {
-          await store.close();
-          await kv.close();
-        });
-        await store.start();
-        const faults = (): string => store.sources.map(({ fault }) => fault).join();
-        await vi.waitFor(() => expect(faults()).toBe(','), 5_000);
-        await admin.call('acl', 'setuser', name, 'resetpass', '>other');
-        await vi.waitFor(() => expect(faults()).toContain('WRONGPASS'), { timeout: 10_000, interval: 100 });
-        await admin.call('acl', 'setuser', name, 'resetpass', '>secret');
-        await vi.waitFor(() => expect(faults()).toBe(','), { timeout: 10_000, interval: 100 });
-      },
-    );
+    test('a changed password is reported within 10 s without a disconnect', { timeout: 30_000 }, async () => {
+      const { copy, name } = await copyOf(COMMANDS.split(' '));
+      const kv = await EmbeddedConsul.open();
+      const store = new ConfigStore({ kv, copy });
+      onTestFinished(async () => {
+        await store.close();
+        await kv.close();
+      });
+      await store.start();
+      const faults = (): string => store.sources.map(({ fault }) => fault).join();
+      await vi.waitFor(() => expect(faults()).toBe(','), 5_000);
+      await admin.call('acl', 'setuser', name, 'resetpass', '>other');
+      await vi.waitFor(() => expect(faults()).toContain('WRONGPASS'), { timeout: 10_000, interval: 100 });
+      await admin.call('acl', 'setuser', name, 'resetpass', '>secret');
+      await vi.waitFor(() => expect(faults()).toBe(','), { timeout: 10_000, interval: 100 });
+    });
 
     /** A store over a copy under a prefix of its own, with one document of each of two families. */
     async function openStore(): Promise<{ store: ConfigStore; keys: Keyspace }> {
@@ -157,7 +153,7 @@ describe.skipIf(!server.available)(
       '999999999999999-1',
       '1-999',
     ])(
-      'the version %j made by hand is healed, the answer of a put is true, other families go on',
+      'the manually set version %j is repaired, put reports correctly, and other families work',
       { timeout: 2 * HEALED_MS },
       async (made) => {
         const { store, keys } = await openStore();
@@ -182,19 +178,23 @@ describe.skipIf(!server.available)(
       },
     );
 
-    test('a key of another type costs its own family, by name', { timeout: 2 * HEALED_MS }, async () => {
-      const { store, keys } = await openStore();
-      await admin.set(keys.configVersions('storage-clusters'), 'x');
-      await admin.hset(keys.configVersions('routes'), 'r', 'abc');
-      const { document } = await store.put('routes', 'other', { hosts: '*', storageCluster: 'main' });
-      await vi.waitFor(
-        async () => {
-          expect(await admin.hget(keys.configVersions('routes'), 'r')).toMatch(/^1-\d+$/);
-          expect(store.relayReport?.fault).toMatch(/^storage-clusters: Redis refused: WRONGTYPE/);
-        },
-        { timeout: HEALED_MS, interval: 100 },
-      );
-      expect(document.version.epoch).toBe(1);
-    });
+    test(
+      'a key of the wrong type fails only its family, which is named',
+      { timeout: 2 * HEALED_MS },
+      async () => {
+        const { store, keys } = await openStore();
+        await admin.set(keys.configVersions('storage-clusters'), 'x');
+        await admin.hset(keys.configVersions('routes'), 'r', 'abc');
+        const { document } = await store.put('routes', 'other', { hosts: '*', storageCluster: 'main' });
+        await vi.waitFor(
+          async () => {
+            expect(await admin.hget(keys.configVersions('routes'), 'r')).toMatch(/^1-\d+$/);
+            expect(store.relayReport?.fault).toMatch(/^storage-clusters: Redis refused: WRONGTYPE/);
+          },
+          { timeout: HEALED_MS, interval: 100 },
+        );
+        expect(document.version.epoch).toBe(1);
+      },
+    );
   },
 );

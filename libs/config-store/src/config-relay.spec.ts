@@ -50,13 +50,13 @@ function fail(fault: Fault): never {
 const copied = async (key: string): Promise<string | undefined> =>
   (await copy.read('feature-flags')).find((document) => document.key === key)?.text;
 
-test('what was written to the authority alone reaches the copy', async () => {
+test('a write to the source of truth alone reaches the copy', async () => {
   await writer.put('feature-flags', 'a', flag);
   await eventually(async () => (await copied('a')) !== undefined);
   expect(await copied('a')).toBe('{"enabled":true}');
 });
 
-test('what was written while the copy was unavailable reaches it when it is back', async () => {
+test('a write during an outage of the copy reaches it afterwards', async () => {
   copy.down(down);
   await writer.put('feature-flags', 'a', flag);
   await eventually(() => relay.report.fault === 'Redis is unavailable');
@@ -81,7 +81,7 @@ test('a deletion reaches the copy as a tombstone', async () => {
   expect(await copy.read('feature-flags')).toHaveLength(1);
 });
 
-test('a deletion is forgotten after 24 h, in both stores', async () => {
+test('a tombstone is purged from both stores after 24 h', async () => {
   await writer.put('feature-flags', 'a', flag);
   await writer.delete('feature-flags', 'a');
   await eventually(async () => (await copy.read('feature-flags')).length === 1);
@@ -93,7 +93,7 @@ test('a deletion is forgotten after 24 h, in both stores', async () => {
   expect(await kv.get('ringwatch/config/feature-flags/a')).toBeUndefined();
 });
 
-test('a deletion that the copy does not have yet is not forgotten', async () => {
+test('a tombstone that the copy does not have yet is not purged', async () => {
   copy.down(down);
   await writer.put('feature-flags', 'a', flag);
   await writer.delete('feature-flags', 'a');
@@ -102,7 +102,7 @@ test('a deletion that the copy does not have yet is not forgotten', async () => 
   expect(await kv.get('ringwatch/config/feature-flags/a')).toBeDefined();
 });
 
-test('what only the copy has is reported and kept', async () => {
+test('an orphan in the copy is reported and kept', async () => {
   const { document } = await writer.put('feature-flags', 'a', flag);
   await copy.apply({ ...document, key: 'orphan' });
   await eventually(() => relay.report.orphans.length > 0);
@@ -123,7 +123,7 @@ test('a family that lacks more than 30 % is held', async () => {
   expect(await copied('a')).toBeDefined();
 });
 
-test('deletions are no loss, however many come at once, and later changes get through', async () => {
+test('any number of tombstones does not hold a family, and later changes propagate', async () => {
   for (const key of ['a', 'b', 'c', 'd']) await writer.put('feature-flags', key, flag);
   await eventually(async () => (await copy.read('feature-flags')).length === 4);
   copy.down(down); // The relay must see all deletions at once.
@@ -136,41 +136,45 @@ test('deletions are no loss, however many come at once, and later changes get th
   expect(relay.report.held).toEqual([]);
 });
 
-describe('what was edited by hand', () => {
+describe('manual edits', () => {
   beforeEach(async () => {
     for (const key of ['a', 'b']) await writer.put('feature-flags', key, flag);
     await writer.put('routes', 'r', { hosts: '*', storageCluster: 'main' });
     await eventually(async () => (await copy.read('routes')).length === 1);
   });
 
-  test('a version of the copy that is none of ours is healed and reported', async () => {
+  test('an invalid version in the copy is repaired and reported', async () => {
     copy.garble('feature-flags', 'a');
     await clock.advance(10_100);
     expect((await copy.read('feature-flags'))[0]?.version).not.toEqual({ epoch: 0, index: 0 });
     expect(relay.report).toMatchObject({
       driftTotal: 1,
-      drift: [{ id: 'feature-flags/a', what: 'its version in the copy was none of ours' }],
+      drift: [{ id: 'feature-flags/a', what: 'its version in the copy was invalid' }],
     });
   });
 
-  test('content of the copy that was changed is healed and reported', async () => {
+  test('changed content in the copy is repaired and reported', async () => {
     copy.tamper('feature-flags', 'a', '{"enabled":false}');
     await clock.advance(10_100);
     expect(await copied('a')).toBe('{"enabled":true}');
     expect(relay.report.drift).toMatchObject([{ what: 'its content in the copy was changed' }]);
   });
 
-  test.each(['read', 'apply'] as const)('a family whose %s fails costs no other', async (call) => {
-    const refused = new Fault('internal', 'WRONGTYPE');
-    const { read, apply } = { read: copy.read.bind(copy), apply: copy.apply.bind(copy) };
-    if (call === 'read') copy.read = async (family) => (family === 'brokers' ? fail(refused) : read(family));
-    else copy.apply = async (one) => (one.family === 'brokers' ? fail(refused) : apply(one));
-    await writer.put('brokers', 'settings', {});
-    copy.garble('routes', 'r');
-    await clock.advance(10_100);
-    expect((await copy.read('routes'))[0]?.version.epoch).toBe(1);
-    expect(relay.report.fault).toBe('brokers: WRONGTYPE');
-  });
+  test.each(['read', 'apply'] as const)(
+    'a family whose %s fails does not affect the others',
+    async (call) => {
+      const refused = new Fault('internal', 'WRONGTYPE');
+      const { read, apply } = { read: copy.read.bind(copy), apply: copy.apply.bind(copy) };
+      if (call === 'read')
+        copy.read = async (family) => (family === 'brokers' ? fail(refused) : read(family));
+      else copy.apply = async (one) => (one.family === 'brokers' ? fail(refused) : apply(one));
+      await writer.put('brokers', 'settings', {});
+      copy.garble('routes', 'r');
+      await clock.advance(10_100);
+      expect((await copy.read('routes'))[0]?.version.epoch).toBe(1);
+      expect(relay.report.fault).toBe('brokers: WRONGTYPE');
+    },
+  );
 
   test('an unreadable document leaves its last good copy, and is no orphan', async () => {
     await kv.put('ringwatch/config/feature-flags/a', 'by hand');
@@ -199,7 +203,7 @@ describe('what was edited by hand', () => {
   });
 });
 
-describe('an authority that went back', () => {
+describe('a rollback of the source of truth', () => {
   const epochOf = async (): Promise<number> =>
     JSON.parse((await kv.get(META_KEY))?.value.toString() ?? '{}').epoch;
 
@@ -218,7 +222,7 @@ describe('an authority that went back', () => {
     expect(await epochOf()).toBe(8);
   });
 
-  test('is noticed by a document of a later epoch that it lacks', async () => {
+  test('is detected from a missing document of a later epoch', async () => {
     const { document } = await writer.put('feature-flags', 'a', flag);
     seen = [{ ...document, key: 'b', version: { epoch: 7, index: 1 } }];
     await eventually(async () => (await epochOf()) !== 1);

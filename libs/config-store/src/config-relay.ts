@@ -1,19 +1,17 @@
 /**
- * Keeps the fast copy equal to the authority, whatever wrote and whatever was unreachable meanwhile.
+ * Reconciles the Redis copy with the source of truth, regardless of who wrote and of any outage.
  *
- * 1. It compares everything when the authority changed, when the copy came (back), and every 10 s; it repairs
- *    what differs, from the authority to the copy and never the other way. Each family by itself: what keeps
- *    one from being repaired keeps no other.
- * 2. A document that only the copy has is an orphan: reported and kept, never deleted. One that the authority
- *    has but cannot be read is reported, and the copy keeps its last good content.
- * 3. A copy that is ahead of the authority means that the authority went back (was restored or wiped): a new
- *    epoch begins, so that what it holds now is later than everything before. The authority is read again
- *    before that, because a writer may just have been faster than the watch. An epoch that cannot be read is
- *    replaced in the same way.
- * 4. A family that lacks too many documents is held as it is.
- * 5. A deletion is kept for 24 h, then forgotten: in the authority once the copy has it, in the copy once the
- *    authority has forgotten it. So nothing that was deleted comes back, and deletions do not pile up.
- * 6. One comparison runs at a time; failures are retried with jittered backoff of at most 2 s.
+ * 1. It compares all documents when the source of truth changes, when the copy reconnects, and every 10 s.
+ * Repairs go only from the source of truth to the copy. A failure in one family does not block the others.
+ * 2. A document that only the copy has is an orphan, which is reported and never deleted. A document that is
+ * unreadable in the source of truth is reported, and the copy keeps its last good content.
+ * 3. If the copy is ahead, the source of truth was rolled back (restored or wiped). The relay then starts a
+ * new epoch, so that the current documents supersede all earlier ones. It rereads the source of truth first,
+ * because a writer may just have been faster than the watch. An unreadable epoch is replaced the same way.
+ * 4. A family that lacks too many documents is held: its copy is left unchanged.
+ * 5. A tombstone is kept for 24 h. It is then purged from the source of truth once the copy has it, and after
+ * that from the copy. Deleted documents therefore never reappear, and tombstones do not accumulate.
+ * 6. One comparison runs at a time. Failures are retried with jittered backoff of at most 2 s.
  */
 import { watchPrefix, type KvListing, type KvStore } from '@ringwatch/consul-client';
 import {
@@ -44,7 +42,7 @@ import { compareVersions, isNoVersion } from './version.ts';
 import { Wakeup } from './wakeup.ts';
 
 const COMPARE_INTERVAL_MS = 10_000;
-/** How long a deletion is kept. */
+/** How long a tombstone is kept. */
 const TOMBSTONE_KEPT_MS = 24 * 3_600_000;
 const BACKOFF_BASE_MS = 100;
 const BACKOFF_MAX_MS = 2_000;
@@ -53,8 +51,8 @@ export interface ConfigRelayOptions {
   readonly kv: KvStore;
   readonly copy: FastCopy;
   /**
-   * What this process ever saw, for example in a snapshot on disk: counts as a copy in invariant 3. Default
-   * none.
+   * Returns the documents that this process has seen, for example in its snapshot. They count as a copy for
+   * invariant 3. Default: none.
    */
   readonly seen?: () => readonly ConfigDocument[];
   readonly clock?: Clock;
@@ -62,23 +60,23 @@ export interface ConfigRelayOptions {
   readonly logger?: Logger;
 }
 
-/** How authority and copy stood at the last comparison. */
+/** The result of the last comparison between the source of truth and the copy. */
 export interface RelayReport {
-  /** Undefined while the last comparison succeeded; names the families that could not be compared. */
+  /** Undefined if the last comparison succeeded. Otherwise it names the families that failed. */
   readonly fault: string | undefined;
-  /** Families of which too much is missing in the authority. */
+  /** The families that lack too many documents in the source of truth. */
   readonly held: readonly Family[];
   /** `family/key` of documents that only the copy has. */
   readonly orphans: readonly string[];
-  /** Documents that were repaired since the start. */
+  /** The number of documents repaired since startup. */
   readonly repaired: number;
-  /** What was found changed by others than config-sync since the start, the newest last, at most 100. */
+  /** The last 100 changes made outside config-sync since startup, oldest first. */
   readonly drift: readonly Drift[];
-  /** How much of it there was. */
+  /** The total number of such changes. */
   readonly driftTotal: number;
 }
 
-/** What comparing one family found. */
+/** The result of comparing one family. */
 interface Comparison {
   readonly held: boolean;
   readonly orphans: readonly string[];
@@ -151,7 +149,7 @@ export class ConfigRelay {
     await watching;
   }
 
-  /** One comparison; false when it failed and should be repeated soon. */
+  /** Runs one comparison. Returns false if it failed and should be retried soon. */
   async #compareOnce(): Promise<boolean> {
     if (this.#state === undefined) return true; // The watch wakes us with the first listing.
     try {
@@ -159,7 +157,7 @@ export class ConfigRelay {
       return true;
     } catch (error) {
       this.#report = { ...this.#report, fault: toFault(error).detail };
-      this.#logger.debug({ detail: this.#report.fault }, 'configuration copy not compared');
+      this.#logger.debug({ detail: this.#report.fault }, 'cannot compare the configuration copy');
       return false;
     }
   }
@@ -171,11 +169,11 @@ export class ConfigRelay {
     const seen = [...copies.values(), this.#seen()].flatMap((read) => (isListing(read) ? read : []));
     if (!('documents' in state)) return this.#replaceEpoch(seen, state);
     if (isAhead(seen, state)) {
-      // Invariant 3: what was seen before this reading is in it, unless the authority went back.
+      // Invariant 3: a fresh read includes everything seen before it, unless there was a rollback.
       const now = await this.#authority.list();
       if (isAhead(seen, now)) await this.#beginEpoch(seen, now);
       this.#report = { ...this.#report, fault: undefined, held: [], orphans: [] };
-      return; // The watch brings the rest.
+      return; // The watch triggers the next comparison.
     }
     const results = new Map<Family, Comparison>();
     for (const [family, read] of copies) results.set(family, await this.#compareFamily(family, read, state));
@@ -206,7 +204,7 @@ export class ConfigRelay {
     if (found.held) return { ...found, repaired: 0 };
     const repaired = await unlessUnavailable(async () => {
       const count = await this.#repair(copied, truth.values());
-      await this.#forget(copied, truth);
+      await this.#purgeTombstones(copied, truth);
       return count;
     });
     return typeof repaired === 'number' ? { ...found, repaired } : { ...found, repaired: 0, fault: repaired };
@@ -226,8 +224,8 @@ export class ConfigRelay {
     return repaired;
   }
 
-  /** Invariant 5. */
-  async #forget(
+  /** Purges old tombstones (invariant 5). */
+  async #purgeTombstones(
     copied: readonly ConfigDocument[],
     truth: ReadonlyMap<string, ConfigDocument>,
   ): Promise<void> {
@@ -244,7 +242,7 @@ export class ConfigRelay {
 
   async #beginEpoch(seen: readonly ConfigDocument[], state: AuthorityState): Promise<void> {
     const epoch = await this.#authority.raiseEpoch(greatestEpoch(seen, state.epoch) + 1);
-    this.#logger.warn({ epoch }, 'the configuration authority went back; a new epoch begins');
+    this.#logger.warn({ epoch }, 'the configuration store was rolled back; starting a new epoch');
   }
 
   async #replaceEpoch(seen: readonly ConfigDocument[], fault: Fault): Promise<void> {
@@ -258,7 +256,7 @@ function greatestEpoch(seen: readonly ConfigDocument[], own: number | undefined)
   return seen.reduce((max, { version }) => Math.max(max, version.epoch), own ?? 0);
 }
 
-/** The state that a listing shows, or why it shows none. */
+/** Decodes a listing, or returns the fault that prevents it. */
 function decoded(listing: KvListing): AuthorityState | Fault {
   try {
     return decodeListing(listing);
@@ -271,7 +269,7 @@ function isListing(read: readonly ConfigDocument[] | Fault): read is readonly Co
   return Array.isArray(read);
 }
 
-/** The fault of one family is a finding; without the server nothing can be compared. */
+/** Returns a fault that affects one family, but rethrows `unavailable`, which fails the whole comparison. */
 async function unlessUnavailable<T>(call: () => Promise<T>): Promise<T | Fault> {
   try {
     return await call();
@@ -282,7 +280,7 @@ async function unlessUnavailable<T>(call: () => Promise<T>): Promise<T | Fault> 
   }
 }
 
-/** True when something was seen that is later than what the authority holds. */
+/** True if any document seen is newer than its version in the source of truth. */
 function isAhead(seen: readonly ConfigDocument[], state: AuthorityState): boolean {
   const epoch = state.epoch ?? 0;
   const truth = new Map(state.documents.map((one) => [idOf(one), one.version]));

@@ -1,10 +1,10 @@
 /**
- * Two writers with their relays, and readers of each kind, over slow ways that open and close. Seeded, on a
- * fake clock.
+ * A seeded simulation on a fake clock: two writers with their relays, and readers of each kind, over slow
+ * links with outages.
  *
- * 1. Neither the copy nor what a reader knows ever goes back, not even for a moment.
- * 2. A write that was answered is in the authority, or a later one is.
- * 3. When all is back, authority, copy and every reader agree, and the epoch is still the first.
+ * 1. Versions never decrease in the copy or in any reader, even briefly.
+ * 2. An acknowledged write, or a later one, is in the source of truth.
+ * 3. After recovery, the source of truth, the copy and every reader agree, and the epoch is unchanged.
  */
 import {
   compareVersions,
@@ -28,10 +28,10 @@ const LATENCY_MS_MAX = 60;
 /** Longer than the longest backoff and comparison interval. */
 const HEALED_MS = 30_000;
 const FAMILY = 'feature-flags';
-/** Fewer than the shrink guard looks at. */
+/** Fewer keys than the shrink guard's minimum. */
 const KEYS = ['a', 'b', 'c'];
 
-/** Delays and outages on the way to a store, also between an action and its answer. */
+/** A link to a store with delays and outages, including between an action and its response. */
 class Way {
   open = true;
   constructor(

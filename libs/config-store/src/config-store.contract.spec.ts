@@ -106,7 +106,7 @@ describe.skipIf(urls === undefined)(`configuration on real servers ${missing}`, 
       await vi.waitFor(() => expect(store.relayReport?.fault).toBeUndefined(), REPAIRED_MS);
     });
 
-    test('without Consul a write is refused as unavailable, and reading goes on from memory', async () => {
+    test('without Consul a write fails as unavailable, and reads are served from memory', async () => {
       await write({ intervalMs: 500 });
       await plugs.consul.pull();
       await expect(write({ intervalMs: 600 })).rejects.toMatchObject({ code: 'unavailable' });
@@ -144,7 +144,7 @@ describe.skipIf(urls === undefined)(`configuration on real servers ${missing}`, 
       });
     });
 
-    test('a deletion reaches readers, also one that was not there', async () => {
+    test('a deletion reaches readers, including one that was offline', async () => {
       await write({ intervalMs: 500 });
       const reader = await openReader();
       await sees(reader, 500);
@@ -154,7 +154,7 @@ describe.skipIf(urls === undefined)(`configuration on real servers ${missing}`, 
       await expect(store.get('brokers', 'settings')).rejects.toMatchObject({ code: 'not_found' });
     });
 
-    test('what is written to a wiped Consul is seen', async () => {
+    test('a write to a wiped Consul reaches readers', async () => {
       for (const intervalMs of [500, 600, 700]) await write({ intervalMs });
       const reader = await openReader();
       await sees(reader, 700);

@@ -25,11 +25,11 @@ describe('reading', () => {
     expect((await store.list('feature-flags')).documents).toHaveLength(1);
   });
 
-  test('goes on from memory, with source and age, while the authority is unavailable', async () => {
+  test('continues from memory, with source and age, while the source of truth is down', async () => {
     const copy = new MemoryCopy();
     const { store, kv } = await openStore(copy);
     await store.put('feature-flags', 'a', { enabled: true });
-    await settle(); // The reader hears of the write by its watch.
+    await settle(); // The reader learns of the write through its watch.
     await kv.close();
     const [found] = (await store.list('feature-flags')).documents;
     expect(found).toMatchObject({ key: 'a', value: { enabled: true } });
@@ -62,26 +62,29 @@ describe('reading', () => {
     '{"format":1,"atMs":1,"hash":"","value":{"enabled":"yes"}}',
     '\u0000\ufffd',
   ];
-  test.each(brokenByHand)('a document that reads %j is served as it was, and says so', async (text) => {
-    const { store, kv } = await openStore();
-    await store.put('feature-flags', 'a', { enabled: true });
-    await store.put('feature-flags', 'b', { enabled: true });
-    await settle();
-    await kv.put('ringwatch/config/feature-flags/a', text);
-    const unreadable = expect.stringContaining('ringwatch/config/feature-flags/a is unreadable: ');
-    const lastGood = { key: 'a', value: { enabled: true }, unreadable };
-    expect(await store.get('feature-flags', 'a')).toMatchObject(lastGood);
-    expect(await store.list('feature-flags')).toMatchObject({
-      documents: [lastGood, { key: 'b' }],
-      unreadable: [unreadable],
-    });
-    await settle();
-    expect(store.sources[0]).toMatchObject({
-      source: 'authority',
-      fault: undefined,
-      unreadable: [unreadable],
-    });
-  });
+  test.each(brokenByHand)(
+    'a document that reads %j is served in its last good version and marked',
+    async (text) => {
+      const { store, kv } = await openStore();
+      await store.put('feature-flags', 'a', { enabled: true });
+      await store.put('feature-flags', 'b', { enabled: true });
+      await settle();
+      await kv.put('ringwatch/config/feature-flags/a', text);
+      const unreadable = expect.stringContaining('ringwatch/config/feature-flags/a is unreadable: ');
+      const lastGood = { key: 'a', value: { enabled: true }, unreadable };
+      expect(await store.get('feature-flags', 'a')).toMatchObject(lastGood);
+      expect(await store.list('feature-flags')).toMatchObject({
+        documents: [lastGood, { key: 'b' }],
+        unreadable: [unreadable],
+      });
+      await settle();
+      expect(store.sources[0]).toMatchObject({
+        source: 'authority',
+        fault: undefined,
+        unreadable: [unreadable],
+      });
+    },
+  );
 
   test('an unreadable document that was never known is a fault that names it', async () => {
     const { store, kv } = await openStore();
@@ -94,7 +97,7 @@ describe('reading', () => {
     });
   });
 
-  test('an unreadable document is written over or deleted, but not under a condition', async () => {
+  test('an unreadable document can be overwritten or deleted, but not conditionally', async () => {
     const { store, kv } = await openStore();
     const { document } = await store.put('feature-flags', 'a', { enabled: true });
     await kv.put('ringwatch/config/feature-flags/a', 'by hand');
@@ -110,7 +113,7 @@ describe('reading', () => {
 });
 
 describe('a hold', () => {
-  test('is released by taking what is missing for deleted, in every reader', async () => {
+  test('is released in every reader by deleting the missing documents', async () => {
     const copy = new MemoryCopy();
     const { store, kv, clock } = await openStore(copy);
     for (const key of ['a', 'b', 'c', 'd']) await store.put('feature-flags', key, { enabled: true });
@@ -133,14 +136,14 @@ describe('a hold', () => {
     expect(await store.release('feature-flags')).toEqual([]);
   });
 
-  test('of an unknown family is none', async () => {
+  test('cannot be released for an unknown family', async () => {
     const { store } = await openStore();
     await expect(store.release('nonsense')).rejects.toMatchObject({ reason: 'family_unknown' });
   });
 });
 
-describe('what a put takes', () => {
-  test('the value of its family at compile time, and again when it runs', async () => {
+describe('put validates', () => {
+  test('the value against its family, at compile time and at run time', async () => {
     const { store } = await openStore();
     // @ts-expect-error -- an interval is a number
     const wrongType = store.put('brokers', 'settings', { intervalMs: 'x' });

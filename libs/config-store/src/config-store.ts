@@ -1,11 +1,10 @@
 /**
- * Everything that config-sync does with configuration: one writer, one reader, and the relay between the
- * stores.
+ * The configuration logic of config-sync: one writer, one reader, and the relay between the stores.
  *
- * 1. Readings come from the authority while it answers, so a write is read once it was answered; otherwise
- *    from what this process knows, with source and age.
- * 2. A document that the authority has but that cannot be read (edited by hand) is served as it was last
- *    known, and says so.
+ * 1. Reads go to the source of truth while it is available, which gives read-after-write consistency.
+ * Otherwise they are served from memory, with their source and age.
+ * 2. A document that is unreadable in the source of truth (after a manual edit) is served in its last known
+ * version, and is marked as such.
  */
 import type { KvStore } from '@ringwatch/consul-client';
 import { Fault, type Clock, type Logger, type Random } from '@ringwatch/kernel';
@@ -22,18 +21,18 @@ import type { SourceStatus } from './source-status.ts';
 import type { ConfigVersion } from './version.ts';
 
 export interface ConfigStoreOptions {
-  /** The authority. */
+  /** The source of truth. */
   readonly kv: KvStore;
-  /** Absent: there is no fast copy. */
+  /** The Redis copy, if there is one. */
   readonly copy?: FastCopy;
-  /** File of the last good copy. Absent: none is kept. */
+  /** The path of the snapshot. If absent, no snapshot is kept. */
   readonly snapshotPath?: string;
   readonly clock?: Clock;
   readonly random?: Random;
   readonly logger?: Logger;
 }
 
-/** A live document, with where and how recently it is known. */
+/** A document that is not deleted, with its source and age. */
 export interface StoredDocument {
   readonly family: Family;
   readonly key: string;
@@ -42,17 +41,17 @@ export interface StoredDocument {
   readonly hash: string;
   readonly source: Source;
   readonly ageMs: number;
-  /** When it was written, Unix milliseconds, and by whom, where the authority says so. */
+  /** The time of the write in Unix milliseconds, and its author, if the source of truth has them. */
   readonly atMs?: number;
   readonly by?: string;
-  /** Why the authority's own content cannot be read; `value` is then the last good one. */
+  /** Why the document is unreadable in the source of truth. `value` is then the last good one. */
   readonly unreadable?: string;
 }
 
-/** The live documents of a family, by key. */
+/** The documents of a family that are not deleted, sorted by key. */
 export interface FamilyListing {
   readonly documents: readonly StoredDocument[];
-  /** What the authority has but cannot be read: a sentence for each. */
+  /** One message per document that is unreadable in the source of truth. */
   readonly unreadable: readonly string[];
 }
 
@@ -75,14 +74,12 @@ export class ConfigStore {
     });
     this.#reader = new ConfigReader(options);
     const seen = (): readonly ConfigDocument[] => this.#reader.documents;
-    // Without a copy the relay still notices an authority that went back, against what the reader saw.
+    // Without a copy, the relay still detects a rollback by comparing with the reader's documents.
     this.#relay = new ConfigRelay({ ...options, copy: copy ?? new MemoryCopy(), seen });
     this.#copy = copy;
   }
 
-  /**
-   * Begins to follow and to relay; resolves when something is known, at the latest after 5 s. Never rejects.
-   */
+  /** Starts the reader and the relay. Resolves once any source has been read, or after 5 s. Never rejects. */
   async start(): Promise<void> {
     await this.#reader.start();
     this.#relaying = this.#relay.run(this.#end.signal);
@@ -109,8 +106,9 @@ export class ConfigStore {
   }
 
   /**
-   * @throws {Fault} `not_found` when there is no such family or document, `invalid_argument` for a bad key,
-   *   `failed_precondition` (`document_unreadable`) when it cannot be read and was never known.
+   * @throws {Fault} `not_found` for an unknown family or document; `invalid_argument` for an invalid key;
+   * `failed_precondition` (`document_unreadable`) if the document is unreadable and has no known good
+   * version.
    */
   async get(family: string, key: string): Promise<StoredDocument> {
     const known = checkFamily(family);
@@ -148,10 +146,10 @@ export class ConfigStore {
   }
 
   /**
-   * Takes what is missing in the authority without a tombstone for deleted, and returns its keys. A family
-   * that was held for it goes on, here and in every reader.
-   * @throws {Fault} `not_found` for an unknown family, `unavailable` without the authority,
-   *   `resource_exhausted` when the family is full.
+   * Writes tombstones for the documents that are missing from the source of truth, and returns their keys.
+   * This releases a held family, here and in every reader.
+   * @throws {Fault} `not_found` for an unknown family; `unavailable` if the source of truth is down;
+   * `resource_exhausted` if the family is full.
    */
   async release(family: string): Promise<readonly string[]> {
     const known = checkFamily(family);
@@ -168,17 +166,17 @@ export class ConfigStore {
     return released.sort();
   }
 
-  /** How the sources stand. */
+  /** The status of each source. */
   get sources(): readonly SourceStatus[] {
     return this.#reader.sources;
   }
 
-  /** How the last comparison of authority and copy went; undefined when there is no copy. */
+  /** The result of the relay's last comparison, or undefined if there is no copy. */
   get relayReport(): RelayReport | undefined {
     return this.#copy === undefined ? undefined : this.#relay.report;
   }
 
-  /** Ends following and relaying. */
+  /** Stops the reader and the relay. */
   async close(): Promise<void> {
     this.#end.abort();
     await Promise.all([this.#reader.close(), this.#relaying]);

@@ -28,7 +28,7 @@ afterEach(async () => {
 const indexOfStore = async (): Promise<number> => (await kv.list('')).index;
 
 describe('put', () => {
-  test('writes the authority, then the copy, and answers the version', async () => {
+  test('writes the source of truth, then the copy, and returns the version', async () => {
     const { document, changed, copy: copied } = await writer.put('brokers', 'settings', settings);
     expect(changed).toBe(true);
     expect(copied).toBe('applied');
@@ -48,7 +48,7 @@ describe('put', () => {
     expect(messages).toEqual([]);
   });
 
-  test('a route to a storage cluster that there is not is refused, until there is one', async () => {
+  test('a route is refused until its storage cluster exists', async () => {
     const route = { hosts: 'web-*', storageCluster: 'second' };
     const refused = { code: 'invalid_argument', reason: 'storage_cluster_missing' };
     await expect(writer.put('routes', 'a', route)).rejects.toMatchObject(refused);
@@ -60,7 +60,7 @@ describe('put', () => {
     expect((await writer.put('routes', 'a', route)).changed).toBe(false);
   });
 
-  test('succeeds while the copy is unavailable and says so', async () => {
+  test('succeeds while the copy is unavailable, and reports it', async () => {
     copy.down(down);
     expect(await writer.put('brokers', 'settings', settings)).toMatchObject({
       changed: true,
@@ -99,7 +99,7 @@ describe('conditions', () => {
     });
   });
 
-  test('only where nothing is: refused on a document, allowed on a deleted one', async () => {
+  test('a create-only write fails on an existing document and succeeds on a deleted one', async () => {
     const options = { ifVersion: NO_VERSION };
     await writer.put('brokers', 'settings', settings, options);
     await expect(writer.put('brokers', 'settings', {}, options)).rejects.toMatchObject({
@@ -123,7 +123,7 @@ describe('conditions', () => {
     const refused = results.flatMap((result) =>
       result.status === 'rejected' ? [result.reason as Fault] : [],
     );
-    expect(refused.every(({ code }) => code === 'aborted')).toBe(true); // Told, so not lost.
+    expect(refused.every(({ code }) => code === 'aborted')).toBe(true); // Reported, not silently lost.
   });
 });
 
@@ -137,7 +137,7 @@ describe('delete', () => {
     expect(await copy.read('brokers')).toEqual([gone.document]);
   });
 
-  test('of what is not there is not_found, also the second time', async () => {
+  test('of a missing document is not_found, including a second deletion', async () => {
     await expect(writer.delete('brokers', 'settings')).rejects.toMatchObject({ code: 'not_found' });
     await writer.put('brokers', 'settings', settings);
     await writer.delete('brokers', 'settings');
@@ -146,7 +146,7 @@ describe('delete', () => {
 });
 
 test.each(['{}', 'x', '{"format":1,"epoch":0}', '{"format":1,"epoch":1.5}', '{"format":1,"epoch":9e15}'])(
-  'the epoch %j is a fault that passes, not a new beginning',
+  'the epoch %j causes a transient fault and is not reset',
   async (record) => {
     await kv.put(META_KEY, record);
     await expect(writer.put('brokers', 'settings', settings)).rejects.toMatchObject({
@@ -156,7 +156,7 @@ test.each(['{}', 'x', '{"format":1,"epoch":0}', '{"format":1,"epoch":1.5}', '{"f
   },
 );
 
-test('says that the copy holds a later version instead of calling it applied', async () => {
+test('reports a later version in the copy instead of calling the write applied', async () => {
   const { document } = await writer.put('brokers', 'settings', settings);
   await copy.apply({ ...document, version: { epoch: 7, index: 1 } });
   expect((await writer.put('brokers', 'settings', { intervalMs: 500 })).copy).toBe(COPY_LATER);

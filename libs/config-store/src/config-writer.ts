@@ -1,13 +1,13 @@
 /**
- * Writes documents: validated, authority first, then the fenced copy.
+ * Validates documents and writes them, first to the source of truth and then to the fenced Redis copy.
  *
- * 1. Nothing reaches the copy that the authority does not hold; without the authority there is no write.
- * 2. Equal content writes nothing and wakes no reader.
- * 3. A copy that does not take the document does not fail the write: the answer says why, and the relay
- *    repairs it.
- * 4. A condition is checked against what the write then compares and sets, so it cannot be overtaken.
- * 5. A route names a storage cluster that there is. One that is deleted later is the route's author's matter:
- *    brokers say that its reports wait.
+ * 1. The copy receives only documents that the source of truth has. If that is down, the write fails.
+ * 2. A write of equal content is a no-op and wakes no reader.
+ * 3. A failure to update the copy does not fail the write. The result gives the reason, and the relay repairs
+ * the copy.
+ * 4. A precondition is checked against the same read that the compare-and-set uses, so it cannot race.
+ * 5. A route must name an existing storage cluster. Deleting that cluster later is not prevented; brokers
+ * then report that its reports are waiting.
  */
 import { readAccess } from '@ringwatch/access';
 import { checkNewDates, normalizeAccess } from '@ringwatch/access/internal';
@@ -31,19 +31,19 @@ import { compareVersions, formatVersion, NO_VERSION, type ConfigVersion } from '
 
 const RACES_MAX = 5;
 
-/** What {@link WriteResult.copy} says when the fast copy has the document. */
+/** The value of {@link WriteResult.copy} when the Redis copy has the document. */
 export const COPY_APPLIED = 'applied';
-/** What it says when the copy has a later version: of a writer that was faster, or made by hand. */
+/** The value when the copy has a later version, from a faster writer or a manual edit. */
 export const COPY_LATER = 'the copy holds a later version';
 const COPY_DRY_RUN = 'dry run: nothing was written';
 
 export interface WriteOptions {
   /**
-   * Only if the document has this version; {@link NO_VERSION}: only if there is none. Absent: whatever is
-   * there.
+   * Write only if the document has this version. {@link NO_VERSION} means that it must not exist. Default:
+   * write unconditionally.
    */
   readonly ifVersion?: ConfigVersion;
-  /** Who asks for it: the document says so. */
+  /** The author to record in the document. */
   readonly by?: string | undefined;
   /** Runs every check and writes nothing. The result has the document's current version. */
   readonly dryRun?: boolean;
@@ -51,20 +51,20 @@ export interface WriteOptions {
 
 export interface WriteResult {
   readonly document: ConfigDocument;
-  /** False when the content was already this. */
+  /** False if the document already had this content. */
   readonly changed: boolean;
-  /** {@link COPY_APPLIED}, or why the fast copy does not have it yet. */
+  /** {@link COPY_APPLIED}, or the reason why the Redis copy does not have the document yet. */
   readonly copy: string;
 }
 
 export interface ConfigWriterOptions {
   readonly authority: Authority;
-  /** Absent: there is no fast copy. */
+  /** The Redis copy, if there is one. */
   readonly copy?: FastCopy;
   readonly clock?: Clock;
 }
 
-/** The only input of configuration. */
+/** The only write path for configuration. */
 export class ConfigWriter {
   readonly #authority: Authority;
   readonly #copy: FastCopy | undefined;
@@ -77,10 +77,10 @@ export class ConfigWriter {
   }
 
   /**
-   * Writes a document. What comes from outside, as JSON, goes through {@link putJson}.
-   * @throws {Fault} `invalid_argument` (value, key, `storage_cluster_missing`), `not_found` (family),
-   *   `failed_precondition` (`version_mismatch`), `aborted` (lost against other writers), `unavailable` (no
-   *   authority), `resource_exhausted` (family full).
+   * Writes a document. Use {@link putJson} for untyped input.
+   * @throws {Fault} `invalid_argument` (value, key, `storage_cluster_missing`); `not_found` (family);
+   * `failed_precondition` (`version_mismatch`); `aborted` (contention); `unavailable` (source of truth down);
+   * `resource_exhausted` (family full).
    */
   put<F extends Family>(
     family: F,
@@ -91,7 +91,7 @@ export class ConfigWriter {
     return this.putJson(family, key, value, options);
   }
 
-  /** As {@link put}, for what is not known to be of its family. */
+  /** Like {@link put}, for a family and value that are not statically typed. */
   async putJson(
     family: string,
     key: string,
@@ -104,7 +104,7 @@ export class ConfigWriter {
     return this.#write(known, key, checkValue(known, canonical), options);
   }
 
-  /** Reports for a cluster that there is not would wait for ever. The main one needs no document. */
+  /** Reports routed to an unknown cluster would wait forever. The main cluster needs no document. */
   async #checkCluster(cluster: string): Promise<void> {
     if (cluster === MAIN_STORAGE_KEY) return;
     const { document, unreadable } = await this.#authority.read('storage-clusters', cluster);
@@ -113,7 +113,7 @@ export class ConfigWriter {
     throw new Fault('invalid_argument', detail, { reason: 'storage_cluster_missing' });
   }
 
-  /** Deletes a document. @throws {Fault} as {@link put}, and `not_found` when there is none. */
+  /** Deletes a document. @throws {Fault} as {@link put}, and `not_found` if it does not exist. */
   async delete(family: string, key: string, options: WriteOptions = {}): Promise<WriteResult> {
     const known = checkFamily(family);
     checkKey(known, key);
@@ -121,8 +121,8 @@ export class ConfigWriter {
   }
 
   /**
-   * Deletes a document that the authority lacks; false when it has one by now. @throws {Fault} as {@link
-   *   put}.
+   * Writes a tombstone for a document that the source of truth lacks. Returns false if it exists by now.
+   * @throws {Fault} as {@link put}.
    */
   async deleteMissing(family: Family, key: string): Promise<boolean> {
     const nothing = { document: undefined, cas: 0 };
@@ -166,7 +166,9 @@ export class ConfigWriter {
       const document = await this.#authority.write(family, key, text, stamp, read);
       if (document !== undefined) return { document, changed: true, copy: await this.#copied(document) };
     }
-    throw new Fault('aborted', `${RACES_MAX} other writers were faster`, { reason: 'write_contended' });
+    throw new Fault('aborted', `the write conflicted with other writers ${RACES_MAX} times; retry`, {
+      reason: 'write_contended',
+    });
   }
 
   async #copied(document: ConfigDocument): Promise<string> {
@@ -180,7 +182,7 @@ export class ConfigWriter {
   }
 }
 
-/** The fault of reading or deleting what is not there. */
+/** The fault for reading or deleting a document that does not exist. */
 export function missing(family: Family, key: string): Fault {
   return new Fault('not_found', `no document ${family}/${key}`, { reason: 'document_missing' });
 }

@@ -28,20 +28,20 @@ describe('document table', () => {
     table = new DocumentTable();
   });
 
-  test('takes later versions and never goes back, whatever the source', () => {
+  test('accepts later versions and never goes back, from any source', () => {
     table.merge('routes', [document('a', 5)], 'redis');
     expect(table.merge('routes', [document('a', 4)], 'authority').changed).toEqual([]);
     expect(textOf('a')).toBe('"a5"');
     expect(table.merge('routes', [document('a', 6)], 'redis').changed).toHaveLength(1);
   });
 
-  test('an epoch is later than any index of the one before', () => {
+  test('a later epoch wins over any index of an earlier one', () => {
     table.merge('routes', [document('a', 50)], 'authority');
     const next = { ...document('a', 2), version: { epoch: 2, index: 2 } };
     expect(table.merge('routes', [next], 'authority').changed).toEqual([next]);
   });
 
-  test('at equal versions the authority counts, and the copy does not', () => {
+  test('at equal versions the source of truth wins over the copy', () => {
     table.merge('routes', [document('a', 5, '"damaged"')], 'redis');
     table.merge('routes', [document('a', 5, '"true"')], 'authority');
     expect(textOf('a')).toBe('"true"');
@@ -49,7 +49,7 @@ describe('document table', () => {
     expect(table.get('routes', 'a')).toMatchObject({ source: 'authority', document: { text: '"true"' } });
   });
 
-  test('a confirmation by the copy does not make a later damage of the copy count', () => {
+  test('a confirmation by the copy does not let later corruption of the copy win', () => {
     table.merge('routes', [document('a', 5, '"true"')], 'authority');
     table.merge('routes', [document('a', 5, '"true"')], 'redis');
     table.merge('routes', [document('a', 5, '"damaged"')], 'redis');
@@ -68,13 +68,13 @@ describe('document table', () => {
     expect(table.get('routes', 'a')?.source).toBe('redis');
   });
 
-  test('a document that a listing lacks stays; one that it deletes goes', () => {
+  test('a document that is missing from a listing stays, and a tombstone removes it', () => {
     table.merge('routes', [document('a', 1), document('b', 2)], 'authority');
     table.merge('routes', [deleted('b', 3)], 'authority');
     expect(live()).toEqual(['a']);
   });
 
-  test('a deletion is forgotten when the authority forgot it, and not when the copy did', () => {
+  test('a tombstone is dropped when the source of truth purges it, not when the copy does', () => {
     table.merge('routes', [deleted('a', 3)], 'authority');
     table.merge('routes', [], 'redis');
     expect(table.get('routes', 'a')).toBeDefined();
@@ -86,7 +86,7 @@ describe('document table', () => {
   test.each([
     { title: 'an empty listing', listing: [] },
     { title: 'a listing of three of five', listing: ['c', 'd', 'e'].map((key) => document(key, 9)) },
-  ])('$title is held, and none of it counts', ({ listing }) => {
+  ])('$title is held and ignored entirely', ({ listing }) => {
     table.merge(
       'routes',
       five.map((key, at) => document(key, at)),
@@ -97,7 +97,7 @@ describe('document table', () => {
     expect(textOf('c')).toBe('"c2"');
   });
 
-  test('deletions are no loss, however many', () => {
+  test('any number of tombstones does not count as a loss', () => {
     table.merge(
       'routes',
       five.map((key, at) => document(key, at)),
@@ -109,7 +109,7 @@ describe('document table', () => {
     expect(textOf('a')).toBe('"a10"');
   });
 
-  test('what is there but cannot be read is no loss, and its tombstone is not forgotten', () => {
+  test('an unreadable document is not a loss, and its tombstone is kept', () => {
     table.merge('routes', [...five.map((key, at) => document(key, at)), deleted('f', 7)], 'authority');
     const unreadable = ['a', 'b', 'c', 'f'];
     const listing = ['d', 'e'].map((key) => document(key, 9));
@@ -118,7 +118,7 @@ describe('document table', () => {
     expect(table.get('routes', 'f')).toBeDefined();
   });
 
-  test('what was deleted while the process was down goes, though it is much of the family', () => {
+  test('deletions made while the process was down apply, even to much of the family', () => {
     const four = ['a', 'b', 'c', 'd'].map((key) => document(key, 1));
     table.merge('routes', four, 'snapshot');
     const now = [document('a', 1), ...['b', 'c', 'd'].map((key) => deleted(key, 2))];

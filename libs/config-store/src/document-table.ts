@@ -1,35 +1,34 @@
 /**
- * What a reader knows: per document the latest version it ever saw, from whichever source. Pure.
+ * A reader's state: the latest version of each document that it has seen from any source. Performs no I/O.
  *
- * 1. A version never goes back. At equal versions the authority's content counts, because a copy may be
- *    damaged.
- * 2. A document that a listing lacks stays: only a deletion with a later version removes it.
- *    The authority forgets old deletions; what it no longer lists as deleted is forgotten here too.
- * 3. A listing that lacks too much of a family is held: nothing of it counts. A deletion is not a loss: it
- *    was written on purpose. What is there but cannot be read is not a loss either.
+ * 1. Versions never decrease. At equal versions the source of truth wins, because a copy may be corrupt.
+ * 2. A document that is missing from a listing stays. Only a tombstone with a later version removes it. A
+ * tombstone is dropped once the source of truth has purged it.
+ * 3. A listing that lacks too much of a family is held, which means that it is ignored entirely. Tombstones
+ * and unreadable documents do not count as missing.
  */
 import type { ConfigDocument } from './document.ts';
 import { FAMILIES, type Family } from './families.ts';
 import { shrinksTooMuch } from './shrink-guard.ts';
 import { compareVersions } from './version.ts';
 
-/** Where something is known from. */
+/** The origin of a document. `authority` is the source of truth: Consul or the embedded store. */
 export type Source = 'authority' | 'redis' | 'snapshot';
 
-/** A document with where it is known from. */
+/** A document and its origin. */
 export interface Known {
   readonly document: ConfigDocument;
   /** The source that last confirmed it. */
   readonly source: Source;
-  /** True when the authority itself has confirmed this content of this version. */
+  /** True if the source of truth has confirmed this content at this version. */
   readonly isAuthoritative: boolean;
 }
 
-/** What a listing changed. */
+/** The effect of merging a listing. */
 export interface Merge {
-  /** Documents whose content is another now, deleted ones included. */
+  /** The documents whose content changed, including deleted ones. */
   readonly changed: readonly ConfigDocument[];
-  /** True when the listing was not taken (invariant 3). */
+  /** True if the listing was ignored (invariant 3). */
   readonly held: boolean;
 }
 
@@ -41,7 +40,7 @@ export class DocumentTable {
     return this.#of(family).get(key);
   }
 
-  /** Documents of a family, deleted ones included, by key. */
+  /** Returns the documents of a family, including tombstones, sorted by key. */
   list(family: Family): readonly Known[] {
     return [...this.#of(family).values()].sort((a, b) => (a.document.key < b.document.key ? -1 : 1));
   }
@@ -51,7 +50,7 @@ export class DocumentTable {
     return FAMILIES.flatMap((family) => this.list(family)).map(({ document }) => document);
   }
 
-  /** Takes what `source` says about the whole family; `unreadable` are keys that it has but cannot tell. */
+  /** Merges a full listing of a family from `source`. `unreadable` lists its keys that failed to decode. */
   merge(
     family: Family,
     listing: readonly ConfigDocument[],
@@ -72,11 +71,11 @@ export class DocumentTable {
       table.set(document.key, { document, source, isAuthoritative });
       if (known?.document.text !== document.text) changed.push(document);
     }
-    if (source === 'authority') this.#forget(table, present);
+    if (source === 'authority') this.#dropPurged(table, present);
     return { changed, held: false };
   }
 
-  #forget(table: Map<string, Known>, present: ReadonlySet<string>): void {
+  #dropPurged(table: Map<string, Known>, present: ReadonlySet<string>): void {
     for (const [key, { document }] of table) {
       if (document.text === undefined && !present.has(key)) table.delete(key);
     }

@@ -1,12 +1,11 @@
 /**
- * A configuration document and how the authority keeps it: in Consul under `ringwatch/config/{family}/{key}`,
- * in an envelope, so that a deletion is a document too. Its ModifyIndex then fences the copies like any other
- * change.
+ * Configuration documents and their encoding in the source of truth. Each is stored in an envelope under
+ * `ringwatch/config/{family}/{key}`. A deletion is an envelope too (a tombstone), so its ModifyIndex fences
+ * the copies like any other change.
  *
- * 1. An envelope of an unknown format, with a wrong hash or an invalid value is unreadable: readers report it
- *    and keep what they had. It counts as present: nothing is deleted because it cannot be read.
- * 2. Without the epoch no version can be told, so an unreadable epoch makes the whole authority
- *    `unavailable`.
+ * 1. An envelope with an unknown format, a wrong hash or an invalid value is unreadable. Readers report it
+ * and keep their previous version. It counts as present, so it never causes a deletion.
+ * 2. Versions depend on the epoch, so an unreadable epoch makes the whole source of truth `unavailable`.
  *
  * Tested by document-table.spec.ts, config-relay.spec.ts and config-writer.spec.ts.
  */
@@ -19,33 +18,33 @@ import type { ConfigVersion } from './version.ts';
 
 const FORMAT = 1;
 
-/** Prefix of everything that configuration keeps in Consul. */
+/** The prefix of all configuration keys in Consul. */
 export const CONFIG_PREFIX = 'ringwatch/config/';
 
-/** Beside the configuration: which cluster the brokers have founded, as JSON. */
+/** The key, outside the configuration prefix, of the JSON record of the cluster that brokers bootstrapped. */
 export const FOUNDING_KEY = 'ringwatch/founding';
 
-/** Key of the authority's own record: the epoch. No family can be named like it. */
+/** The key of the epoch record. No family can have this name. */
 export const META_KEY = `${CONFIG_PREFIX}.meta`;
 
 export interface ConfigDocument {
   readonly family: Family;
   readonly key: string;
   readonly version: ConfigVersion;
-  /** Canonical JSON; undefined means deleted. */
+  /** Canonical JSON, or undefined for a tombstone. */
   readonly text: string | undefined;
-  /** SHA-256 of the canonical JSON, hex; of a deleted document, empty. */
+  /** The SHA-256 of the canonical JSON in hex. Empty for a tombstone. */
   readonly hash: string;
   /** When it was written, Unix milliseconds. */
   readonly atMs: number;
-  /** Who asked for it, where that was known. */
+  /** The author, if known. */
   readonly by?: string;
 }
 
-/** When something is written, and for whom. */
+/** The time and author of a write. */
 export type Stamp = Pick<ConfigDocument, 'atMs'> & { readonly by?: string | undefined };
 
-/** The reason of an epoch that is no epoch. */
+/** The fault reason for an invalid epoch record. */
 export const EPOCH_UNREADABLE = 'epoch_unreadable';
 
 interface Envelope {
@@ -75,7 +74,8 @@ export function decodeEntry(entry: KvEntry, epoch: number): ConfigDocument {
     const [familyName = '', key = ''] = entry.key.slice(CONFIG_PREFIX.length).split('/', 2);
     const family = checkFamily(familyName);
     checkKey(family, key);
-    if (entry.key !== kvKeyOf(family, key)) throw new Fault('invalid_argument', 'the key has further parts');
+    if (entry.key !== kvKeyOf(family, key))
+      throw new Fault('invalid_argument', 'the key has extra path segments');
     const { format, atMs, hash, value, by } = readEnvelope(entry.value.toString('utf8'));
     if (format !== FORMAT) throw new Fault('failed_precondition', `format ${format} is unknown`);
     const text = value === undefined ? undefined : checkValue(family, value);
@@ -99,14 +99,14 @@ export function decodeEntry(entry: KvEntry, epoch: number): ConfigDocument {
 function readEnvelope(text: string): Envelope {
   const envelope = JSON.parse(text) as unknown;
   if (typeof envelope !== 'object' || envelope === null) {
-    throw new Fault('data_loss', 'it is not the envelope of a document');
+    throw new Fault('data_loss', 'the value is not a document envelope');
   }
   const { atMs } = envelope as Envelope;
-  if (!Number.isFinite(atMs) || atMs < 0) throw new Fault('data_loss', 'its time is none');
+  if (!Number.isFinite(atMs) || atMs < 0) throw new Fault('data_loss', 'atMs is not a valid time');
   return envelope as Envelope;
 }
 
-/** What the authority holds at one moment. */
+/** The contents of the source of truth at one moment. */
 export interface AuthorityState {
   /** Undefined before the first write: an empty or a wiped Consul. */
   readonly epoch: number | undefined;
@@ -114,21 +114,22 @@ export interface AuthorityState {
   readonly unreadable: readonly Unreadable[];
 }
 
-/** An entry of the authority that is no document, most likely edited by hand. */
+/** An entry in the source of truth that is not a valid document, most likely after a manual edit. */
 export interface Unreadable {
-  /** Its key without {@link CONFIG_PREFIX}: `family/key` where it has the name of a document. */
+  /** The entry's key without {@link CONFIG_PREFIX}. For a document, that is `family/key`. */
   readonly id: string;
   readonly fault: Fault;
 }
 
-/** How a document is named in reports. */
+/** Returns the name of a document in status reports. */
 export function idOf({ family, key }: Pick<ConfigDocument, 'family' | 'key'>): string {
   return `${family}/${key}`;
 }
 
 /**
- * Reads a listing of {@link CONFIG_PREFIX}. Without an epoch there is no version, so it holds no documents
- * then. @throws {Fault} as {@link decodeEpoch}.
+ * Decodes a listing of {@link CONFIG_PREFIX}. Without an epoch there are no versions, so the result has no
+ * documents.
+ * @throws {Fault} as {@link decodeEpoch}.
  */
 export function decodeListing({ entries }: KvListing): AuthorityState {
   const meta = entries.find(({ key }) => key === META_KEY);
@@ -152,16 +153,16 @@ export function encodeEpoch(epoch: number): string {
 }
 
 /**
- * The epoch that a record carries.
- * @throws {Fault} `unavailable`, reason `epoch_unreadable`: the relay replaces it within seconds.
- * @throws {Fault} `failed_precondition`, reason `authority_too_new`, for a record of a later format.
+ * Decodes the epoch record.
+ * @throws {Fault} `unavailable`, reason `epoch_unreadable`. The relay replaces such a record within seconds.
+ * @throws {Fault} `failed_precondition`, reason `authority_too_new`, for a record in a newer format.
  */
 export function decodeEpoch(entry: KvEntry): number {
   let record: unknown;
   try {
     record = JSON.parse(entry.value.toString('utf8'));
   } catch {
-    // Not JSON; the same answer as for another value.
+    // Invalid JSON is handled below, like any other invalid value.
   }
   const { format, epoch } = (record ?? {}) as { readonly format?: unknown; readonly epoch?: unknown };
   if (typeof format === 'number' && Number.isSafeInteger(format) && format > FORMAT) {

@@ -1,6 +1,6 @@
 /**
- * What was found changed by others than config-sync: most likely edited by hand. It is repaired where the
- * authority can tell what is right, and remembered so that an operator learns of it.
+ * Drift is a change made outside config-sync, most likely a manual edit. The relay repairs it where the
+ * source of truth has the correct value, and records it for the operator.
  */
 import type { Clock, Logger } from '@ringwatch/kernel';
 import type { ConfigDocument } from './document.ts';
@@ -12,21 +12,21 @@ const KEPT_MAX = 100;
 export interface Drift {
   /** `family/key`, or `.meta` for the epoch. */
   readonly id: string;
-  /** In words. */
+  /** A description of the change. */
   readonly what: string;
   /** When it was found, Unix milliseconds. */
   readonly atMs: number;
 }
 
-/** Why the copy of a document cannot have come from us, or undefined when it is only older, or not there. */
+/** Describes how a document's copy was tampered with. Returns undefined if it is merely stale or missing. */
 export function driftOf(stored: ConfigDocument | undefined, truth: ConfigDocument): string | undefined {
   if (stored === undefined) return undefined;
-  if (isNoVersion(stored.version)) return 'its version in the copy was none of ours';
+  if (isNoVersion(stored.version)) return 'its version in the copy was invalid';
   const order = compareVersions(stored.version, truth.version);
   return order === 0 ? 'its content in the copy was changed' : undefined;
 }
 
-/** The newest findings. */
+/** Keeps the most recent findings. */
 export class DriftLog {
   readonly #clock: Clock;
   readonly #logger: Logger;
@@ -38,7 +38,7 @@ export class DriftLog {
     this.#logger = logger;
   }
 
-  /** Findings since the start, the newest last, at most 100. */
+  /** The last 100 findings since startup, oldest first. */
   get newest(): readonly Drift[] {
     return this.#newest;
   }

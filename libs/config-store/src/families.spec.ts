@@ -10,7 +10,7 @@ import {
   type Family,
 } from './families.ts';
 
-test('what is wrong with several families is said once', () => {
+test('an error shared by several families is reported once', () => {
   const faults = new Map<Family, string>([
     ['routes', 'no access'],
     ['brokers', 'damaged'],
@@ -19,7 +19,7 @@ test('what is wrong with several families is said once', () => {
   expect(familyFaults(faults)).toBe('routes, alert-rules: no access; brokers: damaged');
 });
 
-describe('what each family admits', () => {
+describe('family schemas', () => {
   test.each<[Family, unknown]>([
     ['brokers', {}],
     ['brokers', { rawRetentionMs: 900_000, intervalMs: 1_000, limits: DEFAULT_LIMITS }],
@@ -72,13 +72,13 @@ describe('what each family admits', () => {
   });
 });
 
-test.each(['', 'other', 'brokers/', '__proto__', 'constructor', '.meta'])('%j is no family', (family) => {
+test.each(['', 'other', 'brokers/', '__proto__', 'constructor', '.meta'])('%j is not a family', (family) => {
   expect(() => checkFamily(family)).toThrow(
     expect.objectContaining({ code: 'not_found', reason: 'family_unknown' }),
   );
 });
 
-test.each(['', '.', '../x', 'a/b', 'a b', '-a', 'é', 'x'.repeat(129)])('%j is no key', (key) => {
+test.each(['', '.', '../x', 'a/b', 'a b', '-a', 'é', 'x'.repeat(129)])('%j is not a valid key', (key) => {
   expect(() => checkKey('routes', key)).toThrow(expect.objectContaining({ reason: 'document_key_invalid' }));
 });
 

@@ -1,6 +1,6 @@
 /**
- * The families of configuration documents and what each of their documents may be. A schema admits exactly
- * what the system obeys: an unknown field is a mistake of its author and is refused, not kept and ignored.
+ * The families of configuration documents and their schemas. The schemas are strict: an unknown field is a
+ * mistake, so it is rejected rather than ignored.
  */
 import { readAccess } from '@ringwatch/access';
 import { Fault, toFault } from '@ringwatch/kernel';
@@ -16,12 +16,12 @@ const TEXT_CHARS_MAX = 4_096;
 const LABELS_MAX = 32;
 const PORT_MAX = 65_535;
 
-/** A document as canonical JSON, bytes (the control plane keeps a family below 256 KiB as a whole). */
+/** The maximum size of a document as canonical JSON. The control plane limits a whole family to 256 KiB. */
 export const DOCUMENT_BYTES_MAX = 64 * 1024;
-/** The rules of some 2,000 tokens: what a value in Consul may have, and its envelope. */
+/** Enough for about 2,000 tokens, and within Consul's value size limit including the envelope. */
 const ACCESS_BYTES_MAX = 500 * 1024;
 const EXAMPLE_HASH = '9c56cc51b374c3ba189210d5b6d4bf57790d351c96c47c02190ecf1e430635ab';
-/** Documents of one family, those deleted within the last 24 h included. */
+/** The maximum number of documents in a family, including those deleted within the last 24 h. */
 export const DOCUMENTS_MAX = 1_000;
 
 const durationMs = (maxMs: number): z.ZodNumber => z.number().int().min(SECOND_MS).max(maxMs);
@@ -50,8 +50,8 @@ const limits = z.strictObject({
 } satisfies Record<keyof Limits, z.ZodNumber>);
 
 /**
- * What brokers and gateways obey, key `settings`. An absent field means the default. Exported for the
- * configuration reference.
+ * The settings of brokers and gateways, under the key `settings`. An absent field takes its default. Exported
+ * for the configuration reference.
  */
 export const brokerSettings = z
   .strictObject({
@@ -68,12 +68,12 @@ export const brokerSettings = z
       .describe(
         'Report interval announced to live clients, milliseconds; affects neither agents nor host status',
       ),
-    limits: limits.partial().optional().describe('Limits of ingest that differ from the defaults'),
+    limits: limits.partial().optional().describe('Overrides of the default ingest limits'),
   })
   .meta({ examples: [{ rawRetentionMs: 900_000, intervalMs: 1_000, limits: { metricsPerReportMax: 500 } }] });
 
 const redisServers = {
-  mode: z.enum(['standalone', 'sentinel', 'cluster']).describe('How its servers stand to each other'),
+  mode: z.enum(['standalone', 'sentinel', 'cluster']).describe('The Redis deployment mode'),
   addresses: z
     .array(
       z
@@ -84,11 +84,11 @@ const redisServers = {
     .min(1)
     .max(64)
     .describe("host:port of the server, the sentinels, or some of the cluster's nodes"),
-  masterName: name.optional().describe('The name that the sentinels know the primary by'),
+  masterName: name.optional().describe('The name of the primary in the Sentinel configuration'),
   tls: z.boolean().optional().describe('Connect with TLS'),
 };
 const NAMED = {
-  message: 'masterName belongs to mode sentinel, and only there',
+  message: 'masterName is required in mode sentinel, and not allowed in other modes',
   path: ['masterName'],
 };
 const ONE_ADDRESS = { message: 'a standalone server has one address', path: ['addresses'] };
@@ -109,30 +109,30 @@ const storageCluster = z
       .string()
       .regex(/^[A-Za-z0-9_.-]{1,64}$/)
       .optional()
-      .describe('Put before every key'),
+      .describe('The prefix of every key'),
     reads: z
       .enum(['primary', 'replica', 'nearest'])
       .optional()
-      .describe('Who answers for ranges of the history; what is not the primary may be some seconds behind'),
+      .describe('The server that handles history range reads; a replica may lag by some seconds'),
     standby: z
       .strictObject(redisServers)
       .refine(isNamed, NAMED)
       .refine(isAlone, ONE_ADDRESS)
       .optional()
-      .describe('Other servers, which have nothing of ours until they are used'),
+      .describe('Standby servers, which hold no data until they are used'),
     usesStandby: z
       .boolean()
       .optional()
-      .describe('Reports go to the standby; it gets all that the log has, at first'),
+      .describe('Send reports to the standby, starting with the whole retained log'),
   })
   .refine(isNamed, NAMED)
   .refine(isAlone, ONE_ADDRESS)
   .refine(({ standby, usesStandby }) => usesStandby !== true || standby !== undefined, {
-    message: 'there is no standby',
+    message: 'usesStandby requires a standby',
     path: ['usesStandby'],
   })
   .meta({
-    description: 'masterName belongs to mode sentinel, and only there',
+    description: 'masterName is required in mode sentinel, and not allowed in other modes',
     examples: [{ mode: 'sentinel', addresses: ['10.0.0.1:26379', '10.0.0.2:26379'], masterName: 'main' }],
   });
 
@@ -143,7 +143,7 @@ const route = z
     layout: z
       .enum(['raw', 'packed', 'raw+packed'])
       .optional()
-      .describe('A key for each report, chunks of ten minutes, or both, which is the default'),
+      .describe('raw: a key per report; packed: ten-minute chunks; raw+packed (default): both'),
     codec: z.enum(['json', 'columns']).optional().describe('How reports are encoded'),
     digits: z
       .number()
@@ -151,7 +151,7 @@ const route = z
       .min(1)
       .max(DIGITS_MAX)
       .optional()
-      .describe('Significant digits that values are rounded to; absent: all'),
+      .describe('Significant digits to which values are rounded; if absent, no rounding'),
     rawRetentionMs: durationMs(DAY_MS).optional().describe('Lifetime of its raw reports, milliseconds'),
     historyRetentionMs: durationMs(365 * DAY_MS)
       .optional()
@@ -162,13 +162,13 @@ const route = z
       .min(0)
       .max(COUNT_MAX)
       .optional()
-      .describe('Of several routes that match, the greatest wins'),
+      .describe('If several routes match, the highest priority wins'),
   })
   .meta({ examples: [{ hosts: 'web-*', storageCluster: 'main', layout: 'raw', priority: 10 }] });
 
 const alertRule = z
   .strictObject({
-    expression: z.string().min(1).max(TEXT_CHARS_MAX).describe('What must hold'),
+    expression: z.string().min(1).max(TEXT_CHARS_MAX).describe('The condition that fires the alert'),
     forMs: z
       .number()
       .int()
@@ -176,9 +176,9 @@ const alertRule = z
       .max(DAY_MS)
       .optional()
       .describe('How long it must hold before the alert fires, milliseconds'),
-    severity: z.enum(['info', 'warning', 'critical']).describe('How bad it is'),
+    severity: z.enum(['info', 'warning', 'critical']).describe('The severity of the alert'),
     labels: labels.optional().describe('Added to the alert'),
-    summary: z.string().max(TEXT_CHARS_MAX).optional().describe('For people'),
+    summary: z.string().max(TEXT_CHARS_MAX).optional().describe('A human-readable description'),
   })
   .meta({
     examples: [{ expression: 'load1 > 8', forMs: 60_000, severity: 'warning', labels: { team: 'web' } }],
@@ -186,13 +186,13 @@ const alertRule = z
 
 const featureFlag = z
   .strictObject({
-    enabled: z.boolean().describe('Off means off for every host'),
+    enabled: z.boolean().describe('If false, the flag is off for every host'),
     percentage: z
       .number()
       .min(0)
       .max(100)
       .optional()
-      .describe('Share of hosts for which it is on while enabled, in percent'),
+      .describe('The percentage of hosts for which an enabled flag is on'),
     labels: labels.optional().describe('Only hosts with these labels'),
   })
   .meta({ examples: [{ enabled: true, percentage: 12.5, labels: { rack: 'r7' } }] });
@@ -205,11 +205,11 @@ const accessRules = z
     issuers: z
       .record(z.string(), z.record(z.string(), z.unknown()))
       .optional()
-      .describe('Whose signed tokens are taken, by name'),
+      .describe('Trusted issuers of signed tokens, by name'),
     limits: z
       .record(z.string(), z.record(z.string(), z.number()))
       .optional()
-      .describe('What clients may do at most, by role'),
+      .describe('Client limits, by role'),
   })
   .superRefine((rules, { addIssue }) => {
     try {
@@ -237,22 +237,22 @@ const SCHEMAS = {
   access: accessRules,
 } as const;
 
-/** The families of the system. */
+/** The name of a document family. */
 export type Family = keyof typeof SCHEMAS;
 
-/** What a document of family `F` holds. */
+/** The value of a document of family `F`. */
 export type FamilyValue<F extends Family> = z.infer<(typeof SCHEMAS)[F]>;
 
-/** What brokers and gateways obey: family `brokers`, key {@link SETTINGS_KEY}. */
+/** The settings of brokers and gateways: family `brokers`, key {@link SETTINGS_KEY}. */
 export type BrokerSettings = FamilyValue<'brokers'>;
 
-/** Where a Redis is: family `storage-clusters`. */
+/** The address of a Redis deployment: family `storage-clusters`. */
 export type StorageCluster = FamilyValue<'storage-clusters'>;
 
-/** Which hosts go to which storage cluster: family `routes`. */
+/** Maps hosts to a storage cluster: family `routes`. */
 export type Route = FamilyValue<'routes'>;
 
-/** The document of family `storage-clusters` that reports go to without a route. */
+/** The key of the storage cluster for reports that match no route. */
 export const MAIN_STORAGE_KEY = 'main';
 
 /** The one document of family `brokers`. */
@@ -263,7 +263,7 @@ export const ACCESS_KEY = 'rules';
 
 export const FAMILIES = Object.keys(SCHEMAS) as readonly Family[];
 
-/** Those that the fast copy has: who may do what is known to the authority alone. */
+/** The families in the Redis copy. Access rules are stored only in the source of truth. */
 export const COPIED_FAMILIES: readonly Family[] = FAMILIES.filter((family) => family !== 'access');
 
 /** The schema of the documents of `family`, with descriptions and examples, for API documents. */
@@ -276,7 +276,7 @@ const ONLY_KEYS: ReadonlyMap<Family, string> = new Map([
   ['access', ACCESS_KEY],
 ]);
 
-/** `family` as one of ours. @throws {Fault} `not_found`, reason `family_unknown`. */
+/** Validates a family name. @throws {Fault} `not_found`, reason `family_unknown`. */
 export function checkFamily(family: string): Family {
   const known = FAMILIES.find((one) => one === family);
   if (known !== undefined) return known;
@@ -297,8 +297,8 @@ export function checkKey(family: Family, key: string): void {
 }
 
 /**
- * `value` as a document of `family`, in canonical JSON.
- * @throws {Fault} `invalid_argument` that names every field that is wrong.
+ * Validates `value` against the schema of `family`, and returns its canonical JSON.
+ * @throws {Fault} `invalid_argument`, listing the invalid fields.
  */
 export function checkValue(family: Family, value: unknown): string {
   const text = canonicalJson(value);
@@ -314,14 +314,14 @@ export function checkValue(family: Family, value: unknown): string {
   throw new Fault('invalid_argument', detail, { reason: 'document_invalid' });
 }
 
-/** What is wrong with which families, in words. */
+/** Formats the errors of several families as one message. */
 export function familyFaults(faults: ReadonlyMap<Family, string>): string {
   const families = new Map<string, Family[]>();
   for (const [family, detail] of faults) families.set(detail, [...(families.get(detail) ?? []), family]);
   return [...families].map(([detail, names]) => `${names.join(', ')}: ${detail}`).join('; ');
 }
 
-/** The value of a canonical text that was checked for `family`. */
+/** Parses canonical JSON that has already been validated for `family`. */
 export function valueOf<F extends Family>(_family: F, text: string): FamilyValue<F> {
   return JSON.parse(text) as FamilyValue<F>;
 }

@@ -1,4 +1,4 @@
-/** What every {@link FastCopy} does: the one in Redis and the one in memory. */
+/** The contract of every {@link FastCopy}, in Redis and in memory. */
 import { hashOf, type ConfigDocument, type FastCopy } from './index.ts';
 import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 
@@ -69,7 +69,7 @@ function deletesAndTells(current: () => FastCopy): void {
     expect(await current().read('feature-flags')).toEqual([deleted]);
   });
 
-  test('a deletion can be forgotten, unless something was written since', async () => {
+  test('a tombstone can be purged, unless the document was written since', async () => {
     await current().apply(deleted);
     await current().forget({ ...deleted, version: { epoch: 1, index: 5 } });
     expect(await current().read('feature-flags')).toHaveLength(1);
@@ -80,7 +80,7 @@ function deletesAndTells(current: () => FastCopy): void {
     expect(await current().read('feature-flags')).toEqual([first]);
   });
 
-  test('a subscriber hears of each applied change and of no other', async () => {
+  test('a subscriber is notified of exactly the applied changes', async () => {
     const heard: unknown[] = [];
     const subscribed = new Promise<void>((resolve) => {
       onTestFinished(

@@ -1,10 +1,9 @@
 /**
- * The fast copy of all documents: Redis, or memory for tests and for tools. A port with two implementations
- * and one contract suite.
+ * The interface of the copy of all documents. It has two implementations, Redis and memory (for tests and
+ * tools), and one contract suite.
  *
- * 1. A document changes only to a later version; the same version with other content is repaired.
- * 2. A subscriber learns of each applied change, once it is applied. A message is a hint and may be
- *    lost.
+ * 1. A document changes only to a later version. Different content at the same version is repaired.
+ * 2. Subscribers are notified after each change is applied. A notification is only a hint and may be lost.
  *
  * Tested by libs/config-store/src/fast-copy.suite.ts.
  */
@@ -17,7 +16,7 @@ import { compareVersions, NO_VERSION } from './version.ts';
 export interface CopyListener {
   /** A document was changed. */
   readonly onMessage: (message: ConfigMessage) => void;
-  /** The subscription stands (again): messages before this moment may have been lost. */
+  /** The subscription was established or restored. Earlier messages may have been lost. */
   readonly onSubscribed: () => void;
 }
 
@@ -25,13 +24,13 @@ export interface FastCopy {
   /** Applies one document. @throws {Fault} `unavailable` while the copy cannot be reached. */
   apply(document: ConfigDocument): Promise<FenceOutcome>;
   /**
-   * All documents of a family, deleted ones too. One whose version is none of ours has {@link NO_VERSION}.
+   * Returns all documents of a family, including tombstones. An invalid version becomes {@link NO_VERSION}.
    * @throws {Fault} `unavailable` while the copy cannot be reached.
    */
   read(family: Family): Promise<readonly ConfigDocument[]>;
   /**
-   * Forgets a deletion, if it is still exactly that; subscribers are not notified. @throws {Fault}
-   * `unavailable` as above.
+   * Purges a tombstone, unless it has changed. Subscribers are not notified.
+   * @throws {Fault} `unavailable` while the copy cannot be reached.
    */
   forget(document: ConfigDocument): Promise<void>;
   /** Calls the listener until the returned function is called. */
@@ -44,7 +43,7 @@ export class MemoryCopy implements FastCopy {
   readonly #listeners = new Set<CopyListener>();
   #fault: Error | undefined;
 
-  /** Makes every call fail with `fault`; undefined ends the outage and tells the subscribers. */
+  /** Makes every call fail with `fault`. Undefined ends the outage and notifies the subscribers. */
   down(fault: Error | undefined): void {
     this.#fault = fault;
     if (fault === undefined) for (const { onSubscribed } of this.#listeners) onSubscribed();
@@ -81,14 +80,14 @@ export class MemoryCopy implements FastCopy {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Makes a document's version one that is none of ours. */
+  /** Makes a document's version invalid. */
   garble(family: Family, key: string): void {
     const id = `${family}/${key}`;
     const stored = this.#documents.get(id);
     if (stored !== undefined) this.#documents.set(id, { ...stored, version: NO_VERSION });
   }
 
-  /** Changes a document behind the fence's back, as a careless operator would. */
+  /** Changes a document's content without its version, as a manual edit would. */
   tamper(family: Family, key: string, text: string): void {
     const id = `${family}/${key}`;
     const stored = this.#documents.get(id);

@@ -2,16 +2,16 @@ import { Fault } from '@ringwatch/kernel';
 import type { ConfigReader } from './config-reader.ts';
 import { ACCESS_KEY } from './families.ts';
 
-/** What takes access rules, as the `Access` of `@ringwatch/service`. */
+/** A consumer of access rules, such as `Access` of `@ringwatch/service`. */
 export interface AccessFollower {
-  /** Whether its rules are in the configuration. */
+  /** True if its rules come from the configuration. */
   readonly isConfigured: boolean;
   follow(read: () => unknown, onChange: (listener: () => void) => void, ageMs: () => number): void;
 }
 
 /**
- * Gives a process the access rules that are in its configuration, now and when they change.
- * @throws {Fault} `invalid_argument` when they are to be there, and no authority is followed.
+ * Supplies a process with the access rules from its configuration, now and after each change.
+ * @throws {Fault} `invalid_argument` if the rules come from the configuration but Consul is not followed.
  */
 export function followAccess(access: AccessFollower | undefined, reader: ConfigReader): void {
   const isFollowed = reader.sources.some(({ source }) => source === 'authority');

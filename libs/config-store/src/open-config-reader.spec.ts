@@ -12,7 +12,7 @@ async function freshFolder(): Promise<string> {
   return folder;
 }
 
-test('without sources nothing is known and nothing is waited for', async () => {
+test('without sources it starts immediately and has no documents', async () => {
   const reader = await openConfigReader({ folder: await freshFolder(), logger: silentLogger });
   expect(reader.get('brokers', 'settings')).toMatchObject({ value: undefined, source: 'none' });
   await reader.close();

@@ -6,11 +6,11 @@ import { ConfigReader } from './config-reader.ts';
 import { RedisCopy } from './redis-copy.ts';
 
 export interface OpenConfigReaderOptions {
-  /** The authority, or a config-sync with the embedded one. Absent: not followed. */
+  /** Consul, or a config-sync with the embedded store. If absent, it is not followed. */
   readonly consul?: ConsulOptions | undefined;
   /** @deprecated Use `consul: { url }`, which takes precedence. */
   readonly consulUrl?: string | undefined;
-  /** Redis that holds the fast copy. Absent: not followed. */
+  /** The Redis that holds the copy. If absent, it is not followed. */
   readonly redisUrl?: string | undefined;
   /** Folder of the snapshot; created when missing. */
   readonly folder: string;
@@ -18,9 +18,8 @@ export interface OpenConfigReaderOptions {
 }
 
 /**
- * A reader over the sources that a process was configured with, following them; its `close` ends the
- * connections too. Resolves when something is
- * known, at the latest after 5 s; never rejects because a source is unavailable.
+ * Opens and starts a reader over the configured sources. Its `close` also closes the connections. Resolves
+ * once any source has been read, or after 5 s. An unavailable source never causes a rejection.
  */
 export async function openConfigReader(options: OpenConfigReaderOptions): Promise<ConfigReader> {
   const { consulUrl, redisUrl, folder, logger } = options;

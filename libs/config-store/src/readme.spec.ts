@@ -7,12 +7,12 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 const ROOM = fileURLToPath(new URL('..', import.meta.url));
 const example = readFileSync(new URL('../testdata/readme-example.ts', import.meta.url), 'utf8');
 
-test('the example that is compiled is that of the README', () => {
+test('the compiled example equals the one in the README', () => {
   const readme = readFileSync(join(ROOM, 'README.md'), 'utf8');
   expect(/```ts\n([\s\S]*?)```/.exec(readme)?.[1]).toBe(example);
 });
 
-test('it runs as it stands, and ends', async () => {
+test('the example runs as printed and exits', async () => {
   mkdirSync(join(ROOM, 'test-results'), { recursive: true });
   const folder = mkdtempSync(join(ROOM, 'test-results', 'readme-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));

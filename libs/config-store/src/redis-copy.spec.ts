@@ -56,7 +56,7 @@ test.each([
   await vi.waitFor(async () => expect(await outcome()).toMatchObject({ reason }));
 });
 
-test('without a server every call fails at once, and says why in plain words', async () => {
+test('without a server every call fails immediately with a clear error', async () => {
   const copy = new RedisCopy({ url: 'redis://127.0.0.1:1' });
   onTestFinished(() => copy.close());
   const expected = {

@@ -1,13 +1,13 @@
 /**
- * The fast copy in Redis, standalone or behind Sentinel: one hash per family with canonical JSON, readable by
- * anything.
+ * The copy in Redis, standalone or behind Sentinel: one hash of canonical JSON per family, which any tool can
+ * read.
  *
- * 1. Every change goes through the fenced script; a family is read in one MULTI, so values and versions
- *    belong together.
- * 2. Redis Cluster is refused: the script spans the keys of a family and publishes.
- * 3. An error of Redis is a coded fault; what may pass by itself is `unavailable`, in the server's own words.
- * 4. The server is checked ({@link RedisCheck}) before the first command of each connection and every 5 s
- *    after it: what is connected stays so when a password or an ACL changes, and would fail only much later.
+ * 1. Every change goes through the fenced script. A family is read in one MULTI, so its values and versions
+ * are consistent.
+ * 2. Redis Cluster is rejected, because the script spans several keys of a family and publishes.
+ * 3. Redis errors become coded faults. A transient error is `unavailable`, with the server's message.
+ * 4. {@link RedisCheck} runs before the first command of each connection and every 5 s afterwards. Existing
+ * connections survive a password or ACL change, so the failure would otherwise appear much later.
  */
 import { silentLogger, type Clock, type Logger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
@@ -161,6 +161,6 @@ function parseMessage(text: string): ConfigMessage | undefined {
     const hasVersion = typeof version.epoch === 'number' && typeof version.index === 'number';
     return typeof family === 'string' && typeof key === 'string' && hasVersion ? message : undefined;
   } catch {
-    return undefined; // A message of another program on our channel: only a hint is lost.
+    return undefined; // Another program published on our channel. Ignore it.
   }
 }

@@ -1,20 +1,17 @@
-/**
- * A TCP way to a server that a test can cut and restore: an outage as clients see it, on a server that is
- * shared.
- */
+/** A TCP proxy that a test can cut and restore, to simulate an outage of a shared server. */
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 
 export interface Plug {
-  /** URL of the server by this way. */
+  /** The URL of the server through the proxy. */
   readonly url: string;
   /** Ends all connections and refuses new ones. */
   pull(): Promise<void>;
-  /** Takes connections again, at the same port. */
+  /** Accepts connections again on the same port. */
   push(): Promise<void>;
   close(): Promise<void>;
 }
 
-/** Opens a way to the server at `target`. */
+/** Starts a proxy to the server at `target`. */
 export async function plugTo(target: string): Promise<Plug> {
   const { protocol, hostname, port } = new URL(target);
   const sockets = new Set<Socket>();

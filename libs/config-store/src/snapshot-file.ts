@@ -1,6 +1,6 @@
 /**
- * The last good copy on disk, for a start while every source is unavailable. It is a cache: a damaged one is
- * reported and not used, and the next write replaces it.
+ * The last good configuration on disk, for starting while all sources are down. It is a cache: a corrupt file
+ * is reported and ignored, and the next write replaces it.
  */
 import { createHash } from 'node:crypto';
 import { mkdir, readFile } from 'node:fs/promises';
@@ -12,7 +12,7 @@ import type { ConfigDocument } from './document.ts';
 const FORMAT = 'ringwatch-config-snapshot';
 const VERSION = 1;
 
-/** What a reader knew at one moment. */
+/** A reader's documents at one moment. */
 export interface Snapshot {
   /** When a live source last confirmed it, Unix milliseconds. */
   readonly confirmedAtMs: number;
@@ -20,7 +20,8 @@ export interface Snapshot {
 }
 
 /**
- * The snapshot at `path`, or undefined when there is none. @throws {Fault} `data_loss` when it is damaged.
+ * Reads the snapshot at `path`, or returns undefined if there is none.
+ * @throws {Fault} `data_loss` if it is corrupt.
  */
 export async function readSnapshot(path: string): Promise<Snapshot | undefined> {
   let text: string;
@@ -38,14 +39,14 @@ export async function readSnapshot(path: string): Promise<Snapshot | undefined> 
       return JSON.parse(body) as Snapshot;
     }
   } catch {
-    // Not JSON; the same answer.
+    // Invalid JSON is handled below, like a wrong checksum.
   }
   throw new Fault('data_loss', `${path} is damaged and not used`, { reason: 'snapshot_damaged' });
 }
 
 /**
- * Replaces the snapshot in one step. @throws {Fault} `unavailable` when the disk refuses; the old one then
- * stands.
+ * Replaces the snapshot atomically.
+ * @throws {Fault} `unavailable` if the write fails. The previous snapshot is then unchanged.
  */
 export async function writeSnapshot(path: string, snapshot: Snapshot): Promise<void> {
   const body = JSON.stringify(snapshot);

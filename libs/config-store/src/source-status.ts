@@ -1,31 +1,31 @@
 import type { Family } from './families.ts';
 import type { Source } from './document-table.ts';
 
-/** How a source of configuration stands. */
+/** The status of a configuration source. */
 export interface SourceStatus {
   readonly source: Exclude<Source, 'snapshot'>;
-  /** Undefined while it answers. */
+  /** Undefined while the source responds. */
   readonly fault: string | undefined;
-  /** Families whose last listing was held because it lacked too much. */
+  /** The families whose last listing was ignored because it lacked too many documents. */
   readonly held: readonly Family[];
-  /** What it has but cannot be read, most likely edited by hand: a sentence for each. */
+  /** One message per unreadable document, most likely the result of a manual edit. */
   readonly unreadable: readonly string[];
 }
 
-/** Names that a sentence lists; the rest is counted. */
+/** The maximum number of names in a message. The rest are counted. */
 const NAMES_MAX = 5;
 
-/** What is wrong with a source, in one line; undefined when nothing is. */
+/** Describes a source's problems in one line, or returns undefined if it has none. */
 export function troubleOf({ fault, held, unreadable }: Omit<SourceStatus, 'source'>): string | undefined {
-  const said = [
+  const problems = [
     ...(fault === undefined ? [] : [fault]),
     ...(held.length === 0 ? [] : [`held until released: ${someOf(held)}`]),
     ...(unreadable.length === 0 ? [] : [someOf(unreadable)]),
   ];
-  return said.length === 0 ? undefined : said.join('; ');
+  return problems.length === 0 ? undefined : problems.join('; ');
 }
 
-/** The first names, and how many more there are. */
+/** Lists the first names, and counts the rest. */
 export function someOf(names: readonly string[]): string {
   const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : '';
   return `${names.slice(0, NAMES_MAX).join(', ')}${more}`;

@@ -6,10 +6,10 @@ test('a later epoch wins over any index', () => {
   expect(versions.sort(compareVersions).map(formatVersion)).toEqual(['0-0', '1-7', '1-99', '2-1']);
 });
 
-test.each(['', '1', '1-', '-1-2', '01-2', '1-2-3', 'a-b', '1-2 '])('%j is no version', (text) => {
+test.each(['', '1', '1-', '-1-2', '01-2', '1-2-3', 'a-b', '1-2 '])('%j is not a version', (text) => {
   expect(parseVersion(text)).toBeUndefined();
 });
 
-test('parse gives back what format was given', () => {
+test('parseVersion inverts formatVersion', () => {
   expect(parseVersion(formatVersion({ epoch: 3, index: 45 }))).toEqual({ epoch: 3, index: 45 });
 });

@@ -1,9 +1,9 @@
 /**
- * The version of a document: the epoch of the authority and the document's ModifyIndex in it. Greater means
+ * The version of a document: the epoch of the source of truth, and the document's ModifyIndex. Greater is
  * later.
  *
- * An index alone is not enough: a restored Consul counts again from an earlier index. A new epoch then makes
- * everything that it holds later than what the copies got before.
+ * The index alone is not enough, because a restored Consul resumes from an earlier index. A new epoch then
+ * makes all its documents later than any that the copies have.
  */
 import { readConfigVersion } from '@ringwatch/redis-keyspace';
 
@@ -14,8 +14,8 @@ export interface ConfigVersion {
 }
 
 /**
- * The version that stands for "no document": every document has a later one. A document of a copy whose
- * version is none of ours carries it too.
+ * The version of a missing document, which precedes every real version. A document with an invalid version in
+ * the copy also gets it.
  */
 export const NO_VERSION: ConfigVersion = { epoch: 0, index: 0 };
 
@@ -29,12 +29,12 @@ export function isNoVersion({ epoch, index }: ConfigVersion): boolean {
   return epoch === 0 && index === 0;
 }
 
-/** `epoch-index`, as it stands in Redis and in ETags. */
+/** Formats a version as `epoch-index`, the form used in Redis and in ETags. */
 export function formatVersion({ epoch, index }: ConfigVersion): string {
   return `${epoch}-${index}`;
 }
 
-/** The version that formats to `text`, or undefined when none does. */
+/** The inverse of {@link formatVersion}. Returns undefined for invalid text. */
 export function parseVersion(text: string): ConfigVersion | undefined {
   return readConfigVersion(text);
 }

@@ -1,4 +1,4 @@
-/** A loop's pause that can be cut short; a wake-up that comes while the loop works is not lost. */
+/** An interruptible pause for a loop. A wake-up that arrives while the loop is working is not lost. */
 import type { Clock } from '@ringwatch/kernel';
 
 export class Wakeup {
@@ -10,7 +10,7 @@ export class Wakeup {
     this.#clock = clock;
   }
 
-  /** Ends the pause, or the next one at its beginning. */
+  /** Ends the current pause, or skips the next one. */
   wake(): void {
     this.#pending = true;
     this.#end?.();
