@@ -23,7 +23,7 @@ import {
 
 const SOON = { timeout: 20_000 };
 const docs = readFileSync(new URL('../../../docs/operations/redis.md', import.meta.url), 'utf8');
-/** The documented lines of the broker's user; the second one is for Redis Cluster. */
+/** The documented ACL rules of the broker's Redis user. The second line is for Redis Cluster. */
 const BROKER_ACL = (docs.match(/^ACL SETUSER ringwatch-broker .*/gm) ?? []).map((line) => line.split(' '));
 
 function started<T extends { readonly reason?: undefined; stop(): Promise<void> }>(server: T | Missing): T {

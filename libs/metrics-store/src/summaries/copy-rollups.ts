@@ -66,7 +66,7 @@ export async function mergeRollups(
   throw new Fault('aborted', detail, { reason: 'write_contended' });
 }
 
-/** As {@link hoursIn}; undefined when the day is corrupt. */
+/** Decodes the rollups of a day, or returns undefined if they are corrupt. */
 export async function readableHoursIn(bytes: Uint8Array, values: SummaryValues): Promise<Hours | undefined> {
   try {
     return await hoursIn(bytes, values);

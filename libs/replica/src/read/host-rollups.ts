@@ -91,7 +91,7 @@ export class HostRollups {
   async #readDays(hostId: string, days: readonly number[]) {
     const found = new Map(days.map((day) => [day, { hours: new Map() as Hours, isCorrupt: false }]));
     for (const history of this.options.historiesOf(hostId)) {
-      // Those rollups belong to a previous host of this name.
+      // Until the target applies the deletion, its rollups belong to a previous host of this name.
       if (this.#isDeletionPending(hostId, history)) continue;
       for (const [day, stored] of (await history.target.summaries?.readRollups?.(hostId, days)) ?? []) {
         const { hours = new Map(), isCorrupt = false } = found.get(day) ?? {};
