@@ -261,7 +261,7 @@ function toHostResponse(
 }
 
 function metricsResponseOf(hostId: string, reply: GetMetricsReply): z.output<typeof metricsResponse> {
-  const { nextStart, completeness, tier } = reply;
+  const { nextStart, completeness, tier, stepSamples } = reply;
   return {
     host: hostId,
     reports: answeredReports(reply).map((report) => {
@@ -270,6 +270,7 @@ function metricsResponseOf(hostId: string, reply: GetMetricsReply): z.output<typ
     }),
     ...(nextStart !== undefined && { nextStart }),
     ...(tier !== undefined && { tier }),
+    ...(stepSamples !== undefined && { stepSamples: [...stepSamples.steps] }),
     ...completenessOf(completeness),
   };
 }

@@ -49,6 +49,10 @@ export const metricsResponse = z
       .number()
       .optional()
       .meta({ description: 'The start of the next page; absent on the last page' }),
+    stepSamples: z
+      .array(z.object({ reports: z.number(), lastTimestamp: z.number().optional() }))
+      .optional()
+      .meta({ description: 'For each step, the number of its reports and the timestamp of the last one' }),
     tier: z.string().optional().meta({
       description: 'The source of the steps: reports, or hours for hourly rollups',
     }),

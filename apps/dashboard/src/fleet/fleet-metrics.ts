@@ -2,7 +2,7 @@
  * The metrics that can colour the fleet: built-in measures that combine several series of a host, and any
  * reported metric by name.
  */
-import { counterLevel, isCounter, metricName } from '@ringwatch/metrics';
+import { isCounter, metricName } from '@ringwatch/metrics';
 import type { DecodedReport } from '@ringwatch/live';
 import { rateBetween } from '../format/rate.ts';
 import { unitOf, type Unit } from '../format/units.ts';
@@ -158,20 +158,4 @@ function* rates(
     const rate = rateBetween(old, before.timestamp, value, now.timestamp);
     if (rate !== undefined) yield { key, rate };
   }
-}
-
-/** Returns `now` as the baseline for the next reading: a counter that dipped keeps its previous level. */
-export function atLevel(now: Reading, before: Reading | undefined): Reading {
-  if (before === undefined) return now;
-  const sameKeys = now.keys === before.keys;
-  let values: (number | null)[] | undefined;
-  for (let i = 0; i < now.keys.length; i++) {
-    const key = now.keys[i] as string;
-    const value = now.values[i];
-    const old = before.values[sameKeys ? i : before.keys.indexOf(key)];
-    if (typeof value !== 'number' || typeof old !== 'number' || value >= old || !isCounter(key)) continue;
-    const level = counterLevel(old, value);
-    if (level !== value) (values ??= [...now.values])[i] = level;
-  }
-  return values === undefined ? now : { ...now, values };
 }

@@ -9,7 +9,7 @@ import type { WireHost } from '@ringwatch/live';
 import { naturalOrder } from '../format/natural-order.ts';
 import { formatAge } from '../format/units.ts';
 import type { SeenReport, SubscriptionSink } from '../live/subscription.ts';
-import { atLevel, type FleetMetric, type Reading } from './fleet-metrics.ts';
+import type { FleetMetric, Reading } from './fleet-metrics.ts';
 import { UNSTATED_INTERVAL_MS, type HostStatus } from './host-status.ts';
 
 /** The state of the page's own connection, which host statuses depend on. */
@@ -73,7 +73,7 @@ export class FleetStore implements SubscriptionSink {
       if (report.older) continue; // Only the newest report is shown.
       const host = this.#host(report.host);
       const before = host.now;
-      host.now = atLevel(report, before);
+      host.now = report;
       host.seenAtMs = report.seenAtMs;
       host.value = this.metric.measure(report, before);
       if (host.value === undefined) continue;

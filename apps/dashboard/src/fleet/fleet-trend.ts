@@ -8,7 +8,7 @@ import type { Column } from '../host/column-reader.ts';
 import { HostWindow } from '../host/host-window.ts';
 import type { Panel } from '../host/panel.ts';
 import { shownName } from '../shell/shown-name.ts';
-import { atLevel, FLEET_METRICS, type Reading } from './fleet-metrics.ts';
+import { FLEET_METRICS, type Reading } from './fleet-metrics.ts';
 
 /** Names of all metrics that the charts need. */
 export const TREND_NAMES: readonly string[] = FLEET_METRICS.flatMap(({ names }) => names);
@@ -36,7 +36,7 @@ export class FleetTrend implements SubscriptionSink {
     for (const report of reports) {
       if (report.older) continue;
       const before = this.#before.get(report.host);
-      this.#before.set(report.host, atLevel(report, before));
+      this.#before.set(report.host, report);
       this.#put(report.host, report, before);
       this.window.seenAtMs = report.seenAtMs;
     }
@@ -57,7 +57,7 @@ export class FleetTrend implements SubscriptionSink {
     for (const { timestamp, metrics } of past) {
       const reading = { timestamp, keys: Object.keys(metrics), values: Object.values(metrics) };
       this.#put(hostId, reading, before);
-      before = atLevel(reading, before);
+      before = reading;
     }
     this.window.changed.value++;
   }

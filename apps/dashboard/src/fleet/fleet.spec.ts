@@ -134,7 +134,7 @@ describe('hosts', () => {
     ];
     for (const [i, each] of values.entries())
       fleet.receive([], [{ host: 'a', timestamp: i, keys, values: each, seenAtMs: i * 1000, older: false }]);
-    expect(fleet.hosts()[0]?.trail).toEqual([0.5, 0.5, 0.5]);
+    expect(fleet.hosts()[0]?.trail).toEqual([0.5, expect.closeTo(0.5 / 1.01, 9), 0.5]);
   });
 
   test('are sorted in natural order', () => {

@@ -1,5 +1,5 @@
 /** Loads a host's recent history with a paginated query. */
-import { getMetrics, type MetricsPage, type MetricsQuery } from '../live/rest.ts';
+import { getMetrics, type MetricsPage, type MetricsQuery, type StepSamples } from '../live/rest.ts';
 
 /** Page limit, so that a gateway that never returns a last page is not followed forever. */
 const PAGES_MAX = 20;
@@ -8,6 +8,9 @@ export interface Backfill {
   /** The gaps that the gateway reported. */
   readonly missing: readonly string[];
 }
+
+/** A report, or a step with the reports behind it. */
+export type QueriedPoint = MetricsPage['reports'][number] & { readonly samples?: StepSamples | undefined };
 
 export type FetchPage = (start: number, signal: AbortSignal) => Promise<MetricsPage>;
 
@@ -19,7 +22,7 @@ export async function backfill(
   fetchPage: FetchPage,
   start: number,
   signal: AbortSignal,
-  take: (reports: MetricsPage['reports']) => void,
+  take: (reports: readonly QueriedPoint[]) => void,
 ): Promise<Backfill> {
   const missing = new Set<string>();
   let from: number | undefined = start;
@@ -27,7 +30,7 @@ export async function backfill(
     const page: MetricsPage = await fetchPage(from, signal);
     if (signal.aborted) break;
     for (const what of page.missing) missing.add(what);
-    take(page.reports);
+    take(page.reports.map((report, i) => ({ ...report, samples: page.stepSamples?.[i] })));
     from = page.nextStart !== undefined && page.nextStart > from ? page.nextStart : undefined;
   }
   return { missing: [...missing] };

@@ -56,7 +56,7 @@ export function newestData(hostId: string, seconds: number): ChartData {
 export function stoppedData(hostId: string, span: TimeSpan, live: HostWindow): ChartData {
   const window = new HostWindow(stepFor(span));
   const interval = (): number => Math.max(statedInterval(live), usualInterval(window.times));
-  return dataOf(hostId, new ColumnReader(window, interval), live, () => span);
+  return dataOf(hostId, new ColumnReader(window, interval, live), live, () => span);
 }
 
 function dataOf(hostId: string, reader: ColumnReader, live: HostWindow, span: () => TimeSpan): ChartData {

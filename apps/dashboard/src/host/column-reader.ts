@@ -17,10 +17,14 @@ export class ColumnReader {
   readonly #made = new Map<string, Column>();
   #version = -1;
 
-  /** @param intervalSeconds the time between reports. Defaults to the host's stated interval. */
+  /**
+   * @param intervalSeconds the usual time between points. Defaults to the host's stated interval.
+   * @param live the window that receives the host's metadata.
+   */
   constructor(
     readonly window: HostWindow,
     private readonly intervalSeconds = () => statedInterval(window),
+    private readonly live = window,
   ) {}
 
   get times(): readonly number[] {
@@ -44,17 +48,11 @@ export class ColumnReader {
 
   /** A counter's increase per second. */
   rate(key: string): Column {
-    return this.once(`rate of ${key}`, () =>
-      ratesOf(this.#countedTimes(), this.window.column(key), this.gapSeconds),
-    );
-  }
-
-  /** Counters are sampled at the end of a step. The last step is incomplete, so its time is moved earlier. */
-  #countedTimes(): readonly number[] {
-    const remainder = this.window.remainder(this.intervalSeconds());
-    return remainder === 0
-      ? this.times
-      : [...this.times.slice(0, -1), (this.times.at(-1) as number) - remainder];
+    return this.once(`rate of ${key}`, () => {
+      const interval = statedInterval(this.live);
+      const elapsed = (from: number, to: number): number => this.window.elapsed(from, to, interval);
+      return ratesOf(this.times, this.window.column(key), this.gapSeconds, elapsed);
+    });
   }
 
   /** Memoizes `make` under `id` until the window changes. */

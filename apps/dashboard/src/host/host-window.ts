@@ -13,8 +13,10 @@
  */
 import { signal } from '@preact/signals';
 import type { WireHost } from '@ringwatch/live';
+import type { StepSamples } from '../live/rest.ts';
 import type { SeenReport, SubscriptionSink } from '../live/subscription.ts';
 import type { TimeSpan } from '../route.ts';
+import type { QueriedPoint } from './backfill.ts';
 
 /** One hour at one point per second. The fleet's charts keep a paused range for that long. */
 export const POINTS_MAX = 3_600;
@@ -23,6 +25,8 @@ type Column = (number | null)[];
 
 export class HostWindow implements SubscriptionSink {
   readonly #times: number[] = [];
+  /** The reports behind each point, as far as they are known. */
+  readonly #samples: (StepSamples | undefined)[] = [];
   readonly #columns = new Map<string, Column>();
   /** Bumped when points were added. */
   readonly changed = signal(0);
@@ -50,12 +54,19 @@ export class HostWindow implements SubscriptionSink {
     return last === undefined ? undefined : Math.max(last, this.#pushed ?? last);
   }
 
-  /** Returns the seconds remaining in the last step, for a host that reports every `intervalSeconds`. */
-  remainder(intervalSeconds: number): number {
-    const last = this.#times.at(-1);
-    if (last === undefined || this.#pushed === undefined) return 0;
-    const reports = Math.floor((this.#pushed - last) / intervalSeconds) + 1;
-    return Math.max(0, this.stepSeconds - reports * intervalSeconds);
+  /**
+   * Returns the seconds between the last reports of two points. Where their timestamps are unknown, it is
+   * estimated for a host that reports every `intervalSeconds`.
+   */
+  elapsed(from: number, to: number, intervalSeconds: number): number {
+    const [before, after] = [this.#samples[from], this.#samples[to]];
+    const toLast = Math.max(0, this.stepSeconds - intervalSeconds);
+    const start = before?.lastTimestamp ?? (this.#times[from] as number) + toLast;
+    const seconds = (after?.lastTimestamp ?? (this.#times[to] as number) + toLast) - start;
+    if (before?.lastTimestamp !== undefined && after?.lastTimestamp !== undefined) return seconds;
+    // A step can have one report more or less than usual. A larger difference means that reports are missing.
+    const counted = (after?.reports ?? Number.NaN) * intervalSeconds;
+    return Math.abs(counted - seconds) < 1.5 * intervalSeconds ? counted : seconds;
   }
 
   keys(): readonly string[] {
@@ -87,7 +98,8 @@ export class HostWindow implements SubscriptionSink {
     for (const { timestamp, keys, values, seenAtMs, older } of reports) {
       if (!older && this.about.value?.clockWentBackFrom !== undefined) this.#dropAfter(timestamp);
       if (!older) this.#pushed = timestamp;
-      this.add(timestamp, keys, values, !older);
+      const at = this.add(timestamp, keys, values, !older);
+      if (at !== undefined) this.#samples[at] = { lastTimestamp: timestamp };
       this.seenAtMs = seenAtMs;
     }
     if (this.#awaitsSnapshot && reports.length > 0) {
@@ -99,26 +111,30 @@ export class HostWindow implements SubscriptionSink {
 
   /**
    * Adds one report; `keys[i]` names `values[i]`. The caller bumps `changed` through {@link receive} or
-   * {@link merge}.
+   * {@link merge}. Returns the index of the point, or undefined if it was not stored.
    */
   private add(
     timestamp: number,
     keys: readonly string[],
     values: readonly (number | null)[],
     replaces: boolean,
-  ): void {
+  ): number | undefined {
     const step = this.stepSeconds;
     const time = step > 0 ? Math.floor(timestamp / step) * step : timestamp;
     const at = this.#insertPoint(time) ?? (step > 0 && replaces ? this.#times.lastIndexOf(time) : undefined);
-    if (at === undefined) return;
+    if (at === undefined) return undefined;
     for (let i = 0; i < keys.length; i++) this.#columnOf(keys[i] as string)[at] = values[i] ?? null;
-    if (this.#times.length > POINTS_MAX) this.#drop(this.#times.length - POINTS_MAX);
+    const surplus = Math.max(0, this.#times.length - POINTS_MAX);
+    if (surplus > 0) this.#drop(surplus);
+    return at < surplus ? undefined : at - surplus;
   }
 
   /** Adds the reports of a query. */
-  merge(reports: readonly { timestamp: number; metrics: Readonly<Record<string, number>> }[]): void {
-    for (const { timestamp, metrics } of reports)
-      this.add(timestamp, Object.keys(metrics), Object.values(metrics), true);
+  merge(reports: readonly QueriedPoint[]): void {
+    for (const { timestamp, metrics, samples } of reports) {
+      const at = this.add(timestamp, Object.keys(metrics), Object.values(metrics), true);
+      if (at !== undefined) this.#samples[at] = samples;
+    }
     this.changed.value++;
   }
 
@@ -150,6 +166,7 @@ export class HostWindow implements SubscriptionSink {
     while (at > 0 && (times[at - 1] as number) > timestamp) at--;
     if (times[at - 1] === timestamp) return undefined;
     times.splice(at, 0, timestamp);
+    this.#samples.splice(at, 0, undefined);
     for (const column of this.#columns.values()) column.splice(at, 0, null);
     return at;
   }
@@ -168,11 +185,13 @@ export class HostWindow implements SubscriptionSink {
     let kept = this.#times.length;
     while (kept > 0 && (this.#times[kept - 1] as number) > timestamp) kept--;
     this.#times.length = kept;
+    this.#samples.length = kept;
     for (const column of this.#columns.values()) column.length = kept;
   }
 
   #drop(count: number): void {
     this.#times.splice(0, count);
+    this.#samples.splice(0, count);
     for (const column of this.#columns.values()) column.splice(0, count);
   }
 }

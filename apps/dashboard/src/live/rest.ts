@@ -15,12 +15,20 @@ export class Problem extends Error {
   }
 }
 
+/** The reports behind one step. Steps from hourly rollups have no `lastTimestamp`. */
+export interface StepSamples {
+  readonly reports?: number;
+  readonly lastTimestamp?: number;
+}
+
 /** One page of a metrics query. */
 export interface MetricsPage {
   readonly reports: readonly {
     readonly timestamp: number;
     readonly metrics: Readonly<Record<string, number>>;
   }[];
+  /** One entry per report, if the query has a step. */
+  readonly stepSamples?: readonly StepSamples[];
   readonly nextStart?: number;
   readonly partial: boolean;
   readonly missing: readonly string[];

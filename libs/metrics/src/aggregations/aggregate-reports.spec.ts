@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { packValues, toPlain, type PlainReport, type Report } from '../report.ts';
 import { schemaOf } from '../schema.ts';
+import { summaryOf, type Summary } from '../summary/summary.ts';
 import { ReportAggregator, type AggregateOptions } from './aggregate-reports.ts';
 import type { AggregationName } from './aggregation.ts';
 
@@ -69,4 +70,18 @@ test('the interval of a step is always a valid report interval', () => {
 
 test('no reports yield no steps', () => {
   expect(aggregated([], { stepSeconds: 10 })).toEqual([]);
+});
+
+test('a step states the number of its reports, and the time of the last unless that is summarised', () => {
+  const aggregator = new ReportAggregator({ stepSeconds: 60 });
+  const summary = summaryOf(LOADS.slice(3)) as Summary;
+  const steps = [
+    ...LOADS.slice(0, 3).map((one) => aggregator.add(one)),
+    aggregator.join({ ...summary, hostId: 'a', timestamp: 60 }),
+    aggregator.end(),
+  ].filter((step) => step !== undefined);
+  expect(steps.map((step) => aggregator.samplesOf(step))).toEqual([
+    { reports: 3, lastTimestamp: 40 },
+    { reports: 3, lastTimestamp: undefined },
+  ]);
 });

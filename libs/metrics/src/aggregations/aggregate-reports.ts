@@ -21,6 +21,13 @@ export interface AggregateOptions {
   readonly aggregationOf?: (key: string) => AggregationName | undefined;
 }
 
+/** The reports behind one step. A counter's rate needs them, because reports are not aligned to steps. */
+export interface StepSamples {
+  readonly reports: number;
+  /** Timestamp of the step's last report. Undefined if the step ends with a summary, which has no times. */
+  readonly lastTimestamp: number | undefined;
+}
+
 export class ReportAggregator {
   readonly #options: AggregateOptions;
   /** Aggregation state by series key, in order of first appearance. */
@@ -31,6 +38,9 @@ export class ReportAggregator {
   #schema: Schema | undefined;
   #step = Number.NaN;
   #hostId = '';
+  #reports = 0;
+  #lastTimestamp: number | undefined;
+  readonly #samples = new WeakMap<Report, StepSamples>();
 
   constructor(options: AggregateOptions) {
     this.#options = options;
@@ -39,6 +49,8 @@ export class ReportAggregator {
   /** Adds the next report. Returns the previous step's result if this report starts a new step. */
   add(report: Report): Report | undefined {
     const before = this.#advanceTo(report);
+    this.#reports++;
+    this.#lastTimestamp = report.timestamp;
     const columns = this.#columnsOf(report.schema);
     for (const [i, column] of columns.entries()) {
       const value = report.values.readDoubleLE(i * 8);
@@ -55,6 +67,8 @@ export class ReportAggregator {
   /** Like {@link add}, for the summary of a time span that starts at `timestamp`. */
   join(span: Summary & Pick<Report, 'hostId' | 'timestamp'>): Report | undefined {
     const before = this.#advanceTo(span);
+    this.#reports += span.reports;
+    this.#lastTimestamp = undefined;
     for (const [i, column] of this.#columnsOf(span.schema).entries())
       if (span.stats[i * STATS] !== 0) column.join(span.stats, i * STATS);
     return before;
@@ -71,7 +85,7 @@ export class ReportAggregator {
     if (Number.isNaN(this.#step)) return undefined;
     this.#schema ??= schemaOf([...this.#metrics.keys()]);
     const { keys } = this.#schema;
-    return {
+    const step: Report = {
       hostId: this.#hostId,
       timestamp: this.#step,
       intervalMs: Math.min(Math.round(this.#options.stepSeconds * 1_000), INTERVAL_MS_MAX),
@@ -80,6 +94,14 @@ export class ReportAggregator {
       values: packValues(keys.map((key) => (this.#metrics.get(key) as Aggregation).take())),
       late: false,
     };
+    this.#samples.set(step, { reports: this.#reports, lastTimestamp: this.#lastTimestamp });
+    this.#reports = 0;
+    return step;
+  }
+
+  /** Describes the reports behind a step that this aggregator returned. */
+  samplesOf(step: Report): StepSamples {
+    return this.#samples.get(step) ?? { reports: 0, lastTimestamp: undefined };
   }
 
   #advanceTo({ hostId, timestamp }: Pick<Report, 'hostId' | 'timestamp'>): Report | undefined {

@@ -45,7 +45,7 @@ import type { HostPlaces, HostRefusals, Missing, RangeAnswer, Replica } from '@r
 import { aggregateHosts } from './fleet-aggregates.ts';
 import { askedScope, checkTime, hasLabels, hostsIn } from './query-checks.ts';
 import { COUNT_MAX, pastReports, type PastHost } from './past-reports.ts';
-import { steppedReports, STEPS_MAX } from './stepped-reports.ts';
+import { steppedReports, STEPS_MAX, type SteppedAnswer } from './stepped-reports.ts';
 
 const REPORTS_MAX = 10_000;
 const HOSTS_MAX = 1_000;
@@ -96,6 +96,7 @@ export class Monitor {
       completeness: completeness(missing, read.stalenessMs),
       checksum,
       tier: read.tier,
+      stepSamples: read.samples && { steps: read.samples.slice(0, fitting.length) },
     };
   }
 
@@ -274,10 +275,7 @@ export class Monitor {
     }
   }
 
-  #read(
-    request: GetMetricsRequest,
-    select: MetricSelection,
-  ): Promise<RangeAnswer & { readonly tier?: string }> {
+  #read(request: GetMetricsRequest, select: MetricSelection): Promise<RangeAnswer & Partial<SteppedAnswer>> {
     const { hostId, when, steps } = request;
     const replica = this.partitions.replicaOf(hostId);
     const { query } = replica;

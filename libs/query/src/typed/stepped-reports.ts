@@ -8,6 +8,7 @@ import {
   type AggregationName,
   type MetricSelection,
   type Report,
+  type StepSamples,
   type SummarisedHour,
 } from '@ringwatch/metrics';
 import { MissingParts, type HourQuery, type RangeAnswer, type RecentQuery } from '@ringwatch/replica';
@@ -43,6 +44,8 @@ export type Tier = 'reports' | 'hours';
 export interface SteppedAnswer extends RangeAnswer {
   /** `hours` when summaries of whole hours were used, where there are any. */
   readonly tier: Tier;
+  /** One entry per step. */
+  readonly samples: readonly StepSamples[];
 }
 
 /**
@@ -92,7 +95,9 @@ export async function steppedReports(
   }
   take(aggregator.end());
   const nextStart = reports[limit]?.timestamp;
-  return { reports: reports.slice(0, limit), nextStart, missing: missing.all, stalenessMs, tier };
+  const page = reports.slice(0, limit);
+  const samples = page.map((step) => aggregator.samplesOf(step));
+  return { reports: page, samples, nextStart, missing: missing.all, stalenessMs, tier };
 }
 
 function checkSteps(start: number, end: number, stepSeconds: number): void {

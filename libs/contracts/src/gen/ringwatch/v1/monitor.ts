@@ -177,6 +177,21 @@ export interface GetMetricsReply {
     | undefined;
   /** If `packed` was requested, the reports as chunks (docs/internals/formats/chunk.md), in time order. */
   readonly chunks: readonly Buffer[];
+  /** For steps, the reports behind each of them. Older brokers leave it unset. */
+  readonly stepSamples?: StepSampleList | undefined;
+}
+
+export interface StepSampleList {
+  /** One per step, in the same order. */
+  readonly steps: readonly StepSample[];
+}
+
+/** A counter's rate is its increase divided by the time between the last reports of two steps. */
+export interface StepSample {
+  /** The number of reports in the step. */
+  readonly reports: number;
+  /** Timestamp of the step's last report. Absent if the step ends with an hourly rollup. */
+  readonly lastTimestamp?: number | undefined;
 }
 
 export interface AggregateHostsRequest {
@@ -270,7 +285,11 @@ export interface ListHostsRequest {
   /** Selects only hosts with this status. Unspecified selects all. */
   readonly status: HostStatus;
   /** Restricts the query to these hosts, as if no others existed. */
-  readonly onlyHosts?: HostPatterns | undefined;
+  readonly onlyHosts?:
+    | HostPatterns
+    | undefined;
+  /** Includes hosts that have left the listings after 15 days of silence, but whose data is still kept. */
+  readonly includeUnlisted?: boolean | undefined;
 }
 
 export interface ListHostsRequest_LabelsEntry {
@@ -310,7 +329,11 @@ export interface GetLatestRequest {
     | number
     | undefined;
   /** Restricts the query to these hosts, as if no others existed. */
-  readonly onlyHosts?: HostPatterns | undefined;
+  readonly onlyHosts?:
+    | HostPatterns
+    | undefined;
+  /** Includes hosts that have left the listings after 15 days of silence, but whose data is still kept. */
+  readonly includeUnlisted?: boolean | undefined;
 }
 
 export interface GetLatestReply {
@@ -1259,6 +1282,7 @@ function createBaseGetMetricsReply(): GetMetricsReply {
     checksum: undefined,
     tier: undefined,
     chunks: [],
+    stepSamples: undefined,
   };
 }
 
@@ -1284,6 +1308,9 @@ export const GetMetricsReply: MessageFns<GetMetricsReply> = {
     }
     for (const v of message.chunks) {
       writer.uint32(58).bytes(v!);
+    }
+    if (message.stepSamples !== undefined) {
+      StepSampleList.encode(message.stepSamples, writer.uint32(66).fork()).join();
     }
     return writer;
   },
@@ -1355,6 +1382,117 @@ export const GetMetricsReply: MessageFns<GetMetricsReply> = {
             }
 
             message.chunks.push(Buffer.from(reader.bytes()));
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.stepSamples = StepSampleList.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseStepSampleList(): StepSampleList {
+  return { steps: [] };
+}
+
+export const StepSampleList: MessageFns<StepSampleList> = {
+  encode(message: StepSampleList, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.steps) {
+      StepSample.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StepSampleList {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStepSampleList() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.steps.push(StepSample.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseStepSample(): StepSample {
+  return { reports: 0, lastTimestamp: undefined };
+}
+
+export const StepSample: MessageFns<StepSample> = {
+  encode(message: StepSample, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.reports !== 0) {
+      writer.uint32(8).uint32(message.reports);
+    }
+    if (message.lastTimestamp !== undefined) {
+      writer.uint32(17).double(message.lastTimestamp);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StepSample {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStepSample() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.reports = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.lastTimestamp = reader.double();
             continue;
           }
         }
@@ -1963,7 +2101,7 @@ export const GetHostRequest: MessageFns<GetHostRequest> = {
 };
 
 function createBaseListHostsRequest(): ListHostsRequest {
-  return { after: "", limit: 0, labels: {}, status: 0, onlyHosts: undefined };
+  return { after: "", limit: 0, labels: {}, status: 0, onlyHosts: undefined, includeUnlisted: undefined };
 }
 
 export const ListHostsRequest: MessageFns<ListHostsRequest> = {
@@ -1982,6 +2120,9 @@ export const ListHostsRequest: MessageFns<ListHostsRequest> = {
     }
     if (message.onlyHosts !== undefined) {
       HostPatterns.encode(message.onlyHosts, writer.uint32(42).fork()).join();
+    }
+    if (message.includeUnlisted !== undefined) {
+      writer.uint32(48).bool(message.includeUnlisted);
     }
     return writer;
   },
@@ -2040,6 +2181,14 @@ export const ListHostsRequest: MessageFns<ListHostsRequest> = {
             }
 
             message.onlyHosts = HostPatterns.decode(reader, reader.uint32());
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.includeUnlisted = reader.bool();
             continue;
           }
         }
@@ -2203,7 +2352,16 @@ export const ListHostsReply: MessageFns<ListHostsReply> = {
 };
 
 function createBaseGetLatestRequest(): GetLatestRequest {
-  return { hostIds: [], metrics: [], after: "", limit: 0, at: undefined, count: undefined, onlyHosts: undefined };
+  return {
+    hostIds: [],
+    metrics: [],
+    after: "",
+    limit: 0,
+    at: undefined,
+    count: undefined,
+    onlyHosts: undefined,
+    includeUnlisted: undefined,
+  };
 }
 
 export const GetLatestRequest: MessageFns<GetLatestRequest> = {
@@ -2228,6 +2386,9 @@ export const GetLatestRequest: MessageFns<GetLatestRequest> = {
     }
     if (message.onlyHosts !== undefined) {
       HostPatterns.encode(message.onlyHosts, writer.uint32(58).fork()).join();
+    }
+    if (message.includeUnlisted !== undefined) {
+      writer.uint32(64).bool(message.includeUnlisted);
     }
     return writer;
   },
@@ -2299,6 +2460,14 @@ export const GetLatestRequest: MessageFns<GetLatestRequest> = {
             }
 
             message.onlyHosts = HostPatterns.decode(reader, reader.uint32());
+            continue;
+          }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.includeUnlisted = reader.bool();
             continue;
           }
         }
