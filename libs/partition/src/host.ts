@@ -8,6 +8,7 @@
  *    memory.
  */
 import { readLabels, type Block, type Labels, type Report } from '@ringwatch/metrics';
+import { recordArrival, runningAtMs } from './liveness.ts';
 import type { KnownSchema } from './schema-table.ts';
 import { Timeline } from './timeline.ts';
 
@@ -69,9 +70,10 @@ export function observe(
   seenMs: number,
   isLate: boolean,
 ): void {
-  host.lastSeenMs = Math.max(host.lastSeenMs, seenMs);
-  host.intervalMs = block.intervalMsAt(at) || host.intervalMs;
   const timestamp = block.timestampAt(at);
+  host.lastSeenMs = Math.max(host.lastSeenMs, seenMs);
+  recordArrival(host, timestamp);
+  host.intervalMs = block.intervalMsAt(at) || host.intervalMs;
   const clockWentBack = !isLate && host.latestTimestamp * 1_000 > seenMs + CLOCK_SLACK_MS;
   if (timestamp <= host.latestTimestamp && !clockWentBack) return;
   const valuesAt = block.valuesAt(at);
@@ -125,7 +127,7 @@ export function latestOf(host: HostRecord): Report | undefined {
  * `unstatedMs` is the interval of a host that does not state one.
  */
 export function statusOf(host: HostRecord, nowMs: number, unstatedMs = UNSTATED_INTERVAL_MS): HostStatus {
-  const intervals = (nowMs - host.lastSeenMs) / (host.intervalMs || unstatedMs);
+  const intervals = (nowMs - runningAtMs(host)) / (host.intervalMs || unstatedMs);
   if (intervals >= OFFLINE_AFTER_INTERVALS) return 'offline';
   return intervals > LATE_AFTER_INTERVALS ? 'late' : 'online';
 }
