@@ -115,7 +115,10 @@ export class RedisClient {
 
   async #pinged(): Promise<RedisReply> {
     const [server] = this.primaries;
-    return server === undefined ? [this.#noServer()] : ((await this.#exec(server, [PING]))[0] as RedisReply);
+    // A cluster's seed nodes respond before the slots are known.
+    if (server === undefined || (this.isCluster && this.#client.status !== 'ready'))
+      return [this.#noServer()];
+    return (await this.#exec(server, [PING]))[0] as RedisReply;
   }
 
   get isCluster(): boolean {

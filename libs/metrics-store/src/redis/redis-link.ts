@@ -28,8 +28,10 @@ export interface RedisLinkOptions {
   readonly logger?: Logger;
 }
 
-/** A reachable server responds within this time. */
-const CONNECT_MS = 500;
+/** Limit on the wait for the first connection, which may include DNS, Sentinel and TLS. */
+const CONNECT_MS = 2_000;
+/** The wait ends this long after a connection attempt has failed. */
+const RECONNECT_MS = 500;
 
 /** The part of a link that packed history needs, so that simulations can substitute it. */
 export interface HistoryLink extends Pick<
@@ -62,8 +64,7 @@ export class RedisLink implements HistoryLink {
     this.#check = new RedisCheck({ url, commands: commandsOf(keyspace), clock, logger });
     this.state = new RedisState(this.client, keyspace, clock);
     this.schemas = new RedisSchemas({ client: this.client, keyspace, clock });
-    const ready = this.client.ready().catch(() => undefined);
-    this.#begun = Promise.race([ready, sleep(systemClock, CONNECT_MS)]);
+    this.#begun = firstConnection(this.client);
   }
 
   /** See `RedisState.identity`. Waits briefly for the first connection. */
@@ -85,4 +86,16 @@ export class RedisLink implements HistoryLink {
     if (!isWrongType(error)) throw redisFault(error);
     this.#logger.warn({ error: error.message }, 'a ringwatch key in Redis holds a value of the wrong type');
   }
+}
+
+/** Resolves when the client is connected, or when waiting longer is pointless. Never rejects. */
+async function firstConnection(client: RedisClient): Promise<void> {
+  const ended = new AbortController();
+  const failed = new Promise<void>((resolve) => client.onLost(resolve));
+  await Promise.race([
+    client.ready().catch(() => undefined),
+    failed.then(() => sleep(systemClock, RECONNECT_MS, ended.signal)),
+    sleep(systemClock, CONNECT_MS, ended.signal),
+  ]);
+  ended.abort();
 }
