@@ -13,6 +13,9 @@ import {
 import { z } from 'zod';
 import { queryConfig } from './query/query-config.ts';
 
+/** 100 years. */
+const HOST_RETENTION_MS_MAX = 36_525 * 86_400_000;
+
 const MIB = 1024 * 1024;
 const hostPort = z.string().regex(/^[^\s:]+:\d{1,5}$|^\[[0-9a-f:]+\]:\d{1,5}$/i, 'expected host:port');
 
@@ -93,8 +96,9 @@ export const brokerConfig = z.object({
     defaultText: '16 in a new cluster',
   }),
   retainedMs: durationMsField(15 * 60_000, 'How long reports stay in the retained log', { minMs: 1_000 }),
-  hostRetentionMs: durationMsField(15 * 86_400_000, 'Time without a report after which a host is deleted', {
-    minMs: 60_000,
+  hostRetentionMs: z.number().int().min(60_000).max(HOST_RETENTION_MS_MAX).optional().meta({
+    description: 'Delete a host and all its data after this much silence, in milliseconds',
+    defaultText: 'unlisted after 15 days, deleted when its rollups have expired',
   }),
   historyWindowSeconds: z
     .number()

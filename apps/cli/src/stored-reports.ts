@@ -95,7 +95,7 @@ export class StoredReports {
     const hostIds: string[] = [];
     const lacks = this.#gapReporter('the list of hosts');
     for (let after: string | undefined = ''; after !== undefined;) {
-      const request = { after, limit: 0, labels: {}, status: HostStatus.UNSPECIFIED };
+      const request = { after, limit: 0, labels: {}, status: HostStatus.UNSPECIFIED, includeUnlisted: true };
       const reply: ListHostsReply = await retryQuery(() => this.#queries.listHosts(request));
       lacks(reply.completeness);
       hostIds.push(...reply.hosts.map(({ hostId }) => hostId));

@@ -24,6 +24,7 @@ import {
   type PartitionState,
   type Watermark,
 } from '@ringwatch/partition';
+import type { HostRetention } from './host-retention.ts';
 import { LEAP_MS, type LeaderClock } from './log/leader-clock.ts';
 import type { ReplicaLog } from './ports.ts';
 import type { RetainedLog } from './log/retained-log.ts';
@@ -46,8 +47,7 @@ export interface LeaderOptions {
   readonly settings: () => PartitionSettings;
   /** The retention of the log, in milliseconds. */
   readonly retainedMs: number;
-  /** A host that is silent for longer than this is deleted, in milliseconds. */
-  readonly hostRetentionMs: number;
+  readonly hostRetention: Pick<HostRetention, 'keptMs' | 'isExpired'>;
 }
 
 /** The minimum intervals between watermark entries, and between scans for silent hosts. */
@@ -198,13 +198,13 @@ export class Leader {
 
   /** Proposes the deletion of a batch of hosts that have been silent for too long. */
   async #forgetSilentHosts(nowMs: number): Promise<void> {
-    const { state, clock, hostRetentionMs } = this.#options;
-    if (nowMs - this.#hostsAtMs < FORGET_EVERY_MS || !clock.isOlder(hostRetentionMs)) return;
+    const { state, clock, hostRetention } = this.#options;
+    if (nowMs - this.#hostsAtMs < FORGET_EVERY_MS || !clock.isOlder(hostRetention.keptMs)) return;
     this.#hostsAtMs = nowMs;
-    const silentBeforeMs = nowMs - hostRetentionMs;
+    const silentBeforeMs = nowMs - hostRetention.keptMs;
     const hostIds: string[] = [];
     for (const host of state.hosts.values()) {
-      if (host.lastSeenMs < silentBeforeMs) hostIds.push(host.hostId);
+      if (hostRetention.isExpired(host, nowMs)) hostIds.push(host.hostId);
       if (hostIds.length === FORGET_HOSTS_MAX) break;
     }
     if (hostIds.length > 0) await this.propose('forget', { hostIds, silentBeforeMs });

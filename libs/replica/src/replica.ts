@@ -28,6 +28,7 @@ import type { Flusher } from './flush/flusher.ts';
 import { HostRollups } from './read/host-rollups.ts';
 import { HourQuery } from './read/hour-query.ts';
 import { LateReports } from './log/late-reports.ts';
+import { HostRetention } from './host-retention.ts';
 import { Leader } from './leader.ts';
 import { LeaderClock } from './log/leader-clock.ts';
 import { LoggedSpans } from './log/logged-spans.ts';
@@ -35,6 +36,7 @@ import type { History, ReplicaLog, StorageTarget } from './ports.ts';
 import { PartitionScan } from './read/partition-scan.ts';
 import type { Scan, ScanPart } from './read/scan.ts';
 import { RecentQuery, type RecentQueryOptions } from './read/recent-query.ts';
+import { StoreStartup } from './read/store-startup.ts';
 import { RefusedReports } from './flush/refused-reports.ts';
 import { forgottenHosts, RetainedLog } from './log/retained-log.ts';
 import type { Outcome } from './log/submissions.ts';
@@ -59,17 +61,21 @@ export interface ReplicaOptions {
   readonly settings: () => PartitionSettings;
   /** The retention of the log, in milliseconds. Default 15 min. */
   readonly retainedMs?: number;
-  /** A host that is silent for longer than this is deleted, in milliseconds. Default 15 days. */
-  readonly hostRetentionMs?: number;
+  /**
+   * Milliseconds of silence after which a host is deleted. By default, a host leaves the listings after 15
+   * days and is deleted when its hourly rollups have expired.
+   */
+  readonly hostRetentionMs?: number | undefined;
 }
 
 const RETAINED_MS = 15 * 60_000;
-const HOST_RETENTION_MS = 15 * 86_400_000;
 const RETRY_BASE_MS = 5_000;
 const RETRY_SPREAD_MS = 10_000;
 
 export class Replica {
   readonly feed: Feed;
+  readonly hostRetention: HostRetention;
+  readonly #startup: StoreStartup;
   readonly query: RecentQuery;
   readonly fleet: FleetQuery;
   readonly hours: HourQuery;
@@ -92,7 +98,17 @@ export class Replica {
     this.#options = options;
     const { clock, random, logger, log, state, target, otherTarget, cache } = options;
     this.#retained = new RetainedLog(state, log, cache);
-    this.feed = new Feed({ clock, logId: log.logId, retained: this.#retained, state });
+    const nowMs = (): number => this.nowMs;
+    const historyMsOf = (hostId: string): number => this.retentionMsOf(hostId);
+    this.hostRetention = new HostRetention({
+      state,
+      explicitMs: options.hostRetentionMs,
+      historyMsOf,
+      nowMs,
+    });
+    const { listedMs } = this.hostRetention;
+    this.feed = new Feed({ clock, logId: log.logId, retained: this.#retained, state, listedMs, nowMs });
+    this.#startup = new StoreStartup(clock);
     this.targets = new Targets({
       clock,
       random,
@@ -111,7 +127,7 @@ export class Replica {
       logger,
       state,
       retained: this.#retained,
-      nowMs: () => this.nowMs,
+      nowMs,
     });
     const historiesOf = (hostId: string): readonly History[] => this.targets.historiesOf(hostId);
     this.#sources = { state, retained: this.#retained, late: this.#late, historiesOf };
@@ -120,14 +136,14 @@ export class Replica {
     const summarised = {
       placeOf: (hostId: string) => this.targets.placeOf(hostId),
       logged: this.#logged,
-      nowMs: () => this.nowMs,
+      nowMs,
     };
     this.fleet = new FleetQuery({ ...summarised, query: this.query, defer: options.defer });
     this.hours = new HourQuery({ ...summarised, forgotten: state.forgotten });
     this.rollups = new HostRollups({
       historiesOf: (hostId) => this.targets.historiesOf(hostId),
       forgotten: state.forgotten,
-      nowMs: () => this.nowMs,
+      nowMs,
     });
   }
 
@@ -143,6 +159,11 @@ export class Replica {
   /** The storage clusters to which this replica currently fails to write, with their flushers. */
   get failing(): readonly (readonly [cluster: string, flusher: Flusher])[] {
     return this.isFlushing ? this.targets.failing : [];
+  }
+
+  /** Call it before a query. Just after a start, it waits a limited time until the stores can be read. */
+  awaitStores(): Promise<void> {
+    return this.#startup.wait(this.targets.histories);
   }
 
   get isLeading(): boolean {
@@ -262,7 +283,7 @@ export class Replica {
   lead(): void {
     if (this.#leader !== undefined || this.#stopFault !== undefined) return;
     const { clock, state, log, target, logger, defer, settings, cache } = this.#options;
-    const { retainedMs = RETAINED_MS, hostRetentionMs = HOST_RETENTION_MS } = this.#options;
+    const { retainedMs = RETAINED_MS } = this.#options;
     this.#leader = new Leader({
       logger,
       state,
@@ -271,7 +292,7 @@ export class Replica {
       allocate: (bytes) => cache.allocate(bytes),
       settings,
       retainedMs,
-      hostRetentionMs,
+      hostRetention: this.hostRetention,
       retained: this.#retained,
       clock: new LeaderClock(clock, state.timeMs),
       targets: this.targets,

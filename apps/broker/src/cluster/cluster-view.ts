@@ -48,7 +48,7 @@ export class ClusterView {
         leader: idOf(leader),
         replicas: [...(places[partition]?.replicas ?? [])],
         wanted: [...(map.replicas[partition] ?? [])],
-        hosts: replica.state.hosts.size,
+        hosts: replica.hostRetention.listedCount,
       })),
     };
   }

@@ -19,15 +19,15 @@ export class BrokerStatus {
   read(): StatusAnswer {
     const { replicas, hosted, clusterId, logBytes } = this.partitions;
     const partitions = replicas.map(
-      ({ state, targets, flushed, isLeading, retainedBytes, unflushedBytes }, partition) => {
-        const { firstIndex, appliedIndex, hosts } = state;
+      ({ state, hostRetention, targets, flushed, isLeading, retainedBytes, unflushedBytes }, partition) => {
+        const { firstIndex, appliedIndex } = state;
         const packed = state.routes.places.includes(PACKED) ? targets.markOf(PACKED) : undefined;
         const bytes = { retainedBytes, unflushedBytes };
         return {
           partition,
           isLeading,
           term: hosted[partition]?.group.term ?? 0,
-          hosts: hosts.size,
+          hosts: hostRetention.listedCount,
           firstIndex,
           appliedIndex,
           flushedIndex: flushed,
@@ -40,7 +40,7 @@ export class BrokerStatus {
       build: BUILD,
       store: this.store.kind,
       storeState: this.#failing.size === 0 ? 'ok' : 'failing',
-      hosts: this.#sum(({ state }) => state.hosts.size),
+      hosts: this.#sum(({ hostRetention }) => hostRetention.listedCount),
       log: {
         id: clusterId,
         firstIndex: this.#sum(({ state }) => state.firstIndex),
@@ -62,8 +62,8 @@ export class BrokerStatus {
     const sum = (of: (replica: Partitions['replicas'][number]) => number) => (): number => this.#sum(of);
     gauge(
       'ringwatch_hosts',
-      'Hosts in the host table',
-      sum(({ state }) => state.hosts.size),
+      'Hosts in the listings',
+      sum(({ hostRetention }) => hostRetention.listedCount),
     );
     gauge('ringwatch_log_bytes', 'Bytes of the log on disk', () => this.partitions.logBytes);
     gauge(

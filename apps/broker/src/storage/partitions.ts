@@ -31,7 +31,7 @@ export interface PartitionsOptions {
   readonly logBytesMax: number;
   readonly cacheBytesMax: number;
   readonly retainedMs: number;
-  readonly hostRetentionMs: number;
+  readonly hostRetentionMs: number | undefined;
   readonly target: (partition: number) => StorageTarget;
   /** Returns the target for any tier except the main one. Absent if there are no other tiers. */
   readonly otherTarget?: (partition: number, cluster: string) => StorageTarget;
@@ -226,6 +226,7 @@ export class Partitions {
     // Checked first: once the gap is closed, the wait below covers the reports that closed it.
     const gap = this.#options.clusterGap?.();
     const behind = await Promise.all(asked.map((hosted) => hosted.catchUp()));
+    await Promise.all(asked.map(({ replica }) => replica.awaitStores()));
     return [...behind, gap].filter((missing) => missing !== undefined);
   }
 

@@ -98,7 +98,7 @@ class BackupSource {
   async *hosts(): AsyncGenerator<string[]> {
     const isWanted = compileGlob(this.#options.hosts);
     for (let after: string | undefined = ''; after !== undefined;) {
-      const request = { after, hostIds: [], metrics: [], limit: 0 };
+      const request = { after, hostIds: [], metrics: [], limit: 0, includeUnlisted: true };
       const reply: GetLatestReply = await retryQuery(() => this.#queries.getLatest(request));
       for (const { why } of reply.completeness?.missing ?? []) this.#addGap(`some hosts: ${why}`);
       const reports = answeredReports(reply).filter(({ hostId }) => isWanted(hostId));

@@ -19,6 +19,8 @@ import { hourOf, unsummarisedHours, windowsOf } from './summary-scan.ts';
 
 /** Time budget of one pass; the next pass continues. */
 const PASS_MS = 500;
+/** Covers reports that are dated ahead, and windows that have partly expired. */
+const EXPIRY_MARGIN_MS = 86_400_000;
 const SCAN_EVERY_MS = 3_600_000;
 /** An hour is urgent when its first reports expire within this time. */
 const URGENT_MS = 86_400_000;
@@ -143,7 +145,7 @@ export class SummaryMaker {
     const { clock } = this.options;
     const { target } = place;
     const isDone = await this.#attempt(place, async () => {
-      const scan = { target, summaries, hostIds: this.#hostIds(), start, end: schedule.next, clock };
+      const scan = { target, summaries, hostIds: this.#hostIds(target), start, end: schedule.next, clock };
       for (const hour of await unsummarisedHours(scan)) schedule.hours.set(hour, AT_ONCE);
       return true;
     });
@@ -177,7 +179,7 @@ export class SummaryMaker {
       const made = {
         window,
         lifetimeMs,
-        hostIds: () => this.#hostIds(),
+        hostIds: () => this.#hostIds(place.target),
         get index() {
           return indexNow();
         },
@@ -207,13 +209,19 @@ export class SummaryMaker {
     return next === undefined ? this.options.state.appliedIndex : next - 1;
   }
 
-  #hostIds(): string[] {
-    return Array.from(this.options.state.hosts.values(), ({ hostId }) => hostId);
+  /** The hosts that may have reports in `target`. Hosts whose reports have all expired are not read. */
+  #hostIds(target: StorageTarget): string[] {
+    const nowMs = this.options.nowMs();
+    return [...this.options.state.hosts.values()]
+      .filter(
+        ({ hostId, lastSeenMs }) => !(nowMs - lastSeenMs > target.retentionMs(hostId) + EXPIRY_MARGIN_MS),
+      )
+      .map(({ hostId }) => hostId);
   }
 
   /** The longest retention of any host. */
   #retentionMsOf(target: StorageTarget): number {
-    return this.#hostIds().reduce((most, hostId) => Math.max(most, target.retentionMs(hostId)), 0);
+    return this.#hostIds(target).reduce((most, hostId) => Math.max(most, target.retentionMs(hostId)), 0);
   }
 
   /** @returns the result of `work`; false when it rejects. */

@@ -94,6 +94,10 @@ export class Targets {
     this.#flushers.set(MAIN_CLUSTER, this.#newFlusher(MAIN_CLUSTER));
   }
 
+  get histories(): readonly History[] {
+    return this.#places.map((place) => ({ target: this.#targetOf(place), mark: () => this.markOf(place) }));
+  }
+
   get isShared(): boolean {
     return this.#options.main.scope === 'shared';
   }

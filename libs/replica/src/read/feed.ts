@@ -3,7 +3,8 @@
  *
  * 1. A feed has no queue. It is a cursor over the retained log that advances at its reader's pace.
  * 2. A cursor from another log, or before the first retained index, gets a reset: the newest report of every
- * host, followed by all later entries. Without a reset there are no gaps and no duplicates.
+ *    host, followed by all later entries. Without a reset there are no gaps and no duplicates.
+ * 3. A host that has left the listings is omitted from resets, and is announced like a deleted host.
  */
 import { Fault, sleep, type Clock } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
@@ -36,12 +37,18 @@ const RESET_REPORTS = 500;
 export const IDLE_MS = 1_000;
 /** The delay before a failed log read is retried. */
 const RETRY_MS = 1_000;
+/** Interval between checks for hosts that have left the listings. */
+const UNLIST_EVERY_MS = 60_000;
 
 export interface FeedOptions {
   readonly clock: Clock;
   readonly logId: string;
   readonly retained: RetainedLog;
   readonly state: PartitionState;
+  /** Milliseconds of silence after which a host leaves the listings. Default: never. */
+  readonly listedMs?: number;
+  /** The time that silence is measured against, in Unix milliseconds. Default: the clock's. */
+  readonly nowMs?: () => number;
 }
 
 export class Feed {
@@ -63,13 +70,20 @@ export class Feed {
 
   /** Events from `cursor` on, until `signal` aborts or the replica stops. */
   async *read(cursor: FeedCursor, signal: AbortSignal): AsyncGenerator<FeedEvent> {
-    const { logId, state } = this.options;
+    const { logId, state, clock, retained, nowMs = () => clock.nowMs() } = this.options;
+    // A resumed reader was last connected after the first retained entry was logged.
+    let unlistedAtMs = retained.ledger.firstMs ?? nowMs();
     let next = cursor.logId === logId && cursor.fromIndex <= state.appliedIndex + 1 ? cursor.fromIndex : 0;
     while (!signal.aborted && !this.#isOver) {
       if (next < state.firstIndex) {
         const index = state.appliedIndex;
-        yield* this.#reset(index);
+        unlistedAtMs = nowMs();
+        yield* this.#reset(index, unlistedAtMs);
         next = index + 1;
+      } else if (next > state.appliedIndex && nowMs() - unlistedAtMs >= UNLIST_EVERY_MS) {
+        const fromMs = unlistedAtMs;
+        unlistedAtMs = nowMs();
+        yield* this.#unlisted(next - 1, fromMs, unlistedAtMs);
       } else if (next > state.appliedIndex) {
         if (!(await this.#awaitApplied(signal))) yield { kind: 'idle', index: state.appliedIndex };
       } else {
@@ -98,17 +112,27 @@ export class Feed {
    * Yields the newest report of every host as of `index`, in one or more events. All reports are collected up
    * front, so they form a consistent snapshot.
    */
-  *#reset(index: number): Generator<FeedEvent> {
-    const { logId, state } = this.options;
+  *#reset(index: number, nowMs: number): Generator<FeedEvent> {
+    const { logId, state, listedMs = Infinity } = this.options;
     const all: Report[] = [];
     for (const host of state.hosts.values()) {
-      const latest = latestOf(host);
+      const latest = host.lastSeenMs < nowMs - listedMs ? undefined : latestOf(host);
       if (latest !== undefined) all.push(latest);
     }
     for (let at = 0; at === 0 || at < all.length; at += RESET_REPORTS) {
       const reports = all.slice(at, at + RESET_REPORTS);
       yield { kind: 'reset', logId, index, reports, complete: at + RESET_REPORTS >= all.length };
     }
+  }
+
+  /** Announces the hosts that left the listings between two times. */
+  *#unlisted(index: number, fromMs: number, toMs: number): Generator<FeedEvent> {
+    const { state, listedMs = Infinity } = this.options;
+    const hostIds: string[] = [];
+    for (const { hostId, lastSeenMs } of state.hosts.values())
+      if (lastSeenMs >= fromMs - listedMs && lastSeenMs < toMs - listedMs) hostIds.push(hostId);
+    for (let at = 0; at < hostIds.length; at += RESET_REPORTS)
+      yield { kind: 'forgotten', index, hostIds: hostIds.slice(at, at + RESET_REPORTS) };
   }
 
   /** Resolves with true when an entry is applied, or false after {@link IDLE_MS} or an abort. */

@@ -1,0 +1,78 @@
+import type { HostRecord } from '@ringwatch/partition';
+import { afterEach, expect, test } from 'vitest';
+import { loadReport, MemoryTarget, ReplicaBench } from './fake.ts';
+import type { ReplicaOptions } from './replica.ts';
+
+const DAY_MS = 86_400_000;
+
+let bench: ReplicaBench;
+afterEach(() => bench.close());
+
+async function start(options?: Partial<ReplicaOptions>): Promise<void> {
+  bench = new ReplicaBench(options);
+  await bench.submit(loadReport('silent', bench.now), loadReport('loud', bench.now));
+  await bench.clock.advance(3_000);
+}
+
+/** Lets days pass in which only the host `loud` reports. Its reports confirm the new time to the leader. */
+async function pass(days: number): Promise<void> {
+  bench.clock.jumpWall(days * DAY_MS);
+  for (let second = 0; second < 130; second++) {
+    await bench.submit(loadReport('loud', bench.now));
+    await bench.clock.advance(1_000);
+  }
+}
+
+function hostIds(isWanted: (host: HostRecord) => boolean = () => true): string[] {
+  return [...bench.replica.state.hosts.values()].filter(isWanted).map(({ hostId }) => hostId);
+}
+
+const listed = (): string[] => hostIds((host) => bench.replica.hostRetention.isListed(host));
+
+test('a host leaves listings and snapshots after 15 days, and can be queried for 400', async () => {
+  await start();
+  await pass(14);
+  expect(listed()).toEqual(['silent', 'loud']);
+  await pass(6);
+  expect([listed(), bench.replica.hostRetention.listedCount]).toEqual([['loud'], 1]);
+  expect(await bench.collect(0, 1)).toMatchObject([{ kind: 'reset', reports: [{ hostId: 'loud' }] }]);
+  await pass(380);
+  const { reports, missing } = await bench.replica.query.range('silent', 0, Infinity, 10);
+  expect([reports.length, missing]).toEqual([1, []]);
+  await pass(3);
+  expect(hostIds()).toEqual(['loud']);
+});
+
+test('subscribers learn once that a host has left the listings, and its next report lists it again', async () => {
+  await start();
+  const abort = new AbortController();
+  const removed: string[] = [];
+  const reading = (async () => {
+    for await (const event of bench.replica.feed.read({ logId: '', fromIndex: 0 }, abort.signal))
+      if (event.kind === 'forgotten') removed.push(...event.hostIds);
+  })();
+  await pass(10);
+  await pass(10);
+  await pass(1);
+  abort.abort();
+  await reading;
+  expect(removed).toEqual(['silent']);
+  await bench.submit(loadReport('silent', bench.now));
+  expect(listed()).toEqual(['silent', 'loud']);
+});
+
+test('a host stays as long as its reports, if they are kept longer than rollups', async () => {
+  await start({ target: Object.assign(new MemoryTarget(), { retentionMs: () => 500 * DAY_MS }) });
+  await pass(499);
+  expect(hostIds()).toEqual(['silent', 'loud']);
+  await pass(4);
+  expect(hostIds()).toEqual(['loud']);
+});
+
+test('with an explicit retention, a host is listed until it is deleted', async () => {
+  await start({ hostRetentionMs: 90 * DAY_MS });
+  await pass(89);
+  expect(listed()).toEqual(['silent', 'loud']);
+  await pass(2);
+  expect(hostIds()).toEqual(['loud']);
+});
