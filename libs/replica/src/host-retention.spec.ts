@@ -43,7 +43,7 @@ test('a host leaves listings and snapshots after 15 days, and can be queried for
   expect(hostIds()).toEqual(['loud']);
 });
 
-test('subscribers learn once that a host has left the listings, and its next report lists it again', async () => {
+test('subscribers learn once that a host is unlisted, and its next report lists it again', async () => {
   await start();
   const abort = new AbortController();
   const removed: string[] = [];

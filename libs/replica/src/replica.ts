@@ -2,8 +2,8 @@
  * A running replica of a partition. The log and the stores are injected (ports.ts).
  *
  *     every replica   apply → retained log, hosts, feed, queries; its own target
- *     the leader      submit → log → apply → acknowledge; shared targets (targets.ts); watermarks, trims
- *                     (leader.ts)
+ *     the leader      submit → log → apply → acknowledge; shared targets (targets.ts); watermarks,
+ *                     trims (leader.ts)
  *
  * 1. When `submit` resolves, its reports are committed and applied. It never waits for a target.
  * 2. `lead`, `follow` and `stop` are safe at any moment, and nothing runs after `stop`.

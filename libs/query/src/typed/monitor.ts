@@ -115,6 +115,7 @@ export class Monitor {
     const hosts: Host[] = [];
     let nextAfter = '';
     for (const host of this.#hostsAfter(request.after, scope)) {
+      if (request.includeUnlisted !== true && !this.#isListed(host)) continue;
       const wire = this.#toWire(host);
       if (request.status !== WireStatus.UNSPECIFIED && wire.status !== request.status) continue;
       if (!hasLabels(wire.labels, request.labels)) continue;
@@ -125,7 +126,7 @@ export class Monitor {
       hosts.push(wire);
     }
     const count = ({ state }: Replica): number =>
-      scope.isAll ? state.hosts.size : hostsIn(state, scope).length;
+      hostsIn(state, scope).filter((host) => request.includeUnlisted === true || this.#isListed(host)).length;
     const total = this.partitions.replicas.reduce((sum, replica) => sum + count(replica), 0);
     const narrowed = request.onlyHosts !== undefined;
     return { hosts, nextAfter, total, completeness: completeness(missing), narrowed };
@@ -159,6 +160,7 @@ export class Monitor {
     const latest: Report[] = [];
     let nextAfter = '';
     for (const host of this.#asked(request)) {
+      if (request.hostIds.length === 0 && request.includeUnlisted !== true && !this.#isListed(host)) continue;
       if (latest.length === limit) {
         nextAfter = latest.at(-1)?.hostId ?? '';
         break;
@@ -224,6 +226,11 @@ export class Monitor {
     return (
       this.partitions.replicas[this.partitions.partitionOf(hostId)]?.state.hosts.get(hostId) !== undefined
     );
+  }
+
+  #isListed(host: HostRecord): boolean {
+    const replica = this.partitions.replicas[this.partitions.partitionOf(host.hostId)] as Replica;
+    return replica.hostRetention.isListed(host);
   }
 
   #toWire(host: HostRecord): Host {

@@ -1310,7 +1310,7 @@ export const GetMetricsReply: MessageFns<GetMetricsReply> = {
       writer.uint32(58).bytes(v!);
     }
     if (message.stepSamples !== undefined) {
-      StepSampleList.encode(message.stepSamples, writer.uint32(66).fork()).join();
+      StepSampleList.encode(message.stepSamples, writer.uint32(74).fork()).join();
     }
     return writer;
   },
@@ -1384,8 +1384,8 @@ export const GetMetricsReply: MessageFns<GetMetricsReply> = {
             message.chunks.push(Buffer.from(reader.bytes()));
             continue;
           }
-          case 8: {
-            if (tag !== 66) {
+          case 9: {
+            if (tag !== 74) {
               break;
             }
 
