@@ -69,7 +69,10 @@ export class LogTail {
     this.hosts.push({ host, histories, storeEnd, rows });
   }
 
-  /** Copies the rows. @throws {Fault} as `RetainedLog.read`, `out_of_range` after a trim. */
+  /**
+   * Copies the selected cells of every noted record from the log into its host's rows. @throws {Fault} as
+   * `RetainedLog.read`, `out_of_range` after a trim.
+   */
   async read(): Promise<void> {
     let entries: readonly RetainedEntry[] = [];
     let [next, copied] = [0, 0];
