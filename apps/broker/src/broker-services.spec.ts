@@ -174,7 +174,7 @@ test('a deleted host is not listed, not found, and not deleted twice', async () 
   await done(
     ingest.storeBatch(batchOf(1, { hostId: 'a', timestamp: now() }, { hostId: 'b', timestamp: now() })),
   );
-  expect(await done(monitor.deleteHost({ hostId: 'a' }))).toMatchObject({ partition: 0 });
+  expect(await done(services.hosts.deleteHost({ hostId: 'a' }))).toMatchObject({ partition: 0 });
   const { hosts } = await monitor.listHosts({
     after: '',
     limit: 0,
@@ -182,8 +182,10 @@ test('a deleted host is not listed, not found, and not deleted twice', async () 
     status: HostStatus.UNSPECIFIED,
   });
   expect(hosts.map(({ hostId }) => hostId)).toEqual(['b']);
-  await expect(monitor.deleteHost({ hostId: 'a' })).rejects.toMatchObject({ reason: 'host_not_found' });
-  await expect(monitor.deleteHost({ hostId: '' })).rejects.toMatchObject({ code: 'invalid_argument' });
+  await expect(services.hosts.deleteHost({ hostId: 'a' })).rejects.toMatchObject({
+    reason: 'host_not_found',
+  });
+  await expect(services.hosts.deleteHost({ hostId: '' })).rejects.toMatchObject({ code: 'invalid_argument' });
 });
 
 test.each([1e3, 1e6, 1e9])(
@@ -210,5 +212,5 @@ test('a host is found and deleted when the limit on host ids was lowered since i
   const block = new Block(encodeBlock([report]));
   await done(replica.submit({ block, schemas: [schema], records: [block.start] }));
   expect(await monitor.getHost({ hostId })).toMatchObject({ hostId });
-  expect(await done(monitor.deleteHost({ hostId }))).toMatchObject({ partition: 0 });
+  expect(await done(services.hosts.deleteHost({ hostId }))).toMatchObject({ partition: 0 });
 });

@@ -6,9 +6,10 @@ import { silentLogger } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { packValues, schemaOf, type Selection } from '@ringwatch/metrics';
 import { PartitionState } from '@ringwatch/partition';
-import { Monitor } from '@ringwatch/query';
+import { DEFAULT_QUERY_LIMITS, LocalReader, Monitor } from '@ringwatch/query';
 import { EntryCache, Replica, type Missing } from '@ringwatch/replica';
 import { MemoryReplicaLog, MemoryTarget } from '@ringwatch/replica/fake';
+import { HostAdmin } from './query/host-admin.ts';
 import type { Partitions } from './storage/partitions.ts';
 import { SettingsHolder } from './settings.ts';
 
@@ -21,6 +22,7 @@ export class FakeServices {
   readonly replica: Replica;
   readonly ingest: { storeBatch(batch: Batch): Promise<BatchAck> };
   readonly monitor: Monitor;
+  readonly hosts: HostAdmin;
   /** The gaps that `catchUp` returns. */
   behind: readonly Missing[] = [];
 
@@ -59,7 +61,9 @@ export class FakeServices {
     const onResult = (): void => undefined;
     const { ingest } = createIngest({ partitions, settings, clock, onResult, brokers: () => 1 });
     this.ingest = { storeBatch: (batch) => ingest.storeBatch(batch, unrestrictedReporter('test')) };
-    this.monitor = new Monitor(partitions);
+    const reader = new LocalReader(partitions, clock, setImmediate);
+    this.monitor = new Monitor({ reader, partitionCount: 1, limits: DEFAULT_QUERY_LIMITS });
+    this.hosts = new HostAdmin(partitions);
   }
 
   /** Seconds of the fake wall clock. */

@@ -39,6 +39,7 @@ import { openMembership } from './cluster/membership.ts';
 import { openPartitions } from './open-partitions.ts';
 import { withProgress } from './progress-log.ts';
 import { ReadPath } from './query/read-path.ts';
+import { openRetentionHistory } from './query/retention-file.ts';
 import { Recovery } from './cluster/recovery.ts';
 import { Reporters } from './ingest/reporters.ts';
 import { SettingsHolder } from './settings.ts';
@@ -64,7 +65,7 @@ const MIGRATION_POLL_MS = 50;
  */
 export async function startBroker(service: ServiceProcess<BrokerConfig>): Promise<RunningApp> {
   const { config, logger, lifecycle, metrics, readiness } = service;
-  const { redisUrl, dataDir, restore } = config;
+  const { redisUrl, dataDir, restore, offlineAfterMs: offlineMs } = config;
   const configRedisUrl = configRedisUrlOf(config);
   const clock = systemClock;
   const legacyFolder = await lockFolder(service);
@@ -94,7 +95,6 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   status.publish(metrics, readiness);
   const { member, others, foundBy, nodeId, before, clearFormerCluster } = membership;
   const view = new ClusterView(member.id, control, partitions, others, foundBy);
-  const { offlineAfterMs: offlineMs } = config;
   publishCluster({ view, control, others, offlineMs }, metrics, readiness);
   let port = 0;
   const httpPort = (): number => port;
@@ -109,8 +109,9 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const reporters = new Reporters(clients, certificates !== undefined);
   const findConfigSync = async (): Promise<string | undefined> => directory?.findConfigSync();
   const parts = { partitions, control, view, recovery, snapshots, clients, reporters, findConfigSync };
-  const credentials = channelCredentials(certificates);
-  const readPath = new ReadPath({ process: service, ...parts, self: member.id, credentials, clock });
+  const retention = await openRetentionHistory({ dataDir, settings, clock, logger });
+  const identity = { self: member.id, credentials: channelCredentials(certificates) };
+  const readPath = new ReadPath({ process: service, ...parts, ...identity, retention, clock });
   const running = await bootstrap({
     module: BrokerModule.of({ process: service, ...parts, readPath, settings, status, clock, httpPort }),
     config,

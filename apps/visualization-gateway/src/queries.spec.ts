@@ -77,6 +77,22 @@ test('label filters accept name=value, and the name:value form of version 0.1.0'
   expect(asked[0]?.labels).toEqual({ rack: 'r7', zone: 'eu', url: 'http://a:1' });
 });
 
+test("a broker's warnings are passed on, and are absent if there are none", async () => {
+  const reply = { ...toWire([]), chunks: [], steps: [], nextAfter: '' };
+  const query = { metric: 'a', metrics: ['a'], start: 1, end: 2, step: 600, limit: 1, after: '', label: [] };
+  for (const messages of [['no series matches a'], undefined]) {
+    const respond = async () => ({ ...reply, warnings: messages && { messages } });
+    const brokers = { getMetrics: respond, getLatest: respond, aggregateHosts: respond };
+    const queries = queriesOf(brokers as unknown as QueryBrokers);
+    const responses = [
+      await queries.metrics({ ...query, host: 'a', aggregate: [] }),
+      await queries.latest({ ...query, host: [], count: 1 }),
+      await queries.aggregate({ ...query, together: 'avg' }),
+    ];
+    expect(responses.map(({ warnings }) => warnings)).toEqual([messages, messages, messages]);
+  }
+});
+
 describe('the latest reports at a past time', () => {
   const query = { host: [], metrics: ['load1'], after: '', limit: 10, at: 10.5, count: 2 };
 

@@ -19,7 +19,7 @@ import {
 } from '@ringwatch/contracts';
 import { Fault, toFault } from '@ringwatch/kernel';
 import type { LatestTable, LiveReport } from '@ringwatch/live';
-import { answeredReports, askedSeriesKey, metricName, toPlain } from '@ringwatch/metrics';
+import { answeredReports, askedSeriesKey, MetricSelection, toPlain } from '@ringwatch/metrics';
 import type { z } from 'zod';
 import type { ReportFeed } from './report-feed.ts';
 import { brokerFault } from './broker-fault.ts';
@@ -154,7 +154,7 @@ export class Queries {
     const reply = this.#checkNarrowed(
       await withPublicFault(this.#brokers.aggregateHosts(request, { signal })),
     );
-    return { steps: [...reply.steps], ...completenessOf(reply.completeness) };
+    return { steps: [...reply.steps], ...completenessOf(reply.completeness), ...warningsOf(reply) };
   }
 
   async latest(
@@ -200,9 +200,9 @@ export class Queries {
       .sort((a, b) => (a.hostId < b.hostId ? -1 : 1));
     const page = known.slice(0, query.limit);
     const nextAfter = known.length > page.length ? page.at(-1)?.hostId : undefined;
-    const asked = [...query.metrics, ...query.metrics.map(askedSeriesKey)];
+    const select = new MetricSelection(query.metrics);
     return {
-      reports: page.map((report) => lastKnownReport(report, asked)),
+      reports: page.map((report) => lastKnownReport(report, select)),
       ...(nextAfter !== undefined && { nextAfter }),
       partial: true,
       missing: [`${fault.detail}; these are the last known reports`],
@@ -272,6 +272,7 @@ function metricsResponseOf(hostId: string, reply: GetMetricsReply): z.output<typ
     ...(tier !== undefined && { tier }),
     ...(stepSamples !== undefined && { stepSamples: [...stepSamples.steps] }),
     ...completenessOf(completeness),
+    ...warningsOf(reply),
   };
 }
 
@@ -284,7 +285,12 @@ function latestResponseOf(reply: GetLatestReply, clocks: Clocks): z.output<typeo
     })),
     ...(nextAfter !== '' && { nextAfter }),
     ...completenessOf(completeness),
+    ...warningsOf(reply),
   };
+}
+
+function warningsOf({ warnings }: Pick<GetLatestReply, 'warnings'>): { readonly warnings?: string[] } {
+  return warnings === undefined ? {} : { warnings: [...warnings.messages] };
 }
 
 function completenessOf(given: Completeness | undefined): {
@@ -298,14 +304,13 @@ function completenessOf(given: Completeness | undefined): {
 
 function lastKnownReport(
   report: LiveReport,
-  names: readonly string[],
+  select: MetricSelection,
 ): z.output<typeof latestResponse>['reports'][0] {
   const { hostId, timestamp, intervalMs, labels, schema, values, clockWentBackFrom } = report;
   const metrics = Object.fromEntries(
-    schema.keys.flatMap((key, column) => {
-      const value = values[column];
-      const wanted = names.length === 0 || names.includes(key) || names.includes(metricName(key));
-      return wanted && value !== undefined && Number.isFinite(value) ? [[key, value]] : [];
+    select.of(schema).columns.flatMap((column) => {
+      const [key, value] = [schema.keys[column] as string, values[column]];
+      return value !== undefined && Number.isFinite(value) ? [[key, value]] : [];
     }),
   );
   const went = clockWentBackFrom !== undefined && { clockWentBackFrom };

@@ -11,6 +11,12 @@ const completeness = {
     .number()
     .meta({ description: 'The age of the state that the response reflects, in milliseconds' }),
 };
+const warnings = z
+  .array(z.string())
+  .optional()
+  .meta({
+    description: 'Hints, such as a requested metric that matches no series. Absent if there are none',
+  });
 const clockWentBackFrom = z
   .number()
   .optional()
@@ -57,6 +63,7 @@ export const metricsResponse = z
       description: 'The source of the steps: reports, or hours for hourly rollups',
     }),
     ...completeness,
+    warnings,
   })
   .meta({ id: 'Metrics' });
 
@@ -70,6 +77,7 @@ export const aggregateResponse = z
       }),
     ),
     ...completeness,
+    warnings,
   })
   .meta({ id: 'Aggregate', description: 'The steps that have a value, oldest first' });
 
@@ -88,6 +96,7 @@ export const latestResponse = z
     ),
     nextAfter: z.string().optional(),
     ...completeness,
+    warnings,
   })
   .meta({ id: 'Latest' });
 

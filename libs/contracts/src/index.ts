@@ -44,9 +44,12 @@ export {
   QueryRequest,
   Range,
   Reset,
+  StepSample,
+  StepSampleList,
   Steps,
   SubscribeEvent,
   SubscribeRequest,
+  Warnings,
   type MonitorServiceServer,
 } from './gen/ringwatch/v1/monitor.ts';
 export {

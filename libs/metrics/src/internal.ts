@@ -12,3 +12,6 @@ export { upgradeMetrics, upgradeReport, upgradeSeriesKey } from './legacy-keys.t
 export type { ChunkRange, StoredChunks } from './chunk/stored-chunks.ts';
 export { declaredRows } from './chunk/chunk.ts';
 export { ROWS_MAX } from './chunk/column-format.ts';
+export { SeriesSelector } from './series-selector.ts';
+export { AGGREGATIONS, type Aggregation } from './aggregations/aggregation.ts';
+export { Sum } from './sum.ts';

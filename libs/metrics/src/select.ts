@@ -1,5 +1,5 @@
-import { upgradeSeriesKey } from './legacy-keys.ts';
-import { queriedSeriesKey, metricName } from './series-key.ts';
+import { metricName } from './series-key.ts';
+import { SeriesSelector } from './series-selector.ts';
 import { schemaOf, type Schema } from './schema.ts';
 import type { Report } from './report.ts';
 
@@ -12,11 +12,12 @@ export interface SelectedColumns {
 }
 
 /**
- * Projects reports to the requested metrics. A series key selects one series, a bare metric name selects all
- * series of that metric, and an empty list selects everything. The projection is cached per schema.
+ * Projects reports to the requested metrics. A bare metric name selects all series of that metric. A series
+ * key selects that series, or if a report lacks it, the series that have at least its labels. An empty list
+ * selects everything. The projection is cached per schema.
  */
 export class MetricSelection {
-  readonly #names: ReadonlySet<string>;
+  readonly #selectors: readonly SeriesSelector[];
   readonly #bySchema = new Map<string, SelectedColumns>();
 
   /** Identifies the selection, for use as a cache key. */
@@ -24,17 +25,17 @@ export class MetricSelection {
 
   constructor(names: readonly string[]) {
     this.id = JSON.stringify(names);
-    this.#names = new Set([...names, ...names.map(queriedSeriesKey)]);
+    this.#selectors = [...new Set(names)].map((name) => new SeriesSelector(name));
   }
 
   /** Returns the projected schema and the original index of each of its columns. */
   of(schema: Schema): SelectedColumns {
-    if (this.#names.size === 0) return { schema, columns: [...schema.keys.keys()] };
+    if (this.#selectors.length === 0) return { schema, columns: [...schema.keys.keys()] };
     return this.#bySchema.get(schema.hash) ?? this.#project(schema);
   }
 
   apply(report: Report): Report {
-    if (this.#names.size === 0) return report;
+    if (this.#selectors.length === 0) return report;
     const { schema, columns } = this.of(report.schema);
     if (columns.length === report.schema.keys.length) return report;
     const values = Buffer.allocUnsafe(columns.length * 8);
@@ -43,11 +44,10 @@ export class MetricSelection {
   }
 
   #project(full: Schema): SelectedColumns {
-    const columns: number[] = [];
-    full.keys.forEach((key, column) => {
-      const names = [key, metricName(key), upgradeSeriesKey(key)];
-      if (names.some((name) => this.#names.has(name))) columns.push(column);
-    });
+    const byName = new Map(this.#selectors.map(({ name }): [string, string[]] => [name, []]));
+    for (const key of full.keys) byName.get(metricName(key))?.push(key);
+    const keys = new Set(this.#selectors.flatMap((one) => one.select(byName.get(one.name) ?? [])));
+    const columns = full.keys.flatMap((key, column) => (keys.has(key) ? column : []));
     const selected = { schema: schemaOf(columns.map((column) => full.keys[column] as string)), columns };
     if (this.#bySchema.size >= SELECTIONS_MAX) this.#bySchema.clear();
     this.#bySchema.set(full.hash, selected);

@@ -46,6 +46,7 @@ export class QueryBench {
   tamper = (chunk: Buffer): Buffer => chunk;
   /** The pages that the stores have returned. */
   pagesRead = 0;
+  retentionSeconds = RETENTION_SECONDS;
 
   constructor(kind: StoreKind = 'local') {
     this.benches = this.stores.map((store) => new ReplicaBench({ target: this.#targetOf(store, kind) }));
@@ -119,7 +120,7 @@ export class QueryBench {
     return {
       id: store.id,
       scope: kind === 'local' ? 'local' : 'shared',
-      retentionMs: () => RETENTION_SECONDS * 1_000,
+      retentionMs: () => this.retentionSeconds * 1_000,
       write: (reports) => store.write(reports),
       forget: (hostIds) => store.forget(hostIds),
       identity: () => store.identity(),
@@ -153,7 +154,7 @@ export class QueryBench {
       this.tamper(
         encodeChunk(
           reports.filter(({ schema }) => schema.hash === hash),
-          RETENTION_SECONDS,
+          this.retentionSeconds,
         ),
       ),
     );

@@ -40,6 +40,10 @@ export class QueryContext {
     this.#gaps.add(gaps);
   }
 
+  partitionOf(hostId: string): number {
+    return xxh32(hostId) % this.options.partitionCount;
+  }
+
   /** Reads the partitions of `hostIds`, or all partitions, in ascending order, and records their gaps. */
   async *read<K extends ReadKind>(
     kind: K,
@@ -50,7 +54,7 @@ export class QueryContext {
     const partitions =
       hostIds === undefined
         ? Array.from({ length: partitionCount }, (_, partition) => partition)
-        : [...new Set(hostIds.map((hostId) => xxh32(hostId) % partitionCount))].sort((a, b) => a - b);
+        : [...new Set(hostIds.map((hostId) => this.partitionOf(hostId)))].sort((a, b) => a - b);
     const context = { signal: this.signal, work: () => ticket.work };
     for await (const batch of reader.read({ kind, partitions, request }, context)) {
       this.#gaps.add(batch.gaps);

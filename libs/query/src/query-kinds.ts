@@ -1,11 +1,23 @@
 /** The kinds of query that run in the query thread. A new kind adds a line to each of the two tables. */
-import type { QueryRequest } from '@ringwatch/contracts';
+import type {
+  AggregateHostsReply,
+  AggregateHostsRequest,
+  GetLatestReply,
+  GetMetricsReply,
+  QueryRequest,
+} from '@ringwatch/contracts';
 import { runPrometheusQuery, type PrometheusResult } from './promql/prometheus-query.ts';
 import type { QueryContext } from './query-context.ts';
+import { aggregateHosts } from './typed/fleet-aggregates.ts';
+import { pastReports, type PastRequest } from './typed/past-reports.ts';
+import { steppedReports, type SteppedRequest } from './typed/stepped-reports.ts';
 
 /** Requests and results must survive a structured clone. */
 export interface Queries {
   readonly prometheus: { readonly request: QueryRequest; readonly result: PrometheusResult };
+  readonly stepped: { readonly request: SteppedRequest; readonly result: GetMetricsReply };
+  readonly aggregate: { readonly request: AggregateHostsRequest; readonly result: AggregateHostsReply };
+  readonly past: { readonly request: PastRequest; readonly result: GetLatestReply };
 }
 
 export type QueryKind = keyof Queries;
@@ -15,7 +27,7 @@ const RUNNERS: {
     request: Queries[K]['request'],
     context: QueryContext,
   ) => Promise<Queries[K]['result']>;
-} = { prometheus: runPrometheusQuery };
+} = { prometheus: runPrometheusQuery, stepped: steppedReports, aggregate: aggregateHosts, past: pastReports };
 
 export function runQuery<K extends QueryKind>(
   kind: K,

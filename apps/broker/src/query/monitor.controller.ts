@@ -10,7 +10,11 @@ import { ClusterView } from '../cluster/cluster-view.ts';
 import { ControlGroup } from '../cluster/control-group.ts';
 import { MemberGuard } from '../cluster/member-guard.ts';
 import { Reporters } from '../ingest/reporters.ts';
+import { HostAdmin } from './host-admin.ts';
+import { cancellationOf } from './server-stream.ts';
 import { serveSubscription, SubscriptionLimit, type SubscriptionSource } from './subscription-stream.ts';
+
+type UnaryCall = ServerUnaryCall<unknown, unknown>;
 
 /** Token of the {@link SubscriptionSource}. */
 export const SUBSCRIPTION_SOURCE = Symbol('SubscriptionSource');
@@ -23,6 +27,7 @@ export class MonitorController {
 
   constructor(
     private readonly monitor: Monitor,
+    private readonly hosts: HostAdmin,
     private readonly cluster: ClusterView,
     @Inject(SUBSCRIPTION_SOURCE) private readonly source: SubscriptionSource,
     private readonly lifecycle: Lifecycle,
@@ -32,28 +37,44 @@ export class MonitorController {
   ) {}
 
   @GrpcMethod('MonitorService', 'GetMetrics')
-  getMetrics(request: wire.GetMetricsRequest): Promise<wire.GetMetricsReply> {
-    return this.monitor.getMetrics(request);
+  getMetrics(
+    request: wire.GetMetricsRequest,
+    _metadata: Metadata,
+    call: UnaryCall,
+  ): Promise<wire.GetMetricsReply> {
+    return this.monitor.getMetrics(request, cancellationOf(call));
   }
 
   @GrpcMethod('MonitorService', 'AggregateHosts')
-  aggregateHosts(request: wire.AggregateHostsRequest): Promise<wire.AggregateHostsReply> {
-    return this.monitor.aggregateHosts(request);
+  aggregateHosts(
+    request: wire.AggregateHostsRequest,
+    _metadata: Metadata,
+    call: UnaryCall,
+  ): Promise<wire.AggregateHostsReply> {
+    return this.monitor.aggregateHosts(request, cancellationOf(call));
   }
 
   @GrpcMethod('MonitorService', 'ListHosts')
-  listHosts(request: wire.ListHostsRequest): Promise<wire.ListHostsReply> {
-    return this.monitor.listHosts(request);
+  listHosts(
+    request: wire.ListHostsRequest,
+    _metadata: Metadata,
+    call: UnaryCall,
+  ): Promise<wire.ListHostsReply> {
+    return this.monitor.listHosts(request, cancellationOf(call));
   }
 
   @GrpcMethod('MonitorService', 'GetHost')
-  getHost(request: wire.GetHostRequest): Promise<wire.Host> {
-    return this.monitor.getHost(request);
+  getHost(request: wire.GetHostRequest, _metadata: Metadata, call: UnaryCall): Promise<wire.Host> {
+    return this.monitor.getHost(request, cancellationOf(call));
   }
 
   @GrpcMethod('MonitorService', 'GetLatest')
-  getLatest(request: wire.GetLatestRequest): Promise<wire.GetLatestReply> {
-    return this.monitor.getLatest(request);
+  getLatest(
+    request: wire.GetLatestRequest,
+    _metadata: Metadata,
+    call: UnaryCall,
+  ): Promise<wire.GetLatestReply> {
+    return this.monitor.getLatest(request, cancellationOf(call));
   }
 
   @GrpcMethod('MonitorService', 'DeleteHost')
@@ -62,7 +83,7 @@ export class MonitorController {
     _metadata: Metadata,
     call: ServerUnaryCall<wire.DeleteHostRequest, wire.DeleteHostReply>,
   ): Promise<wire.DeleteHostReply> {
-    return this.monitor.deleteHost({ ...request, by: this.reporters.askerOf(call, request.by) });
+    return this.hosts.deleteHost({ ...request, by: this.reporters.askerOf(call, request.by) });
   }
 
   @GrpcMethod('MonitorService', 'GetCluster')

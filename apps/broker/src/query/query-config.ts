@@ -7,7 +7,7 @@ const limit = (value: number, description: string): z.ZodDefault<z.ZodNumber> =>
 
 /** The broker's flags for queries. */
 export const queryConfig = z.object({
-  queryStepsMax: limit(DEFAULTS.stepsMax, 'Maximum number of steps of a PromQL range query'),
+  queryStepsMax: limit(DEFAULTS.stepsMax, 'Maximum number of steps of a range query'),
   querySeriesMax: limit(DEFAULTS.seriesMax, 'Maximum number of series that a query selects'),
   querySamplesMax: limit(DEFAULTS.samplesMax, 'Maximum number of samples that a query reads'),
   queryMemoryBytesMax: limit(

@@ -2,6 +2,7 @@ import { Module, type DynamicModule } from '@nestjs/common';
 import { Monitor } from '@ringwatch/query';
 import type { RouteRights } from '@ringwatch/service/nest';
 import type { Partitions } from '../storage/partitions.ts';
+import { HostAdmin } from './host-admin.ts';
 import { HostsController } from './hosts.controller.ts';
 import { MonitorController, SUBSCRIPTION_SOURCE } from './monitor.controller.ts';
 import { QueryController } from './query.controller.ts';
@@ -37,7 +38,8 @@ export class QueryModule {
       providers: [
         { provide: SUBSCRIPTION_SOURCE, useValue: { partitions, httpPort } },
         { provide: ReadPath, useValue: readPath },
-        { provide: Monitor, useValue: new Monitor(partitions) },
+        { provide: Monitor, useValue: readPath.monitor },
+        { provide: HostAdmin, useValue: new HostAdmin(partitions) },
       ],
     };
   }

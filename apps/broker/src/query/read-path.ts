@@ -1,7 +1,15 @@
 /** Wires the broker's read path: the read port and the query thread. */
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import type { Clock } from '@ringwatch/kernel';
-import { LocalReader, QueryThread, RemoteReader, workerAt, type PartitionReader } from '@ringwatch/query';
+import {
+  LocalReader,
+  Monitor,
+  QueryThread,
+  RemoteReader,
+  workerAt,
+  type PartitionReader,
+  type RetentionHistory,
+} from '@ringwatch/query';
 import type { ServiceProcess } from '@ringwatch/service';
 import type { ControlGroup } from '../cluster/control-group.ts';
 import type { Partitions } from '../storage/partitions.ts';
@@ -15,6 +23,7 @@ export interface ReadPathOptions {
   readonly process: Pick<ServiceProcess<QueryConfig>, 'config' | 'logger' | 'lifecycle' | 'metrics'>;
   readonly partitions: Partitions;
   readonly control: ControlGroup;
+  readonly retention: RetentionHistory;
   /** This broker's member id. */
   readonly self: string;
   readonly credentials: ChannelCredentials;
@@ -27,10 +36,11 @@ export class ReadPath {
   /** The reader of this broker's queries. */
   readonly reader: PartitionReader;
   readonly thread: QueryThread;
+  readonly monitor: Monitor;
   readonly partitionCount: number;
   readonly clock: Clock;
 
-  constructor({ process, partitions, control, self, credentials, clock }: ReadPathOptions) {
+  constructor({ process, partitions, control, retention, self, credentials, clock }: ReadPathOptions) {
     const { config, logger, lifecycle, metrics } = process;
     const peers = new PeerReads(() => {
       const members = [...control.state.members.values()];
@@ -38,12 +48,13 @@ export class ReadPath {
     }, credentials);
     this.clock = clock;
     this.partitionCount = partitions.count;
-    this.local = new LocalReader(partitions, clock, setImmediate);
+    this.local = new LocalReader(partitions, clock, setImmediate, retention);
     this.reader =
       config.querySource === 'peer' ? new RemoteReader((...call) => peers.call(...call)) : this.local;
     const { reader, partitionCount } = this;
     const [limits, spawn] = [queryLimitsOf(config), workerAt(QUERY_WORKER)];
     this.thread = new QueryThread({ reader, partitionCount, limits, spawn, clock, logger });
+    this.monitor = new Monitor({ reader, partitionCount, limits, thread: this.thread });
     metrics.gauge(
       'ringwatch_queries_active',
       'Queries that run or wait in the query thread',

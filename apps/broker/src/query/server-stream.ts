@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import type { ServerWritableStream } from '@grpc/grpc-js';
+import type { ServerUnaryCall, ServerWritableStream } from '@grpc/grpc-js';
 import { Observable } from 'rxjs';
 
 /**
@@ -11,10 +11,7 @@ export function serverStream<T>(
   messages: (signal: AbortSignal) => AsyncIterable<T>,
 ): Observable<never> {
   return new Observable((subscriber) => {
-    const controller = new AbortController();
-    const { signal } = controller;
-    if (call.cancelled) controller.abort();
-    call.once('cancelled', () => controller.abort());
+    const signal = cancellationOf(call);
     const write = async (): Promise<void> => {
       for await (const message of messages(signal))
         if (!call.write(message)) await once(call, 'drain', { signal });
@@ -24,4 +21,14 @@ export function serverStream<T>(
       (error: unknown) => (signal.aborted ? subscriber.complete() : subscriber.error(error)),
     );
   });
+}
+
+/** A signal that aborts when the caller of an rpc leaves, or when its deadline passes. */
+export function cancellationOf(
+  call: Pick<ServerUnaryCall<unknown, unknown>, 'cancelled'> & NodeJS.EventEmitter,
+): AbortSignal {
+  const controller = new AbortController();
+  if (call.cancelled) controller.abort();
+  call.once('cancelled', () => controller.abort());
+  return controller.signal;
 }

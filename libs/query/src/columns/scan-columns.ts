@@ -14,6 +14,10 @@ export interface ColumnScan<T> extends ScanRequest {
   readonly content: 'samples' | 'reports';
   /** Returns the function that accepts a series key of the host, with a tag for it, or returns undefined. */
   readonly selectorOf: (host: ScannedHost) => (key: string) => T | undefined;
+  /** Narrows the keys of a schema, for a selection that depends on which other keys the schema has. */
+  readonly keysOf?: (schema: ScannedSchema) => readonly string[];
+  /** False if the caller counts series itself, because it scans the same series several times. */
+  readonly countsSeries?: boolean;
 }
 
 export interface HostColumns<T> {
@@ -32,15 +36,16 @@ export interface HostColumns<T> {
  */
 export async function* scanColumns<T>(
   context: QueryContext,
-  { selectorOf, ...request }: ColumnScan<T>,
+  scan: ColumnScan<T>,
 ): AsyncGenerator<HostColumns<T>> {
+  const { selectorOf, keysOf: _keysOf, ...request } = scan;
   const schemas = new Map<string, ScannedSchema>();
   let decoder: HostDecoder<T> | undefined;
   for await (const batch of context.read('scan', request, request.hostIds)) {
     for (const schema of batch.schemas) schemas.set(schema.hash, schema);
     const cursor = { byte: 0, cell: 0 };
     for (const host of batch.hosts) {
-      decoder ??= new HostDecoder(context, request, schemas, host, selectorOf(host));
+      decoder ??= new HostDecoder(context, scan, schemas, host, selectorOf(host));
       const samples = decoder.add(batch, host, cursor);
       await context.checkpoint(samples + HOST_WORK + host.chunkBytes.length * CHUNK_WORK);
       if (!host.isLast) continue;
@@ -58,7 +63,7 @@ class HostDecoder<T> {
 
   constructor(
     private readonly context: QueryContext,
-    private readonly request: ScanRequest,
+    private readonly request: ColumnScan<T>,
     private readonly schemas: ReadonlyMap<string, ScannedSchema>,
     private readonly host: ScannedHost,
     private readonly select: (key: string) => T | undefined,
@@ -121,16 +126,19 @@ class HostDecoder<T> {
     }
   }
 
-  #mapOf({ hash, keys, columns }: ScannedSchema): ColumnMap {
+  #mapOf(schema: ScannedSchema): ColumnMap {
+    const { hash, keys, columns } = schema;
     const known = this.#maps.get(hash);
     if (known !== undefined) return known;
     const map = { sources: [] as number[], positions: [] as number[], targets: [] as Column[] };
     const mapped = new Set<Column>();
+    const narrowed = this.request.keysOf && new Set(this.request.keysOf(schema));
     for (const [position, key] of keys.entries()) {
+      if (narrowed?.has(key) === false) continue;
       if (!this.#series.has(key)) {
         const tag = this.select(key);
         this.#series.set(key, tag === undefined ? undefined : { tag, column: new Column() });
-        if (tag !== undefined) this.context.countSeries(1);
+        if (tag !== undefined && this.request.countsSeries !== false) this.context.countSeries(1);
       }
       const column = this.#series.get(key)?.column;
       // Two keys of release 529322a may have become one key.

@@ -1,9 +1,16 @@
 /** The read port over the replicas of this process. Reads run on the main thread, in short time slices. */
 import type { Clock } from '@ringwatch/kernel';
+import type { HostRecord } from '@ringwatch/partition';
 import type { Missing, Replica } from '@ringwatch/replica';
 import { Pacer } from '../pacer.ts';
+import { expiryOf, type Expiry } from '../retention/expiry.ts';
+import { RetentionHistory } from '../retention/retention-history.ts';
+import { readCohorts, readHosts } from './host-reads.ts';
 import { scanLocally } from './local-scan.ts';
 import type { PartitionReader, Read, ReadContext, ReadKind, Reads } from './partition-reader.ts';
+import { readReports } from './report-reads.ts';
+import { readRollups } from './rollup-reads.ts';
+import { readSummaries } from './summary-reads.ts';
 
 /** The partitions that a broker hosts. */
 export interface HostedPartitions {
@@ -18,6 +25,10 @@ export interface HostedPartitions {
 
 /** The arguments of each kind of local read. */
 export interface LocalRead {
+  readonly partitions: readonly number[];
+  /** @throws {Fault} if the partition has stopped. */
+  readonly replicaAt: (partition: number) => Replica;
+  readonly expiryOf: (replica: Replica, host: HostRecord, nowMs: number) => Expiry;
   /** The requested partitions, caught up, without the partitions that have stopped. */
   readonly replicas: readonly Replica[];
   /** The gaps found while catching up. The read must pass them on. */
@@ -34,7 +45,14 @@ type LocalReads = {
   ) => AsyncIterable<Reads[K]['batch']>;
 };
 
-const READS: LocalReads = { scan: scanLocally };
+const READS: LocalReads = {
+  scan: scanLocally,
+  hosts: readHosts,
+  cohorts: readCohorts,
+  reports: readReports,
+  summaries: readSummaries,
+  rollups: readRollups,
+};
 
 /** An acknowledgement needs several event-loop ticks, and each tick may contain one slice. */
 const SLICE_MS = 1;
@@ -51,6 +69,7 @@ export class LocalReader implements PartitionReader {
     private readonly partitions: HostedPartitions,
     private readonly clock: Clock,
     defer: (run: () => void) => void,
+    private readonly retention = new RetentionHistory(),
   ) {
     this.#pacer = new Pacer({ clock, defer, sliceMs: SLICE_MS });
   }
@@ -75,7 +94,18 @@ export class LocalReader implements PartitionReader {
         await Promise.all(partitions.map((partition) => this.partitions.catchUp(partition)))
       ).flat();
       const replicas = partitions.flatMap((partition) => this.#replicaOf(partition));
-      yield* READS[kind](request, { replicas, gaps, pause, clock: this.clock });
+      yield* READS[kind](request, {
+        partitions,
+        replicas,
+        gaps,
+        pause,
+        clock: this.clock,
+        replicaAt: (partition) => this.partitions.replica(partition),
+        expiryOf: (replica, { hostId, firstSeenMs }, nowMs) => {
+          const [retentionMs, past] = [replica.retentionMsOf(hostId), this.retention.pastOf(hostId)];
+          return expiryOf({ firstSeenMs, retentionMs, past }, nowMs);
+        },
+      });
     } finally {
       isClosed = true;
     }

@@ -1,8 +1,9 @@
 /** The scan of partitions that this broker hosts. It runs on the main thread and only copies bytes. */
 import { HostScope } from '@ringwatch/access';
 import { labelsOf, type HostRecord } from '@ringwatch/partition';
-import type { Missing, Replica } from '@ringwatch/replica';
+import { MissingParts, type Missing, type Replica } from '@ringwatch/replica';
 import type { Scan, ScanPart } from '@ringwatch/replica/internal';
+import { expiredGaps } from '../retention/expiry.ts';
 import { targetLabels } from './host-labels.ts';
 import type { LocalRead } from './local-reader.ts';
 import type { ScanBatch, ScanRequest } from './scan-batch.ts';
@@ -12,7 +13,6 @@ import { SeriesFilter } from './series-filter.ts';
 /** Partitions that are started ahead of their turn, to hide the latency of a shared store. */
 const PARTITIONS_AHEAD = 3;
 const HOSTS_PER_STEP = 64;
-const DAY_MS = 86_400_000;
 
 export async function* scanLocally(request: ScanRequest, read: LocalRead): AsyncGenerator<ScanBatch> {
   const { replicas, pause, clock } = read;
@@ -22,7 +22,8 @@ export async function* scanLocally(request: ScanRequest, read: LocalRead): Async
   const partsOf = async function* (replica: Replica): AsyncGenerator<ScanPart> {
     const hosts = await selectHosts(replica, request, filter, pause);
     if (request.content === 'latest') return yield* latestParts(hosts, request);
-    if (request.content !== 'schemas') batcher.addGaps(expiredRange(replica, hosts, request.start));
+    if (request.content !== 'schemas' && request.ignoresExpiry !== true)
+      batcher.addGaps(await expiredRanges(replica, hosts, request, read));
     const columnsOf: Scan['columnsOf'] =
       request.content === 'schemas' ? () => [] : (schema) => filter.columnsOf(schema);
     const { start, end, steps } = request;
@@ -78,16 +79,20 @@ function* latestParts(hosts: readonly HostRecord[], { start, end }: ScanRequest)
   }
 }
 
-/** A range that starts before the shortest retention of the hosts is incomplete. */
-function expiredRange(replica: Replica, hosts: readonly HostRecord[], start: number): Missing[] {
-  const retentionMs = hosts.reduce(
-    (least, { hostId }) => Math.min(least, replica.retentionMsOf(hostId)),
-    Infinity,
-  );
-  const to = (replica.nowMs - retentionMs) / 1_000;
-  if (start >= to) return [];
-  const days = Number((retentionMs / DAY_MS).toFixed(2));
-  return [{ what: 'history', to, why: `reports are kept for ${days} ${days === 1 ? 'day' : 'days'}` }];
+/** The parts of the scanned range in which reports of any of the hosts may have expired. */
+async function expiredRanges(
+  replica: Replica,
+  hosts: readonly HostRecord[],
+  range: ScanRequest,
+  { expiryOf, pause }: LocalRead,
+): Promise<readonly Missing[]> {
+  const { nowMs } = replica;
+  const gaps = new MissingParts();
+  for (const [i, host] of hosts.entries()) {
+    if (i % HOSTS_PER_STEP === 0) await pause();
+    gaps.add(expiredGaps(expiryOf(replica, host, nowMs), range));
+  }
+  return gaps.all;
 }
 
 /** Returns whether any step needs data of the window [from, to). */

@@ -8,7 +8,10 @@
  * 4. Reads are pulled: a reader works only while its consumer waits, and stops when the signal aborts.
  */
 import type { Missing } from '@ringwatch/replica';
+import type { CohortsBatch, CohortsRequest, HostsBatch, HostsRequest } from './host-reads.ts';
+import type { ReportsBatch, ReportsRequest } from './report-reads.ts';
 import type { ScanBatch, ScanRequest } from './scan-batch.ts';
+import type { SummaryBatch, SummaryRequest } from './summary-batch.ts';
 
 /** The fields of every batch. */
 export interface BatchCompleteness {
@@ -20,13 +23,18 @@ export interface BatchCompleteness {
 /** The kinds of read. A new kind adds a line here and a function to `LocalReader`. */
 export interface Reads {
   readonly scan: { readonly request: ScanRequest; readonly batch: ScanBatch };
+  readonly hosts: { readonly request: HostsRequest; readonly batch: HostsBatch };
+  readonly cohorts: { readonly request: CohortsRequest; readonly batch: CohortsBatch };
+  readonly reports: { readonly request: ReportsRequest; readonly batch: ReportsBatch };
+  readonly summaries: { readonly request: SummaryRequest; readonly batch: SummaryBatch };
+  readonly rollups: { readonly request: SummaryRequest; readonly batch: SummaryBatch };
 }
 
 export type ReadKind = keyof Reads;
 
 export interface Read<K extends ReadKind = ReadKind> {
   readonly kind: K;
-  /** Batches come in this order of partitions. */
+  /** A scan returns its hosts in this order of partitions. */
   readonly partitions: readonly number[];
   readonly request: Reads[K]['request'];
 }

@@ -26,6 +26,8 @@ export interface ScanRequest {
    * - `latest`: only the schema of each host's latest report, if that is in the range. No store is read.
    */
   readonly content: 'samples' | 'reports' | 'schemas' | 'latest';
+  /** True if an expired range is not a gap, because the caller may have other sources for it. */
+  readonly ignoresExpiry?: boolean;
 }
 
 /** The selected columns of a schema. A stream contains each schema once, before or with its first use. */

@@ -1,102 +1,74 @@
 /**
- * The newest reports of many hosts as they were at a moment of the past.
+ * The newest reports of many hosts as of a time in the past.
  *
- * 1. Of a host some intervals before the moment are read first, and more only when it was silent then.
- * 2. A few hosts are read at a time, and other requests are answered between them.
- * 3. A host without a report is left out. Where its reports of then are not kept any more, that is told.
+ * 1. A few intervals before that time are read first. More is read only for hosts that were silent then.
+ * 2. A host without a report is omitted. If its reports of that time may have expired, that is a gap.
  */
-import { setImmediate as turn } from 'node:timers/promises';
-import { justAfter, type MetricSelection, type Report } from '@ringwatch/metrics';
-import { MissingParts, type Missing, type RangeAnswer, type RecentQuery } from '@ringwatch/replica';
+import type { GetLatestReply, GetLatestRequest, Host } from '@ringwatch/contracts';
+import { justAfter, type Report } from '@ringwatch/metrics';
+import { unpackReports } from '../port/packed-reports.ts';
+import type { QueryContext } from '../query-context.ts';
+import { expiredGaps, type Expiry, type TimeRange } from '../retention/expiry.ts';
+import { hostsRequestOf, latestReply, readHostPage } from './host-listings.ts';
+import { checkTime } from './query-checks.ts';
 
-/** Reports of a host that an answer may have: an increase needs two. */
-export const COUNT_MAX = 2;
-/** The newest report is older than the moment by so much at most, or by so many intervals of its host. */
+/** The reports per host in a reply. An increase needs two. */
+const COUNT_MAX = 2;
+/** The newest report may be older than the queried time by the longer of these two. */
 const LOOK_BACK_SECONDS = 600;
 const LOOK_BACK_INTERVALS = 3;
-/** Intervals that are read first, besides those of the reports asked for: one of them may be late. */
+/** The first read covers this many intervals more than the requested reports, because of jitter. */
 const SPARE_INTERVALS = 2;
-const HOSTS_AT_ONCE = 32;
-const PAGE = 5_000;
-const DAY_MS = 86_400_000;
 
-export interface PastHost {
-  readonly hostId: string;
-  readonly intervalMs: number;
-  readonly query: Pick<RecentQuery, 'range'>;
-  /** How long its reports are kept, and the time by which that counts. */
-  readonly retentionMs: number;
-  readonly nowMs: number;
-}
-
-export interface PastMoment {
-  /** Unix seconds. */
+export interface PastRequest extends GetLatestRequest {
   readonly at: number;
-  /** Reports of each host, at most {@link COUNT_MAX}. */
-  readonly count: number;
-  readonly select: MetricSelection;
 }
 
-/** Hosts in their order; of one host the newest report first. */
-export async function pastReports(
-  hosts: readonly PastHost[],
-  moment: PastMoment,
-): Promise<Omit<RangeAnswer, 'nextStart'>> {
-  const reader = new PastReader(moment);
-  const found: (readonly Report[])[] = [];
-  const left = hosts.entries();
-  const readSome = async (): Promise<void> => {
-    for (const [place, host] of left) {
-      found[place] = await reader.newestOf(host);
-      await turn();
+interface Search {
+  readonly hostId: string;
+  /** The first read starts at `near`. A report before `oldest` cannot be the newest report. */
+  readonly near: number;
+  readonly oldest: number;
+  /** Newest first. */
+  readonly reports: Report[];
+  expiry?: Expiry | undefined;
+}
+
+/** @throws {Fault} `invalid_argument` for an invalid time. */
+export async function pastReports(request: PastRequest, context: QueryContext): Promise<GetLatestReply> {
+  const { at, metrics } = request;
+  checkTime(at);
+  const count = Math.min(request.count || 1, COUNT_MAX);
+  const { hosts, nextAfter } = await readHostPage(context, hostsRequestOf(request));
+  const searches = hosts.map((host) => searchOf(host, at, count));
+  const read = async (some: readonly Search[], rangeOf: (search: Search) => TimeRange): Promise<void> => {
+    const byHost = new Map(some.map((search) => [search.hostId, search]));
+    const ranges = some.map((search) => {
+      return { ...rangeOf(search), hostId: search.hostId, partition: context.partitionOf(search.hostId) };
+    });
+    const last = { ranges, metrics, pick: 'last', limit: count } as const;
+    for await (const { results } of context.read('reports', last, [...byHost.keys()])) {
+      for (const { hostId, reports, expiry } of results) {
+        const search = byHost.get(hostId) as Search;
+        search.reports.push(...unpackReports(reports).toReversed());
+        search.expiry = expiry;
+      }
     }
   };
-  await Promise.all(Array.from({ length: HOSTS_AT_ONCE }, readSome));
-  return { reports: found.flat(), missing: reader.lacks.all, stalenessMs: reader.stalenessMs };
+  await read(searches, ({ near }) => ({ start: near, end: justAfter(at) }));
+  const silent = searches.filter(({ reports, near, oldest }) => reports.length < count && oldest < near);
+  if (silent.length > 0) await read(silent, ({ near, oldest }) => ({ start: oldest, end: near }));
+  const found = searches.flatMap(({ reports, oldest, expiry }) => {
+    if (reports[0] !== undefined && reports[0].timestamp >= oldest) return reports.slice(0, count);
+    if (expiry !== undefined) context.addGaps(expiredGaps(expiry, { start: oldest, end: justAfter(at) }));
+    return [];
+  });
+  return latestReply(context, request, found, nextAfter);
 }
 
-/** Reads host after host, and gathers what all answers lack. */
-class PastReader {
-  readonly lacks = new MissingParts();
-  stalenessMs = 0;
-
-  constructor(private readonly moment: PastMoment) {}
-
-  /** The newest first. */
-  async newestOf(host: PastHost): Promise<readonly Report[]> {
-    const { at, count, select } = this.moment;
-    const intervalSeconds = host.intervalMs / 1_000;
-    const oldest = at - Math.max(LOOK_BACK_SECONDS, LOOK_BACK_INTERVALS * intervalSeconds);
-    const near = at - (count + SPARE_INTERVALS) * intervalSeconds;
-    let reports = await this.#lastOf(host, near, justAfter(at));
-    if (reports.length < count && oldest < near)
-      reports = [...(await this.#lastOf(host, oldest, near)), ...reports].slice(-count);
-    if ((reports.at(-1)?.timestamp ?? -Infinity) < oldest) {
-      this.lacks.add(expired(host, at));
-      return [];
-    }
-    return reports.map((report) => select.apply(report)).toReversed();
-  }
-
-  /** The last reports with start <= timestamp < end, as many as are asked for, oldest first. */
-  async #lastOf({ hostId, query }: PastHost, start: number, end: number): Promise<readonly Report[]> {
-    const { count, select } = this.moment;
-    let last: readonly Report[] = [];
-    for (let from: number | undefined = Math.max(0, start); from !== undefined;) {
-      const page: RangeAnswer = await query.range(hostId, from, end, PAGE, select);
-      last = [...last, ...page.reports.slice(-count)].slice(-count);
-      this.lacks.add(page.missing);
-      this.stalenessMs = Math.max(this.stalenessMs, page.stalenessMs);
-      from = page.nextStart;
-    }
-    return last;
-  }
-}
-
-/** What is not kept any more of the time `at`. */
-function expired({ retentionMs, nowMs }: PastHost, at: number): readonly Missing[] {
-  const to = (nowMs - retentionMs) / 1_000;
-  if (at >= to) return [];
-  const days = Number((retentionMs / DAY_MS).toFixed(2));
-  return [{ what: 'history', to, why: `reports are kept for ${days} ${days === 1 ? 'day' : 'days'}` }];
+function searchOf({ hostId, intervalMs }: Host, at: number, count: number): Search {
+  const interval = intervalMs / 1_000;
+  const near = Math.max(0, at - (count + SPARE_INTERVALS) * interval);
+  const oldest = Math.max(0, at - Math.max(LOOK_BACK_SECONDS, LOOK_BACK_INTERVALS * interval));
+  return { hostId, near, oldest, reports: [] };
 }

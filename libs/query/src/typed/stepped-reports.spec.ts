@@ -1,88 +1,94 @@
-import { MetricSelection, toPlain, type Report } from '@ringwatch/metrics';
-import type { Missing } from '@ringwatch/replica';
-import { loadReport } from '@ringwatch/replica/fake';
 import { expect, test } from 'vitest';
-import { steppedReports, type SteppedRange, type SteppedSource } from './stepped-reports.ts';
+import { reportOf } from '../query-bench.suite.ts';
+import { DAY, HOUR, minutely, TypedBench } from './typed-bench.suite.ts';
 
-const LACK: Missing = { what: 'history', why: 'the store is slow' };
-const ASKED: SteppedRange = {
-  hostId: 'a',
-  start: 0,
-  end: 600,
-  steps: { seconds: 60, aggregations: [] },
-  select: new MetricSelection([]),
-  limit: 100,
-};
-/** One each second, with its number as load. */
-const reports = Array.from({ length: 600 }, (_, i) => loadReport('a', i, i));
-
-/** Answers in pages of 70, each of which lacks something. */
-const query: SteppedSource['query'] = {
-  range: async (_hostId, start, end) => {
-    const found = reports.filter(({ timestamp }) => timestamp >= start && timestamp < end);
-    const missing = [{ ...LACK, from: start, to: start + 70 }];
-    return { reports: found.slice(0, 70), nextStart: found[70]?.timestamp, missing, stalenessMs: start };
-  },
-};
-
-/** No hour is known. */
-const hours: SteppedSource['hours'] = {
-  spans: async (_hostId, start, end) => [{ start, end, hours: undefined }],
-};
-const source = { query, hours };
-
-function loads(steps: readonly Report[]): unknown[] {
-  return steps.map((step) => [step.timestamp, toPlain(step).metrics['load1']]);
+/** Three hours of a gauge and a counter that equal their minute. */
+async function history() {
+  const bench = new TypedBench();
+  const origin = bench.hourAgo(4);
+  await bench.store(minutely('a', origin, 180, (n) => ({ load: n, n_total: n })));
+  return { bench, origin };
 }
 
-test('a step is whole, however many pages its reports came in', async () => {
-  const answer = await steppedReports(source, { ...ASKED, start: 30, end: 200 });
-  expect(loads(answer.reports)).toEqual([
-    [0, 44.5],
-    [60, 89.5],
-    [120, 149.5],
-    [180, 189.5],
+test('a step is whole, however many scans its reports need', async () => {
+  const { bench, origin } = await history();
+  const whole = await bench.stepped(origin, 300, 2_000, { seconds: 600 });
+  expect(whole.values.flat()).toEqual([0, 7, 10, 14.5, 20, 24.5, 30, 31.5]);
+  bench.monitor = bench.monitorOver(bench.local, { memoryBytesMax: 500 });
+  expect((await bench.stepped(origin, 300, 2_000, { seconds: 600 })).plain).toEqual(whole.plain);
+});
+
+test('a page names the start of the next page, and an increase continues across pages', async () => {
+  const { bench, origin } = await history();
+  const query = { seconds: 600, function: 'increase' };
+  const first = await bench.stepped(origin, 0, HOUR, { ...query, limit: 2 });
+  expect(first.nextStart).toBe(origin + 1_200);
+  const rest = await bench.stepped(origin, 1_200, HOUR, query);
+  expect([...first.plain, ...rest.plain]).toEqual((await bench.stepped(origin, 0, HOUR, query)).plain);
+  expect(rest.nextStart).toBeUndefined();
+});
+
+test('whole hours come from rollups, unless the aggregation needs the samples', async () => {
+  const { bench, origin } = await history();
+  const hours = await bench.stepped(origin, 1_800, 9_000, { seconds: HOUR });
+  expect([hours.tier, hours.values.flat()]).toEqual(['hours', [0, 44.5, 60, 89.5, 120, 134.5]]);
+  expect(hours.stepSamples?.steps).toEqual([
+    { reports: 30, lastTimestamp: origin + 3_540 },
+    { reports: 60 },
+    { reports: 30, lastTimestamp: origin + 8_940 },
   ]);
-  expect(answer).toMatchObject({ missing: [{ ...LACK, from: 30, to: 240 }], stalenessMs: 170 });
+  const least = await bench.stepped(origin, 0, 2 * HOUR, { seconds: HOUR, function: 'min' });
+  expect([least.tier, least.values.flat()]).toEqual(['reports', [0, 0, 60, 60]]);
 });
 
-test('an increase counts on over the pages of an answer', async () => {
-  const steps = { seconds: 60, aggregations: [{ metric: '', function: 'increase' }] };
-  const first = await steppedReports(source, { ...ASKED, steps, limit: 2 });
-  const rest = await steppedReports(source, { ...ASKED, steps, start: first.nextStart as number });
-  const whole = await steppedReports(source, { ...ASKED, steps });
-  expect([...first.reports, ...rest.reports]).toEqual(whole.reports);
+test('the most specific entry chooses the aggregation of a series', async () => {
+  const bench = new TypedBench(false);
+  const origin = bench.hourAgo(1);
+  const keys = ['a{x="1",y="1"}', 'a{x="1",y="2"}', 'a{x="2"}', 'b'];
+  await bench.submit(
+    ...minutely('a', origin, 3, (n) => Object.fromEntries(keys.map((key) => [key, [1, 9, 2][n] as number]))),
+  );
+  const entries = { '': 'min', a: 'max', 'a{x="1"}': 'last', 'a{x="1",y="2"}': 'avg' };
+  const aggregations = Object.entries(entries).map(([metric, name]) => ({ metric, function: name }));
+  const { plain } = await bench.stepped(origin, 0, 600, {
+    seconds: 600,
+    steps: { seconds: 600, aggregations },
+  });
+  expect(keys.map((key) => plain[0]?.metrics[key])).toEqual([2, 4, 9, 1]);
 });
 
-test('each metric comes to what was asked for, by its name or for all', async () => {
-  const aggregations = [
-    { metric: '', function: 'min' },
-    { metric: 'load1', function: 'max' },
-  ];
-  const steps = { seconds: 300, aggregations };
-  const { reports: found } = await steppedReports(source, { ...ASKED, steps });
-  expect(loads(found)).toEqual([
-    [0, 299],
-    [300, 599],
-  ]);
+test('a metric that matches nothing gets a warning, and the steps of the reports remain', async () => {
+  const { bench, origin } = await history();
+  const { plain, warnings } = await bench.stepped(origin, 0, 1_200, { seconds: 600, metrics: ['lod'] });
+  expect(plain.map(({ metrics }) => Object.keys(metrics))).toEqual([[], []]);
+  expect(warnings?.messages).toEqual([expect.stringContaining('no series matches lod')]);
 });
 
-test('beyond the limit an answer says where to go on', async () => {
-  const { reports: found, nextStart } = await steppedReports(source, { ...ASKED, limit: 3 });
-  expect([found.length, nextStart]).toEqual([3, 180]);
+test('a range of years jumps over the time without reports', async () => {
+  const bench = new TypedBench(false);
+  const reports = [2 * DAY, 0].map((age) => ({
+    ...reportOf('a', bench.now - age, { load: 1 }),
+    intervalMs: 1,
+  }));
+  await bench.store(reports);
+  bench.pagesRead = 0;
+  const { plain } = await bench.stepped(bench.now, -3_000 * DAY, 3_000 * DAY, { seconds: DAY + 1 });
+  expect(plain).toHaveLength(2);
+  expect(bench.pagesRead).toBeLessThan(10);
 });
 
 test.each([
-  ['step_invalid', { seconds: 0.5, aggregations: [] }],
-  ['step_invalid', { seconds: Number.NaN, aggregations: [] }],
-  ['aggregation_unknown', { seconds: 60, aggregations: [{ metric: '', function: 'p99' }] }],
-])('%s', async (reason, steps) => {
-  await expect(steppedReports(source, { ...ASKED, steps })).rejects.toMatchObject({ reason });
+  ['step_invalid', { seconds: 0.5 }],
+  ['step_invalid', { seconds: Number.NaN }],
+  ['aggregation_unknown', { seconds: 600, function: 'p99' }],
+  ['host_not_found', { seconds: 600 }],
+  ['host_id_invalid', { seconds: 600, hostId: '' }],
+])('a request fails with %s', async (reason, request) => {
+  await expect(new TypedBench(false).stepped(0, 0, HOUR, request)).rejects.toMatchObject({ reason });
 });
 
-test('more steps than a chart can show are refused, with a step that will do', async () => {
-  const asked = { ...ASKED, end: 15 * 86_400, steps: { seconds: 10, aggregations: [] } };
-  await expect(steppedReports(source, asked)).rejects.toMatchObject({
+test('the error for too many steps names a step that is long enough', async () => {
+  await expect(new TypedBench(false).stepped(0, 0, 15 * DAY, { seconds: 10 })).rejects.toMatchObject({
     reason: 'too_many_steps',
     detail: expect.stringContaining('118 s'),
   });

@@ -1,130 +1,188 @@
-/** Reports of a range, aggregated in steps: what a chart of days needs. */
-import type { Aggregation, Steps } from '@ringwatch/contracts';
-import { Fault } from '@ringwatch/kernel';
+/** The history of one host, downsampled to one report per step that has any report. */
+import type {
+  Aggregation,
+  GetMetricsReply,
+  GetMetricsRequest,
+  Range,
+  StepSample,
+  Steps,
+} from '@ringwatch/contracts';
 import {
   isAggregation,
+  isCounter,
   metricName,
-  ReportAggregator,
+  packValues,
+  PAGE_BYTES_MAX,
+  schemaOf,
   type AggregationName,
-  type MetricSelection,
   type Report,
-  type StepSamples,
-  type SummarisedHour,
 } from '@ringwatch/metrics';
-import { MissingParts, type HourQuery, type RangeAnswer, type RecentQuery } from '@ringwatch/replica';
+import { SeriesSelector } from '@ringwatch/metrics/internal';
+import type { Cohort } from '../port/host-reads.ts';
+import { HOUR_SECONDS } from '../port/rollup-reads.ts';
+import type { HoursPiece } from '../port/summary-batch.ts';
+import type { QueryContext } from '../query-context.ts';
+import {
+  checkMetrics,
+  checkQueriedHost,
+  checkRange,
+  checkStepCount,
+  hostNotFound,
+  invalid,
+  pageSize,
+} from './query-checks.ts';
+import { metricsReply } from './replies.ts';
+import { reduceSteps } from './step-engine.ts';
 
-/** As many as Prometheus gives. */
-export const STEPS_MAX = 11_000;
-/** Reports that are aggregated at a time: other requests are answered between them. */
-const PAGE = 5_000;
-const HOUR_SECONDS = 3_600;
-/** The first step counts on from a report that came so long before at most, unless steps are longer. */
-const LOOK_BACK_SECONDS = 600;
+/** A report's interval is a 32-bit field. */
+const INTERVAL_MS_MAX = 2 ** 32 - 1;
+/** The estimated memory of one value in a {@link StepTable}. */
+const VALUE_BYTES = 40;
 
-export interface SteppedRange {
-  readonly hostId: string;
-  /** Unix seconds. */
-  readonly start: number;
-  readonly end: number;
+export interface SteppedRequest extends GetMetricsRequest {
+  readonly range: Range;
   readonly steps: Steps;
-  readonly select: MetricSelection;
-  /** Steps at most; the answer says where to go on. */
-  readonly limit: number;
-}
-
-/** A replica's reports, and what it knows of whole hours. */
-export interface SteppedSource {
-  readonly query: Pick<RecentQuery, 'range'>;
-  readonly hours: Pick<HourQuery, 'spans'>;
-}
-
-/** What an answer was computed from. */
-export type Tier = 'reports' | 'hours';
-
-export interface SteppedAnswer extends RangeAnswer {
-  /** `hours` when summaries of whole hours were used, where there are any. */
-  readonly tier: Tier;
-  /** One entry per step. */
-  readonly samples: readonly StepSamples[];
 }
 
 /**
- * One report for each step that has any.
- * @throws {Fault} `invalid_argument`: `step_invalid`, `too_many_steps`, `aggregation_unknown`.
+ * @throws {Fault} `invalid_argument` with the reason `step_invalid`, `too_many_steps` or
+ *   `aggregation_unknown`; `not_found` for an unknown host.
  */
 export async function steppedReports(
-  { query, hours }: SteppedSource,
-  { hostId, start, end, steps, select, limit }: SteppedRange,
-): Promise<SteppedAnswer> {
-  const { seconds: stepSeconds, aggregations } = steps;
-  checkSteps(start, end, stepSeconds);
-  const aggregator = new ReportAggregator({ stepSeconds, aggregationOf: choiceOf(aggregations) });
-  const missing = new MissingParts();
-  let stalenessMs = 0;
-  const read = async function* (from: number, to: number): AsyncGenerator<Report> {
-    for (let next: number | undefined = from; next !== undefined;) {
-      const page: RangeAnswer = await query.range(hostId, next, to, PAGE, select);
-      if (from >= start) missing.add(page.missing);
-      stalenessMs = Math.max(stalenessMs, page.stalenessMs);
-      for (const report of page.reports) yield select.apply(report);
-      next = page.nextStart;
-    }
-  };
-  if (aggregations.some(({ function: name }) => name === 'increase')) {
-    for await (const report of read(start - Math.max(stepSeconds, LOOK_BACK_SECONDS), start))
-      aggregator.add(report);
-    aggregator.begin();
-  }
-  const isWhole = stepSeconds % HOUR_SECONDS === 0;
-  const spans = isWhole ? await hours.spans(hostId, start, end, select) : [{ start, end, hours: undefined }];
-  const isKnown = (hour: SummarisedHour): boolean =>
-    hour.schema.keys.every((key) => aggregator.isSummarised(key));
-  const reports: Report[] = [];
-  const take = (step: Report | undefined): unknown => step !== undefined && reports.push(step);
-  let tier: Tier = 'reports';
-  for (const span of spans) {
-    if (span.hours?.every(isKnown) === true) {
-      tier = 'hours';
-      for (const hour of span.hours) take(aggregator.join({ ...hour, hostId, timestamp: hour.start }));
-    } else
-      for await (const report of read(span.start, span.end)) {
-        take(aggregator.add(report));
-        if (reports.length > limit) break;
-      }
-    if (reports.length > limit) break;
-  }
-  take(aggregator.end());
-  const nextStart = reports[limit]?.timestamp;
-  const page = reports.slice(0, limit);
-  const samples = page.map((step) => aggregator.samplesOf(step));
-  return { reports: page, samples, nextStart, missing: missing.all, stalenessMs, tier };
-}
-
-function checkSteps(start: number, end: number, stepSeconds: number): void {
+  request: SteppedRequest,
+  context: QueryContext,
+): Promise<GetMetricsReply> {
+  const { hostId, metrics, range, steps } = request;
+  const { stepsMax } = context.limits;
+  await checkQueriedHost(hostId, context);
+  checkMetrics(metrics);
+  checkRange(range);
+  const stepSeconds = steps.seconds;
   if (!(stepSeconds >= 1) || !Number.isFinite(stepSeconds))
-    throw new Fault('invalid_argument', `a step has at least a second, not ${stepSeconds}`, {
-      reason: 'step_invalid',
-    });
-  const steps = Math.ceil((end - start) / stepSeconds);
-  if (steps <= STEPS_MAX) return;
-  const least = Math.ceil((end - start) / STEPS_MAX);
-  const detail = `${steps} steps, at most ${STEPS_MAX}: a step of ${least} s will do`;
-  throw new Fault('invalid_argument', detail, { reason: 'too_many_steps' });
+    throw invalid('step_invalid', `the step is ${stepSeconds} s; use a finite step of at least 1 s`);
+  checkStepCount(range, Math.ceil((range.end - range.start) / stepSeconds), stepsMax);
+  const aggregationOf = aggregationChoice(steps.aggregations);
+  let cohort: Cohort | undefined;
+  for await (const { cohorts } of context.read('cohorts', { hostIds: [hostId], metrics }, [hostId]))
+    cohort ??= cohorts[0];
+  if (cohort === undefined && context.gaps.length === 0) throw hostNotFound(hostId);
+  const table = new StepTable(context, stepSeconds, pageSize(request.limit, stepsMax));
+  const result =
+    cohort &&
+    (await reduceSteps(context, {
+      ...range,
+      cohort,
+      metrics,
+      stepSeconds,
+      aggregationOf,
+      tiers: stepSeconds % HOUR_SECONDS === 0 ? 'rollups' : 'reports',
+      addReports: (times) => table.addReports(times),
+      addHours: (hours) => table.addHours(hours),
+      isFull: () => table.isFull,
+      emit: (key, step, value) => table.set(key, step, value),
+    }));
+  const { reports, nextStart } = table.page(hostId);
+  const tier = result?.hasUsedRollups === true ? 'hours' : 'reports';
+  const reply = metricsReply(context, request, reports, nextStart);
+  return { ...reply, tier, stepSamples: { steps: table.samplesBefore(reply.nextStart) } };
 }
 
-/** What was asked for of a series key: by its own name, by that of its metric, or of all. */
-function choiceOf(aggregations: readonly Aggregation[]): (key: string) => AggregationName | undefined {
+/** Collects the values of the steps of one page. */
+class StepTable {
+  /** The steps that have a report, by their start, ascending. */
+  readonly #rows = new Map<
+    number,
+    { readonly position: number; reports: number; lastTimestamp: number | undefined }
+  >();
+  readonly #columns = new Map<string, Map<number, number>>();
+  #values = 0;
+
+  constructor(
+    private readonly context: QueryContext,
+    private readonly stepSeconds: number,
+    private readonly limit: number,
+  ) {}
+
+  /** The steps of the page: the limit, or fewer if more would not fit into a message. */
+  get #pageSteps(): number {
+    return Math.min(this.limit, Math.ceil(PAGE_BYTES_MAX / (this.#columns.size * 8)));
+  }
+
+  /** True once a step beyond the page has begun, so that all steps of the page are complete. */
+  get isFull(): boolean {
+    return this.#rows.size > this.#pageSteps;
+  }
+
+  addReports(times: Float64Array): void {
+    for (const time of times) this.#count(time, 1, time);
+  }
+
+  addHours(hours: HoursPiece['hours']): void {
+    for (const { start, reports } of hours) this.#count(start, reports, undefined);
+  }
+
+  /** The reports behind each step that starts before `end`. */
+  samplesBefore(end = Infinity): StepSample[] {
+    const rows = [...this.#rows].filter(([step]) => step < end);
+    return rows.map(([, { reports, lastTimestamp }]) => ({ reports, lastTimestamp }));
+  }
+
+  #count(time: number, reports: number, lastTimestamp: number | undefined): void {
+    const step = Math.floor(time / this.stepSeconds) * this.stepSeconds;
+    const row = this.#rows.get(step);
+    if (row === undefined) this.#rows.set(step, { position: this.#rows.size, reports, lastTimestamp });
+    else {
+      row.reports += reports;
+      row.lastTimestamp = lastTimestamp;
+    }
+  }
+
+  set(key: string, step: number, value: number): void {
+    if ((this.#rows.get(step)?.position ?? Infinity) >= this.#pageSteps) return;
+    this.#columns.set(key, (this.#columns.get(key) ?? new Map<number, number>()).set(step, value));
+    this.context.checkMemory(++this.#values * VALUE_BYTES);
+  }
+
+  page(hostId: string): { readonly reports: Report[]; readonly nextStart: number | undefined } {
+    const steps = [...this.#rows.keys()];
+    const schema = schemaOf([...this.#columns.keys()]);
+    const columns = schema.keys.map((key) => this.#columns.get(key));
+    const intervalMs = Math.min(Math.round(this.stepSeconds * 1_000), INTERVAL_MS_MAX);
+    const reports = steps.slice(0, this.#pageSteps).map((timestamp) => {
+      const values = packValues(columns.map((column) => column?.get(timestamp) ?? Number.NaN));
+      return { hostId, timestamp, intervalMs, labels: undefined, schema, values, late: false };
+    });
+    return { reports, nextStart: steps[reports.length] };
+  }
+}
+
+/**
+ * Returns the aggregation of a series. The most specific entry wins: its exact key, then a selector with some
+ * of its labels, its metric name, the entry for all metrics, and last the default of its type.
+ */
+function aggregationChoice(aggregations: readonly Aggregation[]): (key: string) => AggregationName {
+  checkMetrics(aggregations);
   const byMetric = new Map<string, AggregationName>();
   for (const { metric, function: name } of aggregations) {
-    if (!isAggregation(name))
-      throw new Fault(
-        'invalid_argument',
-        `${JSON.stringify(name)} is no aggregation: avg, min, max, last, increase`,
-        {
-          reason: 'aggregation_unknown',
-        },
-      );
+    if (!isAggregation(name)) {
+      const detail = `unknown aggregation ${JSON.stringify(name)}; use avg, min, max, last or increase`;
+      throw invalid('aggregation_unknown', detail);
+    }
     byMetric.set(metric, name);
   }
-  return (key) => byMetric.get(key) ?? byMetric.get(metricName(key)) ?? byMetric.get('');
+  const labelled = [...byMetric]
+    .map(([metric, name]) => ({ selector: new SeriesSelector(metric), name }))
+    .filter(({ selector }) => selector.hasLabels);
+  const chosen = new Map<string, AggregationName>();
+  return (key) => {
+    const name =
+      chosen.get(key) ??
+      byMetric.get(key) ??
+      labelled.find(({ selector }) => selector.select([key]).length > 0)?.name ??
+      byMetric.get(metricName(key)) ??
+      byMetric.get('') ??
+      (isCounter(key) ? 'last' : 'avg');
+    chosen.set(key, name);
+    return name;
+  };
 }

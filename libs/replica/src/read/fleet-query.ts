@@ -101,6 +101,23 @@ export class FleetQuery {
     return { totals: totals.totals(start), missing: missing.all };
   }
 
+  /**
+   * The summaries of `windows` in one storage target; undefined for a window whose summary is missing or may
+   * lack reports. Never rejects.
+   */
+  async summaries(
+    place: History | undefined,
+    windows: readonly number[],
+    windowSeconds: number,
+    select: MetricSelection,
+  ): Promise<(readonly SummarisedHosts[] | undefined)[]> {
+    const { flushed = 0, lostUntil = Number.NEGATIVE_INFINITY } = place?.mark() ?? {};
+    const isWritten = (window: number): boolean =>
+      window > lostUntil && this.options.logged.neededFor(window, window + windowSeconds) <= flushed;
+    const tables = await readSummaries(place?.target, windows, select);
+    return windows.map((window, i) => (isWritten(window) ? tables[i] : undefined));
+  }
+
   /** Clamps the range to the times at which reports can exist. */
   #reachOf({ start, end, windowSeconds, hosts }: FleetRange): {
     readonly from: number;
@@ -134,20 +151,17 @@ export class FleetQuery {
     range: FleetRange,
     missing: MissingParts,
   ): Promise<((add: Add) => void)[]> {
-    const { flushed = 0, lostUntil = Number.NEGATIVE_INFINITY } = place?.mark() ?? {};
-    const isWritten = (window: number): boolean =>
-      window > lostUntil && this.options.logged.neededFor(window, window + range.windowSeconds) <= flushed;
-    const tables = await readSummaries(place?.target, windows, range.select);
+    const tables = await this.summaries(place, windows, range.windowSeconds, range.select);
     const found: ((add: Add) => void)[] = [];
     for (let at = 0; at < windows.length;) {
-      const table = isWritten(windows[at] as number) ? tables[at] : undefined;
+      const table = tables[at];
       if (table !== undefined) {
         found.push((add) => addTables(table, hosts, add));
         at++;
         continue;
       }
       const first = at++;
-      while (at < windows.length && !(tables[at] !== undefined && isWritten(windows[at] as number))) at++;
+      while (at < windows.length && tables[at] === undefined) at++;
       found.push(...(await this.#readReports(hosts, windows.slice(first, at), range, missing)));
     }
     return found;

@@ -27,13 +27,24 @@ export interface HourSpan {
   readonly end: number;
   /** The rollups that cover the span completely. Undefined if it must be read from reports. */
   readonly hours: readonly SummarisedHour[] | undefined;
+  /** True if the rollups could not be read. */
+  readonly hasFailed?: boolean;
 }
 
 export class HourQuery {
   constructor(private readonly options: HourQueryOptions) {}
 
-  /** Splits the range into consecutive spans with and without rollups. Never rejects. */
-  async spans(hostId: string, start: number, end: number, select: MetricSelection): Promise<HourSpan[]> {
+  /**
+   * Splits the range into consecutive spans with and without rollups. Never rejects.
+   * @param expiredUntil reports before this time may have expired under an earlier, shorter retention.
+   */
+  async spans(
+    hostId: string,
+    start: number,
+    end: number,
+    select: MetricSelection,
+    expiredUntil = 0,
+  ): Promise<HourSpan[]> {
     const nowSeconds = this.options.nowMs() / 1_000;
     const first = Math.ceil(Math.max(start, nowSeconds - KEPT_SECONDS) / HOUR_SECONDS) * HOUR_SECONDS;
     const last = Math.floor(Math.min(end, nowSeconds) / HOUR_SECONDS) * HOUR_SECONDS;
@@ -43,12 +54,12 @@ export class HourQuery {
     if (place === undefined || summaries === undefined || first >= last) return [unknown];
     try {
       const hours = await summaries.hours(hostId, first, last, select);
-      const lacking = await this.#lacking(hostId, place, hours);
+      const lacking = await this.#lacking(hostId, place, hours, expiredUntil);
       const certain = hours.filter((hour) => !lacking.has(hour.start));
       return spansOf({ start, end }, certain);
     } catch {
       // The fallback to reports will surface the error.
-      return [unknown];
+      return [{ ...unknown, hasFailed: true }];
     }
   }
 
@@ -57,13 +68,14 @@ export class HourQuery {
     hostId: string,
     { target, mark }: History,
     hours: readonly SummarisedHour[],
+    expiredUntil: number,
   ): Promise<ReadonlySet<number>> {
     const { logged, forgotten, nowMs } = this.options;
     const { flushed = 0, lostUntil = Number.NEGATIVE_INFINITY } = mark() ?? {};
     const starts = hours.map(({ start }) => start);
     if ((forgotten.get(hostId) ?? 0) > flushed) return new Set(starts);
     // An hour's completeness marker expires with its reports, while its rollups live on.
-    const keptSince = (nowMs() - target.retentionMs(hostId)) / 1_000 + HOUR_SECONDS;
+    const keptSince = Math.max((nowMs() - target.retentionMs(hostId)) / 1_000, expiredUntil) + HOUR_SECONDS;
     const kept = starts.filter((hour) => hour >= keptSince);
     // Reports that have begun to expire cannot replace a rollup, even while some of them are unflushed.
     const isUnflushed = (hour: number): boolean =>

@@ -97,6 +97,11 @@ export interface Completeness {
   readonly missingText?: string | undefined;
 }
 
+/** Hints about a query that succeeded, such as a requested metric that matches no series. */
+export interface Warnings {
+  readonly messages: readonly string[];
+}
+
 /** A gap: data that is missing from a response. */
 export interface Missing {
   /**
@@ -118,7 +123,10 @@ export interface GetMetricsRequest {
     { readonly $case: "at"; readonly value: number }
     | { readonly $case: "range"; readonly value: Range }
     | undefined;
-  /** Series keys or metric names to return; empty means all. A name without labels selects all its series. */
+  /**
+   * Series keys or metric names to return; empty means all. A name without labels selects all its series.
+   * A key that a report lacks selects the series that have at least the key's labels.
+   */
   readonly metrics: readonly string[];
   /** Maximum number of reports to return. 0 means the broker's limit. */
   readonly limit: number;
@@ -177,6 +185,9 @@ export interface GetMetricsReply {
     | undefined;
   /** If `packed` was requested, the reports as chunks (docs/internals/formats/chunk.md), in time order. */
   readonly chunks: readonly Buffer[];
+  readonly warnings?:
+    | Warnings
+    | undefined;
   /** For steps, the reports behind each of them. Older brokers leave it unset. */
   readonly stepSamples?: StepSampleList | undefined;
 }
@@ -195,9 +206,9 @@ export interface StepSample {
 }
 
 export interface AggregateHostsRequest {
-  /** A series key, or a metric name for all its series. */
+  /** Selects series as an entry of GetMetricsRequest.metrics does. */
   readonly metric: string;
-  /** The range is extended to whole steps. */
+  /** Only samples in the range count, even if it starts or ends inside a step. */
   readonly range:
     | Range
     | undefined;
@@ -233,6 +244,7 @@ export interface AggregateHostsReply {
     | undefined;
   /** See ListHostsReply.narrowed. */
   readonly narrowed?: boolean | undefined;
+  readonly warnings?: Warnings | undefined;
 }
 
 export interface AggregateStep {
@@ -301,6 +313,7 @@ export interface ListHostsReply {
   readonly hosts: readonly Host[];
   /** Pass this as `after` to get the next page. Empty on the last page. */
   readonly nextAfter: string;
+  /** The number of hosts that match the filters, on all pages. */
   readonly total: number;
   readonly completeness:
     | Completeness
@@ -346,6 +359,7 @@ export interface GetLatestReply {
     | undefined;
   /** See ListHostsReply.narrowed. */
   readonly narrowed?: boolean | undefined;
+  readonly warnings?: Warnings | undefined;
 }
 
 export interface DeleteHostRequest {
@@ -890,6 +904,52 @@ export const Completeness: MessageFns<Completeness> = {
   },
 };
 
+function createBaseWarnings(): Warnings {
+  return { messages: [] };
+}
+
+export const Warnings: MessageFns<Warnings> = {
+  encode(message: Warnings, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.messages) {
+      writer.uint32(10).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): Warnings {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseWarnings() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.messages.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
 function createBaseMissing(): Missing {
   return { what: "", from: undefined, to: undefined, why: "" };
 }
@@ -1282,6 +1342,7 @@ function createBaseGetMetricsReply(): GetMetricsReply {
     checksum: undefined,
     tier: undefined,
     chunks: [],
+    warnings: undefined,
     stepSamples: undefined,
   };
 }
@@ -1308,6 +1369,9 @@ export const GetMetricsReply: MessageFns<GetMetricsReply> = {
     }
     for (const v of message.chunks) {
       writer.uint32(58).bytes(v!);
+    }
+    if (message.warnings !== undefined) {
+      Warnings.encode(message.warnings, writer.uint32(66).fork()).join();
     }
     if (message.stepSamples !== undefined) {
       StepSampleList.encode(message.stepSamples, writer.uint32(74).fork()).join();
@@ -1382,6 +1446,14 @@ export const GetMetricsReply: MessageFns<GetMetricsReply> = {
             }
 
             message.chunks.push(Buffer.from(reader.bytes()));
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.warnings = Warnings.decode(reader, reader.uint32());
             continue;
           }
           case 9: {
@@ -1681,7 +1753,7 @@ export const AggregateHostsRequest_LabelsEntry: MessageFns<AggregateHostsRequest
 };
 
 function createBaseAggregateHostsReply(): AggregateHostsReply {
-  return { steps: [], completeness: undefined, narrowed: undefined };
+  return { steps: [], completeness: undefined, narrowed: undefined, warnings: undefined };
 }
 
 export const AggregateHostsReply: MessageFns<AggregateHostsReply> = {
@@ -1694,6 +1766,9 @@ export const AggregateHostsReply: MessageFns<AggregateHostsReply> = {
     }
     if (message.narrowed !== undefined) {
       writer.uint32(24).bool(message.narrowed);
+    }
+    if (message.warnings !== undefined) {
+      Warnings.encode(message.warnings, writer.uint32(34).fork()).join();
     }
     return writer;
   },
@@ -1733,6 +1808,14 @@ export const AggregateHostsReply: MessageFns<AggregateHostsReply> = {
             }
 
             message.narrowed = reader.bool();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.warnings = Warnings.decode(reader, reader.uint32());
             continue;
           }
         }
@@ -2484,7 +2567,7 @@ export const GetLatestRequest: MessageFns<GetLatestRequest> = {
 };
 
 function createBaseGetLatestReply(): GetLatestReply {
-  return { schemas: [], reports: [], nextAfter: "", completeness: undefined, narrowed: undefined };
+  return { schemas: [], reports: [], nextAfter: "", completeness: undefined, narrowed: undefined, warnings: undefined };
 }
 
 export const GetLatestReply: MessageFns<GetLatestReply> = {
@@ -2503,6 +2586,9 @@ export const GetLatestReply: MessageFns<GetLatestReply> = {
     }
     if (message.narrowed !== undefined) {
       writer.uint32(40).bool(message.narrowed);
+    }
+    if (message.warnings !== undefined) {
+      Warnings.encode(message.warnings, writer.uint32(50).fork()).join();
     }
     return writer;
   },
@@ -2558,6 +2644,14 @@ export const GetLatestReply: MessageFns<GetLatestReply> = {
             }
 
             message.narrowed = reader.bool();
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.warnings = Warnings.decode(reader, reader.uint32());
             continue;
           }
         }

@@ -1,0 +1,174 @@
+/** The reads `hosts` and `cohorts`, which use the host tables only. */
+import { HostScope } from '@ringwatch/access';
+import { HostStatus as WireStatus, type Host } from '@ringwatch/contracts';
+import { MetricSelection, type Labels } from '@ringwatch/metrics';
+import { intervalOf, labelsOf, latestOf, statusOf, type HostRecord } from '@ringwatch/partition';
+import type { Replica } from '@ringwatch/replica';
+import type { Expiry } from '../retention/expiry.ts';
+import type { LocalRead } from './local-reader.ts';
+import { packReports, type PackedReports } from './packed-reports.ts';
+import type { BatchCompleteness } from './partition-reader.ts';
+
+export interface HostFilter {
+  /** The host id patterns that the caller may read. Undefined: all hosts. */
+  readonly scope?: readonly string[] | undefined;
+  /** Undefined: all hosts in the scope. */
+  readonly hostIds?: readonly string[] | undefined;
+  /** A host must currently have all of these labels. */
+  readonly labels?: Labels | undefined;
+  readonly status?: WireStatus | undefined;
+  /** Omits the hosts that have been silent for too long to be listed. */
+  readonly onlyListed?: boolean;
+}
+
+export interface HostsRequest extends HostFilter {
+  /** Only hosts whose ids sort after this id, in UTF-8 byte order. */
+  readonly after: string;
+  readonly limit: number;
+  readonly needsTotal?: boolean;
+  /** Requests each host's latest report, narrowed to these metrics. Empty: all metrics. */
+  readonly latest?: readonly string[] | undefined;
+}
+
+/** The first `limit` matching hosts of some partitions. A consumer of several batches merges them. */
+export interface HostsBatch extends BatchCompleteness {
+  /** Sorted by {@link compareHostIds}. */
+  readonly hosts: readonly Host[];
+  /** The number of hosts that match the filter, whatever `after` and `limit` are; 0 if not requested. */
+  readonly total: number;
+  readonly latest: PackedReports;
+}
+
+export interface CohortsRequest extends HostFilter {
+  readonly metrics: readonly string[];
+}
+
+/** Hosts whose reports expire at the same times, so that one query plan serves them all. */
+export interface Cohort {
+  readonly hostIds: readonly string[];
+  readonly expiry: Expiry;
+  /** The highest rate of selected samples of any host, estimated from its latest report. */
+  readonly samplesPerSecond: number;
+}
+
+export interface CohortsBatch extends BatchCompleteness {
+  readonly cohorts: readonly Cohort[];
+  /** The width of the windows that have summaries. Undefined if every partition has stopped. */
+  readonly windowSeconds: number | undefined;
+  readonly nowMs: number;
+}
+
+const WIRE_STATUS = {
+  online: WireStatus.ONLINE,
+  late: WireStatus.LATE,
+  offline: WireStatus.OFFLINE,
+} as const;
+const HOSTS_PER_STEP = 256;
+
+/** Orders host ids by their UTF-8 bytes, which is the order of their code points. */
+export function compareHostIds(a: string, b: string): number {
+  let at = 0;
+  while (at < a.length && a[at] === b[at]) at++;
+  return (a.codePointAt(at) ?? -1) - (b.codePointAt(at) ?? -1);
+}
+
+export async function* readHosts(request: HostsRequest, read: LocalRead): AsyncGenerator<HostsBatch> {
+  const { after, limit, hostIds } = request;
+  const page: { readonly host: HostRecord; readonly replica: Replica }[] = [];
+  let total = 0;
+  for (const replica of read.replicas) {
+    await read.pause();
+    const matches = matcherOf(request, replica);
+    const last = page[limit - 1]?.host.hostId;
+    const candidates =
+      hostIds === undefined
+        ? replica.state.hosts.after(after)
+        : hostsOf(replica, hostIds)
+            .filter(({ hostId }) => compareHostIds(hostId, after) > 0)
+            .sort((a, b) => compareHostIds(a.hostId, b.hostId));
+    // This loop must not pause: the table's order changes when a host is added.
+    let room = limit;
+    for (const host of candidates) {
+      if (room === 0 || (last !== undefined && compareHostIds(host.hostId, last) > 0)) break;
+      if (!matches(host)) continue;
+      page.push({ host, replica });
+      room--;
+    }
+    page.sort((a, b) => compareHostIds(a.host.hostId, b.host.hostId)).splice(limit);
+    if (request.needsTotal === true) total += (await matchingHosts(request, replica, read)).length;
+  }
+  const select = request.latest && new MetricSelection(request.latest);
+  const latest = select && page.flatMap(({ host }) => latestOf(host) ?? []).map((one) => select.apply(one));
+  const hosts = page.map(({ host, replica }) => toWireHost(host, replica.nowMs));
+  yield { hosts, total, latest: packReports(latest ?? []), gaps: read.gaps, stalenessMs: 0 };
+}
+
+export async function* readCohorts(request: CohortsRequest, read: LocalRead): AsyncGenerator<CohortsBatch> {
+  const select = new MetricSelection(request.metrics);
+  const cohorts = new Map<string, { hostIds: string[]; expiry: Expiry; samplesPerSecond: number }>();
+  const nowMs = read.replicas[0]?.nowMs ?? read.clock.nowMs();
+  for (const replica of read.replicas) {
+    for (const [i, host] of (await matchingHosts(request, replica, read)).entries()) {
+      if (i % HOSTS_PER_STEP === 0) await read.pause();
+      const expiry = read.expiryOf(replica, host, nowMs);
+      const key = expiry.map(({ end }) => end).join();
+      const cohort = cohorts.get(key) ?? { hostIds: [], expiry, samplesPerSecond: 0 };
+      cohorts.set(key, cohort);
+      cohort.hostIds.push(host.hostId);
+      // The ranges of a cohort differ only in their starts, which are earliest for its oldest host.
+      if (expiry.some(({ start }, at) => start < (cohort.expiry[at]?.start ?? 0))) cohort.expiry = expiry;
+      const rate = (selectedWidth(host, select) * 1_000) / intervalOf(host);
+      cohort.samplesPerSecond = Math.max(cohort.samplesPerSecond, rate);
+    }
+  }
+  const windowSeconds = read.replicas[0]?.fleet.windowSeconds;
+  yield { cohorts: [...cohorts.values()], windowSeconds, nowMs, gaps: read.gaps, stalenessMs: 0 };
+}
+
+/** The number of selected series in the host's latest report, and at least 1. */
+export function selectedWidth({ latestSchema }: HostRecord, select: MetricSelection): number {
+  return (latestSchema && select.of(latestSchema).columns.length) || 1;
+}
+
+/** The hosts of `hostIds` that belong to the replica's partition, each once. */
+export function hostsOf({ state }: Replica, hostIds: readonly string[]): HostRecord[] {
+  return [...new Set(hostIds.flatMap((hostId) => state.hosts.get(hostId) ?? []))];
+}
+
+async function matchingHosts(filter: HostFilter, replica: Replica, read: LocalRead): Promise<HostRecord[]> {
+  const matches = matcherOf(filter, replica);
+  const all = filter.hostIds ? hostsOf(replica, filter.hostIds) : [...replica.state.hosts.values()];
+  const hosts: HostRecord[] = [];
+  for (let from = 0; from < all.length; from += HOSTS_PER_STEP) {
+    await read.pause();
+    hosts.push(...all.slice(from, from + HOSTS_PER_STEP).filter(matches));
+  }
+  return hosts;
+}
+
+function matcherOf(filter: HostFilter, { nowMs, hostRetention }: Replica): (host: HostRecord) => boolean {
+  const scope = filter.scope === undefined ? HostScope.ALL : new HostScope(filter.scope);
+  const { status = WireStatus.UNSPECIFIED } = filter;
+  const wanted = Object.entries(filter.labels ?? {});
+  return (host) => {
+    if (!scope.has(host.hostId)) return false;
+    if (filter.onlyListed === true && !hostRetention.isListed(host)) return false;
+    if (status !== WireStatus.UNSPECIFIED && WIRE_STATUS[statusOf(host, nowMs)] !== status) return false;
+    if (wanted.length === 0) return true;
+    const labels = labelsOf(host) ?? {};
+    return wanted.every(([name, value]) => Object.hasOwn(labels, name) && labels[name] === value);
+  };
+}
+
+function toWireHost(host: HostRecord, nowMs: number): Host {
+  return {
+    hostId: host.hostId,
+    status: WIRE_STATUS[statusOf(host, nowMs)],
+    firstSeenMs: host.firstSeenMs,
+    lastSeenMs: host.lastSeenMs,
+    intervalMs: intervalOf(host),
+    labels: labelsOf(host) ?? {},
+    latestTimestamp: host.latestTimestamp,
+    clockWentBackFrom: host.clockWentBackFrom,
+  };
+}

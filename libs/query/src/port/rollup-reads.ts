@@ -1,0 +1,100 @@
+/** The read `rollups`: each host's hourly rollups wherever they are usable, and the ranges to scan. */
+import { MetricSelection } from '@ringwatch/metrics';
+import type { HourSpan, Replica } from '@ringwatch/replica';
+import { expiredUntil, type TimeRange } from '../retention/expiry.ts';
+import { hostsOf, selectedWidth } from './host-reads.ts';
+import type { LocalRead } from './local-reader.ts';
+import { mapReads } from './report-reads.ts';
+import type { Piece, SummaryBatch, SummaryRequest } from './summary-batch.ts';
+
+export const HOUR_SECONDS = 3_600;
+const DAY_SECONDS = 86_400;
+export const ROLLUP_SECONDS = 400 * DAY_SECONDS;
+const HOSTS_PER_BATCH = 32;
+/** The statistics that one store read decodes, as series times days. This bounds its time slice. */
+const SERIES_DAYS_MAX = 400;
+const DAYS_MAX = 32;
+
+export async function* readRollups(request: SummaryRequest, read: LocalRead): AsyncGenerator<SummaryBatch> {
+  const select = new MetricSelection(request.metrics);
+  const until = expiredUntil(request.expiry);
+  yield { pieces: [], uncovered: [], gaps: read.gaps, stalenessMs: 0 };
+  for (const replica of read.replicas) {
+    const all = hostsOf(replica, request.hostIds);
+    for (let from = 0; from < all.length; from += HOSTS_PER_BATCH) {
+      const hosts = all.slice(from, from + HOSTS_PER_BATCH);
+      const width = Math.max(...hosts.map((host) => selectedWidth(host, select)));
+      const days = Math.min(Math.ceil(SERIES_DAYS_MAX / width), DAYS_MAX);
+      for (const { start, end } of pagesOf(request, days, replica.nowMs / 1_000)) {
+        const readHost = async ({ hostId }: { readonly hostId: string }): Promise<HostPieces> => {
+          const spans = await replica.hours.spans(hostId, start, end, select, until);
+          return piecesOf(hostId, spans, guaranteedHours(replica, hostId, request), request);
+        };
+        const found = await mapReads(hosts, replica.targets.isShared, readHost, read);
+        const pieces = found.flatMap((host) => host.pieces);
+        yield { pieces, uncovered: found.flatMap((host) => host.uncovered), gaps: [], stalenessMs: 0 };
+      }
+    }
+  }
+}
+
+type HostPieces = Pick<SummaryBatch, 'pieces' | 'uncovered'>;
+
+/** Splits a range at day boundaries. The times that cannot have rollups join the first and the last page. */
+function* pagesOf(range: TimeRange, days: number, now: number): Generator<TimeRange> {
+  for (let { start } = range; start < range.end;) {
+    const next = (Math.floor(Math.max(start, now - ROLLUP_SECONDS) / DAY_SECONDS) + days) * DAY_SECONDS;
+    const end = next > now ? range.end : Math.min(next, range.end);
+    yield { start, end };
+    start = end;
+  }
+}
+
+/**
+ * The whole hours that were summarised before their reports expired. In this range, an hour without a rollup
+ * had no reports that have expired since.
+ */
+function guaranteedHours(replica: Replica, hostId: string, request: SummaryRequest): TimeRange {
+  const windowSeconds = replica.targets.placeOf(hostId)?.target.summaries?.windowSeconds ?? Number.NaN;
+  const isGuaranteed =
+    HOUR_SECONDS % windowSeconds === 0 &&
+    request.expiry.every(({ retentionMs }) => retentionMs > 2 * windowSeconds * 1_000);
+  if (!isGuaranteed) return NO_HOURS;
+  const now = replica.nowMs / 1_000;
+  // The rollup of the last hour may still be due.
+  const end = Math.floor(Math.min(request.end, now - HOUR_SECONDS) / HOUR_SECONDS) * HOUR_SECONDS;
+  const start = Math.ceil(Math.max(request.start, now - ROLLUP_SECONDS) / HOUR_SECONDS) * HOUR_SECONDS;
+  return start < end ? { start, end } : NO_HOURS;
+}
+
+const NO_HOURS: TimeRange = { start: 0, end: 0 };
+
+function piecesOf(
+  hostId: string,
+  spans: readonly HourSpan[],
+  guaranteed: TimeRange,
+  { expiry }: SummaryRequest,
+): HostPieces {
+  const pieces: Piece[] = [];
+  const uncovered: TimeRange[] = [];
+  for (const { start, end, hours, hasFailed } of spans) {
+    if (hours !== undefined) {
+      const rows = hours.map((hour) => ({
+        start: hour.start,
+        reports: hour.reports,
+        keys: hour.schema.keys,
+        stats: hour.stats,
+      }));
+      pieces.push({ kind: 'hours', hostId, start, end, hours: rows });
+      continue;
+    }
+    const covered = hasFailed === true ? NO_HOURS : guaranteed;
+    const edges = [
+      { start, end: Math.min(end, covered.start) },
+      { start: Math.max(start, covered.end), end },
+    ].filter((edge) => edge.start < edge.end);
+    uncovered.push(...edges);
+    if (edges.length > 0 || end > expiry[0].end) pieces.push({ kind: 'raw', start, end, hostIds: [hostId] });
+  }
+  return { pieces, uncovered };
+}

@@ -1,0 +1,191 @@
+/**
+ * Reads the history of many hosts from the cheapest tier that a query allows, and passes it to a sink. Each
+ * series arrives in time order, as samples, as summaries or as a mix of both.
+ */
+import { MetricSelection, STATS } from '@ringwatch/metrics';
+import { SeriesSelector } from '@ringwatch/metrics/internal';
+import { METRIC_NAME, type Matcher } from '@ringwatch/promql';
+import { scanColumns } from '../columns/scan-columns.ts';
+import type { Cohort } from '../port/host-reads.ts';
+import { HOUR_SECONDS } from '../port/rollup-reads.ts';
+import type { HoursPiece, Piece, RawPiece, WindowPiece } from '../port/summary-batch.ts';
+import type { QueryContext } from '../query-context.ts';
+import { expiredUntil, type TimeRange } from '../retention/expiry.ts';
+
+export interface SeriesSink {
+  /** `values` has one value per timestamp; NaN means absent. */
+  addSamples(hostId: string, key: string, times: Float64Array, values: Float64Array): void;
+  /** Adds the statistics at offset `at`, which summarise a window or an hour that starts at `time`. */
+  addSummary(hostId: string, key: string, time: number, stats: Float64Array, at: number): void;
+  /** Returns false for a series whose samples need not be decoded. */
+  wants?(hostId: string, key: string): boolean;
+  /** Returns false for a series that its rollups cannot serve. */
+  acceptsRollups?(key: string): boolean;
+  /** Receives the timestamps of all reports, including the reports without a selected series. */
+  addReports?(times: Float64Array): void;
+  /** As {@link addReports}, for the hours that rollups serve. */
+  addHours?(hours: HoursPiece['hours']): void;
+  /** Returns true to end the read early. */
+  isFull?(): boolean;
+}
+
+/**
+ * - `reports`: samples only.
+ * - `rollups`: each host's hourly rollups, which is cheapest for a few hosts.
+ * - `summaries`: each partition's window summaries, which is cheapest for many hosts.
+ * - `summaries+rollups`: as `summaries`, and rollups for the hours whose reports may have expired.
+ */
+export type Tiers = 'reports' | 'rollups' | 'summaries' | 'summaries+rollups';
+
+/** One scan holds at most this many samples of a host, so that a long range needs little memory. */
+const SLAB_SAMPLES_MAX = 2_000_000;
+/** The bytes that a sample may take in a growing column, with a margin for a wrong estimate. */
+const SLAB_BYTES_PER_SAMPLE = 64;
+const SLAB_SECONDS_MIN = 60;
+/** A scan of more metric names selects all columns, to keep its regular expression small. */
+const NAMES_MAX = 32;
+/** The work that one summary counts as, in samples. */
+const SUMMARY_WORK = 10;
+
+export class HistoryReader {
+  hasUsedRollups = false;
+  /** The ranges in which the sink has not received the reports that expired. */
+  readonly uncovered: TimeRange[] = [];
+  readonly #select: MetricSelection;
+  readonly #matchers: readonly Matcher[];
+
+  /** @param metrics series selectors; empty selects all series. */
+  constructor(
+    private readonly context: QueryContext,
+    private readonly cohort: Cohort,
+    private readonly metrics: readonly string[],
+    private readonly sink: SeriesSink,
+  ) {
+    this.#select = new MetricSelection(metrics);
+    this.#matchers = nameMatchers(metrics);
+  }
+
+  async read(tiers: Tiers, { start, end }: TimeRange): Promise<void> {
+    const { hostIds, expiry } = this.cohort;
+    if (start >= end) return;
+    if (tiers === 'reports') {
+      this.uncovered.push({ start, end });
+      return this.#scan({ start, end, hostIds });
+    }
+    if (tiers === 'summaries+rollups') {
+      const boundary = Math.ceil(expiredUntil(expiry) / HOUR_SECONDS) * HOUR_SECONDS;
+      await this.read('rollups', { start, end: Math.min(end, boundary) });
+      return this.read('summaries', { start: Math.max(start, boundary), end });
+    }
+    const request = { start, end, hostIds, metrics: this.metrics, expiry };
+    for await (const { pieces, uncovered } of this.context.read(tiers, request, hostIds)) {
+      this.uncovered.push(...uncovered);
+      for (const piece of inTimeOrder(pieces)) {
+        if (piece.kind === 'raw') await this.#scan(piece);
+        else if (piece.kind === 'window') await this.#addWindow(piece);
+        else await this.#addHours(piece);
+        if (this.sink.isFull?.() === true) return;
+      }
+    }
+  }
+
+  async #addWindow({ start, tables }: WindowPiece): Promise<void> {
+    for (const { hostIds, keys, stats } of tables) {
+      for (const [column, key] of keys.entries()) {
+        const own = stats[column] as Float64Array;
+        for (let row = 0; row < hostIds.length; row++) {
+          const hostId = hostIds[row] as string;
+          if (hostId !== '' && own[row * STATS] !== 0)
+            this.sink.addSummary(hostId, key, start, own, row * STATS);
+        }
+        const pause = this.context.checkpoint(hostIds.length * SUMMARY_WORK);
+        if (pause !== undefined) await pause;
+      }
+    }
+  }
+
+  async #addHours({ hostId, start, end, hours }: HoursPiece): Promise<void> {
+    const { sink } = this;
+    if (hours.some(({ keys }) => keys.some((key) => sink.acceptsRollups?.(key) === false))) {
+      this.uncovered.push({ start, end });
+      return this.#scan({ start, end, hostIds: [hostId] });
+    }
+    this.hasUsedRollups = true;
+    sink.addHours?.(hours);
+    let summaries = 0;
+    for (const { start: time, keys, stats } of hours) {
+      summaries += keys.length;
+      for (const [column, key] of keys.entries())
+        if (stats[column * STATS] !== 0) sink.addSummary(hostId, key, time, stats, column * STATS);
+    }
+    await this.context.checkpoint(summaries * SUMMARY_WORK);
+  }
+
+  /** Scans a range in slabs, and jumps over the stretches without reports. */
+  async #scan({ start, end, hostIds }: Omit<RawPiece, 'kind'>): Promise<void> {
+    const samples = Math.min(SLAB_SAMPLES_MAX, this.context.limits.memoryBytesMax / SLAB_BYTES_PER_SAMPLE);
+    const slabSeconds = Math.max(SLAB_SECONDS_MIN, samples / this.cohort.samplesPerSecond);
+    for (let from = start; from < end && this.sink.isFull?.() !== true;) {
+      const to = Math.min(end, from + slabSeconds);
+      const hasReports = await this.#scanSlab({ start: from, end: to, hostIds });
+      from = hasReports || to === end ? to : await this.#firstTimestamp({ start: to, end, hostIds });
+    }
+  }
+
+  /** @returns true if the slab has any report. */
+  async #scanSlab({ start, end, hostIds }: Omit<RawPiece, 'kind'>): Promise<boolean> {
+    const { context, sink } = this;
+    const hosts = scanColumns(context, {
+      start,
+      end,
+      hostIds,
+      matchers: this.#matchers,
+      content: sink.addReports === undefined ? 'samples' : 'reports',
+      ignoresExpiry: true,
+      countsSeries: false,
+      keysOf: (schema) => this.#select.of(schema).schema.keys,
+      selectorOf: (host) => (key) => (sink.wants?.(host.hostId, key) === false ? undefined : true),
+    });
+    let hasReports = false;
+    for await (const { host, times, columns } of hosts) {
+      hasReports ||= times.length > 0;
+      sink.addReports?.(times);
+      for (const { key, values } of columns) {
+        sink.addSamples(host.hostId, key, times, values);
+        await context.checkpoint(values.length);
+      }
+    }
+    return hasReports;
+  }
+
+  /** The timestamp of the first report of any of the hosts in the range, or its end if there is none. */
+  async #firstTimestamp({ start, end, hostIds }: Omit<RawPiece, 'kind'>): Promise<number> {
+    const { context, metrics } = this;
+    const ranges = hostIds.map((hostId) => ({ hostId, partition: context.partitionOf(hostId), start, end }));
+    let first = end;
+    for await (const batch of context.read('reports', { ranges, metrics, pick: 'first', limit: 1 }, hostIds))
+      for (const { reports } of batch.results) first = Math.min(first, reports.rows[0]?.timestamp ?? end);
+    return first;
+  }
+}
+
+/** Sorts pieces by their start, and merges raw pieces of the same range so that one scan serves them. */
+function inTimeOrder(pieces: readonly Piece[]): Piece[] {
+  const raw = new Map<string, RawPiece>();
+  for (const piece of pieces) {
+    if (piece.kind !== 'raw') continue;
+    const range = `${piece.start} ${piece.end}`;
+    raw.set(range, { ...piece, hostIds: (raw.get(range)?.hostIds ?? []).concat(piece.hostIds) });
+  }
+  return [...pieces.filter(({ kind }) => kind !== 'raw'), ...raw.values()].sort((a, b) => a.start - b.start);
+}
+
+function nameMatchers(metrics: readonly string[]): Matcher[] {
+  const names = [...new Set(metrics.map((metric) => new SeriesSelector(metric).name))];
+  const [first] = names;
+  if (first === undefined || names.length > NAMES_MAX) return [];
+  if (names.length === 1) return [{ name: METRIC_NAME, type: '=', value: first }];
+  // Other names would need escapes, and a query may name a metric with any text.
+  if (!names.every((name) => /^[\w:]{1,200}$/.test(name))) return [];
+  return [{ name: METRIC_NAME, type: '=~', value: names.join('|') }];
+}
