@@ -1,4 +1,4 @@
-/** Aggregates over many hosts in a real broker: its query thread and its embedded store. */
+/** Aggregates over many hosts in a real broker: its query thread, its embedded store and gRPC deadlines. */
 import { mkdtempSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -14,11 +14,12 @@ const END = Math.floor(Date.now() / 1_000 / 600) * 600;
 const HOSTS = 1_100;
 const folder = mkdtempSync(join(tmpdir(), 'ringwatch-aggregate-load-'));
 
+let httpPort: number;
 let queries: BrokerQueries;
 let ingest: IngestStream;
 
 beforeAll(async () => {
-  const httpPort = await freePort();
+  httpPort = await freePort();
   const args = ['--http-port', `${httpPort}`, '--grpc-port', `${await freePort()}`, '--data-dir', folder];
   const broker = await ChildApp.start({ main: appMain('broker'), args });
   queries = new BrokerQueries({ brokers: [broker.grpc], deadlineMs: 30_000 });
@@ -40,10 +41,15 @@ afterAll(async () => {
   await rm(folder, { recursive: true });
 });
 
-function aggregate(metric: string, seconds: number) {
+function aggregate(metric: string, seconds: number, deadlineMs = 30_000) {
   const range = { start: END - seconds, end: END };
   const request = { metric, range, stepSeconds: 0, function: '', together: 'sum', labels: {} };
-  return queries.aggregateHosts(request);
+  return queries.aggregateHosts(request, { deadlineMs });
+}
+
+async function activeQueries(): Promise<number> {
+  const text = await (await fetch(`http://127.0.0.1:${httpPort}/metrics`)).text();
+  return Number(/^ringwatch_queries_active\S* (\d+)/m.exec(text)?.[1]);
 }
 
 test.each([
@@ -55,3 +61,19 @@ test.each([
     expect([steps.map(({ value }) => value / HOSTS), completeness?.missing]).toEqual([perHost, []]);
   }
 });
+
+test(
+  '200 aggregates stop at their deadline, and other requests succeed meanwhile',
+  { timeout: 90_000 },
+  async () => {
+    const heavy = Promise.allSettled(Array.from({ length: 200 }, () => aggregate('n_total', DAY, 3_000)));
+    await expect.poll(activeQueries, { timeout: 20_000 }).toBeGreaterThan(0);
+    const report = reportOf({ hostId: 'h0', timestamp: END + 1, metrics: { load1: 2 } });
+    expect(await ingest.send([report])).toMatchObject({ accepted: 1 });
+    const when = { $case: 'range', value: { start: END, end: END + 60 } } as const;
+    const small = { hostId: 'h0', when, metrics: [], limit: 0, steps: { seconds: 60, aggregations: [] } };
+    expect((await queries.getMetrics(small)).reports).toHaveLength(1);
+    await heavy;
+    await expect.poll(activeQueries, { timeout: 5_000 }).toBe(0);
+  },
+);
