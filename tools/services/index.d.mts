@@ -114,9 +114,21 @@ export function startConsulWithAcls(): Promise<ConsulWithAcls | Missing>;
 export function startConsulDataCenters(): Promise<ServerGroup | Missing>;
 export function startEtcd(options?: EtcdOptions): Promise<EtcdCluster | Missing>;
 /** The server accepts samples at `/api/v1/write`. */
-export function startVictoriaMetrics(): Promise<Server | Missing>;
+export function startVictoriaMetrics(options?: Pick<ServerOptions, 'args'>): Promise<Server | Missing>;
 /** The server accepts samples at `/api/v1/write`. */
 export function startPrometheus(): Promise<Server | Missing>;
+export function startVmalert(options: {
+  readonly datasourceUrl: string;
+  /** Rule groups, as in a rule file. */
+  readonly groups: readonly object[];
+}): Promise<Server | Missing>;
+export interface PrometheusPrograms {
+  readonly reason?: undefined;
+  readonly paths: Readonly<Record<'prometheus' | 'promtool' | 'victoria-metrics' | 'vmalert', string>>;
+  /** A line to print. */
+  readonly versions: string;
+}
+export function ensurePrometheusPrograms(): Promise<PrometheusPrograms | Missing>;
 export function ensureChromium(): Promise<Program>;
 export function ensureStrace(): Promise<Program>;
 export function ensureEtcd(): Promise<Program>;

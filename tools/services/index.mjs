@@ -5,7 +5,14 @@ import { startRedis } from './redis.mjs';
 export { startConsul } from './consul.mjs';
 export { startConsulDataCenters, startConsulServers, startConsulWithAcls } from './consul-groups.mjs';
 export { startEtcd } from './etcd.mjs';
-export { ensureChromium, ensureConsul, ensureEtcd, ensureRedis, ensureStrace } from './programs.mjs';
+export {
+  ensureChromium,
+  ensureConsul,
+  ensureEtcd,
+  ensurePrometheusPrograms,
+  ensureRedis,
+  ensureStrace,
+} from './programs.mjs';
 export { startPrometheus } from './prometheus.mjs';
 export { ask as askRedis, startRedisCluster, startRedisSentinel, startSentinel } from './redis-groups.mjs';
 export { redisTlsSettings, startRedis } from './redis.mjs';
@@ -13,6 +20,7 @@ export { runReadmeExamples } from './readme-examples.mjs';
 export { freePort } from './server-process.mjs';
 export { testServer } from './test-server.mjs';
 export { startVictoriaMetrics } from './victoria-metrics.mjs';
+export { startVmalert } from './vmalert.mjs';
 
 /**
  * Provides one Redis and one Consul: those that RINGWATCH_TEST_REDIS_URL and RINGWATCH_TEST_CONSUL_URL name,

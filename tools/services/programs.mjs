@@ -1,12 +1,14 @@
 // Finds the programs that tests need. On Debian, as root, it installs the missing ones.
 //
-// 1. A program on PATH takes precedence, and nothing is fetched for it.
+// 1. A program on PATH takes precedence, except a Prometheus older than version 3.
 // 2. Nothing here throws: an unavailable program yields `{ reason }`, which explains how to install it.
-import { accessSync, constants } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { accessSync, constants, existsSync, readFileSync } from 'node:fs';
 import { mkdir, symlink } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { delimiter, isAbsolute, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { gunzipSync } from 'node:zlib';
 import { canInstall, install, unpackFrom } from './debian.mjs';
 
 /**
@@ -20,11 +22,15 @@ const CONSUL_VERSION = '1.8.7';
 const ETCD_SUITE = 'bookworm';
 const ETCD_VERSION = '3.4';
 
-/** Both are Go programs that need only libc; Debian 13's Prometheus runs on Debian 12. */
-const VICTORIA_METRICS_SUITE = 'bookworm';
-const VICTORIA_METRICS_VERSION = '1.79';
-const PROMETHEUS_SUITE = 'trixie';
-const PROMETHEUS_VERSION = '2.53';
+/**
+ * Only Debian's unstable release has Prometheus 3, whose range selectors differ from those of version 2. Its
+ * versions change, so tests and benchmarks print them. These Go programs need only libc and run on Debian 12.
+ */
+const UNSTABLE_SUITE = 'sid';
+
+/** They are unpacked, because installing them would start services. `victoria-metrics` contains vmalert. */
+const UNSTABLE_PACKAGES = ['prometheus', 'promtool', 'victoria-metrics'];
+const PROMETHEUS_PROGRAMS = [...UNSTABLE_PACKAGES, 'vmalert'];
 
 /** Alternative servers that users may run: the newest fork, and an unsupported old version. */
 const OTHER_REDIS = {
@@ -105,28 +111,45 @@ export function ensureEtcd() {
   });
 }
 
-/** `{ path }` of victoria-metrics, or `{ reason }`. */
-export function ensureVictoriaMetrics() {
-  const folder = join(cache, `victoria-metrics-${VICTORIA_METRICS_VERSION}`);
-  const path = join(folder, 'usr', 'bin', 'victoria-metrics');
-  const remedy = `install victoria-metrics (${VICTORIA_METRICS_VERSION} or later)`;
-  return ensure(['victoria-metrics', path], remedy, async () => {
-    // The package adds a service on port 8428, so it is unpacked.
-    await unpackFrom(VICTORIA_METRICS_SUITE, ['victoria-metrics'], folder);
+/**
+ * `{ path, version }` of a program of the Prometheus ecosystem, or `{ reason }`.
+ * @param name one of {@link PROMETHEUS_PROGRAMS}
+ */
+export async function ensurePrometheusProgram(name) {
+  const folder = join(cache, `prometheus-programs-${UNSTABLE_SUITE}`);
+  const path = join(folder, 'usr', 'bin', name);
+  const onPath = located(name);
+  const isTooOld = onPath !== undefined && name.startsWith('prom') && /^[012]\./.test(versionOf(onPath));
+  const remedy = `install ${PROMETHEUS_PROGRAMS.join(', ')} (Prometheus 3 or later)`;
+  const found = await ensure(isTooOld ? [path] : [name, path], remedy, async () => {
+    await unpackFrom(UNSTABLE_SUITE, UNSTABLE_PACKAGES, folder);
     return path;
   });
+  return found.reason === undefined ? { ...found, version: versionOf(found.path) } : found;
 }
 
-/** `{ path }` of prometheus, or `{ reason }`. */
-export function ensurePrometheus() {
-  const folder = join(cache, `prometheus-${PROMETHEUS_VERSION}`);
-  const path = join(folder, 'usr', 'bin', 'prometheus');
-  const remedy = `install prometheus (${PROMETHEUS_VERSION} or later)`;
-  return ensure(['prometheus', path], remedy, async () => {
-    // The package adds a service on port 9090, so it is unpacked.
-    await unpackFrom(PROMETHEUS_SUITE, ['prometheus'], folder);
-    return path;
-  });
+/**
+ * Prometheus 3, promtool, VictoriaMetrics and vmalert as `{ paths, versions }`, or `{ reason }` for the first
+ * missing program. `versions` is a line to print.
+ */
+export async function ensurePrometheusPrograms() {
+  const paths = {};
+  const versions = [];
+  for (const name of PROMETHEUS_PROGRAMS) {
+    const program = await ensurePrometheusProgram(name);
+    if (program.reason !== undefined) return program;
+    paths[name] = program.path;
+    versions.push(`${name} ${program.version}`);
+  }
+  return { paths, versions: versions.join(', ') };
+}
+
+/** Debian's build of VictoriaMetrics prints no version, so it is read from the package's changelog. */
+function versionOf(path) {
+  const { stdout, stderr } = spawnSync(path, ['--version'], { encoding: 'utf8' });
+  const changelog = join(path, '..', '..', 'share', 'doc', 'victoria-metrics', 'changelog.Debian.gz');
+  const packaged = existsSync(changelog) ? gunzipSync(readFileSync(changelog)) : '';
+  return /\d+\.\d+\.\d+/.exec(`${stdout}${stderr}${packaged}`)?.[0] ?? '(unknown version)';
 }
 
 /** `{ path }` of a Chromium or Chrome, or `{ reason }`. */

@@ -1,5 +1,5 @@
-// A real VictoriaMetrics for benchmarks that compare with it; `npm test` starts none.
-import { ensureVictoriaMetrics } from './programs.mjs';
+// A real VictoriaMetrics for the benchmarks that compare ringwatch with it.
+import { ensurePrometheusProgram } from './programs.mjs';
 import { dataFolder, freePort, startProcess } from './server-process.mjs';
 
 const PROBE_TIMEOUT_MS = 1_000;
@@ -8,8 +8,8 @@ const PROBE_TIMEOUT_MS = 1_000;
  * Starts a single-node VictoriaMetrics with default settings and a fresh data directory.
  * @returns `{ url, port, pid, stop(), kill(), pause(), resume() }`, or `{ reason }` if it is unavailable
  */
-export async function startVictoriaMetrics() {
-  const program = await ensureVictoriaMetrics();
+export async function startVictoriaMetrics({ args = [] } = {}) {
+  const program = await ensurePrometheusProgram('victoria-metrics');
   if (program.reason !== undefined) return program;
   const data = await dataFolder(undefined, 'victoria-metrics');
   const port = await freePort();
@@ -17,7 +17,12 @@ export async function startVictoriaMetrics() {
   const server = await startProcess({
     path: program.path,
     folder: data,
-    args: [`-storageDataPath=${data.path}`, `-httpListenAddr=127.0.0.1:${port}`, '-loggerLevel=WARN'],
+    args: [
+      `-storageDataPath=${data.path}`,
+      `-httpListenAddr=127.0.0.1:${port}`,
+      '-loggerLevel=WARN',
+      ...args,
+    ],
     probe: async () => (await fetch(`${url}/health`, { signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) })).ok,
   });
   return { url, port, ...server };
