@@ -7,4 +7,4 @@ export type { Labels, SelectRequest, Series, SeriesSource } from './series-sourc
 export { typeOf, type Expression, type Position, type ValueType } from './syntax/ast.ts';
 export { format } from './syntax/format.ts';
 export { parse, parseSelector } from './syntax/parse.ts';
-export { compareText, formatSampleValue, parseDuration } from './text.ts';
+export { compareText, formatDecimal, formatSampleValue, parseDuration } from './text.ts';

@@ -52,6 +52,15 @@ test('a range query is encoded as the Prometheus API encodes it', async () => {
   });
 });
 
+test.each([
+  ['1e22', [1, '10000000000000000000000']],
+  ['-2.5e-7', [1, '-0.00000025']],
+  ['vector(1e22)', [{ metric: {}, value: [1, '1e+22'] }]],
+])('only samples are encoded with an exponent, as in Prometheus: %s', async (expression, result) => {
+  const { data } = await ask(new QueryBench().thread(), { expression, endMs: 1_000 });
+  expect(data).toMatchObject({ result });
+});
+
 describe('up', () => {
   test('is 1 for three intervals after a report, then 0 for 24 hours, then absent', async () => {
     const { start, thread } = await fleet();

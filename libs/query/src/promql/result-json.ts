@@ -1,5 +1,5 @@
 /** Encodes results as the JSON of the Prometheus HTTP API, in pieces that fit a gRPC message. */
-import { formatSampleValue, type Labels, type QueryValue } from '@ringwatch/promql';
+import { formatDecimal, formatSampleValue, type Labels, type QueryValue } from '@ringwatch/promql';
 import type { QueryContext } from '../query-context.ts';
 
 /** A piece has at most three bytes per character. */
@@ -37,7 +37,7 @@ export class JsonWriter {
     this.write(`{"resultType":"${value.type}","result":`);
     if (value.type === 'string') this.write(`[${value.timestamp / 1_000},${JSON.stringify(value.value)}]`);
     else if (value.type === 'scalar')
-      this.write(`[${value.timestamp / 1_000},"${formatSampleValue(value.value)}"]`);
+      this.write(`[${value.timestamp / 1_000},"${formatDecimal(value.value)}"]`);
     else await this.#writeSeries(value);
     this.write('}');
   }
