@@ -1,0 +1,193 @@
+/** The same data and the same requests go to ringwatch and to a real Prometheus 3, for each storage tier. */
+import { reportOf } from '@ringwatch/broker-client';
+import type { Report } from '@ringwatch/metrics';
+import { stopAll } from '@ringwatch/testing';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { startPrometheus, startRedis, type Server } from '../../../../tools/services/index.mjs';
+import { describeRequest, sendAll, type ApiRequest, type ApiResponse } from './api-client.ts';
+import { findDifference } from './compare-responses.ts';
+import { differentialRequests } from './differential-requests.ts';
+import { QuerySystem } from './query-system.ts';
+import { programs, programsNote, required } from './reference-programs.ts';
+import { seededFleet, writeToPrometheus } from './seeded-fleet.ts';
+
+const SEED = Number(process.env['SEED'] ?? 1);
+const START = (Math.floor(Date.now() / 3_600_000) - 2) * 3_600;
+/** Older reports go to the store. The boundary lies inside a window. */
+const BOUNDARY = START + 3_910;
+/** The embedded store is flushed when a window ends, so with this window new reports stay in the log. */
+const LONG_WINDOW = ['--history-window-seconds', '3600'];
+const PARTITIONS = 4;
+const TIMEOUT = { timeout: 300_000 };
+
+const fleet = seededFleet(SEED, START);
+/** Every 40th old report is held back, and arrives late. */
+const isOlder = (timestamp: number, i: number): boolean => timestamp < BOUNDARY && i % 40 !== 39;
+const all = fleet.map(reportOf);
+const older = fleet.filter(({ timestamp }, i) => isOlder(timestamp, i)).map(reportOf);
+const newer = fleet.filter(({ timestamp }, i) => !isOlder(timestamp, i)).map(reportOf);
+const { pairs, reads, formats, invalid } = differentialRequests(SEED, START);
+const expected = new Map<ApiRequest, ApiResponse>();
+const [servers, systems] = [[] as Server[], [] as QuerySystem[]];
+
+function differencesOf(requests: readonly ApiRequest[], responses: readonly ApiResponse[]): string[] {
+  return requests.flatMap((request, i) => {
+    const difference = findDifference(
+      request,
+      responses[i] as ApiResponse,
+      expected.get(request) as ApiResponse,
+    );
+    return difference === undefined ? [] : [`${describeRequest(request)}: ${difference}`];
+  });
+}
+
+async function differencesAt(system: QuerySystem, requests = reads): Promise<string[]> {
+  return differencesOf(requests, await sendAll(await system.api(), requests));
+}
+
+async function startSystem(flags: readonly string[], brokers = 1): Promise<QuerySystem> {
+  const system = await QuerySystem.start(PARTITIONS, flags, brokers);
+  systems.push(system);
+  return system;
+}
+
+/** Starts a system that has `reports` only in its store. A test awaits the result later. */
+function storing(reports: readonly Report[], flags: readonly string[], brokers = 1): Promise<QuerySystem> {
+  const prepared = startSystem(flags, brokers).then(async (system) => {
+    await system.send(reports);
+    await system.moveLogToStore();
+    return system;
+  });
+  prepared.catch(() => undefined);
+  return prepared;
+}
+
+async function startServer(starting: ReturnType<typeof startRedis>): Promise<Server> {
+  const server = await required(starting);
+  servers.push(server);
+  return server;
+}
+
+/** The embedded store has none of the log's reports. The log's other entries take under 1 KiB. */
+async function expectNothingFlushed(system: QuerySystem): Promise<void> {
+  const { retained, unflushed } = await system.logBytes();
+  expect(retained - unflushed).toBeLessThan(PARTITIONS * 1_024);
+}
+
+/** The two requests to which ringwatch responds differently from Prometheus 3.5 on purpose. */
+async function expectIntendedDifferences(system: QuerySystem): Promise<void> {
+  const query = 'histogram_fraction(0, +Inf, sum by (le) (latency_seconds_bucket))';
+  const [fraction, steps] = await sendAll(await system.api(), [
+    { path: 'query', params: { query, time: BOUNDARY } },
+    { path: 'query_range', params: { query: 'load1', start: START, end: BOUNDARY, step: 0.1 } },
+  ]);
+  // Prometheus 3.5 returns NaN for a bound inside the first bucket. The test scripts of later versions
+  // require a number.
+  expect(fraction?.body.data).toMatchObject({ result: [{ value: [BOUNDARY, '1'] }] });
+  // Prometheus returns 400 for too many steps. ringwatch returns 422 for every limit.
+  expect(steps?.status).toBe(422);
+}
+
+function hasData(request: ApiRequest): boolean {
+  const { data } = (expected.get(request) as ApiResponse).body;
+  return (data as { result: unknown[] }).result.length > 0;
+}
+
+describe.skipIf(programs.reason)(`compared with Prometheus, seed ${SEED} (${programsNote})`, TIMEOUT, () => {
+  let stored: Record<
+    'embedded' | 'redis' | 'olderEmbedded' | 'olderRedis' | 'olderCluster',
+    Promise<QuerySystem>
+  >;
+  let killedRedis: Server;
+
+  beforeAll(async () => {
+    const prometheus = await startServer(startPrometheus());
+    const redis = await startServer(startRedis());
+    killedRedis = await startServer(startRedis());
+    await writeToPrometheus(prometheus.url, fleet);
+    const requests = [...reads, ...formats, ...invalid];
+    for (const [i, response] of (await sendAll(prometheus.url, requests)).entries())
+      expected.set(requests[i] as ApiRequest, response);
+    // Each system waits a minute for its log to be trimmed, so all of them are prepared at once.
+    stored = {
+      embedded: storing(all, []),
+      redis: storing(all, ['--redis-url', redis.url]),
+      olderEmbedded: storing(older, LONG_WINDOW),
+      olderRedis: storing(older, ['--redis-url', killedRedis.url]),
+      olderCluster: storing(older, [...LONG_WINDOW, '--query-source', 'peer'], 3),
+    };
+  }, TIMEOUT.timeout);
+
+  afterAll(async () => {
+    await Promise.all([...systems, ...servers].map((one) => one.stop()));
+    await stopAll();
+  });
+
+  test('Prometheus returns data for every expression, and rejects every invalid request', () => {
+    const isAccepted = (request: ApiRequest): boolean => expected.get(request)?.status === 200;
+    expect.soft([...reads, ...formats].filter((request) => !isAccepted(request))).toEqual([]);
+    expect.soft(invalid.filter(isAccepted)).toEqual([]);
+    expect.soft(pairs.filter((pair) => !pair.some(hasData))).toEqual([]);
+    expect(pairs.length).toBeGreaterThanOrEqual(300);
+  });
+
+  test.concurrent('results from the log, formatted queries and errors are equal', async () => {
+    const system = await startSystem(LONG_WINDOW);
+    await system.send(all);
+    expect(await differencesAt(system)).toEqual([]);
+    await expectNothingFlushed(system);
+    expect(await differencesAt(system, [...formats, ...invalid])).toEqual([]);
+    await expectIntendedDifferences(system);
+  });
+
+  test.concurrent('results across the log and the embedded store are equal', async () => {
+    const system = await stored.olderEmbedded;
+    await system.send(newer);
+    expect(await differencesAt(system)).toEqual([]);
+    await expectNothingFlushed(system);
+  });
+
+  test.concurrent('results from the embedded store are equal', async () => {
+    expect(await differencesAt(await stored.embedded)).toEqual([]);
+  });
+
+  test.concurrent('results from Redis are equal', async () => {
+    expect(await differencesAt(await stored.redis)).toEqual([]);
+  });
+
+  test.concurrent('results across the log and Redis are equal, or warn without Redis', async () => {
+    const system = await stored.olderRedis;
+    await system.send(newer);
+    expect(await differencesAt(system)).toEqual([]);
+
+    await killedRedis.kill();
+    const responses = await sendAll(await system.api(), reads);
+    const isPartial = ({ status, body }: ApiResponse): boolean =>
+      status === 200 && (body.warnings ?? []).some((warning) => warning.startsWith('partial response'));
+    const complete = reads.filter((_, i) => !isPartial(responses[i] as ApiResponse));
+    expect(
+      differencesOf(
+        complete,
+        responses.filter((response) => !isPartial(response)),
+      ),
+    ).toEqual([]);
+    // The older reports were only in Redis, and the log still serves the newer reports.
+    expect(reads.length - complete.length).toBeGreaterThan(300);
+    expect(complete.filter((request) => request.path === 'query' && hasData(request)).length).toBeGreaterThan(
+      50,
+    );
+  });
+
+  test.concurrent('results are equal when every scan goes to another broker', async () => {
+    const system = await stored.olderCluster;
+    await system.send(newer);
+    expect(await differencesAt(system)).toEqual([]);
+
+    // The queried broker has a replica of every partition, but does not read it.
+    await Promise.all(system.brokers.slice(1).map((peer) => peer.kill()));
+    const [response] = await sendAll(await system.api(), [
+      { path: 'query', params: { query: 'load1', time: BOUNDARY } },
+    ]);
+    expect(JSON.stringify(response?.body)).not.toContain('web-1');
+  });
+});

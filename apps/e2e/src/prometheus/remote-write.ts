@@ -1,0 +1,84 @@
+/** A minimal client of Prometheus' remote write protocol 1.0, which loads data into the reference servers. */
+import { parseSeriesKey, type Labels } from '@ringwatch/metrics';
+
+export interface WrittenSeries {
+  readonly labels: Labels;
+  /** Unix milliseconds, ascending. */
+  readonly timesMs: readonly number[];
+  readonly values: readonly number[];
+}
+
+/** The two tags, the length, the value, and a time of at most 7 bytes. */
+const SAMPLE_BYTES_MAX = 19;
+/** The tag of a Snappy literal whose length follows in four bytes. */
+const LONG_LITERAL = 63 << 2;
+
+/** The labels that ringwatch documents for the series `key` of a host. */
+export function expectedLabels(hostId: string, hostLabels: Labels, key: string): Labels {
+  const { name, labels: own } = parseSeriesKey(key);
+  const labels: Record<string, string> = {
+    __name__: name,
+    instance: hostId,
+    job: 'ringwatch',
+    ...hostLabels,
+  };
+  for (const [label, value] of own)
+    labels[Object.hasOwn(labels, label) ? `exported_${label}` : label] = value;
+  return labels;
+}
+
+/** Encodes a `WriteRequest` as one uncompressed Snappy block. */
+export function encodeWriteRequest(series: readonly WrittenSeries[]): Buffer<ArrayBuffer> {
+  const message = Buffer.concat(series.map((one) => field(1, labelFields(one.labels), sampleFields(one))));
+  const literal = Buffer.alloc(5, LONG_LITERAL);
+  literal.writeUInt32LE(message.length - 1, 1);
+  return Buffer.concat([varint(message.length), literal, message]);
+}
+
+/** @throws unless the server at `url` accepts every sample. */
+export async function remoteWrite(url: string, body: Buffer<ArrayBuffer>): Promise<void> {
+  const headers = { 'content-type': 'application/x-protobuf', 'content-encoding': 'snappy' };
+  const response = await fetch(`${url}/api/v1/write`, { method: 'POST', headers, body });
+  const text = await response.text();
+  if (!response.ok) throw new Error(`remote write to ${url} failed with status ${response.status}: ${text}`);
+}
+
+function labelFields(labels: Labels): Buffer {
+  const sorted = Object.entries(labels).sort(([a], [b]) => (a < b ? -1 : 1));
+  return Buffer.concat(
+    sorted.map(([name, value]) => field(1, field(1, Buffer.from(name)), field(2, Buffer.from(value)))),
+  );
+}
+
+function sampleFields({ timesMs, values }: WrittenSeries): Buffer {
+  const bytes = Buffer.allocUnsafe(values.length * SAMPLE_BYTES_MAX);
+  let at = 0;
+  for (let i = 0; i < values.length; i++) {
+    const start = at;
+    bytes[start] = (2 << 3) | 2;
+    bytes[start + 2] = (1 << 3) | 1;
+    bytes.writeDoubleLE(values[i] as number, start + 3);
+    bytes[start + 11] = 2 << 3;
+    at = writeVarint(bytes, start + 12, timesMs[i] as number);
+    bytes[start + 1] = at - start - 2;
+  }
+  return bytes.subarray(0, at);
+}
+
+function field(number: number, ...parts: readonly Buffer[]): Buffer {
+  const length = parts.reduce((sum, part) => sum + part.length, 0);
+  return Buffer.concat([varint((number << 3) | 2), varint(length), ...parts]);
+}
+
+function varint(value: number): Buffer {
+  const bytes = Buffer.allocUnsafe(8);
+  return bytes.subarray(0, writeVarint(bytes, 0, value));
+}
+
+/** @returns the offset after the varint. */
+function writeVarint(bytes: Buffer, offset: number, value: number): number {
+  let [at, rest] = [offset, value];
+  for (; rest >= 128; rest = Math.floor(rest / 128)) bytes[at++] = (rest % 128) | 128;
+  bytes[at] = rest;
+  return at + 1;
+}
