@@ -1,0 +1,35 @@
+/** The CPU and memory usage of other processes, from `/proc`. */
+import { readFileSync } from 'node:fs';
+import { setTimeout as delay } from 'node:timers/promises';
+
+const TICKS_PER_SECOND = 100;
+const IDLE_CORES = 0.25;
+const IDLE_SECONDS = 2;
+const MEMORY_SAMPLE_MS = 10;
+
+/** @returns false if the processes together are still busy after `timeoutMs`. */
+export async function untilIdle(pids: readonly number[], timeoutMs: number): Promise<boolean> {
+  const cpuSeconds = (): number => pids.reduce((sum, pid) => sum + cpuTicksOf(pid), 0) / TICKS_PER_SECOND;
+  for (const deadlineMs = Date.now() + timeoutMs; Date.now() < deadlineMs;) {
+    const before = cpuSeconds();
+    await delay(IDLE_SECONDS * 1_000);
+    if (cpuSeconds() - before < IDLE_CORES * IDLE_SECONDS) return true;
+  }
+  return false;
+}
+
+/** The peak growth of anonymous memory during `work`, in MiB. The mapped store file does not count. */
+export async function memoryGrowthMib(pid: number, work: () => Promise<unknown>): Promise<number> {
+  const anonymousKib = (): number =>
+    Number(/RssAnon:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
+  const before = anonymousKib();
+  let peak = before;
+  const timer = setInterval(() => (peak = Math.max(peak, anonymousKib())), MEMORY_SAMPLE_MS);
+  await work().finally(() => clearInterval(timer));
+  return (peak - before) / 1_024;
+}
+
+function cpuTicksOf(pid: number): number {
+  const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? [];
+  return Number(fields[11]) + Number(fields[12]);
+}
