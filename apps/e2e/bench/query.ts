@@ -7,6 +7,8 @@
  * 3. The last five minutes are sent to ringwatch after the older reports have left its log.
  * 4. The run fails unless ringwatch returns the same results as Prometheus.
  *
+ * The part `redis` waits until a 10-minute window has ended after loading, and two more minutes.
+ *
  * usage: npm run bench -- query [hosts, default 200] [hours, 6] [days of one host, 15] [rounds, 9] [parts]
  *        parts: some of redis,victoria,scale,acks (default: all), or none
  */

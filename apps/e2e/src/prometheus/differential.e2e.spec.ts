@@ -17,6 +17,8 @@ const START = (Math.floor(Date.now() / 3_600_000) - 2) * 3_600;
 const BOUNDARY = START + 3_910;
 /** The embedded store is flushed when a window ends, so with this window new reports stay in the log. */
 const LONG_WINDOW = ['--history-window-seconds', '3600'];
+/** The log in front of Redis is trimmed only after a window has ended. */
+const SHORT_WINDOW = ['--history-window-seconds', '30'];
 const PARTITIONS = 4;
 const TIMEOUT = { timeout: 300_000 };
 
@@ -111,9 +113,9 @@ describe.skipIf(programs.reason)(`compared with Prometheus, seed ${SEED} (${prog
     // Each system waits a minute for its log to be trimmed, so all of them are prepared at once.
     stored = {
       embedded: storing(all, []),
-      redis: storing(all, ['--redis-url', redis.url]),
+      redis: storing(all, [...SHORT_WINDOW, '--redis-url', redis.url]),
       olderEmbedded: storing(older, LONG_WINDOW),
-      olderRedis: storing(older, ['--redis-url', killedRedis.url]),
+      olderRedis: storing(older, [...SHORT_WINDOW, '--redis-url', killedRedis.url]),
       olderCluster: storing(older, [...LONG_WINDOW, '--query-source', 'peer'], 3),
     };
   }, TIMEOUT.timeout);
