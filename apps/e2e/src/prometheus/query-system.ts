@@ -65,8 +65,25 @@ export class QuerySystem {
     return `${this.#gateway.http}/prometheus`;
   }
 
-  /** @throws unless every report is acknowledged. */
+  /**
+   * Each host's last report follows in a small entry, because a log whose last entry holds nearly all of its
+   * bytes is never trimmed.
+   * @throws unless every report is acknowledged.
+   */
   async send(reports: Iterable<Report>): Promise<void> {
+    const last = new Map<string, Report>();
+    const allButLast = function* (): Generator<Report> {
+      for (const report of reports) {
+        const previous = last.get(report.hostId);
+        last.set(report.hostId, report);
+        if (previous !== undefined) yield previous;
+      }
+    };
+    await this.#sendBatches(allButLast());
+    await this.#sendBatches(last.values());
+  }
+
+  async #sendBatches(reports: Iterable<Report>): Promise<void> {
     const stream = new IngestStream({ brokers: [this.broker.grpc], key: 'query-system' });
     const batches = batchesOf(reports);
     const drain = async (): Promise<void> => {
