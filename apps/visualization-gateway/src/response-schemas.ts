@@ -11,12 +11,9 @@ const completeness = {
     .number()
     .meta({ description: 'The age of the state that the response reflects, in milliseconds' }),
 };
-const warnings = z
-  .array(z.string())
-  .optional()
-  .meta({
-    description: 'Hints, such as a requested metric that matches no series. Absent if there are none',
-  });
+const warnings = z.array(z.string()).optional().meta({
+  description: 'Hints, such as a requested metric that matches no series. Absent if there are none',
+});
 const clockWentBackFrom = z
   .number()
   .optional()
