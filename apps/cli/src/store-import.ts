@@ -127,7 +127,7 @@ class Refusals {
 function settingText(settings: object): string {
   return [
     'To accept these reports, raise the broker limits, at most to:',
-    '  curl -X PUT http://127.0.0.1:7201/api/v1/config/brokers/settings \\',
+    '  curl -X PUT CONFIG_SYNC_URL/api/v1/config/brokers/settings \\',
     `    -H 'content-type: application/json' -d '${JSON.stringify(settings)}'`,
     'This replaces the whole document, so include any existing settings. Then repeat the import.',
   ].join('\n');

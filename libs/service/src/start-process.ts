@@ -1,4 +1,5 @@
 /** The entry point of every main program: wires up configuration, logs, metrics, readiness and lifecycle. */
+import { setMaxListeners } from 'node:events';
 import { isIPv4, isIPv6 } from 'node:net';
 import type { z } from 'zod';
 import { toFault, type Clock } from '@ringwatch/kernel';
@@ -36,11 +37,16 @@ export interface StartProcessOptions<S extends ConfigSchema> extends LoadConfigO
   readonly metrics?: MetricsOptions;
 }
 
+/** Older Node versions warn of a leak when over ten tasks, such as partitions, share an `AbortSignal`. */
+const LIMITS_ABORT_LISTENERS = Number.parseInt(process.versions.node, 10) < 24;
+const LISTENERS_MAX = 1_024;
+
 /** Loads the configuration (exits 78 where it is invalid), prints it redacted, and listens for signals. */
 export function startProcess<S extends ConfigSchema>(
   options: StartProcessOptions<S>,
 ): ServiceProcess<z.output<S>> {
   const { name, schema, shutdownDeadlineMs, clock, exit } = options;
+  if (LIMITS_ABORT_LISTENERS) setMaxListeners(LISTENERS_MAX);
   const config = loadConfig(options);
   const network = config as NetworkConfig;
   const { logLevel, access: rules } = network;

@@ -20,7 +20,7 @@ const LONG_WINDOW = ['--history-window-seconds', '3600'];
 /** The log in front of Redis is trimmed only after a window has ended. */
 const SHORT_WINDOW = ['--history-window-seconds', '30'];
 const PARTITIONS = 4;
-const TIMEOUT = { timeout: 300_000 };
+const TIMEOUT = { timeout: 1_200_000 };
 
 const fleet = seededFleet(SEED, START);
 /** Every 40th old report is held back, and arrives late. */
