@@ -3,7 +3,16 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { vitestConfig } from '../../vitest.shared.ts';
 
 /** Specs that take over a minute, longest first. Started last, they would run on alone. */
-const LONG = ['chaos/short.', 'members.', 'failing-disk.', 'durability.', 'page.', 'start.', 'tarball.'];
+const LONG = [
+  'differential.',
+  'chaos/short.',
+  'members.',
+  'failing-disk.',
+  'durability.',
+  'page.',
+  'start.',
+  'tarball.',
+];
 
 /** A broker preallocates two log segments at startup, which is 128 MiB unless the log limit is small. */
 const LOG_BYTES_MAX = 64 * 1024 * 1024;
