@@ -148,7 +148,7 @@ export async function ensurePrometheusPrograms() {
 function versionOf(path) {
   const { stdout, stderr } = spawnSync(path, ['--version'], { encoding: 'utf8' });
   const changelog = join(path, '..', '..', 'share', 'doc', 'victoria-metrics', 'changelog.Debian.gz');
-  const packaged = existsSync(changelog) ? gunzipSync(readFileSync(changelog)) : '';
+  const packaged = existsSync(changelog) ? gunzipSync(readFileSync(changelog)).toString() : '';
   return /\d+\.\d+\.\d+/.exec(`${stdout}${stderr}${packaged}`)?.[0] ?? '(unknown version)';
 }
 
