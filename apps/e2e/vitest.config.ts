@@ -3,19 +3,13 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { vitestConfig } from '../../vitest.shared.ts';
 
 /** Specs that take over a minute, longest first. Started last, they would run on alone. */
-const LONG = [
-  'differential.',
-  'chaos/short.',
-  'members.',
-  'failing-disk.',
-  'durability.',
-  'page.',
-  'start.',
-  'tarball.',
-];
+const LONG = ['chaos/short.', 'members.', 'failing-disk.', 'durability.', 'page.', 'start.', 'tarball.'];
 
 /** A broker preallocates two log segments at startup, which is 128 MiB unless the log limit is small. */
 const LOG_BYTES_MAX = 64 * 1024 * 1024;
+
+/** Detects a hung test. On a saturated machine, a cluster test takes over three minutes. */
+const TIMEOUT_MS = 600_000;
 
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
@@ -29,10 +23,12 @@ class LongestFirst extends BaseSequencer {
 
 /**
  * Specs mostly wait, so three run at a time. Specs with timing assertions run last, as do those that rebuild
- * the bundles.
+ * the bundles or saturate the CPU.
  */
 export default vitestConfig({
   maxConcurrency: 2,
+  testTimeout: TIMEOUT_MS,
+  hookTimeout: TIMEOUT_MS,
   env: { RINGWATCH_LOG_BYTES_MAX: String(LOG_BYTES_MAX) },
   sequence: { sequencer: LongestFirst },
   projects: [
@@ -40,7 +36,12 @@ export default vitestConfig({
       extends: true,
       test: {
         name: 'system',
-        exclude: ['src/timed/*', 'src/raft/raft.e2e.spec.ts', 'src/install/serve.e2e.spec.ts'],
+        exclude: [
+          'src/timed/*',
+          'src/prometheus/differential.*',
+          'src/raft/raft.e2e.spec.ts',
+          'src/install/serve.e2e.spec.ts',
+        ],
         maxWorkers: 3,
         globalSetup: [fileURLToPath(new URL('../../tools/bundles-first.ts', import.meta.url))],
         sequence: { groupOrder: 0 },
@@ -52,7 +53,8 @@ export default vitestConfig({
         name: 'alone',
         exclude: [
           'src/*',
-          'src/!(raft|timed|install)/**',
+          'src/!(raft|timed|install|prometheus)/**',
+          'src/prometheus/!(differential.*)',
           'src/raft/raft-thread.*',
           'src/install/!(serve.*)',
         ],

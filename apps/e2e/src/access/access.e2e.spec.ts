@@ -84,7 +84,7 @@ beforeAll(async () => {
   // Cluster changes return 503 until the control group has a leader.
   const resume = { method: 'DELETE', url: '/api/v1/cluster/moves/paused', right: 'operate' } as const;
   await vi.waitUntil(async () => (await ask('broker', resume, bearer('operate'))) === 204, WAIT);
-}, 60_000);
+});
 
 afterAll(stopAll);
 

@@ -63,7 +63,7 @@ beforeAll(async () => {
   broker = await startWithPolicy('broker', '--grpc-port', grpcPort, '--redis-url', redisAs('broker'));
   gateway = await startWithPolicy('visualization-gateway', '--config-redis-url', redisAs('config'));
   agent = await startWithPolicy('agent', '--host-id', 'web-1');
-}, 120_000);
+});
 
 afterAll(async () => {
   await stopAll();
@@ -105,4 +105,4 @@ test('a broker without a Consul token, on a database that Redis lacks, names bot
   await expect.poll(readyz(lost), SOON).toMatch(/Consul ACLs hide keys/);
   await expect.poll(readyz(lost), SOON).toMatch(/Consul ACLs hide instances/);
   await expect.poll(readyz(lost), SOON).toMatch(/"store":[^}]*database 16: ERR DB index is out of range/);
-}, 120_000);
+});

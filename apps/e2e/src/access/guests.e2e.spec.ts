@@ -101,7 +101,7 @@ beforeAll(async () => {
     const args = [...ports, ...(await certified(name))];
     apps.set(name, await ChildApp.start({ main: appMain(name), args }));
   }
-}, 60_000);
+});
 
 afterAll(stopAll);
 
@@ -273,4 +273,4 @@ test('connections without credentials do not use up the connection limit', async
   const open = (): number => sockets.filter(({ destroyed }) => !destroyed).length;
   await expect.poll(open, { timeout: 10_000 }).toBeLessThanOrEqual(256);
   await expect.poll(open, { timeout: 30_000 }).toBe(0);
-}, 60_000);
+});

@@ -8,6 +8,6 @@ const TRIALS = [
 ];
 
 // Each trial is a separate process, so that several can run concurrently. They mostly wait.
-test.concurrent.each(TRIALS)('%s on %s', { timeout: 180_000 }, async (scenario, store) => {
+test.concurrent.each(TRIALS)('%s on %s', async (scenario, store) => {
   expect(await briefly(scenario, store)).toBe('1 passed, 0 failed');
 });

@@ -57,7 +57,7 @@ beforeAll(async () => {
     ...(await strangersOf(authority, 'b1')),
     'no certificate': undefined,
   };
-}, 60_000);
+});
 
 afterAll(stopAll);
 
@@ -252,7 +252,7 @@ test('the CA and all certificates are rotated in steps without client errors', a
   await within(20_000, 'a broker to rejoin', cluster.restart(0).then(ready));
   expect(sent).toBeGreaterThan(5 * PER_SECOND);
   expect(asked).toBeGreaterThan(100);
-}, 60_000);
+});
 
 test('connections without a handshake are closed and do not delay shutdown', async () => {
   await expect.poll(() => silent.filter(({ closed }) => !closed).length, { timeout: 10_000 }).toBe(0);

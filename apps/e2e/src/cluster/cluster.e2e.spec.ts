@@ -36,4 +36,4 @@ test('brokers are killed in turn: nothing acknowledged is lost, and all agree on
     const { checked, missing } = await history.check(grpc);
     expect({ checked: checked >= 10_000, missing }).toEqual({ checked: true, missing: 0 });
   }
-}, 120_000);
+});

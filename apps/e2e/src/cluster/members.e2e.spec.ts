@@ -60,7 +60,7 @@ test('a broker joins under load, another leaves, and the remaining ones have all
     const { checked, missing } = await history.check(grpc);
     expect({ checked: checked >= 3_000, missing }).toEqual({ checked: true, missing: 0 });
   }
-}, 180_000);
+});
 
 test('a single broker becomes a cluster and keeps all its data', async () => {
   const cluster = await BrokerCluster.start(1, undefined, FLAGS);
@@ -77,7 +77,7 @@ test('a single broker becomes a cluster and keeps all its data', async () => {
     const { checked, missing } = await history.check(grpc);
     expect({ checked: checked >= 1_000, missing }).toEqual({ checked: true, missing: 0 });
   }
-}, 180_000);
+});
 
 describe('a sequence of operator actions on one cluster', () => {
   const history = new ReportHistory();
@@ -86,7 +86,7 @@ describe('a sequence of operator actions on one cluster', () => {
   let elsewhere: string;
   beforeAll(async () => {
     cluster = await BrokerCluster.start(3, undefined, [...FLAGS, '--offline-after-ms', '3000']);
-  }, 60_000);
+  });
   const broker = (index: number): ChildApp => cluster.brokers[index] as ChildApp;
 
   test('a broker leads no partition while in maintenance', async () => {
@@ -99,7 +99,7 @@ describe('a sequence of operator actions on one cluster', () => {
     expect(await broker(0).stop()).toBe(0);
     await ringwatch(await cluster.restart(0), 'maintenance', id, 'off');
     expect(led(await settled(broker(1), 3))).toBeGreaterThan(0);
-  }, 180_000);
+  });
 
   test('a new cluster is restored from a snapshot with all data', async () => {
     const load = history.send(broker(0), PER_SECOND);
@@ -118,7 +118,7 @@ describe('a sequence of operator actions on one cluster', () => {
     expect({ checked: checked >= 2_000, missing }).toEqual({ checked: true, missing: 0 });
     await restored.stop();
     elsewhere = other.folderOf(0);
-  }, 180_000);
+  });
 
   test('a directory of another cluster and a different partition count are rejected safely', async () => {
     const before = await clusterAt(broker(0));
@@ -128,11 +128,11 @@ describe('a sequence of operator actions on one cluster', () => {
     rmSync(cluster.folderOf(3), { recursive: true });
     const { flags } = cluster;
     cluster.flags = ['--partitions', '2'];
-    await expect(cluster.restart(3)).rejects.toThrow('founded with 4 partitions');
+    await expect(cluster.restart(3)).rejects.toThrow('--partitions is 2, but the cluster has 4');
     cluster.flags = flags;
     const { epoch, members } = await clusterAt(broker(0));
     expect([epoch, members.length]).toEqual([before.epoch, 3]);
-  }, 180_000);
+  });
 
   test('a recovered cluster keeps working, admits new brokers and rejects an old member', async () => {
     expect(await ringwatch(broker(0), 'recover')).toMatch('nothing to recover');
@@ -145,7 +145,7 @@ describe('a sequence of operator actions on one cluster', () => {
     await expect(cluster.restart(1)).rejects.toThrow('has removed this broker');
     rmSync(cluster.folderOf(2), { recursive: true });
     await settled(await cluster.restart(2), 2);
-  }, 180_000);
+  });
 
   test('a broker that has left reports it and exits', async () => {
     const address = memberAt(await clusterAt(broker(0)), broker(2)).addresses['http'] as string;
@@ -153,5 +153,5 @@ describe('a sequence of operator actions on one cluster', () => {
     const readiness = async (): Promise<string> => (await fetch(`${broker(2).http}/readyz`)).text();
     await expect.poll(readiness, { timeout: 10_000 }).toContain('this broker has left the cluster');
     expect(await broker(2).stop()).toBe(0);
-  }, 180_000);
+  });
 });

@@ -69,4 +69,4 @@ test('three brokers are replaced by empty ones without a command, and keep their
     expect(steps.map(({ metrics }) => metrics['load1'])).toEqual([7, 1]);
     expect(await reportCountOf(one, 'f', timestamp)).toBe(2);
   }
-}, 240_000);
+});

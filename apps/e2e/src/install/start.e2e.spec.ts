@@ -56,12 +56,12 @@ beforeAll(async () => {
   // Wait for the first report, because the page shows an unknown host as not found.
   const host = `${system.url}api/v1/hosts/${encodeURIComponent(hostname())}`;
   await vi.waitUntil(async () => (await fetch(host)).ok, { timeout: FIRST_CHART_MS });
-}, 120_000);
+});
 
 afterAll(async () => {
   await browser?.close();
   await stopLaunchers();
-}, 60_000);
+});
 
 describe('npm start', () => {
   test('shows a moving chart of this machine within seconds', async () => {

@@ -78,7 +78,7 @@ describe("the ringwatch package, on the machine's own Node", () => {
     expect(existsSync(join(user.path, 'node_modules/ringwatch/.ringwatch'))).toBe(false);
     system = await user.start();
     expect(await readLatest(system, 'web-1')).toEqual({ queue_depth: 17 });
-  }, 120_000);
+  });
 
   test('ringwatch broker passes its flags to the broker, also those that the CLI has itself', async () => {
     const refused = ringwatch('broker', '--certificates', 'x', '--http-port', 'abc');

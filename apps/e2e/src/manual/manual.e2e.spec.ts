@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { launch, stopLaunchers } from '../launcher.ts';
 import { runPage, type PageOptions } from './run-page.ts';
 
-const PAGE_TIMEOUT_MS = 180_000;
+const PAGE_TIMEOUT_MS = 600_000;
 
 describe('on a system that the launcher started', () => {
   let options: PageOptions;

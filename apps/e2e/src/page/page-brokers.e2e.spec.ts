@@ -16,12 +16,12 @@ let page: Page;
 beforeAll(async () => {
   [system, browser] = await Promise.all([launch('--demo', '30'), openBrowser()]);
   page = browser.pages()[0] ?? (await browser.newPage());
-}, 120_000);
+});
 
 afterAll(async () => {
   await browser?.close();
   await stopLaunchers();
-}, 60_000);
+});
 
 /** Returns a broker's address and PID from the launcher's output. */
 function printed(name: string): { address: string; pid: number } {
@@ -52,4 +52,4 @@ test('a broker that is killed is shown as silent, and the others lead all partit
     `${AXE};axe.run().then(({ violations }) => violations.map(({ id }) => id))`,
   );
   expect(violations).toEqual([]);
-}, 60_000);
+});

@@ -53,12 +53,12 @@ beforeAll(async () => {
   await report(Math.floor(Date.now() / 1_000), 0.2);
   page = browser.pages()[0] ?? (await browser.newPage());
   page.on('pageerror', (error) => problems.push(error.message));
-}, 120_000);
+});
 
 afterAll(async () => {
   await browser?.close();
   await stopLaunchers();
-}, 60_000);
+});
 
 test('the map shows a past time, its URL reproduces it, and one click returns to live', async () => {
   await page.goto(`${system.url}?metric=load&find=web`);

@@ -82,13 +82,13 @@ beforeAll(async () => {
   proxy = await openSilentProxy(Number(new URL(system.url).port));
   page = browser.pages()[0] ?? (await browser.newPage());
   page.on('pageerror', (error) => problems.push(error.message));
-}, 120_000);
+});
 
 afterAll(async () => {
   proxy.close();
   await browser?.close();
   await stopLaunchers();
-}, 60_000);
+});
 
 beforeEach(() => page.setViewportSize({ width: 1280, height: 900 }));
 
@@ -361,7 +361,7 @@ test('a stopped broker is named once on every page; no host is offline, and it r
   }
   await open('', '.fleet-map canvas');
   await page.locator('.pill', { hasText: 'Live' }).waitFor(WAIT);
-}, 60_000);
+});
 
 test('the page threw nothing', () => {
   expect(problems).toEqual([]);

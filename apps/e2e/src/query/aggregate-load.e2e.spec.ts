@@ -32,7 +32,7 @@ beforeAll(async () => {
     );
     expect(await ingest.send(reports)).toMatchObject({ accepted: HOSTS });
   }
-}, 120_000);
+});
 
 afterAll(async () => {
   queries.close();
@@ -55,25 +55,21 @@ async function activeQueries(): Promise<number> {
 test.each([
   ['load1', [1, 1, 1, 1, 1, 1]],
   ['n_total', [9, 10, 10, 10, 10, 10]],
-])('two weeks of %s in a young cluster equal its one hour', { timeout: 90_000 }, async (metric, perHost) => {
+])('two weeks of %s in a young cluster equal its one hour', async (metric, perHost) => {
   for (const seconds of [HOUR, 14 * DAY]) {
     const { steps, completeness } = await aggregate(metric, seconds);
     expect([steps.map(({ value }) => value / HOSTS), completeness?.missing]).toEqual([perHost, []]);
   }
 });
 
-test(
-  '200 aggregates stop at their deadline, and other requests succeed meanwhile',
-  { timeout: 90_000 },
-  async () => {
-    const heavy = Promise.allSettled(Array.from({ length: 200 }, () => aggregate('n_total', DAY, 3_000)));
-    await expect.poll(activeQueries, { timeout: 20_000 }).toBeGreaterThan(0);
-    const report = reportOf({ hostId: 'h0', timestamp: END + 1, metrics: { load1: 2 } });
-    expect(await ingest.send([report])).toMatchObject({ accepted: 1 });
-    const when = { $case: 'range', value: { start: END, end: END + 60 } } as const;
-    const small = { hostId: 'h0', when, metrics: [], limit: 0, steps: { seconds: 60, aggregations: [] } };
-    expect((await queries.getMetrics(small)).reports).toHaveLength(1);
-    await heavy;
-    await expect.poll(activeQueries, { timeout: 5_000 }).toBe(0);
-  },
-);
+test('200 aggregates stop at their deadline, and other requests succeed meanwhile', async () => {
+  const heavy = Promise.allSettled(Array.from({ length: 200 }, () => aggregate('n_total', DAY, 3_000)));
+  await expect.poll(activeQueries, { timeout: 20_000 }).toBeGreaterThan(0);
+  const report = reportOf({ hostId: 'h0', timestamp: END + 1, metrics: { load1: 2 } });
+  expect(await ingest.send([report])).toMatchObject({ accepted: 1 });
+  const when = { $case: 'range', value: { start: END, end: END + 60 } } as const;
+  const small = { hostId: 'h0', when, metrics: [], limit: 0, steps: { seconds: 60, aggregations: [] } };
+  expect((await queries.getMetrics(small)).reports).toHaveLength(1);
+  await heavy;
+  await expect.poll(activeQueries, { timeout: 5_000 }).toBe(0);
+});

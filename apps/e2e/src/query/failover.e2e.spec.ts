@@ -46,7 +46,7 @@ beforeAll(async () => {
       expect(body).toMatchObject({ data: { result: [{ value: [NOW, '6'] }] } });
     }
   }, WAIT);
-}, 120_000);
+});
 
 afterAll(stopAll);
 
@@ -79,7 +79,7 @@ test('ringwatch query prints a table, CSV and JSON, and reports a syntax error',
   expect(json).toMatchObject({ status: 'success', data: { resultType: 'matrix', result: [{}, {}] } });
   const stderr = expect.stringMatching(/1:5: parse error/) as string;
   await expect(query(all, 'sum(')).rejects.toMatchObject({ code: 64, stdout: '', stderr });
-}, 60_000);
+});
 
 test.each(['SIGSTOP', 'SIGKILL'] as const)(
   'no query fails when one of three brokers gets %s',

@@ -182,4 +182,4 @@ test('a backup of version 1 is restored, and its expired reports become rollups'
   const { reports, labels, steps } = await answersOf(target);
   expect([reports, labels]).toEqual([sent, { rack: 'r7' }]);
   expect(steps.map(({ metrics }) => metrics['load1'])).toEqual([7, 29.5, 89.5]);
-}, 60_000);
+});

@@ -72,12 +72,12 @@ beforeAll(async () => {
   ]);
   [sync, broker] = await Promise.all([startSync(), startBroker()]);
   gateway = await startGateway();
-}, 60_000);
+});
 
 afterAll(async () => {
   await stopAll();
   await Promise.all([redis?.stop(), consul?.stop()]);
-}, 30_000);
+});
 
 describe('on real Redis and Consul', () => {
   test('REST returns the values that redis-cli HGETALL shows', async () => {
@@ -146,14 +146,14 @@ describe.each([
     await server().stop();
     broker = await startBroker();
     gateway = await startGateway();
-  }, 60_000);
+  });
 
   afterAll(async () => {
     const { port } = server();
     if (name === 'Redis')
       redis = required(await startRedis({ folder: join(folder, 'redis'), durable: true, port }));
     else consul = required(await startConsul({ folder: join(folder, 'consul'), port }));
-  }, 30_000);
+  });
 
   test('a configured system starts with its settings', async () => {
     expect(await settingsOf(broker)).toMatchObject({ rawRetentionMs: 120_000 });

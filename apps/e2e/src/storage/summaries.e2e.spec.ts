@@ -63,7 +63,7 @@ async function aggregateOf(metric: string, together: string): Promise<readonly (
   ]);
 }
 
-test('query results are the same before and after summaries exist', { timeout: 120_000 }, async () => {
+test('query results are the same before and after summaries exist', async () => {
   const [, ...before] = await hoursOf('web-3');
   expect(before).toEqual([
     { load1: 3.295, n_total: 59 },
@@ -86,7 +86,7 @@ test('query results are the same before and after summaries exist', { timeout: 1
   expect([await aggregateOf('load1', 'max'), await aggregateOf('n_total', 'sum')]).toEqual(fleet);
 });
 
-test('a late report updates the summaries', { timeout: 60_000 }, async () => {
+test('a late report updates the summaries', async () => {
   const late = { hostId: 'web-3', timestamp: START + 30, intervalMs: 60_000, metrics: { load1: 303.295 } };
   await ingest.send([reportOf(late)]);
   await expect

@@ -28,6 +28,6 @@ function quietFolder(): string {
 test.each([
   ['rolling-restart', 'redis'],
   ['resize', 'embedded'],
-])('no client request exceeds its deadline: %s on %s', { timeout: 180_000 }, async (scenario, store) => {
+])('no client request exceeds its deadline: %s on %s', async (scenario, store) => {
   expect(await briefly(scenario, store, quietFolder())).toBe('1 passed, 0 failed');
 });

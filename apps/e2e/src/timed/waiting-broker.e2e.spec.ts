@@ -27,4 +27,4 @@ test('a broker reports that it is waiting for its peers', async () => {
   await expect.poll(() => ask('/readyz'), { timeout: 4_500 }).toMatch(/^503 .*waiting for the other brokers/);
   expect(await ask('/livez')).toMatch(/^200/);
   await expect(start).rejects.toThrow('did not start (late)');
-}, 20_000);
+});

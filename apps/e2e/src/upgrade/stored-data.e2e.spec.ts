@@ -18,7 +18,6 @@ afterEach(stopLaunchers);
 
 test.for(CASES)(
   '$release, $store, $stop: each of $brokers brokers has every acknowledged report',
-  { timeout: 180_000 },
   async ({ brokers: count, ...id }) => {
     const fixture = await openFixture(id);
     const flags = fixture.server === undefined ? [] : ['--redis', fixture.server.url];
