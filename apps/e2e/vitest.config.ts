@@ -1,9 +1,19 @@
+import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { vitestConfig } from '../../vitest.shared.ts';
 
 /** Specs that take over a minute, longest first. Started last, they would run on alone. */
 const LONG = ['chaos/short.', 'members.', 'failing-disk.', 'durability.', 'page.', 'start.', 'tarball.'];
+
+/** Specs that have timing assertions, rebuild the bundles or saturate the CPU. */
+const ALONE = ['src/timed/', 'src/raft/raft.', 'src/install/serve.', 'src/prometheus/differential.'];
+
+/** The two projects divide this list, so that every spec belongs to exactly one of them. */
+const SPECS = readdirSync(new URL('src', import.meta.url), { recursive: true, encoding: 'utf8' })
+  .filter((file) => file.endsWith('.e2e.spec.ts'))
+  .map((file) => `src/${file}`);
+const runsAlone = (spec: string): boolean => ALONE.some((prefix) => spec.startsWith(prefix));
 
 /** A broker preallocates two log segments at startup, which is 128 MiB unless the log limit is small. */
 const LOG_BYTES_MAX = 64 * 1024 * 1024;
@@ -21,10 +31,7 @@ class LongestFirst extends BaseSequencer {
   }
 }
 
-/**
- * Specs mostly wait, so three run at a time. Specs with timing assertions run last, as do those that rebuild
- * the bundles or saturate the CPU.
- */
+/** Specs mostly wait, so three run at a time. The specs of `ALONE` follow, one at a time. */
 export default vitestConfig({
   maxConcurrency: 2,
   testTimeout: TIMEOUT_MS,
@@ -36,12 +43,7 @@ export default vitestConfig({
       extends: true,
       test: {
         name: 'system',
-        exclude: [
-          'src/timed/*',
-          'src/prometheus/differential.*',
-          'src/raft/raft.e2e.spec.ts',
-          'src/install/serve.e2e.spec.ts',
-        ],
+        exclude: SPECS.filter(runsAlone),
         maxWorkers: 3,
         globalSetup: [fileURLToPath(new URL('../../tools/bundles-first.ts', import.meta.url))],
         sequence: { groupOrder: 0 },
@@ -51,13 +53,7 @@ export default vitestConfig({
       extends: true,
       test: {
         name: 'alone',
-        exclude: [
-          'src/*',
-          'src/!(raft|timed|install|prometheus)/**',
-          'src/prometheus/!(differential.*)',
-          'src/raft/raft-thread.*',
-          'src/install/!(serve.*)',
-        ],
+        exclude: SPECS.filter((spec) => !runsAlone(spec)),
         fileParallelism: false,
         sequence: { groupOrder: 1 },
       },
