@@ -11,7 +11,7 @@ const ALONE = ['src/timed/', 'src/raft/raft.', 'src/install/serve.', 'src/promet
 
 /** The two projects divide this list, so that every spec belongs to exactly one of them. */
 const SPECS = readdirSync(new URL('src', import.meta.url), { recursive: true, encoding: 'utf8' })
-  .filter((file) => file.endsWith('.e2e.spec.ts'))
+  .filter((file) => file.endsWith('.spec.ts'))
   .map((file) => `src/${file}`);
 const runsAlone = (spec: string): boolean => ALONE.some((prefix) => spec.startsWith(prefix));
 
