@@ -41,6 +41,7 @@ export async function* serveRead(
   { kind, partitions, request }: ReadRequest,
   signal: AbortSignal,
 ): AsyncGenerator<ReadFrame> {
+  if (kind === '') throw new Fault('invalid_argument', 'the read has no kind; set `kind`');
   if (!isReadKind(kind))
     throw new Fault(
       'unimplemented',

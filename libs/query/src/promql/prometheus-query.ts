@@ -108,6 +108,7 @@ async function runListing(run: Run): Promise<void> {
       return out.write(JSON.stringify(Object.fromEntries(entries.slice(0, limit || undefined))));
     }
   }
+  if (kind === '') throw new Fault('invalid_argument', 'the query has no kind; set `kind`');
   throw new Fault('unimplemented', `this broker has no query of the kind ${JSON.stringify(kind)}`);
 }
 
