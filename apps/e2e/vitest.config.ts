@@ -7,7 +7,13 @@ import { vitestConfig } from '../../vitest.shared.ts';
 const LONG = ['chaos/short.', 'members.', 'failing-disk.', 'durability.', 'page.', 'start.', 'tarball.'];
 
 /** Specs that have timing assertions, rebuild the bundles or saturate the CPU. */
-const ALONE = ['src/timed/', 'src/raft/raft.', 'src/install/serve.', 'src/prometheus/differential.'];
+const ALONE = [
+  'src/timed/',
+  'src/chaos/agent.',
+  'src/raft/raft.',
+  'src/install/serve.',
+  'src/prometheus/differential.',
+];
 
 /** The two projects divide this list, so that every spec belongs to exactly one of them. */
 const SPECS = readdirSync(new URL('src', import.meta.url), { recursive: true, encoding: 'utf8' })
