@@ -137,32 +137,28 @@ async function call(client: Client, path: string): Promise<string> {
   return LET_IN.has(name) ? 'let in' : name;
 }
 
-test.each(APPS)(
-  '%s enforces the token of a client without a certificate',
-  async (name) => {
-    const calls = routesOf(appOf(name), 'call');
-    expect(calls.length).toBeGreaterThan(3);
-    const wrong: string[] = [];
-    const expected = async ({ url, right }: Route, who: string, wanted: string): Promise<void> => {
-      const client = clientOf(name, who === 'nothing' ? showing() : guest(who));
-      const code = await call(client, url);
-      client.close();
-      if (code !== wanted) wrong.push(`${url} (${right}) with ${who}: ${code}`);
-    };
-    for (const route of calls) {
-      const refusal = route.right === 'member' ? 'PERMISSION_DENIED' : 'UNAUTHENTICATED';
-      const checks = ['nothing', 'garbage', 'expired'].map((who) => expected(route, who, refusal));
-      for (const who of RIGHTS) {
-        const may = who === route.right.replace(':*', '');
-        checks.push(expected(route, who, may ? 'let in' : 'PERMISSION_DENIED'));
-      }
-      checks.push(expected(route, 'web', route.right === 'report' ? 'let in' : 'PERMISSION_DENIED'));
-      await Promise.all(checks);
+test.each(APPS)('%s enforces the token of a client without a certificate', async (name) => {
+  const calls = routesOf(appOf(name), 'call');
+  expect(calls.length).toBeGreaterThan(3);
+  const wrong: string[] = [];
+  const expected = async ({ url, right }: Route, who: string, wanted: string): Promise<void> => {
+    const client = clientOf(name, who === 'nothing' ? showing() : guest(who));
+    const code = await call(client, url);
+    client.close();
+    if (code !== wanted) wrong.push(`${url} (${right}) with ${who}: ${code}`);
+  };
+  for (const route of calls) {
+    const refusal = route.right === 'member' ? 'PERMISSION_DENIED' : 'UNAUTHENTICATED';
+    const checks = ['nothing', 'garbage', 'expired'].map((who) => expected(route, who, refusal));
+    for (const who of RIGHTS) {
+      const may = who === route.right.replace(':*', '');
+      checks.push(expected(route, who, may ? 'let in' : 'PERMISSION_DENIED'));
     }
-    expect(wrong).toEqual([]);
-  },
-  60_000,
-);
+    checks.push(expected(route, 'web', route.right === 'report' ? 'let in' : 'PERMISSION_DENIED'));
+    await Promise.all(checks);
+  }
+  expect(wrong).toEqual([]);
+});
 
 test.each(APPS)('%s enforces the role of a certificate', async (name) => {
   const methods = routesOf(appOf(name), 'call').map(({ url }) => url.replace('/ringwatch.v1.', ''));
@@ -269,6 +265,12 @@ test('connections without credentials do not use up the connection limit', async
     connect({ host, port: Number(port), ca, ALPNProtocols: ['h2'] })
       .on('error', () => undefined)
       .resume(),
+  );
+  // A connection counts as pending only after its handshake, which is slow on a loaded machine.
+  await Promise.all(
+    sockets.map(
+      (socket) => new Promise((resolve) => socket.once('secureConnect', resolve).once('close', resolve)),
+    ),
   );
   const open = (): number => sockets.filter(({ destroyed }) => !destroyed).length;
   await expect.poll(open, { timeout: 10_000 }).toBeLessThanOrEqual(256);

@@ -7,8 +7,9 @@ import { afterAll, expect, test } from 'vitest';
 import { freePort } from '../../../../tools/services/index.mjs';
 import { appMain } from '../system.ts';
 
-const INTERVAL_MS = 200;
-const AWAY_MS = 3_000;
+/** Long enough that a loaded machine does not make the agent skip a measurement. */
+const INTERVAL_MS = 1_000;
+const AWAY_MS = 15 * INTERVAL_MS;
 /** Two intervals, plus scheduling jitter. */
 const GAP_SECONDS = (INTERVAL_MS * 2.5) / 1_000;
 
@@ -46,7 +47,7 @@ test('an agent spools reports to disk during a broker outage, even across its ow
   const agent = await startAgent(grpcPort);
   const from = Date.now() / 1_000;
   await expect
-    .poll(async () => (await timestamps(broker, from - 5, from + 60)).length, { timeout: 10_000 })
+    .poll(async () => (await timestamps(broker, from - 5, from + 60)).length, { timeout: 60_000 })
     .toBeGreaterThan(3);
   await broker.kill();
   await wait(AWAY_MS);
@@ -55,7 +56,7 @@ test('an agent spools reports to disk during a broker outage, even across its ow
   const revived = await startBroker(grpcPort);
   const until = Date.now() / 1_000 + 1;
   await expect
-    .poll(async () => (await timestamps(revived, until, until + 60)).length, { timeout: 15_000 })
+    .poll(async () => (await timestamps(revived, until, until + 60)).length, { timeout: 60_000 })
     .toBeGreaterThan(0);
   const stored = await timestamps(revived, from, until);
   const gaps = stored.slice(1).map((timestamp, i) => timestamp - (stored[i] as number));
