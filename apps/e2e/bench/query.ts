@@ -73,6 +73,9 @@ async function started(starting: Parameters<typeof required>[0]): Promise<Server
 async function loadedSystem(hostCount: number, flags: readonly string[] = []): Promise<QuerySystem> {
   const system = await QuerySystem.start(PARTITIONS, flags);
   systems.push(system);
+  // The first host's reports are older than a day, which a broker accepts only in restore mode.
+  const restoreMode = `${system.broker.http}/api/v1/backup/restore-mode`;
+  await (await fetch(restoreMode, { method: 'PUT' })).text();
   await system.send(data.reports(hostCount, data.start, data.end - TAIL_SECONDS));
   await system.moveLogToStore();
   progress(`loaded ${hostCount} hosts into ringwatch ${flags[0] ?? ''}`);
