@@ -14,6 +14,7 @@
  */
 import { once } from 'node:events';
 import { Agent, get, type IncomingMessage } from 'node:http';
+import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { stopAll } from '@ringwatch/testing';
 import {
@@ -111,8 +112,9 @@ async function timeMs(url: string, request: ApiRequest): Promise<number> {
   const startMs = performance.now();
   const call = get(`${url}/api/v1/${request.path}?${formOf(request).toString()}`, { agent });
   const [response] = (await once(call, 'response')) as [IncomingMessage];
+  if (response.statusCode !== 200)
+    throw new Error(`${url} returned status ${response.statusCode}: ${await text(response)}`);
   await once(response.resume(), 'end');
-  if (response.statusCode !== 200) throw new Error(`${url} returned status ${response.statusCode}`);
   return performance.now() - startMs;
 }
 
