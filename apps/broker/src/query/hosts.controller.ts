@@ -7,7 +7,7 @@ import { Reporters } from '../ingest/reporters.ts';
 import type { HostStorageAnswer, RefusedAnswer } from '../rest-schemas.ts';
 import { HostAdmin } from './host-admin.ts';
 
-/** Hosts over HTTP. */
+/** The broker's HTTP routes for host administration. */
 @Controller('api/v1/hosts')
 export class HostsController {
   constructor(
@@ -16,14 +16,14 @@ export class HostsController {
     private readonly reporters: Reporters,
   ) {}
 
-  /** Forgets a host; its next report makes it anew. */
+  /** Deletes a host. A later report from the host recreates it. */
   @Delete(':hostId')
   @HttpCode(204)
   async delete(@Req() { raw }: Pick<FastifyRequest, 'raw'>, @Param('hostId') hostId: string): Promise<void> {
     await this.hosts.deleteHost({ hostId, by: this.reporters.of(raw).name });
   }
 
-  /** Which storage clusters have its reports. */
+  /** Returns the storage clusters that hold the host's reports. */
   @Get(':hostId/storage')
   storage(@Param('hostId') hostId: string): HostStorageAnswer {
     const places = this.hosts.placesOf(hostId);
@@ -31,7 +31,10 @@ export class HostsController {
     return { cluster, identity, before: [...before], settled, digits };
   }
 
-  /** Reports that came late and differ from what is stored; with a shared store its writer has them. */
+  /**
+   * Returns the late reports that were rejected because they conflict with stored reports. With a shared
+   * store, only the broker that writes the host's partition has them.
+   */
   @Get(':hostId/refused')
   refused(@Headers() headers: IncomingHttpHeaders, @Param('hostId') hostId: string): RefusedAnswer {
     this.clients.identify(headers)?.reads.check(hostId);

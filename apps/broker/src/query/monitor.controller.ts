@@ -16,7 +16,7 @@ import { serveSubscription, SubscriptionLimit, type SubscriptionSource } from '.
 
 type UnaryCall = ServerUnaryCall<unknown, unknown>;
 
-/** Token of the {@link SubscriptionSource}. */
+/** The injection token of the {@link SubscriptionSource}. */
 export const SUBSCRIPTION_SOURCE = Symbol('SubscriptionSource');
 
 /** The gRPC methods for queries and subscriptions. */
@@ -96,7 +96,7 @@ export class MonitorController {
     return { uses: this.limits.uses() };
   }
 
-  /** Written straight to the call, because an observable cannot be held back by a slow reader. */
+  /** Writes events directly to the call, because an observable does not support backpressure. */
   @GrpcMethod('MonitorService', 'Subscribe')
   subscribe(
     request: wire.SubscribeRequest,
