@@ -22,7 +22,7 @@ export function addReportCommands(store: Command, { api, print }: CommandContext
   store
     .command('export <file>')
     .description('export reports to a file, or to standard output with -')
-    .option('--from <time>', 'Unix seconds, or ISO 8601; default: the oldest report')
+    .option('--from <time>', 'Unix seconds, ISO 8601 or now-1h; default: the oldest report')
     .option('--to <time>', 'exclusive end of the range; default: after the newest report')
     .option('--hosts <glob>', 'include only hosts that match', '*')
     .option('--metrics <names...>', 'include only these metric names or series keys')

@@ -14,7 +14,7 @@ import { dataForOutput } from './terminal.ts';
 import { unixSeconds } from './unix-seconds.ts';
 
 export interface ExportOptions {
-  /** Unix seconds or ISO 8601. An absent bound is unlimited. */
+  /** Unix seconds, ISO 8601 or `now-1h`. An absent bound is unlimited. */
   readonly from?: string;
   readonly to?: string;
   /** Glob of host ids. */
@@ -38,8 +38,9 @@ export async function exportReports(
   { hosts, metrics = [], ...options }: ExportOptions,
 ): Promise<StoredReports> {
   const format = formatOf(file, options.format);
-  const from = options.from === undefined ? 0 : unixSeconds(options.from);
-  const to = options.to === undefined ? END_OF_TIME : unixSeconds(options.to);
+  const nowMs = Date.now();
+  const from = options.from === undefined ? 0 : unixSeconds(options.from, nowMs);
+  const to = options.to === undefined ? END_OF_TIME : unixSeconds(options.to, nowMs);
   if (from >= to) throw new Failure('--from must be earlier than --to', EXIT.usage);
   return withStored(broker, { hosts, from, to, metrics }, async (stored) => {
     const content = format.encode(stored.pages());

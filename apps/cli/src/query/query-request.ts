@@ -1,5 +1,4 @@
 /** Converts the flags of `ringwatch query` to a Prometheus API request. */
-import { parseDuration } from '@ringwatch/promql';
 import { EXIT, Failure } from '../broker-api.ts';
 import { unixSeconds } from '../unix-seconds.ts';
 
@@ -25,22 +24,13 @@ export function queryRequest(query: string, flags: QueryFlags, nowMs: number): Q
   if (flags.start === undefined) {
     if (flags.end !== undefined || flags.step !== undefined)
       throw new Failure('--end and --step describe a range; add --start, such as --start now-1h', EXIT.usage);
-    if (flags.time !== undefined) form.set('time', String(secondsOf(flags.time, nowMs)));
+    if (flags.time !== undefined) form.set('time', String(unixSeconds(flags.time, nowMs)));
     return { endpoint: 'query', form };
   }
-  const [start, end] = [secondsOf(flags.start, nowMs), secondsOf(flags.end ?? 'now', nowMs)];
+  const [start, end] = [unixSeconds(flags.start, nowMs), unixSeconds(flags.end ?? 'now', nowMs)];
   form.set('start', String(start));
   form.set('end', String(end));
   const step = Math.max(1, Math.ceil((end - start) / STEPS_DEFAULT));
   form.set('step', flags.step ?? String(step));
   return { endpoint: 'query_range', form };
-}
-
-function secondsOf(text: string, nowMs: number): number {
-  if (!text.startsWith('now')) return unixSeconds(text);
-  const [, sign, duration] = /^now([+-])(.+)$/.exec(text) ?? [];
-  const offsetMs = text === 'now' ? 0 : parseDuration(duration ?? '');
-  if (offsetMs === undefined)
-    throw new Failure(`"${text}" is not a valid time: use now, or an offset such as now-1h30m`, EXIT.usage);
-  return (nowMs + (sign === '-' ? -offsetMs : offsetMs)) / 1_000;
 }
