@@ -5,8 +5,8 @@ import { checkQuery } from './check-query.ts';
 import { ClientSignal } from './client-signal.ts';
 import { FairTurns } from './fair-turns.ts';
 import { FleetViews } from './fleet-views.ts';
-import type { aggregateResponse, latestResponse, metricsResponse } from './response-schemas.ts';
-import { aggregateQuery, latestQuery, metricsQuery } from './rest-schemas.ts';
+import type { aggregateResponse, latestResponse, metricsResponse, topResponse } from './response-schemas.ts';
+import { aggregateQuery, latestQuery, metricsQuery, topQuery } from './rest-schemas.ts';
 
 /** The typed queries over reports. */
 @UseInterceptors(FairTurns)
@@ -32,6 +32,16 @@ export class MetricsController {
   ): Promise<z.output<typeof aggregateResponse>> {
     const { queries } = await this.views.begun(headers);
     return queries.aggregate(checkQuery(aggregateQuery, query), signal);
+  }
+
+  @Get('top')
+  async top(
+    @Headers() headers: IncomingHttpHeaders,
+    @Query() query: unknown,
+    @ClientSignal() signal: AbortSignal,
+  ): Promise<z.output<typeof topResponse>> {
+    const { queries } = await this.views.begun(headers);
+    return queries.top(checkQuery(topQuery, query), signal);
   }
 
   @Get('latest')

@@ -210,8 +210,8 @@ describe('REST', () => {
     ['no host', '/api/v1/metrics?at=1'],
     ['two functions in one', '/api/v1/metrics?host=a&start=1&end=2&step=1&aggregate=a=max,b=min'],
     ['no metric', '/api/v1/aggregate?start=1&end=2'],
-    ['an unknown function', '/api/v1/aggregate?metric=a&start=1&end=2&function=p99'],
-    ['a time that is none', '/api/v1/metrics?host=a&at=now'],
+    ['an unknown function', '/api/v1/aggregate?metric=a&start=1&end=2&function=median'],
+    ['a time that is none', '/api/v1/metrics?host=a&at=soon'],
     ['an endless time', '/api/v1/metrics?host=a&at=Infinity'],
     ['a limit of zero', '/api/v1/hosts?limit=0'],
     ['a limit beyond the most', '/api/v1/hosts?limit=1001'],
@@ -262,7 +262,7 @@ describe('REST', () => {
       'aggregate',
       'limit',
     ]);
-    expect(Object.keys(paths)).toHaveLength(21);
+    expect(Object.keys(paths)).toHaveLength(22);
   });
 });
 

@@ -14,6 +14,7 @@ import {
   metricsResponse,
   problem,
   statusResponse,
+  topResponse,
 } from './response-schemas.ts';
 import {
   aggregateQuery,
@@ -24,6 +25,7 @@ import {
   metricNamesQuery,
   metricsQuery,
   signInBody,
+  topQuery,
 } from './rest-schemas.ts';
 
 interface Operation {
@@ -67,6 +69,14 @@ const PATHS: ZodOpenApiPathsObject = {
       summary: 'Aggregates one metric across hosts, with one value per step',
       query: aggregateQuery,
       response: aggregateResponse,
+    }),
+  },
+  '/api/v1/top': {
+    get: operation({
+      operationId: 'topHosts',
+      summary: 'Ranks hosts by a metric or a PromQL expression',
+      query: topQuery,
+      response: topResponse,
     }),
   },
   '/api/v1/latest': {

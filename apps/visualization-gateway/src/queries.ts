@@ -29,13 +29,16 @@ import type {
   hostsResponse,
   latestResponse,
   metricsResponse,
+  topResponse,
 } from './response-schemas.ts';
 import {
   REPORTS_LIMIT_DEFAULT,
+  TOP_RANGE_SECONDS_DEFAULT,
   type aggregateQuery,
   type hostsQuery,
   type latestQuery,
   type metricsQuery,
+  type topQuery,
 } from './rest-schemas.ts';
 
 /** How long after the last contact with a broker the last known reports are still served. */
@@ -53,6 +56,7 @@ export type QueryBrokers = Pick<
   BrokerQueries,
   | 'getMetrics'
   | 'aggregateHosts'
+  | 'topHosts'
   | 'listHosts'
   | 'getHost'
   | 'getLatest'
@@ -155,6 +159,27 @@ export class Queries {
       await withPublicFault(this.#brokers.aggregateHosts(request, { signal })),
     );
     return { steps: [...reply.steps], ...completenessOf(reply.completeness), ...warningsOf(reply) };
+  }
+
+  async top(query: z.output<typeof topQuery>, signal?: AbortSignal): Promise<z.output<typeof topResponse>> {
+    const { metric = '', expr = '', k, order, together = '', end = Date.now() / 1_000 } = query;
+    const range = { start: query.start ?? Math.max(0, end - TOP_RANGE_SECONDS_DEFAULT), end };
+    const labels = Object.fromEntries(query.label.map(splitLabel));
+    const request = { metric, expr, k, order, function: query.function ?? '', together, range, labels };
+    const reply = await withPublicFault(
+      this.#brokers.topHosts({ ...request, ...this.#narrowing }, { signal }),
+    ).catch((error: Fault) => {
+      throw error.code === 'unimplemented' ? tooOld('Top-K queries') : error;
+    });
+    return {
+      hosts: [...reply.hosts],
+      total: reply.total,
+      function: reply.function,
+      together: reply.together,
+      ...range,
+      ...completenessOf(reply.completeness),
+      ...warningsOf(reply),
+    };
   }
 
   async latest(

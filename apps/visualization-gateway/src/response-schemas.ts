@@ -78,6 +78,21 @@ export const aggregateResponse = z
   })
   .meta({ id: 'Aggregate', description: 'The steps that have a value, oldest first' });
 
+export const topResponse = z
+  .object({
+    hosts: z
+      .array(z.object({ hostId, value: z.number() }))
+      .meta({ description: 'In rank order. Ties are ordered by host id' }),
+    total: z.number().meta({ description: 'The number of hosts that have a value' }),
+    function: z.string().meta({ description: 'The function that reduced each series' }),
+    together: z.string().meta({ description: 'The function that combined the series of each host' }),
+    start: z.number().meta({ description: 'The start of the range, in Unix seconds' }),
+    end: z.number().meta({ description: 'The end of the range, in Unix seconds' }),
+    ...completeness,
+    warnings,
+  })
+  .meta({ id: 'Top' });
+
 export const latestResponse = z
   .object({
     reports: z.array(

@@ -1,7 +1,7 @@
 import { LIMITS_CEILING } from '@ringwatch/metrics';
 import { expect, test } from 'vitest';
 import { checkQuery } from './check-query.ts';
-import { hostPath, hostsQuery, latestQuery, metricsQuery } from './rest-schemas.ts';
+import { hostPath, hostsQuery, latestQuery, metricsQuery, topQuery } from './rest-schemas.ts';
 
 test.each(['0', '10', '10.5', '1700000000.123456', '1e11', '5e-7'])('%s is a time', (at) => {
   expect(checkQuery(metricsQuery, { host: 'a', at }).at).toBe(Number(at));
@@ -43,14 +43,45 @@ test.each([
   }
 });
 
-test.each(['-1', '-1700000000000', '2026-11-29T10:00:00Z', 'now', '1e400'])(
+test.each(['-1', '-1700000000000', '2026-11-31T10:00:00Z', 'now-1', '1e400'])(
   'the refusal of the time %j says what a time looks like',
   (at) => {
-    const says = /^at: .+ is not a time in Unix seconds, as 1700000000 /;
+    const says = /^at: .+ is not a time; use Unix seconds, ISO 8601 .+ now-1h/;
     const detail = expect.stringMatching(says);
     expect(() => checkQuery(metricsQuery, { host: 'a', at })).toThrow(expect.objectContaining({ detail }));
   },
 );
+
+test.each([
+  ['now', 1_800_000_000],
+  ['now-1h30m', 1_799_994_600],
+  ['now 1m', 1_800_000_060],
+  ['2023-11-14T22:13:20Z', 1_700_000_000],
+  ['2023-11-14 22:13:20', 1_700_000_000],
+  ['2023-11-14T23:13:20+01:00', 1_700_000_000],
+  ['2023-11-14T23:13:20 01:00', 1_700_000_000],
+])('%j is the time %d on every route', (text, time) => {
+  const nowMs = 1_800_000_000_000;
+  expect(checkQuery(latestQuery, { at: text }, nowMs).at).toBe(time);
+  expect(checkQuery(metricsQuery, { host: 'a', start: '0', end: text }, nowMs).end).toBe(time);
+  expect(checkQuery(topQuery, { metric: 'now', start: text }, nowMs)).toMatchObject({
+    metric: 'now',
+    start: time,
+  });
+});
+
+test.each([
+  [{ k: '0' }, 'k: 0 is not a whole number of 1 to 1000'],
+  [{ k: '1001' }, 'k: 1001 is not'],
+  [{ k: '2.5' }, 'k: 2.5 is not'],
+  [{ function: 'median' }, 'function: "median" is not one of avg, max, min, last, rate, p95'],
+  [{ order: 'up' }, 'order: "up" is not one of top, bottom'],
+  [{ expr: 'load1' }, 'give either metric or expr'],
+  [{ start: 'now', end: 'now' }, 'start: it is not before end'],
+  [{ start: 'now-100y' }, 'start: '],
+])('a Top-K query with %j is refused', (query, message) => {
+  expect(() => checkQuery(topQuery, { metric: 'load1', ...query })).toThrow(message);
+});
 
 test('an error quotes only the start of the value', () => {
   const at = 'x'.repeat(10_000);
@@ -86,7 +117,7 @@ test.each([
   [{ count: '2' }, 'count: it needs at'],
   [{ at: '1', count: '3' }, 'count: 3 is not a whole number of 1 to 2'],
   [{ at: '1700000000000' }, 'milliseconds'],
-  [{ at: 'yesterday' }, 'is not a time in Unix seconds'],
+  [{ at: 'yesterday' }, 'is not a time; use Unix seconds'],
 ])('the latest reports are refused for %j', (query, says) => {
   const refusal = expect.objectContaining({
     reason: 'invalid_query',

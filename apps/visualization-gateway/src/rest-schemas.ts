@@ -2,6 +2,7 @@
  * The schemas of REST requests. They validate requests and generate the OpenAPI document, so
  * the two cannot disagree.
  */
+import { TIME_FORMS } from '@ringwatch/kernel/internal/text';
 import { LIMITS_CEILING, timeUnitFault } from '@ringwatch/metrics';
 import { z } from 'zod';
 
@@ -17,6 +18,9 @@ const LATEST_COUNT_MAX = 2;
 /** A name has no comma or equals sign before its brace, so `a=max,b=min` is rejected. */
 const AGGREGATE = /^(?:[^,={]{0,4096}(?:\{[\s\S]{1,4096}\})?=)?(?:avg|min|max|last|increase)$/;
 const LABELS_MAX = 32;
+const TOP_K_DEFAULT = 10;
+const TOP_K_MAX = 1_000;
+export const TOP_RANGE_SECONDS_DEFAULT = 300;
 /** The maximum number of characters of an invalid parameter that an error quotes. */
 const GIVEN_SHOWN = 64;
 /** `name=value`. The form `name:value` of version 0.1.0 is also accepted. */
@@ -60,12 +64,14 @@ function insteadOf(wanted: string) {
 }
 
 const unixSeconds = z
-  .number(insteadOf('a time in Unix seconds, as 1700000000 or 1700000000.25'))
+  .number(insteadOf(`a time; use ${TIME_FORMS}`))
   .min(0)
   .refine((time) => timeUnitFault(time) === undefined, {
     error: ({ input }) => timeUnitFault(Number(input))?.detail ?? '',
   });
-const seconds = numeric(unixSeconds).meta({ description: 'Unix seconds, a fraction allowed' });
+/** `checkQuery` has converted the other forms of a time to Unix seconds. */
+const seconds = numeric(unixSeconds).meta({ override: { type: ['number', 'string'] } });
+const describeTime = (role: string) => ({ description: `${role}. Use ${TIME_FORMS}` });
 const count = (most: number) =>
   z
     .number(insteadOf(`a whole number of 1 to ${most}`))
@@ -108,9 +114,9 @@ export const hostPath = z.strictObject({ hostId });
 export const metricsQuery = z
   .strictObject({
     host: hostId,
-    at: seconds.optional().meta({ description: 'Returns the report with exactly this timestamp' }),
-    start: seconds.optional().meta({ description: 'The start of the range, inclusive' }),
-    end: seconds.optional().meta({ description: 'The end of the range, exclusive' }),
+    at: seconds.optional().meta(describeTime('Returns the report with exactly this timestamp')),
+    start: seconds.optional().meta(describeTime('The start of the range, inclusive')),
+    end: seconds.optional().meta(describeTime('The end of the range, exclusive')),
     metrics: metricNames,
     step: numeric(z.number(insteadOf('a number of seconds, at least 1')).min(1))
       .optional()
@@ -158,8 +164,8 @@ export const aggregateQuery = z
       description: 'A metric name, which selects all its series, or a series key',
       example: 'load1',
     }),
-    start: seconds.meta({ description: 'The start of the range, in Unix seconds' }),
-    end: seconds.meta({ description: 'The end of the range, exclusive, in Unix seconds' }),
+    start: seconds.meta(describeTime('The start of the range, inclusive')),
+    end: seconds.meta(describeTime('The end of the range, exclusive')),
     step: numeric(z.number(insteadOf('a number of seconds')).min(0))
       .default(0)
       .meta({
@@ -180,6 +186,43 @@ export const aggregateQuery = z
   })
   .refine(({ start, end }) => start < end, { error: 'it is not before end', path: ['start'] });
 
+const oneOf = <const T extends readonly string[]>(names: T) =>
+  z.enum(names, insteadOf(`one of ${names.join(', ')}`));
+
+export const topQuery = z
+  .strictObject({
+    metric: z.string().min(1).max(KEY_LENGTH_MAX).optional().meta({
+      description: 'A PromQL series selector. Set either metric or expr',
+      example: 'load1',
+    }),
+    expr: z.string().min(1).optional().meta({
+      description: 'A PromQL expression that returns an instant vector with the label instance',
+    }),
+    k: limitOf(TOP_K_DEFAULT, TOP_K_MAX).meta({ description: 'The number of hosts to return' }),
+    order: oneOf(['top', 'bottom'])
+      .default('top')
+      .meta({ description: 'top returns the highest values, and bottom the lowest' }),
+    function: oneOf(['avg', 'max', 'min', 'last', 'rate', 'p95'])
+      .optional()
+      .meta({
+        description:
+          'Reduces each series over the range. Default: avg for a gauge, rate for a counter, and last for ' +
+          'expr, which evaluates it once, at end',
+      }),
+    together: oneOf(['avg', 'sum', 'min', 'max']).optional().meta({
+      description:
+        'Combines the series of a host. Default: sum for rate; otherwise max for top and min for bottom',
+    }),
+    start: seconds.optional().meta(describeTime('The start of the range. Default: five minutes before end')),
+    end: seconds.optional().meta(describeTime('The end of the range, exclusive. Default: now')),
+    label: labelFilter,
+  })
+  .refine(({ metric, expr }) => (metric === undefined) !== (expr === undefined), 'give either metric or expr')
+  .refine(({ start = -1, end = Infinity }) => start < end, {
+    error: 'it is not before end',
+    path: ['start'],
+  });
+
 export const latestQuery = z
   .strictObject({
     host: repeatable(hostId, HOSTS_LIMIT_MAX).meta({
@@ -192,11 +235,14 @@ export const latestQuery = z
       .default('')
       .meta({ description: 'Returns the page after this host id' }),
     limit: limitOf(HOSTS_LIMIT_DEFAULT, HOSTS_LIMIT_MAX),
-    at: seconds.optional().meta({
-      description:
-        "Returns each host's latest report at this time. The report may be ten minutes old, or three " +
-        'intervals if that is longer. Hosts without such a report are omitted',
-    }),
+    at: seconds
+      .optional()
+      .meta(
+        describeTime(
+          "Returns each host's latest report at this time. The report may be ten minutes old, or three " +
+            'intervals if that is longer. Hosts without such a report are omitted',
+        ),
+      ),
     count: limitOf(1, LATEST_COUNT_MAX).meta({
       description: "With at, 2 also returns each host's previous report, newest first",
     }),

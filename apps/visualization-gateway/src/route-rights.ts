@@ -21,6 +21,7 @@ export const ROUTE_RIGHTS: RouteRights = {
   'GET /api/v1/metrics': 'read',
   'GET /api/v1/openapi.json': 'read',
   'GET /api/v1/status': 'read',
+  'GET /api/v1/top': 'read',
   'DELETE /api/v1/hosts/:hostId': 'operate',
   // A POST to the Prometheus API only reads.
   [`GET ${API_PREFIX}*`]: 'read',

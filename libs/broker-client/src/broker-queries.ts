@@ -17,6 +17,8 @@ import type {
   ListHostsReply,
   ListHostsRequest,
   QueryRequest,
+  TopHostsReply,
+  TopHostsRequest,
 } from '@ringwatch/contracts';
 import { checkInteger, Fault, type Clock, type Random } from '@ringwatch/kernel';
 import { systemClock, systemRandom } from '@ringwatch/kernel/system';
@@ -36,8 +38,8 @@ export interface BrokerQueriesOptions {
   /** The deadline of a call, including its retries. Default: 3 s. */
   readonly deadlineMs?: number;
   /**
-   * The deadline of the calls that read samples: `query`, `getMetrics`, `aggregateHosts` and `getLatest`.
-   * Default: `deadlineMs` if that is set, and otherwise 35 s.
+   * The deadline of the calls that read samples: `query`, `getMetrics`, `aggregateHosts`, `topHosts` and
+   * `getLatest`. Default: `deadlineMs` if that is set, and otherwise 35 s.
    */
   readonly queryDeadlineMs?: number;
   /** Opens the connection to a broker. Default: a grpc-js client. */
@@ -104,6 +106,13 @@ export class BrokerQueries {
   /** Aggregates one metric across hosts, with one value per step. @throws as {@link getMetrics}. */
   aggregateHosts(request: AggregateHostsRequest, options?: QueryOptions): Promise<AggregateHostsReply> {
     return this.#pool.callAny(unary('aggregateHosts', request), limitsOf(options, this.#queryDeadlineMs));
+  }
+
+  /** Ranks hosts by a metric or a PromQL expression. @throws as {@link query}. */
+  topHosts(request: Partial<TopHostsRequest>, options?: QueryOptions): Promise<TopHostsReply> {
+    const unset = { metric: '', expr: '', order: '', function: '', together: '', labels: {} };
+    const rpc = unary<TopHostsReply>('topHosts', { ...unset, ...request });
+    return this.#pool.callAny(rpc, limitsOf(options, this.#queryDeadlineMs));
   }
 
   /** @throws as {@link getMetrics}. */

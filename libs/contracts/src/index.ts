@@ -51,6 +51,9 @@ export {
   SubscribeRequest,
   Warnings,
   type MonitorServiceServer,
+  RankedHost,
+  TopHostsReply,
+  TopHostsRequest,
 } from './gen/ringwatch/v1/monitor.ts';
 export {
   ConfigServiceClient,

@@ -5,18 +5,22 @@ import type {
   GetLatestReply,
   GetMetricsReply,
   QueryRequest,
+  TopHostsReply,
+  TopHostsRequest,
 } from '@ringwatch/contracts';
 import { runPrometheusQuery, type PrometheusResult } from './promql/prometheus-query.ts';
 import type { QueryContext } from './query-context.ts';
 import { aggregateHosts } from './typed/fleet-aggregates.ts';
 import { pastReports, type PastRequest } from './typed/past-reports.ts';
 import { steppedReports, type SteppedRequest } from './typed/stepped-reports.ts';
+import { topHosts } from './typed/top-hosts.ts';
 
 /** Requests and results must survive a structured clone. */
 export interface Queries {
   readonly prometheus: { readonly request: QueryRequest; readonly result: PrometheusResult };
   readonly stepped: { readonly request: SteppedRequest; readonly result: GetMetricsReply };
   readonly aggregate: { readonly request: AggregateHostsRequest; readonly result: AggregateHostsReply };
+  readonly top: { readonly request: TopHostsRequest; readonly result: TopHostsReply };
   readonly past: { readonly request: PastRequest; readonly result: GetLatestReply };
 }
 
@@ -27,7 +31,13 @@ const RUNNERS: {
     request: Queries[K]['request'],
     context: QueryContext,
   ) => Promise<Queries[K]['result']>;
-} = { prometheus: runPrometheusQuery, stepped: steppedReports, aggregate: aggregateHosts, past: pastReports };
+} = {
+  prometheus: runPrometheusQuery,
+  stepped: steppedReports,
+  aggregate: aggregateHosts,
+  top: topHosts,
+  past: pastReports,
+};
 
 export function runQuery<K extends QueryKind>(
   kind: K,

@@ -54,6 +54,11 @@ export class MonitorController {
     return this.monitor.aggregateHosts(request, cancellationOf(call));
   }
 
+  @GrpcMethod('MonitorService', 'TopHosts')
+  topHosts(request: wire.TopHostsRequest, _metadata: Metadata, call: UnaryCall): Promise<wire.TopHostsReply> {
+    return this.monitor.topHosts(request, cancellationOf(call));
+  }
+
   @GrpcMethod('MonitorService', 'ListHosts')
   listHosts(
     request: wire.ListHostsRequest,

@@ -26,6 +26,7 @@ const CALLERS: Readonly<Record<(typeof APPS)[number], Readonly<Record<string, re
     'IngestService/Push': ALL,
     'IngestService/Upload': ALL,
     'MonitorService/AggregateHosts': ALL,
+    'MonitorService/TopHosts': ALL,
     'MonitorService/DeleteHost': ['gateway', 'operator'],
     'MonitorService/GetClientUses': ['gateway', 'operator'],
     'MonitorService/GetCluster': ALL,

@@ -41,6 +41,7 @@ export interface HostsBatch extends BatchCompleteness {
 
 export interface CohortsRequest extends HostFilter {
   readonly metrics: readonly string[];
+  readonly needsLabels?: boolean;
 }
 
 /** Hosts whose reports expire at the same times, so that one query plan serves them all. */
@@ -53,6 +54,8 @@ export interface Cohort {
 
 export interface CohortsBatch extends BatchCompleteness {
   readonly cohorts: readonly Cohort[];
+  /** The current labels of each host, if the request needs them. */
+  readonly hostLabels?: readonly (readonly [hostId: string, labels: Labels])[];
   /** The width of the windows that have summaries. Undefined if every partition has stopped. */
   readonly windowSeconds: number | undefined;
   readonly nowMs: number;
@@ -106,6 +109,7 @@ export async function* readHosts(request: HostsRequest, read: LocalRead): AsyncG
 export async function* readCohorts(request: CohortsRequest, read: LocalRead): AsyncGenerator<CohortsBatch> {
   const select = new MetricSelection(request.metrics);
   const cohorts = new Map<string, { hostIds: string[]; expiry: Expiry; samplesPerSecond: number }>();
+  const hostLabels: [string, Labels][] = [];
   const nowMs = read.replicas[0]?.nowMs ?? read.clock.nowMs();
   for (const replica of read.replicas) {
     for (const [i, host] of (await matchingHosts(request, replica, read)).entries()) {
@@ -115,6 +119,7 @@ export async function* readCohorts(request: CohortsRequest, read: LocalRead): As
       const cohort = cohorts.get(key) ?? { hostIds: [], expiry, samplesPerSecond: 0 };
       cohorts.set(key, cohort);
       cohort.hostIds.push(host.hostId);
+      if (request.needsLabels === true) hostLabels.push([host.hostId, labelsOf(host) ?? {}]);
       // The ranges of a cohort differ only in their starts, which are earliest for its oldest host.
       if (expiry.some(({ start }, at) => start < (cohort.expiry[at]?.start ?? 0))) cohort.expiry = expiry;
       const rate = (selectedWidth(host, select) * 1_000) / intervalOf(host);
@@ -122,7 +127,7 @@ export async function* readCohorts(request: CohortsRequest, read: LocalRead): As
     }
   }
   const windowSeconds = read.replicas[0]?.fleet.windowSeconds;
-  yield { cohorts: [...cohorts.values()], windowSeconds, nowMs, gaps: read.gaps, stalenessMs: 0 };
+  yield { cohorts: [...cohorts.values()], hostLabels, windowSeconds, nowMs, gaps: read.gaps, stalenessMs: 0 };
 }
 
 /** The number of selected series in the host's latest report, and at least 1. */

@@ -1,6 +1,7 @@
 /**
- * The typed queries of `MonitorService`. Light queries run on the calling thread. Stepped queries, aggregates
- * and the latest reports of a past time run in the query thread. All of them use only the read port.
+ * The typed queries of `MonitorService`. Light queries run on the calling thread. Stepped queries,
+ * aggregates, Top-K and the latest reports of a past time run in the query thread. All of them use only the
+ * read port.
  */
 import { describeMissing } from '@ringwatch/broker-client';
 import type * as wire from '@ringwatch/contracts';
@@ -44,6 +45,10 @@ export class Monitor {
     signal?: AbortSignal,
   ): Promise<wire.AggregateHostsReply> {
     return this.#thread.run('aggregate', request, orNever(signal)).then(withGapText);
+  }
+
+  topHosts(request: wire.TopHostsRequest, signal?: AbortSignal): Promise<wire.TopHostsReply> {
+    return this.#thread.run('top', request, orNever(signal));
   }
 
   async getLatest(request: wire.GetLatestRequest, signal?: AbortSignal): Promise<wire.GetLatestReply> {

@@ -8,6 +8,7 @@ import type { QueryContext } from '../query-context.ts';
 export const REPORTS_MAX = 10_000;
 export const HOSTS_MAX = 1_000;
 const METRICS_MAX = 2_000;
+const VALUE_CHARS_SHOWN = 64;
 
 export function invalid(reason: string, detail: string): Fault {
   return new Fault('invalid_argument', detail, { reason });
@@ -58,6 +59,19 @@ export function scopeOf(onlyHosts: HostPatterns | undefined): readonly string[] 
   if (count <= PATTERNS_MAX) return onlyHosts?.patterns;
   const detail = `the query has ${count} host patterns (limit ${PATTERNS_MAX}); use fewer, wider patterns`;
   throw invalid('too_many_patterns', detail);
+}
+
+/** An empty request selects the first of `known`. */
+export function choiceOf<T extends string>(
+  requested: string,
+  known: readonly T[],
+  subject: string,
+  reason = 'aggregation_unknown',
+): T {
+  const found = requested === '' ? known[0] : known.find((name) => name === requested);
+  if (found !== undefined) return found;
+  const shown = JSON.stringify(requested.slice(0, VALUE_CHARS_SHOWN));
+  throw invalid(reason, `${subject} must be one of ${known.join(', ')}, not ${shown}`);
 }
 
 /** The page size for a requested limit, where 0 requests the maximum. */

@@ -25,11 +25,13 @@ export function warningsOf(metrics: readonly string[], keys: Iterable<string>): 
     const selector = new SeriesSelector(metric);
     return selector.select(byName.get(selector.name) ?? []).length === 0;
   });
-  const messages = unmatched.slice(0, WARNINGS_MAX).map((metric) => {
-    const selector = metric.slice(0, SELECTOR_CHARS_MAX).toWellFormed();
-    return `no series matches ${selector} for the queried hosts and time; check the name and its labels`;
-  });
+  const messages = unmatched.slice(0, WARNINGS_MAX).map(noMatchWarning);
   return messages.length === 0 ? undefined : { messages };
+}
+
+export function noMatchWarning(metric: string): string {
+  const selector = metric.slice(0, SELECTOR_CHARS_MAX).toWellFormed();
+  return `no series matches ${selector} for the queried hosts and time; check the name and its labels`;
 }
 
 /** The series keys of the reports, once for each schema. */

@@ -255,6 +255,58 @@ export interface AggregateStep {
   readonly series: number;
 }
 
+export interface TopHostsRequest {
+  /** A PromQL series selector. Set either this or `expr`. */
+  readonly metric: string;
+  /** A PromQL expression that returns an instant vector with the label `instance`. */
+  readonly expr: string;
+  /** The number of hosts to return, from 1 to 1,000. Default: 10. */
+  readonly k?:
+    | number
+    | undefined;
+  /** "top" (the default) returns the highest values, and "bottom" the lowest. */
+  readonly order: string;
+  /**
+   * Reduces each series over the range: "avg", "max", "min", "last", "rate" or "p95". The default is "avg" for
+   * a gauge, "rate" for a counter, and "last" for `expr`, which evaluates it once, at the end of the range.
+   */
+  readonly function: string;
+  /**
+   * Combines the series of a host: "avg", "sum", "min" or "max". The default is "sum" for "rate", and
+   * otherwise "max" for the order "top" and "min" for "bottom".
+   */
+  readonly together: string;
+  readonly range:
+    | Range
+    | undefined;
+  /** Ranks only hosts that have all of these labels. */
+  readonly labels: { [key: string]: string };
+  /** Restricts the query to these hosts, as if no others existed. */
+  readonly onlyHosts?: HostPatterns | undefined;
+}
+
+export interface TopHostsRequest_LabelsEntry {
+  readonly key: string;
+  readonly value: string;
+}
+
+export interface TopHostsReply {
+  /** In rank order. Ties are ordered by host id, in UTF-8 byte order. */
+  readonly hosts: readonly RankedHost[];
+  /** The number of hosts that have a finite value. No other host is ranked. */
+  readonly total: number;
+  /** The functions that were applied, after defaults. */
+  readonly function: string;
+  readonly together: string;
+  readonly completeness: Completeness | undefined;
+  readonly warnings?: Warnings | undefined;
+}
+
+export interface RankedHost {
+  readonly hostId: string;
+  readonly value: number;
+}
+
 export interface Host {
   readonly hostId: string;
   readonly status: HostStatus;
@@ -1884,6 +1936,368 @@ export const AggregateStep: MessageFns<AggregateStep> = {
             }
 
             message.series = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseTopHostsRequest(): TopHostsRequest {
+  return {
+    metric: "",
+    expr: "",
+    k: undefined,
+    order: "",
+    function: "",
+    together: "",
+    range: undefined,
+    labels: {},
+    onlyHosts: undefined,
+  };
+}
+
+export const TopHostsRequest: MessageFns<TopHostsRequest> = {
+  encode(message: TopHostsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.metric !== "") {
+      writer.uint32(10).string(message.metric);
+    }
+    if (message.expr !== "") {
+      writer.uint32(18).string(message.expr);
+    }
+    if (message.k !== undefined) {
+      writer.uint32(24).uint32(message.k);
+    }
+    if (message.order !== "") {
+      writer.uint32(34).string(message.order);
+    }
+    if (message.function !== "") {
+      writer.uint32(42).string(message.function);
+    }
+    if (message.together !== "") {
+      writer.uint32(50).string(message.together);
+    }
+    if (message.range !== undefined) {
+      Range.encode(message.range, writer.uint32(58).fork()).join();
+    }
+    globalThis.Object.entries(message.labels).forEach(([key, value]: [string, string]) => {
+      TopHostsRequest_LabelsEntry.encode({ key: key as any, value }, writer.uint32(66).fork()).join();
+    });
+    if (message.onlyHosts !== undefined) {
+      HostPatterns.encode(message.onlyHosts, writer.uint32(74).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TopHostsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTopHostsRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.metric = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.expr = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.k = reader.uint32();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.order = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.function = reader.string();
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.together = reader.string();
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.range = Range.decode(reader, reader.uint32());
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            const entry8 = TopHostsRequest_LabelsEntry.decode(reader, reader.uint32());
+            if (entry8.value !== undefined) {
+              message.labels[entry8.key] = entry8.value;
+            }
+            continue;
+          }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.onlyHosts = HostPatterns.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseTopHostsRequest_LabelsEntry(): TopHostsRequest_LabelsEntry {
+  return { key: "", value: "" };
+}
+
+export const TopHostsRequest_LabelsEntry: MessageFns<TopHostsRequest_LabelsEntry> = {
+  encode(message: TopHostsRequest_LabelsEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== "") {
+      writer.uint32(18).string(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TopHostsRequest_LabelsEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTopHostsRequest_LabelsEntry() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.value = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseTopHostsReply(): TopHostsReply {
+  return { hosts: [], total: 0, function: "", together: "", completeness: undefined, warnings: undefined };
+}
+
+export const TopHostsReply: MessageFns<TopHostsReply> = {
+  encode(message: TopHostsReply, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.hosts) {
+      RankedHost.encode(v!, writer.uint32(10).fork()).join();
+    }
+    if (message.total !== 0) {
+      writer.uint32(16).uint32(message.total);
+    }
+    if (message.function !== "") {
+      writer.uint32(26).string(message.function);
+    }
+    if (message.together !== "") {
+      writer.uint32(34).string(message.together);
+    }
+    if (message.completeness !== undefined) {
+      Completeness.encode(message.completeness, writer.uint32(42).fork()).join();
+    }
+    if (message.warnings !== undefined) {
+      Warnings.encode(message.warnings, writer.uint32(50).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TopHostsReply {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTopHostsReply() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.hosts.push(RankedHost.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.total = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.function = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.together = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.completeness = Completeness.decode(reader, reader.uint32());
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.warnings = Warnings.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseRankedHost(): RankedHost {
+  return { hostId: "", value: 0 };
+}
+
+export const RankedHost: MessageFns<RankedHost> = {
+  encode(message: RankedHost, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.hostId !== "") {
+      writer.uint32(10).string(message.hostId);
+    }
+    if (message.value !== 0) {
+      writer.uint32(17).double(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RankedHost {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRankedHost() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.hostId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.value = reader.double();
             continue;
           }
         }
@@ -4040,6 +4454,19 @@ export const MonitorServiceService = {
     responseSerialize: (value: AggregateHostsReply): Buffer => Buffer.from(AggregateHostsReply.encode(value).finish()),
     responseDeserialize: (value: Buffer): AggregateHostsReply => AggregateHostsReply.decode(value),
   },
+  /**
+   * Ranks hosts by a metric or a PromQL expression. An invalid field is INVALID_ARGUMENT and is named in the
+   * message. Evaluation errors and limits are as for Query.
+   */
+  topHosts: {
+    path: "/ringwatch.v1.MonitorService/TopHosts" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: TopHostsRequest): Buffer => Buffer.from(TopHostsRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): TopHostsRequest => TopHostsRequest.decode(value),
+    responseSerialize: (value: TopHostsReply): Buffer => Buffer.from(TopHostsReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): TopHostsReply => TopHostsReply.decode(value),
+  },
   listHosts: {
     path: "/ringwatch.v1.MonitorService/ListHosts" as const,
     requestStream: false as const,
@@ -4129,6 +4556,11 @@ export interface MonitorServiceServer extends UntypedServiceImplementation {
   getMetrics: handleUnaryCall<GetMetricsRequest, GetMetricsReply>;
   /** Aggregates one metric across hosts, with one value per step. */
   aggregateHosts: handleUnaryCall<AggregateHostsRequest, AggregateHostsReply>;
+  /**
+   * Ranks hosts by a metric or a PromQL expression. An invalid field is INVALID_ARGUMENT and is named in the
+   * message. Evaluation errors and limits are as for Query.
+   */
+  topHosts: handleUnaryCall<TopHostsRequest, TopHostsReply>;
   listHosts: handleUnaryCall<ListHostsRequest, ListHostsReply>;
   getHost: handleUnaryCall<GetHostRequest, Host>;
   /** Returns the latest report of each requested host, now or as of a time in the past. */
@@ -4181,6 +4613,25 @@ export interface MonitorServiceClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: AggregateHostsReply) => void,
+  ): ClientUnaryCall;
+  /**
+   * Ranks hosts by a metric or a PromQL expression. An invalid field is INVALID_ARGUMENT and is named in the
+   * message. Evaluation errors and limits are as for Query.
+   */
+  topHosts(
+    request: TopHostsRequest,
+    callback: (error: ServiceError | null, response: TopHostsReply) => void,
+  ): ClientUnaryCall;
+  topHosts(
+    request: TopHostsRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: TopHostsReply) => void,
+  ): ClientUnaryCall;
+  topHosts(
+    request: TopHostsRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: TopHostsReply) => void,
   ): ClientUnaryCall;
   listHosts(
     request: ListHostsRequest,

@@ -1,0 +1,63 @@
+/** The hosts that a query across hosts reads, and the labels of their series. */
+import type { Range } from '@ringwatch/contracts';
+import type { SeriesKey } from '@ringwatch/metrics';
+import type { Labels } from '@ringwatch/promql';
+import { seriesLabels, targetLabels } from '../port/host-labels.ts';
+import type { Cohort, CohortsBatch, CohortsRequest } from '../port/host-reads.ts';
+import { HOUR_SECONDS, ROLLUP_SECONDS } from '../port/rollup-reads.ts';
+import { parseStoredKey } from '../promql/select-series.ts';
+import type { QueryContext } from '../query-context.ts';
+import { invalid } from './query-checks.ts';
+
+/** The summaries and rollups of one query, counted once per host: some seconds of work. */
+const HOST_SUMMARIES_MAX = 10_000_000;
+/** The window width that is assumed while no partition can be read. */
+const WINDOW_SECONDS = 600;
+
+export async function selectHosts(context: QueryContext, request: CohortsRequest): Promise<HostSelection> {
+  const batches: CohortsBatch[] = [];
+  for await (const batch of context.read('cohorts', request, request.hostIds)) batches.push(batch);
+  return new HostSelection(batches);
+}
+
+export class HostSelection {
+  readonly cohorts: readonly Cohort[];
+  readonly windowSeconds: number;
+  /** Unix seconds. */
+  readonly now: number;
+  readonly #hostLabels: ReadonlyMap<string, Labels>;
+  readonly #keys = new Map<string, SeriesKey>();
+
+  constructor(batches: readonly CohortsBatch[]) {
+    this.cohorts = batches.flatMap((batch) => batch.cohorts);
+    this.windowSeconds = batches[0]?.windowSeconds ?? WINDOW_SECONDS;
+    this.now = (batches[0]?.nowMs ?? 0) / 1_000;
+    this.#hostLabels = new Map(batches.flatMap((batch) => batch.hostLabels ?? []));
+  }
+
+  /** The labels that PromQL gives a series. The request must have set `needsLabels`. */
+  labelsOf(hostId: string, key: string): Labels {
+    let parsed = this.#keys.get(key);
+    if (parsed === undefined) this.#keys.set(key, (parsed = parseStoredKey(key)));
+    return seriesLabels(targetLabels(hostId, this.#hostLabels.get(hostId) ?? {}), parsed);
+  }
+
+  /**
+   * Refuses a query before the work, if the stored part of its range has too many summaries.
+   * @throws {Fault} `invalid_argument` with the reason `range_too_long`.
+   */
+  checkCost(range: Range, usesRollups: boolean): void {
+    const { now, windowSeconds } = this;
+    const overlap = (start: number, end: number): number =>
+      Math.max(0, Math.min(end, range.end) - Math.max(start, range.start));
+    const summaries = this.cohorts.reduce((sum, { hostIds, expiry: [{ end: keptSince }] }) => {
+      const hours = usesRollups ? overlap(now - ROLLUP_SECONDS, keptSince) / HOUR_SECONDS : 0;
+      return sum + hostIds.length * Math.floor(hours + overlap(keptSince, now) / windowSeconds);
+    }, 0);
+    if (summaries <= HOST_SUMMARIES_MAX) return;
+    const detail =
+      `the query would read ${summaries} summaries of hosts (limit ${HOST_SUMMARIES_MAX}); ` +
+      'use a shorter range or select fewer hosts by their labels';
+    throw invalid('range_too_long', detail);
+  }
+}

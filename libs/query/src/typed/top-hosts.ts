@@ -1,0 +1,40 @@
+/** Top-K: each series is reduced over the range, the series of a host are combined, and hosts are ranked. */
+import type { TopHostsReply, TopHostsRequest } from '@ringwatch/contracts';
+import { compareHostIds } from '../port/host-reads.ts';
+import type { QueryContext } from '../query-context.ts';
+import { completenessOf, noMatchWarning } from './replies.ts';
+import { reducePromql } from './top-promql.ts';
+import { topQueryOf } from './top-request.ts';
+import { reduceSummaries } from './top-summaries.ts';
+import { ValueSet } from './value-set.ts';
+
+/** @throws {Fault} as the rpc `MonitorService.TopHosts` describes. */
+export async function topHosts(request: TopHostsRequest, context: QueryContext): Promise<TopHostsReply> {
+  const query = topQueryOf(request);
+  const byHost = new Map<string, ValueSet>();
+  const add = (hostId: string, value: number): void => {
+    if (Number.isNaN(value)) return;
+    let series = byHost.get(hostId);
+    if (series === undefined) byHost.set(hostId, (series = new ValueSet()));
+    series.add(value);
+  };
+  const messages = (await reduceSummaries(query, context, add))
+    ? []
+    : await reducePromql(query, context, add);
+  const all = Array.from(byHost, ([hostId, series]) => ({ hostId, value: series.combine(query.together) }));
+  const hosts = all
+    .filter(({ value }) => Number.isFinite(value))
+    .sort((a, b) => compareHostIds(a.hostId, b.hostId));
+  if (hosts.length < all.length)
+    messages.push(`hosts with an infinite value are omitted: ${all.length - hosts.length} of ${all.length}`);
+  if (all.length === 0) messages.push(noMatchWarning(request.metric || request.expr));
+  const sign = query.order === 'top' ? -1 : 1;
+  return {
+    hosts: hosts.toSorted((a, b) => sign * (a.value - b.value)).slice(0, query.k),
+    total: hosts.length,
+    function: query.function,
+    together: query.together,
+    completeness: completenessOf(context),
+    warnings: messages.length === 0 ? undefined : { messages },
+  };
+}
