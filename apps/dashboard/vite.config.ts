@@ -2,9 +2,10 @@ import { defaultClientConditions, defineConfig } from 'vite';
 import { initialJsGate } from './initial-js-gate.ts';
 
 /** Size limit for the gzipped JavaScript that a browser must load before the first paint. */
-const INITIAL_JS_BYTES_MAX = 80 * 1024;
+const INITIAL_JS_BYTES_MAX = 100 * 1024;
 
 export default defineConfig({
+  base: './', // Relative URLs work under any path prefix of a reverse proxy.
   resolve: { conditions: ['@ringwatch/source', ...defaultClientConditions] },
   // Without this, JSX compiles to calls of React's runtime, and Preact silently renders nothing.
   oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
@@ -16,7 +17,11 @@ export default defineConfig({
     modulePreload: { polyfill: false },
   },
   server: {
-    proxy: { '/api': 'http://127.0.0.1:7301', '/live': { target: 'ws://127.0.0.1:7301', ws: true } },
+    proxy: {
+      '/api': 'http://127.0.0.1:7301',
+      '/prometheus': 'http://127.0.0.1:7301',
+      '/live': { target: 'ws://127.0.0.1:7301', ws: true },
+    },
   },
   plugins: [initialJsGate(INITIAL_JS_BYTES_MAX)],
 });

@@ -157,7 +157,7 @@ export class BrokerApi {
     value: URLSearchParams,
     timeoutMs: number,
   ): Promise<{ status: number; body: unknown }> {
-    const response = await this.#send(new URL(path, this.#url), 'POST', timeoutMs, { headers: {}, value });
+    const response = await this.#send(path, 'POST', timeoutMs, { headers: {}, value });
     return { status: response.status, body: tryParseJson(response.text) };
   }
 
@@ -243,7 +243,10 @@ export class BrokerApi {
   /** Returns the broker's status, readiness and metrics, as text. */
   async report(): Promise<object> {
     const read = (path: string): Promise<string> =>
-      send(new URL(path, this.#url), 'GET', TIMEOUT_MS, this.#credentials).then(({ text }) => text, String);
+      send(new URL(path, this.#url), { method: 'GET' }, TIMEOUT_MS, this.#credentials).then(
+        ({ text }) => text,
+        String,
+      );
     const [status, readiness, metrics] = await Promise.all(
       ['/api/v1/status', '/readyz', '/metrics'].map(read),
     );
@@ -252,7 +255,12 @@ export class BrokerApi {
 
   /** Returns the details of the broker's degraded and failed readiness checks. */
   async failedChecks(): Promise<readonly string[]> {
-    const { text: body } = await send(new URL('/readyz', this.#url), 'GET', TIMEOUT_MS, this.#credentials);
+    const { text: body } = await send(
+      new URL('/readyz', this.#url),
+      { method: 'GET' },
+      TIMEOUT_MS,
+      this.#credentials,
+    );
     const { checks = {} } = (tryParseJson(body) ?? {}) as Readiness;
     return Object.values(checks).flatMap(({ state, detail = state }) => (state === 'ok' ? [] : [detail]));
   }
@@ -290,7 +298,7 @@ export class BrokerApi {
    * @returns the parsed response, if any. @throws {Failure} with the broker's error message, if it sent one.
    */
   async #request(method: string, path: string, timeoutMs = TIMEOUT_MS, content?: Content): Promise<unknown> {
-    const response = await this.#send(new URL(`/api/v1/${path}`, this.#url), method, timeoutMs, content);
+    const response = await this.#send(`/api/v1/${path}`, method, timeoutMs, content);
     const { status } = response;
     const body = tryParseJson(response.text);
     if (status < 300) return body;
@@ -300,8 +308,11 @@ export class BrokerApi {
     throw new Failure(detail, status === 503 ? EXIT.unavailable : EXIT.failed, reason);
   }
 
-  #send(url: URL, method: string, timeoutMs: number, content?: Content): Promise<HttpResponse> {
-    return send(url, method, timeoutMs, this.#credentials, content).catch(({ message }: Error) => {
+  #send(path: string, method: string, timeoutMs: number, content?: Content): Promise<HttpResponse> {
+    const url = new URL(path, this.#url);
+    // URL parsing removes dot segments, but `.` and `..` are valid host ids.
+    const target = { method, path: /\/\.\.?(\/|$)/.test(path) ? path : `${url.pathname}${url.search}` };
+    return send(url, target, timeoutMs, this.#credentials, content).catch(({ message }: Error) => {
       throw new Failure(`cannot reach ${this.#url}: ${message}${this.#hint(message)}`, EXIT.unavailable);
     });
   }
@@ -327,7 +338,7 @@ function certificatesIn({ certificates: folder }: Credentials): Certificates | u
 /** Sends a request through `node:http`, because `fetch` cannot wait longer than five minutes. */
 function send(
   url: URL,
-  method: string,
+  target: { readonly method: string; readonly path?: string },
   timeoutMs: number,
   credentials: Credentials,
   content?: Content,
@@ -344,7 +355,7 @@ function send(
       ...(token !== undefined && { authorization: `Bearer ${token}` }),
       ...(content && { ...content.headers, 'content-type': type }),
     };
-    const call = request(url, { ...trust, method, signal, headers }, (response) => {
+    const call = request(url, { ...trust, ...target, signal, headers }, (response) => {
       text(response).then((body) => resolve({ status: response.statusCode ?? 0, text: body }), reject);
     });
     call.on('error', (error) =>

@@ -26,7 +26,8 @@ test.each([
   '/hosts/web-1?range=15m',
   '/hosts/web-1?range=15d&from=1764398000&to=1764484400',
   '/hosts/web-1?from=1764398000&to=1764398060&details=open&table=cpu&table=load',
-  '/hosts/%C3%BC%2F1',
+  '/hosts/%C3%BC',
+  '/hosts/?id=%C3%BC%2F1',
   '/hosts/?id=..',
   '/cluster',
 ])('%s round-trips through parsing and formatting', (address) => {
@@ -109,6 +110,10 @@ test('a host opened from a historical view keeps the time range', () => {
   expect(formatRoute(hostRoute('a', { start: 1_764_398_000, end: 1_764_398_300 }))).toBe(
     '/hosts/a?from=1764398000&to=1764398300',
   );
+});
+
+test('an escaped slash in a path is part of the host id', () => {
+  expect(parseRoute('/hosts/a%2Fb', '')).toEqual(hostRoute('a/b'));
 });
 
 test('a range that is a name of Object.prototype is the default', () => {

@@ -7,6 +7,7 @@ import { signal } from '@preact/signals';
 import { timeUnitFault } from '@ringwatch/metrics';
 import { FLEET_ORDERS, type FleetOrder } from './fleet/fleet-orders.ts';
 import { HOST_STATUSES, type HostStatus } from './fleet/host-status.ts';
+import { withBase, withoutBase } from './live/base-path.ts';
 
 export type Route = FleetRoute | HostRoute | ClusterRoute;
 
@@ -83,8 +84,8 @@ const CLUSTER_PATH = '/cluster';
 const DEFAULT_RANGE: Range = '5m';
 const DEFAULT_METRIC = 'cpu';
 const DEFAULT_ORDER: FleetOrder = 'name';
-/** Browsers resolve these as dot segments in a path, even when they are escaped. */
-const DOTS = /^\.{1,2}$/;
+/** Host ids that change in a path even when escaped: browsers resolve dots, and proxies decode slashes. */
+const UNSAFE_IN_PATH = /^\.{1,2}$|[/\\]/;
 const GROUPS_MAX = 2;
 const TABLES_MAX = 100;
 /** Maximum characters of an invalid parameter that its error message repeats. */
@@ -122,8 +123,12 @@ export function parseRoute(path: string, search: string): Route {
   };
 }
 
-/** Formats a route as a URL, omitting defaults. */
+/** Formats a route as a URL for a link, including a reverse proxy's path prefix. Defaults are omitted. */
 export function formatRoute(route: Route): string {
+  return withBase(pathOf(route));
+}
+
+function pathOf(route: Route): string {
   if (route.page === 'cluster') return CLUSTER_PATH;
   const query = new URLSearchParams();
   if (route.page === 'host') {
@@ -131,7 +136,8 @@ export function formatRoute(route: Route): string {
     addFrozen(query, route.frozen);
     if (route.details) query.set('details', 'open');
     addTables(query, route.tables);
-    if (!DOTS.test(route.hostId)) return withQuery(`/hosts/${encodeURIComponent(route.hostId)}`, query);
+    if (!UNSAFE_IN_PATH.test(route.hostId))
+      return withQuery(`/hosts/${encodeURIComponent(route.hostId)}`, query);
     query.set('id', route.hostId);
     return withQuery('/hosts/', query);
   }
@@ -169,7 +175,7 @@ export const route = signal<Route>(FLEET);
 
 /** Reads the URL and follows the browser's Back and Forward. Call it once at startup. */
 export function followAddress(): void {
-  const read = (): void => arrive(parseRoute(location.pathname, location.search));
+  const read = (): void => arrive(parseRoute(withoutBase(location.pathname), location.search));
   addEventListener('popstate', read);
   read();
 }

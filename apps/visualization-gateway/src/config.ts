@@ -27,7 +27,7 @@ export const gatewayConfig = z.object({
     .array(z.url({ protocol: /^https?$/ }))
     .max(64)
     .default([])
-    .describe("Additional origins that may open /live; the gateway's own origin always may"),
+    .describe("Origins of the dashboard besides the gateway's own, for /live and for session cookies"),
   socketsMax: z.number().int().min(1).default(10_000).describe('Maximum number of concurrent viewers'),
   socketsPerAddressMax: z
     .number()

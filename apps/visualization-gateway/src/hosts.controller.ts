@@ -18,18 +18,18 @@ import { ClientSignal } from './client-signal.ts';
 import { FairTurns } from './fair-turns.ts';
 import { FleetViews } from './fleet-views.ts';
 import type { host, hostsResponse } from './response-schemas.ts';
-import { hostPath, hostsQuery } from './rest-schemas.ts';
+import { hostPath, hostQuery, hostsQuery } from './rest-schemas.ts';
 
 /** Lists, returns and deletes hosts. */
 @UseInterceptors(FairTurns)
-@Controller('api/v1/hosts')
+@Controller('api/v1')
 export class HostsController {
   constructor(
     private readonly views: FleetViews,
     private readonly clients: Clients,
   ) {}
 
-  @Get()
+  @Get('hosts')
   async list(
     @Headers() headers: IncomingHttpHeaders,
     @Query() query: unknown,
@@ -39,7 +39,7 @@ export class HostsController {
     return queries.hosts(checkQuery(hostsQuery, query), signal);
   }
 
-  @Get(':hostId')
+  @Get('hosts/:hostId')
   async get(
     @Headers() headers: IncomingHttpHeaders,
     @Param() path: unknown,
@@ -49,10 +49,26 @@ export class HostsController {
     return queries.host(checkQuery(hostPath, path).hostId, signal);
   }
 
-  @Delete(':hostId')
+  @Delete('hosts/:hostId')
   @HttpCode(204)
   deleteHost(@Req() { raw }: Pick<FastifyRequest, 'raw'>, @Param() path: unknown): Promise<void> {
     const by = this.clients.nameOf(raw.headers) ?? this.clients.keyOf(raw);
     return this.views.all.queries.deleteHost(checkQuery(hostPath, path).hostId, by);
+  }
+
+  /** Like {@link get}, for ids that URL parsers and proxies rewrite in a path, such as `..` and `a/b`. */
+  @Get('host')
+  getByQuery(
+    @Headers() headers: IncomingHttpHeaders,
+    @Query() query: unknown,
+    @ClientSignal() signal: AbortSignal,
+  ): Promise<z.output<typeof host>> {
+    return this.get(headers, { hostId: checkQuery(hostQuery, query).id }, signal);
+  }
+
+  @Delete('host')
+  @HttpCode(204)
+  deleteByQuery(@Req() request: Pick<FastifyRequest, 'raw'>, @Query() query: unknown): Promise<void> {
+    return this.deleteHost(request, { hostId: checkQuery(hostQuery, query).id });
   }
 }

@@ -109,6 +109,8 @@ function httpOptions(config: GatewayConfig, dashboardDir: string): NonNullable<B
     connectionsMax: config.socketsMax + CONNECTIONS_MAX,
     connectionsPerAddressMax: config.socketsPerAddressMax + CONNECTIONS_PER_ADDRESS_MAX,
     formPrefix: PROMETHEUS_ROOT,
+    allowedOrigins: config.allowedOrigins,
+    queryParameters: { 'DELETE /api/v1/host': ['id'] },
     configure: (fastify) => {
       fastify.setReplySerializer(jsonText);
       useFormBodies(fastify);

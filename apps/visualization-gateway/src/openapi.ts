@@ -19,6 +19,7 @@ import {
 import {
   aggregateQuery,
   hostPath,
+  hostQuery,
   hostsQuery,
   labelsQuery,
   latestQuery,
@@ -53,6 +54,19 @@ const PATHS: ZodOpenApiPathsObject = {
       operationId: 'deleteHost',
       summary: 'Deletes a host with its reports and history; its next report recreates it',
       path: hostPath,
+    }),
+  },
+  '/api/v1/host': {
+    get: operation({
+      operationId: 'getHostByQuery',
+      summary: 'Returns one host; also works for ids that are not valid path segments, such as ".."',
+      query: hostQuery,
+      response: host,
+    }),
+    delete: operation({
+      operationId: 'deleteHostByQuery',
+      summary: 'Deletes a host; also works for ids that are not valid path segments, such as ".."',
+      query: hostQuery,
     }),
   },
   '/api/v1/metrics': {

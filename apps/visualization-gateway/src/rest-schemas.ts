@@ -110,6 +110,7 @@ export const hostsQuery = z.strictObject({
 });
 
 export const hostPath = z.strictObject({ hostId });
+export const hostQuery = z.strictObject({ id: hostId });
 
 export const metricsQuery = z
   .strictObject({

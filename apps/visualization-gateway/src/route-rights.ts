@@ -11,6 +11,7 @@ export const ROUTE_RIGHTS: RouteRights = {
   'GET /api/v1/aggregate': 'read',
   // The response counts all hosts.
   'GET /api/v1/cluster': 'read:*',
+  'GET /api/v1/host': 'read',
   'GET /api/v1/hosts': 'read',
   'GET /api/v1/hosts/:hostId': 'read',
   'GET /api/v1/labels': 'read',
@@ -22,6 +23,7 @@ export const ROUTE_RIGHTS: RouteRights = {
   'GET /api/v1/openapi.json': 'read',
   'GET /api/v1/status': 'read',
   'GET /api/v1/top': 'read',
+  'DELETE /api/v1/host': 'operate',
   'DELETE /api/v1/hosts/:hostId': 'operate',
   // A POST to the Prometheus API only reads.
   [`GET ${API_PREFIX}*`]: 'read',

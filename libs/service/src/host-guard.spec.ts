@@ -47,3 +47,9 @@ test.each([
   expect(originRefusal('DELETE', headers)?.reason).toBe(reason);
   expect(originRefusal('GET', headers)).toBeUndefined();
 });
+
+test('a write with a cookie is accepted from an allowed origin when a proxy has rewritten Host', () => {
+  const headers = { cookie: 'a=b', host: '127.0.0.1', origin: 'https://ops.example' };
+  expect(originRefusal('DELETE', headers, ['https://ops.example'])).toBeUndefined();
+  expect(originRefusal('DELETE', headers, ['https://other.example'])?.reason).toBe('other_site');
+});

@@ -31,10 +31,15 @@ export function siteRefusal(method: string, site: string | string[] | undefined)
  * Returns `permission_denied` (`other_site`) for a write that is authenticated by cookie and has a foreign or
  * missing `Origin`. It backs up {@link siteRefusal}, because not every browser sends `Sec-Fetch-Site`.
  */
-export function originRefusal(method: string, headers: IncomingHttpHeaders): Fault | undefined {
+export function originRefusal(
+  method: string,
+  headers: IncomingHttpHeaders,
+  allowedOrigins: readonly string[] = [],
+): Fault | undefined {
   const { authorization, cookie, origin, host } = headers;
   if (method === 'GET' || method === 'HEAD' || cookie === undefined || authorization !== undefined)
     return undefined;
+  if (origin !== undefined && allowedOrigins.includes(origin)) return undefined;
   const isOurs = origin !== undefined && URL.canParse(origin) && new URL(origin).host === host;
   return isOurs ? undefined : siteRefusal(method, 'cross-site');
 }

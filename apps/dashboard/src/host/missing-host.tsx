@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { FLEET, navigate } from '../route.ts';
+import { FLEET, formatRoute, navigate } from '../route.ts';
 import { followLink } from '../shell/host-link.tsx';
 import { shownName } from '../shell/shown-name.ts';
 
@@ -11,7 +11,7 @@ export function MissingHost({ hostId }: { readonly hostId: string }): JSX.Elemen
         <h1 dir="auto">{shownName(hostId)}</h1>
         <p>No host of this name has reported.</p>
         <p class="muted">Its charts will appear here when it sends its first report.</p>
-        <a href="/" onClick={(event) => followLink(event, () => navigate(FLEET))}>
+        <a href={formatRoute(FLEET)} onClick={(event) => followLink(event, () => navigate(FLEET))}>
           All hosts
         </a>
       </section>

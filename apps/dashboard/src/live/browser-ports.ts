@@ -1,4 +1,5 @@
 import type { Clock, Random } from '@ringwatch/kernel';
+import { withBase } from './base-path.ts';
 
 /** The kernel's clock in a browser. */
 export const browserClock: Clock = {
@@ -14,5 +15,5 @@ export const browserRandom: Random = { next: () => Math.random() };
 
 /** Returns the URL of the gateway's WebSocket endpoint, on the page's own origin. */
 export function liveUrl(page: Pick<Location, 'protocol' | 'host'>): string {
-  return `${page.protocol === 'https:' ? 'wss' : 'ws'}://${page.host}/live`;
+  return `${page.protocol === 'https:' ? 'wss' : 'ws'}://${page.host}${withBase('/live')}`;
 }

@@ -1,6 +1,7 @@
 /** The client for the gateway's REST API. */
 import { signal } from '@preact/signals';
 import type { ClientUse, Cluster } from '@ringwatch/contracts';
+import { withBase } from './base-path.ts';
 
 /** An error response from the gateway (RFC 9457). Status 0 means that there was no response. */
 export class Problem extends Error {
@@ -42,7 +43,7 @@ const SIGN_IN_MS = 10_000;
 /** Returns true if a host with this name has reported. @throws {Problem} if the request fails. */
 export async function isKnownHost(hostId: string, signal: AbortSignal): Promise<boolean> {
   try {
-    await getJson<unknown>(`/api/v1/hosts/${encodeURIComponent(hostId)}`, signal);
+    await getJson<unknown>(hostPath(hostId), signal);
     return true;
   } catch (error) {
     if (error instanceof Problem && error.status === NOT_FOUND) return false;
@@ -205,7 +206,12 @@ export async function signOut(): Promise<void> {
 
 /** Deletes a host with all its reports. @throws {Problem} */
 export async function deleteHost(hostId: string, signal: AbortSignal): Promise<void> {
-  await request(`/api/v1/hosts/${encodeURIComponent(hostId)}`, { method: 'DELETE', signal });
+  await request(hostPath(hostId), { method: 'DELETE', signal });
+}
+
+/** The id is a query parameter, because browsers and proxies rewrite segments such as `..` or `a%2Fb`. */
+function hostPath(hostId: string): string {
+  return `/api/v1/host?id=${encodeURIComponent(hostId)}`;
 }
 
 /** Yields all pages of a list. */
@@ -231,7 +237,7 @@ async function getJson<T>(path: string, signal: AbortSignal): Promise<T> {
 async function request(path: string, init: RequestInit & { signal: AbortSignal }): Promise<Response> {
   let response: Response;
   try {
-    response = await fetch(path, { headers: { accept: 'application/json' }, ...init });
+    response = await fetch(withBase(path), { headers: { accept: 'application/json' }, ...init });
   } catch (error) {
     if (init.signal.aborted) throw error;
     throw new Problem(0, 'The gateway is not responding', String(error), undefined);

@@ -16,7 +16,11 @@ export function Header(): JSX.Element {
   const { client, rights } = viewer.value;
   return (
     <header class="top">
-      <a class="brand" href="/" onClick={(event) => followLink(event, () => navigate(FLEET))}>
+      <a
+        class="brand"
+        href={formatRoute(FLEET)}
+        onClick={(event) => followLink(event, () => navigate(FLEET))}
+      >
         <RingMark size={26} />
         <span>ringwatch</span>
       </a>

@@ -53,6 +53,8 @@ export interface BootstrapOptions extends Pick<
     readonly drainGraceMs?: number;
     /** The query parameters of mutating routes. Administrative routes refuse all others. */
     readonly queryParameters?: QueryParameters;
+    /** Origins besides the listener's own that may write with a session cookie, such as a proxy's. */
+    readonly allowedOrigins?: readonly string[];
     /** The routes below this path accept URL-encoded forms. All other routes refuse them. */
     readonly formPrefix?: string;
     /** Registers parsers, plugins and hooks before Nest adds its routes. */

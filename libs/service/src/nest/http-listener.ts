@@ -35,6 +35,8 @@ export interface HttpListenerOptions extends HealthSources, ConnectionsOptions {
   readonly clock: Clock;
   readonly rights: RouteRights;
   readonly queryParameters?: QueryParameters;
+  /** Origins besides the listener's own that may write with a session cookie, such as a reverse proxy's. */
+  readonly allowedOrigins?: readonly string[];
   /** The address to listen on. */
   readonly listen: string;
   /** Largest request body as received; default 1 MiB. */
@@ -183,7 +185,8 @@ export class HttpListener {
     return (
       hostRefusal(this.#options.listen, host) ??
       siteRefusal(request.method, request.headers['sec-fetch-site']) ??
-      (this.#options.access && originRefusal(request.method, request.headers)) ??
+      (this.#options.access &&
+        originRefusal(request.method, request.headers, this.#options.allowedOrigins)) ??
       this.#queryRefusal(request) ??
       this.#reserveBody(request)
     );
