@@ -1,6 +1,7 @@
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { ClusterView } from './cluster/cluster-view.tsx';
+import { ExploreView } from './explore/explore-view.tsx';
 import { FleetView } from './fleet/fleet-view.tsx';
 import { HostView } from './host/host-view.tsx';
 import { live } from './live/live-state.ts';
@@ -40,6 +41,8 @@ function View({ route: here }: { readonly route: Route }): JSX.Element {
       return <HostView key={here.hostId} route={here} />;
     case 'cluster':
       return <ClusterView />;
+    case 'explore':
+      return <ExploreView route={here} />;
   }
 }
 
@@ -51,5 +54,7 @@ function titleOf(here: Route): string {
       return `${shownName(here.hostId)} · ringwatch`;
     case 'cluster':
       return 'Brokers · ringwatch';
+    case 'explore':
+      return 'Explore · ringwatch';
   }
 }

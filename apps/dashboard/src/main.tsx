@@ -3,6 +3,7 @@ import 'uplot/dist/uPlot.min.css';
 import './theme.css';
 import './shell/shell.css';
 import './fleet/fleet.css';
+import './chart/chart.css';
 import './host/host.css';
 import './cluster/cluster.css';
 import { App } from './app.tsx';

@@ -5,11 +5,12 @@
  */
 import { signal } from '@preact/signals';
 import { timeUnitFault } from '@ringwatch/metrics';
+import { addExploreParams, parseExploreParams, type ExploreParams } from './explore/explore-params.ts';
 import { FLEET_ORDERS, type FleetOrder } from './fleet/fleet-orders.ts';
 import { HOST_STATUSES, type HostStatus } from './fleet/host-status.ts';
 import { withBase, withoutBase } from './live/base-path.ts';
 
-export type Route = FleetRoute | HostRoute | ClusterRoute;
+export type Route = FleetRoute | HostRoute | ClusterRoute | ExploreRoute;
 
 /** Unix seconds. */
 export interface TimeSpan {
@@ -28,6 +29,8 @@ interface ChartsRoute {
   readonly refusedTime: string | undefined;
   /** Ids of the charts that are shown as tables. */
   readonly tables: readonly string[];
+  /** The id of the enlarged chart. */
+  readonly enlarged?: string | undefined;
 }
 
 export interface FleetRoute extends ChartsRoute {
@@ -59,7 +62,12 @@ export interface ClusterRoute extends ChartsRoute {
   readonly page: 'cluster';
 }
 
-/** How far back a host's charts reach. */
+export interface ExploreRoute extends ChartsRoute, ExploreParams {
+  readonly page: 'explore';
+  readonly range: Range;
+}
+
+/** How far back the charts reach. */
 export type Range = keyof typeof RANGES;
 
 /** The length of each range in seconds. The longest equals the default history retention. */
@@ -81,7 +89,10 @@ export const CLUSTER: ClusterRoute = {
   tables: [],
 };
 const CLUSTER_PATH = '/cluster';
+const EXPLORE_PATH = '/explore';
 const DEFAULT_RANGE: Range = '5m';
+/** The default range of the pages that run queries. */
+const QUERY_RANGE: Range = '1h';
 const DEFAULT_METRIC = 'cpu';
 const DEFAULT_ORDER: FleetOrder = 'name';
 /** Host ids that change in a path even when escaped: browsers resolve dots, and proxies decode slashes. */
@@ -95,15 +106,18 @@ const GIVEN_SHOWN = 40;
 export function parseRoute(path: string, search: string): Route {
   if (path === CLUSTER_PATH) return CLUSTER;
   const query = new URLSearchParams(search);
+  if (path === EXPLORE_PATH) {
+    const range = keyOf(RANGES, query.get('range')) ?? QUERY_RANGE;
+    return { page: 'explore', range, ...parseExploreParams(query), ...chartsOf(query) };
+  }
   const hostId = hostIdOf(path, query);
   if (hostId !== undefined) {
     return {
       page: 'host',
       hostId,
       range: keyOf(RANGES, query.get('range')) ?? DEFAULT_RANGE,
-      ...timeOf(query),
+      ...chartsOf(query),
       details: query.get('details') === 'open',
-      tables: tablesOf(query),
     };
   }
   const page = Number(query.get('page'));
@@ -118,8 +132,7 @@ export function parseRoute(path: string, search: string): Route {
     sort: keyOf(FLEET_ORDERS, query.get('sort')) ?? DEFAULT_ORDER,
     hosts: hosts === 'all' || hosts === 'with' ? hosts : undefined,
     tablePage: Number.isSafeInteger(page) && page > 1 ? page : 1,
-    ...timeOf(query),
-    tables: tablesOf(query),
+    ...chartsOf(query),
   };
 }
 
@@ -131,11 +144,18 @@ export function formatRoute(route: Route): string {
 function pathOf(route: Route): string {
   if (route.page === 'cluster') return CLUSTER_PATH;
   const query = new URLSearchParams();
+  if (route.page === 'explore') {
+    addExploreParams(query, route);
+    if (route.range !== QUERY_RANGE) query.set('range', route.range);
+    addFrozen(query, route.frozen);
+    addChartViews(query, route);
+    return withQuery(EXPLORE_PATH, query);
+  }
   if (route.page === 'host') {
     if (route.range !== DEFAULT_RANGE) query.set('range', route.range);
     addFrozen(query, route.frozen);
     if (route.details) query.set('details', 'open');
-    addTables(query, route.tables);
+    addChartViews(query, route);
     if (!UNSAFE_IN_PATH.test(route.hostId))
       return withQuery(`/hosts/${encodeURIComponent(route.hostId)}`, query);
     query.set('id', route.hostId);
@@ -150,12 +170,20 @@ function pathOf(route: Route): string {
   if (route.hosts !== undefined) query.set('hosts', route.hosts);
   if (route.tablePage !== 1) query.set('page', String(route.tablePage));
   addFrozen(query, route.frozen);
-  addTables(query, route.tables);
+  addChartViews(query, route);
   return withQuery('/', query);
 }
 
 /** The default route of the fleet page. */
 export const FLEET = parseRoute('/', '') as FleetRoute;
+
+/** The route of the Explore page without a query. */
+export const EXPLORE = parseRoute(EXPLORE_PATH, '') as ExploreRoute;
+
+/** Returns the shortest preset range that covers `seconds`, or the longest. */
+export function rangeCovering(seconds: number): Range {
+  return (Object.keys(RANGES) as Range[]).find((range) => RANGES[range] >= Math.round(seconds)) ?? '15d';
+}
 
 /** The route of a host's page, whose charts show a span or follow the newest data. */
 export function hostRoute(hostId: string, frozen?: TimeSpan): HostRoute {
@@ -244,12 +272,14 @@ function timeErrorOf(name: string, text: string | null): string | undefined {
   return `${name}: “${text.slice(0, GIVEN_SHOWN)}” is not a time in Unix seconds`;
 }
 
-function tablesOf(query: URLSearchParams): readonly string[] {
-  return query.getAll('table').slice(0, TABLES_MAX);
+function chartsOf(query: URLSearchParams): ChartsRoute {
+  const tables = query.getAll('table').slice(0, TABLES_MAX);
+  return { ...timeOf(query), tables, enlarged: query.get('enlarge') ?? undefined };
 }
 
-function addTables(query: URLSearchParams, tables: readonly string[]): void {
+function addChartViews(query: URLSearchParams, { tables, enlarged }: ChartsRoute): void {
   for (const table of tables) query.append('table', table);
+  if (enlarged !== undefined) query.set('enlarge', enlarged);
 }
 
 /** Writes the range with millisecond precision, which is finer than a pixel. */

@@ -4,7 +4,7 @@
  */
 import type { WireHost } from '@ringwatch/live';
 import type { SeenReport, SubscriptionSink } from '../live/subscription.ts';
-import type { Column } from '../host/column-reader.ts';
+import type { Column } from '../chart/columns.ts';
 import { HostWindow } from '../host/host-window.ts';
 import type { Panel } from '../host/panel.ts';
 import { shownName } from '../shell/shown-name.ts';

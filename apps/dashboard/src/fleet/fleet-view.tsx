@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { scaleEnds, type Ends } from '../format/axis.ts';
 import { PastNote } from '../host/past-note.tsx';
-import { RefusedTime } from '../host/refused-time.tsx';
+import { RefusedTime } from '../chart/refused-time.tsx';
 import { live } from '../live/live-state.ts';
 import { navigate, type FleetRoute } from '../route.ts';
 import { EmptyFleet } from '../shell/empty-fleet.tsx';

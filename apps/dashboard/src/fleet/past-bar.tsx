@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { formatInstant } from '../format/instant.ts';
 import { formatAge } from '../format/units.ts';
 import type { PastState } from '../host/chart-data.ts';
-import { follow, freeze } from '../host/chart-time.ts';
+import { follow, freeze } from '../chart/chart-time.ts';
 import { nowMs } from '../live/live-state.ts';
 import { RANGES, type TimeSpan } from '../route.ts';
 import { isTyping } from '../shell/keys.ts';

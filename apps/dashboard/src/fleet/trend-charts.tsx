@@ -4,7 +4,7 @@ import type { JSX } from 'preact';
 import { useEffect, useMemo } from 'preact/hooks';
 import { backfill, pagesUntil } from '../host/backfill.ts';
 import { Chart } from '../host/chart.tsx';
-import { frozen } from '../host/chart-time.ts';
+import { frozen } from '../chart/chart-time.ts';
 import { ColumnReader } from '../host/column-reader.ts';
 import { live, view, viewing } from '../live/live-state.ts';
 import { RANGES, type TimeSpan } from '../route.ts';

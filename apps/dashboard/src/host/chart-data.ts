@@ -8,8 +8,9 @@ import { Problem } from '../live/rest.ts';
 import type { TimeSpan } from '../route.ts';
 import { backfill, pagesUntil } from './backfill.ts';
 import { stepFor } from './chart-step.ts';
-import { frozen } from './chart-time.ts';
-import { ColumnReader, pointsWithin, statedInterval, usualInterval } from './column-reader.ts';
+import { frozen } from '../chart/chart-time.ts';
+import { pointsWithin } from '../chart/columns.ts';
+import { ColumnReader, statedInterval, usualInterval } from './column-reader.ts';
 import { HostWindow } from './host-window.ts';
 
 /** The state of the historical query. */

@@ -3,12 +3,10 @@
  * host did not report. Rates are cached until the window changes, so charts can share them.
  */
 import { isCounter } from '@ringwatch/metrics';
+import type { Column } from '../chart/columns.ts';
 import { UNSTATED_INTERVAL_MS } from '../fleet/host-status.ts';
 import { ratesOf } from '../format/rate.ts';
-import type { TimeSpan } from '../route.ts';
 import type { HostWindow } from './host-window.ts';
-
-export type Column = readonly (number | null)[];
 
 /** A line breaks where more than this many intervals lie between two points. */
 const GAP_INTERVALS = 2.5;
@@ -102,45 +100,4 @@ export function shareOf(part: Column, whole: Column): Column {
       ? null
       : Math.min(1, Math.max(0, value / all));
   });
-}
-
-/** Returns the index range of the ascending `times` within a span. `after` is exclusive. */
-export function pointsWithin(
-  times: readonly number[],
-  { start, end }: TimeSpan,
-): { readonly first: number; readonly after: number } {
-  const after = times.findLastIndex((time) => time <= end) + 1;
-  const first = times.findIndex((time) => time >= start);
-  return { first: first < 0 ? after : Math.min(first, after), after };
-}
-
-/** Returns the indexes of points without neighbours. No line reaches them, so they need a dot. */
-export function lonePoints(column: ArrayLike<number | null | undefined>): number[] {
-  const at = (i: number): boolean => typeof column[i] === 'number';
-  const lone: number[] = [];
-  for (let i = 0; i < column.length; i++) if (at(i) && !at(i - 1) && !at(i + 1)) lone.push(i);
-  return lone;
-}
-
-/** Inserts a null point into every gap, so that no line is drawn across it. */
-export function withGaps(
-  times: readonly number[],
-  columns: readonly Column[],
-  gapSeconds: number,
-): { times: number[]; columns: (number | null)[][] } {
-  const drawn: { times: number[]; columns: (number | null)[][] } = {
-    times: [],
-    columns: columns.map(() => []),
-  };
-  for (let i = 0; i < times.length; i++) {
-    const time = times[i] as number;
-    const before = times[i - 1];
-    if (before !== undefined && time - before > gapSeconds) {
-      drawn.times.push((time + before) / 2);
-      for (const column of drawn.columns) column.push(null);
-    }
-    drawn.times.push(time);
-    for (let c = 0; c < columns.length; c++) drawn.columns[c]?.push(columns[c]?.[i] ?? null);
-  }
-  return drawn;
 }

@@ -6,10 +6,10 @@ import { live, nowMs, viewing } from '../live/live-state.ts';
 import { navigate, RANGES, type HostRoute, type Range, type TimeSpan } from '../route.ts';
 import { isTyping } from '../shell/keys.ts';
 import { shownName } from '../shell/shown-name.ts';
-import { follow, togglePause } from './chart-time.ts';
+import { follow, togglePause } from '../chart/chart-time.ts';
 import { DeleteHost } from './delete-host.tsx';
 import type { HostWindow } from './host-window.ts';
-import { CustomRange } from './custom-range.tsx';
+import { CustomRange } from '../chart/custom-range.tsx';
 
 export interface HostHeaderProps {
   readonly route: HostRoute;

@@ -2,7 +2,8 @@ import fc from 'fast-check';
 import { beforeEach, describe, expect, test } from 'vitest';
 import type { SeenReport } from '../live/subscription.ts';
 import { backfill } from './backfill.ts';
-import { ColumnReader, lonePoints, pointsWithin, usualInterval, withGaps } from './column-reader.ts';
+import { lonePoints, pointsWithin, withGaps } from '../chart/columns.ts';
+import { ColumnReader, usualInterval } from './column-reader.ts';
 import { HostWindow, POINTS_MAX } from './host-window.ts';
 
 let window: HostWindow;

@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import { SERIES_MAX } from '../chart/chart-shape.ts';
 import { ColumnReader } from './column-reader.ts';
 import { HostWindow } from './host-window.ts';
 import { metricPanels } from './metric-panels.ts';
-import { SERIES_MAX, type Panel } from './panel.ts';
+import { type Panel } from './panel.ts';
 import { SeriesIndex } from './series-index.ts';
 import { systemPanels } from './system-panels.ts';
 

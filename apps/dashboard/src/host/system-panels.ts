@@ -2,10 +2,11 @@
  * The standard charts of a host. They find their metrics by name and draw related series together.
  * metric-panels.ts draws the remaining series.
  */
+import type { Column } from '../chart/columns.ts';
 import { naturalOrder } from '../format/natural-order.ts';
 import { usedShare } from '../format/used-share.ts';
 import { traitsOf } from '../series-traits.ts';
-import { sumOf, shareOf, type Column, type ColumnReader } from './column-reader.ts';
+import { sumOf, shareOf, type ColumnReader } from './column-reader.ts';
 import { readable, type Panel, type PanelSeries } from './panel.ts';
 import type { SeriesIndex } from './series-index.ts';
 

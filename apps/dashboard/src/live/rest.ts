@@ -230,11 +230,13 @@ async function* pagesOf<Page extends { readonly nextAfter?: string }>(
   throw new Error(`${path} has more than ${PAGES_MAX} pages`);
 }
 
-async function getJson<T>(path: string, signal: AbortSignal): Promise<T> {
+/** @throws {Problem} */
+export async function getJson<T>(path: string, signal: AbortSignal): Promise<T> {
   return (await (await request(path, { signal })).json()) as T;
 }
 
-async function request(path: string, init: RequestInit & { signal: AbortSignal }): Promise<Response> {
+/** Sends a request to the gateway. @throws {Problem} unless the response is successful. */
+export async function request(path: string, init: RequestInit & { signal: AbortSignal }): Promise<Response> {
   let response: Response;
   try {
     response = await fetch(withBase(path), { headers: { accept: 'application/json' }, ...init });
@@ -249,8 +251,9 @@ async function request(path: string, init: RequestInit & { signal: AbortSignal }
 
 async function problemOf(response: Response): Promise<Problem> {
   const body = (await response.json().catch(() => ({}))) as Partial<
-    Record<'title' | 'detail' | 'traceId', string>
+    Record<'title' | 'detail' | 'traceId' | 'error', string>
   >;
-  const { title = `HTTP ${response.status}`, detail = response.statusText, traceId } = body;
+  // The Prometheus API reports its message as `error`.
+  const { title = `HTTP ${response.status}`, detail = body.error ?? response.statusText, traceId } = body;
   return new Problem(response.status, title, detail, traceId);
 }

@@ -4,8 +4,8 @@
  * power of two is lossless.
  */
 import type uPlot from 'uplot';
-import { withGaps, type Column } from './column-reader.ts';
-import type { Panel } from './panel.ts';
+import { withGaps, type Column } from './columns.ts';
+import type { ChartShape } from './chart-shape.ts';
 
 export interface DrawnData {
   readonly data: uPlot.AlignedData;
@@ -19,7 +19,7 @@ const ORDINARY = { least: 1e-6, most: 1e12 };
 export function drawnData(
   times: readonly number[],
   columns: readonly Column[],
-  kind: Panel['kind'],
+  kind: ChartShape['kind'],
   gapSeconds: number,
 ): DrawnData {
   const gapped = withGaps(times, kind === 'stack' ? stacked(columns) : columns, gapSeconds);

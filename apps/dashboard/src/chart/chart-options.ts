@@ -1,5 +1,5 @@
 /**
- * uPlot's options for one panel. All canvas colours come from the palette, so a new theme means new options.
+ * uPlot's options for one chart. All canvas colours come from the palette, so a new theme means new options.
  */
 import type uPlot from 'uplot';
 import { axisEnds, ticksOf } from '../format/axis.ts';
@@ -7,14 +7,14 @@ import { formatTimeTick } from '../format/instant.ts';
 import { formatTicks } from '../format/units.ts';
 import type { TimeSpan } from '../route.ts';
 import type { Palette } from '../theme.ts';
-import { lonePoints } from './column-reader.ts';
-import type { Panel, PanelSeries } from './panel.ts';
+import type { ChartShape, SeriesShape } from './chart-shape.ts';
+import { lonePoints } from './columns.ts';
 
 /** Minimum chart height. Very wide charts are taller. */
 const HEIGHT_MIN = 190;
 const HEIGHT_SHARE = 0.36;
 /** Charts with this key share their crosshair. */
-const SYNC_KEY = 'host';
+const SYNC_KEY = 'page';
 const FONT = '11px system-ui, sans-serif';
 const AXIS_WIDTH = 66;
 const DRAG_MIN_PIXELS = 8;
@@ -45,9 +45,9 @@ export interface ChartHooks {
 }
 
 export function chartOptions(
-  panel: Panel,
+  shape: ChartShape,
   colours: Palette,
-  width: number,
+  size: { readonly width: number; readonly height: number },
   hooks: ChartHooks,
 ): uPlot.Options {
   const axis = {
@@ -57,8 +57,7 @@ export function chartOptions(
     grid: { stroke: colours.grid, width: 1 },
   };
   return {
-    width,
-    height: chartHeight(width),
+    ...size,
     padding: [8, 20, 0, 0],
     legend: { show: false },
     cursor: {
@@ -70,7 +69,7 @@ export function chartOptions(
     },
     scales: {
       x: { time: true, range: () => [hooks.span().start, hooks.span().end] },
-      y: { range: (_chart, min, max) => valueRange(panel, hooks.magnitude(), min, max) },
+      y: { range: (_chart, min, max) => valueRange(shape, hooks.magnitude(), min, max) },
     },
     axes: [
       {
@@ -81,13 +80,13 @@ export function chartOptions(
         space: (_chart, _axis, min, max, pixels) => timeSpace((max - min) / pixels),
         values: (_chart, splits, _axis, _space, step) => splits.map((at) => formatTimeTick(at, step)),
       },
-      { ...axis, ...valueAxis(panel, hooks) },
+      { ...axis, ...valueAxis(shape, hooks) },
     ],
     series: [
       {},
-      ...panel.series.map((series) => seriesOptions(panel, series, colourOf(colours, series.colour))),
+      ...shape.series.map((series) => seriesOptions(shape, series, colourOf(colours, series.colour))),
     ],
-    ...(panel.kind === 'stack' && { bands: stackBands(panel, colours) }),
+    ...(shape.kind === 'stack' && { bands: stackBands(shape, colours) }),
     hooks: {
       setCursor: [(chart) => chart.cursor.event && hooks.onCursor(timeUnderCursor(chart))],
       setSelect: [(chart) => select(chart, hooks)],
@@ -105,9 +104,9 @@ export function colourOf(colours: Palette, index: number): string {
   return colours.series[index % colours.series.length] as string;
 }
 
-function seriesOptions(panel: Panel, { label, area }: PanelSeries, colour: string): uPlot.Series {
-  const stack = panel.kind === 'stack';
-  const filled = stack || panel.series.length === 1 || area === true;
+function seriesOptions(shape: ChartShape, { label, area }: SeriesShape, colour: string): uPlot.Series {
+  const stack = shape.kind === 'stack';
+  const filled = stack || shape.series.length === 1 || area === true;
   return {
     label,
     stroke: colour,
@@ -123,8 +122,8 @@ function seriesOptions(panel: Panel, { label, area }: PanelSeries, colour: strin
 }
 
 /** Each layer is filled down to the one below it, not to zero. */
-function stackBands(panel: Panel, colours: Palette): uPlot.Band[] {
-  return panel.series.slice(1).map(({ colour }, i) => ({
+function stackBands(shape: ChartShape, colours: Palette): uPlot.Band[] {
+  return shape.series.slice(1).map(({ colour }, i) => ({
     series: [i + 2, i + 1],
     fill: withAlpha(colourOf(colours, colour), STACK_ALPHA),
   }));
@@ -137,18 +136,18 @@ function timeSpace(secondsPerPixel: number): number {
 
 /** Returns the axis range in scaled units, given the scaled minimum and maximum that uPlot found. */
 function valueRange(
-  panel: Panel,
+  shape: ChartShape,
   magnitude: number,
   min: number | null,
   max: number | null,
 ): [number, number] {
   const real = (drawn: number | null): number | null => (drawn === null ? null : drawn * magnitude);
-  const { low, high } = axisEnds(real(min), real(max), panel.unit, panel.full);
+  const { low, high } = axisEnds(real(min), real(max), shape.unit, shape.full);
   return [low / magnitude, high / magnitude];
 }
 
 /** Computes ticks and labels here, because uPlot's steps do not cover the full range of doubles. */
-function valueAxis(panel: Panel, { magnitude }: ChartHooks): Partial<uPlot.Axis> {
+function valueAxis(shape: ChartShape, { magnitude }: ChartHooks): Partial<uPlot.Axis> {
   return {
     gap: 6,
     space: 0,
@@ -157,12 +156,12 @@ function valueAxis(panel: Panel, { magnitude }: ChartHooks): Partial<uPlot.Axis>
     splits: (chart, _axis, min, max) => {
       const ends = { low: min * magnitude(), high: max * magnitude() };
       const room = chart.bbox.height / devicePixelRatio / TICK_PIXELS;
-      return ticksOf(ends, panel.unit, room).map((tick) => tick / magnitude());
+      return ticksOf(ends, shape.unit, room).map((tick) => tick / magnitude());
     },
     values: (_chart, splits) => [
       ...formatTicks(
         splits.map((at) => at * magnitude()),
-        panel.unit,
+        shape.unit,
       ),
     ],
   };

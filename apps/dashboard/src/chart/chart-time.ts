@@ -31,6 +31,11 @@ export function togglePause(shown: TimeSpan): void {
   else follow();
 }
 
+/** Enlarges the chart with this id. Undefined closes the enlarged chart. */
+export function enlarge(id: string | undefined): void {
+  navigate({ ...route.peek(), enlarged: id });
+}
+
 /** Shows a chart as a table, or again as a chart. */
 export function toggleTable(id: string): void {
   const here = route.peek();

@@ -2,31 +2,31 @@ import type { JSX } from 'preact';
 import { formatTimeAmong } from '../format/instant.ts';
 import { formatValue } from '../format/units.ts';
 import { nowMs } from '../live/live-state.ts';
-import type { Column, pointsWithin } from './column-reader.ts';
-import type { Panel } from './panel.ts';
+import type { ChartShape } from './chart-shape.ts';
+import type { Column, pointsWithin } from './columns.ts';
 
 const ROWS_MAX = 60;
 
 export interface ChartTableProps {
-  readonly panel: Panel;
+  readonly shape: ChartShape;
   readonly times: readonly number[];
   readonly columns: readonly Column[];
   readonly shown: ReturnType<typeof pointsWithin>;
 }
 
 /** A table of the newest points of a chart, newest first. */
-export function ChartTable({ panel, times, columns, shown: { first, after } }: ChartTableProps): JSX.Element {
+export function ChartTable({ shape, times, columns, shown: { first, after } }: ChartTableProps): JSX.Element {
   const rows = Math.min(ROWS_MAX, after - first);
   const timeOf = (i: number): string =>
     formatTimeAmong(times[i] as number, times[after - rows] as number, nowMs.value / 1000);
   return (
-    <div class="chart-table" tabIndex={0} role="region" aria-label={`${panel.title}, newest ${rows} points`}>
+    <div class="chart-table" tabIndex={0} role="region" aria-label={`${shape.title}, newest ${rows} points`}>
       <table>
         <thead>
           <tr>
             <th scope="col">Time</th>
-            {panel.series.map(({ label }) => (
-              <th key={label} scope="col">
+            {shape.series.map(({ label }, c) => (
+              <th key={c} scope="col">
                 {label}
               </th>
             ))}
@@ -37,8 +37,8 @@ export function ChartTable({ panel, times, columns, shown: { first, after } }: C
             <tr key={times[i]}>
               <th scope="row">{timeOf(i)}</th>
               {columns.map((column, c) => (
-                <td key={panel.series[c]?.label} class="number">
-                  {formatValue(column[i], panel.unit)}
+                <td key={c} class="number">
+                  {formatValue(column[i], shape.unit)}
                 </td>
               ))}
             </tr>

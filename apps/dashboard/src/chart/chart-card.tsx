@@ -1,0 +1,109 @@
+/** A chart for any data source: title, plot or table, a legend with the values at the cursor, and actions. */
+import type { ComponentChildren, JSX } from 'preact';
+import { useLayoutEffect, useRef } from 'preact/hooks';
+import { formatTimeAmong } from '../format/instant.ts';
+import { formatValue } from '../format/units.ts';
+import { nowMs } from '../live/live-state.ts';
+import { route } from '../route.ts';
+import { palette } from '../theme.ts';
+import { ChartActions } from './chart-actions.tsx';
+import { colourOf } from './chart-options.ts';
+import { ChartTable } from './chart-table.tsx';
+import { cursorTime, enlarge } from './chart-time.ts';
+import { pointsWithin, type Column } from './columns.ts';
+import { Plot, type PlotProps } from './plot.tsx';
+
+/** The fraction of the window's height that an enlarged plot fills. */
+const ENLARGED_SHARE = 0.62;
+
+export interface ChartCardProps extends PlotProps {
+  /** True while data is loading. */
+  readonly loading: boolean;
+  /** One number for the whole chart, beside its title. */
+  readonly headline?: { readonly word: string; readonly column: Column } | undefined;
+  /** The text over a plot that has no value in the range. */
+  readonly emptyText: string | undefined;
+  /** The PromQL expressions for "Open in Explore". Without any, the link is absent. */
+  readonly queries: readonly string[];
+  /** Warnings and errors, below the legend. */
+  readonly children?: ComponentChildren;
+}
+
+export function ChartCard(props: ChartCardProps): JSX.Element {
+  return (
+    <>
+      <ChartSection {...props} enlarged={false} />
+      {route.value.enlarged === props.shape.id && <EnlargedChart {...props} />}
+    </>
+  );
+}
+
+function EnlargedChart(props: ChartCardProps): JSX.Element {
+  const dialog = useRef<HTMLDialogElement>(null);
+  useLayoutEffect(() => {
+    const element = dialog.current;
+    element?.showModal();
+    return () => element?.close(); // Returns the focus to the button that opened the dialog.
+  }, []);
+  const onCancel = (): void => enlarge(undefined);
+  return (
+    <dialog
+      ref={dialog}
+      class="card enlarged"
+      aria-label={`${props.shape.title}, enlarged`}
+      onCancel={onCancel}
+    >
+      <ChartSection {...props} height={Math.round(innerHeight * ENLARGED_SHARE)} enlarged />
+    </dialog>
+  );
+}
+
+function ChartSection(props: ChartCardProps & { readonly enlarged: boolean }): JSX.Element {
+  const { shape, points, span, headline, emptyText, enlarged } = props;
+  const { times, columns } = points;
+  const asTable = route.value.tables.includes(shape.id);
+  const shown = pointsWithin(times, span);
+  const at = cursorTime.value === undefined ? shown.after - 1 : times.lastIndexOf(cursorTime.value);
+  const isEmpty = columns.every((column) => column.slice(shown.first, shown.after).every((v) => v === null));
+  return (
+    <section class={enlarged ? 'chart' : 'card chart'} aria-label={shape.title} aria-busy={props.loading}>
+      <header>
+        <h3 title={shape.title}>{shape.title}</h3>
+        {headline && (
+          <span>
+            <b>{formatValue(headline.column[at], shape.unit)}</b> {headline.word}
+          </span>
+        )}
+        {shape.note && <span class="muted">{shape.note}</span>}
+        <CursorTime from={span.start} />
+        <ChartActions shape={shape} span={span} queries={props.queries} enlarged={enlarged} />
+      </header>
+      <div class="plot-frame" hidden={asTable}>
+        <Plot shape={shape} points={points} span={span} height={props.height} />
+        {isEmpty && emptyText && <p class="plot-note">{emptyText}</p>}
+      </div>
+      {asTable && <ChartTable shape={shape} times={times} columns={columns} shown={shown} />}
+      <ul class="legend">
+        {shape.series.map(({ label, colour }, i) => (
+          <li key={`${i} ${label}`}>
+            <svg class="swatch" viewBox="0 0 10 10" aria-hidden="true">
+              <rect width="10" height="10" rx="2" fill={colourOf(palette.value, colour)} />
+            </svg>
+            <span class="label" title={label}>
+              {label}
+            </span>
+            <data value={String(columns[i]?.[at] ?? '')}>{formatValue(columns[i]?.[at], shape.unit)}</data>
+          </li>
+        ))}
+      </ul>
+      {props.children}
+    </section>
+  );
+}
+
+/** The instant that all legends show while the pointer is in any chart. */
+function CursorTime({ from }: { readonly from: number }): JSX.Element | null {
+  const { value: time } = cursorTime;
+  if (time === undefined) return null;
+  return <time class="cursor-time">{formatTimeAmong(time, from, nowMs.value / 1000)}</time>;
+}

@@ -1,0 +1,72 @@
+/** The canvas of a chart. uPlot is updated outside Preact, so new data does not rebuild its DOM. */
+import type { JSX } from 'preact';
+import { useLayoutEffect, useMemo, useRef } from 'preact/hooks';
+import uPlot from 'uplot';
+import { useSize } from '../fleet/use-size.ts';
+import { formatValue } from '../format/units.ts';
+import { nowMs } from '../live/live-state.ts';
+import type { TimeSpan } from '../route.ts';
+import { palette } from '../theme.ts';
+import { chartHeight, chartOptions } from './chart-options.ts';
+import type { ChartPoints, ChartShape } from './chart-shape.ts';
+import { cursorTime, follow, freeze } from './chart-time.ts';
+import type { Column } from './columns.ts';
+import { drawnData } from './drawn-data.ts';
+
+const SUMMARY_EVERY_MS = 5_000;
+
+export interface PlotProps {
+  readonly shape: ChartShape;
+  readonly points: ChartPoints;
+  readonly span: TimeSpan;
+  /** The height in CSS pixels. By default it follows the width. */
+  readonly height?: number | undefined;
+}
+
+export function Plot({ shape, points, span, height: fixed }: PlotProps): JSX.Element {
+  const [element, { width }] = useSize<HTMLDivElement>();
+  const height = fixed ?? chartHeight(width);
+  const colours = palette.value;
+  const drawing = useRef({ span, magnitude: 1, chart: undefined as uPlot | undefined }).current;
+  drawing.span = span;
+  const lines = shape.series.map(({ label, colour }) => `${colour} ${label}`).join('\n');
+  const options = [width, height, colours, lines, shape.unit, shape.kind, shape.full];
+  useLayoutEffect(() => {
+    if (element.current === null || width === 0) return undefined;
+    const hooks = {
+      span: () => drawing.span,
+      magnitude: () => drawing.magnitude,
+      onCursor: (time: number | undefined) => void (cursorTime.value = time),
+      onSelect: freeze,
+      onDoubleClick: follow,
+    };
+    drawing.chart = new uPlot(chartOptions(shape, colours, { width, height }, hooks), [[]], element.current);
+    return () => {
+      drawing.chart?.destroy();
+      drawing.chart = undefined;
+      cursorTime.value = undefined; // The next plot may have no point at that time.
+    };
+  }, options);
+  useLayoutEffect(() => {
+    const { data, magnitude } = drawnData(points.times, points.columns, shape.kind, points.gapSeconds);
+    drawing.magnitude = magnitude;
+    drawing.chart?.setData(data);
+  }, [...options, points, span.start, span.end]);
+  // The summary for screen readers is throttled, so that it is not announced every second.
+  const turn = Math.floor(nowMs.value / SUMMARY_EVERY_MS);
+  const summary = useMemo(() => summaryOf(shape, points.columns), [lines, turn, points.times.length > 1]);
+  return (
+    <div ref={element} class="plot" role="img" aria-label={summary} style={{ minHeight: `${height}px` }} />
+  );
+}
+
+function summaryOf({ title, series, unit }: ChartShape, columns: readonly Column[]): string {
+  const parts = series.map(({ label }, i) => {
+    const values = (columns[i] ?? []).filter((value) => value !== null);
+    if (values.length === 0) return `${label}: no data`;
+    const low = formatValue(Math.min(...values), unit);
+    const high = formatValue(Math.max(...values), unit);
+    return `${label}: now ${formatValue(values.at(-1), unit)}, between ${low} and ${high}`;
+  });
+  return `${title}. ${parts.join('. ')}.`;
+}

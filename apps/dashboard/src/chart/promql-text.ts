@@ -1,0 +1,47 @@
+/** Writes names, labels and values as PromQL. */
+import { shownName } from '../shell/shown-name.ts';
+import type { Labels } from './prometheus-api.ts';
+
+const PLAIN_NAME = /^[a-zA-Z_]\w*$/;
+/** Words that the parser does not accept as a bare metric name, or reads as a number. */
+const RESERVED = /^(?:atan2|bool|group_left|group_right|ignoring|inf|nan|on)$/i;
+const RATE_WINDOW_MIN_SECONDS = 60;
+
+/** Writes a string literal. JSON's escapes are valid in PromQL. */
+export function promqlString(text: string): string {
+  return JSON.stringify(text);
+}
+
+/** Writes a label name, in quotes if it needs them. */
+export function promqlName(name: string): string {
+  return PLAIN_NAME.test(name) ? name : promqlString(name);
+}
+
+/** Writes a selector from a metric name and matchers such as `mode="idle"`. */
+export function selectorOf(name: string, ...matchers: readonly string[]): string {
+  if (!PLAIN_NAME.test(name) || RESERVED.test(name))
+    return `{${[promqlString(name), ...matchers].join(', ')}}`;
+  return matchers.length === 0 ? name : `${name}{${matchers.join(', ')}}`;
+}
+
+/** Returns a window for `rate` that covers a step and four reporting intervals, such as `60s`. */
+export function rateWindow(stepSeconds: number, intervalSeconds = 0): string {
+  const seconds = Math.max(RATE_WINDOW_MIN_SECONDS, stepSeconds + intervalSeconds, 4 * intervalSeconds);
+  return `${Math.ceil(seconds)}s`;
+}
+
+/** Names each series by the labels that distinguish it from the others. A name is empty without labels. */
+export function seriesNames(all: readonly Labels[]): string[] {
+  const [first = {}] = all;
+  const differs = (name: string): boolean => all.some((labels) => labels[name] !== first[name]);
+  const names = [...new Set(all.flatMap((labels) => Object.keys(labels)))];
+  const telling = all.length > 1 ? names.filter(differs) : names.filter((name) => name !== 'job');
+  return all.map((labels) => {
+    const own = telling.filter((name) => Object.hasOwn(labels, name));
+    const parts = own.map((name) => {
+      const isBare = name === '__name__' || name === 'instance' || (telling.length === 1 && all.length > 1);
+      return isBare ? labels[name] : `${name}="${labels[name]}"`;
+    });
+    return shownName(parts.join(' '));
+  });
+}

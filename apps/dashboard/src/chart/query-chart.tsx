@@ -1,0 +1,61 @@
+/**
+ * A chart of PromQL range queries. It refreshes itself, and follows the page's zoomed or paused range.
+ *
+ * ```tsx
+ * <QueryChart id="load" title="Load" unit="number" rangeSeconds={3_600}
+ *   queries={[{ expr: 'quantile(0.5, load1)', legend: 'median' }, { expr: 'max by (role) (load1)' }]} />
+ * ```
+ */
+import type { JSX } from 'preact';
+import { useMemo } from 'preact/hooks';
+import { ChartCard } from './chart-card.tsx';
+import { SERIES_MAX, type ChartShape } from './chart-shape.ts';
+import { frozen } from './chart-time.ts';
+import { queryRange } from './prometheus-api.ts';
+import { linesOf, type ChartQuery } from './query-lines.ts';
+import { QueryNotes } from './query-notes.tsx';
+import { lastSeconds, refreshMsFor, stepFor, stepsWithin } from './query-steps.ts';
+import { usePolled } from './use-polled.ts';
+
+export interface QueryChartProps extends Pick<ChartShape, 'id' | 'title' | 'note' | 'unit' | 'full'> {
+  readonly queries: readonly ChartQuery[];
+  /** How far back the chart reaches while the page follows live data. */
+  readonly rangeSeconds: number;
+  /** The default is `lines`. */
+  readonly kind?: ChartShape['kind'];
+  /** The refresh interval. The default is one step, between 5 s and 60 s. */
+  readonly refreshMs?: number;
+}
+
+export function QueryChart(props: QueryChartProps): JSX.Element {
+  const { queries, rangeSeconds, refreshMs, kind = 'lines', ...shape } = props;
+  const { value: fixed } = frozen;
+  const step = stepFor(fixed ? fixed.end - fixed.start : rangeSeconds);
+  const expressions = queries.map(({ expr }) => expr);
+  const polled = usePolled(
+    JSON.stringify([expressions, fixed ?? rangeSeconds]),
+    async (signal) => {
+      const span = fixed ?? lastSeconds(rangeSeconds);
+      const steps = stepsWithin(span, step);
+      const results = await Promise.all(
+        expressions.map((expr) => queryRange(expr, steps, SERIES_MAX, signal)),
+      );
+      return { span, steps, queries, results };
+    },
+    fixed ? undefined : (refreshMs ?? refreshMsFor(step)),
+  );
+  const { value, loading, problem } = polled;
+  const { series, points, truncated } = useMemo(() => linesOf(value, SERIES_MAX), [value]);
+  return (
+    <ChartCard
+      shape={{ ...shape, kind, series, ...(truncated && { note: `first ${series.length} series only` }) }}
+      points={points}
+      span={value?.span ?? fixed ?? lastSeconds(rangeSeconds)}
+      loading={loading}
+      emptyText={loading ? 'Loading …' : problem ? undefined : 'No value in the time shown.'}
+      queries={expressions}
+    >
+      <QueryNotes polled={polled} warnings={value?.results.flatMap(({ warnings }) => warnings) ?? []} />
+    </ChartCard>
+  );
+}

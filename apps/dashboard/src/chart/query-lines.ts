@@ -1,0 +1,62 @@
+/** Converts the results of range queries to the lines of a chart. */
+import type { ChartPoints, SeriesShape } from './chart-shape.ts';
+import type { Labels, QueryResult, Steps } from './prometheus-api.ts';
+import { seriesNames } from './promql-text.ts';
+import { columnOf, timesOf } from './query-steps.ts';
+
+export interface ChartQuery {
+  readonly expr: string;
+  /**
+   * Names the lines. A text names a single series, and precedes the labels if there are several. By default a
+   * line is named by the labels that distinguish it, or by the expression.
+   */
+  readonly legend?: string | ((labels: Labels) => string);
+}
+
+/** The results of range queries that were evaluated at the same steps. */
+export interface RangeResults {
+  readonly steps: Steps;
+  readonly queries: readonly ChartQuery[];
+  /** One result per query. */
+  readonly results: readonly QueryResult[];
+}
+
+export interface QueryLines {
+  readonly series: readonly SeriesShape[];
+  readonly points: ChartPoints;
+  /** True if some series are not drawn. */
+  readonly truncated: boolean;
+}
+
+const NO_LINES: QueryLines = {
+  series: [],
+  points: { times: [], columns: [], gapSeconds: 0 },
+  truncated: false,
+};
+
+/** Returns at most `seriesMax` lines. The queries share that limit evenly. */
+export function linesOf(loaded: RangeResults | undefined, seriesMax: number): QueryLines {
+  if (loaded === undefined) return NO_LINES;
+  const { steps, queries, results } = loaded;
+  const all = results.flatMap(({ series }, q) => {
+    const names = namesOf(
+      queries[q] as ChartQuery,
+      series.map(({ metric }) => metric),
+    );
+    return series.map(({ values }, rank) => ({ label: names[rank] as string, values, rank }));
+  });
+  const kept = new Set(all.toSorted((a, b) => a.rank - b.rank).slice(0, seriesMax));
+  const lines = all.filter((line) => kept.has(line));
+  const columns = lines.map(({ values }) => columnOf(values, steps));
+  return {
+    series: lines.map(({ label }, colour) => ({ label, colour })),
+    points: { times: timesOf(steps), columns, gapSeconds: Infinity },
+    truncated: lines.length < all.length || results.some(({ truncated }) => truncated),
+  };
+}
+
+function namesOf({ expr, legend }: ChartQuery, all: readonly Labels[]): string[] {
+  if (typeof legend === 'function') return all.map((labels) => legend(labels));
+  if (legend !== undefined && all.length === 1) return [legend];
+  return seriesNames(all).map((name) => `${legend ?? ''} ${name}`.trim() || expr);
+}

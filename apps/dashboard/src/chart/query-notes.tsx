@@ -1,0 +1,48 @@
+import type { JSX } from 'preact';
+import { formatTime } from '../format/units.ts';
+import type { Polled } from './use-polled.ts';
+
+const PARTIAL = 'partial response: ';
+const WARNINGS_MAX = 5;
+
+export interface QueryNotesProps {
+  readonly polled: Polled<unknown>;
+  readonly warnings: readonly string[];
+}
+
+/** The error of a query, the gaps of a partial result, and other warnings. */
+export function QueryNotes({ polled: { problem, value, atMs }, warnings }: QueryNotesProps): JSX.Element {
+  const distinct = [...new Set(warnings)];
+  const gaps = distinct.filter((text) => text.startsWith(PARTIAL)).map((text) => text.slice(PARTIAL.length));
+  return (
+    <>
+      {problem && (
+        <p class="note note-error query-note" role="alert">
+          <b>
+            {value === undefined ? 'The query failed.' : `Not updated since ${formatTime(atMs / 1_000)}.`}
+          </b>{' '}
+          {problem.status === 0 ? `${problem.title}.` : problem.detail}
+        </p>
+      )}
+      <Warnings title="Partial result." texts={gaps} />
+      <Warnings title="Warning." texts={distinct.filter((text) => !text.startsWith(PARTIAL))} />
+    </>
+  );
+}
+
+function Warnings({
+  title,
+  texts,
+}: {
+  readonly title: string;
+  readonly texts: readonly string[];
+}): JSX.Element | null {
+  if (texts.length === 0) return null;
+  const more = texts.length - WARNINGS_MAX;
+  return (
+    <p class="note note-warn query-note" role="status">
+      <b>{title}</b> {texts.slice(0, WARNINGS_MAX).join('; ')}
+      {more > 0 && `; and ${more} more`}
+    </p>
+  );
+}

@@ -1,0 +1,47 @@
+/** Chooses the evaluation times of range queries, and aligns their results with those times. */
+import type { TimeSpan } from '../route.ts';
+import type { Column } from './columns.ts';
+import type { Sample, Steps } from './prometheus-api.ts';
+
+const POINTS_MAX = 360;
+const DAY = 86_400;
+const ROUND_STEPS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7_200, 21_600, 43_200];
+const REFRESH_MIN_MS = 5_000;
+const REFRESH_MAX_MS = 60_000;
+
+/** Returns the smallest round step that covers a range with at most `points` steps. */
+export function stepFor(rangeSeconds: number, points = POINTS_MAX): number {
+  const least = rangeSeconds / points;
+  return ROUND_STEPS.find((step) => step >= least) ?? Math.ceil(least / DAY) * DAY;
+}
+
+/** Returns the multiples of `step` within a span, so that a refresh does not change the earlier points. */
+export function stepsWithin({ start, end }: TimeSpan, step: number): Steps {
+  const last = Math.floor(end / step) * step;
+  return { start: Math.min(last, Math.ceil(start / step) * step), end: last, step };
+}
+
+/** Returns the range that ends now. */
+export function lastSeconds(seconds: number): TimeSpan {
+  const end = Math.floor(Date.now() / 1_000);
+  return { start: end - seconds, end };
+}
+
+/** Returns the refresh interval of a live query: one step, within limits. */
+export function refreshMsFor(step: number): number {
+  return Math.min(REFRESH_MAX_MS, Math.max(REFRESH_MIN_MS, step * 1_000));
+}
+
+export function timesOf({ start, end, step }: Steps): number[] {
+  return Array.from({ length: Math.round((end - start) / step) + 1 }, (_, i) => start + i * step);
+}
+
+/** Returns one value per step. `NaN` and infinite values cannot be drawn, so they are missing. */
+export function columnOf(samples: readonly Sample[], steps: Steps): Column {
+  const column: (number | null)[] = timesOf(steps).map(() => null);
+  for (const [seconds, text] of samples) {
+    const [at, value] = [Math.round((seconds - steps.start) / steps.step), Number(text)];
+    if (at >= 0 && at < column.length && Number.isFinite(value)) column[at] = value;
+  }
+  return column;
+}

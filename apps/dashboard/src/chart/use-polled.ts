@@ -1,0 +1,69 @@
+import { useEffect, useState } from 'preact/hooks';
+import { Problem } from '../live/rest.ts';
+
+export interface Polled<T> {
+  /** The last successful response. While a new request loads, it is the previous request's response. */
+  readonly value: T | undefined;
+  /** The error of the last attempt. If `value` is also defined, a refresh failed and `value` is outdated. */
+  readonly problem: Problem | undefined;
+  /** When `value` arrived, in the page's wall time. */
+  readonly atMs: number;
+  /** True until the current request has its first response. */
+  readonly loading: boolean;
+}
+
+/** Request timeout. It is a fallback for a lost connection: the gateway cancels a query after 35 s. */
+const TIMEOUT_MS = 120_000;
+const RETRY_MS = 5_000;
+const NOTHING = { key: undefined, value: undefined, problem: undefined, atMs: 0 };
+
+/**
+ * Calls `load` whenever `key` changes, and cancels the previous call. With `refreshMs`, it repeats the call
+ * that long after each response while the tab is visible. A transient error is retried, and an invalid
+ * request is not.
+ */
+export function usePolled<T>(
+  key: string,
+  load: (signal: AbortSignal) => Promise<T>,
+  refreshMs: number | undefined,
+): Polled<T> {
+  const [last, setLast] = useState<Omit<Polled<T>, 'loading'> & { key: string | undefined }>(NOTHING);
+  useEffect(() => {
+    const left = new AbortController();
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const whenVisible = (): void => {
+      if (!document.hidden) return void poll();
+      document.addEventListener('visibilitychange', whenVisible, { once: true, signal: left.signal });
+    };
+    const poll = async (): Promise<void> => {
+      let nextMs = refreshMs;
+      try {
+        const value = await load(AbortSignal.any([left.signal, AbortSignal.timeout(TIMEOUT_MS)]));
+        if (left.signal.aborted) return;
+        setLast({ key, value, problem: undefined, atMs: Date.now() });
+      } catch (error) {
+        if (left.signal.aborted) return;
+        const problem = asProblem(error);
+        setLast((before) => ({ ...(before.key === key ? before : NOTHING), key, problem }));
+        if (isTransient(problem)) nextMs = RETRY_MS;
+        else if (problem.status === 400) nextMs = undefined;
+      }
+      if (nextMs !== undefined) timer = setTimeout(whenVisible, nextMs);
+    };
+    void poll();
+    return () => {
+      clearTimeout(timer);
+      left.abort();
+    };
+  }, [key, refreshMs]);
+  const loading = last.key !== key;
+  return { value: last.value, problem: loading ? undefined : last.problem, atMs: last.atMs, loading };
+}
+
+function asProblem(error: unknown): Problem {
+  return error instanceof Problem ? error : new Problem(0, 'The request failed', String(error), undefined);
+}
+
+function isTransient({ status }: Problem): boolean {
+  return status === 0 || status === 429 || status > 500;
+}
