@@ -161,6 +161,12 @@ export class BrokerApi {
     return { status: response.status, body: tryParseJson(response.text) };
   }
 
+  /** As {@link postForm}, for a GET request. */
+  async get(path: string, timeoutMs: number): Promise<{ status: number; body: unknown }> {
+    const response = await this.#send(new URL(path, this.#url), 'GET', timeoutMs);
+    return { status: response.status, body: tryParseJson(response.text) };
+  }
+
   async cluster(): Promise<Cluster> {
     return (await this.#request('GET', 'cluster')) as Cluster;
   }

@@ -10,6 +10,7 @@ import type { CommandContext } from './command-context.ts';
 import { EXIT } from './exit-codes.ts';
 import { PROCESS_COMMANDS } from './process-commands.ts';
 import { addQueryCommand } from './query/query-command.ts';
+import { addTopCommand } from './query/top-command.ts';
 import { addStatusCommands } from './status-commands.ts';
 import { addStoreCommands } from './store-commands.ts';
 import { escapeWrites } from './terminal.ts';
@@ -44,6 +45,7 @@ export function createProgram(): Command {
   };
   listProcessCommands(program);
   addQueryCommand(program, context);
+  addTopCommand(program, context);
   addStatusCommands(program, context);
   addClusterCommands(program, context);
   addStoreCommands(program, context);

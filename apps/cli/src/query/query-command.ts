@@ -1,14 +1,22 @@
 /** `ringwatch query`: evaluates PromQL through a gateway's Prometheus API. */
 import { pipeline } from 'node:stream/promises';
 import { Option, type Command } from 'commander';
-import { BrokerApi, EXIT, Failure, type GlobalFlags } from '../broker-api.ts';
+import { Failure, type BrokerApi } from '../broker-api.ts';
 import type { CommandContext } from '../command-context.ts';
 import { dataForOutput } from '../terminal.ts';
+import {
+  gatewayFailure,
+  gatewayOf,
+  gatewayOption,
+  RESPONSE_MS_MAX,
+  throwUnreachable,
+  UPGRADE_REMEDY,
+  type GatewayFlags,
+} from './gateway-flag.ts';
 import { queryRequest, type QueryFlags } from './query-request.ts';
 import { csvLines, tableText, type QueryData } from './query-output.ts';
 
-interface Flags extends QueryFlags, GlobalFlags {
-  readonly gateway?: string;
+interface Flags extends QueryFlags, GatewayFlags {
   readonly format: 'table' | 'json' | 'csv';
   readonly json?: boolean;
 }
@@ -21,20 +29,13 @@ interface Response {
   readonly infos?: readonly string[];
 }
 
-const GATEWAY_PORT = 7301;
-/** The gateway's deadline ends a query. This only bounds the wait for a gateway that has stopped. */
-const RESPONSE_MS_MAX = 600_000;
 const TIME = 'now, now-1h, Unix seconds or ISO 8601';
 
 export function addQueryCommand(program: Command, { api }: CommandContext): void {
   program
     .command('query <expression>')
     .description('evaluate a PromQL expression, at one time or over a range')
-    .addOption(
-      new Option('--gateway <url>', `a gateway; default: port ${GATEWAY_PORT} on the host of --broker`).env(
-        'RINGWATCH_GATEWAY',
-      ),
-    )
+    .addOption(gatewayOption())
     .addOption(
       new Option('--time <time>', `the evaluation time: ${TIME}; default: now`).conflicts([
         'start',
@@ -59,30 +60,15 @@ export function addQueryCommand(program: Command, { api }: CommandContext): void
     });
 }
 
-function gatewayOf(flags: Flags, api: CommandContext['api']): BrokerApi {
-  if (flags.gateway !== undefined) return BrokerApi.of({ ...flags, broker: flags.gateway }, '--gateway');
-  const broker = api();
-  return broker.at(`${broker.hostname}:${GATEWAY_PORT}`);
-}
-
 /** @throws {Failure} with the gateway's message. */
 async function send(gateway: BrokerApi, endpoint: string, form: URLSearchParams): Promise<Response> {
   const { status, body } = await gateway
     .postForm(`/prometheus/api/v1/${endpoint}`, form, RESPONSE_MS_MAX)
-    .catch(({ message }: Error) => {
-      throw new Failure(`${message}; set the gateway's address with --gateway`, EXIT.unavailable);
-    });
+    .catch(throwUnreachable);
   const response = body as Response | null | undefined;
   if (response?.status === 'success') return response;
-  if (response?.status !== 'error') {
-    const remedy = 'set --gateway to the address of an up-to-date gateway';
-    throw new Failure(`the server returned status ${status} and no Prometheus response; ${remedy}`);
-  }
-  const exitCode = status === 400 ? EXIT.usage : status === 503 ? EXIT.unavailable : EXIT.failed;
-  throw new Failure(
-    `${response.error}${status === 401 ? '; pass a valid token with --token-file' : ''}`,
-    exitCode,
-  );
+  if (response?.status === 'error') throw gatewayFailure(status, String(response.error));
+  throw new Failure(`the server returned status ${status} and no Prometheus response; ${UPGRADE_REMEDY}`);
 }
 
 async function print(response: Response, format: Flags['format']): Promise<void> {

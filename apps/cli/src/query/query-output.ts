@@ -69,7 +69,7 @@ function headerOf(names: readonly string[]): string[] {
 }
 
 /** A tab or a line feed would break the table, or forge a row. */
-function tableCell(text: string): string {
+export function tableCell(text: string): string {
   return escapeControls(text).replaceAll('\t', '\\t').replaceAll('\n', '\\n');
 }
 

@@ -1,0 +1,35 @@
+/** The flag `--gateway` of the commands that query a gateway. */
+import { Option } from 'commander';
+import { BrokerApi, EXIT, Failure, type GlobalFlags } from '../broker-api.ts';
+import type { CommandContext } from '../command-context.ts';
+
+export interface GatewayFlags extends GlobalFlags {
+  readonly gateway?: string;
+}
+
+const GATEWAY_PORT = 7301;
+/** The gateway's deadline ends a query. This only bounds the wait for a gateway that has stopped. */
+export const RESPONSE_MS_MAX = 600_000;
+export const UPGRADE_REMEDY = 'set --gateway to the address of an up-to-date gateway';
+
+export function gatewayOption(): Option {
+  const description = `a gateway; default: port ${GATEWAY_PORT} on the host of --broker`;
+  return new Option('--gateway <url>', description).env('RINGWATCH_GATEWAY');
+}
+
+export function gatewayOf(flags: GatewayFlags, api: CommandContext['api']): BrokerApi {
+  if (flags.gateway !== undefined) return BrokerApi.of({ ...flags, broker: flags.gateway }, '--gateway');
+  const broker = api();
+  return broker.at(`${broker.hostname}:${GATEWAY_PORT}`);
+}
+
+/** Adds the remedy to a connection error. */
+export function throwUnreachable({ message }: Error): never {
+  throw new Failure(`${message}; set the gateway's address with --gateway`, EXIT.unavailable);
+}
+
+/** The failure for a gateway's error response. */
+export function gatewayFailure(status: number, message: string): Failure {
+  const exitCode = status === 400 ? EXIT.usage : status === 503 ? EXIT.unavailable : EXIT.failed;
+  return new Failure(`${message}${status === 401 ? '; pass a valid token with --token-file' : ''}`, exitCode);
+}

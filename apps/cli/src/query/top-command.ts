@@ -1,0 +1,90 @@
+/** `ringwatch top`: ranks hosts through a gateway's `/api/v1/top`, which also validates the flags. */
+import type { Command } from 'commander';
+import { EXIT, Failure, type BrokerApi } from '../broker-api.ts';
+import { table } from '../cluster-view.ts';
+import type { CommandContext } from '../command-context.ts';
+import {
+  gatewayFailure,
+  gatewayOf,
+  gatewayOption,
+  RESPONSE_MS_MAX,
+  throwUnreachable,
+  UPGRADE_REMEDY,
+  type GatewayFlags,
+} from './gateway-flag.ts';
+import { tableCell } from './query-output.ts';
+
+const PARAMETERS = ['expr', 'k', 'order', 'function', 'together', 'start', 'end'] as const;
+const SIGNIFICANT_DIGITS = 6;
+
+interface Flags extends GatewayFlags, Partial<Record<(typeof PARAMETERS)[number], string>> {
+  readonly label?: readonly string[];
+  readonly json?: boolean;
+}
+
+interface TopResponse {
+  readonly hosts: readonly { readonly hostId: string; readonly value: number }[];
+  readonly function: string;
+  readonly missing: readonly string[];
+  readonly warnings?: readonly string[];
+}
+
+export function addTopCommand(program: Command, { api }: CommandContext): void {
+  program
+    .command('top [metric]')
+    .description('list the hosts with the highest or lowest values of a metric or a PromQL expression')
+    .addOption(gatewayOption())
+    .option('--expr <expression>', 'rank by a PromQL expression instead of a metric')
+    .option('-k, --k <count>', 'the number of hosts, from 1 to 1000; default: 10')
+    .option('--order <name>', 'top or bottom; default: top')
+    .option('--function <name>', 'avg, max, min, last, rate or p95; default: avg, or rate for a counter')
+    .option('--together <name>', 'combine the series of a host with avg, sum, min or max')
+    .option('--start <time>', 'now-1h, Unix seconds or ISO 8601; default: five minutes before --end')
+    .option('--end <time>', 'the end of the range; default: now')
+    .option('--label <name=value>', 'only hosts with this label; repeatable', appendTo)
+    .action(async (metric: string | undefined, _flags: unknown, command: Command) => {
+      const flags = command.optsWithGlobals<Flags>();
+      const response = await send(gatewayOf(flags, api), parametersOf(metric, flags));
+      for (const gap of response.missing)
+        process.stderr.write(`warning: partial response: ${tableCell(gap)}\n`);
+      for (const warning of response.warnings ?? []) process.stderr.write(`warning: ${tableCell(warning)}\n`);
+      if (flags.json === true) process.stdout.write(`${JSON.stringify(response, undefined, 2)}\n`);
+      else if (response.hosts.length > 0) process.stdout.write(tableOf(response));
+    });
+}
+
+function appendTo(value: string, previous: readonly string[] = []): string[] {
+  return [...previous, value];
+}
+
+function parametersOf(metric: string | undefined, flags: Flags): URLSearchParams {
+  if ((metric === undefined) === (flags.expr === undefined))
+    throw new Failure('give either a metric, as in "ringwatch top load1", or --expr', EXIT.usage);
+  const parameters = new URLSearchParams(metric === undefined ? {} : { metric });
+  for (const name of PARAMETERS) if (flags[name] !== undefined) parameters.set(name, flags[name]);
+  for (const label of flags.label ?? []) parameters.append('label', label);
+  return parameters;
+}
+
+async function send(gateway: BrokerApi, parameters: URLSearchParams): Promise<TopResponse> {
+  const path = `/api/v1/top?${parameters.toString()}`;
+  const { status, body } = await gateway.get(path, RESPONSE_MS_MAX).catch(throwUnreachable);
+  const { hosts, detail } = (body ?? {}) as { readonly hosts?: unknown; readonly detail?: string };
+  if (status === 200 && Array.isArray(hosts)) return body as TopResponse;
+  if (status !== 404 && detail !== undefined) throw gatewayFailure(status, detail);
+  throw new Failure(`the server returned status ${status} and no ranking; ${UPGRADE_REMEDY}`);
+}
+
+/** The table rounds fractions. `--json` has the exact values. */
+function tableOf(response: TopResponse): string {
+  const rounded = (value: number): number =>
+    Math.abs(value) < 10 ** SIGNIFICANT_DIGITS
+      ? Number(value.toPrecision(SIGNIFICANT_DIGITS))
+      : Math.round(value);
+  const rows = response.hosts.map(({ hostId, value }, i) => [
+    `${i + 1}`,
+    tableCell(hostId),
+    `${rounded(value)}`,
+  ]);
+  return table([['rank', 'host', response.function], ...rows]);
+}
