@@ -150,3 +150,25 @@ test('a scoped client gets only its hosts, or an error', async () => {
   const range = { host: 'db-1', at: 10, metrics: [], aggregate: [] };
   await expect(queries.metrics(range)).rejects.toMatchObject({ reason: 'host_not_permitted' });
 });
+
+test("an aggregate with by has labelled groups, and is never an older broker's ungrouped reply", async () => {
+  const steps = [{ timestamp: 0, value: 1, series: 1 }];
+  const query = { metric: 'a', start: 0, end: 1, step: 0, together: 'avg', label: [], by: 'rack' };
+  const responseTo = (reply: object) =>
+    queriesOf({ aggregateHosts: async () => reply } as unknown as QueryBrokers).aggregate(query);
+  const groups = ['', 'r1'].map((labelValue) => ({ labelValue, steps }));
+  expect((await responseTo({ steps, groups: { groups } })).groups).toEqual([
+    { labels: {}, steps },
+    { labels: { rack: 'r1' }, steps },
+  ]);
+  await expect(responseTo({ steps })).rejects.toMatchObject({ reason: 'broker_too_old' });
+});
+
+test('a Top-K query covers five minutes by default, and reports an older broker', async () => {
+  const query = { metric: 'a', k: 1, order: 'top' as const, label: [], end: 1_000 };
+  const responseTo = (topHosts: () => Promise<object>) =>
+    queriesOf({ topHosts } as unknown as QueryBrokers).top(query);
+  expect(await responseTo(async () => ({ hosts: [] }))).toMatchObject({ start: 700, end: 1_000 });
+  const unknownMethod = () => Promise.reject(new Fault('unimplemented', 'unknown method'));
+  await expect(responseTo(unknownMethod)).rejects.toMatchObject({ reason: 'broker_too_old' });
+});

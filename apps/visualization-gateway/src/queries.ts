@@ -8,6 +8,7 @@ import type { HostScope } from '@ringwatch/access';
 import { describeMissing, type BrokerQueries, type ClientUses } from '@ringwatch/broker-client';
 import {
   HostStatus,
+  type AggregateHostsReply,
   type Aggregation,
   type Cluster,
   type Completeness,
@@ -145,20 +146,26 @@ export class Queries {
     query: z.output<typeof aggregateQuery>,
     signal?: AbortSignal,
   ): Promise<z.output<typeof aggregateResponse>> {
-    const { metric, start, end, step, label } = query;
+    const { metric, start, end, step, label, by } = query;
     const request = {
       metric: askedSeriesKey(metric),
       range: { start, end },
       stepSeconds: step,
       function: query.function ?? '',
       together: query.together,
+      ...(by !== undefined && { by }),
       labels: Object.fromEntries(label.map(splitLabel)),
       ...this.#narrowing,
     };
     const reply = this.#checkNarrowed(
       await withPublicFault(this.#brokers.aggregateHosts(request, { signal })),
     );
-    return { steps: [...reply.steps], ...completenessOf(reply.completeness), ...warningsOf(reply) };
+    return {
+      steps: [...reply.steps],
+      ...(by !== undefined && { groups: groupsOf(by, reply) }),
+      ...completenessOf(reply.completeness),
+      ...warningsOf(reply),
+    };
   }
 
   async top(query: z.output<typeof topQuery>, signal?: AbortSignal): Promise<z.output<typeof topResponse>> {
@@ -299,6 +306,14 @@ function metricsResponseOf(hostId: string, reply: GetMetricsReply): z.output<typ
     ...completenessOf(completeness),
     ...warningsOf(reply),
   };
+}
+
+function groupsOf(by: string, { groups }: AggregateHostsReply): z.output<typeof aggregateResponse>['groups'] {
+  if (groups === undefined) throw tooOld('aggregates with by');
+  return groups.groups.map(({ labelValue, steps }) => ({
+    labels: labelValue === '' ? {} : { [by]: labelValue },
+    steps: [...steps],
+  }));
 }
 
 function latestResponseOf(reply: GetLatestReply, clocks: Clocks): z.output<typeof latestResponse> {

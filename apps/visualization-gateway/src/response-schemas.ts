@@ -64,15 +64,23 @@ export const metricsResponse = z
   })
   .meta({ id: 'Metrics' });
 
+const aggregateSteps = z.array(
+  z.object({
+    timestamp: z.number().meta({ description: 'The start of the step, in Unix seconds' }),
+    value: z.number(),
+    series: z.number().meta({ description: 'How many series have a value' }),
+  }),
+);
+
 export const aggregateResponse = z
   .object({
-    steps: z.array(
-      z.object({
-        timestamp: z.number().meta({ description: 'The start of the step, in Unix seconds' }),
-        value: z.number(),
-        series: z.number().meta({ description: 'How many series have a value' }),
+    steps: aggregateSteps,
+    groups: z
+      .array(z.object({ labels, steps: aggregateSteps }))
+      .optional()
+      .meta({
+        description: 'With by: a group per label value, in order. Series without the label have empty labels',
       }),
-    ),
     ...completeness,
     warnings,
   })

@@ -17,6 +17,7 @@ const STEPS_MAX = 11_000;
 const LATEST_COUNT_MAX = 2;
 /** A name has no comma or equals sign before its brace, so `a=max,b=min` is rejected. */
 const AGGREGATE = /^(?:[^,={]{0,4096}(?:\{[\s\S]{1,4096}\})?=)?(?:avg|min|max|last|increase)$/;
+const PERCENTILE = /^p(100|\d{1,2}(\.\d{1,3})?)$/;
 const LABELS_MAX = 32;
 const TOP_K_DEFAULT = 10;
 const TOP_K_MAX = 1_000;
@@ -159,6 +160,15 @@ export const metricsQuery = z
     path: ['start'],
   });
 
+const oneOf = <const T extends readonly string[]>(names: T) =>
+  z.enum(names, insteadOf(`one of ${names.join(', ')}`));
+
+/** One of `names`, or a percentile. */
+function oneOfOrPercentile<const T extends readonly string[]>(names: T) {
+  const error = insteadOf(`one of ${names.join(', ')} or a percentile such as p95`);
+  return z.union([z.enum(names), z.string().regex(PERCENTILE, error)], error);
+}
+
 export const aggregateQuery = z
   .strictObject({
     metric: z.string().min(1).max(KEY_LENGTH_MAX).meta({
@@ -171,24 +181,27 @@ export const aggregateQuery = z
       .default(0)
       .meta({
         description:
-          "The step in seconds: a multiple of the brokers' window length, which is 600 by default. " +
-          'A query has at most 11,000 steps',
+          "The step in whole seconds. The default is the brokers' window length of 600, and its multiples " +
+          'are fastest. A query has at most 11,000 steps',
         example: 3600,
       }),
-    function: z.enum(['avg', 'min', 'max', 'increase', 'last']).optional().meta({
-      description:
-        'Reduces each series over a step: avg, min or max for a gauge, increase or last for a counter',
-    }),
-    together: z
-      .enum(['avg', 'sum', 'min', 'max'])
+    function: oneOfOrPercentile(['avg', 'min', 'max', 'increase', 'rate', 'last'])
+      .optional()
+      .meta({
+        description:
+          'Reduces each series over a step: avg, min, max, last or a percentile such as p95 for a gauge; ' +
+          'increase, rate or last for a counter',
+      }),
+    together: oneOfOrPercentile(['avg', 'sum', 'min', 'max'])
       .default('avg')
-      .meta({ description: 'Combines the values of all series in a step' }),
+      .meta({ description: 'Combines the values of all series in a step. p50 is their median' }),
+    by: z.string().min(1).max(KEY_LENGTH_MAX).optional().meta({
+      description: 'Adds a group for each value of this host label or series label',
+      example: 'rack',
+    }),
     label: labelFilter,
   })
   .refine(({ start, end }) => start < end, { error: 'it is not before end', path: ['start'] });
-
-const oneOf = <const T extends readonly string[]>(names: T) =>
-  z.enum(names, insteadOf(`one of ${names.join(', ')}`));
 
 export const topQuery = z
   .strictObject({

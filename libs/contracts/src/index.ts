@@ -8,6 +8,8 @@ export {
   type IngestServiceServer,
 } from './gen/ringwatch/v1/ingest.ts';
 export {
+  AggregateGroup,
+  AggregateGroupList,
   AggregateHostsReply,
   AggregateHostsRequest,
   AggregateStep,

@@ -1,61 +1,92 @@
 /** One metric across hosts: each series is reduced to one value per step, and each step's values combined. */
 import type { AggregateHostsReply, AggregateHostsRequest, Range } from '@ringwatch/contracts';
-import { COMBINERS, isCounter, queriedSeriesKey, summarisedAs } from '@ringwatch/metrics';
+import {
+  COMBINERS,
+  isCounter,
+  queriedSeriesKey,
+  summarisedAs,
+  type AggregationName,
+} from '@ringwatch/metrics';
 import { HOUR_SECONDS } from '../port/rollup-reads.ts';
 import type { QueryContext } from '../query-context.ts';
-import { selectHosts } from './host-selection.ts';
+import { selectHosts, type HostSelection } from './host-selection.ts';
+import { parseQuantile } from './quantiles.ts';
 import { checkRange, checkStepCount, choiceOf, invalid, scopeOf } from './query-checks.ts';
 import { completenessOf, warningsOf } from './replies.ts';
+import { reduceSamples, type SampleFunction } from './sample-steps.ts';
+import { SeriesTable } from './series-table.ts';
 import { reduceSteps } from './step-engine.ts';
-import { ValueSet } from './value-set.ts';
+import { StepTotals } from './step-totals.ts';
 
 /**
  * @throws {Fault} `invalid_argument` with the reason `metric_missing`, `time_missing`, `range_empty`,
- *   `step_invalid`, `too_many_steps`, `range_too_long` or `aggregation_unknown`.
+ *   `step_invalid`, `too_many_steps`, `too_many_groups`, `range_too_long` or `aggregation_unknown`.
  */
 export async function aggregateHosts(
   request: AggregateHostsRequest,
   context: QueryContext,
 ): Promise<AggregateHostsReply> {
-  const { metric, labels, range, onlyHosts } = request;
+  const { metric, labels, range, onlyHosts, by = '' } = request;
   if (metric === '') throw invalid('metric_missing', 'the query names no metric; set metric');
-  const counter = isCounter(queriedSeriesKey(metric));
-  const subject = counter ? 'the function of a counter' : 'the function of a gauge';
-  const aggregation = choiceOf(request.function, summarisedAs(counter), subject);
-  const combiner = choiceOf(request.together, COMBINERS, 'the function that combines series');
+  const reduction = reductionOf(request);
+  const combination = choiceOrQuantile(request.together, COMBINERS, 'the function that combines series');
   checkRange(range);
-  const metrics = [metric];
-  const hosts = await selectHosts(context, { scope: scopeOf(onlyHosts), labels, metrics });
-  const { cohorts, windowSeconds } = hosts;
-  const stepSeconds = stepOf(request.stepSeconds, range, windowSeconds, context.limits.stepsMax);
-  const isHourly = stepSeconds % HOUR_SECONDS === 0;
-  hosts.checkCost(range, isHourly);
-  const totals = new Map<number, ValueSet>();
-  const emit = (_key: string, step: number, value: number): void => {
-    let total = totals.get(step);
-    if (total === undefined) totals.set(step, (total = new ValueSet()));
-    total.add(value);
-  };
-  const tiers = isHourly ? 'summaries+rollups' : 'summaries';
-  const query = { ...range, metrics, stepSeconds, tiers, aggregationOf: () => aggregation, emit } as const;
-  for (const cohort of cohorts) await reduceSteps(context, { ...query, cohort });
-  const steps = Array.from(totals, ([timestamp, total]) => ({
-    timestamp,
-    value: total.combine(combiner),
-    series: total.count,
-  }));
+  const [metrics, needsLabels] = [[metric], by !== ''];
+  const hosts = await selectHosts(context, { scope: scopeOf(onlyHosts), labels, metrics, needsLabels });
+  const stepSeconds = stepOf(request.stepSeconds, range, hosts.windowSeconds, context.limits.stepsMax);
+  const totals = new StepTotals(context, combination);
+  const groupOf = needsLabels ? grouperOf(hosts, by) : undefined;
+  const emit = (key: string, step: number, value: number, hostId: string): void =>
+    totals.add(step, value, groupOf?.(hostId, key));
+  const query = { ...range, metrics, stepSeconds, emit };
+  if (reduction === 'rate' || typeof reduction === 'object')
+    for (const cohort of hosts.cohorts) await reduceSamples(context, { ...query, cohort }, reduction);
+  else {
+    const isHourly = stepSeconds % HOUR_SECONDS === 0;
+    const summaries = isHourly ? 'summaries+rollups' : 'summaries';
+    const tiers = stepSeconds % hosts.windowSeconds === 0 ? summaries : 'reports';
+    if (tiers !== 'reports') hosts.checkCost(range, isHourly);
+    for (const cohort of hosts.cohorts)
+      await reduceSteps(context, { ...query, cohort, tiers, aggregationOf: () => reduction });
+  }
+  const steps = await totals.overall();
   return {
-    steps: steps.toSorted((a, b) => a.timestamp - b.timestamp),
+    steps,
+    groups: needsLabels ? { groups: await totals.groups() } : undefined,
     completeness: completenessOf(context),
     narrowed: onlyHosts !== undefined,
     warnings: steps.length === 0 ? warningsOf(metrics, []) : undefined,
   };
 }
 
+function reductionOf({ metric, function: name }: AggregateHostsRequest): AggregationName | SampleFunction {
+  if (isCounter(queriedSeriesKey(metric)))
+    return choiceOf(name, [...summarisedAs(true), 'rate' as const], 'the function of a counter');
+  return choiceOrQuantile(name, summarisedAs(false), 'the function of a gauge');
+}
+
+function choiceOrQuantile<T extends string>(
+  name: string,
+  known: readonly T[],
+  subject: string,
+): T | { readonly quantile: number } {
+  const quantile = parseQuantile(name);
+  if (quantile !== undefined) return { quantile };
+  return choiceOf(name, known, subject, { others: 'a percentile such as p95' });
+}
+
+/** Returns a series' value of `label`, which is empty if the series lacks the label. */
+function grouperOf(hosts: HostSelection, label: string): (hostId: string, key: string) => string {
+  const known = new SeriesTable<{ hostId: string; key: string; group: string }>();
+  return (hostId, key) =>
+    (known.get(hostId, key) ?? known.add({ hostId, key, group: hosts.labelsOf(hostId, key)[label] ?? '' }))
+      .group;
+}
+
 function stepOf(requested: number, range: Range, windowSeconds: number, stepsMax: number): number {
   const stepSeconds = requested === 0 ? windowSeconds : requested;
-  if (!(stepSeconds > 0) || stepSeconds % windowSeconds !== 0)
-    throw invalid('step_invalid', `the step is ${requested} s; use a multiple of ${windowSeconds} s`);
+  if (!(stepSeconds > 0) || !Number.isInteger(stepSeconds))
+    throw invalid('step_invalid', `the step is ${requested} s; use a whole number of seconds, at least 1`);
   checkStepCount(range, Math.ceil(range.end / stepSeconds) - Math.floor(range.start / stepSeconds), stepsMax);
   return stepSeconds;
 }

@@ -15,8 +15,11 @@ import { expiredUntil, type TimeRange } from '../retention/expiry.ts';
 export interface SeriesSink {
   /** `values` has one value per timestamp; NaN means absent. */
   addSamples(hostId: string, key: string, times: Float64Array, values: Float64Array): void;
-  /** Adds the statistics at offset `at`, which summarise a window or an hour that starts at `time`. */
-  addSummary(hostId: string, key: string, time: number, stats: Float64Array, at: number): void;
+  /**
+   * Adds the statistics at offset `at`, which summarise a window or an hour that starts at `time`. Every
+   * tier except `reports` needs it.
+   */
+  addSummary?(hostId: string, key: string, time: number, stats: Float64Array, at: number): void;
   /** Returns false for a series whose samples need not be decoded. */
   wants?(hostId: string, key: string): boolean;
   /** Returns false for a series that its rollups cannot serve. */
@@ -96,7 +99,7 @@ export class HistoryReader {
         for (let row = 0; row < hostIds.length; row++) {
           const hostId = hostIds[row] as string;
           if (hostId !== '' && own[row * STATS] !== 0)
-            this.sink.addSummary(hostId, key, start, own, row * STATS);
+            this.sink.addSummary?.(hostId, key, start, own, row * STATS);
         }
         const pause = this.context.checkpoint(hostIds.length * SUMMARY_WORK);
         if (pause !== undefined) await pause;
@@ -116,7 +119,7 @@ export class HistoryReader {
     for (const { start: time, keys, stats } of hours) {
       summaries += keys.length;
       for (const [column, key] of keys.entries())
-        if (stats[column * STATS] !== 0) sink.addSummary(hostId, key, time, stats, column * STATS);
+        if (stats[column * STATS] !== 0) sink.addSummary?.(hostId, key, time, stats, column * STATS);
     }
     await this.context.checkpoint(summaries * SUMMARY_WORK);
   }

@@ -61,17 +61,18 @@ export function scopeOf(onlyHosts: HostPatterns | undefined): readonly string[] 
   throw invalid('too_many_patterns', detail);
 }
 
-/** An empty request selects the first of `known`. */
+/** An empty request selects the first of `known`. `others` describes further choices for the error. */
 export function choiceOf<T extends string>(
   requested: string,
   known: readonly T[],
   subject: string,
-  reason = 'aggregation_unknown',
+  { reason = 'aggregation_unknown', others = '' } = {},
 ): T {
   const found = requested === '' ? known[0] : known.find((name) => name === requested);
   if (found !== undefined) return found;
   const shown = JSON.stringify(requested.slice(0, VALUE_CHARS_SHOWN));
-  throw invalid(reason, `${subject} must be one of ${known.join(', ')}, not ${shown}`);
+  const choices = known.join(', ') + (others && ` or ${others}`);
+  throw invalid(reason, `${subject} must be one of ${choices}, not ${shown}`);
 }
 
 /** The page size for a requested limit, where 0 requests the maximum. */

@@ -14,6 +14,7 @@ import { HOUR_SECONDS } from '../port/rollup-reads.ts';
 import type { QueryContext } from '../query-context.ts';
 import { expiredGaps, type TimeRange } from '../retention/expiry.ts';
 import { HistoryReader, type SeriesSink, type Tiers } from './history-reader.ts';
+import { SeriesTable } from './series-table.ts';
 
 export const BASELINE_DAYS = 15;
 const DAY_SECONDS = 86_400;
@@ -203,23 +204,5 @@ class FirstStep {
     this.#before.take();
     this.#before.add(this.firstValue);
     return this.#before.take() + this.withinStep;
-  }
-}
-
-/** Values by series key and host id. */
-class SeriesTable<T extends { readonly hostId: string; readonly key: string }> {
-  readonly #byKey = new Map<string, Map<string, T>>();
-
-  get(hostId: string, key: string): T | undefined {
-    return this.#byKey.get(key)?.get(hostId);
-  }
-
-  add(value: T): T {
-    this.#byKey.set(value.key, (this.#byKey.get(value.key) ?? new Map<string, T>()).set(value.hostId, value));
-    return value;
-  }
-
-  values(): T[] {
-    return [...this.#byKey.values()].flatMap((byHost) => [...byHost.values()]);
   }
 }

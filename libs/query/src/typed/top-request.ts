@@ -34,7 +34,7 @@ export function topQueryOf(request: TopHostsRequest): TopQuery {
   const source = sourceOf(request);
   if (!Number.isInteger(k) || k < 1 || k > K_MAX)
     throw invalid('k_invalid', `k is ${k}; use a whole number from 1 to ${K_MAX}`);
-  const order = choiceOf(request.order, ORDERS, 'order', 'order_unknown');
+  const order = choiceOf(request.order, ORDERS, 'order', { reason: 'order_unknown' });
   const name = choiceOf(request.function || defaultFunction(source), FUNCTIONS, 'function');
   const extreme = order === 'top' ? 'max' : 'min';
   const together = choiceOf(request.together || (name === 'rate' ? 'sum' : extreme), COMBINERS, 'together');

@@ -213,22 +213,29 @@ export interface AggregateHostsRequest {
     | Range
     | undefined;
   /**
-   * Step length in seconds. It must be a multiple of the window width of packed history (600 by default), and
-   * 0 means one window. Steps are aligned to multiples of their length since the Unix epoch. A range may have
-   * at most 11,000 steps.
+   * Step length in whole seconds. 0 means the window width of packed history (600 by default). Summaries serve only
+   * multiples of that width, so other steps are slower. Steps are aligned to multiples of their length since
+   * the Unix epoch. A range may have at most 11,000 steps.
    */
   readonly stepSeconds: number;
   /**
-   * Reduces each series over a step: "avg" (the default), "min" or "max" for a gauge, and "increase" (the
-   * default) or "last" for a counter.
+   * Reduces each series over a step: "avg" (the default), "min", "max", "last" or a percentile such as "p95"
+   * for a gauge, and "increase" (the default), "rate" or "last" for a counter.
    */
   readonly function: string;
-  /** Combines the series of each step: "avg" (the default), "sum", "min" or "max". */
+  /** Combines the series of each step: "avg" (the default), "sum", "min", "max" or a percentile. */
   readonly together: string;
   /** Selects only hosts that have all of these labels. */
   readonly labels: { [key: string]: string };
   /** Restricts the query to these hosts, as if no others existed. */
-  readonly onlyHosts?: HostPatterns | undefined;
+  readonly onlyHosts?:
+    | HostPatterns
+    | undefined;
+  /**
+   * Also combines the series by their value of this label: a host label, a series label or "instance". At most
+   * 1,000 groups, with 100,000 steps in total.
+   */
+  readonly by?: string | undefined;
 }
 
 export interface AggregateHostsRequest_LabelsEntry {
@@ -244,7 +251,22 @@ export interface AggregateHostsReply {
     | undefined;
   /** See ListHostsReply.narrowed. */
   readonly narrowed?: boolean | undefined;
-  readonly warnings?: Warnings | undefined;
+  readonly warnings?:
+    | Warnings
+    | undefined;
+  /** Set if the request has `by`. Older brokers ignore that field and leave this one unset. */
+  readonly groups?: AggregateGroupList | undefined;
+}
+
+export interface AggregateGroupList {
+  /** Sorted by label value, in UTF-8 byte order. */
+  readonly groups: readonly AggregateGroup[];
+}
+
+export interface AggregateGroup {
+  /** Empty for the series that lack the label. */
+  readonly labelValue: string;
+  readonly steps: readonly AggregateStep[];
 }
 
 export interface AggregateStep {
@@ -1633,7 +1655,16 @@ export const StepSample: MessageFns<StepSample> = {
 };
 
 function createBaseAggregateHostsRequest(): AggregateHostsRequest {
-  return { metric: "", range: undefined, stepSeconds: 0, function: "", together: "", labels: {}, onlyHosts: undefined };
+  return {
+    metric: "",
+    range: undefined,
+    stepSeconds: 0,
+    function: "",
+    together: "",
+    labels: {},
+    onlyHosts: undefined,
+    by: undefined,
+  };
 }
 
 export const AggregateHostsRequest: MessageFns<AggregateHostsRequest> = {
@@ -1658,6 +1689,9 @@ export const AggregateHostsRequest: MessageFns<AggregateHostsRequest> = {
     });
     if (message.onlyHosts !== undefined) {
       HostPatterns.encode(message.onlyHosts, writer.uint32(58).fork()).join();
+    }
+    if (message.by !== undefined) {
+      writer.uint32(66).string(message.by);
     }
     return writer;
   },
@@ -1734,6 +1768,14 @@ export const AggregateHostsRequest: MessageFns<AggregateHostsRequest> = {
             message.onlyHosts = HostPatterns.decode(reader, reader.uint32());
             continue;
           }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.by = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1805,7 +1847,7 @@ export const AggregateHostsRequest_LabelsEntry: MessageFns<AggregateHostsRequest
 };
 
 function createBaseAggregateHostsReply(): AggregateHostsReply {
-  return { steps: [], completeness: undefined, narrowed: undefined, warnings: undefined };
+  return { steps: [], completeness: undefined, narrowed: undefined, warnings: undefined, groups: undefined };
 }
 
 export const AggregateHostsReply: MessageFns<AggregateHostsReply> = {
@@ -1821,6 +1863,9 @@ export const AggregateHostsReply: MessageFns<AggregateHostsReply> = {
     }
     if (message.warnings !== undefined) {
       Warnings.encode(message.warnings, writer.uint32(34).fork()).join();
+    }
+    if (message.groups !== undefined) {
+      AggregateGroupList.encode(message.groups, writer.uint32(42).fork()).join();
     }
     return writer;
   },
@@ -1868,6 +1913,117 @@ export const AggregateHostsReply: MessageFns<AggregateHostsReply> = {
             }
 
             message.warnings = Warnings.decode(reader, reader.uint32());
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.groups = AggregateGroupList.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseAggregateGroupList(): AggregateGroupList {
+  return { groups: [] };
+}
+
+export const AggregateGroupList: MessageFns<AggregateGroupList> = {
+  encode(message: AggregateGroupList, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.groups) {
+      AggregateGroup.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): AggregateGroupList {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseAggregateGroupList() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.groups.push(AggregateGroup.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseAggregateGroup(): AggregateGroup {
+  return { labelValue: "", steps: [] };
+}
+
+export const AggregateGroup: MessageFns<AggregateGroup> = {
+  encode(message: AggregateGroup, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.labelValue !== "") {
+      writer.uint32(10).string(message.labelValue);
+    }
+    for (const v of message.steps) {
+      AggregateStep.encode(v!, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): AggregateGroup {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseAggregateGroup() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.labelValue = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.steps.push(AggregateStep.decode(reader, reader.uint32()));
             continue;
           }
         }
