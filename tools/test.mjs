@@ -17,7 +17,14 @@ import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs, stripVTControlCharacters } from 'node:util';
 import { affectedSubjects } from './e2e-subjects.mjs';
-import { ensureChromium, ensurePrometheusPrograms, ensureStrace, startServices } from './services/index.mjs';
+import {
+  ensureChromium,
+  ensurePrometheusPrograms,
+  ensureGxx,
+  ensureStrace,
+  ensureWasmCompiler,
+  startServices,
+} from './services/index.mjs';
 
 const USAGE = `usage: npm test -- [--affected BASE] [PHASE ...]
 
@@ -231,7 +238,14 @@ async function openServices() {
   services = await startServices();
   // If these programs are unavailable, the tests that need them report the reason.
   if (wanted.length === 0)
-    for (const ensure of [ensureChromium, ensureStrace, ensurePrometheusPrograms]) await ensure();
+    for (const ensure of [
+      ensureChromium,
+      ensureStrace,
+      ensureGxx,
+      ensureWasmCompiler,
+      ensurePrometheusPrograms,
+    ])
+      await ensure();
   const { redisUrl, consulUrl, reasons } = services;
   if (redisUrl !== undefined) env.RINGWATCH_TEST_REDIS_URL = redisUrl;
   if (consulUrl !== undefined) env.RINGWATCH_TEST_CONSUL_URL = consulUrl;

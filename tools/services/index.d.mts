@@ -131,6 +131,11 @@ export interface PrometheusPrograms {
 export function ensurePrometheusPrograms(): Promise<PrometheusPrograms | Missing>;
 export function ensureChromium(): Promise<Program>;
 export function ensureStrace(): Promise<Program>;
+export function ensureGxx(): Promise<Program>;
+export function ensureWasmCompiler(): Promise<
+  | { readonly compiler: string; readonly linker: string; readonly reason?: undefined }
+  | { readonly reason: string }
+>;
 export function ensureEtcd(): Promise<Program>;
 export function ensureRedis(): Promise<Program>;
 export function ensureConsul(): Promise<Program>;

@@ -11,7 +11,9 @@ export {
   ensureEtcd,
   ensurePrometheusPrograms,
   ensureRedis,
+  ensureGxx,
   ensureStrace,
+  ensureWasmCompiler,
 } from './programs.mjs';
 export { startPrometheus } from './prometheus.mjs';
 export { ask as askRedis, startRedisCluster, startRedisSentinel, startSentinel } from './redis-groups.mjs';

@@ -160,6 +160,26 @@ export function ensureChromium() {
   });
 }
 
+/** `{ compiler, linker }` for WebAssembly, or `{ reason }`. Another version would produce other bytes. */
+export async function ensureWasmCompiler() {
+  const find = (name, debianPackage) =>
+    ensure([name], `install ${debianPackage}`, async () => {
+      await install([debianPackage]);
+      return `/usr/bin/${name}`;
+    });
+  const [compiler, linker] = [await find('clang++-14', 'clang-14'), await find('wasm-ld-14', 'lld-14')];
+  const reason = compiler.reason ?? linker.reason;
+  return reason === undefined ? { compiler: compiler.path, linker: linker.path } : { reason };
+}
+
+/** `{ path }` of g++, or `{ reason }`. */
+export function ensureGxx() {
+  return ensure(['g++'], 'install g++ (12 or later)', async () => {
+    await install(['g++']);
+    return '/usr/bin/g++';
+  });
+}
+
 /** `{ path }` of strace, or `{ reason }`. */
 export function ensureStrace() {
   return ensure(['strace'], 'install strace', async () => {

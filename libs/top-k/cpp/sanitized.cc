@@ -1,0 +1,43 @@
+// Runs the kernels natively, for the sanitizers. Every buffer has exactly its stated size.
+//
+// stdin:  for each chunk, u32 length, u32 columns and the bytes.
+// stdout: doubles. For each chunk, the result of addChunk, and then that many values of each table column.
+#include <cstdio>
+#include <vector>
+
+#include "kernel.cc"
+
+static void RunFunctions(std::vector<double>& table, u32 stride, u32 rows, u32 columns) {
+  if (!toMilliseconds(table.data(), rows)) return;
+  const std::vector<double> times(table.begin(), table.begin() + rows);
+  std::vector<double> scratch(2 * rows);
+  for (u32 function = 0; function <= window::kLast; function++) {
+    setWindow(function, 25, times[0] - 30000, 29000, 75000);
+    for (u32 column = 1; column <= columns; column++) {
+      const std::vector<double> values(table.begin() + column * stride, table.begin() + column * stride + rows);
+      for (u32 step = 0; step < 25;)
+        step = evaluate(times.data(), values.data(), rows, column % 3 == 0 ? nullptr : scratch.data(),
+                        (function + column) % (group::kCount + 1), step, 20) / 2;
+      std::vector<u32> indices(1 + function % rows);
+      rank(values.data(), rows, indices.size(), column % 2 == 0 ? 1 : -1, indices.data());
+    }
+  }
+}
+
+int main() {
+  for (u32 head[2]; std::fread(head, sizeof head, 1, stdin) == 1;) {
+    const auto [length, columns] = head;
+    std::vector<u8> bytes(length);
+    if (length > 0 && std::fread(bytes.data(), length, 1, stdin) != 1) return 1;
+    const u32 stride = length < 4 ? 0 : Min<u32>(bytes[2] | bytes[3] << 8, 16384);
+    std::vector<i32> sources(columns);
+    for (u32 column = 0; column < columns; column++) sources[column] = column;
+    std::vector<double> table((columns + 1) * stride);
+    const double result = addChunk(bytes.data(), length, columns, sources.data(), columns, table.data(), stride, 0,
+                                   -__builtin_inf(), __builtin_inf(), -__DBL_MAX__);
+    std::fwrite(&result, sizeof result, 1, stdout);
+    if (result <= 0) continue;
+    for (u32 column = 0; column <= columns; column++) std::fwrite(&table[column * stride], 8, result, stdout);
+    RunFunctions(table, stride, result, columns);
+  }
+}

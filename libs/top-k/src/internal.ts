@@ -1,0 +1,13 @@
+/** For ringwatch's own packages. This entry point carries no compatibility promise. */
+export { ChunkTable, type ChunkRun, type RowRun } from './chunk-table.ts';
+export {
+  GROUP_FUNCTIONS,
+  RANGE_FUNCTIONS,
+  STEPS_MAX,
+  type GroupFunction,
+  type RangeFunction,
+  type RangeSpec,
+} from './operations.ts';
+export { SampleTable } from './sample-table.ts';
+export type { Progress, Table } from './table.ts';
+export { Totals } from './totals.ts';
