@@ -5,7 +5,7 @@ import { ServiceAddresses } from '@ringwatch/consul-client';
 import { Fault } from '@ringwatch/kernel';
 import { acquireFileLock, systemClock } from '@ringwatch/kernel/system';
 import {
-  authorityOf,
+  formatHostPort,
   consulLoginOf,
   HealthServer,
   IN_CONFIGURATION,
@@ -57,7 +57,7 @@ await runService(service, async () => {
   lifecycle.on('close', 'health', () => health.close());
   lifecycle.on('drain', 'agent', () => started.close());
   logListening(logger, {
-    http: `${https === undefined ? 'http' : 'https'}://${authorityOf(listen, health.port)}`,
+    http: `${https === undefined ? 'http' : 'https'}://${formatHostPort(listen, health.port)}`,
   });
   await started.run(lifecycle.signal);
 });

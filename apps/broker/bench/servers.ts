@@ -14,7 +14,7 @@ import { hashOf, partsOf, tokenOf, TOKEN_BYTES, type TokenRule } from '@ringwatc
 import type { Cluster } from '@ringwatch/contracts';
 import { systemClock } from '@ringwatch/kernel/system';
 import { Certificates } from '@ringwatch/tls';
-import { Authority, writeCertificates } from '@ringwatch/tls/authority';
+import { CertificateAuthority, writeCertificates } from '@ringwatch/tls/authority';
 import { channelCredentials, guestCredentials } from '@ringwatch/tls/grpc';
 import * as services from '../../../tools/services/index.mjs';
 import { connectPush, connectRemoteWrite, roundRobin } from './connections.ts';
@@ -105,7 +105,7 @@ export async function startBrokerForToken(): Promise<TargetServer> {
 /** Certificates of a broker and of an agent, and flags for the broker. */
 async function certified(): Promise<{ readonly folder: string; readonly args: readonly string[] }> {
   const folder = await mkdtemp(join(tmpdir(), 'ringwatch-certificates-'));
-  const authority = await Authority.found(join(folder, 'authority'), 'bench');
+  const authority = await CertificateAuthority.create(join(folder, 'authority'), 'bench');
   for (const role of ['broker', 'agent'] as const) {
     const addresses = ['127.0.0.1'];
     await writeCertificates(join(folder, role), await authority.issue({ role, name: 'one', addresses }));

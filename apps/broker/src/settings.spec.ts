@@ -1,4 +1,10 @@
-import { Authority, CONFIG_PREFIX, ConfigReader, ConfigWriter, MemoryCopy } from '@ringwatch/config-store';
+import {
+  SourceOfTruth,
+  CONFIG_PREFIX,
+  ConfigReader,
+  ConfigWriter,
+  MemoryCopy,
+} from '@ringwatch/config-store';
 import { EmbeddedConsul } from '@ringwatch/consul-client';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { SettingsHolder } from './settings.ts';
@@ -24,7 +30,7 @@ test('the defaults apply, and are reported as such, when there is no document', 
 });
 
 test("a route's shorter retention applies to its own hosts only", async () => {
-  const writer = new ConfigWriter({ authority: new Authority(kv), copy: new MemoryCopy() });
+  const writer = new ConfigWriter({ authority: new SourceOfTruth(kv), copy: new MemoryCopy() });
   await writer.put('brokers', 'settings', { historyRetentionMs: 7_200_000 });
   await expect.poll(() => settings.keptMsMin).toBe(7_200_000);
   await writer.put('routes', 'raw', { hosts: 'db-*', storageCluster: 'main', layout: 'raw' });
@@ -36,7 +42,7 @@ test("a route's shorter retention applies to its own hosts only", async () => {
 });
 
 test('routes set the rounding of values, for the embedded store too', async () => {
-  const writer = new ConfigWriter({ authority: new Authority(kv), copy: new MemoryCopy() });
+  const writer = new ConfigWriter({ authority: new SourceOfTruth(kv), copy: new MemoryCopy() });
   const [route, all] = [
     { hosts: 'db-*', storageCluster: 'second' },
     { isPacked: true, isRounding: true },
@@ -54,7 +60,7 @@ test('routes set the rounding of values, for the embedded store too', async () =
 });
 
 test('readiness names an unreadable document, and the last valid settings stay in force', async () => {
-  const writer = new ConfigWriter({ authority: new Authority(kv), copy: new MemoryCopy() });
+  const writer = new ConfigWriter({ authority: new SourceOfTruth(kv), copy: new MemoryCopy() });
   await writer.put('brokers', 'settings', { intervalMs: 500 });
   await expect.poll(() => settings.describe()).toMatchObject({ intervalMs: 500, source: 'authority' });
   await kv.put(`${CONFIG_PREFIX}brokers/settings`, 'no JSON');

@@ -5,7 +5,7 @@
 import {
   formatVersion,
   SETTINGS_KEY,
-  troubleOf,
+  describeSourceProblem,
   type BrokerSettings,
   type ConfigReader,
   type Route,
@@ -150,7 +150,7 @@ export class SettingsHolder {
   /** The readiness check: degraded while a source fails, withholds a document or is unreadable. */
   check(): Check {
     const problems = this.reader.sources.flatMap((status) => {
-      const trouble = troubleOf(status);
+      const trouble = describeSourceProblem(status);
       return trouble === undefined ? [] : [`${status.source}: ${trouble}`];
     });
     return problems.length === 0 ? { state: 'ok' } : { state: 'degraded', detail: problems.join('; ') };

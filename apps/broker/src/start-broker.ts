@@ -23,7 +23,7 @@ import {
   type ConsulLogin,
   type ServiceProcess,
 } from '@ringwatch/service';
-import { bootstrap, grpcGuests, type RunningApp } from '@ringwatch/service/nest';
+import { bootstrap, tokenInterceptor, type RunningApp } from '@ringwatch/service/nest';
 import { httpsOf, processCertificates, ROLES, type Certificates, type Role } from '@ringwatch/tls';
 import { channelCredentials, guardedGrpc } from '@ringwatch/tls/grpc';
 import { BrokerModule, ROUTE_RIGHTS } from './broker.module.ts';
@@ -170,7 +170,7 @@ async function watchMigration(
 }
 
 function grpcOf({ access }: ServiceProcess, certificates: Certificates | undefined) {
-  const guests = grpcGuests(access, ROUTE_RIGHTS);
+  const guests = tokenInterceptor(access, ROUTE_RIGHTS);
   return { package: PACKAGE, packageDefinition, ...guardedGrpc(certificates, { rolesOf, guests }) };
 }
 

@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { addressesIn, CERTIFICATE_FILES, memberIn, ROLES, uriOf, type Role } from '@ringwatch/tls';
-import type { Applicant, ReplaceStep } from '@ringwatch/tls/authority';
+import type { CertificateSubject, RotationStep } from '@ringwatch/tls/authority';
 import { Option, type Command } from 'commander';
 import { EXIT, Failure } from './broker-api.ts';
 
@@ -26,7 +26,7 @@ const daysOption = (): Option =>
 /** Loaded on demand, because the X.509 library is larger than the rest of the CLI. */
 const loadCaModule = () => import('@ringwatch/tls/authority');
 
-const ROTATION_STEPS: Readonly<Record<ReplaceStep, string>> = {
+const ROTATION_STEPS: Readonly<Record<RotationStep, string>> = {
   'both are trusted': 'step 1 of 3, the old and new CA are both trusted',
   'the new one issues': 'step 2 of 3, the new CA issues certificates',
   'the old one is forgotten': 'step 3 of 3, the old CA is removed',
@@ -40,8 +40,8 @@ export function addCertificateCommands(program: Command): void {
     .description('create a CA; keep its folder off the machines that run ringwatch')
     .addOption(authorityOption())
     .action(async (cluster: string, { authority }: Flags) => {
-      const { Authority } = await loadCaModule();
-      await Authority.found(authority, cluster);
+      const { CertificateAuthority } = await loadCaModule();
+      await CertificateAuthority.create(authority, cluster);
       printLine(`created the CA of the cluster ${cluster} in ${authority}`);
     });
 
@@ -68,7 +68,7 @@ export function addCertificateCommands(program: Command): void {
     .action(async (folders: readonly string[], { authority, days, address }: Flags) => {
       // Validate every folder before renewing any.
       const found = folders.map((folder) => ({ folder, ...read(folder) }));
-      const { cluster } = await (await loadCaModule()).Authority.open(authority);
+      const { cluster } = await (await loadCaModule()).CertificateAuthority.open(authority);
       const foreign = found.find((one) => one.cluster !== cluster);
       if (foreign !== undefined)
         throw new Failure(`${foreign.folder} is for the cluster ${foreign.cluster}, not ${cluster}`);
@@ -100,11 +100,11 @@ export function addCertificateCommands(program: Command): void {
     });
 }
 
-async function issue(folder: string, applicant: Applicant, to: string, days = '90'): Promise<void> {
+async function issue(folder: string, applicant: CertificateSubject, to: string, days = '90'): Promise<void> {
   if (!/^[1-9]\d{0,3}$/.test(days))
     throw new Failure(`--days must be an integer from 1 to 9999, got "${days}"`, EXIT.usage);
-  const { Authority, writeCertificates } = await loadCaModule();
-  const authority = await Authority.open(folder);
+  const { CertificateAuthority, writeCertificates } = await loadCaModule();
+  const authority = await CertificateAuthority.open(folder);
   await writeCertificates(to, await authority.issue(applicant, Number(days)));
   printLine(
     `issued ${to} for ${applicant.role} ${applicant.name} of ${authority.cluster}, valid for ${days} days`,

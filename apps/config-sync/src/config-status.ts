@@ -1,6 +1,6 @@
 import {
-  someOf,
-  troubleOf,
+  abbreviateList,
+  describeSourceProblem,
   type ConfigStore,
   type RelayReport,
   type SourceStatus,
@@ -61,7 +61,7 @@ export class ConfigStatus {
     const { held, orphans, fault } = this.#report();
     const check = checkOf({ ...source, held, fault: source.fault ?? fault }, '');
     if (check.state !== 'ok' || orphans.length === 0) return check;
-    return { state: 'degraded', detail: `only in the copy: ${someOf(orphans)}` };
+    return { state: 'degraded', detail: `only in the copy: ${abbreviateList(orphans)}` };
   }
 
   #report(): RelayReport {
@@ -77,6 +77,6 @@ export class ConfigStatus {
 
 function checkOf(source: Omit<SourceStatus, 'source'>, faultPrefix: string): Check {
   const fault = source.fault === undefined ? undefined : `${faultPrefix}${source.fault}`;
-  const detail = troubleOf({ ...source, fault });
+  const detail = describeSourceProblem({ ...source, fault });
   return detail === undefined ? { state: 'ok' } : { state: 'degraded', detail };
 }

@@ -7,12 +7,12 @@
  *
  * Tested by kv-rights.spec.ts.
  */
-import { FOUNDING_KEY } from '@ringwatch/config-store';
+import { BOOTSTRAP_KEY } from '@ringwatch/config-store';
 import { CONSUL_PATH } from '@ringwatch/consul-client';
 
 export const HEALTH_PATH = `${CONSUL_PATH}health/`;
 const REGISTRATION_PATHS = ['service/', 'check/update/'].map((part) => `${CONSUL_PATH}agent/${part}`);
-const FOUNDING_PATHS = [FOUNDING_KEY, encodeURIComponent(FOUNDING_KEY)].map(
+const FOUNDING_PATHS = [BOOTSTRAP_KEY, encodeURIComponent(BOOTSTRAP_KEY)].map(
   (key) => `${CONSUL_PATH}kv/${key}`,
 );
 

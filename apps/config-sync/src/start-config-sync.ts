@@ -9,7 +9,7 @@ import {
   TrustedProxies,
   type ServiceProcess,
 } from '@ringwatch/service';
-import { bootstrap, grpcGuests, type RunningApp } from '@ringwatch/service/nest';
+import { bootstrap, tokenInterceptor, type RunningApp } from '@ringwatch/service/nest';
 import { httpsOf, processCertificates } from '@ringwatch/tls';
 import { guardedGrpc } from '@ringwatch/tls/grpc';
 import type { ConfigSyncConfig } from './config.ts';
@@ -69,7 +69,7 @@ export async function startConfigSync(service: ServiceProcess<ConfigSyncConfig>)
       packageDefinition,
       ...guardedGrpc(certificates, {
         rolesOf: () => ['operator'],
-        guests: grpcGuests(service.access, ROUTE_RIGHTS),
+        guests: tokenInterceptor(service.access, ROUTE_RIGHTS),
       }),
     },
   });

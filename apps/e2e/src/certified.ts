@@ -10,7 +10,11 @@ import { hashOf, partsOf, RIGHTS, tokenOf, TOKEN_BYTES, type RoleLimits } from '
 import { replaceFile } from '@ringwatch/kernel/system';
 import { newAuthority } from '@ringwatch/testing';
 import { CERTIFICATE_FILES, type Role } from '@ringwatch/tls';
-import { writeCertificates, type Applicant, type Authority } from '@ringwatch/tls/authority';
+import {
+  writeCertificates,
+  type CertificateSubject,
+  type CertificateAuthority,
+} from '@ringwatch/tls/authority';
 import { TEST_AUTHORITY, TEST_TOKEN, trustAuthority } from './authorized-fetch.ts';
 import { CLIENT_CERTIFICATES, CLIENT_TOKEN_FILE } from './client-credentials.ts';
 
@@ -25,14 +29,14 @@ export const GENEROUS_LIMITS: Required<RoleLimits> = {
   viewers: 100,
 };
 
-let authority: Authority | undefined;
+let authority: CertificateAuthority | undefined;
 /** Path of the access rules for all processes, set by {@link guardAll}. */
 let rules: string | undefined;
 /** By role, name and addresses. */
-const certified = new Map<string, { readonly applicant: Applicant; readonly folder: string }>();
+const certified = new Map<string, { readonly applicant: CertificateSubject; readonly folder: string }>();
 
 /** Gives clients and all processes started from now on certificates from one CA. */
-export async function certifyAll(): Promise<Authority> {
+export async function certifyAll(): Promise<CertificateAuthority> {
   authority = await newAuthority();
   process.env[CLIENT_CERTIFICATES] = await folderOf(authority, { role: 'agent', name: 'client' });
   return authority;
@@ -104,7 +108,7 @@ export async function certificateFlags(
  * step.
  */
 export async function replaceAuthority(betweenFilesMs = 0): Promise<void> {
-  const [before, next] = [authority as Authority, await newAuthority()];
+  const [before, next] = [authority as CertificateAuthority, await newAuthority()];
   const both = `${before.certificate}${next.certificate}`;
   for (const [issuer, ca, order] of [
     [before, both, ['ca', 'certificate', 'key']],
@@ -124,7 +128,7 @@ export async function replaceAuthority(betweenFilesMs = 0): Promise<void> {
   authority = next;
 }
 
-async function folderOf(from: Authority, applicant: Applicant): Promise<string> {
+async function folderOf(from: CertificateAuthority, applicant: CertificateSubject): Promise<string> {
   // A broker of the same name has other addresses in another scenario.
   const key = [applicant.role, applicant.name, ...(applicant.addresses ?? [])].join('/');
   const known = certified.get(key);

@@ -1,14 +1,14 @@
 /** Broker certificates that no process of the cluster may accept. */
 import { newAuthority } from '@ringwatch/testing';
 import type { CertificateTexts } from '@ringwatch/tls';
-import type { Authority } from '@ringwatch/tls/authority';
+import type { CertificateAuthority } from '@ringwatch/tls/authority';
 import { vi } from 'vitest';
 
 export type Stranger = 'another authority' | 'another cluster' | 'expired';
 
 /** Each is named `name` and trusts `authority`, so that only its own certificate is invalid. */
 export async function strangersOf(
-  authority: Authority,
+  authority: CertificateAuthority,
   name: string,
 ): Promise<Readonly<Record<Stranger, CertificateTexts>>> {
   const applicant = { role: 'broker', name } as const;

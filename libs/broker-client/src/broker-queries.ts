@@ -27,7 +27,7 @@ import type { Rpc } from './broker-link.ts';
 import { BrokerPool, type CallLimits } from './broker-pool.ts';
 import type { BrokerList } from './channel.ts';
 import { connectGrpc, type Connect, type MonitorMethod } from './monitor-connection.ts';
-import { hostsRequest, plainHost, type HostsWanted, type PlainHost } from './plain-host.ts';
+import { hostsRequest, plainHost, type HostSelector, type PlainHost } from './plain-host.ts';
 import { queryRpc, type QueryResult } from './query-result.ts';
 
 export interface BrokerQueriesOptions {
@@ -121,7 +121,7 @@ export class BrokerQueries {
   }
 
   /** Iterates over the matching hosts in id order, page by page. @throws as {@link getMetrics}. */
-  async *hosts(wanted: HostsWanted = {}, options?: QueryOptions): AsyncGenerator<PlainHost> {
+  async *hosts(wanted: HostSelector = {}, options?: QueryOptions): AsyncGenerator<PlainHost> {
     for (let request = hostsRequest(wanted); ;) {
       const { hosts, nextAfter } = await this.listHosts(request, options);
       for (const host of hosts) yield plainHost(host);

@@ -21,7 +21,7 @@ export {
 } from './broker-queries.ts';
 export type { CallObserver, Connect, MonitorConnection, MonitorMethod } from './monitor-connection.ts';
 export type { QueryResult } from './query-result.ts';
-export type { HostsWanted, PlainHost, PlainHostStatus } from './plain-host.ts';
+export type { HostSelector, PlainHost, PlainHostStatus } from './plain-host.ts';
 export { subscribe, type Cursor, type SubscribeOptions, type SubscriptionEvent } from './subscribe.ts';
 export type { BreakerState } from './breaker.ts';
 export {
@@ -34,3 +34,4 @@ export {
 } from './channel.ts';
 export { faultCodeOf, faultOfGrpc } from './grpc-fault.ts';
 export { describeMissing } from './describe-missing.ts';
+export type { HostsWanted } from './deprecated.ts';

@@ -18,7 +18,7 @@ export interface PlainHost {
 }
 
 /** A host filter. By default all hosts match. */
-export interface HostsWanted {
+export interface HostSelector {
   /** A host must have all of these labels. */
   readonly labels?: Labels;
   readonly status?: Exclude<PlainHostStatus, 'unknown'>;
@@ -27,7 +27,7 @@ export interface HostsWanted {
 const STATUSES = { online: HostStatus.ONLINE, late: HostStatus.LATE, offline: HostStatus.OFFLINE } as const;
 
 /** Builds the request for the first page of the matching hosts. */
-export function hostsRequest({ labels = {}, status }: HostsWanted): ListHostsRequest {
+export function hostsRequest({ labels = {}, status }: HostSelector): ListHostsRequest {
   const wanted = status === undefined ? HostStatus.UNSPECIFIED : STATUSES[status];
   return { after: '', limit: 0, labels: { ...labels }, status: wanted };
 }

@@ -150,7 +150,7 @@ export class ClusterReconciler {
     next: readonly NodeId[] = [],
   ): Promise<void> {
     const { state, propose } = this.options.control;
-    const known = state.places[partition];
+    const known = state.placements[partition];
     const replicas = idsOf(state, members?.voters ?? []);
     const rising = idsOf(state, next);
     // A delayed entry of an earlier leader could overwrite the record, so a promotion needs one of this term.

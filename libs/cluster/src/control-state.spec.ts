@@ -60,7 +60,7 @@ test('a placement from a replaced leader is refused', () => {
   const state = foundedState(['a', 'b', 'c']);
   expect(apply(state, { kind: 'moved', partition: 3, term: 5, replicas: ['a', 'b'] })).toBeUndefined();
   expect(apply(state, { kind: 'moved', partition: 3, term: 4, replicas: ['c'] })).toBe('stale_term');
-  expect(state.places[3]).toEqual({ term: 5, replicas: ['a', 'b'] });
+  expect(state.placements[3]).toEqual({ term: 5, replicas: ['a', 'b'] });
 });
 
 test('a snapshot restores the whole state', () => {

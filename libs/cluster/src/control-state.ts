@@ -73,7 +73,7 @@ const CHANGES_MAX = 10_000;
 export class ControlState {
   readonly clusterId: string;
   readonly #members = new Map<string, ClusterMember>();
-  readonly #places: PartitionPlacement[];
+  readonly #placements: PartitionPlacement[];
   #map: PartitionMap;
   #nextNodeId: number;
   #appliedIndex: number;
@@ -91,7 +91,7 @@ export class ControlState {
     this.#changes = [...(snapshot.changes ?? [])];
     this.#nextNodeId = snapshot.nextNodeId;
     this.#map = snapshot.map;
-    this.#places = [...snapshot.places];
+    this.#placements = [...snapshot.places];
     for (const member of snapshot.members) this.#members.set(member.id, member);
   }
 
@@ -144,8 +144,13 @@ export class ControlState {
   }
 
   /** The actual replicas, indexed by partition. */
+  get placements(): readonly PartitionPlacement[] {
+    return this.#placements;
+  }
+
+  /** @deprecated Use {@link placements}. */
   get places(): readonly PartitionPlacement[] {
-    return this.#places;
+    return this.placements;
   }
 
   /** The changes that named clients requested, oldest first. */
@@ -155,7 +160,7 @@ export class ControlState {
 
   /** The members that are current, desired or pending voters of any partition. */
   get holders(): ReadonlySet<string> {
-    const reported = this.#places.flatMap(({ replicas, rising = [] }) => [...replicas, ...rising]);
+    const reported = this.#placements.flatMap(({ replicas, rising = [] }) => [...replicas, ...rising]);
     return new Set([...this.#map.replicas.flat(), ...reported]);
   }
 
@@ -182,7 +187,7 @@ export class ControlState {
       nextNodeId: this.#nextNodeId,
       members: [...this.#members.values()],
       map: this.#map,
-      places: [...this.#places],
+      places: [...this.#placements],
       arePaused: this.#arePaused,
       copyBytesPerSecond: this.#copyBytesPerSecond,
       changes: this.#changes,
@@ -197,11 +202,11 @@ export class ControlState {
         if (member.version < version)
           return refusal('old_release', `the cluster has version ${version}: upgrade the broker`);
         const known = this.#members.get(member.id);
-        const place = known ?? { nodeId: this.#nextNodeId++, weight: member.weight, inMaintenance: false };
+        const previous = known ?? { nodeId: this.#nextNodeId++, weight: member.weight, inMaintenance: false };
         // A rejoin neither cancels a leave nor resets a weight that the operator set.
         const state = known?.state === 'leaving' ? 'leaving' : 'active';
         const sinceMs = known?.state === state ? known.sinceMs : timeMs;
-        const { nodeId, weight, inMaintenance = false } = place;
+        const { nodeId, weight, inMaintenance = false } = previous;
         this.#members.set(member.id, { ...member, weight, nodeId, state, sinceMs, inMaintenance });
         return undefined;
       }
@@ -228,12 +233,12 @@ export class ControlState {
       case 'map':
         return this.#replaceMap(entry);
       case 'moved': {
-        const place = this.#places[entry.partition];
-        if (place === undefined) return refusal('unknown_partition', `no partition ${entry.partition}`);
+        const placement = this.#placements[entry.partition];
+        if (placement === undefined) return refusal('unknown_partition', `no partition ${entry.partition}`);
         const { term, replicas, rising } = entry;
-        if (term < place.term)
+        if (term < placement.term)
           return refusal('stale_term', 'a leader with a newer term has reported this partition');
-        this.#places[entry.partition] = { term, replicas, ...(rising && { rising }) };
+        this.#placements[entry.partition] = { term, replicas, ...(rising && { rising }) };
         return undefined;
       }
       case 'moves':

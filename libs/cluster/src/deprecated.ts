@@ -3,6 +3,8 @@ import { Bootstrapper, proposeInitialCluster, type BootstrapOptions } from './bo
 import { ClusterReconciler, type ReconcilerOptions } from './cluster-reconciler.ts';
 import type { InitialCluster, PartitionPlacement } from './control-state.ts';
 import type { LivenessReport } from './failure-detector.ts';
+import { initialGroupMembers } from './group-moves.ts';
+import { withPreferredLeader } from './duties.ts';
 
 /** @deprecated Use {@link LivenessReport}. */
 export type Sight = LivenessReport;
@@ -24,3 +26,8 @@ export type FoundingOptions = BootstrapOptions;
 export const proposedFounding = proposeInitialCluster;
 /** @deprecated Use {@link PartitionPlacement}. */
 export type PartitionPlace = PartitionPlacement;
+
+/** @deprecated Use {@link initialGroupMembers}. */
+export const membersAtFirst = initialGroupMembers;
+/** @deprecated Use {@link withPreferredLeader}. */
+export const leadBy = withPreferredLeader;

@@ -3,7 +3,7 @@ import { changesBetween } from '@ringwatch/hash-ring';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { encodeControl, type ControlEntry } from './control-entry.ts';
 import type { ControlState } from './control-state.ts';
-import { controlVotersOf, dutiesOf, leadBy, planOf } from './duties.ts';
+import { controlVotersOf, dutiesOf, withPreferredLeader, planOf } from './duties.ts';
 import { foundedState, profileOf } from './fake.ts';
 import { nextStep } from './partition-move.ts';
 
@@ -103,7 +103,7 @@ test('random joins and departures leave every partition on its assigned members'
       timeMs += 10_000;
       const silent = Array.from(state.members.keys()).filter((id) => !up.has(id));
       for (const duty of dutiesOf(state, silent, timeMs)) apply(state, duty, timeMs);
-      for (const [partition, { replicas: voters, term }] of state.places.entries()) {
+      for (const [partition, { replicas: voters, term }] of state.placements.entries()) {
         const alive = voters.filter((id) => up.has(id));
         if (alive.length <= voters.length / 2) continue;
         const before = leaders[partition] as string;
@@ -142,10 +142,10 @@ test('random joins and departures leave every partition on its assigned members'
       work();
     }
     for (let i = 0; i < 100; i++) work();
-    const places = state.places.map(({ replicas }) => replicas.toSorted());
+    const placements = state.placements.map(({ replicas }) => replicas.toSorted());
     const wanted = state.map.replicas.map((ids) => ids.toSorted());
-    expect({ seed, places }).toEqual({ seed, places: wanted });
-    expect({ seed, isFull: places.every((ids) => ids.length === 3) }).toEqual({ seed, isFull: true });
+    expect({ seed, placements }).toEqual({ seed, placements: wanted });
+    expect({ seed, isFull: placements.every((ids) => ids.length === 3) }).toEqual({ seed, isFull: true });
   }
 });
 
@@ -156,9 +156,10 @@ test('a voter can take over leadership, and gives up any partition beyond its sh
     ([first, ...others]) => first !== 'a' && others.includes('a'),
   );
   const before = state.map.replicas[partition]?.[0] as string;
-  apply(state, leadBy(state, partition, 'a'), 1);
+  apply(state, withPreferredLeader(state, partition, 'a'), 1);
   expect([state.map.replicas[partition]?.[0], leads('a'), leads(before)]).toEqual(['a', 2, 2]);
   expect(dutiesOf(state, [], 2)).toEqual([]);
   const strange = state.map.replicas.findIndex((ids) => !ids.includes('a'));
-  for (const other of [strange, 99]) expect(() => leadBy(state, other, 'a')).toThrow('is not a voter');
+  for (const other of [strange, 99])
+    expect(() => withPreferredLeader(state, other, 'a')).toThrow('is not a voter');
 });

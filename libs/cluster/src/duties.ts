@@ -80,7 +80,7 @@ export function planOf(state: ControlState, entry: ControlEntry, options: DutyOp
  * @throws {Fault} `failed_precondition` if the member is not a voter of the partition, is in maintenance, or
  *   has no partition to swap, in which case the next map would undo the change.
  */
-export function leadBy(
+export function withPreferredLeader(
   state: ControlState,
   partition: number,
   id: string,

@@ -56,7 +56,7 @@ const LAG_MAX = 16;
 const NONE: ReadonlySet<NodeId> = new Set();
 
 /** Returns a group's initial membership on `self`, or undefined if `self` joined later and must be added. */
-export function membersAtFirst(
+export function initialGroupMembers(
   { members }: InitialCluster,
   self: NodeId,
   voters: readonly NodeId[],

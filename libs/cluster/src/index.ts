@@ -20,10 +20,17 @@ export {
   type InitialCluster,
   type PartitionPlacement,
 } from './control-state.ts';
-export { controlVotersOf, dutiesOf, leadBy, planOf, type ClusterPlan, type DutyOptions } from './duties.ts';
+export {
+  controlVotersOf,
+  dutiesOf,
+  withPreferredLeader,
+  planOf,
+  type ClusterPlan,
+  type DutyOptions,
+} from './duties.ts';
 export { FailureDetector, type DetectorOptions, type LivenessReport } from './failure-detector.ts';
 export {
-  membersAtFirst,
+  initialGroupMembers,
   moveGroup,
   type GroupProgress,
   type MemberChange,
@@ -41,4 +48,6 @@ export {
   type FoundingOptions,
   proposedFounding,
   type PartitionPlace,
+  membersAtFirst,
+  leadBy,
 } from './deprecated.ts';

@@ -6,7 +6,7 @@ import { EmbeddedConsul, type KvListing, type KvListOptions, type KvStore } from
 import { Fault } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
-import { Authority, ConfigReader, ConfigWriter, MemoryCopy, type ConfigReaderOptions } from './index.ts';
+import { SourceOfTruth, ConfigReader, ConfigWriter, MemoryCopy, type ConfigReaderOptions } from './index.ts';
 
 const ROUNDS_MAX = 400;
 const down = new Fault('unavailable', 'unreachable');
@@ -39,7 +39,7 @@ beforeEach(async () => {
   clock = new FakeClock();
   kv = new PluggedStore(await EmbeddedConsul.open({ clock }));
   copy = new MemoryCopy();
-  writer = new ConfigWriter({ authority: new Authority(kv), copy, clock });
+  writer = new ConfigWriter({ authority: new SourceOfTruth(kv), copy, clock });
 });
 afterEach(() => kv.kv.close());
 

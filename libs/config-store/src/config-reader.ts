@@ -15,7 +15,7 @@ import { systemClock, systemRandom } from '@ringwatch/kernel/system';
 import { verifiedListing } from './config-listing.ts';
 import { CONFIG_PREFIX, decodeListing, idOf, type AuthorityState, type ConfigDocument } from './document.ts';
 import { DocumentTable, type Source } from './document-table.ts';
-import type { FastCopy } from './fast-copy.ts';
+import type { ConfigCopy } from './config-copy.ts';
 import {
   checkValue,
   COPIED_FAMILIES,
@@ -39,7 +39,7 @@ export interface ConfigReaderOptions {
   /** The source of truth. If absent, it is not followed. */
   readonly kv?: KvStore;
   /** The Redis copy. If absent, it is not followed. */
-  readonly copy?: FastCopy;
+  readonly copy?: ConfigCopy;
   /** The path of the snapshot. If absent, no snapshot is kept. */
   readonly snapshotPath?: string;
   /** Called after the reader has stopped, to close the sources' connections. */
@@ -181,7 +181,7 @@ export class ConfigReader {
     await watchPrefix(verifiedListing(kv), CONFIG_PREFIX, listener, options);
   }
 
-  async #followCopy(copy: FastCopy): Promise<void> {
+  async #followCopy(copy: ConfigCopy): Promise<void> {
     const { signal } = this.#end;
     const unsubscribe = copy.subscribe({
       onMessage: ({ family, key, version }) => {
@@ -199,7 +199,7 @@ export class ConfigReader {
     unsubscribe();
   }
 
-  async #readCopy(copy: FastCopy): Promise<void> {
+  async #readCopy(copy: ConfigCopy): Promise<void> {
     const faults = new Map<Family, string>();
     const unreadable = new Map<string, string>();
     for (const family of COPIED_FAMILIES) {

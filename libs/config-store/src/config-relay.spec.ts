@@ -3,7 +3,7 @@ import { Fault } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { ConfigDocument } from './document.ts';
-import { Authority, ConfigRelay, ConfigWriter, MemoryCopy, META_KEY } from './index.ts';
+import { SourceOfTruth, ConfigRelay, ConfigWriter, MemoryCopy, META_KEY } from './index.ts';
 
 const ROUNDS_MAX = 400;
 const down = new Fault('unavailable', 'Redis is unavailable');
@@ -22,7 +22,7 @@ beforeEach(async () => {
   clock = new FakeClock();
   kv = await EmbeddedConsul.open({ clock });
   copy = new MemoryCopy();
-  writer = new ConfigWriter({ authority: new Authority(kv), clock });
+  writer = new ConfigWriter({ authority: new SourceOfTruth(kv), clock });
   seen = [];
   relay = new ConfigRelay({ kv, copy, clock, random: new SeededRandom(1), seen: () => seen });
   end = new AbortController();
@@ -230,7 +230,7 @@ describe('a rollback of the source of truth', () => {
   });
 
   test('is not mistaken for a writer that is faster than the watch', async () => {
-    const fast = new ConfigWriter({ authority: new Authority(kv), copy, clock });
+    const fast = new ConfigWriter({ authority: new SourceOfTruth(kv), copy, clock });
     for (let percentage = 0; percentage < 50; percentage++) {
       await fast.put('feature-flags', 'a', { enabled: true, percentage });
       await clock.advance(10);

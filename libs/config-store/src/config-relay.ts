@@ -24,7 +24,7 @@ import {
   type Random,
 } from '@ringwatch/kernel';
 import { systemClock, systemRandom } from '@ringwatch/kernel/system';
-import { Authority } from './authority.ts';
+import { SourceOfTruth } from './source-of-truth.ts';
 import { verifiedListing } from './config-listing.ts';
 import { driftOf, DriftLog, type Drift } from './drift.ts';
 import {
@@ -35,7 +35,7 @@ import {
   type AuthorityState,
   type ConfigDocument,
 } from './document.ts';
-import type { FastCopy } from './fast-copy.ts';
+import type { ConfigCopy } from './config-copy.ts';
 import { COPIED_FAMILIES, familyFaults, type Family } from './families.ts';
 import { shrinksTooMuch } from './shrink-guard.ts';
 import { compareVersions, isNoVersion } from './version.ts';
@@ -49,7 +49,7 @@ const BACKOFF_MAX_MS = 2_000;
 
 export interface ConfigRelayOptions {
   readonly kv: KvStore;
-  readonly copy: FastCopy;
+  readonly copy: ConfigCopy;
   /**
    * Returns the documents that this process has seen, for example in its snapshot. They count as a copy for
    * invariant 3. Default: none.
@@ -87,8 +87,8 @@ interface Comparison {
 /** Runs from {@link ConfigRelay.run} until its signal aborts. */
 export class ConfigRelay {
   readonly #kv: KvStore;
-  readonly #authority: Authority;
-  readonly #copy: FastCopy;
+  readonly #authority: SourceOfTruth;
+  readonly #copy: ConfigCopy;
   readonly #seen: () => readonly ConfigDocument[];
   readonly #clock: Clock;
   readonly #random: Random;
@@ -105,7 +105,7 @@ export class ConfigRelay {
 
   constructor(options: ConfigRelayOptions) {
     this.#kv = options.kv;
-    this.#authority = new Authority(options.kv);
+    this.#authority = new SourceOfTruth(options.kv);
     this.#copy = options.copy;
     this.#seen = options.seen ?? (() => []);
     this.#clock = options.clock ?? systemClock;

@@ -15,7 +15,7 @@ import {
   META_KEY,
   NO_VERSION,
   type ConfigVersion,
-  type FastCopy,
+  type ConfigCopy,
 } from './index.ts';
 import { EmbeddedConsul, type KvStore } from '@ringwatch/consul-client';
 import { Fault, randomBelow, sleep, toFault } from '@ringwatch/kernel';
@@ -62,7 +62,7 @@ function farKv(kv: EmbeddedConsul, way: Way): KvStore {
   };
 }
 
-function farCopy(copy: MemoryCopy, way: Way): FastCopy {
+function farCopy(copy: MemoryCopy, way: Way): ConfigCopy {
   return {
     apply: (document) => way.through(() => copy.apply(document)),
     read: (family) => way.through(() => copy.read(family)),

@@ -5,7 +5,7 @@ import { ConfigReader, ConfigStore, RedisCopy, type BrokerSettings } from './ind
 import { ConsulKv } from '@ringwatch/consul-client';
 import { Redis } from 'ioredis';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { fastCopyContract } from './fast-copy.suite.ts';
+import { configCopyContract } from './config-copy.suite.ts';
 import { plugTo, type Plug } from './redis-proxy.suite.ts';
 import { testServer } from '../../../tools/services/index.mjs';
 
@@ -20,7 +20,7 @@ let prefixes = 0;
 const nextPrefix = (): string => `spec-${process.pid}-config-${prefixes++}`;
 
 describe.skipIf(urls === undefined)(`configuration on real servers ${missing}`, () => {
-  fastCopyContract('the copy in Redis', async () => {
+  configCopyContract('the copy in Redis', async () => {
     const copy = new RedisCopy({ url: urls?.redis ?? '', prefix: nextPrefix() });
     onTestFinished(() => copy.close());
     await vi.waitFor(() => copy.read('routes')); // Until it is connected: commands are not queued.

@@ -9,13 +9,13 @@
 import type { KvStore } from '@ringwatch/consul-client';
 import { Fault, type Clock, type Logger, type Random } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
-import { Authority } from './authority.ts';
+import { SourceOfTruth } from './source-of-truth.ts';
 import { ConfigReader } from './config-reader.ts';
 import { ConfigRelay, type RelayReport } from './config-relay.ts';
 import { ConfigWriter, missing, type WriteOptions, type WriteResult } from './config-writer.ts';
 import { idOf, type ConfigDocument } from './document.ts';
 import type { Source } from './document-table.ts';
-import { MemoryCopy, type FastCopy } from './fast-copy.ts';
+import { MemoryCopy, type ConfigCopy } from './config-copy.ts';
 import { checkFamily, checkKey, type Family, type FamilyValue } from './families.ts';
 import type { SourceStatus } from './source-status.ts';
 import type { ConfigVersion } from './version.ts';
@@ -24,7 +24,7 @@ export interface ConfigStoreOptions {
   /** The source of truth. */
   readonly kv: KvStore;
   /** The Redis copy, if there is one. */
-  readonly copy?: FastCopy;
+  readonly copy?: ConfigCopy;
   /** The path of the snapshot. If absent, no snapshot is kept. */
   readonly snapshotPath?: string;
   readonly clock?: Clock;
@@ -56,17 +56,17 @@ export interface FamilyListing {
 }
 
 export class ConfigStore {
-  readonly #authority: Authority;
+  readonly #authority: SourceOfTruth;
   readonly #writer: ConfigWriter;
   readonly #reader: ConfigReader;
   readonly #relay: ConfigRelay;
-  readonly #copy: FastCopy | undefined;
+  readonly #copy: ConfigCopy | undefined;
   readonly #end = new AbortController();
   #relaying: Promise<void> = Promise.resolve();
 
   constructor(options: ConfigStoreOptions) {
     const { kv, copy, clock = systemClock } = options;
-    this.#authority = new Authority(kv);
+    this.#authority = new SourceOfTruth(kv);
     this.#writer = new ConfigWriter({
       authority: this.#authority,
       clock,

@@ -5,7 +5,7 @@ import { EmbeddedConsul } from '@ringwatch/consul-client';
 import { Fault } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { Authority, ConfigWriter, COPY_LATER, MemoryCopy, META_KEY, NO_VERSION } from './index.ts';
+import { SourceOfTruth, ConfigWriter, COPY_LATER, MemoryCopy, META_KEY, NO_VERSION } from './index.ts';
 
 const down = new Fault('unavailable', 'Redis is unavailable');
 const settings = { rawRetentionMs: 60_000 };
@@ -18,7 +18,7 @@ beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'ringwatch-config-'));
   kv = await EmbeddedConsul.open({ path: join(folder, 'kv') });
   copy = new MemoryCopy();
-  writer = new ConfigWriter({ authority: new Authority(kv), copy, clock: new FakeClock() });
+  writer = new ConfigWriter({ authority: new SourceOfTruth(kv), copy, clock: new FakeClock() });
 });
 afterEach(async () => {
   await kv.close();

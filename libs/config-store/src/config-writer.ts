@@ -13,10 +13,10 @@ import { readAccess } from '@ringwatch/access';
 import { checkNewDates, normalizeAccess } from '@ringwatch/access/internal';
 import { Fault, toFault, type Clock } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
-import { Authority, type Read } from './authority.ts';
+import { SourceOfTruth, type Read } from './source-of-truth.ts';
 import { hashOf } from './canonical-json.ts';
 import type { ConfigDocument } from './document.ts';
-import type { FastCopy } from './fast-copy.ts';
+import type { ConfigCopy } from './config-copy.ts';
 import {
   checkFamily,
   checkKey,
@@ -58,16 +58,16 @@ export interface WriteResult {
 }
 
 export interface ConfigWriterOptions {
-  readonly authority: Authority;
+  readonly authority: SourceOfTruth;
   /** The Redis copy, if there is one. */
-  readonly copy?: FastCopy;
+  readonly copy?: ConfigCopy;
   readonly clock?: Clock;
 }
 
 /** The only write path for configuration. */
 export class ConfigWriter {
-  readonly #authority: Authority;
-  readonly #copy: FastCopy | undefined;
+  readonly #authority: SourceOfTruth;
+  readonly #copy: ConfigCopy | undefined;
   readonly #clock: Clock;
 
   constructor({ authority, copy, clock = systemClock }: ConfigWriterOptions) {

@@ -22,7 +22,7 @@ const FORMAT = 1;
 export const CONFIG_PREFIX = 'ringwatch/config/';
 
 /** The key, outside the configuration prefix, of the JSON record of the cluster that brokers bootstrapped. */
-export const FOUNDING_KEY = 'ringwatch/founding';
+export const BOOTSTRAP_KEY = 'ringwatch/founding';
 
 /** The key of the epoch record. No family can have this name. */
 export const META_KEY = `${CONFIG_PREFIX}.meta`;

@@ -1,6 +1,6 @@
 export { followAccess, type AccessFollower } from './follow-access.ts';
 export { ConfigReader, type ConfigReaderOptions, type ConfigReading } from './config-reader.ts';
-export { someOf, troubleOf, type SourceStatus } from './source-status.ts';
+export { abbreviateList, describeSourceProblem, type SourceStatus } from './source-status.ts';
 export { openConfigReader, type OpenConfigReaderOptions } from './open-config-reader.ts';
 export {
   ConfigStore,
@@ -32,10 +32,11 @@ export {
   MAIN_STORAGE_KEY,
 } from './families.ts';
 export { compareVersions, formatVersion, NO_VERSION, parseVersion, type ConfigVersion } from './version.ts';
-export { Authority } from './authority.ts';
+export { SourceOfTruth } from './source-of-truth.ts';
 export type { Drift } from './drift.ts';
 export { ConfigRelay, type ConfigRelayOptions, type RelayReport } from './config-relay.ts';
-export { MemoryCopy, type CopyListener, type FastCopy } from './fast-copy.ts';
-export { CONFIG_PREFIX, FOUNDING_KEY, META_KEY, type ConfigDocument } from './document.ts';
+export { MemoryCopy, type CopyListener, type ConfigCopy } from './config-copy.ts';
+export { CONFIG_PREFIX, BOOTSTRAP_KEY, META_KEY, type ConfigDocument } from './document.ts';
 export { canonicalJson, hashOf, type JsonValue } from './canonical-json.ts';
 export type { Source } from './document-table.ts';
+export { Authority, type FastCopy, troubleOf, someOf, FOUNDING_KEY } from './deprecated.ts';

@@ -33,7 +33,7 @@ import {
 } from '@ringwatch/redis-keyspace';
 import { hashOf } from './canonical-json.ts';
 import type { ConfigDocument } from './document.ts';
-import type { CopyListener, FastCopy } from './fast-copy.ts';
+import type { CopyListener, ConfigCopy } from './config-copy.ts';
 import type { Family } from './families.ts';
 import { subscribeChannel } from './subscribe-channel.ts';
 import { NO_VERSION, parseVersion } from './version.ts';
@@ -48,7 +48,7 @@ export interface RedisCopyOptions {
 }
 
 /** All documents in a Redis. `close` ends its connections. */
-export class RedisCopy implements FastCopy {
+export class RedisCopy implements ConfigCopy {
   readonly #keys: Keyspace;
   readonly #connection: Required<Omit<RedisCopyOptions, 'prefix'>>;
   readonly #commands: Redis;

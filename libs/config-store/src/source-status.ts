@@ -16,17 +16,21 @@ export interface SourceStatus {
 const NAMES_MAX = 5;
 
 /** Describes a source's problems in one line, or returns undefined if it has none. */
-export function troubleOf({ fault, held, unreadable }: Omit<SourceStatus, 'source'>): string | undefined {
+export function describeSourceProblem({
+  fault,
+  held,
+  unreadable,
+}: Omit<SourceStatus, 'source'>): string | undefined {
   const problems = [
     ...(fault === undefined ? [] : [fault]),
-    ...(held.length === 0 ? [] : [`held until released: ${someOf(held)}`]),
-    ...(unreadable.length === 0 ? [] : [someOf(unreadable)]),
+    ...(held.length === 0 ? [] : [`held until released: ${abbreviateList(held)}`]),
+    ...(unreadable.length === 0 ? [] : [abbreviateList(unreadable)]),
   ];
   return problems.length === 0 ? undefined : problems.join('; ');
 }
 
 /** Lists the first names, and counts the rest. */
-export function someOf(names: readonly string[]): string {
+export function abbreviateList(names: readonly string[]): string {
   const more = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : '';
   return `${names.slice(0, NAMES_MAX).join(', ')}${more}`;
 }

@@ -29,7 +29,7 @@ import {
   type Schema,
 } from '@ringwatch/metrics';
 import { ReportStatus, statusFault, type PartitionState } from '@ringwatch/partition';
-import { LEAP_MS, LeaderClock } from '@ringwatch/replica';
+import { CLOCK_JUMP_MS, LeaderClock } from '@ringwatch/replica';
 import { toItemFault, type ItemRefusal } from './item-fault.ts';
 import type { IngestPartitions, IngestSettings, IngestState } from './ports.ts';
 
@@ -147,7 +147,7 @@ export class Ingest {
   #limits(nowMs: number): Limits {
     const { limits } = this.options.settings.current;
     const aheadMs = nowMs - this.#steady.nowMs();
-    if (Math.abs(aheadMs) <= LEAP_MS) return limits;
+    if (Math.abs(aheadMs) <= CLOCK_JUMP_MS) return limits;
     const { pastMaxMs, futureMaxMs } = limits;
     return {
       ...limits,

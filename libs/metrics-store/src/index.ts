@@ -25,6 +25,18 @@ export {
   type RedisAudit,
 } from './redis/redis-audit.ts';
 export type { CodecName } from './redis/report-codec.ts';
-export { Summaries, type MadeHour, type MadeWindow, type SummariesOptions } from './summaries/summaries.ts';
-export type { AskedValue, PlacedValue, SummaryPlace, SummaryValues } from './summaries/summary-values.ts';
-export { REDIS_OPTIONS } from './deprecated.ts';
+export {
+  Summaries,
+  type HourRollupRequest,
+  type WindowSummaryRequest,
+  type SummariesOptions,
+} from './summaries/summaries.ts';
+export type { SummaryRead, SummaryWrite, SummaryKey, SummaryValues } from './summaries/summary-values.ts';
+export {
+  REDIS_OPTIONS,
+  type MadeWindow,
+  type MadeHour,
+  type AskedValue,
+  type PlacedValue,
+  type SummaryPlace,
+} from './deprecated.ts';

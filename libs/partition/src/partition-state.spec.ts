@@ -133,13 +133,13 @@ function contentOf(state: PartitionState): object {
   const hosts = Array.from(state.hosts.after(''), (host) => {
     host.timeline.forgetBefore(firstIndex, appliedIndex);
     const { timeline, latestSchema, labelBytes: _, ...rest } = host;
-    const places = Buffer.alloc(timeline.length * SAVED_BYTES);
-    timeline.save(places, 0, appliedIndex);
+    const locations = Buffer.alloc(timeline.length * SAVED_BYTES);
+    timeline.save(locations, 0, appliedIndex);
     return {
       ...rest,
       labels: labelsOf(host),
       latest: latestSchema?.hash,
-      places,
+      locations,
       forgotten: timeline.forgotten,
     };
   });

@@ -167,13 +167,13 @@ export class PartitionState {
 
   /** Applies new routes. A newly used storage tier needs no earlier reports, but must apply deletions. */
   #applyRoutes(index: number, { routes = [], layout }: Partial<StorageRouting> = {}): void {
-    const before = this.routes.places;
+    const before = this.routes.tiers;
     if (!this.routes.change({ since: index, sinceMs: this.timeMs, routes, layout })) return;
     // Inherit `ends`: other writers of the store already use the log's current identity, which includes it.
     const ends = Math.max(0, ...Array.from(this.targets.values(), (mark) => mark.ends ?? 0));
-    for (const place of this.routes.places) {
-      if (before.includes(place)) continue;
-      const target = targetOf(place, '');
+    for (const tier of this.routes.tiers) {
+      if (before.includes(tier)) continue;
+      const target = targetOf(tier, '');
       const known = { ...NEW_TARGET, ...this.targets.get(target), ...(ends > 0 && { ends }) };
       this.targets.set(target, { ...known, target, carried: index });
     }
@@ -191,12 +191,17 @@ export class PartitionState {
   /** Returns the minimum of `has` over the shared targets' watermarks, or Infinity if there are none. */
   #minWatermark(main: string | undefined, has: (watermark: Watermark) => number): number {
     if (main === undefined) return Infinity;
-    const known = this.routes.places.flatMap((place) => this.targets.get(targetOf(place, main)) ?? []);
+    const known = this.routes.tiers.flatMap((tier) => this.targets.get(targetOf(tier, main)) ?? []);
     return Math.min(...known.map(has));
   }
 
-  /** Locates up to `limit` retained reports of a host with start <= timestamp < end, oldest first. */
+  /** @deprecated Use {@link locationsOf}. */
   placesOf(hostId: string, start: number, end: number, limit: number): ReportLocation[] {
+    return this.locationsOf(hostId, start, end, limit);
+  }
+
+  /** Locates up to `limit` retained reports of a host with start <= timestamp < end, oldest first. */
+  locationsOf(hostId: string, start: number, end: number, limit: number): ReportLocation[] {
     const host = this.hosts.get(hostId);
     if (host === undefined) return [];
     this.#beforeUse(host);
@@ -352,6 +357,6 @@ export class PartitionState {
 }
 
 /** Returns the name of a storage tier's target. `main` is the name of the main target. */
-export function targetOf(place: string, main: string): string {
-  return place === MAIN_CLUSTER ? main : `storage/${place}`;
+export function targetOf(tier: string, main: string): string {
+  return tier === MAIN_CLUSTER ? main : `storage/${tier}`;
 }

@@ -1,7 +1,7 @@
 /**
  * Routes a host's reports to a storage cluster and its tiers (raw, packed or both), and sets their precision.
  * Routing depends on a report's log index, so a lagging tier receives the reports that were routed to it when
- * they were logged, even if the routes have changed since. In identifiers, a "place" is a storage tier.
+ * they were logged, even if the routes have changed since.
  *
  * 1. The first route that matches a host applies. Hosts without a match go to the main cluster.
  * 2. Previous routes are kept while the log retains entries from their period, and until the history stored
@@ -26,8 +26,8 @@ export function packedTierOf(cluster: string): string {
 }
 
 /** Returns the cluster that a storage tier belongs to. */
-export function clusterOf(place: string): string {
-  return place.endsWith(PACKED) ? place.slice(0, -PACKED.length) : place;
+export function clusterOf(tier: string): string {
+  return tier.endsWith(PACKED) ? tier.slice(0, -PACKED.length) : tier;
 }
 
 /** The routes that apply to entries from log index `since` on. */
@@ -43,8 +43,8 @@ export interface RoutePeriod {
 /** The result of routing one host. */
 interface Destination {
   readonly cluster: string;
-  readonly places: readonly string[];
-  /** The tier in `places` with the longest retention. */
+  readonly tiers: readonly string[];
+  /** The tier in `tiers` with the longest retention. */
   readonly history: string;
   /** Significant digits of values, or undefined for full precision. */
   readonly digits: number | undefined;
@@ -54,11 +54,11 @@ function destinationIn(cluster: string, layout: Layout = 'raw', digits?: number)
   const packed = packedTierOf(cluster);
   switch (layout) {
     case 'raw':
-      return { cluster, places: [cluster], history: cluster, digits };
+      return { cluster, tiers: [cluster], history: cluster, digits };
     case 'packed':
-      return { cluster, places: [packed], history: packed, digits };
+      return { cluster, tiers: [packed], history: packed, digits };
     case 'raw+packed':
-      return { cluster, places: [cluster, packed], history: packed, digits };
+      return { cluster, tiers: [cluster, packed], history: packed, digits };
   }
 }
 
@@ -95,7 +95,7 @@ export class StorageRoutes {
   /** One table per period, oldest first. Never empty. */
   #tables: RouteTable[];
   #clusters: readonly string[] = [MAIN_CLUSTER];
-  #places: readonly string[] = [MAIN_CLUSTER];
+  #tiers: readonly string[] = [MAIN_CLUSTER];
   #areRounding = false;
 
   constructor(periods: readonly RoutePeriod[] = [{ since: 0, sinceMs: 0, routes: [] }]) {
@@ -113,8 +113,13 @@ export class StorageRoutes {
   }
 
   /** The raw tiers of all {@link clusters} and any packed tiers in use, the main raw tier first. */
+  get tiers(): readonly string[] {
+    return this.#tiers;
+  }
+
+  /** @deprecated Use {@link tiers}. */
   get places(): readonly string[] {
-    return this.#places;
+    return this.tiers;
   }
 
   /** True if all hosts have the same destination in every period. */
@@ -143,14 +148,19 @@ export class StorageRoutes {
   }
 
   /** Returns the storage tiers that store the host's reports at log `index`. */
+  tiersAt(hostId: string, index: number): readonly string[] {
+    return this.#tableAt(index).destinationOf(hostId).tiers;
+  }
+
+  /** @deprecated Use {@link tiersAt}. */
   placesAt(hostId: string, index: number): readonly string[] {
-    return this.#tableAt(index).destinationOf(hostId).places;
+    return this.tiersAt(hostId, index);
   }
 
   /** Returns true if the current routes use the storage tier. */
-  isRouted(place: string): boolean {
+  isRouted(tier: string): boolean {
     const { other, routed } = this.#tables.at(-1) as RouteTable;
-    return [other, ...routed].some(({ cluster, places }) => cluster === place || places.includes(place));
+    return [other, ...routed].some(({ cluster, tiers }) => cluster === tier || tiers.includes(tier));
   }
 
   /** The log index from which the current routes apply. */
@@ -167,14 +177,14 @@ export class StorageRoutes {
    * Returns the storage tiers that together hold the host's whole history, in order of first use.
    * @param isOver returns true if the data that a tier received before period `end` need not be read.
    */
-  historiesOf(hostId: string, isOver: (place: string, end: RoutePeriod) => boolean = () => false): string[] {
-    const places = new Set<string>();
+  historiesOf(hostId: string, isOver: (tier: string, end: RoutePeriod) => boolean = () => false): string[] {
+    const tiers = new Set<string>();
     for (const [i, table] of this.#tables.entries()) {
       const { history } = table.destinationOf(hostId);
       const end = this.#tables[i + 1]?.period;
-      if (end === undefined || !isOver(history, end)) places.add(history);
+      if (end === undefined || !isOver(history, end)) tiers.add(history);
     }
-    return [...places];
+    return [...tiers];
   }
 
   /** Starts a new period. Returns false and does nothing if its routes equal the current routes. */
@@ -205,7 +215,7 @@ export class StorageRoutes {
   #rebuildIndexes(): void {
     const destinations = this.#tables.flatMap(({ other, routed }) => [other, ...routed]);
     this.#clusters = [...new Set([MAIN_CLUSTER, ...destinations.map(({ cluster }) => cluster)])];
-    this.#places = [...new Set([...this.#clusters, ...destinations.flatMap(({ places }) => places)])];
+    this.#tiers = [...new Set([...this.#clusters, ...destinations.flatMap(({ tiers }) => tiers)])];
     this.#areRounding = destinations.some(({ digits }) => digits !== undefined);
   }
 }

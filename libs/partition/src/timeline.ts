@@ -77,15 +77,15 @@ export class Timeline {
    * of the log.
    */
   range(start: number, end: number, limit: number, lastIndex: number): ReportLocation[] {
-    const places: ReportLocation[] = [];
+    const locations: ReportLocation[] = [];
     for (let position = this.#lowerBound(start); position < this.#end; position++) {
       const timestamp = this.#numbers[position * STRIDE] as number;
-      if (timestamp >= end || places.length === limit) break;
+      if (timestamp >= end || locations.length === limit) break;
       const at = this.#pairs[(position * STRIDE + 2) * 2 + 1] as number;
       const index = this.#indexAt(position, lastIndex);
-      places.push({ timestamp, index, at, fingerprint: this.fingerprintAt(position) });
+      locations.push({ timestamp, index, at, fingerprint: this.fingerprintAt(position) });
     }
-    return places;
+    return locations;
   }
 
   /** Adds a report. `timestamp` must not be present yet, and `index` must be the newest entry's. */

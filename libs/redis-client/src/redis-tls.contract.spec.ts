@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { RedisClient } from './index.ts';
 import { CERTIFICATE_FILES } from '@ringwatch/tls';
-import { writeCertificates, type Authority } from '@ringwatch/tls/authority';
+import { writeCertificates, type CertificateAuthority } from '@ringwatch/tls/authority';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import {
   askRedis,
@@ -20,7 +20,7 @@ import { certify, newAuthority } from '@ringwatch/tls/internal';
 const WAIT = { timeout: 10_000 };
 const servers: Server[] = [];
 const clients: RedisClient[] = [];
-let authority: Authority;
+let authority: CertificateAuthority;
 let serverFiles: string;
 
 beforeAll(async () => {

@@ -3,7 +3,7 @@
  * its own. The tombstone is purged only if the document is still deleted at exactly that version, so a
  * document that was written in the meantime is kept.
  *
- * Tested by libs/config-store/src/fast-copy.suite.ts.
+ * Tested by libs/config-store/src/config-copy.suite.ts.
  */
 import type { Keyspace } from './keyspace.ts';
 import { encodeName } from './name.ts';

@@ -1,7 +1,7 @@
 export { Replica, type ReplicaOptions } from './replica.ts';
 export { PartitionMachine, type CommittedEntry, type SnapshotParts } from './partition-machine.ts';
 export { Submissions, type Outcome } from './log/submissions.ts';
-export { LEAP_MS, LeaderClock } from './log/leader-clock.ts';
+export { CLOCK_JUMP_MS, LeaderClock } from './log/leader-clock.ts';
 export { EntryCache } from './log/entry-cache.ts';
 export { Feed, IDLE_MS, type FeedCursor, type FeedEvent } from './read/feed.ts';
 export { RecentQuery, type RangeAnswer } from './read/recent-query.ts';
@@ -9,16 +9,23 @@ export { MissingParts, type Missing } from './read/missing.ts';
 export { HourQuery, type HourSpan } from './read/hour-query.ts';
 export { FleetQuery, type FleetRange, type FleetTotals } from './read/fleet-query.ts';
 export { Flusher, type FlusherState } from './flush/flusher.ts';
-export type { HostPlaces } from './flush/targets.ts';
+export type { HostStorage } from './flush/host-storage.ts';
 export { TRAIL_MS } from './flush/flush-progress.ts';
-export { blockOf, forgottenHosts, reportsOf, RetainedLog, type RetainedEntry } from './log/retained-log.ts';
+export {
+  blockOf,
+  deletedHosts,
+  forgottenHosts,
+  reportsOf,
+  RetainedLog,
+  type RetainedEntry,
+} from './log/retained-log.ts';
 export { RefusedReports, type HostRefusals, type RefusedReport } from './flush/refused-reports.ts';
 export type {
   FlushMark,
   LogEntry,
   LogPosition,
-  MadeHour,
-  MadeWindow,
+  HourRollupRequest,
+  WindowSummaryRequest,
   ReplicaLog,
   StorageTarget,
   StoredRange,
@@ -26,3 +33,4 @@ export type {
   TargetWrite,
   WindowSummaries,
 } from './ports.ts';
+export { type MadeWindow, type MadeHour, type HostPlaces, LEAP_MS } from './deprecated.ts';

@@ -25,7 +25,7 @@ import {
   type Watermark,
 } from '@ringwatch/partition';
 import type { HostRetention } from './host-retention.ts';
-import { LEAP_MS, type LeaderClock } from './log/leader-clock.ts';
+import { CLOCK_JUMP_MS, type LeaderClock } from './log/leader-clock.ts';
 import type { ReplicaLog } from './ports.ts';
 import type { RetainedLog } from './log/retained-log.ts';
 import { Submissions, type Outcome } from './log/submissions.ts';
@@ -144,7 +144,7 @@ export class Leader {
   async #maintain(shareBytes: number): Promise<void> {
     const { state, clock, settings } = this.#options;
     const nowMs = clock.nowMs();
-    if (nowMs < state.timeMs - LEAP_MS) await this.propose('clock', {});
+    if (nowMs < state.timeMs - CLOCK_JUMP_MS) await this.propose('clock', {});
     // Each route change is kept for a while, and their number is limited.
     const isTaken = state.routes.periods.length < PERIODS_MAX;
     if (isTaken && JSON.stringify(settings()) !== JSON.stringify(state.settings)) await this.#change();

@@ -85,7 +85,7 @@ export interface StoredRange {
 }
 
 /** A request to summarise one window of a partition. */
-export interface MadeWindow {
+export interface WindowSummaryRequest {
   /** The window's start, in Unix seconds. */
   readonly window: number;
   /** Returns all hosts that may have reported in the window. It is a function because the work may queue. */
@@ -100,7 +100,7 @@ export interface MadeWindow {
 }
 
 /** A request to build the rollups of one hour. */
-export interface MadeHour extends Pick<MadeWindow, 'lifetimeMs'> {
+export interface HourRollupRequest extends Pick<WindowSummaryRequest, 'lifetimeMs'> {
   /** The hour's start, in Unix seconds. */
   readonly hour: number;
   /** True if the host existed at log index `index` and has not been deleted since. */
@@ -115,9 +115,9 @@ export interface WindowSummaries {
   /** Returns the hours in `hours` whose rollups may lack reports. */
   missingHours(hours: readonly number[]): Promise<number[]>;
   /** Builds a window's summary. Returns false if a concurrent write invalidated it. */
-  make(made: MadeWindow): Promise<boolean>;
+  make(made: WindowSummaryRequest): Promise<boolean>;
   /** Like {@link make}, for an hour of whole windows. Also returns false if one of them has no summary. */
-  makeHour(made: MadeHour): Promise<boolean>;
+  makeHour(made: HourRollupRequest): Promise<boolean>;
   /** Returns the summaries in the order of `windows`, with undefined for missing ones. */
   read(
     windows: readonly number[],

@@ -38,7 +38,7 @@ import type { Scan, ScanPart } from './read/scan.ts';
 import { RecentQuery, type RecentQueryOptions } from './read/recent-query.ts';
 import { StoreStartup } from './read/store-startup.ts';
 import { RefusedReports } from './flush/refused-reports.ts';
-import { forgottenHosts, RetainedLog } from './log/retained-log.ts';
+import { deletedHosts, RetainedLog } from './log/retained-log.ts';
 import type { Outcome } from './log/submissions.ts';
 import { SummaryMaker } from './flush/summary-maker.ts';
 import { Targets } from './flush/targets.ts';
@@ -134,7 +134,7 @@ export class Replica {
     this.query = new RecentQuery(this.#sources);
     this.#logged = new LoggedSpans(state.appliedIndex);
     const summarised = {
-      placeOf: (hostId: string) => this.targets.placeOf(hostId),
+      placeOf: (hostId: string) => this.targets.soleHistoryOf(hostId),
       logged: this.#logged,
       nowMs,
     };
@@ -257,7 +257,7 @@ export class Replica {
     const entry = this.#retained.add(applied, data.length);
     this.#late.add(entry);
     this.#logged.add(entry);
-    for (const hostId of forgottenHosts(applied)) {
+    for (const hostId of deletedHosts(applied)) {
       this.#late.forget(hostId);
       this.refused.forget(hostId);
     }

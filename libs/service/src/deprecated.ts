@@ -1,5 +1,7 @@
 /** Exports of earlier releases that have a replacement. */
 import { z } from 'zod';
+import { formatHostPort } from './start-process.ts';
+import { sortByUtilization } from './limit-uses.ts';
 
 /**
  * An optional setting that holds one URL with one of `schemes`, for example `redis`.
@@ -10,3 +12,8 @@ export function urlField(schemes: readonly string[], description: string): z.Zod
   const error = `expected a URL with ${schemes.map((scheme) => `${scheme}://`).join(' or ')}`;
   return z.url({ protocol, error }).optional().describe(description);
 }
+
+/** @deprecated Use {@link formatHostPort}. */
+export const authorityOf = formatHostPort;
+/** @deprecated Use {@link sortByUtilization}. */
+export const nearestFirst = sortByUtilization;

@@ -3,7 +3,7 @@ export {
   runService,
   EXIT_UNAVAILABLE,
   isLoopback,
-  authorityOf,
+  formatHostPort,
   logListening,
   type ServiceProcess,
   type StartProcessOptions,
@@ -13,7 +13,7 @@ export { Clients } from './clients.ts';
 export { Sessions } from './sessions.ts';
 export type { Https } from './https.ts';
 export { widenWindows } from './widen-windows.ts';
-export { nearestFirst, publishLimitUses, type LimitUse } from './limit-uses.ts';
+export { sortByUtilization, publishLimitUses, type LimitUse } from './limit-uses.ts';
 export { preferMemory, preferSpeed, releaseStartMemory } from './v8-memory.ts';
 export { hostRefusal } from './host-guard.ts';
 export { isLocalPeer, isNetwork, peerOf, TrustedProxies, type PeerSocket } from './client-address.ts';
@@ -74,4 +74,4 @@ export {
   type Problem,
   type ProblemAnswer,
 } from './fault-mapping.ts';
-export { urlField } from './deprecated.ts';
+export { urlField, authorityOf, nearestFirst } from './deprecated.ts';

@@ -13,7 +13,7 @@ export interface LimitUse {
 const SHOWN_MAX = 100;
 
 /** Sorts by utilization, highest first. */
-export function nearestFirst<T extends LimitUse>(uses: readonly T[]): T[] {
+export function sortByUtilization<T extends LimitUse>(uses: readonly T[]): T[] {
   return uses.toSorted((a, b) => b.used / b.max - a.used / a.max);
 }
 
@@ -21,7 +21,7 @@ export function nearestFirst<T extends LimitUse>(uses: readonly T[]): T[] {
 export function publishLimitUses(metrics: Metrics, read: () => readonly LimitUse[]): void {
   const help = 'Fraction of a client limit in use on this process, for the 100 highest';
   metrics.gauges('ringwatch_client_limit_used_ratio', help, ['client', 'name', 'limit'], () =>
-    nearestFirst(read())
+    sortByUtilization(read())
       .slice(0, SHOWN_MAX)
       .map(({ client, name, limit, used, max }) => [{ client, name, limit }, used / max] as const),
   );

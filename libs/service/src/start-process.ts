@@ -143,7 +143,7 @@ export function isLoopback(host: string): boolean {
 }
 
 /** Formats `host:port`, with brackets around an IPv6 address. */
-export function authorityOf(host: string, port: number): string {
+export function formatHostPort(host: string, port: number): string {
   return isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`;
 }
 

@@ -2,7 +2,7 @@ import { mkdtempSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { Authority, rotateCaKey, writeCertificates } from './authority.ts';
+import { CertificateAuthority, rotateCaKey, writeCertificates } from './authority.ts';
 import { checkCertificates } from './certificate-set.ts';
 
 const newFolder = (): string => mkdtempSync(join(tmpdir(), 'ringwatch-tls-'));
@@ -10,9 +10,9 @@ const DAY_MS = 86_400_000;
 
 test('a reopened CA issues valid certificates', async () => {
   const folder = newFolder();
-  const founded = await Authority.found(folder, 'prod');
-  const opened = await Authority.open(folder);
-  expect(opened.certificate).toBe(founded.certificate);
+  const created = await CertificateAuthority.create(folder, 'prod');
+  const opened = await CertificateAuthority.open(folder);
+  expect(opened.certificate).toBe(created.certificate);
   const set = checkCertificates(await opened.issue({ role: 'broker', name: 'b1' }), Date.now());
   expect(set.member).toEqual({ cluster: 'prod', role: 'broker', name: 'b1' });
   expect(Math.round((set.expiresAtMs - Date.now()) / DAY_MS)).toBe(90);
@@ -20,28 +20,31 @@ test('a reopened CA issues valid certificates', async () => {
 
 test('a folder holds one CA, whose key only its owner can read', async () => {
   const folder = newFolder();
-  await Authority.found(folder, 'prod');
-  await expect(Authority.found(folder, 'prod')).rejects.toThrow('[already_exists]');
-  await expect(Authority.open(newFolder())).rejects.toThrow('[not_found]');
-  await writeCertificates(folder, await (await Authority.open(folder)).issue({ role: 'agent', name: 'a' }));
+  await CertificateAuthority.create(folder, 'prod');
+  await expect(CertificateAuthority.create(folder, 'prod')).rejects.toThrow('[already_exists]');
+  await expect(CertificateAuthority.open(newFolder())).rejects.toThrow('[not_found]');
+  await writeCertificates(
+    folder,
+    await (await CertificateAuthority.open(folder)).issue({ role: 'agent', name: 'a' }),
+  );
   for (const name of ['ca-key.pem', 'key.pem']) expect(statSync(join(folder, name)).mode & 0o077).toBe(0);
 });
 
 test('an invalid member name is refused', async () => {
-  await expect(Authority.found(newFolder(), 'no name')).rejects.toThrow('[invalid_argument]');
-  const authority = await Authority.found(newFolder(), 'prod');
+  await expect(CertificateAuthority.create(newFolder(), 'no name')).rejects.toThrow('[invalid_argument]');
+  const authority = await CertificateAuthority.create(newFolder(), 'prod');
   await expect(authority.issue({ role: 'broker', name: 'a/b' })).rejects.toThrow('[invalid_argument]');
 });
 
 test('key rotation takes three steps, and certificates renewed between them stay valid', async () => {
   const folder = newFolder();
-  const old = await Authority.found(folder, 'prod');
+  const old = await CertificateAuthority.create(folder, 'prod');
   const broker = { role: 'broker', name: 'b1' } as const;
   let before = await old.issue(broker);
   const said: string[] = [];
   for (let step = 0; step < 3; step++) {
     said.push(await rotateCaKey(folder));
-    const next = await (await Authority.open(folder)).issue(broker);
+    const next = await (await CertificateAuthority.open(folder)).issue(broker);
     // Processes with renewed and with previous certificates trust each other.
     for (const ca of [before.ca, next.ca])
       for (const texts of [before, next]) checkCertificates({ ...texts, ca }, Date.now());

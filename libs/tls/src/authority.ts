@@ -44,7 +44,7 @@ const NEXT_KEY_NAME = 'next-key.pem';
 const SUBJECT = 'CN=';
 
 /** The subject of a certificate request. */
-export interface Applicant extends Omit<TlsMember, 'cluster'> {
+export interface CertificateSubject extends Omit<TlsMember, 'cluster'> {
   /** Host names and IP addresses that HTTPS clients use to reach the process. */
   readonly addresses?: readonly string[];
 }
@@ -55,9 +55,9 @@ interface Lifetime {
 }
 
 /** The state after a step of {@link rotateCaKey}: both CAs trusted, new CA issuing, or old CA removed. */
-export type ReplaceStep = 'both are trusted' | 'the new one issues' | 'the old one is forgotten';
+export type RotationStep = 'both are trusted' | 'the new one issues' | 'the old one is forgotten';
 
-export class Authority {
+export class CertificateAuthority {
   private constructor(
     /** The trusted CA certificates, PEM. The issuing certificate is the one that matches {@link key}. */
     readonly certificate: string,
@@ -66,7 +66,7 @@ export class Authority {
   ) {}
 
   /** Creates a CA in `folder`. @throws {Fault} `already_exists` if the folder has one. */
-  static async found(folder: string, cluster: string): Promise<Authority> {
+  static async create(folder: string, cluster: string): Promise<CertificateAuthority> {
     // A process's certificate folder also has a `ca.pem`, which must not be overwritten.
     const existing = [KEY_NAME, CERTIFICATE_FILES.ca].find((name) => existsSync(join(folder, name)));
     if (existing !== undefined)
@@ -79,11 +79,16 @@ export class Authority {
     const { key, certificate } = await selfSigned(cluster);
     await replaceFile(join(folder, CERTIFICATE_FILES.ca), certificate);
     await replaceFile(join(folder, KEY_NAME), key);
-    return Authority.open(folder);
+    return CertificateAuthority.open(folder);
+  }
+
+  /** @deprecated Use {@link create}. */
+  static found(folder: string, cluster: string): Promise<CertificateAuthority> {
+    return CertificateAuthority.create(folder, cluster);
   }
 
   /** Opens an existing CA. @throws {Fault} `not_found` if `folder` has none. */
-  static async open(folder: string): Promise<Authority> {
+  static async open(folder: string): Promise<CertificateAuthority> {
     const [certificate, key] = [CERTIFICATE_FILES.ca, KEY_NAME].map((name) => {
       const path = join(folder, name);
       if (existsSync(path)) return readFileSync(path, 'utf8');
@@ -98,7 +103,7 @@ export class Authority {
       });
     const bytes = createPrivateKey(key).export({ type: 'pkcs8', format: 'der' });
     const signingKey = await webcrypto.subtle.importKey('pkcs8', bytes, ALGORITHM, false, ['sign']);
-    return new Authority(certificate, new X509Certificate(issuer), signingKey);
+    return new CertificateAuthority(certificate, new X509Certificate(issuer), signingKey);
   }
 
   /** The cluster for which this CA issues certificates. */
@@ -107,7 +112,10 @@ export class Authority {
   }
 
   /** Issues a certificate with a new key. @throws {Fault} `invalid_argument` for an invalid name. */
-  async issue({ addresses = [], ...member }: Applicant, days = DAYS_DEFAULT): Promise<CertificateTexts> {
+  async issue(
+    { addresses = [], ...member }: CertificateSubject,
+    days = DAYS_DEFAULT,
+  ): Promise<CertificateTexts> {
     const uri = uriOf({ ...member, cluster: this.cluster });
     const { notAfter } = lifetime(days);
     if (notAfter > this.issuer.notAfter) {
@@ -137,8 +145,8 @@ export class Authority {
 }
 
 /** Performs the next step of a CA key rotation. Renew every certificate after each step. */
-export async function rotateCaKey(folder: string): Promise<ReplaceStep> {
-  const { cluster, certificate } = await Authority.open(folder);
+export async function rotateCaKey(folder: string): Promise<RotationStep> {
+  const { cluster, certificate } = await CertificateAuthority.open(folder);
   const [caPath, keyPath, nextPath] = [CERTIFICATE_FILES.ca, KEY_NAME, NEXT_KEY_NAME].map((name) =>
     join(folder, name),
   ) as [string, string, string];
@@ -215,3 +223,11 @@ async function pemOf(key: webcrypto.CryptoKey): Promise<string> {
 
 /** @deprecated Use {@link rotateCaKey}. */
 export const replaceKey = rotateCaKey;
+/** @deprecated Use {@link CertificateAuthority}. */
+export const Authority = CertificateAuthority;
+/** @deprecated Use {@link CertificateAuthority}. */
+export type Authority = CertificateAuthority;
+/** @deprecated Use {@link CertificateSubject}. */
+export type Applicant = CertificateSubject;
+/** @deprecated Use {@link RotationStep}. */
+export type ReplaceStep = RotationStep;

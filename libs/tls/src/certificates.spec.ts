@@ -3,18 +3,18 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { FakeClock, MemoryLogger } from '@ringwatch/kernel/fake';
 import { beforeAll, expect, test } from 'vitest';
-import { Authority, writeCertificates } from './authority.ts';
+import { CertificateAuthority, writeCertificates } from './authority.ts';
 import type { CertificateTexts } from './certificate-set.ts';
 import { Certificates } from './certificates.ts';
 
 const newFolder = (): string => mkdtempSync(join(tmpdir(), 'ringwatch-tls-'));
 const b1 = { role: 'broker', name: 'b1' } as const;
-let authority: Authority;
-let other: Authority;
+let authority: CertificateAuthority;
+let other: CertificateAuthority;
 
 beforeAll(async () => {
-  authority = await Authority.found(newFolder(), 'prod');
-  other = await Authority.found(newFolder(), 'prod');
+  authority = await CertificateAuthority.create(newFolder(), 'prod');
+  other = await CertificateAuthority.create(newFolder(), 'prod');
 });
 
 async function opened(): Promise<{

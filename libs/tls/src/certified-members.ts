@@ -4,18 +4,18 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemClock } from '@ringwatch/kernel/system';
 import { Certificates, type Role } from './index.ts';
-import { Authority, writeCertificates } from './authority.ts';
+import { CertificateAuthority, writeCertificates } from './authority.ts';
 
 const newFolder = (): string => mkdtempSync(join(tmpdir(), 'ringwatch-certificates-'));
 const opened: Certificates[] = [];
 
-export function newAuthority(cluster = 'test'): Promise<Authority> {
-  return Authority.found(newFolder(), cluster);
+export function newAuthority(cluster = 'test'): Promise<CertificateAuthority> {
+  return CertificateAuthority.create(newFolder(), cluster);
 }
 
 /** @returns a folder for `--certificates`. */
 export async function certify(
-  authority: Authority,
+  authority: CertificateAuthority,
   role: Role,
   name: string,
   days?: number,
@@ -25,7 +25,11 @@ export async function certify(
   return folder;
 }
 
-export async function memberOf(authority: Authority, role: Role, name = 'm1'): Promise<Certificates> {
+export async function memberOf(
+  authority: CertificateAuthority,
+  role: Role,
+  name = 'm1',
+): Promise<Certificates> {
   const certificates = Certificates.open(await certify(authority, role, name), { clock: systemClock });
   opened.push(certificates);
   return certificates;

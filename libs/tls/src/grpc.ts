@@ -39,7 +39,9 @@ export interface GrpcCallers {
   /** Authorizes calls from clients without a certificate. Default: such clients are refused. */
   readonly guests?: ServerInterceptor | undefined;
   /** Notified, by peer address, when a token client's call is accepted or refused. */
-  readonly waiting?: Pick<PendingConnections, 'letIn' | 'refuse'>;
+  readonly observer?: Pick<PendingConnections, 'accept' | 'refuse'>;
+  /** @deprecated Use `observer`, in which `letIn` is named `accept`. */
+  readonly waiting?: { letIn(peer: string): void; refuse(peer: string): void };
 }
 
 /** Returns server credentials that authorize members by role, or plaintext ones without `certificates`. */
@@ -54,15 +56,15 @@ export function serverCredentials(
 
 /** Returns a listener's {@link serverCredentials} and a hook that guards its TLS connections. */
 export function guardedGrpc(certificates: Certificates | undefined, callers?: GrpcCallers) {
-  const waiting = new PendingConnections();
+  const pending = new PendingConnections();
   return {
-    credentials: serverCredentials(certificates, { ...callers, waiting }),
+    credentials: serverCredentials(certificates, { ...callers, observer: pending }),
     onSecureServer: (server: Server): void => {
       if (certificates === undefined) return;
       server.prependListener('secureConnection', (socket: TLSSocket) => {
         if (socket.authorized) closeAtCertificateExpiry(socket, certificates);
         else if (hasPeerCertificate(socket)) rejectPeer(socket, certificates);
-        else waiting.enter(socket);
+        else pending.enter(socket);
       });
       watchHandshakes(server, certificates);
     },
@@ -210,7 +212,7 @@ class ReloadingChannelCredentials extends ChannelCredentials {
 /** Rejects calls from unauthorized peers and from members with the wrong role, before reading a message. */
 function authorizeCalls(
   certificates: Certificates,
-  { rolesOf = () => ROLES, guests, waiting }: GrpcCallers,
+  { rolesOf = () => ROLES, guests, waiting, observer = observerOf(waiting) }: GrpcCallers,
 ): ServerInterceptor {
   const { member: own } = certificates.current;
   return (method, call) => {
@@ -218,7 +220,7 @@ function authorizeCalls(
     // Undefined unless TLS has verified the certificate against the CA.
     const peerCertificate = call.getAuthContext().sslPeerCertificate;
     if (peerCertificate === undefined && guests !== undefined)
-      return authorizeTokenClient(method, call, guests, waiting);
+      return authorizeTokenClient(method, call, guests, observer);
     const caller = memberIn(peerCertificate?.subjectaltname);
     const details = certificateRefusal(peerCertificate ?? {}, certificates, { roles: rolesOf(path) });
     if (details === undefined) return new ServerInterceptingCall(call);
@@ -232,20 +234,20 @@ function authorizeCalls(
 }
 
 /**
- * Lets `guests` authorize the call and reports the outcome to `waiting`. The call counts as accepted when the
- * interceptor forwards its metadata.
+ * Lets `guests` authorize the call and reports the outcome to `observer`. The call counts as accepted when
+ * the interceptor forwards its metadata.
  */
 function authorizeTokenClient(
   method: Parameters<ServerInterceptor>[0],
   call: Parameters<ServerInterceptor>[1],
   guests: ServerInterceptor,
-  waiting: GrpcCallers['waiting'],
+  observer: GrpcCallers['observer'],
 ): ServerInterceptingCall {
   let isAccepted = false;
   const observed = new ServerInterceptingCall(call, {
     sendStatus: (callStatus, next) => {
       next(callStatus);
-      if (!isAccepted) waiting?.refuse(call.getPeer());
+      if (!isAccepted) observer?.refuse(call.getPeer());
     },
   });
   return new ServerInterceptingCall(guests(method, observed), {
@@ -253,11 +255,15 @@ function authorizeTokenClient(
       next({
         onReceiveMetadata: (metadata, forward) => {
           isAccepted = true;
-          waiting?.letIn(call.getPeer());
+          observer?.accept(call.getPeer());
           forward(metadata);
         },
       }),
   });
+}
+
+function observerOf(waiting: GrpcCallers['waiting']): GrpcCallers['observer'] {
+  return waiting && { accept: (peer) => waiting.letIn(peer), refuse: (peer) => waiting.refuse(peer) };
 }
 
 /** @deprecated Use {@link tokenCredentials}. */

@@ -1,6 +1,6 @@
 import { Client, Server, type ChannelCredentials, type ServiceError } from '@grpc/grpc-js';
 import type { Certificates } from './index.ts';
-import { writeCertificates, type Authority } from './authority.ts';
+import { writeCertificates, type CertificateAuthority } from './authority.ts';
 import { channelCredentials, serverCredentials } from './grpc.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { closeMembers, memberOf, newAuthority } from './certified-members.ts';
@@ -15,7 +15,7 @@ const codec = {
   responseDeserialize: bytes,
 } as const;
 
-let authority: Authority;
+let authority: CertificateAuthority;
 let broker: Certificates;
 let server: Server;
 let address: string;

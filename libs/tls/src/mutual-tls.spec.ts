@@ -3,7 +3,7 @@ import { connect as connectPlainly, type AddressInfo } from 'node:net';
 import { connect, createServer, type ConnectionOptions, type Server, type TLSSocket } from 'node:tls';
 import { systemClock } from '@ringwatch/kernel/system';
 import { Certificates, clientOptions, guardServer, serverOptions } from './index.ts';
-import { writeCertificates, type Authority } from './authority.ts';
+import { writeCertificates, type CertificateAuthority } from './authority.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { certify, closeMembers, memberOf, newAuthority } from './certified-members.ts';
 
@@ -11,7 +11,7 @@ const DAY_MS = 86_400_000;
 const asBroker = { roles: ['broker'] } as const;
 const welcomed = { roles: ['broker', 'agent'] } as const;
 
-let authority: Authority;
+let authority: CertificateAuthority;
 let broker: Certificates;
 let server: Server;
 let port: number;

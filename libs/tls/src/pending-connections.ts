@@ -26,7 +26,7 @@ export class PendingConnections {
   }
 
   /** Marks a connection as authenticated. @param peer `address:port`, as gRPC reports it. */
-  letIn(peer: string): void {
+  accept(peer: string): void {
     this.#waiting.delete(peer);
   }
 

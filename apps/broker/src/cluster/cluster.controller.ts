@@ -1,6 +1,12 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { Controller, Delete, Get, Headers, HttpCode, Inject, Param, Post, Put, Query } from '@nestjs/common';
-import { leadBy, planOf, type ClusterPlan, type ControlEntry, type NamedChange } from '@ringwatch/cluster';
+import {
+  withPreferredLeader,
+  planOf,
+  type ClusterPlan,
+  type ControlEntry,
+  type NamedChange,
+} from '@ringwatch/cluster';
 import type { Cluster } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import type { DeletedHost } from '@ringwatch/partition';
@@ -96,7 +102,7 @@ export class ClusterController {
     @Param('partition') partition: string,
     @Param('id') id: string,
   ): Promise<void> {
-    const entry = leadBy(this.control.state, numberIn(partition), id);
+    const entry = withPreferredLeader(this.control.state, numberIn(partition), id);
     await this.control.propose({ ...entry, by: this.clients.nameOf(headers) });
   }
 

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Founding } from '@ringwatch/cluster';
-import { FOUNDING_KEY } from '@ringwatch/config-store';
+import { BOOTSTRAP_KEY } from '@ringwatch/config-store';
 import { profileOf } from '@ringwatch/cluster/fake';
 import { Consul, EmbeddedConsul, serveConsul } from '@ringwatch/consul-client';
 import { MemoryLogger } from '@ringwatch/kernel/fake';
@@ -62,9 +62,9 @@ test('a lost bootstrap key is rewritten, and the key of another cluster causes a
   await directory.found(foundingOf('ours'));
   void directory.keep(foundingOf('ours'));
   const consul = new Consul({ url: served.url });
-  await consul.kv.delete(FOUNDING_KEY);
+  await consul.kv.delete(BOOTSTRAP_KEY);
   await expect.poll(async () => (await directory.founding())?.clusterId).toBe('ours');
-  await consul.kv.put(FOUNDING_KEY, JSON.stringify(foundingOf('theirs')));
+  await consul.kv.put(BOOTSTRAP_KEY, JSON.stringify(foundingOf('theirs')));
   await expect.poll(() => logger.lines.map(({ level }) => level)).toEqual(['warn']);
   await consul.close();
 });
@@ -76,16 +76,16 @@ test('a broker is deregistered while Consul names another cluster', async () => 
   const found = async (): Promise<number> =>
     (await consul.discovery.find('ringwatch-broker', { health: 'any' })).instances.length;
   await expect.poll(found).toBe(1);
-  await consul.kv.put(FOUNDING_KEY, JSON.stringify(foundingOf('theirs')));
+  await consul.kv.put(BOOTSTRAP_KEY, JSON.stringify(foundingOf('theirs')));
   void directory.keep(foundingOf('ours'));
   await expect.poll(found).toBe(0);
-  await consul.kv.put(FOUNDING_KEY, JSON.stringify(foundingOf('ours')));
+  await consul.kv.put(BOOTSTRAP_KEY, JSON.stringify(foundingOf('ours')));
   await expect.poll(found).toBe(1);
   await consul.close();
 });
 
 test.each(['hello', 'null', '{}', '"x"'])('a bootstrap key with the value %s is invalid', async (value) => {
-  await embedded.put(FOUNDING_KEY, value);
+  await embedded.put(BOOTSTRAP_KEY, value);
   await expect(open().founding()).rejects.toMatchObject({ reason: 'founding_damaged' });
 });
 

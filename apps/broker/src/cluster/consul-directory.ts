@@ -10,7 +10,7 @@
  */
 import { BROKER_SERVICE } from '@ringwatch/broker-client';
 import type { Founding, MemberProfile } from '@ringwatch/cluster';
-import { FOUNDING_KEY } from '@ringwatch/config-store';
+import { BOOTSTRAP_KEY } from '@ringwatch/config-store';
 import {
   Consul,
   type ConsulOptions,
@@ -21,7 +21,7 @@ import {
 } from '@ringwatch/consul-client';
 import { Fault, sleep, toFault, type Logger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
-import { authorityOf, type Readiness } from '@ringwatch/service';
+import { formatHostPort, type Readiness } from '@ringwatch/service';
 
 const CONFIG_SYNC_SERVICE = 'ringwatch-config-sync';
 const RETRY_MS = 1_000;
@@ -86,7 +86,7 @@ export class ConsulDirectory {
    * @throws {Fault} `unavailable`, or `failed_precondition` if the key's value is invalid.
    */
   async founding(): Promise<Founding | undefined> {
-    const entry = await this.#consul.kv.get(FOUNDING_KEY, this.#end.signal);
+    const entry = await this.#consul.kv.get(BOOTSTRAP_KEY, this.#end.signal);
     return entry && foundingIn(entry);
   }
 
@@ -95,7 +95,7 @@ export class ConsulDirectory {
    * @throws {Fault} `unavailable`: the outcome is unknown.
    */
   async found(founding: Founding): Promise<void> {
-    await this.#consul.kv.put(FOUNDING_KEY, JSON.stringify(founding), { cas: 0 });
+    await this.#consul.kv.put(BOOTSTRAP_KEY, JSON.stringify(founding), { cas: 0 });
   }
 
   /**
@@ -103,7 +103,7 @@ export class ConsulDirectory {
    * different cluster, this broker is deregistered.
    */
   async keep(founding: Founding): Promise<void> {
-    const states = this.#watch('bootstrap', (options) => this.#consul.watches.key(FOUNDING_KEY, options));
+    const states = this.#watch('bootstrap', (options) => this.#consul.watches.key(BOOTSTRAP_KEY, options));
     for await (const { value } of states) {
       if (value === undefined) await this.#restore(founding);
       else if (isOf(founding, value)) this.#register();
@@ -120,7 +120,7 @@ export class ConsulDirectory {
       .find(CONFIG_SYNC_SERVICE, { health: 'any' })
       .catch(() => undefined);
     const instance = found?.instances.find(({ status }) => status !== 'critical');
-    if (instance !== undefined) return authorityOf(instance.address, instance.port);
+    if (instance !== undefined) return formatHostPort(instance.address, instance.port);
     const [url = ''] = this.options.consul.url.split(',');
     return URL.canParse(url) ? new URL(url).host : undefined;
   }
@@ -143,7 +143,7 @@ export class ConsulDirectory {
   }
 
   async #leave({ clusterId }: Founding): Promise<void> {
-    const detail = `Consul key ${FOUNDING_KEY} names another cluster, so this broker is not registered`;
+    const detail = `Consul key ${BOOTSTRAP_KEY} names another cluster, so this broker is not registered`;
     this.options.logger.warn({ clusterId }, `${detail}; delete the key if that cluster no longer exists`);
     const registered = await this.#registered?.catch(() => undefined);
     this.#registered = undefined;
@@ -182,7 +182,7 @@ export class ConsulDirectory {
 function foundingIn({ value }: KvEntry): Founding {
   const damaged = new Fault(
     'failed_precondition',
-    `Consul key ${FOUNDING_KEY} is not a valid bootstrap record: delete it`,
+    `Consul key ${BOOTSTRAP_KEY} is not a valid bootstrap record: delete it`,
     {
       reason: 'founding_damaged',
     },

@@ -8,7 +8,7 @@ import {
   controlVotersOf,
   ControlMachine,
   encodeControl,
-  membersAtFirst,
+  initialGroupMembers,
   versionFor,
   type ControlEntry,
   type ControlPort,
@@ -57,7 +57,7 @@ export class ControlGroup implements ControlPort {
   static async open(raft: RaftThread, options: ControlGroupOptions): Promise<ControlGroup> {
     const control = new ControlGroup(options);
     const { founding, nodeId, attach } = options.membership;
-    const members = membersAtFirst(founding, nodeId, controlVotersOf(control.state));
+    const members = initialGroupMembers(founding, nodeId, controlVotersOf(control.state));
     control.#group = await raft.open({
       id: GROUP_ID,
       machine: control.#machine,

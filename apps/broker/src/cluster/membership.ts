@@ -21,7 +21,7 @@ import { Fault, sleep, toFault, type Clock, type Logger } from '@ringwatch/kerne
 import type { FormerCluster } from '@ringwatch/metrics-store/internal';
 import type { LegacyFolder } from '@ringwatch/migration';
 import type { NodeId } from '@ringwatch/raft';
-import { authorityOf, reachableAddress } from '@ringwatch/service';
+import { formatHostPort, reachableAddress } from '@ringwatch/service';
 import type { Certificates } from '@ringwatch/tls';
 import { openClusterFile, saveClusterFile, type ClusterFile } from './cluster-file.ts';
 import { hasOthers, type BrokerConfig } from '../config.ts';
@@ -334,7 +334,7 @@ function profileOf({ config, legacyFolder }: MembershipOptions, id: string): Mem
     httpPort,
     zone,
   } = config;
-  const at = (port: number): string => authorityOf(advertise, port);
+  const at = (port: number): string => formatHostPort(advertise, port);
   const addresses = { cluster: at(clusterPort), raft: at(raftPort), grpc: at(grpcPort), http: at(httpPort) };
   return {
     id,

@@ -21,7 +21,7 @@ export class BrokerStatus {
     const partitions = replicas.map(
       ({ state, hostRetention, targets, flushed, isLeading, retainedBytes, unflushedBytes }, partition) => {
         const { firstIndex, appliedIndex } = state;
-        const packed = state.routes.places.includes(PACKED) ? targets.markOf(PACKED) : undefined;
+        const packed = state.routes.tiers.includes(PACKED) ? targets.markOf(PACKED) : undefined;
         const bytes = { retainedBytes, unflushedBytes };
         return {
           partition,

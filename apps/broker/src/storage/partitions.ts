@@ -7,7 +7,7 @@
  * 2. Partitions share the log limit. Those that retain more than an equal share are truncated first.
  * 3. A partition whose log is unreadable stops without affecting the others, and `/readyz` names it.
  */
-import { membersAtFirst, type Founding } from '@ringwatch/cluster';
+import { initialGroupMembers, type Founding } from '@ringwatch/cluster';
 import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
 import { systemRandom } from '@ringwatch/kernel/system';
 import { xxh32, xxh32Bytes } from '@ringwatch/hash-ring';
@@ -242,7 +242,7 @@ export class Partitions {
       this.#options;
     const { founding } = this.#options;
     const voters = (founding.replicas[partition] as readonly string[]).map((id) => numberOf(founding, id));
-    const members = membersAtFirst(founding, nodeId, voters);
+    const members = initialGroupMembers(founding, nodeId, voters);
     const settings = (): PartitionSettings => partOf(this.#options.settings(), this.count);
     return HostedPartition.open(this.#raft, {
       partition,

@@ -13,7 +13,7 @@ import { ConfigServiceClient } from '@ringwatch/contracts';
 import { systemClock } from '@ringwatch/kernel/system';
 import { ChildApp, newAuthority, stopAll } from '@ringwatch/testing';
 import type { CertificateTexts, Role } from '@ringwatch/tls';
-import { writeCertificates, type Authority } from '@ringwatch/tls/authority';
+import { writeCertificates, type CertificateAuthority } from '@ringwatch/tls/authority';
 import { guestCredentials } from '@ringwatch/tls/grpc';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { appMain } from '../system.ts';
@@ -22,7 +22,7 @@ const SOON = { timeout: 3_000 };
 const folder = mkdtempSync(join(tmpdir(), 'ringwatch-configured-'));
 const ownRules = join(folder, 'config-sync.json');
 const operatorFile = join(folder, 'operator.token');
-let authority: Authority;
+let authority: CertificateAuthority;
 let configSync: ChildApp;
 let broker: ChildApp;
 
@@ -112,7 +112,7 @@ test('a certificate can read what its process needs, and cannot change the confi
     'PUT /v1/kv/ringwatch/config/storage-clusters/main',
     'GET /api/v1/config/routes',
   ];
-  const statusesOf = async (from: Authority, role: Role): Promise<unknown> => {
+  const statusesOf = async (from: CertificateAuthority, role: Role): Promise<unknown> => {
     const who = await from.issue({ role, name: 'two' });
     const answers = await Promise.all(lines.map((line) => askConfigSync(who, line)));
     return answers.map((answer) => (typeof answer === 'number' ? answer : 200));

@@ -9,7 +9,7 @@ import { hashOf, partsOf, RIGHTS, tokenOf, TOKEN_BYTES, type TokenRule } from '@
 import { systemClock } from '@ringwatch/kernel/system';
 import { ChildApp, newAuthority, stopAll } from '@ringwatch/testing';
 import { ROLES, type CertificateTexts, type Role } from '@ringwatch/tls';
-import { writeCertificates, type Authority } from '@ringwatch/tls/authority';
+import { writeCertificates, type CertificateAuthority } from '@ringwatch/tls/authority';
 import { guestCredentials } from '@ringwatch/tls/grpc';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { routesOf, type Route } from '../declared-routes.ts';
@@ -55,7 +55,7 @@ const rulesFile = join(folder, 'access.json');
 const authorityFile = join(folder, 'ca.pem');
 const apps = new Map<string, ChildApp>();
 const rules: Record<string, TokenRule> = {};
-let authority: Authority;
+let authority: CertificateAuthority;
 /** The agent's HTTP listener uses the same rules. */
 let agent: ChildApp;
 const appOf = (name: string): ChildApp => apps.get(name) as ChildApp;

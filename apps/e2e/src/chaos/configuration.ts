@@ -22,6 +22,9 @@ export async function configure({ http }: ChildApp, path: string, document?: obj
 }
 
 /** Describes a server as a `storage-clusters` document. */
-export function placeOf({ url }: Server): { readonly mode: string; readonly addresses: readonly string[] } {
+export function addressesOf({ url }: Server): {
+  readonly mode: string;
+  readonly addresses: readonly string[];
+} {
   return { mode: 'standalone', addresses: [new URL(url).host] };
 }

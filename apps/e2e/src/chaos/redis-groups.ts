@@ -16,7 +16,7 @@ import {
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
 import { ROOT } from '../system.ts';
 import { SMALL_LOG } from './clusters.ts';
-import { configure, placeOf, startConfigSync } from './configuration.ts';
+import { configure, addressesOf, startConfigSync } from './configuration.ts';
 import type { Scenario } from './scenario.ts';
 import { checkCluster, checkRedis } from './stored-in-redis.ts';
 import type { Trial } from './trial.ts';
@@ -256,6 +256,6 @@ export const redisStandby: Scenario = {
 };
 
 async function useStandby(sync: ChildApp, main: Server, standby: Server): Promise<void> {
-  const document = { ...placeOf(main), standby: placeOf(standby), usesStandby: true };
+  const document = { ...addressesOf(main), standby: addressesOf(standby), usesStandby: true };
   await configure(sync, 'storage-clusters/main', document);
 }

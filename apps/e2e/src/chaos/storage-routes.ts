@@ -10,7 +10,7 @@ import { guardedFolder } from '../certified.ts';
 import { CLIENT_TOKEN_FILE } from '../client-credentials.ts';
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
 import { appMain } from '../system.ts';
-import { configure, placeOf, startConfigSync } from './configuration.ts';
+import { configure, addressesOf, startConfigSync } from './configuration.ts';
 import { killedAmid } from './redis-groups.ts';
 import type { Scenario } from './scenario.ts';
 import { redisCli } from './stored-in-redis.ts';
@@ -39,7 +39,7 @@ async function startRouted(trial: Trial, flags: readonly string[]): Promise<Rout
   trial.onEnd(() => void second.stop());
   trial.otherRedis.push(second);
   const sync = await startConfigSync(trial);
-  await configure(sync, 'storage-clusters/second', placeOf(second));
+  await configure(sync, 'storage-clusters/second', addressesOf(second));
   const main = (trial.redis as Server).url;
   const all = [...flags, '--redis-url', main, '--consul-url', sync.http];
   return { cluster: await BrokerCluster.start(BROKERS, trial.folder, all), sync, second };

@@ -11,7 +11,7 @@ import { promisify } from 'node:util';
 import { hashOf, partsOf, tokenOf, TOKEN_BYTES } from '@ringwatch/access';
 import { ChildApp, stopAll } from '@ringwatch/testing';
 import { ROLES, type CertificateTexts, type Role } from '@ringwatch/tls';
-import { writeCertificates, type Authority } from '@ringwatch/tls/authority';
+import { writeCertificates, type CertificateAuthority } from '@ringwatch/tls/authority';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { freePort } from '../../../../tools/services/index.mjs';
 import { certificateFlags, certifyAll, replaceAuthority } from '../certified.ts';
@@ -35,7 +35,7 @@ const GROUPS = [1, 2, 3, 4, 1_000_000];
 const TOKEN = tokenOf(randomBytes(TOKEN_BYTES));
 
 const newFolder = (): string => mkdtempSync(join(tmpdir(), 'ringwatch-certified-'));
-let authority: Authority;
+let authority: CertificateAuthority;
 let cluster: BrokerCluster;
 let agent: ChildApp;
 let gateway: ChildApp;

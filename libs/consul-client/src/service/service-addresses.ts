@@ -51,7 +51,7 @@ export class ServiceAddresses {
   readonly list = (): readonly string[] => {
     const { given, fallback } = this.options;
     const found = this.#group?.instances ?? [];
-    return given ?? (found.length > 0 ? found.map(authorityOf) : fallback);
+    return given ?? (found.length > 0 ? found.map(formatHostPort) : fallback);
   };
 
   /** False while Consul is used but has returned no address; {@link list} then returns the fallback. */
@@ -86,6 +86,6 @@ export class ServiceAddresses {
   }
 }
 
-function authorityOf({ address, port }: { readonly address: string; readonly port: number }): string {
+function formatHostPort({ address, port }: { readonly address: string; readonly port: number }): string {
   return address.includes(':') ? `[${address}]:${port}` : `${address}:${port}`;
 }

@@ -7,13 +7,13 @@ import type { SummaryPart } from '@ringwatch/redis-keyspace';
 import type { Database, RootDatabase } from 'lmdb';
 import type { LmdbTransactions } from './lmdb-transactions.ts';
 import type { StoredSchemas } from './stored-schemas.ts';
-import type { AskedValue, PlacedValue, SummaryPlace, SummaryValues } from '../summaries/summary-values.ts';
+import type { SummaryRead, SummaryWrite, SummaryKey, SummaryValues } from '../summaries/summary-values.ts';
 
-type SummaryKey = [partition: number, window: number, part: SummaryPart];
+type DatabaseKey = [partition: number, window: number, part: SummaryPart];
 type DayKey = [hostId: string, day: number];
 
 export class EmbeddedSummaries implements SummaryValues {
-  readonly #summaries: Database<Buffer, SummaryKey>;
+  readonly #summaries: Database<Buffer, DatabaseKey>;
   readonly #days: Database<Buffer, DayKey>;
 
   constructor(
@@ -25,18 +25,18 @@ export class EmbeddedSummaries implements SummaryValues {
     this.#days = root.openDB({ name: 'rollups', encoding: 'binary' });
   }
 
-  async read(asked: readonly AskedValue[]): Promise<(Uint8Array | undefined)[]> {
+  async read(asked: readonly SummaryRead[]): Promise<(Uint8Array | undefined)[]> {
     return asked.map(({ place, span }) => {
       const value = this.#get(place);
       return span === undefined ? value : value?.subarray(span.at, span.at + span.bytes);
     });
   }
 
-  write(values: readonly PlacedValue[]): Promise<boolean[]> {
+  write(values: readonly SummaryWrite[]): Promise<boolean[]> {
     return this.transactions.run(() => values.map((value) => this.#write(value)));
   }
 
-  async remove(places: readonly SummaryPlace[]): Promise<void> {
+  async remove(places: readonly SummaryKey[]): Promise<void> {
     const there = places.filter((place) => this.#get(place) !== undefined);
     if (there.length > 0) await this.transactions.run(() => there.forEach((one) => this.#remove(one)));
   }
@@ -57,18 +57,18 @@ export class EmbeddedSummaries implements SummaryValues {
     removeRange(this.#days, [hostId, 0], [hostId, Infinity]);
   }
 
-  #get(place: SummaryPlace): Buffer | undefined {
+  #get(place: SummaryKey): Buffer | undefined {
     return 'hostId' in place
       ? this.#days.get([place.hostId, place.day])
       : this.#summaries.get([place.partition, place.window, place.part]);
   }
 
-  #remove(place: SummaryPlace): void {
+  #remove(place: SummaryKey): void {
     if ('hostId' in place) this.#days.removeSync([place.hostId, place.day]);
     else this.#summaries.removeSync([place.partition, place.window, place.part]);
   }
 
-  #write({ place, bytes, leftMs, known }: PlacedValue): boolean {
+  #write({ place, bytes, leftMs, known }: SummaryWrite): boolean {
     if (known !== undefined && !isSame(this.#get(place), known.value)) return false;
     const value = Buffer.from(bytes);
     if ('hostId' in place) {
@@ -89,7 +89,7 @@ export class EmbeddedSummaries implements SummaryValues {
 /**
  * Removes [start, end). Callers prune the values that precede a new one by more than its remaining lifetime.
  */
-function removeRange<Key extends SummaryKey | DayKey>(
+function removeRange<Key extends DatabaseKey | DayKey>(
   from: Database<Buffer, Key>,
   start: Key,
   end: Key,

@@ -11,12 +11,12 @@ import {
   writeSummaryCall,
 } from '@ringwatch/redis-keyspace';
 import type { HistoryLink } from './redis-link.ts';
-import type { AskedValue, PlacedValue, SummaryPlace, SummaryValues } from '../summaries/summary-values.ts';
+import type { SummaryRead, SummaryWrite, SummaryKey, SummaryValues } from '../summaries/summary-values.ts';
 
 export class RedisSummaries implements SummaryValues {
   constructor(private readonly link: HistoryLink) {}
 
-  async read(asked: readonly AskedValue[]): Promise<(Uint8Array | undefined)[]> {
+  async read(asked: readonly SummaryRead[]): Promise<(Uint8Array | undefined)[]> {
     if (asked.length === 0) return [];
     const replies = await this.link.client.send(asked.map((one) => this.#readOf(one)));
     return replies.map(([error, value]) => {
@@ -25,7 +25,7 @@ export class RedisSummaries implements SummaryValues {
     });
   }
 
-  async write(values: readonly PlacedValue[]): Promise<boolean[]> {
+  async write(values: readonly SummaryWrite[]): Promise<boolean[]> {
     if (values.length === 0) return [];
     const replies = await this.link.client.send(values.map((value) => this.#writeOf(value)));
     return replies.map(([error, reply]) => {
@@ -35,7 +35,7 @@ export class RedisSummaries implements SummaryValues {
     });
   }
 
-  async remove(places: readonly SummaryPlace[]): Promise<void> {
+  async remove(places: readonly SummaryKey[]): Promise<void> {
     if (places.length === 0) return;
     const commands = places.map((place): KeyedCommand => {
       const key = this.#keyOf(place);
@@ -58,14 +58,14 @@ export class RedisSummaries implements SummaryValues {
     written();
   }
 
-  #keyOf(place: SummaryPlace): string {
+  #keyOf(place: SummaryKey): string {
     const { keys } = this.link;
     return 'hostId' in place
       ? keys.rollup(place.hostId)
       : keys.summary(place.partition, place.window, place.part);
   }
 
-  #readOf({ place, span }: AskedValue): KeyedCommand {
+  #readOf({ place, span }: SummaryRead): KeyedCommand {
     const key = this.#keyOf(place);
     if ('hostId' in place)
       return { key, name: 'hget', args: [key, formatSeconds(place.day)], isBinary: true };
@@ -73,7 +73,7 @@ export class RedisSummaries implements SummaryValues {
     return { key, name: 'getrange', args: [key, span.at, span.at + span.bytes - 1], isBinary: true };
   }
 
-  #writeOf({ place, ...value }: PlacedValue): KeyedCommand {
+  #writeOf({ place, ...value }: SummaryWrite): KeyedCommand {
     if (!('hostId' in place))
       return scriptCommand(WRITE_SUMMARY, writeSummaryCall(this.#keyOf(place), value));
     const { hostId, day } = place;

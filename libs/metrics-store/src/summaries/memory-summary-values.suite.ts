@@ -1,20 +1,20 @@
 import { Fault } from '@ringwatch/kernel';
 import type { Schema } from '@ringwatch/metrics';
-import type { AskedValue, PlacedValue, SummaryPlace, SummaryValues } from '../index.ts';
+import type { SummaryRead, SummaryWrite, SummaryKey, SummaryValues } from '../index.ts';
 
 /** Keeps summaries in memory, without expiry. */
 export class MemorySummaryValues implements SummaryValues {
   readonly #values = new Map<string, Uint8Array>();
   readonly #schemas = new Map<string, Schema>();
 
-  async read(asked: readonly AskedValue[]): Promise<(Uint8Array | undefined)[]> {
+  async read(asked: readonly SummaryRead[]): Promise<(Uint8Array | undefined)[]> {
     return asked.map(({ place, span }) => {
       const value = this.#values.get(JSON.stringify(place));
       return span === undefined ? value : value?.subarray(span.at, span.at + span.bytes);
     });
   }
 
-  async write(values: readonly PlacedValue[]): Promise<boolean[]> {
+  async write(values: readonly SummaryWrite[]): Promise<boolean[]> {
     return values.map(({ place, bytes, known }) => {
       const key = JSON.stringify(place);
       const there = this.#values.get(key);
@@ -24,7 +24,7 @@ export class MemorySummaryValues implements SummaryValues {
     });
   }
 
-  async remove(places: readonly SummaryPlace[]): Promise<void> {
+  async remove(places: readonly SummaryKey[]): Promise<void> {
     for (const place of places) this.#values.delete(JSON.stringify(place));
   }
 

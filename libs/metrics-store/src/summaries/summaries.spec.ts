@@ -1,7 +1,7 @@
 import type { Clock } from '@ringwatch/kernel';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { MetricSelection } from '@ringwatch/metrics';
-import { MemoryStore, Summaries, type PlacedValue } from '../index.ts';
+import { MemoryStore, Summaries, type SummaryWrite } from '../index.ts';
 import { describe, expect, test } from 'vitest';
 import { MemorySummaryValues } from './memory-summary-values.suite.ts';
 import { reportOf } from '@ringwatch/metrics/internal';
@@ -13,7 +13,7 @@ const HOSTS = ['brief', 'long'];
 
 /** A planted bug: publishes without the compare-and-swap. */
 class Uncompared extends MemorySummaryValues {
-  override write(values: readonly PlacedValue[]): Promise<boolean[]> {
+  override write(values: readonly SummaryWrite[]): Promise<boolean[]> {
     return super.write(values.map(({ place, bytes, leftMs }) => ({ place, bytes, leftMs })));
   }
 }

@@ -48,7 +48,7 @@ import {
 import { mergeRollups, readableHoursIn, readRollups } from './copy-rollups.ts';
 import type { MetricsStore } from '../metrics-store.ts';
 import { readHosts } from '../read-hosts.ts';
-import type { PlacedValue, SummaryPlace, SummaryValues } from './summary-values.ts';
+import type { SummaryWrite, SummaryKey, SummaryValues } from './summary-values.ts';
 
 const HOUR_SECONDS = 3_600;
 const DAY_SECONDS = 86_400;
@@ -72,7 +72,7 @@ export interface SummariesOptions {
 }
 
 /** A window that is to be summarised. */
-export interface MadeWindow {
+export interface WindowSummaryRequest {
   /** The window's start, in Unix seconds. */
   readonly window: number;
   /** Returns all hosts that may have reported in the window. */
@@ -86,8 +86,8 @@ export interface MadeWindow {
   readonly lifetimeMs: number;
 }
 
-/** An hour whose windows all have summaries; see {@link MadeWindow}. */
-export interface MadeHour extends Pick<MadeWindow, 'lifetimeMs'> {
+/** An hour whose windows all have summaries; see {@link WindowSummaryRequest}. */
+export interface HourRollupRequest extends Pick<WindowSummaryRequest, 'lifetimeMs'> {
   /** The hour's start, in Unix seconds. */
   readonly hour: number;
   /** True if the host existed at log index `index` and has not been deleted since. */
@@ -134,7 +134,7 @@ export class Summaries {
   }
 
   /** Builds the summary of an ended window. Returns false if a concurrent write invalidated it. */
-  async make(made: MadeWindow): Promise<boolean> {
+  async make(made: WindowSummaryRequest): Promise<boolean> {
     const { values } = this.options;
     const { window, lifetimeMs } = made;
     const place = this.#placeOf(window);
@@ -150,7 +150,7 @@ export class Summaries {
   }
 
   /** Builds the rollups of an hour of whole windows. Returns false if invalidated or a summary is missing. */
-  async makeHour({ hour, isKnown, lifetimeMs }: MadeHour): Promise<boolean> {
+  async makeHour({ hour, isKnown, lifetimeMs }: HourRollupRequest): Promise<boolean> {
     const place = this.#placeOf(hour, '1h');
     const token = await this.#begin(place);
     const { windowSeconds } = this;
@@ -271,7 +271,7 @@ export class Summaries {
   }
 
   /** Summarises the stored reports of each host in a window. */
-  async #summarise({ window, hostIds }: MadeWindow): Promise<HostSummary[]> {
+  async #summarise({ window, hostIds }: WindowSummaryRequest): Promise<HostSummary[]> {
     const hosts: HostSummary[] = [];
     const span = { start: window, end: window + this.windowSeconds };
     let reports: Report[] = [];
@@ -291,7 +291,7 @@ export class Summaries {
     return hosts;
   }
 
-  async #missing(starts: readonly number[], placeAt: (start: number) => SummaryPlace): Promise<number[]> {
+  async #missing(starts: readonly number[], placeAt: (start: number) => SummaryKey): Promise<number[]> {
     const span = { at: 0, bytes: this.#head.length };
     const found = await this.options.values.read(starts.map((start) => ({ place: placeAt(start), span })));
     return starts.filter((_, i) => !this.#isOurs(found[i] ?? Buffer.of()));
@@ -307,7 +307,7 @@ export class Summaries {
   }
 
   /** Writes an in-progress marker. Removing the marker prevents the result from being published. */
-  async #begin(place: SummaryPlace): Promise<Buffer> {
+  async #begin(place: SummaryKey): Promise<Buffer> {
     const bytes = Buffer.from(`${String.fromCharCode(BEING_MADE)}${randomUUID()}`);
     await this.options.values.write([{ place, bytes, leftMs: MAKING_MS }]);
     return bytes;
@@ -347,7 +347,7 @@ export class Summaries {
     await values.keepSchemas(new Set(Array.from(rows.values(), ({ schema }) => schema)), ROLLUP_MS);
     const known = await values.read(places.map((place) => ({ place })));
     const leftMs = (start + HOUR_SECONDS) * 1_000 + ROLLUP_MS - clock.nowMs();
-    const written: PlacedValue[] = [];
+    const written: SummaryWrite[] = [];
     const slices = new TimeSlices(clock);
     for (const [i, place] of places.entries()) {
       const before = known[i];

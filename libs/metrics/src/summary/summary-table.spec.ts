@@ -71,8 +71,12 @@ test('one series can be decoded without the others', () => {
   const { head, body } = encodeTable(summaries);
   const table = new TableHead(head, 0);
   const wanted = [3, keys.findIndex((key) => key.startsWith('work_7_total'))];
-  for (const [i, place] of table.placesOf(wanted).entries()) {
-    const series = table.readSeries(body.subarray(place.at, place.at + place.bytes), place, i === 1);
+  for (const [i, location] of table.locationsOf(wanted).entries()) {
+    const series = table.readSeries(
+      body.subarray(location.at, location.at + location.bytes),
+      location,
+      i === 1,
+    );
     const at = (wanted[i] as number) * STATS;
     expect([...series]).toEqual(summaries.flatMap(({ stats }) => Array.from(stats.subarray(at, at + STATS))));
   }

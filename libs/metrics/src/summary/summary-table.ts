@@ -119,7 +119,7 @@ export class TableHead {
   readonly reports: Float64Array;
   readonly #view: DataView;
   readonly #keys: number;
-  readonly #placesAt: number;
+  readonly #locationsAt: number;
   /** The offset at which the head ends in the source bytes. */
   readonly end: number;
   /** Size of the body, in bytes. */
@@ -136,7 +136,7 @@ export class TableHead {
     this.reports = new Float64Array(this.rows);
     if (readColumn(from, this.reports, this.rows) !== undefined)
       throw new RangeError('unknown column encoding');
-    this.#placesAt = from.at;
+    this.#locationsAt = from.at;
     let sum = 0;
     for (let key = 0; key < this.#keys; key++) {
       sum += from.varint();
@@ -148,18 +148,23 @@ export class TableHead {
   }
 
   /** Locates series in the body. `keys` are indexes into the schema's keys, in ascending order. */
-  placesOf(keys: readonly number[]): SeriesLocation[] {
-    const places: SeriesLocation[] = [];
-    const from = new ByteReader(this.#view, this.#placesAt);
+  locationsOf(keys: readonly number[]): SeriesLocation[] {
+    const locations: SeriesLocation[] = [];
+    const from = new ByteReader(this.#view, this.#locationsAt);
     let at = 0;
-    for (let key = 0; places.length < keys.length && key < this.#keys; key++) {
+    for (let key = 0; locations.length < keys.length && key < this.#keys; key++) {
       const bytes = from.varint();
-      if (keys[places.length] === key)
-        places.push({ at, bytes, checksum: this.#view.getUint32(from.at, true) });
+      if (keys[locations.length] === key)
+        locations.push({ at, bytes, checksum: this.#view.getUint32(from.at, true) });
       from.at += 4;
       at += bytes;
     }
-    return places;
+    return locations;
+  }
+
+  /** @deprecated Use {@link locationsOf}. */
+  placesOf(keys: readonly number[]): SeriesLocation[] {
+    return this.locationsOf(keys);
   }
 
   /**
@@ -184,7 +189,7 @@ export class TableHead {
 
   /** Returns true if every series in `body` matches its checksum in the head. */
   isWhole(body: Uint8Array): boolean {
-    return this.placesOf(Array.from({ length: this.#keys }, (_, key) => key)).every(
+    return this.locationsOf(Array.from({ length: this.#keys }, (_, key) => key)).every(
       ({ at, bytes, checksum }) =>
         at + bytes <= body.length && crc32(body.subarray(at, at + bytes)) === checksum,
     );
@@ -194,9 +199,9 @@ export class TableHead {
   readAll(bytes: Uint8Array, schema: Schema): Summary[] {
     const areCounters = countersOf(schema);
     const stats = Array.from(this.reports, () => new Float64Array(areCounters.length * STATS));
-    for (const [key, place] of this.placesOf([...areCounters.keys()]).entries()) {
-      const part = bytes.subarray(place.at, place.at + place.bytes);
-      const series = this.readSeries(part, place, areCounters[key] === true);
+    for (const [key, location] of this.locationsOf([...areCounters.keys()]).entries()) {
+      const part = bytes.subarray(location.at, location.at + location.bytes);
+      const series = this.readSeries(part, location, areCounters[key] === true);
       for (const [row, into] of stats.entries())
         into.set(series.subarray(row * STATS, (row + 1) * STATS), key * STATS);
     }

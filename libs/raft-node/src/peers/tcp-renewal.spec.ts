@@ -1,11 +1,11 @@
 import { newMessage } from '@ringwatch/raft';
-import { writeCertificates, type Authority } from '@ringwatch/tls/authority';
+import { writeCertificates, type CertificateAuthority } from '@ringwatch/tls/authority';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { closeMembers, memberOf, newAuthority } from '@ringwatch/tls/internal';
 import { appendAt, polls } from './peer-samples.suite.ts';
 import { sendAlone, TcpNetwork, type TcpNode } from './tcp-network.suite.ts';
 
-let ca: Authority;
+let ca: CertificateAuthority;
 const networks: TcpNetwork[] = [];
 
 beforeAll(async () => {

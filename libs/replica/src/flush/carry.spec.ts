@@ -14,7 +14,7 @@ async function carried(mark: Omit<FlushMark, 'identity'>): Promise<FlushMark | u
   const carrier = new Carrier({
     retained: { firstIndex: 101, read: async () => [{ index: 120, entry: { kind: 'clock' } }] },
     state: { appliedIndex: 120, forgottenUntil: () => 7, hosts: new Map() },
-    placesAt: () => ['raw'],
+    tiersAt: () => ['raw'],
     failing: () => [],
     log: async () => undefined,
   } as unknown as CarrierOptions);
@@ -46,16 +46,16 @@ async function overThreeReports({ refusals = 0, failing = ['raw', 'packed'] } = 
   const carrier = new Carrier({
     retained,
     state,
-    placesAt: (hostId) => (hostId === 'a' ? ['raw'] : ['raw', 'packed']),
+    tiersAt: (hostId) => (hostId === 'a' ? ['raw'] : ['raw', 'packed']),
     failing: () => failing,
     log: async (selections) => {
       if (left-- > 0) throw new Error('the log is full');
       copies.push(selections.flatMap(({ records }) => records).length);
     },
   });
-  const carry = async (place: string, believed = 0): Promise<number | undefined> => {
+  const carry = async (tier: string, believed = 0): Promise<number | undefined> => {
     let until: number | undefined;
-    await carrier.carry(place, { identity, flushed: believed, believed }, async (mark) => {
+    await carrier.carry(tier, { identity, flushed: believed, believed }, async (mark) => {
       until = mark.carried;
     });
     return until;

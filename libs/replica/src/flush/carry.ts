@@ -1,7 +1,6 @@
 /**
  * Carries reports forward: appends a copy of the reports that a storage cluster may lack, so that the
- * original entries can be trimmed. An unreachable cluster then blocks only its own hosts. A "place" is a
- * storage tier of a cluster: its raw reports or its packed history.
+ * original entries can be trimmed. An unreachable cluster then blocks only its own hosts.
  *
  * 1. No report that a tier may lack is dropped: `carried` advances only after the copies are committed.
  * 2. Reports of deleted hosts are not copied. The target receives the deletions when it is reachable again,
@@ -22,7 +21,7 @@ export interface CarrierOptions {
   readonly retained: RetainedLog;
   readonly state: Pick<PartitionState, 'appliedIndex' | 'forgottenUntil' | 'hosts'>;
   /** Returns the tiers to which a host's reports at a log index are routed. */
-  readonly placesAt: (hostId: string, index: number) => readonly string[];
+  readonly tiersAt: (hostId: string, index: number) => readonly string[];
   /** Returns the tiers of the cluster that are currently failing. */
   readonly failing: () => readonly string[];
   /** Appends copies of reports whose hosts existed at index `asOf`. */
@@ -43,9 +42,9 @@ export interface OwnReports {
   readonly isInTheWay: () => boolean;
 }
 
-/** The reports of `places` in the entries (`after`, `until`]. Their copies are appended after `until`. */
+/** The reports of `tiers` in the entries (`after`, `until`]. Their copies are appended after `until`. */
 interface Span {
-  readonly places: ReadonlySet<string>;
+  readonly tiers: ReadonlySet<string>;
   readonly after: number;
   readonly until: number;
   /** Entries up to this index have been copied. */
@@ -65,20 +64,20 @@ export class Carrier {
   constructor(private readonly options: CarrierOptions) {}
 
   /** Returns the index up to which existing copies cover a tier, starting from `index`. */
-  copiedFrom(place: string, index: number): number {
-    return Math.max(index, this.#spanAt(place, index)?.done ?? index);
+  copiedFrom(tier: string, index: number): number {
+    return Math.max(index, this.#spanAt(tier, index)?.done ?? index);
   }
 
   /**
    * Carries a tier forward to the current end of the log, or to the end of a span that another tier started.
    * @param mark the flush progress of its target.
    */
-  async carry(place: string, mark: FlushMark, remember: Remember): Promise<void> {
-    this.#carried.add(place);
-    await this.#carry(place, mark, remember).finally(() => this.#carried.delete(place));
+  async carry(tier: string, mark: FlushMark, remember: Remember): Promise<void> {
+    this.#carried.add(tier);
+    await this.#carry(tier, mark, remember).finally(() => this.#carried.delete(tier));
   }
 
-  async #carry(place: string, mark: FlushMark, remember: Remember): Promise<void> {
+  async #carry(tier: string, mark: FlushMark, remember: Remember): Promise<void> {
     const { retained, state } = this.options;
     let known = mark;
     for (let until = state.appliedIndex; coveredBy(known) < until;) {
@@ -91,7 +90,7 @@ export class Carrier {
         known = { ...known, ...lost, believed: trimmed, flushed: Math.max(flushed, trimmed) };
       }
       const covered = coveredBy(known);
-      const copied = this.#turn.then(() => this.#copyBeyond(place, covered));
+      const copied = this.#turn.then(() => this.#copyBeyond(tier, covered));
       this.#turn = copied.catch(() => undefined);
       const span = await copied;
       until = span.until;
@@ -100,15 +99,15 @@ export class Carrier {
     }
   }
 
-  #spanAt(place: string, index: number): Span | undefined {
+  #spanAt(tier: string, index: number): Span | undefined {
     const span = this.#span;
-    return span?.places.has(place) === true && span.after <= index && index < span.until ? span : undefined;
+    return span?.tiers.has(tier) === true && span.after <= index && index < span.until ? span : undefined;
   }
 
   /** @returns a span that has been copied beyond `index`. */
-  async #copyBeyond(place: string, index: number): Promise<Span> {
-    const span = this.#spanAt(place, index) ?? {
-      places: new Set([...this.#carried, ...this.options.failing()]),
+  async #copyBeyond(tier: string, index: number): Promise<Span> {
+    const span = this.#spanAt(tier, index) ?? {
+      tiers: new Set([...this.#carried, ...this.options.failing()]),
       after: index,
       until: this.options.state.appliedIndex,
       done: index,
@@ -127,12 +126,12 @@ export class Carrier {
   }
 
   /** @returns the index of the last entry that was copied. */
-  async #copyPart({ places, done, until, logged }: Span): Promise<number> {
-    const { retained, state, placesAt, log } = this.options;
+  async #copyPart({ tiers, done, until, logged }: Span): Promise<number> {
+    const { retained, state, tiersAt, log } = this.options;
     // Later entries include the copies that were just appended.
     const entries = (await retained.read(done + 1)).filter(({ index }) => index <= until);
     const isThere = (hostId: string, index: number): boolean =>
-      placesAt(hostId, index).some((place) => places.has(place)) &&
+      tiersAt(hostId, index).some((tier) => tiers.has(tier)) &&
       (state.hosts.get(hostId)?.sinceIndex ?? Infinity) <= index;
     const isFirst = ({ block }: Selection, at: number): boolean => {
       const hostId = block.hostIdAt(at);

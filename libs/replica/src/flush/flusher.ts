@@ -28,7 +28,7 @@ import { WriteBatcher, WRITE_BYTES } from './batching.ts';
 import type { StoreIdentity } from '@ringwatch/partition';
 import { logNameOf, type FlushMark, type LogPosition, type StoreOutcome } from '../ports.ts';
 import { deletionsAfter, lossOf, resumptionOf } from './resumption.ts';
-import { forgottenHosts, reportsOf, type RetainedEntry } from '../log/retained-log.ts';
+import { deletedHosts, reportsOf, type RetainedEntry } from '../log/retained-log.ts';
 
 const BACKOFF_BASE_MS = 100;
 const BACKOFF_MAX_MS = 2_000;
@@ -320,8 +320,8 @@ export class Flusher {
     });
     const first = entries[0];
     if (first === undefined || this.#stop.signal.aborted) return;
-    const hostIds = forgottenHosts(first);
-    const until = entries.findIndex((entry) => forgottenHosts(entry).length > 0);
+    const hostIds = deletedHosts(first);
+    const until = entries.findIndex((entry) => deletedHosts(entry).length > 0);
     const written = hostIds.length > 0 ? [first] : entries.slice(0, until < 0 ? entries.length : until);
     const reports = await this.#reportsIn(written);
     const { index } = written.at(-1) as RetainedEntry;

@@ -4,7 +4,7 @@ import { packValues, schemaOf, type Report } from '@ringwatch/metrics';
 import type { PartitionState } from '@ringwatch/partition';
 import { expect, test } from 'vitest';
 import { Ledger } from '../log/ledger.ts';
-import type { MadeWindow, StorageTarget, WindowSummaries } from '../ports.ts';
+import type { WindowSummaryRequest, StorageTarget, WindowSummaries } from '../ports.ts';
 import { SummaryMaker } from './summary-maker.ts';
 
 const WINDOW = 600;
@@ -23,7 +23,7 @@ class Scene {
   /** An hour begins. */
   readonly start = Math.ceil(this.clock.nowMs() / 3_600_000) * 3_600;
   readonly there = new Set<number>();
-  readonly made: MadeWindow[] = [];
+  readonly made: WindowSummaryRequest[] = [];
   readonly hours: number[] = [];
   readonly ledger = new Ledger();
   readonly state = {
@@ -49,7 +49,7 @@ class Scene {
       missing: async (windows: readonly number[]) => windows.filter((window) => !this.there.has(window)),
       missingHours: async (hours: readonly number[]) => hours.filter((hour) => !this.hours.includes(hour)),
       makeHour: async ({ hour }: { hour: number }) => this.hours.push(hour) > 0,
-      make: async (made: MadeWindow) => {
+      make: async (made: WindowSummaryRequest) => {
         if (this.isFailing) throw new Error('gone');
         this.made.push(made);
         this.there.add(made.window);

@@ -31,14 +31,14 @@ const RETRY_MS = 1_000;
 const RETRY_MS_MAX = 600_000;
 
 /** A storage target that this replica writes. */
-export interface WrittenPlace {
+export interface WrittenTier {
   readonly target: StorageTarget;
   /** The target has the log up to this index. */
   readonly flushed: number;
 }
 
-/** A place whose `flushed` follows the flusher: a pass may outlast several writes. */
-export function writtenPlace(target: StorageTarget, flusher: Pick<WrittenPlace, 'flushed'>): WrittenPlace {
+/** A tier whose `flushed` follows the flusher: a pass may outlast several writes. */
+export function writtenTier(target: StorageTarget, flusher: Pick<WrittenTier, 'flushed'>): WrittenTier {
   return {
     target,
     get flushed() {
@@ -93,58 +93,58 @@ export class SummaryMaker {
     this.#schedules.clear();
   }
 
-  /** Runs one pass over `places`, and drops the schedules of all other targets. Never rejects. */
-  async look(places: readonly WrittenPlace[]): Promise<void> {
+  /** Runs one pass over `tiers`, and drops the schedules of all other targets. Never rejects. */
+  async look(tiers: readonly WrittenTier[]): Promise<void> {
     if (this.#isRunning) return;
     this.#isRunning = true;
-    const ids = new Set(places.map(({ target }) => target.id));
+    const ids = new Set(tiers.map(({ target }) => target.id));
     for (const id of this.#schedules.keys()) if (!ids.has(id)) this.#schedules.delete(id);
-    for (const place of places) {
-      const { summaries } = place.target;
+    for (const tier of tiers) {
+      const { summaries } = tier.target;
       if (summaries === undefined || this.options.state.hosts.size === 0) continue;
-      await this.#attempt(place, () => this.#runPass(place, summaries).then(() => true));
+      await this.#attempt(tier, () => this.#runPass(tier, summaries).then(() => true));
     }
     this.#isRunning = false;
   }
 
-  async #runPass(place: WrittenPlace, summaries: WindowSummaries): Promise<void> {
+  async #runPass(tier: WrittenTier, summaries: WindowSummaries): Promise<void> {
     const { clock, nowMs } = this.options;
     const { windowSeconds } = summaries;
     const windowAt = (timeMs: number): number => Math.floor(timeMs / 1_000 / windowSeconds) * windowSeconds;
     const next = windowAt(nowMs());
     // The schedule exists before its scan begins, so it records the writes that the scan misses.
-    const schedule = this.#schedules.get(place.target.id) ?? { hours: new Map(), next, scan: AT_ONCE };
-    this.#schedules.set(place.target.id, schedule);
+    const schedule = this.#schedules.get(tier.target.id) ?? { hours: new Map(), next, scan: AT_ONCE };
+    this.#schedules.set(tier.target.id, schedule);
     const isIdle = schedule.hours.size === 0 && schedule.next >= next;
     if (isIdle && schedule.scan.atMs > clock.monotonicMs()) return;
-    const retentionMs = this.#retentionMsOf(place.target);
+    const retentionMs = this.#retentionMsOf(tier.target);
     const oldest = windowAt(Math.max(0, nowMs() - retentionMs));
     schedule.next = Math.max(schedule.next, oldest);
     for (; schedule.next < next; schedule.next += windowSeconds)
       schedule.hours.set(hourOf(schedule.next, windowSeconds), AT_ONCE);
-    if (schedule.scan.atMs <= clock.monotonicMs()) await this.#scan(place, summaries, schedule, oldest);
+    if (schedule.scan.atMs <= clock.monotonicMs()) await this.#scan(tier, summaries, schedule, oldest);
     const untilMs = clock.monotonicMs() + PASS_MS;
     for (const [hour, attempts] of this.#dueHours(schedule, retentionMs)) {
       if (clock.monotonicMs() >= untilMs) return;
       const end = Math.min(hour + HOUR_SECONDS + windowSeconds, schedule.next);
-      if (place.flushed < this.#lastBefore(end * 1_000)) continue;
+      if (tier.flushed < this.#lastBefore(end * 1_000)) continue;
       // A write from now on schedules the hour again.
       schedule.hours.delete(hour);
-      const isMade = await this.#attempt(place, () => this.#make(place, summaries, hour, schedule.next));
+      const isMade = await this.#attempt(tier, () => this.#make(tier, summaries, hour, schedule.next));
       if (!isMade && !schedule.hours.has(hour)) schedule.hours.set(hour, this.#afterFailure(attempts));
     }
   }
 
   /** Invariant 1. */
   async #scan(
-    place: WrittenPlace,
+    tier: WrittenTier,
     summaries: WindowSummaries,
     schedule: Schedule,
     start: number,
   ): Promise<void> {
     const { clock } = this.options;
-    const { target } = place;
-    const isDone = await this.#attempt(place, async () => {
+    const { target } = tier;
+    const isDone = await this.#attempt(tier, async () => {
       const scan = { target, summaries, hostIds: this.#hostIds(target), start, end: schedule.next, clock };
       for (const hour of await unsummarisedHours(scan)) schedule.hours.set(hour, AT_ONCE);
       return true;
@@ -166,20 +166,20 @@ export class SummaryMaker {
   }
 
   /** Summarises the windows of an hour that begin before `next`, then the hour. True when none is missing. */
-  async #make(place: WrittenPlace, summaries: WindowSummaries, hour: number, next: number): Promise<boolean> {
+  async #make(tier: WrittenTier, summaries: WindowSummaries, hour: number, next: number): Promise<boolean> {
     const { windowSeconds } = summaries;
     const { state, nowMs } = this.options;
     // Invariant 3. The last window is flushed up to one window after its end.
     const rollupMs = Math.max(nowMs(), (hour + HOUR_SECONDS + 2 * windowSeconds) * 1_000) + ROLLUP_GRACE_MS;
-    const lifetimeMs = Math.max(this.#retentionMsOf(place.target), rollupMs - (hour + windowSeconds) * 1_000);
+    const lifetimeMs = Math.max(this.#retentionMsOf(tier.target), rollupMs - (hour + windowSeconds) * 1_000);
     const windows = windowsOf(hour, windowSeconds).filter((window) => window < next);
-    const indexNow = (): number => this.#lastBeforePendingDeletion(place.flushed);
+    const indexNow = (): number => this.#lastBeforePendingDeletion(tier.flushed);
     let isMade = true;
     for (const window of await summaries.missing(windows)) {
       const made = {
         window,
         lifetimeMs,
-        hostIds: () => this.#hostIds(place.target),
+        hostIds: () => this.#hostIds(tier.target),
         get index() {
           return indexNow();
         },
@@ -194,8 +194,8 @@ export class SummaryMaker {
   }
 
   /**
-   * See `MadeWindow.index`. `flushed` itself would be too low: a new host may be written while the summary
-   * waits for its slot, and readers would take its row for that of a deleted host.
+   * See `WindowSummaryRequest.index`. `flushed` itself would be too low: a new host may be written while
+   * the summary waits for its slot, and readers would mistake its row for that of a deleted host.
    */
   #lastBeforePendingDeletion(flushed: number): number {
     const { forgotten, appliedIndex } = this.options.state;
@@ -225,7 +225,7 @@ export class SummaryMaker {
   }
 
   /** @returns the result of `work`; false when it rejects. */
-  #attempt({ target }: WrittenPlace, work: () => Promise<boolean>): Promise<boolean> {
+  #attempt({ target }: WrittenTier, work: () => Promise<boolean>): Promise<boolean> {
     return work().catch((error: unknown) => {
       this.options.logger.debug({ target: target.id, error: String(error) }, 'summarising failed; retrying');
       return false;

@@ -17,7 +17,7 @@ class RoutedBench extends ReplicaBench {
     const mainPacked = new MemoryTarget();
     super({
       settings: () => settings.current,
-      otherTarget: (place) => (place === 'main/packed' ? mainPacked : second),
+      otherTarget: (tier) => (tier === 'main/packed' ? mainPacked : second),
     });
     this.second = second;
     this.#settings = settings;
@@ -64,20 +64,20 @@ test('hosts follow a new route from then on, and are read from both targets', as
   expect(bench.replica.state.forgottenUntil()).toBe(second);
   const { reports, missing } = await bench.replica.query.range('db-1', first, second + 1, 10);
   expect([reports.map(({ timestamp }) => timestamp), missing]).toEqual([[first, second], []]);
-  const places = {
+  const storage = {
     identity: { server: 'first', data: 'first' },
     cluster: 'second',
     before: ['main'],
     settled: { log: 'memory', index: expect.any(Number), appliedIndex: bench.replica.state.appliedIndex },
   };
-  expect(bench.replica.targets.placesOf('db-1')).toEqual(places);
+  expect(bench.replica.targets.storageOf('db-1')).toEqual(storage);
 });
 
 test('a cluster that has not responded yet has no identity', async () => {
   bench = new RoutedBench();
   bench.second.isFailing = true;
   await bench.route(TO_SECOND);
-  expect(bench.replica.targets.placesOf('db-1')).toMatchObject({ cluster: 'second', identity: undefined });
+  expect(bench.replica.targets.storageOf('db-1')).toMatchObject({ cluster: 'second', identity: undefined });
 });
 
 test('values are rounded after a route change, in both the log and the store', async () => {
@@ -93,7 +93,7 @@ test('values are rounded after a route change, in both the log and the store', a
   expect(loadsOf(reports)).toEqual([0.123]);
   await bench.clock.advance(3_000);
   expect(loadsOf(bench.target.written)).toEqual([0.123, load]);
-  expect(bench.replica.targets.placesOf('db-1').digits).toBe(3);
+  expect(bench.replica.targets.storageOf('db-1').digits).toBe(3);
 });
 
 test('both tiers of an unreachable cluster share one copy in the log', async () => {

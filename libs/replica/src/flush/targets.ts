@@ -1,5 +1,5 @@
 /**
- * Routes the reports of a partition to its storage targets. There is one target per "place": a storage tier
+ * Routes the reports of a partition to its storage targets. There is one target per storage tier
  * (raw reports or packed history) of a storage cluster. This replica runs a flusher for its local target at
  * all times, and for shared targets while it leads.
  *
@@ -16,17 +16,17 @@ import {
   type AppliedEntry,
   type PartitionState,
   type RoutePeriod,
-  type StoreIdentity,
   type Watermark,
 } from '@ringwatch/partition';
 import type { Report } from '@ringwatch/metrics';
 import { Carrier, NEVER_REACHED, type CarrierOptions, type OwnReports } from './carry.ts';
 import { Flusher } from './flusher.ts';
+import type { HostStorage } from './host-storage.ts';
 import { TierBytes } from './tier-bytes.ts';
-import { logNameOf, type FlushMark, type History, type LogPosition, type StorageTarget } from '../ports.ts';
+import { logNameOf, type FlushMark, type History, type StorageTarget } from '../ports.ts';
 import type { RefusedReports } from './refused-reports.ts';
 import type { RetainedLog } from '../log/retained-log.ts';
-import { writtenPlace, type WrittenPlace } from './summary-maker.ts';
+import { writtenTier, type WrittenTier } from './summary-maker.ts';
 
 export interface TargetsOptions {
   readonly clock: Clock;
@@ -36,7 +36,7 @@ export interface TargetsOptions {
   readonly logId: string;
   readonly main: StorageTarget;
   /** Returns the target of any other tier. Absent if there are no others. */
-  readonly others?: ((place: string) => StorageTarget) | undefined;
+  readonly others?: ((tier: string) => StorageTarget) | undefined;
   readonly retained: RetainedLog;
   readonly refused: RefusedReports;
   /** The time by which stored reports expire, Unix milliseconds. */
@@ -48,22 +48,6 @@ export interface TargetsOptions {
 export interface TargetLeader {
   propose(kind: 'watermark', body: Watermark): Promise<number>;
   carry: CarrierOptions['log'];
-}
-
-/** The storage clusters that hold a host's reports. */
-export interface HostPlaces {
-  /** The cluster that receives new reports, and its identity if known. */
-  readonly cluster: string;
-  readonly identity: StoreIdentity | undefined;
-  /** Previous clusters that may still hold reports. */
-  readonly before: readonly string[];
-  /**
-   * All these clusters have the log up to `index`, none has more than `appliedIndex`, and the previous ones
-   * will receive nothing further. Undefined until they have caught up with the last route change.
-   */
-  readonly settled: (LogPosition & { readonly appliedIndex: number }) | undefined;
-  /** The significant digits to which new values are rounded. Undefined if they are not rounded. */
-  readonly digits: number | undefined;
 }
 
 /** Writes become urgent when this fraction of the log share is unflushed, because backpressure is near. */
@@ -95,7 +79,7 @@ export class Targets {
   }
 
   get histories(): readonly History[] {
-    return this.#places.map((place) => ({ target: this.#targetOf(place), mark: () => this.markOf(place) }));
+    return this.#tiers.map((tier) => ({ target: this.#targetOf(tier), mark: () => this.markOf(tier) }));
   }
 
   get isShared(): boolean {
@@ -107,14 +91,14 @@ export class Targets {
   }
 
   /** Returns undefined for a tier that this replica does not write. */
-  flusherOf(place: string): Flusher | undefined {
-    return this.#flushers.get(place);
+  flusherOf(tier: string): Flusher | undefined {
+    return this.#flushers.get(tier);
   }
 
   /** The targets that this replica writes and whose position in the log is known. */
-  get written(): WrittenPlace[] {
+  get written(): WrittenTier[] {
     const begun = [...this.#flushers].filter(([, { mark }]) => mark !== undefined);
-    return begun.map(([place, flusher]) => writtenPlace(this.#targetOf(place), flusher));
+    return begun.map(([tier, flusher]) => writtenTier(this.#targetOf(tier), flusher));
   }
 
   /** The clusters whose writes are failing, each with the flusher that has the error. */
@@ -122,14 +106,14 @@ export class Targets {
     const { routes } = this.#options.state;
     // Ignore a tier that has no routes and no unflushed reports.
     const failing = [...this.#flushers].filter(
-      ([place, { state }]) => state === 'failing' && (routes.isRouted(place) || this.#waitingOf(place) > 0),
+      ([tier, { state }]) => state === 'failing' && (routes.isRouted(tier) || this.#waitingOf(tier) > 0),
     );
-    return [...new Map(failing.map(([place, flusher]) => [clusterOf(place), flusher]))];
+    return [...new Map(failing.map(([tier, flusher]) => [clusterOf(tier), flusher]))];
   }
 
   /** Up to this index, every report is flushed or has a later copy in the log. */
   get flushed(): number {
-    return Math.min(...this.#places.map((place) => this.#reachOf(place, positionOf(this.markOf(place)))));
+    return Math.min(...this.#tiers.map((tier) => this.#reachOf(tier, positionOf(this.markOf(tier)))));
   }
 
   /** The unflushed log bytes of all clusters. */
@@ -139,10 +123,10 @@ export class Targets {
 
   /** The limits for trimming the log by age and by size. */
   get trimMax(): { readonly byAge: number; readonly bySize: number } {
-    const marks = this.#places.map((place): Pick<FlushMark, 'flushed' | 'believed' | 'carried'> => {
-      const known = this.#flushers.get(place)?.mark;
+    const marks = this.#tiers.map((tier): Pick<FlushMark, 'flushed' | 'believed' | 'carried'> => {
+      const known = this.#flushers.get(tier)?.mark;
       // Until the target's identity has been checked, only carried entries may be trimmed.
-      return known ?? { flushed: 0, believed: 0, carried: this.markOf(place)?.carried ?? 0 };
+      return known ?? { flushed: 0, believed: 0, carried: this.markOf(tier)?.carried ?? 0 };
     });
     const least = (of: 'flushed' | 'believed'): number =>
       Math.min(...marks.map((mark) => Math.max(mark[of], mark.carried ?? 0) + 1));
@@ -154,18 +138,18 @@ export class Targets {
     if (!this.isShared) return [];
     return Array.from(
       this.#flushers,
-      ([place, { mark }]) => mark && { target: this.#idOf(place), ...mark },
+      ([tier, { mark }]) => mark && { target: this.#idOf(tier), ...mark },
     ).filter((mark) => mark !== undefined);
   }
 
   /** Returns a target's progress from its flusher, or from the log if no flusher here knows it. */
-  markOf(place: string): FlushMark | undefined {
-    return this.#writerOf(place)?.mark ?? this.#options.state.targets.get(this.#idOf(place));
+  markOf(tier: string): FlushMark | undefined {
+    return this.#writerOf(tier)?.mark ?? this.#options.state.targets.get(this.#idOf(tier));
   }
 
   /** A former leader's flusher is out of date once another replica writes the shared target. */
-  #writerOf(place: string): Flusher | undefined {
-    return this.isShared && this.#leader === undefined ? undefined : this.#flushers.get(place);
+  #writerOf(tier: string): Flusher | undefined {
+    return this.isShared && this.#leader === undefined ? undefined : this.#flushers.get(tier);
   }
 
   /**
@@ -174,31 +158,41 @@ export class Targets {
    */
   historiesOf(hostId: string, sinceIndex = 0): readonly History[] {
     const { state, nowMs } = this.#options;
-    const isOver = (place: string, { since, sinceMs }: RoutePeriod): boolean =>
-      since <= sinceIndex || sinceMs + this.#targetOf(place).retentionMs(hostId) + AHEAD_MS_MAX < nowMs();
-    const places = this.#isAlone ? [MAIN_CLUSTER] : state.routes.historiesOf(hostId, isOver);
-    return places.map((place) => ({ target: this.#targetOf(place), mark: () => this.markOf(place) }));
+    const isOver = (tier: string, { since, sinceMs }: RoutePeriod): boolean =>
+      since <= sinceIndex || sinceMs + this.#targetOf(tier).retentionMs(hostId) + AHEAD_MS_MAX < nowMs();
+    const tiers = this.#isAlone ? [MAIN_CLUSTER] : state.routes.historiesOf(hostId, isOver);
+    return tiers.map((tier) => ({ target: this.#targetOf(tier), mark: () => this.markOf(tier) }));
   }
 
   /** Returns the target that holds a host's entire history, or undefined if it is split. */
-  placeOf(hostId: string): History | undefined {
+  soleHistoryOf(hostId: string): History | undefined {
     const { sinceIndex = Infinity } = this.#options.state.hosts.get(hostId) ?? {};
     const [history, other] = this.historiesOf(hostId, sinceIndex);
     return other === undefined ? history : undefined;
   }
 
   /** Returns the storage clusters that hold a host's reports. */
-  placesOf(hostId: string): HostPlaces {
+  storageOf(hostId: string): HostStorage {
     const { routes, appliedIndex } = this.#options.state;
     const cluster = this.isShared ? routes.clusterAt(hostId, Infinity) : MAIN_CLUSTER;
     const before = (this.isShared ? routes.clustersOf(hostId) : []).filter((one) => one !== cluster);
-    const places = this.#places.filter((place) => [cluster, ...before].includes(clusterOf(place)));
-    const index = Math.min(...places.map((place) => this.markOf(place)?.flushed ?? 0));
+    const tiers = this.#tiers.filter((tier) => [cluster, ...before].includes(clusterOf(tier)));
+    const index = Math.min(...tiers.map((tier) => this.markOf(tier)?.flushed ?? 0));
     const { ends = 0, identity: known } = this.markOf(cluster) ?? NEVER_REACHED;
     const identity = known.server === NEVER_REACHED.identity.server ? undefined : known;
     const log = logNameOf(this.#options.logId, ends);
     const settled = index >= routes.since ? { log, index, appliedIndex } : undefined;
     return { cluster, identity, before, settled, digits: routes.digitsAt(hostId, Infinity) };
+  }
+
+  /** @deprecated Use {@link soleHistoryOf}. */
+  placeOf(hostId: string): History | undefined {
+    return this.soleHistoryOf(hostId);
+  }
+
+  /** @deprecated Use {@link storageOf}. */
+  placesOf(hostId: string): HostStorage {
+    return this.storageOf(hostId);
   }
 
   /** Returns a cluster's backlog as a fraction of its log share. Above 1, it exceeds the share. */
@@ -228,7 +222,7 @@ export class Targets {
     if (!this.isShared) return;
     this.#flushers.clear();
     this.#carriers.clear();
-    for (const place of this.#places) this.#begin(place);
+    for (const tier of this.#tiers) this.#begin(tier);
     this.#hasLostEnd = false;
   }
 
@@ -253,42 +247,42 @@ export class Targets {
     return this.isShared ? this.#options.state.routes.clusters : [MAIN_CLUSTER];
   }
 
-  get #places(): readonly string[] {
-    return this.isShared ? this.#options.state.routes.places : [MAIN_CLUSTER];
+  get #tiers(): readonly string[] {
+    return this.isShared ? this.#options.state.routes.tiers : [MAIN_CLUSTER];
   }
 
   get #isAlone(): boolean {
-    return this.#places.length === 1;
+    return this.#tiers.length === 1;
   }
 
-  #idOf(place: string): string {
-    return targetOf(place, this.#options.main.id);
+  #idOf(tier: string): string {
+    return targetOf(tier, this.#options.main.id);
   }
 
-  #targetOf(place: string): StorageTarget {
+  #targetOf(tier: string): StorageTarget {
     const { others, main } = this.#options;
-    const target = this.#targets.get(place) ?? others?.(place) ?? main;
-    this.#targets.set(place, target);
+    const target = this.#targets.get(tier) ?? others?.(tier) ?? main;
+    this.#targets.set(tier, target);
     return target;
   }
 
   /** Starts and stops flushers to match the tiers in use, after routes changed or expired. */
   #follow(): void {
     if (this.#leader === undefined || !this.isShared) return;
-    const places = this.#places;
-    for (const place of places) if (!this.#flushers.has(place)) this.#begin(place);
-    for (const [place, flusher] of this.#flushers) {
-      if (places.includes(place)) continue;
-      this.#flushers.delete(place);
-      this.#carriers.delete(place);
-      this.#bytes.delete(place);
+    const tiers = this.#tiers;
+    for (const tier of tiers) if (!this.#flushers.has(tier)) this.#begin(tier);
+    for (const [tier, flusher] of this.#flushers) {
+      if (tiers.includes(tier)) continue;
+      this.#flushers.delete(tier);
+      this.#carriers.delete(tier);
+      this.#bytes.delete(tier);
       void this.#end([flusher], 0);
     }
   }
 
-  #begin(place: string): void {
-    const flusher = this.#newFlusher(place);
-    this.#flushers.set(place, flusher);
+  #begin(tier: string): void {
+    const flusher = this.#newFlusher(tier);
+    this.#flushers.set(tier, flusher);
     if (this.#hasLostEnd) flusher.lostEnd();
     flusher.start(this.#ended.then(() => undefined));
   }
@@ -300,26 +294,26 @@ export class Targets {
   }
 
   /** Extends a tier's position over existing copies, so that a report and its copy count once. */
-  #reachOf(place: string, position: number): number {
-    return this.#carriers.get(clusterOf(place))?.copiedFrom(place, position) ?? position;
+  #reachOf(tier: string, position: number): number {
+    return this.#carriers.get(clusterOf(tier))?.copiedFrom(tier, position) ?? position;
   }
 
-  #waitingOf(place: string): number {
-    const position = this.#writerOf(place)?.position ?? positionOf(this.markOf(place));
-    return this.#bytes.after(place, this.#reachOf(place, position));
+  #waitingOf(tier: string): number {
+    const position = this.#writerOf(tier)?.position ?? positionOf(this.markOf(tier));
+    return this.#bytes.after(tier, this.#reachOf(tier, position));
   }
 
   /** A report that waits for several tiers of the cluster counts once. */
   #waitingOfCluster(cluster: string): number {
-    return Math.max(...this.#placesOf(cluster).map((place) => this.#waitingOf(place)));
+    return Math.max(...this.#tiersOf(cluster).map((tier) => this.#waitingOf(tier)));
   }
 
-  #placesOf(cluster: string): readonly string[] {
-    return this.#places.filter((place) => clusterOf(place) === cluster);
+  #tiersOf(cluster: string): readonly string[] {
+    return this.#tiers.filter((tier) => clusterOf(tier) === cluster);
   }
 
-  #isFailing(place: string): boolean {
-    return this.#flushers.get(place)?.state === 'failing';
+  #isFailing(tier: string): boolean {
+    return this.#flushers.get(tier)?.state === 'failing';
   }
 
   /**
@@ -327,14 +321,14 @@ export class Targets {
    * not count against it. A failing tier is always carried if it has no routes, or if the other tier of its
    * cluster already made a copy.
    */
-  #isInTheWay(place: string, carrier: Carrier): boolean {
+  #blocksTrimming(tier: string, carrier: Carrier): boolean {
     const { routes } = this.#options.state;
-    const own = positionOf(this.markOf(place));
-    const isLeft = own < routes.since && !routes.isRouted(place);
-    if ((isLeft || carrier.copiedFrom(place, own) > own) && this.#isFailing(place)) return true;
+    const own = positionOf(this.markOf(tier));
+    const isLeft = own < routes.since && !routes.isRouted(tier);
+    if ((isLeft || carrier.copiedFrom(tier, own) > own) && this.#isFailing(tier)) return true;
     let held = 0;
     for (const other of this.#clusters) {
-      if (other === clusterOf(place)) continue;
+      if (other === clusterOf(tier)) continue;
       const { flushed = 0 } = this.markOf(other) ?? {};
       if (flushed > own) held += this.#bytes.after(other, own) - this.#bytes.after(other, flushed);
     }
@@ -349,8 +343,8 @@ export class Targets {
       new Carrier({
         retained,
         state,
-        placesAt: (hostId, index) => state.routes.placesAt(hostId, index),
-        failing: () => this.#placesOf(cluster).filter((place) => this.#isFailing(place)),
+        tiersAt: (hostId, index) => state.routes.tiersAt(hostId, index),
+        failing: () => this.#tiersOf(cluster).filter((tier) => this.#isFailing(tier)),
         log: async (selections, asOf) => {
           if (this.#leader === undefined)
             throw new Fault('unavailable', 'another broker leads this partition');
@@ -361,17 +355,17 @@ export class Targets {
     return carrier;
   }
 
-  #newFlusher(place: string): Flusher {
+  #newFlusher(tier: string): Flusher {
     const { main: _, others: __, onWritten, ...shared } = this.#options;
     const { state, logId } = shared;
-    const target = this.#targetOf(place);
-    const id = this.#idOf(place);
+    const target = this.#targetOf(tier);
+    const id = this.#idOf(tier);
     const { isShared } = this;
-    const carrier = this.#carrierOf(clusterOf(place));
+    const carrier = this.#carrierOf(clusterOf(tier));
     const own: OwnReports = {
-      takes: (hostId, index) => state.routes.placesAt(hostId, index).includes(place),
-      carry: (mark, remember) => carrier.carry(place, mark, remember),
-      isInTheWay: () => this.#isInTheWay(place, carrier),
+      takes: (hostId, index) => state.routes.tiersAt(hostId, index).includes(tier),
+      carry: (mark, remember) => carrier.carry(tier, mark, remember),
+      isInTheWay: () => this.#blocksTrimming(tier, carrier),
     };
     return new Flusher({
       ...shared,

@@ -25,24 +25,24 @@ export class TierBytes {
     const noted = new Map<string, number>();
     for (let at = block.start, i = 0; at < block.end; at = block.next(at), i++) {
       if (statuses[i] !== ReportStatus.accepted && statuses[i] !== ReportStatus.late) continue;
-      const own = routes.placesAt(block.hostIdAt(at), index);
-      for (const place of routes.places)
-        if (own.includes(place) !== (place === MAIN_CLUSTER))
-          noted.set(place, (noted.get(place) ?? 0) + block.next(at) - at);
+      const own = routes.tiersAt(block.hostIdAt(at), index);
+      for (const tier of routes.tiers)
+        if (own.includes(tier) !== (tier === MAIN_CLUSTER))
+          noted.set(tier, (noted.get(tier) ?? 0) + block.next(at) - at);
     }
-    for (const [place, bytes] of noted) {
-      const ledger = this.#ledgers.get(place) ?? new Ledger();
-      this.#ledgers.set(place, ledger);
+    for (const [tier, bytes] of noted) {
+      const ledger = this.#ledgers.get(tier) ?? new Ledger();
+      this.#ledgers.set(tier, ledger);
       ledger.append(index, timeMs, bytes);
     }
   }
 
   /** Returns a tier's bytes in the entries after `index`. */
-  after(place: string, index: number): number {
+  after(tier: string, index: number): number {
     const all = this.all.bytesAfter(index);
     if (this.state.routes.isUniform) return all;
-    const noted = this.#ledgers.get(place)?.bytesAfter(index) ?? 0;
-    return place === MAIN_CLUSTER ? all - noted : noted;
+    const noted = this.#ledgers.get(tier)?.bytesAfter(index) ?? 0;
+    return tier === MAIN_CLUSTER ? all - noted : noted;
   }
 
   /** Drops the counts of the trimmed entries before `index`. */
@@ -51,7 +51,7 @@ export class TierBytes {
   }
 
   /** Drops the counts of a tier that is no longer in use. */
-  delete(place: string): void {
-    this.#ledgers.delete(place);
+  delete(tier: string): void {
+    this.#ledgers.delete(tier);
   }
 }

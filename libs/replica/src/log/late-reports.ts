@@ -2,7 +2,7 @@
  * Indexes the late reports in the retained log. The partition's own index omits them, because only the store
  * knows whether an earlier report has the same key. They are still needed if the store loses them.
  */
-import { recordFingerprint, Timeline, ReportStatus, type Place } from '@ringwatch/partition';
+import { recordFingerprint, Timeline, ReportStatus, type ReportLocation } from '@ringwatch/partition';
 import { blockIn, type RetainedEntry } from './retained-log.ts';
 
 export class LateReports {
@@ -32,7 +32,7 @@ export class LateReports {
    * Returns the log positions of up to `limit` late reports of a host in [start, end), oldest first.
    * `lastIndex` is the last applied index.
    */
-  placesOf(hostId: string, start: number, end: number, limit: number, lastIndex: number): Place[] {
+  placesOf(hostId: string, start: number, end: number, limit: number, lastIndex: number): ReportLocation[] {
     return this.#byHost.get(hostId)?.range(start, end, limit, lastIndex) ?? [];
   }
 

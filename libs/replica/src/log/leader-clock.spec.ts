@@ -1,6 +1,6 @@
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
-import { AGREEMENT_MS, LEAP_MS, LeaderClock } from './leader-clock.ts';
+import { AGREEMENT_MS, CLOCK_JUMP_MS, LeaderClock } from './leader-clock.ts';
 
 const HOUR_MS = 3_600_000;
 const LEAPS_MS = [HOUR_MS, -HOUR_MS];
@@ -61,7 +61,7 @@ test('an age is certain if it elapsed on the monotonic clock or senders agree on
   await clock.advance(10_000);
   expect(leader.isOlder(10_000)).toBe(true);
   const right = new LeaderClock(clock, 0);
-  right.heard('a', clock.nowMs() + LEAP_MS);
+  right.heard('a', clock.nowMs() + CLOCK_JUMP_MS);
   expect(right.isOlder(HOUR_MS)).toBe(true);
 });
 
@@ -79,7 +79,7 @@ test('hosts that replay old reports do not hold back the certain time', async ()
   expect(leader.certainMs()).toBe(clock.nowMs());
   expect(first.certainMs()).toBe(clock.nowMs());
   leader.heard('live', clock.nowMs() - HOUR_MS);
-  expect(leader.certainMs()).toBe(clock.nowMs() - HOUR_MS + LEAP_MS);
+  expect(leader.certainMs()).toBe(clock.nowMs() - HOUR_MS + CLOCK_JUMP_MS);
 });
 
 test('single old reports from many hosts hold back the certain time only briefly', async () => {

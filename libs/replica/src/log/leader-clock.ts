@@ -14,7 +14,7 @@
 import type { Clock } from '@ringwatch/kernel';
 
 /** An offset from the wall clock up to this size is slewed away. A larger one is a jump. */
-export const LEAP_MS = 5_000;
+export const CLOCK_JUMP_MS = 5_000;
 /** How long senders must agree with a jump before it is followed. */
 export const AGREEMENT_MS = 10_000;
 /** The maximum slew rate, as a fraction of the elapsed time. */
@@ -58,7 +58,7 @@ export class LeaderClock {
     const aheadMs = this.clock.nowMs() - (this.#timeMs + elapsedMs);
     this.#atMs = atMs;
     this.#timeMs += elapsedMs;
-    if (Math.abs(aheadMs) <= LEAP_MS) {
+    if (Math.abs(aheadMs) <= CLOCK_JUMP_MS) {
       this.#agreedSinceMs = undefined;
       this.#timeMs += Math.sign(aheadMs) * Math.min(Math.abs(aheadMs), elapsedMs * SLEW);
     } else if (this.#isConfirmed(atMs)) {
@@ -76,20 +76,20 @@ export class LeaderClock {
     const nowMs = this.nowMs();
     const sendersMs = this.#sendersMs();
     const loggedMs = this.#logMs === 0 ? nowMs : this.#logMs + this.#atMs - this.#sinceMs;
-    return Math.min(nowMs, Number.isNaN(sendersMs) ? loggedMs : sendersMs + LEAP_MS);
+    return Math.min(nowMs, Number.isNaN(sendersMs) ? loggedMs : sendersMs + CLOCK_JUMP_MS);
   }
 
   /** True if it is certain that an event `ageMs` ago by this clock really is that old. */
   isOlder(ageMs: number): boolean {
     const nowMs = this.nowMs();
-    return this.#atMs - this.#sinceMs >= ageMs || Math.abs(this.#sendersMs() - nowMs) <= LEAP_MS;
+    return this.#atMs - this.#sinceMs >= ageMs || Math.abs(this.#sendersMs() - nowMs) <= CLOCK_JUMP_MS;
   }
 
   /** Records that a host has just sent a report with the timestamp `timestampMs`. */
   heard(hostId: string, timestampMs: number): void {
     const aheadMs = timestampMs - this.clock.monotonicMs();
     const before = this.#senders.get(hostId);
-    const isLive = before !== undefined && Math.abs(aheadMs - before.aheadMs) <= LEAP_MS;
+    const isLive = before !== undefined && Math.abs(aheadMs - before.aheadMs) <= CLOCK_JUMP_MS;
     const unsureUntilMs = before === undefined ? this.clock.monotonicMs() + UNSURE_MS : 0;
     this.#senders.delete(hostId);
     this.#senders.set(hostId, { aheadMs, countsUntilMs: isLive ? Infinity : unsureUntilMs });
@@ -100,7 +100,7 @@ export class LeaderClock {
   }
 
   #isConfirmed(atMs: number): boolean {
-    if (!(Math.abs(this.#sendersMs() - this.clock.nowMs()) <= LEAP_MS)) {
+    if (!(Math.abs(this.#sendersMs() - this.clock.nowMs()) <= CLOCK_JUMP_MS)) {
       this.#agreedSinceMs = undefined;
       return false;
     }

@@ -205,7 +205,10 @@ export function reportsOf({ entry, index, statuses, schemas }: RetainedEntry, ta
 }
 
 /** Returns the hosts that an entry deleted. */
-export function forgottenHosts({ entry, statuses }: AppliedEntry): string[] {
+export function deletedHosts({ entry, statuses }: AppliedEntry): string[] {
   if (entry.kind !== 'forget') return [];
   return entry.body.hostIds.filter((_, i) => statuses[i] !== ForgetStatus.kept);
 }
+
+/** @deprecated Use {@link deletedHosts}. */
+export const forgottenHosts = deletedHosts;

@@ -16,7 +16,7 @@ import type { Clock } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { TrustedProxies } from '../client-address.ts';
 import type { Https } from '../https.ts';
-import { authorityOf, logListening, type ServiceProcess } from '../start-process.ts';
+import { formatHostPort, logListening, type ServiceProcess } from '../start-process.ts';
 import { refuseForms, useJsonParser } from './body-parsers.ts';
 import type { PackageDefinition } from './decode-strictly.ts';
 import { FaultFilter } from './fault-filter.ts';
@@ -123,8 +123,8 @@ export async function bootstrap(options: BootstrapOptions): Promise<RunningApp> 
   lifecycle.on('stop-accepting', 'http', () => http.stopListening());
   lifecycle.on('drain', 'http', () => http.drain());
   const addresses = {
-    http: `${options.https === undefined ? 'http' : 'https'}://${authorityOf(config.listen, http.port)}`,
-    ...(grpc === undefined ? {} : { grpc: authorityOf(config.listen, grpc.port) }),
+    http: `${options.https === undefined ? 'http' : 'https'}://${formatHostPort(config.listen, http.port)}`,
+    ...(grpc === undefined ? {} : { grpc: formatHostPort(config.listen, grpc.port) }),
   };
   const routes = [...http.routes, ...(grpc?.routes ?? [])];
   logger.debug({ routes }, 'routes');

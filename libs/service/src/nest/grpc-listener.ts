@@ -11,7 +11,7 @@ import { Server as TlsServer } from 'node:tls';
 import { Server, ServerCredentials, type ServerOptions } from '@grpc/grpc-js';
 import { checkIntegers, TIMER_MAX_MS } from '@ringwatch/kernel';
 import { ServerGrpc } from '@nestjs/microservices';
-import { authorityOf } from '../start-process.ts';
+import { formatHostPort } from '../start-process.ts';
 import { http2ServersOf, widenWindows } from '../widen-windows.ts';
 import { pipelineResponses } from './pipeline-responses.ts';
 import { CALL, GuardedRoutes, type GuardedRoute, type RouteRights } from './route-rights.ts';
@@ -94,7 +94,7 @@ export class GrpcListener extends ServerGrpc {
       port,
       credentials = ServerCredentials.createInsecure(),
     } = this.#options;
-    const authority = authorityOf(host, port);
+    const authority = formatHostPort(host, port);
     const server = new Server({
       ...CHANNEL_OPTIONS,
       'grpc.max_receive_message_length': messageBytesMax,
@@ -137,7 +137,10 @@ export class GrpcListener extends ServerGrpc {
     const server = this.#server;
     if (server === undefined) return;
     this.#server = undefined;
-    server.drain(authorityOf(this.#options.host, this.#port), this.#options.drainGraceMs ?? DRAIN_GRACE_MS);
+    server.drain(
+      formatHostPort(this.#options.host, this.#port),
+      this.#options.drainGraceMs ?? DRAIN_GRACE_MS,
+    );
     await new Promise<void>((resolve) => server.tryShutdown(() => resolve()));
   }
 

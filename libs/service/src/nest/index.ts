@@ -4,4 +4,4 @@ export { PatternListener } from './pattern-listener.ts';
 export { FRAME, GuardedRoutes, UPGRADE, type GuardedRoute, type RouteRights } from './route-rights.ts';
 export { FaultFilter, faultOf } from './fault-filter.ts';
 export type { PackageDefinition } from './decode-strictly.ts';
-export { grpcGuests, headersOf } from './grpc-guests.ts';
+export { grpcGuests, headersOf, tokenInterceptor } from './token-interceptor.ts';

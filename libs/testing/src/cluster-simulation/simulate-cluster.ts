@@ -13,7 +13,7 @@
 import {
   controlVotersOf,
   ControlState,
-  membersAtFirst,
+  initialGroupMembers,
   type Founding,
   type MemberProfile,
 } from '@ringwatch/cluster';
@@ -251,7 +251,7 @@ class Simulation {
         : (founding.replicas[group - CONTROL - 1] ?? []).map(
             (id) => founding.members.findIndex((one) => one.id === id) + 1,
           );
-    const members = membersAtFirst(founding, node, voters);
+    const members = initialGroupMembers(founding, node, voters);
     return {
       ...(group === CONTROL && {
         machine: (this.#brokers.get(node) as SimulatedBroker).newMachine(onApplied),

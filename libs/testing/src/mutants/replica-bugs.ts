@@ -33,8 +33,8 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     'The log fills up without backpressure.',
     {
       file: TARGETS,
-      find: 'this.#writerOf(place)?.position ?? positionOf(this.markOf(place))',
-      replace: 'this.#flushers.get(place)?.position ?? Infinity',
+      find: 'this.#writerOf(tier)?.position ?? positionOf(this.markOf(tier))',
+      replace: 'this.#flushers.get(tier)?.position ?? Infinity',
     },
   ),
   bug('P3', 'a deposed leader keeps working', 'It proposes to a log that rejects its entries.', {
@@ -169,8 +169,8 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
   ),
   bug('follower', 'a former leader keeps its stale view of Redis', 'Its responses report a gap for ever.', {
     file: TARGETS,
-    find: 'return this.isShared && this.#leader === undefined ? undefined : this.#flushers.get(place);',
-    replace: 'return this.#flushers.get(place);',
+    find: 'return this.isShared && this.#leader === undefined ? undefined : this.#flushers.get(tier);',
+    replace: 'return this.#flushers.get(tier);',
   }),
   bug(
     'missed',
@@ -238,8 +238,8 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     'Reports logged before a route change are written nowhere.',
     {
       file: TARGETS,
-      find: 'state.routes.placesAt(hostId, index).includes(place),',
-      replace: 'state.routes.placesAt(hostId, Math.max(index, Infinity)).includes(place),',
+      find: 'state.routes.tiersAt(hostId, index).includes(tier),',
+      replace: 'state.routes.tiersAt(hostId, Math.max(index, Infinity)).includes(tier),',
     },
   ),
   bug(
@@ -334,10 +334,10 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
     'packed-trim',
     'the log is trimmed before the packed tier has the reports',
     'Only the raw tier has them, and its retention is short.',
-    { file: TARGETS, find: 'const marks = this.#places.map(', replace: 'const marks = this.#clusters.map(' },
+    { file: TARGETS, find: 'const marks = this.#tiers.map(', replace: 'const marks = this.#clusters.map(' },
     {
       file: STATE,
-      find: 'const known = this.routes.places.flatMap(',
+      find: 'const known = this.routes.tiers.flatMap(',
       replace: 'const known = this.routes.clusters.flatMap(',
     },
   ),

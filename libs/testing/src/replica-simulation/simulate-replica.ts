@@ -119,7 +119,7 @@ class Simulation {
       cacheBytes: 20_000,
       hostRetentionMs: 15 * 60_000,
       skewMs: () => this.#skews[disk.id] as number,
-      targetOf: (place, life) => this.#storage.targetOf(place, disk.id, life),
+      targetOf: (tier, life) => this.#storage.targetOf(tier, disk.id, life),
       onApplied: (_node, applied, state) => this.#applied(applied, state),
     });
     this.#nodes.set(disk.id, life);
@@ -132,12 +132,12 @@ class Simulation {
     const wrong = this.#truth.applied(
       applied,
       () => reportsOf({ ...applied, schemas }),
-      (hostId) => state.routes.placesAt(hostId, index),
+      (hostId) => state.routes.tiersAt(hostId, index),
     );
     if (wrong !== undefined) this.#fail(wrong);
     if (entry.kind !== 'trim') return;
     if (this.#shareBytes < 1e6) this.counters.trimsBySize++;
-    const contentOf = (place: string): StoreContent => this.#storage.contentOf(place, 0);
+    const contentOf = (tier: string): StoreContent => this.#storage.contentOf(tier, 0);
     const lost = this.#storage.isLocal ? undefined : this.#truth.trimmed(state.firstIndex, contentOf);
     if (lost !== undefined) this.#fail(lost);
     // The other replicas have not trimmed yet, so a query to one of them races with the trim.

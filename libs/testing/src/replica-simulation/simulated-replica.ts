@@ -31,7 +31,7 @@ export interface LifeContext {
   readonly cacheBytes: number;
   /** How far the node's wall clock is ahead, milliseconds. */
   readonly skewMs: () => number;
-  readonly targetOf: (place: string, life: TargetLife) => StorageTarget;
+  readonly targetOf: (tier: string, life: TargetLife) => StorageTarget;
   readonly onApplied: (node: number, applied: AppliedEntry, state: PartitionState) => void;
 }
 
@@ -64,7 +64,7 @@ export class SimulatedReplica implements NodeLink {
       hostRetentionMs,
       log: group.logOf(this, (index) => this.#hold(index)),
       target: context.targetOf(MAIN_CLUSTER, life),
-      otherTarget: (place) => context.targetOf(place, life),
+      otherTarget: (tier) => context.targetOf(tier, life),
       cache: new EntryCache(cacheBytes),
       defer: (run) => void this.#after(0, run),
       settings,

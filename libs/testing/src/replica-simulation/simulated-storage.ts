@@ -74,14 +74,14 @@ export class SimulatedStorage {
   }
 
   /** Returns the store of a storage tier, as seen by `node`. */
-  storeOf(place: string, node: number): SimulatedStore {
-    return this.#others.get(clusterOf(place)) ?? (this.#main[node] as SimulatedStore);
+  storeOf(tier: string, node: number): SimulatedStore {
+    return this.#others.get(clusterOf(tier)) ?? (this.#main[node] as SimulatedStore);
   }
 
   /** Returns the contents of a storage tier, by host and timestamp. */
-  contentOf(place: string, node: number): StoreContent {
-    const { hosts, taken, redis } = this.storeOf(place, node);
-    return place === clusterOf(place) ? { hosts: () => hosts, taken } : redis;
+  contentOf(tier: string, node: number): StoreContent {
+    const { hosts, taken, redis } = this.storeOf(tier, node);
+    return tier === clusterOf(tier) ? { hosts: () => hosts, taken } : redis;
   }
 
   /** Returns a random store that `node` writes to. */
@@ -89,10 +89,10 @@ export class SimulatedStorage {
     return this.storeOf(OTHER_CLUSTERS[randomBelow(this.#random, 4)] ?? MAIN_CLUSTER, node);
   }
 
-  targetOf(place: string, node: number, { clock, shareBytes, isOver }: TargetLife): StorageTarget {
-    const store = this.storeOf(place, node);
-    if (place !== clusterOf(place)) return store.packedTarget(place, clock, shareBytes, isOver);
-    return store.target(place, this.isLocal ? 'local' : 'shared', isOver);
+  targetOf(tier: string, node: number, { clock, shareBytes, isOver }: TargetLife): StorageTarget {
+    const store = this.storeOf(tier, node);
+    if (tier !== clusterOf(tier)) return store.packedTarget(tier, clock, shareBytes, isOver);
+    return store.target(tier, this.isLocal ? 'local' : 'shared', isOver);
   }
 
   /**
@@ -100,16 +100,16 @@ export class SimulatedStorage {
    * `hasRoom` means that the log retains everything that a failover can lose.
    */
   compare(truth: Truth, { state, targets }: Replica, node: number, hasRoom: boolean): string | undefined {
-    for (const place of state.routes.places) {
-      const store = this.storeOf(place, node);
-      const mark = targets.flusherOf(place)?.mark;
+    for (const tier of state.routes.tiers) {
+      const store = this.storeOf(tier, node);
+      const mark = targets.flusherOf(tier)?.mark;
       if (mark === undefined || !store.is(mark.identity)) continue;
-      const content = this.contentOf(place, node);
+      const content = this.contentOf(tier, node);
       const { violation } = store.redis;
-      const wrong = truth.lacking(content, place, mark) ?? truth.revived(content, mark) ?? violation;
-      if (wrong !== undefined) return `${place}: ${wrong}`;
+      const wrong = truth.lacking(content, tier, mark) ?? truth.revived(content, mark) ?? violation;
+      if (wrong !== undefined) return `${tier}: ${wrong}`;
       const isSound = hasRoom && !this.isLocal && !store.hasLostMuch;
-      if (isSound && mark.lostUntil !== undefined) return `${place}: a failover lost trimmed entries`;
+      if (isSound && mark.lostUntil !== undefined) return `${tier}: a failover lost trimmed entries`;
     }
     return undefined;
   }

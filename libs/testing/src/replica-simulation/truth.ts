@@ -4,13 +4,13 @@
  */
 import { sameReport, type Report } from '@ringwatch/metrics';
 import { ReportStatus, type AppliedEntry } from '@ringwatch/partition';
-import { forgottenHosts, type FlushMark } from '@ringwatch/replica';
+import { deletedHosts, type FlushMark } from '@ringwatch/replica';
 
 export interface KeptReport {
   readonly index: number;
   readonly report: Report;
   /** The entry that last logged the report, and the storage tiers that must have it since then. */
-  held: { readonly index: number; readonly places: readonly string[] };
+  held: { readonly index: number; readonly tiers: readonly string[] };
 }
 
 /** The contents of one storage tier. */
@@ -46,7 +46,7 @@ export class Truth {
   applied(
     { index, entry, statuses }: AppliedEntry,
     reportsOf: () => readonly Report[],
-    placesOf: (hostId: string) => readonly string[],
+    tiersOf: (hostId: string) => readonly string[],
   ): string | undefined {
     const outcome = `${entry.kind} ${statuses.join()}`;
     const known = this.#outcomes.get(index);
@@ -54,12 +54,12 @@ export class Truth {
       return known === outcome ? undefined : `entry ${index} has different outcomes: ${known} and ${outcome}`;
     this.#outcomes.set(index, outcome);
     if (entry.kind !== 'carried') for (const status of statuses) this.#count(entry.kind, status);
-    for (const hostId of forgottenHosts({ index, entry, statuses })) {
+    for (const hostId of deletedHosts({ index, entry, statuses })) {
       this.hosts.delete(hostId);
       this.#forgottenAt.set(hostId, index);
     }
     for (const report of reportsOf()) {
-      const held = { index, places: placesOf(report.hostId) };
+      const held = { index, tiers: tiersOf(report.hostId) };
       if (entry.kind === 'carried') this.#carry(held, report);
       else this.#keep(held, report);
     }
@@ -92,7 +92,7 @@ export class Truth {
   /**
    * Returns a violation if a report before `firstIndex` was trimmed without reaching all its storage tiers.
    */
-  trimmed(firstIndex: number, contentOf: (place: string) => StoreContent): string | undefined {
+  trimmed(firstIndex: number, contentOf: (tier: string) => StoreContent): string | undefined {
     const gone = this.#carried;
     for (let kept = this.stream[this.#trimmed]; kept !== undefined; kept = this.stream[++this.#trimmed]) {
       if (kept.index >= firstIndex) break;
@@ -105,7 +105,7 @@ export class Truth {
       // Skip reports that lost to an earlier one with the same timestamp, and reports of deleted hosts.
       if (held.index >= firstIndex || this.hosts.get(hostId)?.get(timestamp) !== kept) continue;
       const key = `${hostId} ${timestamp}`;
-      const lacking = held.places.find((place) => !contentOf(place).taken.has(key));
+      const lacking = held.tiers.find((tier) => !contentOf(tier).taken.has(key));
       if (lacking !== undefined) return `entry ${index} is trimmed, and ${lacking} never had ${key}`;
     }
     return undefined;
@@ -114,14 +114,14 @@ export class Truth {
   /** Returns a violation if the store lacks a report that `mark` counts as flushed. */
   lacking(
     store: StoreContent,
-    place: string,
+    tier: string,
     { flushed, lostUntil = -Infinity }: FlushMark,
   ): string | undefined {
     const stored = store.hosts();
     for (const [hostId, reports] of this.hosts) {
       for (const [timestamp, { held }] of reports) {
         const { index } = held;
-        if (index > flushed || timestamp <= lostUntil || !held.places.includes(place)) continue;
+        if (index > flushed || timestamp <= lostUntil || !held.tiers.includes(tier)) continue;
         if (stored.get(hostId)?.has(timestamp) !== true)
           return `the store lacks ${hostId} at ${timestamp}, entry ${index} of ${flushed}`;
       }

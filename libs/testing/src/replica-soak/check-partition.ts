@@ -38,10 +38,11 @@ function checkHost(
   { kept, retained, forgotten }: ExpectedHost,
   store: SoakStore,
 ): string | undefined {
-  const places = state.placesOf(hostId, Number.NEGATIVE_INFINITY, Infinity, Infinity);
-  const strange = places.find(({ timestamp, index }) => retained.get(timestamp)?.index !== index);
-  if (strange !== undefined) return `the report of ${strange.timestamp} should not be retained`;
-  if (places.length !== retained.size) return `${places.length} reports are retained, not ${retained.size}`;
+  const locations = state.locationsOf(hostId, Number.NEGATIVE_INFINITY, Infinity, Infinity);
+  const unexpected = locations.find(({ timestamp, index }) => retained.get(timestamp)?.index !== index);
+  if (unexpected !== undefined) return `the report of ${unexpected.timestamp} should not be retained`;
+  if (locations.length !== retained.size)
+    return `${locations.length} reports are retained, not ${retained.size}`;
   if (forgotten > Number.NEGATIVE_INFINITY && state.retainedAfter(hostId) !== forgotten)
     return `reports after ${state.retainedAfter(hostId)} are retained, not after ${forgotten}`;
   const stored = store.hosts.get(hostId);
@@ -62,8 +63,8 @@ async function checkAnswer(
   const start = latestTimestamp - ASKED_SECONDS;
   const { reports, missing } = await query.range(hostId, start, Infinity, ASKED_MAX);
   if (missing[0] !== undefined) return missing[0].why;
-  const strange = reports.find((report) => kept.get(report.timestamp)?.code !== codeOfReport(report));
-  if (strange !== undefined) return `the report of ${strange.timestamp} has the wrong content`;
+  const unexpected = reports.find((report) => kept.get(report.timestamp)?.code !== codeOfReport(report));
+  if (unexpected !== undefined) return `the report of ${unexpected.timestamp} has the wrong content`;
   let wanted = 0;
   for (const timestamp of kept.keys()) if (timestamp >= start) wanted++;
   return reports.length === wanted ? undefined : `${reports.length} reports instead of ${wanted}`;

@@ -44,7 +44,7 @@ export class ExpectedPartition {
   readonly hosts = new Map<string, ExpectedHost>();
   /** Counts of reports by status, and of deleted hosts. */
   readonly counts = new Uint32Array(Object.keys(ReportStatus).length);
-  forgottenHosts = 0;
+  deletedHosts = 0;
   /** Hash of all outcomes so far. Identical runs have the same fingerprint. */
   fingerprint = 0;
   appliedIndex = 0;
@@ -110,7 +110,7 @@ export class ExpectedPartition {
     const host = this.hosts.get(hostId);
     if (host === undefined || host.lastSeenMs >= silentBeforeMs) return ForgetStatus.kept;
     this.hosts.delete(hostId);
-    this.forgottenHosts++;
+    this.deletedHosts++;
     return ForgetStatus.forgotten;
   }
 

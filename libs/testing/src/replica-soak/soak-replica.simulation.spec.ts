@@ -6,18 +6,9 @@ const HOUR_MS = 3_600_000;
 test('a partition keeps its data across stops and kills, seed 1', async () => {
   const { violation, counters } = await soakReplica({ seed: 1, durationMs: 7 * HOUR_MS, starts: 14 });
   expect(violation).toBeUndefined();
-  const {
-    stops = 0,
-    kills = 0,
-    duplicate,
-    conflict,
-    late,
-    hostQuota,
-    schemaQuota,
-    forgottenHosts,
-  } = counters;
+  const { stops = 0, kills = 0, duplicate, conflict, late, hostQuota, schemaQuota, deletedHosts } = counters;
   expect(stops + kills).toBeGreaterThanOrEqual(10);
-  for (const count of [duplicate, conflict, late, hostQuota, schemaQuota, forgottenHosts])
+  for (const count of [duplicate, conflict, late, hostQuota, schemaQuota, deletedHosts])
     expect(count).toBeGreaterThan(0);
 });
 

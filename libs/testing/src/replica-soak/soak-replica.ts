@@ -138,10 +138,10 @@ class Soak {
   }
 
   get counters(): SoakCounters {
-    const { counts, forgottenHosts, fingerprint } = this.#expected;
+    const { counts, deletedHosts, fingerprint } = this.#expected;
     const statuses = Object.entries(ReportStatus).map(([name, status]) => [name, counts[status] as number]);
     const { tornWrites } = this.#world.disk.counters;
-    return { ...this.#tried, tornWrites, ...Object.fromEntries(statuses), forgottenHosts, fingerprint };
+    return { ...this.#tried, tornWrites, ...Object.fromEntries(statuses), deletedHosts, fingerprint };
   }
 
   fail(why: string | undefined): void {

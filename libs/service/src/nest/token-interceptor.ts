@@ -15,7 +15,10 @@ import { faultToGrpc } from '../fault-mapping.ts';
 import { GuardedRoutes, type RouteRights } from './route-rights.ts';
 
 /** @returns undefined without access rules, in which case a TLS server requires a client certificate. */
-export function grpcGuests(access: Access | undefined, rights: RouteRights): ServerInterceptor | undefined {
+export function tokenInterceptor(
+  access: Access | undefined,
+  rights: RouteRights,
+): ServerInterceptor | undefined {
   if (access === undefined) return undefined;
   const routes = new GuardedRoutes(rights);
   return ({ path }, call) => {
@@ -61,3 +64,6 @@ export function headersOf(metadata: Metadata): IncomingHttpHeaders {
   const [authorization] = metadata.get('authorization');
   return authorization === undefined ? {} : { authorization: String(authorization) };
 }
+
+/** @deprecated Use {@link tokenInterceptor}. */
+export const grpcGuests = tokenInterceptor;

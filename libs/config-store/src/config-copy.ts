@@ -5,7 +5,7 @@
  * 1. A document changes only to a later version. Different content at the same version is repaired.
  * 2. Subscribers are notified after each change is applied. A notification is only a hint and may be lost.
  *
- * Tested by libs/config-store/src/fast-copy.suite.ts.
+ * Tested by libs/config-store/src/config-copy.suite.ts.
  */
 import type { ConfigMessage, FenceOutcome } from '@ringwatch/redis-keyspace';
 import { hashOf } from './canonical-json.ts';
@@ -20,7 +20,7 @@ export interface CopyListener {
   readonly onSubscribed: () => void;
 }
 
-export interface FastCopy {
+export interface ConfigCopy {
   /** Applies one document. @throws {Fault} `unavailable` while the copy cannot be reached. */
   apply(document: ConfigDocument): Promise<FenceOutcome>;
   /**
@@ -38,7 +38,7 @@ export interface FastCopy {
 }
 
 /** The implementation in memory. `down` simulates an outage. */
-export class MemoryCopy implements FastCopy {
+export class MemoryCopy implements ConfigCopy {
   readonly #documents = new Map<string, ConfigDocument>();
   readonly #listeners = new Set<CopyListener>();
   #fault: Error | undefined;

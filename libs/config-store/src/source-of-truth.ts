@@ -4,7 +4,7 @@
  *
  * 1. Every write is a compare-and-set against the value that was read, so concurrent writers lose no update.
  * 2. The epoch only increases. The first write creates it, and it is raised when the source of truth was
- * rolled back. Only {@link Authority.replaceEpoch} overwrites an unreadable epoch.
+ * rolled back. Only {@link SourceOfTruth.replaceEpoch} overwrites an unreadable epoch.
  *
  * Tested by config-writer.spec.ts and config-relay.spec.ts.
  */
@@ -37,7 +37,7 @@ export interface Read {
 }
 
 /** Reads and writes documents in the source of truth. */
-export class Authority {
+export class SourceOfTruth {
   readonly #kv: KvStore;
 
   constructor(kv: KvStore) {

@@ -1,5 +1,5 @@
-/** The contract of every {@link FastCopy}, in Redis and in memory. */
-import { hashOf, type ConfigDocument, type FastCopy } from './index.ts';
+/** The contract of every {@link ConfigCopy}, in Redis and in memory. */
+import { hashOf, type ConfigDocument, type ConfigCopy } from './index.ts';
 import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 
 const text = '{"enabled":true}';
@@ -20,9 +20,9 @@ const deleted: ConfigDocument = {
 };
 
 /** Declares the suite under `title`; `open` gives each test an empty copy. */
-export function fastCopyContract(title: string, open: () => Promise<FastCopy>): void {
+export function configCopyContract(title: string, open: () => Promise<ConfigCopy>): void {
   describe(title, () => {
-    let copy: FastCopy;
+    let copy: ConfigCopy;
     beforeEach(async () => {
       copy = await open();
     });
@@ -32,7 +32,7 @@ export function fastCopyContract(title: string, open: () => Promise<FastCopy>): 
   });
 }
 
-function appliesByVersion(current: () => FastCopy): void {
+function appliesByVersion(current: () => ConfigCopy): void {
   test('an empty copy has no documents', async () => {
     expect(await current().read('feature-flags')).toEqual([]);
   });
@@ -61,7 +61,7 @@ function appliesByVersion(current: () => FastCopy): void {
   });
 }
 
-function deletesAndTells(current: () => FastCopy): void {
+function deletesAndTells(current: () => ConfigCopy): void {
   test('a deletion stays known, so that nothing older revives the document', async () => {
     await current().apply(first);
     await current().apply(deleted);
