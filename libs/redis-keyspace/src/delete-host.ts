@@ -35,7 +35,7 @@ if isLogged then
   if isPackedNewer then
     redis.call('HSET', KEYS[2], 'log', ARGV[2], 'deleted', ARGV[3], 'deleting', 1)
   elseif deleted < index then
-    -- Packed history is deleted by a call of its own.
+    -- Keep the packed_* fields: a separate script deletes the packed history.
     local names = { 'packed_log', 'packed_deleted', 'packed_written', 'packed_first', 'packed_last',
       'packed_window', 'packed_lifetime' }
     local packed = redis.pcall('HMGET', KEYS[2], unpack(names))

@@ -80,7 +80,7 @@ else
   redis.call('HSET', KEYS[3], field, ARGV[7])
 end
 redis.call('HSET', KEYS[2], field, ARGV[2] .. '-' .. ARGV[3])
--- The stream is a record for people: a key of another type in its place must not keep the copy from changing.
+-- The stream is only an audit trail, so a failed XADD (WRONGTYPE) must not fail the change.
 redis.pcall('XADD', KEYS[4], 'MAXLEN', ARGV[8], '*', 'key', field, 'version', ARGV[2] .. '-' .. ARGV[3],
   'hash', ARGV[6], 'op', ARGV[4])
 redis.call('PUBLISH', ARGV[9], ARGV[10])

@@ -121,7 +121,7 @@ end
 if not first or tonumber(ARGV[11]) < first then set('first_seen', ARGV[11]) end
 local window = tonumber(ARGV[9])
 local begun = tonumber(seen[8] or '') or math.huge
--- What was written under a longer retention lives on.
+-- Data that was written under a longer retention keeps that retention.
 local known, width = tonumber(seen[11] or '') or 0, tonumber(ARGV[17])
 local lifetime = math.max(known, tonumber(ARGV[16]))
 if lifetime > known then set('packed_lifetime', string.format('%.0f', lifetime)) end

@@ -76,12 +76,12 @@ const LONG_MEMBER = '-'.repeat(65);
 export const WRITE_REPORTS: Script = {
   name: 'ringwatchWriteReports',
   lua: `
--- Functions of our own would be made anew in each call.
+-- This script defines no functions, because Lua would recreate them on every call.
 local rawMs, nowMs = tonumber(ARGV[1]), tonumber(ARGV[2])
 local seen = redis.pcall('HMGET', KEYS[2], 'first_seen', 'last_seen', 'log', 'deleted', 'written',
   'retention_ms', 'retention_until')
 local members = redis.pcall('ZCARD', KEYS[1])
--- A value of another kind is passed over; any other error means that nothing was done, and is told.
+-- WRONGTYPE is handled per key (invariant 7). Any other error fails the call before the first write.
 if seen.err and not string.find(seen.err, 'WRONGTYPE') then return seen end
 local isIndex = type(members) == 'number'
 if not isIndex and not string.find(members.err, 'WRONGTYPE') then return members end
@@ -91,7 +91,8 @@ if not (last and math.abs(last) < 1e11) then last = nil end
 local isLogged, isSameLog, index = ARGV[6] ~= '', seen[3] == ARGV[6], tonumber(ARGV[7])
 local isDeleted = isSameLog and index <= (tonumber(seen[4] or '') or -1)
 if isLogged and string.find(seen[3] or '', ARGV[6] .. '+', 1, true) == 1 then isDeleted = true end
--- To look at all at once costs least, and mostly none is there. Equal times may be in one call, too.
+-- Usually no report key exists yet, which one EXISTS confirms. A report that is not newer than an earlier
+-- report of this call is still looked up, because a call may repeat a timestamp.
 local areNew = isIndex and redis.call('EXISTS', KEYS[3], unpack(KEYS, 4)) == 0
 local outcomes, named, newest, oldest, latest, ttl = {}, {}, nil, nil, -1, 0
 local newestTime, oldestTime, nothing = -1, math.huge, {}
@@ -132,12 +133,12 @@ for i = 3, #KEYS do
 end
 if ttl == 0 then return outcomes end
 redis.call('ZADD', KEYS[1], unpack(named))
--- A small set is a list, all of whose scores are parsed for each new member. A long one makes it a skip list.
+-- Convert a new index from a listpack, which parses all scores on every insert, to a skip list.
 if members == 0 then
   redis.call('ZADD', KEYS[1], 0, '${LONG_MEMBER}')
   redis.call('ZREM', KEYS[1], '${LONG_MEMBER}')
 end
--- What was written under a longer retention lives on.
+-- Data that was written under a longer retention keeps that retention.
 local keptMs, keptUntil = tonumber(seen[6] or '') or 0, tonumber(seen[7] or '') or 0
 if rawMs > keptMs or nowMs >= keptUntil then keptMs, keptUntil = rawMs, 0 end
 redis.call('ZREMRANGEBYSCORE', KEYS[1], '-inf', (nowMs - keptMs) / 1000)
@@ -159,12 +160,12 @@ end
 if isLogged and (not isSameLog or index > (tonumber(seen[5] or '') or -1)) then
   fields[#fields + 1], fields[#fields + 2] = 'written', ARGV[7]
 end
--- A minute more, so that it is not written each time.
+-- The extra minute avoids rewriting these fields on every call.
 if keptMs == rawMs and nowMs + ttl > keptUntil then
   redis.call('HSET', KEYS[2], 'retention_ms', ARGV[1], 'retention_until', nowMs + ttl + 60000)
 end
 if #fields > 0 then redis.call('HSET', KEYS[2], unpack(fields)) end
--- Once an hour will do: it lives for days.
+-- The metadata's TTL is days long, so it is refreshed only once per hour.
 if not last or isNewer and math.floor(last / 3600) < math.floor(newestTime / 3600) then
   if redis.call('PTTL', KEYS[2]) < tonumber(ARGV[3]) then redis.call('PEXPIRE', KEYS[2], ARGV[3]) end
 end
