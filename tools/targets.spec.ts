@@ -68,7 +68,7 @@ describe('affected', () => {
     },
   );
 
-  test('by a change of the lint rules is no product project', async () => {
+  test('by a change of the lint rules is not a product project', async () => {
     expect(await affectedBy('tools/tidy/main.ts')).toEqual(['tools']);
   });
 });

@@ -25,11 +25,11 @@ const done = <T>(promise: Promise<T>): Promise<T> => services.done(promise);
 const DAY_MS = 86_400_000;
 
 test.each([DAY_MS / 24, -DAY_MS / 24, 2 * DAY_MS])(
-  'a clock that leaps by %d ms refuses no report and takes no host for silent',
-  async (leapMs) => {
+  'after a clock jump of %d ms, reports are accepted and hosts stay online',
+  async (jumpMs) => {
     await done(ingest.storeBatch(batchOf(1, { hostId: 'a', timestamp: now() })));
-    clock.jumpWall(leapMs);
-    const batch = batchOf(2, { hostId: 'a', timestamp: now() - leapMs / 1_000 });
+    clock.jumpWall(jumpMs);
+    const batch = batchOf(2, { hostId: 'a', timestamp: now() - jumpMs / 1_000 });
     expect(await done(ingest.storeBatch(batch))).toMatchObject({ accepted: 1, faults: [] });
     expect(await monitor.getHost({ hostId: 'a' })).toMatchObject({ status: HostStatus.ONLINE });
   },
@@ -43,7 +43,7 @@ describe('monitor', () => {
     limit,
   });
 
-  test('pages through a range without gap or repetition', async () => {
+  test('pages through a range without gaps or duplicates', async () => {
     const reports = Array.from({ length: 25 }, (_, i) => ({ hostId: 'a', timestamp: now() - i }));
     await done(ingest.storeBatch(batchOf(1, ...reports)));
     const seen: number[] = [];
@@ -57,10 +57,10 @@ describe('monitor', () => {
   });
 
   test.each([
-    ['neither point nor range', { hostId: 'a', when: undefined, metrics: [], limit: 0 }, 'time_missing'],
+    ['a missing time and range', { hostId: 'a', when: undefined, metrics: [], limit: 0 }, 'time_missing'],
     ['an empty range', range('a', 5, 5), 'range_empty'],
-    ['a time that is none', range('a', Number.NaN, 5), 'time_invalid'],
-    ['a host without a name', range('', 1, 5), 'host_id_invalid'],
+    ['a NaN time', range('a', Number.NaN, 5), 'time_invalid'],
+    ['an empty host id', range('', 1, 5), 'host_id_invalid'],
     ['a host that never reported', range('unknown', 1, 5), 'host_not_found'],
   ])('refuses %s', async (_title, request, reason) => {
     await expect(monitor.getMetrics(request)).rejects.toMatchObject({ reason });
@@ -86,18 +86,18 @@ describe('monitor', () => {
     expect((await monitor.listHosts({ ...all, labels: { rack: 'r1' } })).hosts).toEqual([]);
   });
 
-  test('says of lists what partitions may lack', async () => {
+  test('list responses report the gaps of partitions', async () => {
     const list = { after: '', limit: 0, labels: {}, status: HostStatus.UNSPECIFIED };
     expect((await monitor.listHosts(list)).completeness).toMatchObject({ partial: false, missing: [] });
-    services.behind = [{ what: 'recent', why: 'partition 3 has stopped: it is not whole' }];
+    services.behind = [{ what: 'recent', why: 'partition 3 has stopped: its log is corrupt' }];
     const partial = { partial: true, missing: services.behind };
     expect((await monitor.listHosts(list)).completeness).toMatchObject(partial);
     const latest = await monitor.getLatest({ hostIds: [], metrics: [], after: '', limit: 0 });
     expect(latest.completeness).toMatchObject(partial);
-    expect(latest.completeness?.missingText).toBe('recent: partition 3 has stopped: it is not whole');
+    expect(latest.completeness?.missingText).toBe('recent: partition 3 has stopped: its log is corrupt');
   });
 
-  test('gives the latest of the hosts asked for, each once, with the metrics asked for', async () => {
+  test('returns the latest report of each requested host once, with the requested metrics', async () => {
     const hosts = ['a', 'b'].map((hostId) => ({ hostId, timestamp: now() }));
     await done(ingest.storeBatch(batchOf(1, ...hosts)));
     const reply = await monitor.getLatest({
@@ -110,7 +110,7 @@ describe('monitor', () => {
     expect(reply.schemas).toMatchObject([{ keys: ['mem'] }]);
   });
 
-  test('gives the latest of the hosts asked for in pages', async () => {
+  test('paginates the latest reports of the requested hosts', async () => {
     const hosts = ['a', 'b', 'c'].map((hostId) => ({ hostId, timestamp: now() }));
     await done(ingest.storeBatch(batchOf(1, ...hosts)));
     const seen: string[] = [];
@@ -131,7 +131,7 @@ test('a host is found by its id', async () => {
   await expect(monitor.getHost({ hostId: '' })).rejects.toMatchObject({ code: 'invalid_argument' });
 });
 
-test('a broker that may be behind does not say that there is no such host', async () => {
+test('a broker that may be lagging does not return host_not_found', async () => {
   services.behind = [
     { what: 'recent', why: 'this broker may be behind in partition 0: the group has no leader' },
   ];
@@ -141,7 +141,7 @@ test('a broker that may be behind does not say that there is no such host', asyn
   });
 });
 
-test('a reply ends where a message is full, and says where to go on', async () => {
+test('a response ends at the message size limit, and has a cursor for the next page', async () => {
   const wide = schemaOf(Array.from({ length: 2_000 }, (_, i) => `metric_${i}`));
   const values = Buffer.alloc(wide.keys.length * 8);
   const start = now() - 250;
@@ -189,7 +189,7 @@ test('a deleted host is not listed, not found, and not deleted twice', async () 
 });
 
 test.each([1e3, 1e6, 1e9])(
-  'a time in seconds times %d is refused by the name of its unit',
+  'a timestamp scaled by %d is rejected with an error that names its unit',
   async (factor) => {
     const range = { start: now() * factor, end: now() * factor + 1 };
     for (const when of [
@@ -205,7 +205,7 @@ test.each([1e3, 1e6, 1e9])(
   },
 );
 
-test('a host is found and deleted when the limit on host ids was lowered since it came', async () => {
+test('an existing host can be read and deleted after the host id length limit is lowered', async () => {
   const hostId = 'a'.repeat(DEFAULT_LIMITS.hostIdBytesMax + 1);
   const values = packValues([1, 2]);
   const report = { hostId, timestamp: now(), intervalMs: 0, labels: undefined, schema, values, late: false };

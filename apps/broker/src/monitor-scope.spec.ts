@@ -2,32 +2,32 @@ import { HostStatus } from '@ringwatch/contracts';
 import { expect, test } from 'vitest';
 import { batchOf, FakeServices } from './fake-services.ts';
 
-test('a broker answers for some hosts as if there were no others', async () => {
+test('hosts outside the requested patterns do not affect any response', async () => {
   const services = new FakeServices();
   const { ingest, monitor } = services;
   const now = (): number => services.now;
-  const answers = async (): Promise<unknown> => {
+  const responses = async (): Promise<unknown> => {
     const onlyHosts = { patterns: ['web-*'] };
     const list = { after: '', limit: 2, labels: {}, status: HostStatus.UNSPECIFIED, onlyHosts };
     const latest = { hostIds: [], metrics: [], after: '', limit: 2, onlyHosts };
     const named = { ...latest, hostIds: ['db-1', 'web-2'] };
     const range = { start: now() - 600, end: now() + 600 };
-    const asked = { metric: 'load1', range, stepSeconds: 0, function: '', together: 'sum', labels: {} };
+    const aggregate = { metric: 'load1', range, stepSeconds: 0, function: '', together: 'sum', labels: {} };
     const past = { ...latest, at: now(), count: 1 };
     return Promise.all([
       monitor.listHosts(list),
       monitor.listHosts({ ...list, after: 'web-1' }),
       ...[latest, named, past].map((request) => monitor.getLatest(request)),
-      monitor.aggregateHosts({ ...asked, onlyHosts }),
+      monitor.aggregateHosts({ ...aggregate, onlyHosts }),
     ]);
   };
   const timestamp = now();
-  const some = ['web-1', 'web-2', 'web-3'].map((hostId) => ({ hostId, timestamp }));
-  await services.done(ingest.storeBatch(batchOf(1, ...some)));
-  const before = await services.done(answers());
-  const others = ['db-1', 'web', 'x-web-1', 'zz'].map((hostId) => ({ hostId, timestamp, load: 100 }));
-  await services.done(ingest.storeBatch(batchOf(2, ...others)));
-  expect(await services.done(answers())).toEqual(before);
+  const inScope = ['web-1', 'web-2', 'web-3'].map((hostId) => ({ hostId, timestamp }));
+  await services.done(ingest.storeBatch(batchOf(1, ...inScope)));
+  const before = await services.done(responses());
+  const outOfScope = ['db-1', 'web', 'x-web-1', 'zz'].map((hostId) => ({ hostId, timestamp, load: 100 }));
+  await services.done(ingest.storeBatch(batchOf(2, ...outOfScope)));
+  expect(await services.done(responses())).toEqual(before);
   expect(before).toMatchObject([{ total: 3, nextAfter: 'web-2', narrowed: true }, {}, {}, {}, {}, {}]);
   const patterns = Array.from({ length: 65 }, (_, i) => String(i));
   const all = { after: '', limit: 0, labels: {}, status: HostStatus.UNSPECIFIED };

@@ -93,11 +93,11 @@ const longest = (of: readonly Pause[]): number => Math.max(...of.map(({ ms }) =>
 const latest = (of: readonly Span[]): number =>
   Math.max(...of.flatMap((span) => load.tookMs(span).at(-1) ?? 0));
 console.error(`many-hosts: ${snapshots.length} snapshots in ${seconds} s`);
-print('longest pause of the event loop while a snapshot is taken', longest(beside), TARGETS.pauseMs);
-print('longest pause of the event loop without one', longest(without));
-print('longest from sent to acknowledged without one', latest(without));
-print('how much longer while a snapshot is taken', latest(beside) - latest(without), TARGETS.laterMs);
-print('from sent to acknowledged, p99', load.p99Ms(whole));
+print('longest event-loop stall during a snapshot', longest(beside), TARGETS.pauseMs);
+print('longest event-loop stall otherwise', longest(without));
+print('maximum acknowledgement latency without a snapshot', latest(without));
+print('additional latency during a snapshot', latest(beside) - latest(without), TARGETS.laterMs);
+print('acknowledgement latency, p99', load.p99Ms(whole));
 await load.end();
 await stopAll();
 process.exit(0);

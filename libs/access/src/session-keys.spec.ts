@@ -53,7 +53,7 @@ test('changing any bit invalidates a sealed session', () => {
 });
 
 test.each(['{', 'null', '{}', '{"keys":[]}', '{"keys":[null]}', '{"keys":[{"id":"x","key":""}]}'])(
-  'keys that are none are refused: %s',
+  'an invalid key file is rejected: %s',
   (text) => {
     expect(() => SessionKeys.parse(text)).toThrow('session keys');
   },

@@ -56,7 +56,7 @@ describe('an acknowledgement', () => {
   });
 
   test.each(['resource_exhausted', 'internal'])(
-    'gives %s up after a few sendings, but never an unavailable broker',
+    'stops retrying after a few attempts on %s, but never on an unavailable broker',
     (code) => {
       let failing = newBatch(reports.slice(0, 1));
       let unavailable = newBatch(reports.slice(0, 1));

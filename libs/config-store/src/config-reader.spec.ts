@@ -136,7 +136,7 @@ describe('a configured process starts and serves', () => {
     await eventually(() => settingsOf(reader).source === 'authority');
   });
 
-  test('with a damaged snapshot, which is not used and is replaced', async () => {
+  test('with a corrupt snapshot, which is not used and is replaced', async () => {
     const snapshotPath = join(folder, 'snapshot');
     await (await startReader({ snapshotPath })).close();
     const good = readFileSync(snapshotPath, 'utf8');

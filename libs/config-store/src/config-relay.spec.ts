@@ -176,7 +176,7 @@ describe('manual edits', () => {
     },
   );
 
-  test('an unreadable document leaves its last good copy, and is no orphan', async () => {
+  test('an unreadable document leaves its last good copy, and is not an orphan', async () => {
     await kv.put('ringwatch/config/feature-flags/a', 'by hand');
     await writer.put('feature-flags', 'b', { enabled: false });
     await eventually(async () => (await copied('b')) === '{"enabled":false}');

@@ -41,7 +41,7 @@ export async function readSnapshot(path: string): Promise<Snapshot | undefined> 
   } catch {
     // Invalid JSON is handled below, like a wrong checksum.
   }
-  throw new Fault('data_loss', `${path} is damaged and not used`, { reason: 'snapshot_damaged' });
+  throw new Fault('data_loss', `${path} is corrupt and was ignored`, { reason: 'snapshot_damaged' });
 }
 
 /**

@@ -72,7 +72,7 @@ describe.runIf(redis.available)(`redis${why}`, () => {
     await writer.close();
   });
 
-  test('each codec reads what the other wrote, and detects it as a duplicate', async () => {
+  test('each codec reads the reports of the other, and detects duplicates', async () => {
     const keyspace = new Keyspace({ prefix: `${prefix}-mixed` });
     const json = new RedisStore({ url, codec: 'json', keyspace });
     const columns = new RedisStore({ url, codec: 'columns', keyspace });
@@ -173,7 +173,7 @@ describe.runIf(redis.available)(`redis${why}`, () => {
     ['json', 'columns'],
     ['columns', 'json'],
   ] as const)(
-    'what %s wrote is a duplicate to %s when it is equal, else a conflict',
+    'a report stored as %s and rewritten as %s is a duplicate if equal, otherwise a conflict',
     async (before, after) => {
       const keyspace = new Keyspace({ prefix: `${prefix}-${before}-to-${after}` });
       const [first, second] = [before, after].map((codec) => new RedisStore({ url, codec, keyspace })) as [

@@ -98,7 +98,7 @@ describe('embedded store', () => {
     await Promise.all([store.close(), again.close()]);
   });
 
-  test('sweeps what has expired and nothing else', async () => {
+  test('sweeps only expired data', async () => {
     const clock = new FakeClock();
     const store = await EmbeddedStore.open({ folder: await folder(), clock });
     await store.write([reportOf('a', 1, { x: 1 })], lasting(1_000, 1));
@@ -179,7 +179,7 @@ describe('embedded store', () => {
     await again.close();
   });
 
-  test('sweeps what has expired, and not what was written again since', async () => {
+  test('sweeps expired data unless it was rewritten since', async () => {
     const clock = new FakeClock();
     const store = await EmbeddedStore.open({ folder: await folder(), clock });
     await store.write([reportOf('a', 1, { x: 1 })], lasting(1_000, 1));

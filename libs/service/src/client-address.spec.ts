@@ -25,7 +25,7 @@ test.each([
   },
   // Entries that the client wrote precede the entries that the proxy appended.
   {
-    title: 'a lie',
+    title: 'a forged entry',
     trusted: ['10.0.0.1'],
     from: '10.0.0.1',
     forwarded: '9.9.9.9, 1.1.1.1',
@@ -38,7 +38,7 @@ test.each([
     forwarded: '1.1.1.1,10.0.0.2',
     client: '1.1.1.1',
   },
-  { title: 'nonsense', trusted: ['10.0.0.1'], from: '10.0.0.1', forwarded: 'x, unknown', client: '10.0.0.1' },
+  { title: 'garbage', trusted: ['10.0.0.1'], from: '10.0.0.1', forwarded: 'x, unknown', client: '10.0.0.1' },
   {
     title: 'a proxy that writes ports',
     trusted: ['10.0.0.0/8'],
@@ -47,7 +47,7 @@ test.each([
     client: '1.1.1.1',
   },
   {
-    title: 'one that writes ports of IPv6',
+    title: 'a proxy that writes IPv6 ports',
     trusted: ['10.0.0.1'],
     from: '10.0.0.1',
     forwarded: '[2001:db8::1]:50123',

@@ -152,7 +152,7 @@ test('if all brokers have gaps, each is copied once and the gap stays reported',
 
 test('a range that one broker dropped is requested from the others', async () => {
   const times = [2, 1].map((days) => LOST_UNTIL - days * DAY_SECONDS - 60);
-  const dropped = { what: 'dropped', to: LOST_UNTIL - DAY_SECONDS, why: 'the store had no room' };
+  const dropped = { what: 'dropped', to: LOST_UNTIL - DAY_SECONDS, why: 'the store was full' };
   const small = (): Promise<string> =>
     brokerWith([LOST_UNTIL], (reply) => ({
       ...reply,
@@ -166,7 +166,7 @@ test('a range that one broker dropped is requested from the others', async () =>
 });
 
 test('a range that one broker dropped stays pending while the others are unreachable', async () => {
-  const dropped = { what: 'dropped', to: LOST_UNTIL - DAY_SECONDS, why: 'the store had no room' };
+  const dropped = { what: 'dropped', to: LOST_UNTIL - DAY_SECONDS, why: 'the store was full' };
   const completeness = { partial: true, missing: [dropped], stalenessMs: 0 };
   const small = await brokerWith([LOST_UNTIL], (reply) => ({ ...reply, completeness }));
   let looks = 0;

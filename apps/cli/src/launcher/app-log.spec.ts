@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { AppLog } from './app-log.ts';
 
-test('lines that cannot be written are lost, which is said once, and later ones are written', () => {
+test('a write failure drops the line and is reported once, and later lines are written', () => {
   const said = vi.spyOn(console, 'error').mockReturnValue();
   const folder = join(mkdtempSync(join(tmpdir(), 'ringwatch-log-')), 'missing');
   const path = join(folder, 'app.log');

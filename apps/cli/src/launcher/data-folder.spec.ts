@@ -6,14 +6,14 @@ import { brokersIn, folderRefusal } from './data-folder.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'ringwatch-folder-'));
 
-test('a folder is made, with those above it, and left empty', () => {
+test('the folder is created with its parents, and left empty', () => {
   const folder = join(root, 'a', 'b', 'c');
   expect(folderRefusal(folder)).toBeUndefined();
   expect(folderRefusal(folder)).toBeUndefined();
   expect(readdirSync(folder)).toEqual([]);
 });
 
-test('the brokers that have data there are counted', () => {
+test('brokers with data in the folder are counted', () => {
   const folder = join(root, 'brokers');
   expect(brokersIn(folder, 5)).toBe(0);
   for (const name of ['broker', 'broker-2', 'broker-3', 'agent'])
@@ -21,7 +21,7 @@ test('the brokers that have data there are counted', () => {
   expect(brokersIn(folder, 5)).toBe(3);
 });
 
-test('what is in the way is named', () => {
+test('the error names the cause if the path is not usable as a folder', () => {
   const file = join(root, 'file');
   writeFileSync(file, '');
   mkdirSync(join(root, 'folder'));
@@ -31,7 +31,7 @@ test('what is in the way is named', () => {
 });
 
 test.each(['/proc/nope', '/proc/nope/below', '/proc/self/fd/nope', '/proc', '/sys/nope'])(
-  'where the kernel makes no files a sentence comes at once: %s',
+  'a folder on a pseudo file system is rejected immediately: %s',
   (folder) => {
     expect(folderRefusal(folder)).toMatch(
       /^(it cannot be made there|permission denied|operation not permitted|it is on a)/,

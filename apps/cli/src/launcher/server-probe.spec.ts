@@ -11,7 +11,7 @@ async function listening(server: Server): Promise<string> {
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-/** A Redis that answers the nth command of a connection by the nth reply. */
+/** A fake Redis that sends the nth reply in response to the nth command of a connection. */
 const redisThat = (...replies: readonly string[]): Promise<string> =>
   listening(
     createServer(
@@ -59,18 +59,18 @@ test.each([
   [
     'a wrong password',
     ['-WRONGPASS invalid username-password pair\r\n', '-NOAUTH x\r\n'],
-    'says: WRONGPASS invalid',
+    'returned an error: WRONGPASS invalid',
   ],
   [
     'a missing password',
     ['-NOAUTH Authentication required.\r\n', '+x\r\n'],
-    'says: NOAUTH Authentication required.',
+    'returned an error: NOAUTH Authentication required.',
   ],
   ['an old server', ['+OK\r\n', '+PONG\r\n', info('6.0.16')], 'is version 6.0; ringwatch needs 6.2 or later'],
   [
     'a node of a cluster',
     ['+OK\r\n', '+PONG\r\n', info('7.0.15', 'redis_mode:cluster')],
-    'runs as cluster: name it by redis-cluster://',
+    'runs in cluster mode; use the scheme redis-cluster://',
   ],
   [
     'a replica',
@@ -81,9 +81,13 @@ test.each([
     ],
     'is a read-only replica of a:1',
   ],
-  ['a web server', ['HTTP/1.1 400 Bad Request\r\n\r\n'], 'is no Redis: it says "HTTP/1.1 400 Bad Request"'],
-  ['an SSH server', ['SSH-2.0-OpenSSH_9.2\r\n'], 'is no Redis: it says "SSH-2.0-OpenSSH_9.2"'],
-])('Redis, %s: its own words, without the password', async (_title, replies, said) => {
+  [
+    'a web server',
+    ['HTTP/1.1 400 Bad Request\r\n\r\n'],
+    'is not a Redis server: it sent "HTTP/1.1 400 Bad Request"',
+  ],
+  ['an SSH server', ['SSH-2.0-OpenSSH_9.2\r\n'], 'is not a Redis server: it sent "SSH-2.0-OpenSSH_9.2"'],
+])('Redis, %s: the error quotes the server and omits the password', async (_title, replies, said) => {
   const [auth, ping, infoReply = info('7.0.15')] = replies;
   const address = await redisThat(auth ?? '', ping ?? '', infoReply);
   const refusal = await serverRefusal('Redis', `redis://:secret@${address}`);
@@ -91,7 +95,7 @@ test.each([
   expect(refusal).not.toContain('secret');
 });
 
-test('Sentinels are asked for the primary, and that is asked in turn', async () => {
+test('the primary is resolved through the Sentinels and then probed', async () => {
   const primary = await redisThat('+OK\r\n', '+PONG\r\n', info('7.0.15'));
   const [host = '', port = ''] = primary.split(':');
   const place = `*2\r\n$${host.length}\r\n${host}\r\n$${port.length}\r\n${port}\r\n`;
@@ -99,15 +103,15 @@ test('Sentinels are asked for the primary, and that is asked in turn', async () 
   const refusalOf = (name: string, ...sentinels: readonly string[]) =>
     serverRefusal('Redis', `redis-sentinel://:secret@${sentinels.join()}#${name}`);
   expect(await refusalOf('main', '127.0.0.1:1', sentinel)).toBeUndefined();
-  expect(await refusalOf('other', await redisThat('*-1\r\n'))).toBe('knows no primary other');
+  expect(await refusalOf('other', await redisThat('*-1\r\n'))).toBe('does not monitor a primary named other');
 });
 
-test('a node of a cluster is taken where one is named', async () => {
+test('a cluster node is accepted for a redis-cluster:// URL', async () => {
   const node = await redisThat('+PONG\r\n', info('7.0.15', 'redis_mode:cluster'));
   expect(await serverRefusal('Redis', `redis-cluster://127.0.0.1:1,${node}`)).toBeUndefined();
   const other = await redisThat('+PONG\r\n', info('7.0.15', 'redis_mode:standalone'));
   expect(await serverRefusal('Redis', `redis-cluster://${other}`)).toBe(
-    'runs as standalone: name it by redis://',
+    'runs in standalone mode; use the scheme redis://',
   );
 });
 
@@ -116,7 +120,7 @@ test.each(['7.0.15', '6.2.0', '10.0.1'])('Redis %s is taken', async (version) =>
   expect(await serverRefusal('Redis', `redis://${address}`)).toBeUndefined();
 });
 
-test('a Redis that hides INFO is taken', async () => {
+test('a Redis that denies INFO is accepted', async () => {
   const address = await redisThat(
     '+PONG\r\n',
     "-NOPERM this user has no permissions to run the 'info' command\r\n",
@@ -125,15 +129,15 @@ test('a Redis that hides INFO is taken', async () => {
 });
 
 test.each([
-  ['a web server', 200, {}, '<html>', 'is no Consul: it says "200 <html>"'],
-  ['a web server without that page', 404, {}, '', 'is no Consul: it says "404"'],
-  ['a denied token', 403, {}, 'Permission denied', 'says: 403 Permission denied'],
-])('Consul, %s: its own words', async (_title, status, headers, body, said) => {
+  ['a web server', 200, {}, '<html>', 'is not a Consul agent: it sent "200 <html>"'],
+  ['a web server without that page', 404, {}, '', 'is not a Consul agent: it sent "404"'],
+  ['a denied token', 403, {}, 'Permission denied', 'returned an error: 403 Permission denied'],
+])('Consul, %s: the error quotes the server', async (_title, status, headers, body, said) => {
   const address = await consulThat((_, response) => response.writeHead(status, headers).end(body));
   expect(await serverRefusal('Consul', `http://${address}`, { token: 'secret' })).toBe(said);
 });
 
-test('a Consul with a leader is taken, one that finds its leader soon as well', async () => {
+test('Consul is accepted if it has a leader or elects one soon', async () => {
   let asked = 0;
   const address = await consulThat((_, response) => {
     if (asked++ === 0) response.writeHead(500).end('No cluster leader');
@@ -143,7 +147,7 @@ test('a Consul with a leader is taken, one that finds its leader soon as well', 
   expect(asked).toBe(2);
 });
 
-test('the version is the one that the apps need', () => {
+test('the minimum Redis version equals that of the apps', () => {
   const source = new URL('../../../../libs/redis-client/src/server-info.ts', import.meta.url);
   expect(readFileSync(source, 'utf8')).toContain(`REDIS_VERSION_MIN = '${REDIS_VERSION_MIN.join('.')}.`);
 });

@@ -70,11 +70,11 @@ async function probeGroup({ kind, servers, primary = '', urlOf }: RedisGroup): P
     // The URL's password belongs to the primary.
     const sentinel = Object.assign(new URL(server), { username: '', password: '' });
     const replies = await redisReplies(sentinel, [command]).catch((error: Error) => error);
-    if (replies instanceof Error) return transient(`does not answer (${replies.message})`);
+    if (replies instanceof Error) return transient(`does not respond (${replies.message})`);
     const [found = '', host, port] = replies;
-    if (found.startsWith('-')) return permanent(`says: ${firstLine(found.slice(1))}`);
+    if (found.startsWith('-')) return permanent(`returned an error: ${firstLine(found.slice(1))}`);
     return host === undefined
-      ? permanent(`knows no primary ${firstLine(primary)}`)
+      ? permanent(`does not monitor a primary named ${firstLine(primary)}`)
       : probeRedis(new URL(urlOf(`${host}:${port}`)));
   }
 }
@@ -84,7 +84,7 @@ async function probeRedis(named: URL, wantedMode = 'standalone'): Promise<Attemp
   try {
     url = withPassword(named);
   } catch (error) {
-    return permanent(`has no password: ${(error as Error).message}`);
+    return permanent(`has an unreadable password file: ${(error as Error).message}`);
   }
   const auth = url.password === '' ? [] : [['AUTH', ...credentialsOf(url)]];
   const database = url.pathname.slice(1);
@@ -95,13 +95,13 @@ async function probeRedis(named: URL, wantedMode = 'standalone'): Promise<Attemp
   } catch (error) {
     const { message } = error as Error;
     return error instanceof ForeignReply
-      ? permanent(`is no Redis: it says "${message}"`)
-      : transient(`does not answer (${message})`);
+      ? permanent(`is not a Redis server: it sent "${message}"`)
+      : transient(`does not respond (${message})`);
   }
   const info = replies.pop() ?? '';
   const error = replies.find((reply) => reply.startsWith('-'));
   if (error !== undefined) {
-    const said = `says: ${firstLine(error.slice(1))}`;
+    const said = `returned an error: ${firstLine(error.slice(1))}`;
     return /^-(?:LOADING|BUSY|MASTERDOWN)\b/.test(error) ? transient(said) : permanent(said);
   }
   const version = /^redis_version:(\d+)\.(\d+)/m.exec(info)?.slice(1).map(Number) as
@@ -119,7 +119,8 @@ async function probeRedis(named: URL, wantedMode = 'standalone'): Promise<Attemp
 /** The server must run in the mode that the URL names, and must accept writes. */
 function checkRole(info: string, wantedMode: string): Attempt {
   const mode = /^redis_mode:(\w+)/m.exec(info)?.[1] ?? wantedMode;
-  if (mode !== wantedMode) return permanent(`runs as ${mode}: name it by ${SCHEME_OF[mode] ?? 'redis://'}`);
+  if (mode !== wantedMode)
+    return permanent(`runs in ${mode} mode; use the scheme ${SCHEME_OF[mode] ?? 'redis://'}`);
   if (mode === 'cluster') return ACCEPTED;
   if (!/^slave_read_only:1/m.test(info)) return ACCEPTED;
   const [host, port] = ['host', 'port'].map(
@@ -161,7 +162,7 @@ function redisReplies(url: URL, commands: readonly (readonly string[])[]): Promi
       socket.destroy();
       settle(value);
     };
-    const timer = setTimeout(() => end(reject, new Error('no answer')), ATTEMPT_MS);
+    const timer = setTimeout(() => end(reject, new Error('timed out')), ATTEMPT_MS);
     socket.on('error', (error) => end(reject, error));
     socket.on('close', () => end(reject, new Error('it closed the connection')));
     socket.on('data', (chunk: Buffer) => {
@@ -218,14 +219,15 @@ async function probeConsul(url: URL, token: string | undefined): Promise<Attempt
     answer = await fetch(key, { headers, signal: AbortSignal.timeout(ATTEMPT_MS), redirect: 'manual' });
   } catch (error) {
     const { cause, message } = error as Error;
-    return transient(`does not answer (${cause instanceof Error ? cause.message : message})`);
+    return transient(`does not respond (${cause instanceof Error ? cause.message : message})`);
   }
   const said = firstLine(await answer.text().catch(() => ''));
   const status = `${answer.status}${said === '' ? '' : ` ${said}`}`;
   // Without a leader it answers 500 "No cluster leader"; another server's 5xx may be transient too.
-  if (answer.status >= 500) return transient(`says: ${status}`);
-  if (answer.status === 403 || answer.status === 401) return permanent(`says: ${status}`);
-  if (answer.headers.get('x-consul-index') === null) return permanent(`is no Consul: it says "${status}"`);
+  if (answer.status >= 500) return transient(`returned an error: ${status}`);
+  if (answer.status === 403 || answer.status === 401) return permanent(`returned an error: ${status}`);
+  if (answer.headers.get('x-consul-index') === null)
+    return permanent(`is not a Consul agent: it sent "${status}"`);
   if (answer.headers.get('x-consul-knownleader') === 'false') return transient('has no leader');
   return ACCEPTED;
 }

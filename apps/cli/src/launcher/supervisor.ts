@@ -78,7 +78,9 @@ export class Supervisor {
   #onExit(app: AppProcess, how: number | string | null): void {
     if (this.#stopping !== undefined) return;
     app.log.flush();
-    console.error(`ringwatch: ${app.name} ended by itself (${how}); see ${join(this.#data, app.name)}.log`);
+    console.error(
+      `ringwatch: ${app.name} exited unexpectedly (${how}); see ${join(this.#data, app.name)}.log`,
+    );
     const alive = this.#brokers.filter(({ child }) => child.exitCode === null && child.signalCode === null);
     if (this.#brokers.includes(app) && alive.length > this.#brokers.length / 2) return;
     void this.stop(EXIT.failed);

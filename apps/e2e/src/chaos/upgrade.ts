@@ -94,10 +94,10 @@ async function finalise(broker: ChildApp): Promise<void> {
   const untilMs = performance.now() + TOLD_WITHIN_MS;
   for (;;) {
     const { version, members } = await clusterAt(broker);
-    const told = members.map((member) => member.version);
+    const versions = members.map((member) => member.version);
     if (version !== CLUSTER_VERSION - 1) throw new Error(`the cluster has version ${version} already`);
-    if (told.every((one) => one === CLUSTER_VERSION)) break;
-    if (performance.now() > untilMs) throw new Error(`the members have the versions ${told.join()}`);
+    if (versions.every((one) => one === CLUSTER_VERSION)) break;
+    if (performance.now() > untilMs) throw new Error(`the members have the versions ${versions.join()}`);
     await delay(POLL_MS);
   }
   const { status } = await fetch(`${broker.http}/api/v1/cluster/version/${CLUSTER_VERSION}`, {

@@ -17,7 +17,7 @@ const PER_SECOND = 1_000;
 /** A shorter hold-down time than in production. */
 const FLAGS = ['--hold-down-ms', '1000', '--partitions', '4'];
 
-/** What the `ringwatch` command prints; rejects when it fails. */
+/** Returns the output of the `ringwatch` command. Rejects if the command fails. */
 async function ringwatch(broker: ChildApp, ...words: readonly string[]): Promise<string> {
   const main = fileURLToPath(new URL('../../../cli/ringwatch.mjs', import.meta.url));
   const { stdout } = await promisify(execFile)(execPath, [main, '--broker', broker.http, ...words]);

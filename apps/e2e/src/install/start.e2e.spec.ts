@@ -165,13 +165,13 @@ test.concurrent.each([
     'an unreachable Redis',
     ['--redis', 'redis://127.0.0.1:1'],
     69,
-    'Redis at redis://127.0.0.1:1 does not answer',
+    'Redis at redis://127.0.0.1:1 does not respond',
   ],
   [
     'an unreachable Consul',
     ['--consul', 'http://127.0.0.1:1'],
     69,
-    'Consul at http://127.0.0.1:1 does not answer',
+    'Consul at http://127.0.0.1:1 does not respond',
   ],
   ['an unknown flag', ['--colour'], 64, 'usage'],
 ])('npm start with %s reports it and starts nothing', async (_title, flags, code, words) => {

@@ -41,7 +41,7 @@ describe.skipIf(server.reason !== undefined)('a Consul whose default policy is d
     await expect(discovery.find('web')).rejects.toThrow('node_prefix ""');
   });
 
-  test('a listing that is readable and empty is no fault', async () => {
+  test('a listing that is readable and empty is not a fault', async () => {
     const { kv, discovery } = await clientWith(`${SERVICES}${NODES}key_prefix "none/" { policy = "read" }`);
     expect([(await kv.list('none/')).entries, await kv.keys('none/')]).toEqual([[], []]);
     expect((await discovery.find('none')).instances).toEqual([]);

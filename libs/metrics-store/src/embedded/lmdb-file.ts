@@ -61,7 +61,7 @@ export function checkLmdbFile(folder: string): void {
     if (file !== undefined) closeSync(file);
   }
   if (flaw === undefined) return;
-  throw new Fault('data_loss', `the embedded store ${path} is damaged: ${flaw}`, { reason: 'store_damaged' });
+  throw new Fault('data_loss', `the embedded store ${path} is corrupt: ${flaw}`, { reason: 'store_damaged' });
 }
 
 function flawOf(file: number): string | undefined {

@@ -58,7 +58,7 @@ export class TreeWalk {
       const due = this.#due.pop();
       if (due === undefined) return undefined;
       if (!this.#claim(due.number, 1n)) return `page ${due.number} is outside the file or referenced twice`;
-      if (!this.#isValidPage(due)) return `page ${due.number} is damaged`;
+      if (!this.#isValidPage(due)) return `page ${due.number} is corrupt`;
     }
     return undefined;
   }

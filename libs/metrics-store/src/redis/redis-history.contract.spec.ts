@@ -111,7 +111,7 @@ describe.runIf(server.available)('packed history in Redis', () => {
     expect(await timesOf(one, host)).toEqual([2, 3]);
   });
 
-  test('what was written under a longer retention lives on, and is deleted with its host', async () => {
+  test('reports written under a longer retention keep it, and are deleted with their host', async () => {
     const logged = (index: number): WriteOptions => ({
       retentionMs: 60 * DAY_MS,
       logged: { log: 'l', index },

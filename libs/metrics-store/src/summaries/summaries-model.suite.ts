@@ -171,7 +171,7 @@ class SummariesModel {
         const wanted = this.#summaryOf(known, hostId, window, WINDOW_SECONDS)?.reports ?? 0;
         const count = counts.get(hostId) ?? 0;
         if (count < wanted || (isAll && count !== wanted))
-          throw new Error(`window ${window} tells of ${count} reports of ${hostId}, not of ${wanted}`);
+          throw new Error(`window ${window} counts ${count} reports of ${hostId}, expected ${wanted}`);
       }
     }
   }

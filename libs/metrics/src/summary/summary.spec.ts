@@ -47,7 +47,7 @@ test('a counter that dips and then resets never has a negative increase', () => 
   expect(increaseFrom(1_000, (spans[1] as Summary).stats, 0)).toEqual({ counted: 5, level: 5 });
 });
 
-test('a dip raises the level and is no loss, which release 3ab8ab0 would read as a reset', () => {
+test('a dip raises the level and is not a loss, which release 3ab8ab0 would read as a reset', () => {
   const summary = summaryOf([500.1, 500.07, 500.3, 500.41].map((n_total, i) => report(i, { n_total })));
   expect(statsOf(summary, 'n_total')).toEqual([4, 500.1, 500.44, 0, 500.41]);
 });

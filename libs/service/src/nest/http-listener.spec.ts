@@ -76,7 +76,7 @@ test('a request without Host is refused with a reason, except for health paths a
 });
 
 test.each(['bodyBytesMax', 'bodiesBytesMax', 'idleGraceMs', 'drainGraceMs', 'connectionsMax'])(
-  '%s that is no number is refused',
+  'a non-numeric %s is rejected',
   async (name) => {
     for (const value of ['5', NaN, -1, 1.5, null]) {
       await expect(opened({ [name]: value })).rejects.toMatchObject({ code: 'invalid_argument' });

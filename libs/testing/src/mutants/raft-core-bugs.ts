@@ -180,7 +180,7 @@ export const CORE_BUGS: readonly PlantedBug[] = [
   {
     id: 'lone-leader',
     title: 'a leader does not check that it still has a quorum',
-    why: 'An isolated leader never steps down, and its clients wait in vain. Thesis §6.2.',
+    why: 'An isolated leader never steps down, and its clients wait forever. Thesis §6.2.',
     edits: [
       {
         file: 'libs/raft/src/leader.ts',

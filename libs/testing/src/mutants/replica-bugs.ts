@@ -150,7 +150,7 @@ export const REPLICA_BUGS: readonly PlantedBug[] = [
   bug(
     'reset',
     'a reset claims a later log position than it covers',
-    'A subscriber misses what was applied meanwhile.',
+    'A subscriber misses the entries applied meanwhile.',
     {
       file: 'libs/replica/src/read/feed.ts',
       find: 'next = index + 1;',
