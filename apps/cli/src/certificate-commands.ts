@@ -6,6 +6,7 @@ import { addressesIn, CERTIFICATE_FILES, memberIn, ROLES, uriOf, type Role } fro
 import type { CertificateSubject, RotationStep } from '@ringwatch/tls/authority';
 import { Option, type Command } from 'commander';
 import { EXIT, Failure } from './broker-api.ts';
+import { plural } from './plural.ts';
 
 interface Flags {
   readonly authority: string;
@@ -106,9 +107,8 @@ async function issue(folder: string, applicant: CertificateSubject, to: string, 
   const { CertificateAuthority, writeCertificates } = await loadCaModule();
   const authority = await CertificateAuthority.open(folder);
   await writeCertificates(to, await authority.issue(applicant, Number(days)));
-  printLine(
-    `issued ${to} for ${applicant.role} ${applicant.name} of ${authority.cluster}, valid for ${days} days`,
-  );
+  const validity = `valid for ${plural(Number(days), 'day')}`;
+  printLine(`issued ${to} for ${applicant.role} ${applicant.name} of ${authority.cluster}, ${validity}`);
 }
 
 function read(folder: string) {

@@ -6,6 +6,7 @@ import { Failure, type BrokerApi } from './broker-api.ts';
 import { memberOf, planText, recoveryText } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
 import { EXIT } from './exit-codes.ts';
+import { plural } from './plural.ts';
 
 const POLL_INTERVAL_MS = 1_000;
 
@@ -138,7 +139,7 @@ async function untilMoved(
     const partitions = left(cluster);
     if (partitions === undefined) return;
     if (cluster.movesPaused) throw new Failure('partition moves are paused: run ringwatch moves resume');
-    const now = `${partitions.length} partitions to move\n`;
+    const now = `${plural(partitions.length, 'partition')} to move\n`;
     if (now !== lastMessage) process.stderr.write(now);
     lastMessage = now;
   }

@@ -12,6 +12,7 @@ import {
 import { toFault } from '@ringwatch/kernel';
 import { Failure } from './broker-api.ts';
 import { table } from './cluster-view.ts';
+import { plural } from './plural.ts';
 
 const PROFILES: readonly KeyProfile[] = ['bare', 'tagged', 'tagged-day'];
 /** Approximate Redis memory for a raw report with its index entry, and for each of its metrics. */
@@ -74,7 +75,7 @@ export function statsText({ stats }: RedisAudit): string {
 export function findingsText({ found, examples, mended }: RedisAudit): string {
   const lines = Object.entries(found).flatMap(([kind, count]) => (count > 0 ? [`${count} ${kind}`] : []));
   const shown = examples.map(({ kind, key }) => `  ${kind}: ${key}`);
-  const repaired = mended > 0 ? [`repaired ${mended} index entries`] : [];
+  const repaired = mended > 0 ? [`repaired ${mended} index ${mended === 1 ? 'entry' : 'entries'}`] : [];
   return lines.length === 0 ? 'all is well\n' : `${[...lines, ...shown, ...repaired].join('\n')}\n`;
 }
 
@@ -83,8 +84,9 @@ export function needsText(hosts: number, metrics: number, everySeconds: number):
   const reports = (hosts * DEFAULT_RETENTION.rawMs) / 1_000 / everySeconds;
   const bytes = (reports + hosts) * (REPORT_BYTES + METRIC_BYTES * metrics);
   const values = (hosts * metrics * DEFAULT_RETENTION.historyMs) / 1_000 / everySeconds;
+  const recent = plural(Math.round(reports), 'report');
   const lines = [
-    `about ${Math.ceil(bytes / MIB)} MiB in Redis for ${Math.round(reports)} reports of the last 15 minutes`,
+    `about ${Math.ceil(bytes / MIB)} MiB in Redis for ${recent} of the last 15 minutes`,
     `about ${Math.ceil((values * PACKED_BYTES) / MIB)} MiB for 15 days of packed history`,
   ];
   return `${lines.join('\n')}\n`;

@@ -6,6 +6,7 @@ import type { CommandContext } from './command-context.ts';
 import type { ReadOptions } from './report-files/text-file.ts';
 import type { ExportOptions } from './report-transfer.ts';
 import type { Imported } from './store-import.ts';
+import { plural } from './plural.ts';
 
 interface SendOptions {
   readonly format?: string;
@@ -30,7 +31,7 @@ export function addReportCommands(store: Command, { api, print }: CommandContext
     .action(async (file: string, options: ExportOptions) => {
       const { exportReports } = await import('./report-transfer.ts');
       const { hosts, reports, lacking } = await withFailures(exportReports(api(), file, options));
-      process.stderr.write(`${reports} reports of ${hosts} hosts\n`);
+      process.stderr.write(`${plural(reports, 'report')} of ${plural(hosts, 'host')}\n`);
       if (lacking > 0) process.exitCode = EXIT.failed;
     });
 
@@ -71,10 +72,10 @@ export function rateOf(text: string | undefined): number | undefined {
 
 export function importedText({ accepted, duplicates, late, refused, reasons }: Imported): string {
   const counts = [
-    `${accepted} reports were accepted`,
-    `${duplicates} were duplicates`,
-    `${late} were late and stored as history`,
-    `${refused} were refused`,
+    `${plural(accepted, 'report')} accepted`,
+    plural(duplicates, 'duplicate'),
+    `${late} late and stored as history`,
+    `${refused} refused`,
   ];
   const lines = reasons.map(({ reason, count, detail }) => `  ${count} ${reason}: ${detail}`);
   return `${[counts.join(', '), ...lines].join('\n')}\n`;

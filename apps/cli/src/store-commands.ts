@@ -8,6 +8,7 @@ import { EXIT } from './exit-codes.ts';
 import { addBackupCommands } from './backup/backup-commands.ts';
 import { addReportCommands } from './report-commands.ts';
 import type { MoveOptions } from './store-move.ts';
+import { plural } from './plural.ts';
 
 type MoveFlags = Omit<MoveOptions, 'broker' | 'onProgress' | 'rate' | 'windowSeconds'> & {
   readonly rate: string;
@@ -109,7 +110,8 @@ function addMoveAndPlanCommands(store: Command, { api, print }: CommandContext):
         staying.length === 0
           ? ''
           : `, ${staying.length} not moved because the destination refused some of their reports`;
-      print(moved, `${hosts} hosts moved with ${reports} reports, ${passedOver} routed elsewhere${stay}\n`);
+      const counts = `${plural(hosts, 'host')} moved with ${plural(reports, 'report')}`;
+      print(moved, `${counts}, ${passedOver} routed elsewhere${stay}\n`);
       if (staying.length > 0) process.exitCode = EXIT.failed;
     });
 

@@ -10,6 +10,7 @@ import { Fault } from '@ringwatch/kernel';
 import { JsonReportDecoder, LIMITS_CEILING, SchemaTable, type Report } from '@ringwatch/metrics';
 import { throttleProgress } from './throttle-progress.ts';
 import type { FilePage } from './report-files/text-file.ts';
+import { plural } from './plural.ts';
 
 export interface ImportOptions {
   readonly ingest: Pick<IngestStream, 'send'>;
@@ -66,7 +67,7 @@ export async function importReports(
     sum.duplicates += result.duplicates;
     sum.late += result.late;
     for (const { fault, report } of result.refusals) refusals.add(fault, lines.get(report));
-    progress(() => `${sum.accepted + sum.duplicates + sum.late + refusals.count} reports`);
+    progress(() => plural(sum.accepted + sum.duplicates + sum.late + refusals.count, 'report'));
   };
   const size = Math.min(Math.ceil(rate), BATCH_REPORTS_MAX);
   let batch: Report[] = [];

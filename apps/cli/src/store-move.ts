@@ -12,6 +12,7 @@ import {
   type MoveHostOptions,
 } from '@ringwatch/metrics-store';
 import { EXIT, Failure, type BrokerApi, type HostStorage } from './broker-api.ts';
+import { plural } from './plural.ts';
 
 export interface MoveOptions {
   /** The URLs of the source and destination Redis. */
@@ -116,7 +117,7 @@ async function* settledHosts(
   const routedAtMs = performance.now() + ROUTED_WITHIN_MS;
   const doubtful: string[] = [];
   for (const [i, hostId] of hostIds.entries()) {
-    if (i % PROGRESS_EVERY === 0) options.onProgress(`${i} of ${hostIds.length} hosts`);
+    if (i % PROGRESS_EVERY === 0) options.onProgress(`${i} of ${plural(hostIds.length, 'host')}`);
     const isEarly = performance.now() < routedAtMs;
     const settled = await settledIn(destination, hostId, options);
     if (isEarly && typeof settled === 'string') doubtful.push(hostId);

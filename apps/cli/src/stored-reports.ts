@@ -19,6 +19,7 @@ import { backoffMs, compileGlob, toFault } from '@ringwatch/kernel';
 import { systemRandom } from '@ringwatch/kernel/system';
 import { unpackAnswer, type Report } from '@ringwatch/metrics';
 import { throttleProgress } from './throttle-progress.ts';
+import { plural } from './plural.ts';
 
 export interface ReportSelection {
   /** Glob of host ids. */
@@ -78,7 +79,9 @@ export class StoredReports {
       const { pages, first } = prefetches.shift() as Prefetch;
       for (let page = await first; page.done !== true; page = await pages.next()) {
         this.reports += page.value.length;
-        this.#progress(() => `${this.hostsDone} of ${this.hosts} hosts, ${this.reports} reports`);
+        this.#progress(
+          () => `${this.hostsDone} of ${plural(this.hosts, 'host')}, ${plural(this.reports, 'report')}`,
+        );
         yield page.value;
       }
     }

@@ -6,6 +6,7 @@ import { importedText, withFailures, rateOf } from '../report-commands.ts';
 import type { Backup } from './backup-folder.ts';
 import type { ConfigurationFlags } from './configuration-copy.ts';
 import type { Restored } from './restore-backup.ts';
+import { plural } from '../plural.ts';
 
 interface BackupFlags extends ConfigurationFlags {
   readonly hosts: string;
@@ -61,16 +62,18 @@ function configSyncOption(): Option {
 function backupText({ reports, files, parts, lacks }: Backup): string {
   const count = (part: 'hosts' | 'configuration'): number =>
     (parts?.[part] ?? []).reduce((sum, { lines }) => sum + lines, 0);
-  const others = `${count('hosts')} hosts, ${count('configuration')} configuration documents`;
+  const stored = `${plural(reports, 'report')} in ${plural(files.length, 'file')}`;
+  const hosts = plural(count('hosts'), 'host');
+  const documents = plural(count('configuration'), 'configuration document');
   const verdict = lacks.length === 0 ? '' : 'the backup is incomplete: see "lacks" in backup.json\n';
-  return `${reports} reports in ${files.length} files, ${others}\n${verdict}`;
+  return `${stored}, ${hosts}, ${documents}\n${verdict}`;
 }
 
 function restoredText(restored: Restored): string {
   const { expired, configuration, lacks } = restored;
   const lines = [
-    ...(expired > 0 ? [`${expired} reports have expired and remain as hourly rollups`] : []),
-    `${configuration.restored.length} configuration documents were restored`,
+    ...(expired > 0 ? [`${plural(expired, 'expired report')} kept only as hourly rollups`] : []),
+    `${plural(configuration.restored.length, 'configuration document')} restored`,
     ...configuration.kept.map((id) => `${id} exists with another value, which was kept`),
     ...lacks,
   ];

@@ -16,6 +16,7 @@ import {
 } from './configuration-copy.ts';
 import { ReportReplay } from './report-replay.ts';
 import { RestoreSession } from './restore-session.ts';
+import { plural } from '../plural.ts';
 
 export interface RestoreOptions extends ConfigurationFlags {
   /** Restores storage clusters even though the brokers use Redis. */
@@ -71,8 +72,8 @@ export async function restoreBackup(
     });
     const imported = await options.send(replay.pages(readPart(folder, backup.files)));
     const { expired, cutShort } = replay;
-    const remedy = 'to keep them, raise historyRetentionMs and restore again';
-    const note = `${cutShort} reports are older than the retention of this system; ${remedy}`;
+    const remedy = 'to keep older reports, raise historyRetentionMs and restore again';
+    const note = `skipped ${plural(cutShort, 'report')} older than the retention of this system; ${remedy}`;
     if (cutShort > 0 && backup.retention === undefined) options.log(note);
     else if (cutShort > 0) session.gaps.add(note);
     return { ...imported, expired, configuration, lacks: [...session.gaps] };

@@ -8,6 +8,7 @@ import { retryQuery, StoredReports } from '../stored-reports.ts';
 import { BACKUP_VERSION, createBackupFolder, writeIndex, writePart, type Backup } from './backup-folder.ts';
 import { BackupRoutes, type HostRollups, type SystemDescription } from './backup-routes.ts';
 import { findConfigSync, readConfiguration, type ConfigurationFlags } from './configuration-copy.ts';
+import { plural } from '../plural.ts';
 
 export interface BackupOptions extends ConfigurationFlags {
   /** Glob of host ids. */
@@ -46,7 +47,11 @@ export async function takeBackup(broker: BrokerApi, folder: string, options: Bac
       time,
       hosts,
       reports: stored.reports,
-      lacks: [...source.gaps, ...stored.lacks, ...(unlisted > 0 ? [`${unlisted} more gaps in reports`] : [])],
+      lacks: [
+        ...source.gaps,
+        ...stored.lacks,
+        ...(unlisted > 0 ? [`${plural(unlisted, 'more gap')} in reports`] : []),
+      ],
       files: reportFiles.map(({ lines, ...file }) => ({ ...file, reports: lines })),
       retention: system?.retention,
       parts: { hosts: hostFiles, rollups, configuration },
@@ -127,7 +132,8 @@ class BackupSource {
     } catch (error) {
       this.#addFailure('the hourly rollups of some hosts', error);
     }
-    if (corrupt > ROLLUP_GAPS_MAX) this.#addGap(`${corrupt - ROLLUP_GAPS_MAX} more days of corrupt rollups`);
+    if (corrupt > ROLLUP_GAPS_MAX)
+      this.#addGap(`${plural(corrupt - ROLLUP_GAPS_MAX, 'more day')} of corrupt rollups`);
   }
 
   /** A broker whose own store has the whole history: the given one, unless it is still copying. */

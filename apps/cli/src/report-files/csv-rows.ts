@@ -7,6 +7,7 @@ import { CsvNumbers, type Refuse } from './csv-numbers.ts';
 import { MISPLACED_QUOTE, type CsvRecord } from './csv-records.ts';
 import { cellFailure, COLUMNS, type Column, type MetricRow, type RowSource } from './metric-rows.ts';
 import type { ReadOptions } from './text-file.ts';
+import { plural } from '../plural.ts';
 
 const CELL_CHARS_SHOWN = 60;
 const SCIENTIFIC = /^\+?\d+(?:[.,](\d*))?e\+?(\d+)$/i;
@@ -44,7 +45,7 @@ export class CsvRows {
     if (cells.every((cell) => cell === '') || names.every((name, i) => name === cells[i]?.trim()))
       return undefined;
     if (cells.length > names.length && cells.slice(names.length).some((cell) => cell !== '')) {
-      const counts = `the row has ${cells.length} cells, but the header has ${names.length}`;
+      const counts = `the row has ${plural(cells.length, 'cell')}, but the header has ${names.length}`;
       const remedy = `quote each cell that contains ${JSON.stringify(this.#header.delimiter)}`;
       throw new Failure(`${this.#file.source}, line ${line}: ${counts}; ${remedy}`);
     }
@@ -69,7 +70,7 @@ export class CsvRows {
     const cell = cells[this.#header.indexes[column]];
     if (cell === undefined) {
       const { names, delimiter } = this.#header;
-      const expected = `expected ${names.length} cells separated by ${JSON.stringify(delimiter)}`;
+      const expected = `expected ${plural(names.length, 'cell')} separated by ${JSON.stringify(delimiter)}`;
       throw cellFailure(this.#file, line, column, `the cell is missing; ${expected}, found ${cells.length}`);
     }
     // The host id is validated later, because an exported one may consist of spaces.
