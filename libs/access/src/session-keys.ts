@@ -1,7 +1,7 @@
 /**
  * Encrypts and authenticates ("seals") browser sessions with AES-256-GCM (NIST SP 800-38D), under keys that
- * all gateways share. The API is synchronous, so it uses `node:crypto` rather than the asynchronous JWE of
- * jose.
+ * all gateways share. It uses `node:crypto` rather than jose's JWE, which is asynchronous only: `seal`,
+ * `open` and their callers in `@ringwatch/service` are public and synchronous.
  *
  * 1. The first key seals, and every key opens. A rotation keeps the previous newest key, so a session
  *    survives one rotation and ends at the second.

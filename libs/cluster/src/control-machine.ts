@@ -5,7 +5,7 @@
 import { Fault } from '@ringwatch/kernel';
 import { ControlState, type ControlSnapshot, type InitialCluster } from './control-state.ts';
 
-/** Maximum refusals kept for proposers to look up. */
+/** Maximum refusals of earlier batches that are kept for proposers to look up. */
 const REFUSALS_MAX = 1_000;
 
 /** Structurally implements `StateMachine` of `@ringwatch/raft-node`. */
@@ -35,12 +35,15 @@ export class ControlMachine {
 
   apply(entries: readonly { readonly index: number; readonly data: Uint8Array }[], done: () => void): void {
     this.#applyOrFail(() => {
+      // Evict only between batches: a refusal evicted before its proposer reads it would count as a success.
+      for (const oldest of this.#refusals.keys()) {
+        if (this.#refusals.size <= REFUSALS_MAX) break;
+        this.#refusals.delete(oldest);
+      }
       for (const { index, data } of entries) {
         const refusal = this.#state.apply(index, data);
         if (refusal !== undefined) this.#refusals.set(index, refusal);
       }
-      const [oldest] = this.#refusals.keys();
-      if (oldest !== undefined && this.#refusals.size > REFUSALS_MAX) this.#refusals.delete(oldest);
     }, done);
   }
 

@@ -15,6 +15,7 @@
  * Tested by consul-locks.spec.ts and libs/consul-client/src/lock/locks.suite.ts.
  */
 import { checkIntegers, Fault, sleep, toFault, type Clock } from '@ringwatch/kernel';
+import { FifoMap } from 'toad-cache';
 import { CLOSED, closedFault, linkOf, type ConsulLink, type LinkOptions } from '../link/consul-link.ts';
 import { ConsulSession } from './consul-session.ts';
 
@@ -67,8 +68,8 @@ export class ConsulLocks {
   readonly #clock: Clock;
   /** Live sessions, each with a function that releases its lock and ends it. */
   readonly #sessions = new Map<ConsulSession, () => Promise<void>>();
-  /** Ended sessions by ID, oldest first. */
-  readonly #ended = new Map<string, ConsulSession>();
+  /** The most recently ended sessions, by ID. */
+  readonly #ended = new FifoMap<ConsulSession>(ENDED_MAX);
   readonly #end = new AbortController();
 
   /** @throws {Fault} `invalid_argument` for an invalid URL or timeout. */
@@ -115,8 +116,6 @@ export class ConsulLocks {
   #forget(session: ConsulSession): void {
     this.#sessions.delete(session);
     this.#ended.set(session.id, session);
-    const [oldest] = this.#ended.keys();
-    if (oldest !== undefined && this.#ended.size > ENDED_MAX) this.#ended.delete(oldest);
   }
 
   /** Returns the token once the session holds the lock, or undefined if the session ends first. */

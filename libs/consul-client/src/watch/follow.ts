@@ -12,7 +12,15 @@
  *
  * Tested by libs/consul-client/src/kv/watch-prefix.spec.ts.
  */
-import { backoffMs, sleep, toFault, type Clock, type Fault, type Random } from '@ringwatch/kernel';
+import {
+  backoffMs,
+  sleep,
+  toFault,
+  TokenBucket,
+  type Clock,
+  type Fault,
+  type Random,
+} from '@ringwatch/kernel';
 
 /** Default wait time of a blocking query. */
 export const WAIT_MS = 10_000;
@@ -67,21 +75,21 @@ export async function follow<T>(
   { signal, clock, random }: FollowOptions,
 ): Promise<void> {
   let index: number | undefined;
-  let told: Answer<T> | undefined;
+  let delivered: Answer<T> | undefined;
   let failures = 0;
-  let freeAtMs = Number.NEGATIVE_INFINITY;
+  const deliveries = new TokenBucket(1_000 / PAUSE_MS, clock.monotonicMs(), BURST);
   while (!signal.aborted) {
     try {
       const answer = await query.ask(index, signal);
       notify(() => listener.onContact?.());
       const wentBack: boolean = index !== undefined && answer.index < index;
       let pauseMs = PAUSE_MS;
-      if (told === undefined || !query.isSame(told.value, answer.value)) {
+      if (delivered === undefined || !query.isSame(delivered.value, answer.value)) {
         await listener.onState(answer);
-        told = answer;
+        delivered = answer;
         const nowMs = clock.monotonicMs();
-        freeAtMs = Math.max(freeAtMs, nowMs - BURST * PAUSE_MS) + PAUSE_MS;
-        pauseMs = freeAtMs - nowMs;
+        deliveries.take(1, nowMs);
+        pauseMs = Math.round(deliveries.waitMs(nowMs));
       }
       if (pauseMs > 0) await sleep(clock, pauseMs, signal);
       index = wentBack ? undefined : Math.max(1, answer.index); // Index 0 would not block.

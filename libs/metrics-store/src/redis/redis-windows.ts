@@ -8,6 +8,7 @@
  *
  * Tested by libs/metrics-store/src/redis/redis-history.contract.spec.ts.
  */
+import { LruMap } from 'toad-cache';
 import { Fault } from '@ringwatch/kernel';
 import { chunkSchemaHash, encodeColumns, splitChunks, type Report, type Schema } from '@ringwatch/metrics';
 import {
@@ -81,8 +82,8 @@ interface Draft {
 type Outcome = Exclude<WriteChunksOutcome, 'other windows'>;
 
 export class RedisWindows {
-  /** The newest window of each host, least recently written first. */
-  readonly #known = new Map<string, KnownWindow>();
+  /** The newest window of each recently written host. */
+  readonly #known = new LruMap<KnownWindow>(KNOWN_MAX);
   /** The windows to merge, by Redis key. */
   readonly #unmerged = new Map<string, Batch>();
 
@@ -261,9 +262,7 @@ export class RedisWindows {
     const bytes = chunks.reduce((sum, chunk) => sum + chunk.bytes.length, before);
     const { end } = knownChunks((chunks.at(-1) as PackedChunk).bytes);
     if (last !== undefined && last.window > window) return;
-    this.#known.delete(hostId);
     this.#known.set(hostId, { window, known: { bytes, end }, newest });
-    if (this.#known.size > KNOWN_MAX) this.#known.delete(this.#known.keys().next().value as string);
     if (isAppended && this.#unmerged.size < UNMERGED_MAX)
       this.#unmerged.set(this.link.keys.chunk(hostId, window), batch);
   }
