@@ -49,13 +49,14 @@ export function processCertificates(
   const { role: given, name } = certificates.current.member;
   if (given !== role) {
     certificates.close();
-    const detail = `the certificate in ${folder} is for ${given} ${name}, but this process is a ${role}`;
+    const remedy = `set --certificates or RINGWATCH_CERTIFICATES to a certificate with the role ${role}`;
+    const detail = `the certificate in ${folder} is for ${given} ${name}; ${remedy}`;
     throw new Fault('invalid_argument', detail, { reason: 'certificate_of_another_role' });
   }
   lifecycle.on('close', 'certificates', () => certificates.close());
   if (tls.setDefaultCACertificates === undefined) {
-    const remedy = `If their certificates are from this CA, set NODE_EXTRA_CA_CERTS=${folder}/ca.pem`;
-    logger.info({}, `Node ${process.version} cannot trust the cluster's CA for Redis and Consul. ${remedy}`);
+    const remedy = `NODE_EXTRA_CA_CERTS names a file with that CA, such as ${folder}/ca.pem`;
+    logger.info({}, `Node ${process.version} trusts the cluster's CA for Redis and Consul only if ${remedy}`);
   }
   trust(certificates.current);
   certificates.onRenewed(trust);
