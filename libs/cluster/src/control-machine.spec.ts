@@ -38,6 +38,18 @@ test('a proposer learns why its entry was refused', () => {
   expect(machine.refusalOf(3)).toBeUndefined();
 });
 
+test('all refusals of a large batch are readable until the next batch, which trims them to the limit', () => {
+  const { machine } = newMachine();
+  const data = encodeControl({ kind: 'forget', id: 'x' }, 0);
+  const entries = Array.from({ length: 1_500 }, (_, i) => ({ index: i + 2, data }));
+  const kept = (): number => entries.filter(({ index }) => machine.refusalOf(index) !== undefined).length;
+  machine.apply(entries, () => undefined);
+  expect(kept()).toBe(1_500);
+  apply(machine, 1_502, { kind: 'join', member: profileOf('b') });
+  expect(kept()).toBe(1_000);
+  expect(machine.refusalOf(1_501)).toBeDefined();
+});
+
 test('a snapshot brings another machine to the same state', () => {
   const { machine } = newMachine();
   apply(machine, 2, { kind: 'join', member: profileOf('b') });

@@ -1,7 +1,15 @@
-import { Client, Server, type ChannelCredentials, type ServiceError } from '@grpc/grpc-js';
+import { promisify } from 'node:util';
+import {
+  Client,
+  credentials as grpcCredentials,
+  Server,
+  ServerInterceptingCall,
+  type ChannelCredentials,
+  type ServiceError,
+} from '@grpc/grpc-js';
 import type { Certificates } from './index.ts';
 import { writeCertificates, type CertificateAuthority } from './authority.ts';
-import { channelCredentials, serverCredentials } from './grpc.ts';
+import { channelCredentials, serverCredentials, type GrpcCallers } from './grpc.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { closeMembers, memberOf, newAuthority } from './certified-members.ts';
 
@@ -47,8 +55,8 @@ afterAll(() => {
   closeMembers();
 });
 
-async function call(credentials: ChannelCredentials, path = '/s/echo'): Promise<string> {
-  const client = new Client(address, credentials, { 'grpc.use_local_subchannel_pool': 1 });
+async function call(credentials: ChannelCredentials, path = '/s/echo', target = address): Promise<string> {
+  const client = new Client(target, credentials, { 'grpc.use_local_subchannel_pool': 1 });
   const answer = new Promise<string>((resolve) => {
     const done = (error: ServiceError | null, reply?: Buffer): void =>
       resolve(error === null ? String(reply) : `${error.code}: ${error.details}`);
@@ -74,6 +82,29 @@ test('unauthorized clients and servers with the wrong role are refused', async (
   expect(await call(channelCredentials(await memberOf(other, 'agent')))).toMatch(/^14: .*certificate/);
   const agent = await memberOf(authority, 'agent');
   expect(await call(channelCredentials(agent, ['gateway']))).toMatch(/^14: .*not gateway/);
+});
+
+test.each<[string, (notify: (peer: string) => void) => GrpcCallers]>([
+  ['observer', (accept) => ({ observer: { accept, refuse: () => undefined } })],
+  ['the deprecated waiting', (letIn) => ({ waiting: { letIn, refuse: () => undefined } })],
+])('%s is notified of an accepted call without a certificate', async (_title, callersOf) => {
+  const accepted: string[] = [];
+  const open = new Server();
+  const echo = (_call: unknown, respond: (error: null, reply: Buffer) => void): void =>
+    respond(null, Buffer.from('ok'));
+  open.addService({ echo: { path: '/s/echo', ...codec } }, { echo });
+  const callers: GrpcCallers = {
+    ...callersOf((peer) => void accepted.push(peer)),
+    guests: (_method, inner) => new ServerInterceptingCall(inner),
+  };
+  const port = await promisify(open.bindAsync.bind(open))('127.0.0.1:0', serverCredentials(broker, callers));
+  // The broker's certificate has no address to match.
+  const anonymous = grpcCredentials.createSsl(Buffer.from(authority.certificate), null, null, {
+    checkServerIdentity: () => undefined,
+  });
+  const response = await call(anonymous, '/s/echo', `localhost:${port}`).finally(() => open.forceShutdown());
+  expect(response).toBe('ok');
+  expect(accepted).toEqual([expect.stringMatching(/^127\.0\.0\.1:/)]);
 });
 
 test('no call fails during a CA rotation', async () => {
