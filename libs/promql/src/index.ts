@@ -3,7 +3,7 @@ export { EvaluationError, LimitError, ParseError } from './errors.ts';
 export { formatLabels, sortByLabels } from './labels.ts';
 export { acceptedValues, compileMatcher, METRIC_NAME, type Matcher, type MatchType } from './matcher.ts';
 export { MemorySource } from './memory-source.ts';
-export type { Labels, SelectRequest, Series, SeriesSource } from './series-source.ts';
+export type { Labels, SelectRequest, Series, SeriesSource, SeriesTable } from './series-source.ts';
 export { typeOf, type Expression, type Position, type ValueType } from './syntax/ast.ts';
 export { format } from './syntax/format.ts';
 export { parse, parseSelector } from './syntax/parse.ts';

@@ -1,6 +1,6 @@
 /** Operations on label sets. A label set is never modified after it is made. */
 import { METRIC_NAME } from './matcher.ts';
-import type { Labels } from './series-source.ts';
+import type { Labels, SeriesTable } from './series-source.ts';
 import type { Grouping } from './syntax/ast.ts';
 import { compareText, quote, quoteName } from './text.ts';
 
@@ -29,11 +29,12 @@ export function filterLabels(labels: Labels, keeps: (name: string) => boolean): 
 /** Equal label sets, and only they, have equal keys. */
 export function keyOf(labels: Labels, names = Object.keys(labels).sort()): string {
   let key = '';
-  for (const name of names) {
-    const value = labels[name];
-    if (value !== undefined) key += `${name.length}:${name}${value.length}:${value}`;
-  }
+  for (const name of names) key += keyPart(name, labels[name]);
   return key;
+}
+
+function keyPart(name: string, value: string | undefined): string {
+  return value === undefined ? '' : `${name.length}:${name}${value.length}:${value}`;
 }
 
 /** Applies a `by`, `without`, `on` or `ignoring` clause. */
@@ -54,6 +55,14 @@ export class Grouper {
           .filter((name) => !this.#names.has(name))
           .sort(),
     );
+  }
+
+  /** As {@link keyOf}. A `by` clause needs only its own labels of the series. */
+  keyAt(table: SeriesTable, column: number): string {
+    if (this.#sortedKept === undefined) return this.keyOf(table.labels(column));
+    let key = '';
+    for (const name of this.#sortedKept) key += keyPart(name, table.label(column, name));
+    return key;
   }
 
   labelsOf(labels: Labels): Labels {

@@ -1,4 +1,5 @@
 /** The storage interface of the evaluator. */
+import type { Table } from '@ringwatch/top-k/internal';
 import type { Matcher } from './matcher.ts';
 
 /**
@@ -29,9 +30,24 @@ export interface SelectRequest {
   readonly steps?: { readonly everyMs: number; readonly widthMs: number } | undefined;
 }
 
+/** Series that share their timestamps, in the form that the kernels read. They have no staleness markers. */
+export interface SeriesTable {
+  readonly samples: Table;
+  /** The number of series. */
+  readonly size: number;
+  labels(column: number): Labels;
+  /** One label. This is cheaper than building the label set. */
+  label(column: number, name: string): string | undefined;
+}
+
 export interface SeriesSource {
   /**
    * Yields each matching series once, in batches. The evaluator does not retain a batch that it has reduced.
    */
   select(request: SelectRequest, signal: AbortSignal): AsyncIterable<readonly Series[]>;
+  /** For ringwatch's own sources, with no compatibility promise: as `select`, with tables where possible. */
+  readonly selectTables?: (
+    request: SelectRequest,
+    signal: AbortSignal,
+  ) => AsyncIterable<readonly (SeriesTable | Series)[]>;
 }

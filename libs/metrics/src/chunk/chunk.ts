@@ -165,8 +165,8 @@ export function chunkSchemaHash(bytes: Uint8Array): string {
 }
 
 /** The number of rows that a chunk's header states, for sizing buffers. The chunk is not verified. */
-export function declaredRows(bytes: Uint8Array): number {
-  return Math.min((bytes[2] ?? 0) | ((bytes[3] ?? 0) << 8), ROWS_MAX);
+export function declaredRows(bytes: Uint8Array, at = 0): number {
+  return Math.min((bytes[at + 2] ?? 0) | ((bytes[at + 3] ?? 0) << 8), ROWS_MAX);
 }
 
 /** Returns the size of the chunk that starts at `at`. @throws {Fault} as {@link Chunk}. */

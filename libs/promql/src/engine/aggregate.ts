@@ -1,24 +1,14 @@
 /** Evaluates the aggregation operators. */
+import { rank } from '@ringwatch/top-k';
 import { EvaluationError } from '../errors.ts';
-import { checkQuantiles, compareValues } from '../functions/call.ts';
+import { checkQuantiles } from '../functions/call.ts';
 import { isValidLabelName } from '../functions/label-functions.ts';
 import { quantileOf } from '../functions/statistics.ts';
 import { Grouper, sortByLabels, withLabels } from '../labels.ts';
-import {
-  unwrap,
-  type Aggregation,
-  type Expression,
-  type Grouping,
-  type Reduction,
-  type StringLiteral,
-} from '../syntax/ast.ts';
+import { unwrap, type Aggregation, type Expression, type StringLiteral } from '../syntax/ast.ts';
 import { formatDecimal, formatSampleValue, quote } from '../text.ts';
 import { SERIES_WORK, type Evaluation, type Grid, type StepSeries, type VectorStream } from './evaluation.ts';
-import { REDUCERS, TOTALS_BYTES_PER_STEP, type Totals } from './reductions.ts';
-
-const ONE_GROUP: Grouping = { keeps: true, labels: [] };
-/** Up to this k, insertion into a short sorted list is faster than sorting the group. */
-const INSERTION_K_MAX = 64;
+import { ONE_GROUP, reduce } from './reduce.ts';
 
 export function aggregate(evaluation: Evaluation, node: Aggregation, grid: Grid): VectorStream {
   switch (node.operator) {
@@ -32,49 +22,6 @@ export function aggregate(evaluation: Evaluation, node: Aggregation, grid: Grid)
     default:
       return reduce(evaluation, node, node.operator, grid);
   }
-}
-
-async function* reduce(
-  evaluation: Evaluation,
-  { operand, grouping = ONE_GROUP }: Aggregation,
-  operator: Reduction,
-  grid: Grid,
-): VectorStream {
-  const { add, finish } = REDUCERS[operator];
-  const { count } = grid;
-  const grouper = new Grouper(grouping);
-  const groups = new Map<string, { readonly result: StepSeries; readonly totals: Totals }>();
-  for await (const batch of evaluation.vector(operand, grid)) {
-    for (const series of batch) {
-      const key = grouper.keyOf(series.labels);
-      let group = groups.get(key);
-      if (group === undefined) {
-        evaluation.hold(count * TOTALS_BYTES_PER_STEP);
-        const result = evaluation.newSeries(grouper.labelsOf(series.labels), grid);
-        // `present` is not needed before the end.
-        const totals = {
-          counts: new Float64Array(count),
-          values: result.values,
-          errors: new Float64Array(count),
-          isScaled: result.present,
-        };
-        groups.set(key, (group = { result, totals }));
-      }
-      group.result.dropsName ||= series.dropsName;
-      add(group.totals, series);
-    }
-    await evaluation.work(batch.length * (SERIES_WORK + count));
-  }
-  for (const { result, totals } of groups.values()) {
-    for (let step = 0; step < count; step++) {
-      result.values[step] = finish(totals, step);
-      result.present[step] = totals.counts[step] === 0 ? 0 : 1;
-    }
-    evaluation.hold(-count * TOTALS_BYTES_PER_STEP);
-    const pause = evaluation.work(count);
-    if (pause !== undefined) await pause;
-  }
-  yield* evaluation.emit(Array.from(groups.values(), ({ result }) => result));
 }
 
 /** The held series of each group, in the order of their labels, so that ties do not depend on the source. */
@@ -101,7 +48,7 @@ async function* selectExtremes(evaluation: Evaluation, node: Aggregation, grid: 
   const huge = ks.find((k) => k >= 2 ** 63);
   if (huge !== undefined)
     throw new EvaluationError(`Scalar value ${formatSampleValue(huge)} overflows int64`);
-  const sign = node.operator === 'topk' ? -1 : 1;
+  const order = node.operator === 'topk' ? 'top' : 'bottom';
   const results: StepSeries[] = [];
   for (const group of await collectGroups(
     evaluation,
@@ -111,12 +58,15 @@ async function* selectExtremes(evaluation: Evaluation, node: Aggregation, grid: 
   )) {
     // Winners come first, in the order of the first step at which they win.
     const ordered = new Set<StepSeries>();
+    const values = new Float64Array(group.length);
     for (let step = 0; step < grid.count; step++) {
-      const compare = (a: StepSeries, b: StepSeries): number =>
-        compareValues(sign * (a.values[step] as number), sign * (b.values[step] as number));
       const candidates = group.filter(({ present }) => present[step] === 1);
-      for (const { present } of candidates) present[step] = 0;
-      for (const winner of lowest(candidates, Math.max(0, Math.trunc(ks[step] as number)), compare)) {
+      for (const [i, candidate] of candidates.entries()) {
+        values[i] = candidate.values[step] as number;
+        candidate.present[step] = 0;
+      }
+      for (const index of rank(values.subarray(0, candidates.length), ks[step] as number, order)) {
+        const winner = candidates[index] as StepSeries;
         winner.present[step] = 1;
         ordered.add(winner);
       }
@@ -126,20 +76,6 @@ async function* selectExtremes(evaluation: Evaluation, node: Aggregation, grid: 
     for (const series of new Set([...ordered, ...group])) results.push(series);
   }
   yield* evaluation.emit(results);
-}
-
-/** The `k` lowest items, ascending. Of equal items the earlier wins. */
-function lowest<T>(items: T[], k: number, compare: (a: T, b: T) => number): T[] {
-  if (k > INSERTION_K_MAX) return items.sort(compare).slice(0, k);
-  const best: T[] = [];
-  for (const item of items) {
-    let at = best.length;
-    while (at > 0 && compare(item, best[at - 1] as T) < 0) at--;
-    if (at >= k) continue;
-    best.splice(at, 0, item);
-    if (best.length > k) best.pop();
-  }
-  return best;
 }
 
 async function* quantiles(evaluation: Evaluation, node: Aggregation, grid: Grid): VectorStream {

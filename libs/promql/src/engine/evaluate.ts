@@ -31,6 +31,8 @@ export interface EvaluateOptions {
   readonly checkpoint?: (work: number) => Promise<void> | undefined;
   /** Prometheus' feature `promql-delayed-name-removal`. Default: false. */
   readonly delaysNameRemoval?: boolean;
+  /** False evaluates everything in TypeScript, with the same results. Default: true. */
+  readonly usesKernels?: boolean;
 }
 
 /** Times are Unix milliseconds. Each series of a `vector` has one sample. */
@@ -64,11 +66,21 @@ export async function evaluate(expression: Expression, options: EvaluateOptions)
 
 function settingsOf(options: EvaluateOptions): EvaluationSettings {
   const { source, time, lookbackMs = 300_000, subqueryStepMs = 60_000, delaysNameRemoval = false } = options;
-  const { signal = new AbortController().signal, checkpoint = () => undefined } = options;
+  const { signal = new AbortController().signal, checkpoint = () => undefined, usesKernels = true } = options;
   const { stepsMax = 11_000, memoryBytesMax = 256 * 1024 * 1024 } = options.limits ?? {};
   const query = typeof time === 'number' ? { startMs: time, endMs: time, stepMs: 0 } : time;
   const limits = { stepsMax, memoryBytesMax };
-  return { source, signal, checkpoint, limits, lookbackMs, subqueryStepMs, delaysNameRemoval, query };
+  return {
+    source,
+    signal,
+    checkpoint,
+    limits,
+    lookbackMs,
+    subqueryStepMs,
+    delaysNameRemoval,
+    usesKernels,
+    query,
+  };
 }
 
 async function evaluateInstant(

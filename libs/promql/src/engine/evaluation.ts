@@ -39,6 +39,7 @@ export interface EvaluationSettings {
   readonly lookbackMs: number;
   readonly subqueryStepMs: number;
   readonly delaysNameRemoval: boolean;
+  readonly usesKernels: boolean;
   /** The times of the whole query. `stepMs` is 0 for an instant query. */
   readonly query: { readonly startMs: number; readonly endMs: number; readonly stepMs: number };
 }

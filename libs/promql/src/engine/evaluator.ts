@@ -5,6 +5,7 @@ import type { Call, Expression } from '../syntax/ast.ts';
 import { aggregate } from './aggregate.ts';
 import { binary } from './binary.ts';
 import { Evaluation, type Grid, type VectorStream } from './evaluation.ts';
+import { KernelPlan } from './kernel-plan.ts';
 import { OPERATIONS, type FloatOperator } from './operators.ts';
 import { selectInstant, withoutNames } from './select.ts';
 
@@ -12,7 +13,7 @@ export class Evaluator extends Evaluation {
   vector(node: Expression, grid: Grid): VectorStream {
     switch (node.kind) {
       case 'selector':
-        return selectInstant(this, node, grid);
+        return KernelPlan.of(this, node, grid)?.series() ?? selectInstant(this, node, grid);
       case 'call':
         return callFunction(this, node, grid);
       case 'aggregation':

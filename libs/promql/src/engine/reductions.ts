@@ -1,21 +1,8 @@
 /** The aggregations that add one series after another to a running result per group. */
+import type { Totals } from '@ringwatch/top-k/internal';
 import { OVERFLOW_SCALE, roundingError } from '../functions/statistics.ts';
 import type { Reduction } from '../syntax/ast.ts';
 import type { StepSeries } from './evaluation.ts';
-
-/** The state of a group at every step. */
-export interface Totals {
-  /** The number of values so far. */
-  readonly counts: Float64Array;
-  /** The sum, the extreme, or for a variance the mean. It becomes the result. */
-  readonly values: Float64Array;
-  /** The rounding error of the sum, or the sum of the squared distances to the mean. */
-  readonly errors: Float64Array;
-  /** For `avg`: 1 where the sum has overflowed, and is scaled down since. */
-  readonly isScaled: Uint8Array;
-}
-
-export const TOTALS_BYTES_PER_STEP = 17;
 
 interface Reducer {
   /** Hot path. */

@@ -1,7 +1,7 @@
 /** Selectors and subqueries: the expressions that produce samples. */
 import { LimitError } from '../errors.ts';
 import { acceptedValues, METRIC_NAME } from '../matcher.ts';
-import type { Series } from '../series-source.ts';
+import type { SelectRequest, Series } from '../series-source.ts';
 import {
   childrenOf,
   type Expression,
@@ -61,7 +61,7 @@ export async function* selectInstant(
   if (batch.length > 0) yield batch;
 }
 
-function latestAtSteps(
+export function latestAtSteps(
   { labels, timestamps, values, stale }: Series,
   times: Grid,
   lookbackMs: number,
@@ -84,7 +84,7 @@ function latestAtSteps(
 export function selectRange(evaluation: Evaluation, node: RangeSelector | Subquery, grid: Grid): RangeVector {
   const [ends, rangeMs] = [evaluation.shifted(grid, node), evaluation.durationMs(node.range)];
   if (node.kind === 'range')
-    return { ends, rangeMs, series: withoutMarkers(read(evaluation, node.selector, ends, rangeMs)) };
+    return { ends, rangeMs, series: dropMarkers(read(evaluation, node.selector, ends, rangeMs)) };
   const { limits, subqueryStepMs } = evaluation.settings;
   const stepMs = node.step === undefined ? subqueryStepMs : Math.max(1, evaluation.durationMs(node.step));
   // The steps of a subquery are multiples of its step, whatever the time of the query.
@@ -119,28 +119,30 @@ export function toSamples({ labels, values, present }: StepSeries, { startMs, st
 
 function read(
   evaluation: Evaluation,
-  { matchers }: Selector,
+  node: Selector,
   times: Grid,
   widthMs: number,
 ): AsyncIterable<readonly Series[]> {
   const { source, signal } = evaluation.settings;
-  const steps = times.count > 1 && times.stepMs > widthMs ? { everyMs: times.stepMs, widthMs } : undefined;
-  return source.select(
-    { matchers, startMs: times.startMs - widthMs + 1, endMs: lastTimeMs(times), steps },
-    signal,
-  );
+  return source.select(selectRequest(node, times, widthMs), signal);
 }
 
-async function* withoutMarkers(batches: AsyncIterable<readonly Series[]>): AsyncGenerator<readonly Series[]> {
-  for await (const batch of batches) {
-    yield batch.map((series) => {
-      const { labels, timestamps, values, stale } = series;
-      const isSample = (_: number, i: number): boolean => stale?.[i] !== 1;
-      return stale === undefined
-        ? series
-        : { labels, timestamps: timestamps.filter(isSample), values: values.filter(isSample) };
-    });
-  }
+/** The request for the samples in (t - widthMs, t], at each of the `times`. */
+export function selectRequest({ matchers }: Selector, times: Grid, widthMs: number): SelectRequest {
+  const steps = times.count > 1 && times.stepMs > widthMs ? { everyMs: times.stepMs, widthMs } : undefined;
+  return { matchers, startMs: times.startMs - widthMs + 1, endMs: lastTimeMs(times), steps };
+}
+
+async function* dropMarkers(batches: AsyncIterable<readonly Series[]>): AsyncGenerator<readonly Series[]> {
+  for await (const batch of batches) yield batch.map(withoutMarkers);
+}
+
+export function withoutMarkers(series: Series): Series {
+  const { labels, timestamps, values, stale } = series;
+  const isSample = (_: number, i: number): boolean => stale?.[i] !== 1;
+  return stale === undefined
+    ? series
+    : { labels, timestamps: timestamps.filter(isSample), values: values.filter(isSample) };
 }
 
 /**

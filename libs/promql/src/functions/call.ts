@@ -1,6 +1,7 @@
 /** Evaluates the functions that return an instant vector. */
 import { unreachable } from '@ringwatch/kernel';
 import type { Evaluation, Grid, StepSeries, VectorStream } from '../engine/evaluation.ts';
+import { KernelPlan } from '../engine/kernel-plan.ts';
 import { selectInstant, withoutNames } from '../engine/select.ts';
 import { NO_LABELS, sortByLabels, withLabels } from '../labels.ts';
 import { METRIC_NAME } from '../matcher.ts';
@@ -41,7 +42,9 @@ function invoke(invocation: Invocation): VectorStream {
   const nameless = (stream: VectorStream): VectorStream => withoutNames(evaluation, stream, input);
   const [windowFunction, valueFunction] = [WINDOW_FUNCTIONS[call.name], VALUE_FUNCTIONS[call.name]];
   if (windowFunction !== undefined) {
-    const stream = overWindows(evaluation, windowFunction, input, grid, scalars[0]);
+    const stream =
+      KernelPlan.of(evaluation, call, grid)?.series() ??
+      overWindows(evaluation, windowFunction, input, grid, scalars[0]);
     return windowFunction.keepsName === true ? stream : nameless(stream);
   }
   if (valueFunction !== undefined)
@@ -161,7 +164,7 @@ async function* sortByValue({ evaluation, call, grid, input }: Invocation): Vect
 }
 
 /** Ascending, with NaN last. */
-export function compareValues(a: number, b: number): number {
+function compareValues(a: number, b: number): number {
   return a < b ? -1 : a > b ? 1 : Number(Number.isNaN(a)) - Number(Number.isNaN(b));
 }
 

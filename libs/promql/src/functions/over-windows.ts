@@ -12,10 +12,9 @@ import {
 import { selectRange, type RangeSeries } from '../engine/select.ts';
 import { METRIC_NAME } from '../matcher.ts';
 import { unwrap, type Expression, type RangeSelector, type Subquery } from '../syntax/ast.ts';
-import { quote } from '../text.ts';
+import { CounterNameCheck } from './counter-names.ts';
 import { findResets, type Window, type WindowFunction } from './window-functions.ts';
 
-const COUNTER_NAME = /_(?:total|sum|count|bucket)$/;
 const NO_RESETS: readonly number[] = [];
 
 /** The results keep their metric names. @param parameter the function's scalar argument at each step. */
@@ -32,7 +31,8 @@ export async function* overWindows(
     series: batches,
   } = selectRange(evaluation, unwrap(argument) as RangeSelector | Subquery, grid);
   const slider = new Slider(fn, grid, ends, rangeMs, parameter);
-  let [batch, checkedName] = [[] as StepSeries[], ''];
+  const counterNames = fn.isForCounters === true ? new CounterNameCheck(evaluation, argument) : undefined;
+  let batch: StepSeries[] = [];
   for await (const input of batches) {
     for (const series of input) {
       const result = slider.begin(series);
@@ -42,17 +42,7 @@ export async function* overWindows(
         if (slider.isDone) break;
       }
       if (!result.present.includes(1)) continue;
-      const name = series.labels[METRIC_NAME] ?? checkedName;
-      if (
-        fn.isForCounters === true &&
-        name !== checkedName &&
-        !result.dropsName &&
-        !COUNTER_NAME.test(name)
-      ) {
-        const message = 'metric might not be a counter, name does not end in _total/_sum/_count/_bucket';
-        evaluation.annotate('info', `${message}: ${quote(name)}`, argument.position);
-      }
-      checkedName = name;
+      if (!result.dropsName) counterNames?.check(series.labels[METRIC_NAME]);
       batch.push(result);
       if (!isFull(batch)) continue;
       yield batch;

@@ -2,13 +2,14 @@
 import { Fault } from '@ringwatch/kernel';
 import { chunkSchemaHash, justAfter, openChunk } from '@ringwatch/metrics';
 import { declaredRows } from '@ringwatch/metrics/internal';
+import type { Missing } from '@ringwatch/replica';
 import type { ScanBatch, ScannedHost, ScannedSchema, ScanRequest } from '../port/scan-batch.ts';
 import type { QueryContext } from '../query-context.ts';
 import { Column, HostTable, type ColumnMap } from './host-table.ts';
 
 /** The work that a host and a chunk count as, besides their samples. */
-const HOST_WORK = 500;
-const CHUNK_WORK = 300;
+export const HOST_WORK = 500;
+export const CHUNK_WORK = 300;
 
 export interface ColumnScan<T> extends ScanRequest {
   readonly content: 'samples' | 'reports';
@@ -55,7 +56,11 @@ export async function* scanColumns<T>(
   }
 }
 
-class HostDecoder<T> {
+export function corruptChunkGap(hostId: string, { detail }: Fault): Missing {
+  return { what: 'report', why: `packed reports of ${hostId} cannot be read: ${detail}` };
+}
+
+export class HostDecoder<T> {
   readonly #table: HostTable;
   /** By series key; undefined for a key that the selector rejects. */
   readonly #series = new Map<string, { readonly tag: T; readonly column: Column } | undefined>();
@@ -120,8 +125,7 @@ class HostDecoder<T> {
       return rows * Math.max(1, map.targets.length);
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
-      const why = `packed reports of ${this.host.hostId} cannot be read: ${error.detail}`;
-      this.context.addGaps([{ what: 'report', why }]);
+      this.context.addGaps([corruptChunkGap(this.host.hostId, error)]);
       return 0;
     }
   }

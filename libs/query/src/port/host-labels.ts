@@ -24,6 +24,16 @@ export function seriesLabels(target: Labels, key: SeriesKey): Labels {
   return labels;
 }
 
+/** One of the {@link seriesLabels}, mostly without building them. */
+export function seriesLabel(target: Labels, key: SeriesKey, name: string): string | undefined {
+  if (name === METRIC_NAME) return key.name;
+  const ofHost = target[name];
+  if (ofHost !== undefined) return ofHost;
+  if (name.startsWith(EXPORTED)) return seriesLabels(target, key)[name];
+  for (const pair of key.labels) if (pair[0] === name && pair[1] !== '') return pair[1];
+  return undefined;
+}
+
 function addLabels(labels: Record<string, string>, added: SeriesKey['labels']): void {
   let clashing: (typeof added)[number][] | undefined;
   for (const pair of added) {

@@ -1,11 +1,14 @@
 /** Applies label matchers in stages: to a host, to the columns of a schema, and to a whole series. */
-import { metricName, type Schema } from '@ringwatch/metrics';
+import { metricName, type Schema, type SeriesKey } from '@ringwatch/metrics';
 import { acceptedValues, compileMatcher, METRIC_NAME, type Labels, type Matcher } from '@ringwatch/promql';
+import { seriesLabel } from './host-labels.ts';
 
 /** The columns of each metric name. An index lives as long as its schema. */
 const nameIndexes = new WeakMap<Schema, ReadonlyMap<string, readonly number[]>>();
 
 export class SeriesFilter {
+  /** False if all matchers concern the metric name. */
+  readonly hasLabelMatchers: boolean;
   readonly #tests: readonly { readonly name: string; readonly test: (value: string) => boolean }[];
   /** The only metric names that can match, if the matchers list them. */
   readonly #names: readonly string[] | undefined;
@@ -14,6 +17,7 @@ export class SeriesFilter {
   /** @throws {Fault} `invalid_argument` for an invalid regular expression. */
   constructor(matchers: readonly Matcher[]) {
     this.#tests = matchers.map((matcher) => ({ name: matcher.name, test: compileMatcher(matcher) }));
+    this.hasLabelMatchers = matchers.some(({ name }) => name !== METRIC_NAME);
     this.#names = listedValues(matchers, METRIC_NAME);
   }
 
@@ -28,6 +32,14 @@ export class SeriesFilter {
 
   matches(labels: Labels): boolean {
     return this.#tests.every(({ name, test }) => test(labels[name] ?? ''));
+  }
+
+  /** As {@link matches}, for a series whose metric name and host are known to match. */
+  matchesKey(target: Labels, key: SeriesKey): boolean {
+    for (const { name, test } of this.#tests)
+      if (name !== METRIC_NAME && !(name in target) && !test(seriesLabel(target, key, name) ?? ''))
+        return false;
+    return true;
   }
 
   /** The columns whose metric name matches, ascending. */

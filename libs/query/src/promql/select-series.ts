@@ -6,12 +6,15 @@ import {
   type SelectRequest,
   type Series,
   type SeriesSource,
+  type SeriesTable,
 } from '@ringwatch/promql';
 import { scanColumns, type ColumnScan, type HostColumns } from '../columns/scan-columns.ts';
+import { scanTables, type DecodedTable } from '../columns/scan-tables.ts';
 import { INSTANCE, seriesLabels, targetLabels } from '../port/host-labels.ts';
 import type { ScannedHost } from '../port/scan-batch.ts';
 import { listedValues, SeriesFilter } from '../port/series-filter.ts';
 import type { QueryContext } from '../query-context.ts';
+import { copiedSeries, labelledTable, seriesOf } from './host-series.ts';
 import { UP, upReachMs, upSeries, type UpReport } from './up-series.ts';
 
 /** Series are yielded in batches of about this many samples. */
@@ -49,18 +52,40 @@ export class ReportSeriesSource implements SeriesSource {
     if (batch.length > 0) yield batch;
   }
 
+  async *selectTables(request: SelectRequest): AsyncGenerator<readonly (SeriesTable | Series)[]> {
+    const filter = new SeriesFilter(request.matchers);
+    for await (const decoded of this.#scanSamples(request, filter)) {
+      if ('table' in decoded) yield [labelledTable(decoded)];
+      else for (const series of seriesOf(decoded)) yield [series];
+    }
+    for await (const series of this.#up(request, filter)) yield [...series];
+  }
+
   async *#reported(request: SelectRequest, filter: SeriesFilter): AsyncGenerator<Iterable<Series>> {
+    for await (const decoded of this.#scanSamples(request, filter))
+      yield 'table' in decoded ? copiedSeries(decoded) : seriesOf(decoded);
+  }
+
+  #scanSamples(
+    request: SelectRequest,
+    filter: SeriesFilter,
+  ): AsyncIterable<DecodedTable<SeriesKey> | HostColumns<SeriesKey>> {
     const { steps, endMs } = request;
     const selectorOf = ({ hostId, labels }: ScannedHost) => {
-      const target = targetLabels(hostId, labels);
-      return (key: string): Labels | undefined => {
-        const series = key === UP ? undefined : seriesLabels(target, this.#parse(key));
-        return series && filter.matches(series) ? series : undefined;
+      let target: Labels | undefined;
+      return (key: string): SeriesKey | undefined => {
+        const parsed = key === UP ? undefined : this.#parse(key);
+        if (parsed === undefined || !filter.hasLabelMatchers) return parsed;
+        return filter.matchesKey((target ??= targetLabels(hostId, labels)), parsed) ? parsed : undefined;
       };
     };
     const hint = steps && { last: endMs / 1_000, every: steps.everyMs / 1_000, width: steps.widthMs / 1_000 };
-    const scan = { ...this.#scanOf(request), steps: hint, content: 'samples', selectorOf } as const;
-    for await (const columns of scanColumns(this.context, scan)) yield seriesOf(columns);
+    return scanTables(this.context, {
+      ...this.#scanOf(request),
+      steps: hint,
+      content: 'samples',
+      selectorOf,
+    });
   }
 
   async *#up(request: SelectRequest, filter: SeriesFilter): AsyncGenerator<Iterable<Series>> {
@@ -152,34 +177,4 @@ function upReportsOf({ host, times, intervals, columns }: HostColumns<true>, fro
     intervalMs: intervals?.[first + i] || host.intervalMs,
     reported: reported?.values[first + i] ?? Number.NaN,
   }));
-}
-
-/** Drops absent values. Of several reports within one millisecond, the first counts. */
-function* seriesOf({ times, columns }: HostColumns<Labels>): Generator<Series> {
-  const timestamps = new Float64Array(times.length);
-  let isDistinct = true;
-  for (let row = 0; row < times.length; row++) {
-    timestamps[row] = Math.round((times[row] as number) * 1_000);
-    if (row > 0 && timestamps[row] === timestamps[row - 1]) isDistinct = false;
-  }
-  for (const { tag: labels, values } of columns)
-    yield isDistinct && !hasAbsent(values)
-      ? { labels, timestamps, values }
-      : compact(labels, timestamps, values);
-}
-
-function hasAbsent(values: Float64Array): boolean {
-  for (let row = 0; row < values.length; row++) if (Number.isNaN(values[row])) return true;
-  return false;
-}
-
-function compact(labels: Labels, allTimestamps: Float64Array, allValues: Float64Array): Series {
-  const [timestamps, values] = [new Float64Array(allValues.length), new Float64Array(allValues.length)];
-  let count = 0;
-  for (let row = 0; row < allValues.length; row++) {
-    if (Number.isNaN(allValues[row]) || (count > 0 && timestamps[count - 1] === allTimestamps[row])) continue;
-    timestamps[count] = allTimestamps[row] as number;
-    values[count++] = allValues[row] as number;
-  }
-  return { labels, timestamps: timestamps.slice(0, count), values: values.slice(0, count) };
 }

@@ -1,0 +1,192 @@
+/**
+ * Runs a scan and decodes its hosts with the C++ kernels. A host whose rows conflict, are out of order or
+ * have many schemas goes to the TypeScript decoder, which merges rows and keeps short-lived series small.
+ */
+import { chunkSchemaHash } from '@ringwatch/metrics';
+import { declaredRows } from '@ringwatch/metrics/internal';
+import { ChunkTable, type ChunkRun, type RowRun } from '@ringwatch/top-k/internal';
+import type { ScanBatch, ScannedHost, ScannedSchema } from '../port/scan-batch.ts';
+import type { QueryContext } from '../query-context.ts';
+import {
+  CHUNK_WORK,
+  corruptChunkGap,
+  HOST_WORK,
+  HostDecoder,
+  type ColumnScan,
+  type HostColumns,
+} from './scan-columns.ts';
+
+/** A table has about this many cells, which bounds the time and memory of one decoding step. */
+const TABLE_CELLS = 256 * 1024;
+/** A table is dense, so series that exist in only one of a host's schemas waste its cells. */
+const SCHEMAS_MAX = 8;
+const HASH = { from: 14, to: 30 };
+
+/** Some of a host's series: `tags[i]` belongs to column i. */
+export interface DecodedTable<T> {
+  readonly host: ScannedHost;
+  readonly tags: readonly T[];
+  readonly table: ChunkTable;
+}
+
+interface Part {
+  readonly batch: ScanBatch;
+  readonly host: ScannedHost;
+  /** The offsets of the part's data in the batch. */
+  readonly byte: number;
+  readonly cell: number;
+}
+
+type Run = { readonly schema: ScannedSchema } & (Omit<ChunkRun, 'sources'> | Omit<RowRun, 'sources'>);
+
+/** As `scanColumns`. Use each table before the next, which displaces it from the kernel's memory. */
+export async function* scanTables<T>(
+  context: QueryContext,
+  scan: ColumnScan<T>,
+): AsyncGenerator<DecodedTable<T> | HostColumns<T>> {
+  const { selectorOf, keysOf: _keysOf, ...request } = scan;
+  const schemas = new Map<string, ScannedSchema>();
+  let [parts, heldBytes] = [[] as Part[], 0];
+  for await (const batch of context.read('scan', request, request.hostIds)) {
+    for (const schema of batch.schemas) schemas.set(schema.hash, schema);
+    context.checkMemory((heldBytes += batch.bytes.length + batch.cells.byteLength));
+    let [byte, cell] = [0, 0];
+    for (const host of batch.hosts) {
+      parts.push({ batch, host, byte, cell });
+      for (const size of host.chunkBytes) byte += size;
+      for (const { schema, rows } of host.runs) cell += rows * rowWidth(schemas.get(schema) as ScannedSchema);
+      if (!host.isLast) continue;
+      const select = selectorOf(host);
+      const runs = parts.some((part) => part.host.mayConflict) ? undefined : runsOf(parts, schemas, scan);
+      let isMerged = runs === undefined;
+      for (const decoded of tablesOf(host, runs ?? [], select)) {
+        const { faults, isAscending } = decoded.table.decode();
+        if (faults.length > 0) context.addGaps(faults.map((fault) => corruptChunkGap(host.hostId, fault)));
+        // The order of a later table differs only if the first table has lost a chunk to a corrupt column.
+        isMerged = !isAscending && decoded.isFirst;
+        if (!isAscending) break;
+        context.countSeries(decoded.tags.length);
+        const samples = decoded.table.rows * decoded.tags.length;
+        context.countSamples(samples);
+        if (samples > 0) yield decoded;
+        const pause = context.checkpoint(samples + HOST_WORK);
+        if (pause !== undefined) await pause;
+      }
+      if (isMerged) yield await merge(new HostDecoder(context, scan, schemas, host, select), parts, context);
+      [parts, heldBytes] = [[], 0];
+    }
+  }
+}
+
+async function merge<T>(
+  decoder: HostDecoder<T>,
+  parts: readonly Part[],
+  context: QueryContext,
+): Promise<HostColumns<T>> {
+  for (const { batch, host, byte, cell } of parts) {
+    const samples = decoder.add(batch, host, { byte, cell });
+    await context.checkpoint(samples + HOST_WORK + host.chunkBytes.length * CHUNK_WORK);
+  }
+  return decoder.finish();
+}
+
+/** Groups consecutive chunks by schema. @returns undefined if a schema is unknown. */
+function runsOf(
+  parts: readonly Part[],
+  schemas: ReadonlyMap<string, ScannedSchema>,
+  { start, end }: { readonly start: number; readonly end: number },
+): Run[] | undefined {
+  const runs: Run[] = [];
+  for (const { batch, host, byte, cell } of parts) {
+    const { chunkBytes, storeEnd } = host;
+    for (let [chunk, at] = [0, byte]; chunk < chunkBytes.length;) {
+      const [first, from] = [chunk, at];
+      const schema = schemas.get(
+        chunkSchemaHash(batch.bytes.subarray(at, at + (chunkBytes[chunk] as number))),
+      );
+      if (schema === undefined) return undefined;
+      let rows = 0;
+      do {
+        rows += declaredRows(batch.bytes, at);
+        at += chunkBytes[chunk++] as number;
+      } while (chunk < chunkBytes.length && hasSameSchema(batch.bytes, from, at));
+      const [bytes, sizes] = [batch.bytes.subarray(from, at), chunkBytes.slice(first, chunk)];
+      const now = batch.nowMs / 1_000;
+      runs.push({
+        schema,
+        bytes,
+        sizes,
+        rows,
+        width: schema.width,
+        start,
+        end: Math.min(end, storeEnd),
+        now,
+      });
+    }
+    let at = cell;
+    for (const { schema: hash, rows } of host.runs) {
+      const schema = schemas.get(hash) as ScannedSchema;
+      const width = rowWidth(schema);
+      runs.push({ schema, cells: batch.cells.subarray(at, (at += rows * width)), rows, width });
+    }
+  }
+  return runs.length > SCHEMAS_MAX && new Set(runs.map(({ schema }) => schema)).size > SCHEMAS_MAX
+    ? undefined
+    : runs;
+}
+
+function hasSameSchema(bytes: Uint8Array, first: number, second: number): boolean {
+  for (let i = HASH.from; i < HASH.to; i++) if (bytes[first + i] !== bytes[second + i]) return false;
+  return true;
+}
+
+/** A row has the timestamp, the interval and the selected columns. */
+function rowWidth({ columns }: ScannedSchema): number {
+  return 2 + columns.length;
+}
+
+/** Splits the selected series of a host into tables. */
+function* tablesOf<T>(
+  host: ScannedHost,
+  runs: readonly Run[],
+  select: (key: string) => T | undefined,
+): Generator<DecodedTable<T> & { readonly isFirst: boolean }> {
+  const tags: T[] = [];
+  /** By key; -1 for a key that the selector rejects. */
+  const seriesOf = new Map<string, number>();
+  /** For each series: its position among the schema's selected columns. The array has holes. */
+  const positionsOf = new Map<ScannedSchema, number[]>();
+  let rows = 0;
+  for (const { schema, rows: runRows } of runs) {
+    rows += runRows;
+    if (positionsOf.has(schema)) continue;
+    const positions: number[] = [];
+    positionsOf.set(schema, positions);
+    schema.keys.forEach((key, position) => {
+      let series = seriesOf.get(key);
+      if (series === undefined) {
+        const tag = select(key);
+        seriesOf.set(key, (series = tag === undefined ? -1 : tags.push(tag) - 1));
+      }
+      // Two keys of release 529322a may have become one key.
+      if (series >= 0) positions[series] ??= position;
+    });
+  }
+  const size = Math.max(1, Math.floor(TABLE_CELLS / rows));
+  for (let first = 0; first < tags.length; first += size) {
+    const some = tags.slice(first, first + size);
+    const mapped = runs.map((run) => {
+      const positions = positionsOf.get(run.schema) as number[];
+      const sources = some.map((_, i) => {
+        const position = positions[first + i];
+        return position === undefined
+          ? -1
+          : 'cells' in run
+            ? 2 + position
+            : (run.schema.columns[position] as number);
+      });
+      return { ...run, sources };
+    });
+    yield { host, tags: some, table: new ChunkTable(mapped, some.length), isFirst: first === 0 };
+  }
+}
