@@ -87,7 +87,7 @@ export class Supervisor {
   }
 
   #onReading(): void {
-    if (!this.#hasReportedReading) console.log('ringwatch: the broker reads its log …');
+    if (!this.#hasReportedReading) console.log('ringwatch: a broker is replaying its log …');
     this.#hasReportedReading = true;
     this.#deadline.renew();
   }
