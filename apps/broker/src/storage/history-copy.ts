@@ -122,7 +122,10 @@ export class HistoryCopy {
       await this.#filled(partition, replica, lostUntil, gap.noRoomUntil);
   }
 
-  /** @param stillUntil all brokers dropped the reports up to this time, so that part of the gap remains. */
+  /**
+   * Records that a partition's history copy is complete.
+   * @param stillUntil the end of the remaining gap, if no broker has the reports up to that time.
+   */
   async #filled(partition: number, replica: Replica, lostUntil: number, stillUntil?: number): Promise<void> {
     if (stillUntil !== undefined) this.#gone.set(partition, stillUntil);
     await replica.filled(lostUntil, stillUntil);

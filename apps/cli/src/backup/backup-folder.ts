@@ -177,7 +177,7 @@ export async function* readPart<Line>(
 ): AsyncGenerator<readonly Line[]> {
   for (const { name } of files) {
     const text = createGunzip().setEncoding('utf8');
-    // A failure of the file also destroys `text`, which ends the loop with it.
+    // A read error also destroys the gunzip stream, so the loop below throws that error.
     pipeline(createReadStream(join(folder, basename(name))), text).catch(() => undefined);
     let rest = '';
     for await (const chunk of text as AsyncIterable<string>) {
