@@ -3,6 +3,7 @@ import { Clients } from '@ringwatch/service';
 import { from, lastValueFrom } from 'rxjs';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { FairTurns } from './fair-turns.ts';
+import { QueryAdmission } from './query-admission.ts';
 
 const contextOf = (ip: string, host = ip): ExecutionContext => {
   const raw = { headers: { host }, socket: { remoteAddress: ip } };
@@ -10,7 +11,7 @@ const contextOf = (ip: string, host = ip): ExecutionContext => {
 };
 
 test("one client's query overtakes hundreds of queued queries of another client", async () => {
-  const turns = new FairTurns(new Clients(undefined));
+  const turns = new FairTurns(new QueryAdmission(new Clients(undefined)));
   const order: string[] = [];
   const ask = (ip: string): Promise<unknown> => {
     const answer = async (): Promise<void> => {
@@ -30,7 +31,7 @@ test("one client's query overtakes hundreds of queued queries of another client"
 test('slow queries free their slots, up to a limit per client', async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
-  const turns = new FairTurns(new Clients(undefined));
+  const turns = new FairTurns(new QueryAdmission(new Clients(undefined)));
   const finish: (() => void)[] = [];
   const run = (ip: string, work: () => Promise<unknown>): Promise<unknown> =>
     lastValueFrom(turns.intercept(contextOf(ip), { handle: () => from(work()) }));
@@ -48,7 +49,7 @@ test('slow queries free their slots, up to a limit per client', async () => {
 
 test('a role may have a limit of its own', async () => {
   const identify = ({ host = '' }) => ({ id: host, limits: { queries: 2 } });
-  const turns = new FairTurns(new Clients({ identify } as never));
+  const turns = new FairTurns(new QueryAdmission(new Clients({ identify } as never)));
   const answers: (() => void)[] = [];
   const ask = (client: string): Promise<unknown> => {
     const handler: CallHandler = {

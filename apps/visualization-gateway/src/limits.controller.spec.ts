@@ -5,7 +5,7 @@ import { Fault } from '@ringwatch/kernel';
 import type { Clients } from '@ringwatch/service';
 import { expect, test } from 'vitest';
 import { ClientCounts } from './client-counts.ts';
-import type { FairTurns } from './fair-turns.ts';
+import type { QueryAdmission } from './query-admission.ts';
 import type { FleetViews } from './fleet-views.ts';
 import { LimitsController } from './limits.controller.ts';
 import type { Admission } from './live-adapter.ts';
@@ -37,7 +37,7 @@ function controllerFor(asks: Identity | undefined) {
   const queries = { clientUses: async () => ({ uses: atBrokers, missing: [unreachable] }) };
   const controller = new LimitsController(
     { all: { queries } } as unknown as FleetViews,
-    { inFlight } as FairTurns,
+    { inFlight } as QueryAdmission,
     { viewing } as Admission,
     { identify: () => asks } as unknown as Clients,
   );

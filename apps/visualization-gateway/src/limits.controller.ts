@@ -3,7 +3,7 @@ import { Controller, Get, Headers } from '@nestjs/common';
 import { Clients, nearestFirst } from '@ringwatch/service';
 import type { z } from 'zod';
 import { brokerFault } from './broker-fault.ts';
-import { FairTurns } from './fair-turns.ts';
+import { QueryAdmission } from './query-admission.ts';
 import { FleetViews } from './fleet-views.ts';
 import { Admission } from './live-adapter.ts';
 import type { limitsResponse } from './response-schemas.ts';
@@ -13,7 +13,7 @@ import type { limitsResponse } from './response-schemas.ts';
 export class LimitsController {
   constructor(
     private readonly views: FleetViews,
-    private readonly turns: FairTurns,
+    private readonly queries: QueryAdmission,
     private readonly admission: Admission,
     private readonly clients: Clients,
   ) {}
@@ -21,7 +21,7 @@ export class LimitsController {
   @Get()
   async read(@Headers() headers: IncomingHttpHeaders): Promise<z.output<typeof limitsResponse>> {
     const { uses, missing } = await this.views.all.queries.clientUses();
-    const all = [...uses, ...this.turns.inFlight.uses(), ...this.admission.viewing.uses()];
+    const all = [...uses, ...this.queries.inFlight.uses(), ...this.admission.viewing.uses()];
     const identity = this.clients.identify(headers);
     const seesAll = identity === undefined || identity.rights.has('operate');
     const shown = seesAll ? all : all.filter(({ client }) => client === identity.id);

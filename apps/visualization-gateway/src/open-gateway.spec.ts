@@ -262,7 +262,7 @@ describe('REST', () => {
       'aggregate',
       'limit',
     ]);
-    expect(Object.keys(paths)).toHaveLength(23);
+    expect(Object.keys(paths)).toHaveLength(25);
   });
 });
 

@@ -26,6 +26,7 @@ import {
 } from '@ringwatch/service/nest';
 import { httpsOf, processCertificates } from '@ringwatch/tls';
 import { channelCredentials } from '@ringwatch/tls/grpc';
+import { useBatchBodies } from './batch/batch-schemas.ts';
 import { backendsOf, type GatewayConfig } from './config.ts';
 import { FleetView } from './fleet-view.ts';
 import { FleetViews } from './fleet-views.ts';
@@ -39,6 +40,7 @@ import { useErrorEnvelope } from './prometheus/error-envelope.ts';
 import { useFormBodies } from './prometheus/form-bodies.ts';
 import { PrometheusApi } from './prometheus/prometheus-api.ts';
 import { ROUTE_RIGHTS } from './route-rights.ts';
+import { Streaming } from './stream/streaming.ts';
 import { VisualizationGatewayModule } from './visualization-gateway.module.ts';
 
 const BODY_BYTES_MAX = 16 * 1024;
@@ -88,6 +90,14 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
       clients: new Clients(access, trustedProxies),
       status,
       prometheus: new PrometheusApi(brokers, queryDeadlineMs),
+      streaming: new Streaming({
+        brokers,
+        queryDeadlineMs,
+        clock,
+        logger,
+        metrics,
+        stopping: lifecycle.signal,
+      }),
       consul: registrationOf('ringwatch-gateway', consul, config, readiness),
     }),
     config,
@@ -114,6 +124,7 @@ function httpOptions(config: GatewayConfig, dashboardDir: string): NonNullable<B
     configure: (fastify) => {
       fastify.setReplySerializer(jsonText);
       useFormBodies(fastify);
+      useBatchBodies(fastify);
       useErrorEnvelope(fastify);
       return addPageRoutes(fastify, dashboardDir);
     },

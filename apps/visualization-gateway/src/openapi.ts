@@ -1,6 +1,7 @@
 /** The OpenAPI 3.1 document, generated from the schemas that validate requests. */
 import type { z } from 'zod';
 import { createDocument, type ZodOpenApiOperationObject, type ZodOpenApiPathsObject } from 'zod-openapi';
+import { BATCH_PATHS } from './batch/openapi-paths.ts';
 import { PROMETHEUS_PATHS } from './prometheus/openapi-paths.ts';
 import {
   aggregateResponse,
@@ -28,6 +29,7 @@ import {
   signInBody,
   topQuery,
 } from './rest-schemas.ts';
+import { STREAM_PATHS } from './stream/openapi-paths.ts';
 
 interface Operation {
   readonly operationId: string;
@@ -159,7 +161,7 @@ export function openApiDocument(): object {
       version: '1',
       description: 'Queries over hosts and their reports. The WebSocket at /live provides live updates.',
     },
-    paths: { ...PATHS, ...PROMETHEUS_PATHS },
+    paths: { ...PATHS, ...BATCH_PATHS, ...STREAM_PATHS, ...PROMETHEUS_PATHS },
   });
   return document;
 }

@@ -364,12 +364,12 @@ function statusName(status: HostStatus): HostResponse['status'] {
 }
 
 /** Parses `metric=function`, or a bare function that applies to all metrics. */
-function splitAggregate(text: string): Aggregation {
+export function splitAggregate(text: string): Aggregation {
   const end = text.lastIndexOf('=');
   return { metric: end < 0 ? '' : askedSeriesKey(text.slice(0, end)), function: text.slice(end + 1) };
 }
 
-function splitLabel(label: string): [name: string, value: string] {
+export function splitLabel(label: string): [name: string, value: string] {
   const end = label.search(/[=:]/);
   return [label.slice(0, end), label.slice(end + 1)];
 }

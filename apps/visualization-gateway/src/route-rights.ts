@@ -9,6 +9,7 @@ export const ROUTE_RIGHTS: RouteRights = {
   'DELETE /api/v1/session': 'open',
   'GET /api/*': 'unknown',
   'GET /api/v1/aggregate': 'read',
+  'POST /api/v1/batch': 'read',
   // The response counts all hosts.
   'GET /api/v1/cluster': 'read:*',
   'GET /api/v1/host': 'read',
@@ -20,6 +21,7 @@ export const ROUTE_RIGHTS: RouteRights = {
   'GET /api/v1/limits': 'read',
   'GET /api/v1/metric-names': 'read',
   'GET /api/v1/metrics': 'read',
+  'GET /api/v1/metrics/stream': 'read',
   'GET /api/v1/openapi.json': 'read',
   'GET /api/v1/status': 'read',
   'GET /api/v1/top': 'read',

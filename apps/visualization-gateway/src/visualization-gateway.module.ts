@@ -1,9 +1,10 @@
 import { Module, type DynamicModule } from '@nestjs/common';
 import { ConsulModule, type ConsulModuleOptions } from '@ringwatch/consul-client/nest';
 import { Clients } from '@ringwatch/service';
+import { BatchController } from './batch/batch.controller.ts';
 import { ClusterController } from './cluster.controller.ts';
 import { HostsController } from './hosts.controller.ts';
-import { FairTurns } from './fair-turns.ts';
+import { QueryAdmission } from './query-admission.ts';
 import { FleetViews } from './fleet-views.ts';
 import { GatewayStatus } from './gateway-status.ts';
 import { LimitsController } from './limits.controller.ts';
@@ -15,6 +16,8 @@ import { PrometheusApi } from './prometheus/prometheus-api.ts';
 import { PrometheusController } from './prometheus/prometheus.controller.ts';
 import { SessionController } from './session.controller.ts';
 import { StatusController } from './status.controller.ts';
+import { StreamController } from './stream/stream.controller.ts';
+import { Streaming } from './stream/streaming.ts';
 
 export interface GatewayParts {
   readonly views: FleetViews;
@@ -22,6 +25,7 @@ export interface GatewayParts {
   readonly clients: Clients;
   readonly status: GatewayStatus;
   readonly prometheus: PrometheusApi;
+  readonly streaming: Streaming;
   /** The gateway's registration in Consul; undefined without Consul. */
   readonly consul: ConsulModuleOptions | undefined;
 }
@@ -29,11 +33,20 @@ export interface GatewayParts {
 /** Wires the gateway's controllers and providers. */
 @Module({})
 export class VisualizationGatewayModule {
-  static of({ views, admission, clients, status, prometheus, consul }: GatewayParts): DynamicModule {
+  static of({
+    views,
+    admission,
+    clients,
+    status,
+    prometheus,
+    streaming,
+    consul,
+  }: GatewayParts): DynamicModule {
     return {
       module: VisualizationGatewayModule,
       imports: consul === undefined ? [] : [ConsulModule.register(consul)],
       controllers: [
+        BatchController,
         ClusterController,
         HostsController,
         LimitsController,
@@ -42,15 +55,17 @@ export class VisualizationGatewayModule {
         PrometheusController,
         SessionController,
         StatusController,
+        StreamController,
       ],
       providers: [
         LiveGateway,
         { provide: FleetViews, useValue: views },
-        FairTurns,
+        QueryAdmission,
         { provide: Clients, useValue: clients },
         { provide: Admission, useValue: admission },
         { provide: GatewayStatus, useValue: status },
         { provide: PrometheusApi, useValue: prometheus },
+        { provide: Streaming, useValue: streaming },
       ],
     };
   }

@@ -19,9 +19,11 @@ import type {
   QueryRequest,
   TopHostsReply,
   TopHostsRequest,
+  StreamMetricsRequest,
 } from '@ringwatch/contracts';
 import { checkInteger, Fault, type Clock, type Random } from '@ringwatch/kernel';
 import { systemClock, systemRandom } from '@ringwatch/kernel/system';
+import { batchRpc, type BatchedRequest, type BatchedResult } from './batch-query.ts';
 import type { BreakerState } from './breaker.ts';
 import type { Rpc } from './broker-link.ts';
 import { BrokerPool, type CallLimits } from './broker-pool.ts';
@@ -29,6 +31,7 @@ import type { BrokerList } from './channel.ts';
 import { connectGrpc, type Connect, type MonitorMethod } from './monitor-connection.ts';
 import { hostsRequest, plainHost, type HostSelector, type PlainHost } from './plain-host.ts';
 import { queryRpc, type QueryResult } from './query-result.ts';
+import { streamMetrics, type MetricsStreamEvent, type StreamLink } from './stream-metrics.ts';
 
 export interface BrokerQueriesOptions {
   /** `host:port` of every broker; at least one. */
@@ -44,6 +47,8 @@ export interface BrokerQueriesOptions {
   readonly queryDeadlineMs?: number;
   /** Opens the connection to a broker. Default: a grpc-js client. */
   readonly connect?: Connect;
+  /** Creates the client of one `streamMetrics` call, which closes it. Default: a grpc-js client. */
+  readonly createClient?: StreamLink['createClient'];
   readonly clock?: Clock;
   readonly random?: Random;
 }
@@ -67,6 +72,8 @@ const QUERY_DEADLINE_MS = 35_000;
 
 export class BrokerQueries {
   readonly #pool: BrokerPool;
+  readonly #streamLink: StreamLink;
+  readonly #closed = new AbortController();
   readonly #deadlineMs: number;
   readonly #queryDeadlineMs: number;
 
@@ -76,12 +83,14 @@ export class BrokerQueries {
     deadlineMs,
     queryDeadlineMs = deadlineMs ?? QUERY_DEADLINE_MS,
     connect = connectGrpc,
+    createClient,
     clock = systemClock,
     random = systemRandom,
   }: BrokerQueriesOptions) {
     this.#deadlineMs = deadlineMs === undefined ? DEADLINE_MS : checkInteger('deadlineMs', deadlineMs);
     this.#queryDeadlineMs = checkInteger('queryDeadlineMs', queryDeadlineMs);
     this.#pool = new BrokerPool({ brokers, credentials, connect, clock, random });
+    this.#streamLink = { brokers, credentials, createClient, clock, random, states: () => this.states };
   }
 
   /** Breaker state by broker address, for readiness and status pages. */
@@ -118,6 +127,27 @@ export class BrokerQueries {
   /** @throws as {@link getMetrics}. */
   getLatest(request: GetLatestRequest, options?: QueryOptions): Promise<GetLatestReply> {
     return this.#pool.callAny(unary('getLatest', request), limitsOf(options, this.#queryDeadlineMs));
+  }
+
+  /**
+   * Runs up to 50 queries on one broker, and returns the result or the fault of each, in the same order.
+   * @throws {Fault} `invalid_argument` for an empty or oversized batch, and as {@link getMetrics}.
+   */
+  batch(queries: readonly BatchedRequest[], options?: QueryOptions): Promise<BatchedResult[]> {
+    return this.#pool.callAny(batchRpc(queries), limitsOf(options, this.#queryDeadlineMs));
+  }
+
+  /**
+   * Iterates over the reports of many hosts in a range, by host id and then by time. The last event has the
+   * kind `end`. The stream has no deadline, and resumes on another broker if its broker fails.
+   * @throws {Fault} the broker's own, `cancelled` or `unavailable`.
+   */
+  streamMetrics(
+    request: Partial<StreamMetricsRequest>,
+    { signal }: Pick<QueryOptions, 'signal'> = {},
+  ): AsyncGenerator<MetricsStreamEvent> {
+    const signals = signal === undefined ? [this.#closed.signal] : [this.#closed.signal, signal];
+    return streamMetrics(request, this.#streamLink, AbortSignal.any(signals));
   }
 
   /** Iterates over the matching hosts in id order, page by page. @throws as {@link getMetrics}. */
@@ -165,6 +195,7 @@ export class BrokerQueries {
   }
 
   close(): void {
+    this.#closed.abort();
     this.#pool.close();
   }
 }

@@ -20,6 +20,8 @@ export {
   type QueryOptions,
 } from './broker-queries.ts';
 export type { CallObserver, Connect, MonitorConnection, MonitorMethod } from './monitor-connection.ts';
+export type { BatchedResult, BatchedRequest } from './batch-query.ts';
+export type { MetricsStreamEvent } from './stream-metrics.ts';
 export type { QueryResult } from './query-result.ts';
 export type { HostSelector, PlainHost, PlainHostStatus } from './plain-host.ts';
 export { subscribe, type Cursor, type SubscribeOptions, type SubscriptionEvent } from './subscribe.ts';

@@ -10,7 +10,7 @@ import { MonitorServiceService } from '@ringwatch/contracts';
 import { CHANNEL_OPTIONS } from './channel.ts';
 
 /** An rpc of `MonitorService`, named as in the generated client. */
-export type MonitorMethod = Exclude<keyof typeof MonitorServiceService, 'subscribe'>;
+export type MonitorMethod = Exclude<keyof typeof MonitorServiceService, 'subscribe' | 'streamMetrics'>;
 
 /** Receives the messages of a call, and then its end. An RxJS observer has the same shape. */
 export interface CallObserver {

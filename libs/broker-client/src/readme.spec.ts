@@ -6,10 +6,12 @@ import {
   MonitorServiceService,
   type Batch,
   type BatchAck,
+  type BatchQueryEvent,
   type Host,
   type ListHostsReply,
   type QueryEvent,
   type QueryRequest,
+  type StreamMetricsEvent,
 } from '@ringwatch/contracts';
 import { Block } from '@ringwatch/metrics';
 import { runReadmeExamples } from '../../../tools/services/index.mjs';
@@ -45,6 +47,17 @@ beforeAll(async () => {
     deleteHost: none,
     subscribe: none,
     listHosts,
+    batchQuery: (call: ServerWritableStream<unknown, BatchQueryEvent>) => {
+      const end = { warnings: [], infos: [], completeness: undefined };
+      const fault = { index: 1, code: 'invalid_argument', reason: '', detail: '', retryAfterMs: 0 };
+      call.write({ index: 0, result: { $case: 'promql', value: { data: Buffer.from('{}'), end } } });
+      call.write({ index: 1, result: { $case: 'fault', value: fault } });
+      call.end();
+    },
+    streamMetrics: (call: ServerWritableStream<unknown, StreamMetricsEvent>) => {
+      call.write({ schemas: [], reports: [], completeness: undefined, end: true });
+      call.end();
+    },
     query: (call: ServerWritableStream<QueryRequest, QueryEvent>) => {
       const data = Buffer.from('{"resultType":"vector","result":[]}');
       call.write({ data, end: { warnings: [], infos: [], completeness: undefined } });
@@ -60,9 +73,12 @@ beforeAll(async () => {
 });
 afterAll(() => server.forceShutdown());
 
-test('the first example in the README sends a report, lists its host and runs a query', async () => {
+test('the first example in the README sends a report, lists its host and runs queries', async () => {
   const log = vi.spyOn(console, 'log').mockReturnValue();
   const options = { only: [0], replace: { '127.0.0.1:7102': brokers[0] as string } };
-  expect(await runReadmeExamples(new URL('../README.md', import.meta.url), options)).toBe(3);
-  expect(log.mock.calls).toEqual([['web-1', 'online']]);
+  expect(await runReadmeExamples(new URL('../README.md', import.meta.url), options)).toBe(5);
+  expect(log.mock.calls).toEqual([
+    ['web-1', 'online'],
+    ['partial:', false],
+  ]);
 });

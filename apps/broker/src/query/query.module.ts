@@ -7,6 +7,7 @@ import { HostsController } from './hosts.controller.ts';
 import { MonitorController, SUBSCRIPTION_SOURCE } from './monitor.controller.ts';
 import { QueryController } from './query.controller.ts';
 import { ReadPath } from './read-path.ts';
+import { StreamController } from './stream.controller.ts';
 
 /** The right that each route of this module requires. */
 export const QUERY_RIGHTS: RouteRights = {
@@ -34,7 +35,7 @@ export class QueryModule {
     return {
       module: QueryModule,
       imports: [ingest],
-      controllers: [HostsController, MonitorController, QueryController],
+      controllers: [HostsController, MonitorController, QueryController, StreamController],
       providers: [
         { provide: SUBSCRIPTION_SOURCE, useValue: { partitions, httpPort } },
         { provide: ReadPath, useValue: readPath },

@@ -35,6 +35,7 @@ describe('on a system that the launcher started', () => {
   test.each([
     ['guides/sending-data.md', 3],
     ['guides/queries.md', 4],
+    ['guides/batches-and-streams.md', 2],
     ['guides/promql.md', 1],
     ['guides/agent.md', 1],
     ['guides/live-updates.md', 0],

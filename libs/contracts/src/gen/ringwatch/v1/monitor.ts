@@ -17,7 +17,7 @@ import {
   type ServiceError,
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
-import { Report, Schema } from "./report.ts";
+import { ItemFault, Report, Schema } from "./report.ts";
 
 export const protobufPackage = "ringwatch.v1";
 
@@ -534,6 +534,83 @@ export interface ClientUse {
   /** The usage on the responding broker (`used`) and the cluster-wide limit (`max`). */
   readonly used: number;
   readonly max: number;
+}
+
+export interface BatchQueryRequest {
+  /** 1 to 50 queries. */
+  readonly queries: readonly BatchedQuery[];
+}
+
+export interface BatchedQuery {
+  readonly query:
+    | { readonly $case: "metrics"; readonly value: GetMetricsRequest }
+    | { readonly $case: "latest"; readonly value: GetLatestRequest }
+    | { readonly $case: "aggregate"; readonly value: AggregateHostsRequest }
+    | { readonly $case: "hosts"; readonly value: ListHostsRequest }
+    | { readonly $case: "promql"; readonly value: QueryRequest }
+    | { readonly $case: "top"; readonly value: TopHostsRequest }
+    | undefined;
+}
+
+/** Each query has one event, except that a PromQL result may have several. Its last event has `end`. */
+export interface BatchQueryEvent {
+  /** The position of the query in the request. */
+  readonly index: number;
+  readonly result:
+    | { readonly $case: "fault"; readonly value: ItemFault }
+    | { readonly $case: "metrics"; readonly value: GetMetricsReply }
+    | { readonly $case: "latest"; readonly value: GetLatestReply }
+    | { readonly $case: "aggregate"; readonly value: AggregateHostsReply }
+    | { readonly $case: "hosts"; readonly value: ListHostsReply }
+    | { readonly $case: "promql"; readonly value: QueryEvent }
+    | { readonly $case: "top"; readonly value: TopHostsReply }
+    | undefined;
+}
+
+export interface StreamMetricsRequest {
+  /** At most 1,000 hosts. Empty means every host that still has data. An unknown host causes a warning. */
+  readonly hostIds: readonly string[];
+  /** Selects only hosts that have all of these labels. */
+  readonly labels: { [key: string]: string };
+  readonly range:
+    | Range
+    | undefined;
+  /** As in GetMetricsRequest. */
+  readonly metrics: readonly string[];
+  readonly steps?:
+    | Steps
+    | undefined;
+  /** Resumes a stream after the last report that the client has received. */
+  readonly after?:
+    | StreamPosition
+    | undefined;
+  /** Restricts the query to these hosts, as if no others existed. */
+  readonly onlyHosts?: HostPatterns | undefined;
+}
+
+export interface StreamMetricsRequest_LabelsEntry {
+  readonly key: string;
+  readonly value: string;
+}
+
+export interface StreamPosition {
+  readonly hostId: string;
+  /** Unix seconds. If absent, the position is after the host's last report. */
+  readonly timestamp?: number | undefined;
+}
+
+/** An event without reports and without `end` is a heartbeat, which is sent after a second without data. */
+export interface StreamMetricsEvent {
+  /** The schemas of this event's reports, with their keys. */
+  readonly schemas: readonly Schema[];
+  readonly reports: readonly Report[];
+  /** The gaps and warnings of the whole call so far. Absent in a heartbeat. */
+  readonly completeness: Completeness | undefined;
+  readonly warnings?:
+    | Warnings
+    | undefined;
+  /** True in the last event. A call that ends without this event is truncated. */
+  readonly end: boolean;
 }
 
 /**
@@ -4019,6 +4096,607 @@ export const ClientUse: MessageFns<ClientUse> = {
   },
 };
 
+function createBaseBatchQueryRequest(): BatchQueryRequest {
+  return { queries: [] };
+}
+
+export const BatchQueryRequest: MessageFns<BatchQueryRequest> = {
+  encode(message: BatchQueryRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.queries) {
+      BatchedQuery.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): BatchQueryRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseBatchQueryRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.queries.push(BatchedQuery.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseBatchedQuery(): BatchedQuery {
+  return { query: undefined };
+}
+
+export const BatchedQuery: MessageFns<BatchedQuery> = {
+  encode(message: BatchedQuery, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    switch (message.query?.$case) {
+      case "metrics":
+        GetMetricsRequest.encode(message.query.value, writer.uint32(10).fork()).join();
+        break;
+      case "latest":
+        GetLatestRequest.encode(message.query.value, writer.uint32(18).fork()).join();
+        break;
+      case "aggregate":
+        AggregateHostsRequest.encode(message.query.value, writer.uint32(26).fork()).join();
+        break;
+      case "hosts":
+        ListHostsRequest.encode(message.query.value, writer.uint32(34).fork()).join();
+        break;
+      case "promql":
+        QueryRequest.encode(message.query.value, writer.uint32(42).fork()).join();
+        break;
+      case "top":
+        TopHostsRequest.encode(message.query.value, writer.uint32(50).fork()).join();
+        break;
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): BatchedQuery {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseBatchedQuery() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.query = { $case: "metrics", value: GetMetricsRequest.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.query = { $case: "latest", value: GetLatestRequest.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.query = { $case: "aggregate", value: AggregateHostsRequest.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.query = { $case: "hosts", value: ListHostsRequest.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.query = { $case: "promql", value: QueryRequest.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.query = { $case: "top", value: TopHostsRequest.decode(reader, reader.uint32()) };
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseBatchQueryEvent(): BatchQueryEvent {
+  return { index: 0, result: undefined };
+}
+
+export const BatchQueryEvent: MessageFns<BatchQueryEvent> = {
+  encode(message: BatchQueryEvent, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.index !== 0) {
+      writer.uint32(8).uint32(message.index);
+    }
+    switch (message.result?.$case) {
+      case "fault":
+        ItemFault.encode(message.result.value, writer.uint32(18).fork()).join();
+        break;
+      case "metrics":
+        GetMetricsReply.encode(message.result.value, writer.uint32(26).fork()).join();
+        break;
+      case "latest":
+        GetLatestReply.encode(message.result.value, writer.uint32(34).fork()).join();
+        break;
+      case "aggregate":
+        AggregateHostsReply.encode(message.result.value, writer.uint32(42).fork()).join();
+        break;
+      case "hosts":
+        ListHostsReply.encode(message.result.value, writer.uint32(50).fork()).join();
+        break;
+      case "promql":
+        QueryEvent.encode(message.result.value, writer.uint32(58).fork()).join();
+        break;
+      case "top":
+        TopHostsReply.encode(message.result.value, writer.uint32(66).fork()).join();
+        break;
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): BatchQueryEvent {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseBatchQueryEvent() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.index = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.result = { $case: "fault", value: ItemFault.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.result = { $case: "metrics", value: GetMetricsReply.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.result = { $case: "latest", value: GetLatestReply.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.result = { $case: "aggregate", value: AggregateHostsReply.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.result = { $case: "hosts", value: ListHostsReply.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.result = { $case: "promql", value: QueryEvent.decode(reader, reader.uint32()) };
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.result = { $case: "top", value: TopHostsReply.decode(reader, reader.uint32()) };
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseStreamMetricsRequest(): StreamMetricsRequest {
+  return {
+    hostIds: [],
+    labels: {},
+    range: undefined,
+    metrics: [],
+    steps: undefined,
+    after: undefined,
+    onlyHosts: undefined,
+  };
+}
+
+export const StreamMetricsRequest: MessageFns<StreamMetricsRequest> = {
+  encode(message: StreamMetricsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.hostIds) {
+      writer.uint32(10).string(v!);
+    }
+    globalThis.Object.entries(message.labels).forEach(([key, value]: [string, string]) => {
+      StreamMetricsRequest_LabelsEntry.encode({ key: key as any, value }, writer.uint32(18).fork()).join();
+    });
+    if (message.range !== undefined) {
+      Range.encode(message.range, writer.uint32(26).fork()).join();
+    }
+    for (const v of message.metrics) {
+      writer.uint32(34).string(v!);
+    }
+    if (message.steps !== undefined) {
+      Steps.encode(message.steps, writer.uint32(42).fork()).join();
+    }
+    if (message.after !== undefined) {
+      StreamPosition.encode(message.after, writer.uint32(50).fork()).join();
+    }
+    if (message.onlyHosts !== undefined) {
+      HostPatterns.encode(message.onlyHosts, writer.uint32(58).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StreamMetricsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStreamMetricsRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.hostIds.push(reader.string());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            const entry2 = StreamMetricsRequest_LabelsEntry.decode(reader, reader.uint32());
+            if (entry2.value !== undefined) {
+              message.labels[entry2.key] = entry2.value;
+            }
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.range = Range.decode(reader, reader.uint32());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.metrics.push(reader.string());
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.steps = Steps.decode(reader, reader.uint32());
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.after = StreamPosition.decode(reader, reader.uint32());
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.onlyHosts = HostPatterns.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseStreamMetricsRequest_LabelsEntry(): StreamMetricsRequest_LabelsEntry {
+  return { key: "", value: "" };
+}
+
+export const StreamMetricsRequest_LabelsEntry: MessageFns<StreamMetricsRequest_LabelsEntry> = {
+  encode(message: StreamMetricsRequest_LabelsEntry, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== "") {
+      writer.uint32(10).string(message.key);
+    }
+    if (message.value !== "") {
+      writer.uint32(18).string(message.value);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StreamMetricsRequest_LabelsEntry {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStreamMetricsRequest_LabelsEntry() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.value = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseStreamPosition(): StreamPosition {
+  return { hostId: "", timestamp: undefined };
+}
+
+export const StreamPosition: MessageFns<StreamPosition> = {
+  encode(message: StreamPosition, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.hostId !== "") {
+      writer.uint32(10).string(message.hostId);
+    }
+    if (message.timestamp !== undefined) {
+      writer.uint32(17).double(message.timestamp);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StreamPosition {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStreamPosition() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.hostId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.timestamp = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseStreamMetricsEvent(): StreamMetricsEvent {
+  return { schemas: [], reports: [], completeness: undefined, warnings: undefined, end: false };
+}
+
+export const StreamMetricsEvent: MessageFns<StreamMetricsEvent> = {
+  encode(message: StreamMetricsEvent, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.schemas) {
+      Schema.encode(v!, writer.uint32(10).fork()).join();
+    }
+    for (const v of message.reports) {
+      Report.encode(v!, writer.uint32(18).fork()).join();
+    }
+    if (message.completeness !== undefined) {
+      Completeness.encode(message.completeness, writer.uint32(26).fork()).join();
+    }
+    if (message.warnings !== undefined) {
+      Warnings.encode(message.warnings, writer.uint32(34).fork()).join();
+    }
+    if (message.end !== false) {
+      writer.uint32(40).bool(message.end);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StreamMetricsEvent {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStreamMetricsEvent() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.schemas.push(Schema.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.reports.push(Report.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.completeness = Completeness.decode(reader, reader.uint32());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.warnings = Warnings.decode(reader, reader.uint32());
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.end = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
 function createBaseSubscribeRequest(): SubscribeRequest {
   return { cursors: [], blocks: false };
 }
@@ -4705,6 +5383,26 @@ export const MonitorServiceService = {
     responseSerialize: (value: QueryEvent): Buffer => Buffer.from(QueryEvent.encode(value).finish()),
     responseDeserialize: (value: Buffer): QueryEvent => QueryEvent.decode(value),
   },
+  /** Runs up to 50 queries, and streams the result or the error of each, in the order of the request. */
+  batchQuery: {
+    path: "/ringwatch.v1.MonitorService/BatchQuery" as const,
+    requestStream: false as const,
+    responseStream: true as const,
+    requestSerialize: (value: BatchQueryRequest): Buffer => Buffer.from(BatchQueryRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): BatchQueryRequest => BatchQueryRequest.decode(value),
+    responseSerialize: (value: BatchQueryEvent): Buffer => Buffer.from(BatchQueryEvent.encode(value).finish()),
+    responseDeserialize: (value: Buffer): BatchQueryEvent => BatchQueryEvent.decode(value),
+  },
+  /** Streams the reports of many hosts in a range of any size, sorted by host id and then by time. */
+  streamMetrics: {
+    path: "/ringwatch.v1.MonitorService/StreamMetrics" as const,
+    requestStream: false as const,
+    responseStream: true as const,
+    requestSerialize: (value: StreamMetricsRequest): Buffer => Buffer.from(StreamMetricsRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): StreamMetricsRequest => StreamMetricsRequest.decode(value),
+    responseSerialize: (value: StreamMetricsEvent): Buffer => Buffer.from(StreamMetricsEvent.encode(value).finish()),
+    responseDeserialize: (value: Buffer): StreamMetricsEvent => StreamMetricsEvent.decode(value),
+  },
 } as const;
 
 export interface MonitorServiceServer extends UntypedServiceImplementation {
@@ -4735,6 +5433,10 @@ export interface MonitorServiceServer extends UntypedServiceImplementation {
    * past a limit is OUT_OF_RANGE, with the reason "query_limit" or "query_timeout".
    */
   query: handleServerStreamingCall<QueryRequest, QueryEvent>;
+  /** Runs up to 50 queries, and streams the result or the error of each, in the order of the request. */
+  batchQuery: handleServerStreamingCall<BatchQueryRequest, BatchQueryEvent>;
+  /** Streams the reports of many hosts in a range of any size, sorted by host id and then by time. */
+  streamMetrics: handleServerStreamingCall<StreamMetricsRequest, StreamMetricsEvent>;
 }
 
 export interface MonitorServiceClient extends Client {
@@ -4894,6 +5596,23 @@ export interface MonitorServiceClient extends Client {
    */
   query(request: QueryRequest, options?: Partial<CallOptions>): ClientReadableStream<QueryEvent>;
   query(request: QueryRequest, metadata?: Metadata, options?: Partial<CallOptions>): ClientReadableStream<QueryEvent>;
+  /** Runs up to 50 queries, and streams the result or the error of each, in the order of the request. */
+  batchQuery(request: BatchQueryRequest, options?: Partial<CallOptions>): ClientReadableStream<BatchQueryEvent>;
+  batchQuery(
+    request: BatchQueryRequest,
+    metadata?: Metadata,
+    options?: Partial<CallOptions>,
+  ): ClientReadableStream<BatchQueryEvent>;
+  /** Streams the reports of many hosts in a range of any size, sorted by host id and then by time. */
+  streamMetrics(
+    request: StreamMetricsRequest,
+    options?: Partial<CallOptions>,
+  ): ClientReadableStream<StreamMetricsEvent>;
+  streamMetrics(
+    request: StreamMetricsRequest,
+    metadata?: Metadata,
+    options?: Partial<CallOptions>,
+  ): ClientReadableStream<StreamMetricsEvent>;
 }
 
 export const MonitorServiceClient = makeGenericClientConstructor(

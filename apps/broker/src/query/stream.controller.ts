@@ -1,0 +1,66 @@
+import type { Metadata, ServerWritableStream } from '@grpc/grpc-js';
+import { Controller, Inject, Logger, UseGuards } from '@nestjs/common';
+import { GrpcMethod } from '@nestjs/microservices';
+import type * as wire from '@ringwatch/contracts';
+import type { Fault } from '@ringwatch/kernel';
+import { batchEvents, metricsEvents, withHeartbeats } from '@ringwatch/query';
+import { faultToProblem, isInternal, Lifecycle } from '@ringwatch/service';
+import type { Observable } from 'rxjs';
+import { ControlGroup } from '../cluster/control-group.ts';
+import { MemberGuard } from '../cluster/member-guard.ts';
+import { BoundedStreams } from './bounded-streams.ts';
+import { ReadPath } from './read-path.ts';
+
+const STREAMS_MAX = 128;
+const BATCHES_MAX = 128;
+const STALL_MS = 60_000;
+const HEARTBEAT: wire.StreamMetricsEvent = { schemas: [], reports: [], completeness: undefined, end: false };
+
+/** The gRPC methods for batches of queries and for streams of reports. */
+@Controller()
+@UseGuards(MemberGuard)
+export class StreamController {
+  readonly #logger = new Logger(StreamController.name);
+  readonly #streams: BoundedStreams;
+  readonly #batches: BoundedStreams;
+
+  constructor(
+    @Inject(ReadPath) private readonly path: ReadPath,
+    @Inject(Lifecycle) lifecycle: Lifecycle,
+    @Inject(ControlGroup) control: ControlGroup,
+  ) {
+    const stopping = AbortSignal.any([lifecycle.signal, control.leaving]);
+    const common = { stallMs: STALL_MS, clock: path.clock, stopping };
+    this.#streams = new BoundedStreams({ ...common, name: 'streams', streamsMax: STREAMS_MAX });
+    this.#batches = new BoundedStreams({ ...common, name: 'batches', streamsMax: BATCHES_MAX });
+  }
+
+  @GrpcMethod('MonitorService', 'StreamMetrics')
+  streamMetrics(
+    request: wire.StreamMetricsRequest,
+    _metadata: Metadata,
+    call: ServerWritableStream<wire.StreamMetricsRequest, wire.StreamMetricsEvent>,
+  ): Observable<never> {
+    const { monitor, clock } = this.path;
+    return this.#streams.serve(call, (signal) =>
+      withHeartbeats(metricsEvents(monitor, request, signal), HEARTBEAT, clock),
+    );
+  }
+
+  @GrpcMethod('MonitorService', 'BatchQuery')
+  batchQuery(
+    request: wire.BatchQueryRequest,
+    _metadata: Metadata,
+    call: ServerWritableStream<wire.BatchQueryRequest, wire.BatchQueryEvent>,
+  ): Observable<never> {
+    const { monitor, thread, clock } = this.path;
+    const source = { monitor, thread, clock, toPublicFault: (fault: Fault) => this.#toPublicFault(fault) };
+    return this.#batches.serve(call, (signal) => batchEvents(source, request, signal));
+  }
+
+  #toPublicFault(fault: Fault): Omit<wire.ItemFault, 'index'> {
+    if (isInternal(fault.code)) this.#logger.error(`a query of a batch failed: ${fault.message}`);
+    const { code, reason, detail } = faultToProblem(fault).body;
+    return { code, reason, detail, retryAfterMs: Math.ceil(fault.retryAfterMs ?? 0) };
+  }
+}

@@ -1,0 +1,66 @@
+import { Controller, Get, Req, Res, UseInterceptors } from '@nestjs/common';
+import { HostScope } from '@ringwatch/access';
+import { Fault, toFault } from '@ringwatch/kernel';
+import { Clients } from '@ringwatch/service';
+import type { FastifyReply, FastifyRequest } from 'fastify';
+import { brokerFault } from '../broker-fault.ts';
+import { checkQuery } from '../check-query.ts';
+import { ClientSignal } from '../client-signal.ts';
+import { FairTurns } from '../fair-turns.ts';
+import { NDJSON_TYPE, writeLines } from './report-lines.ts';
+import { streamQuery, streamRequestOf } from './stream-schemas.ts';
+import { Streaming } from './streaming.ts';
+
+/** Streams the reports of many hosts as NDJSON. A stream counts as one query until it ends. */
+@UseInterceptors(FairTurns)
+@Controller('api/v1')
+export class StreamController {
+  constructor(
+    private readonly streaming: Streaming,
+    private readonly clients: Clients,
+  ) {}
+
+  @Get('metrics/stream')
+  async stream(
+    @Req() { raw, headers, query, method }: FastifyRequest,
+    @Res() reply: FastifyReply,
+    @ClientSignal() disconnected: AbortSignal,
+  ): Promise<void> {
+    const { brokers, stopping } = this.streaming.options;
+    const scope = this.clients.identify(headers)?.reads ?? HostScope.ALL;
+    const request = streamRequestOf(checkQuery(streamQuery, query), scope);
+    // A HEAD response has no body, and therefore no backpressure.
+    if (method === 'HEAD') return this.streaming.begin(reply, NDJSON_TYPE).end();
+    const revoked = new AbortController();
+    const stopWatching = this.clients.access?.watch(headers, 'read', (fault) => revoked.abort(fault));
+    const signal = AbortSignal.any([disconnected, revoked.signal, stopping]);
+    const explain = (error: unknown): Fault => {
+      if (revoked.signal.aborted) return toFault(revoked.signal.reason);
+      return stopping.aborted ? stoppingFault() : explainBrokerFault(toFault(error));
+    };
+    const events = brokers.streamMetrics(request, { signal });
+    const respond = async (): Promise<void> => {
+      // The status waits for the first event, so that an early error is an ordinary error response.
+      const first = await events.next().catch((error: unknown) => Promise.reject(explain(error)));
+      const writer = this.streaming.begin(reply, NDJSON_TYPE);
+      await writeLines(writer, first, events, (error) => this.streaming.problemOf(explain(error)));
+    };
+    try {
+      await this.streaming.hold('streams', this.clients.keyOf(raw), respond);
+    } finally {
+      stopWatching?.();
+      await events.return(undefined);
+    }
+  }
+}
+
+function stoppingFault(): Fault {
+  const detail = 'this gateway is stopping; resume the stream on another gateway';
+  return new Fault('unavailable', detail, { reason: 'draining' });
+}
+
+function explainBrokerFault(fault: Fault): Fault {
+  if (fault.code !== 'unimplemented') return brokerFault(fault);
+  const detail = 'the reachable brokers are too old to stream reports; upgrade the brokers';
+  return new Fault('unimplemented', detail, { reason: 'broker_too_old' });
+}

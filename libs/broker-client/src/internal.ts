@@ -1,0 +1,2 @@
+/** Exports for ringwatch's own packages. They carry no compatibility promise. */
+export { BATCH_CONCURRENCY, BATCH_QUERIES_MAX, checkBatchSize, runBatch, type Sized } from './run-batch.ts';
