@@ -10,7 +10,7 @@
  * The part `redis` waits until a 10-minute window has ended after loading, and two more minutes.
  *
  * usage: npm run bench -- query [hosts, default 200] [hours, 6] [days of one host, 15] [rounds, 9] [parts]
- *        parts: some of redis,victoria,scale,acks (default: all), or none
+ *        parts: some of kernels,redis,victoria,scale,acks (default: all), or none
  */
 import { once } from 'node:events';
 import { Agent, get, type IncomingMessage } from 'node:http';
@@ -31,6 +31,7 @@ import { remoteWrite } from '../src/prometheus/remote-write.ts';
 import { SteadyLoad, type Span } from './acknowledgements.ts';
 import { memoryGrowthMib, untilIdle } from './process-usage.ts';
 import { QueryData } from './query-data.ts';
+import { timeKernels } from './query-kernels.ts';
 
 const [EMBEDDED, REDIS, PROMETHEUS, VICTORIA] = ['embedded', 'Redis', 'Prometheus', 'VictoriaMetrics'];
 const TAIL_SECONDS = 300;
@@ -47,7 +48,7 @@ const IDLE_TIMEOUT_MS = 40_000;
 const [hosts = 200, hours = 6, days = 15, rounds = 9] = process.argv.slice(2, 6).map(Number);
 if (![hosts - 1, hours, days, rounds].every((value) => value > 0))
   throw new Error('usage: npm run bench -- query [HOSTS (2 or more)] [HOURS] [DAYS] [ROUNDS] [PARTS]');
-const parts = new Set((process.argv[6] ?? 'redis,victoria,scale,acks').split(','));
+const parts = new Set((process.argv[6] ?? 'kernels,redis,victoria,scale,acks').split(','));
 const data = new QueryData({ hosts, hours, days });
 const agent = new Agent({ keepAlive: true });
 const [servers, systems] = [[] as Server[], [] as QuerySystem[]];
@@ -210,6 +211,16 @@ async function compareAcknowledgements(system: QuerySystem, request: ApiRequest)
   print('p99 of acknowledgements without queries', p99Of(quiet), 'ms');
   const against = { against: 'no queries', ratio: rounded(p99Of(busy) / p99Of(quiet)) };
   print('p99 of acknowledgements while query 4 repeats', p99Of(busy), 'ms', against);
+}
+
+if (parts.has('kernels')) {
+  for (const { query, kernels, oracle } of await timeKernels(data, hosts, data.end - hours * 3_600, rounds)) {
+    const [kernelsMs, oracleMs] = [quantile(kernels, 0.5), quantile(oracle, 0.5)];
+    print(`TypeScript oracle: ${query}`, oracleMs, 'ms', {
+      against: 'kernels',
+      ratio: rounded(oracleMs / kernelsMs),
+    });
+  }
 }
 
 try {
