@@ -10,7 +10,7 @@ export {
 } from './summary/rollup-record.ts';
 export { upgradeMetrics, upgradeReport, upgradeSeriesKey } from './legacy-keys.ts';
 export type { ChunkRange, StoredChunks } from './chunk/stored-chunks.ts';
-export { declaredRows } from './chunk/chunk.ts';
+export { chunkSchemaHashes, declaredRows, haveSameSchema } from './chunk/chunk.ts';
 export { ROWS_MAX } from './chunk/column-format.ts';
 export { SeriesSelector } from './series-selector.ts';
 export { AGGREGATIONS, type Aggregation } from './aggregations/aggregation.ts';

@@ -1,14 +1,7 @@
 /** The report schemas of the embedded store, with an in-memory cache. */
 import { Fault } from '@ringwatch/kernel';
-import { upgradeReport } from '@ringwatch/metrics/internal';
-import {
-  chunkSchemaHash,
-  columnsSchemaHash,
-  decodeColumns,
-  SchemaTable,
-  type Report,
-  type Schema,
-} from '@ringwatch/metrics';
+import { chunkSchemaHashes, upgradeReport } from '@ringwatch/metrics/internal';
+import { columnsSchemaHash, decodeColumns, SchemaTable, type Report, type Schema } from '@ringwatch/metrics';
 import type { Database } from 'lmdb';
 
 export class StoredSchemas {
@@ -49,7 +42,7 @@ export class StoredSchemas {
 
   /** The distinct schemas of `chunks`. A lost schema is left out; the reader of the chunk reports it. */
   ofChunks(chunks: readonly Uint8Array[]): Schema[] {
-    const hashes = [...new Set(chunks.map(chunkSchemaHash))];
+    const hashes = chunkSchemaHashes(chunks);
     const isStored = (hash: string): boolean =>
       this.#known.get(hash) !== undefined || (hash !== '' && this.database.doesExist(hash));
     return hashes.filter(isStored).map((hash) => this.get(hash));

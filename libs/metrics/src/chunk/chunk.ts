@@ -164,6 +164,26 @@ export function chunkSchemaHash(bytes: Uint8Array): string {
   return String.fromCharCode(...digits);
 }
 
+/** True if the chunks at the two offsets state the same schema. This is cheaper than comparing hex hashes. */
+export function haveSameSchema(
+  first: Uint8Array,
+  firstAt: number,
+  second: Uint8Array,
+  secondAt: number,
+): boolean {
+  for (let i = HASH_AT; i < HASH_AT + HASH_BYTES; i++)
+    if (first[firstAt + i] !== second[secondAt + i]) return false;
+  return true;
+}
+
+/** The distinct schema hashes of chunks. */
+export function chunkSchemaHashes(chunks: readonly Uint8Array[]): string[] {
+  const changes = chunks.filter(
+    (chunk, i) => i === 0 || !haveSameSchema(chunk, 0, chunks[i - 1] as Uint8Array, 0),
+  );
+  return [...new Set(changes.map(chunkSchemaHash))];
+}
+
 /** The number of rows that a chunk's header states, for sizing buffers. The chunk is not verified. */
 export function declaredRows(bytes: Uint8Array, at = 0): number {
   return Math.min((bytes[at + 2] ?? 0) | ((bytes[at + 3] ?? 0) << 8), ROWS_MAX);

@@ -129,21 +129,27 @@ export class HostTable {
   }
 
   /** The rows in time order, with the winner of each timestamp; undefined if that is all rows as they are. */
-  order(): Uint32Array | undefined {
+  order(): readonly number[] | undefined {
     if (this.#isOrdered) return undefined;
     const times = this.times.values;
     const rankOf = (row: number): number => {
       const rank = this.#ranks.at(row);
       return Number.isNaN(rank) ? RowRank.store : rank;
     };
-    const rows = Uint32Array.from({ length: this.#rows }, (_, row) => row);
+    const rows: number[] = [];
+    for (let row = 0; row < this.#rows; row++) rows.push(row);
+    // An array's sort is nearly linear on nearly sorted rows; a typed array's is not.
     rows.sort((a, b) => (times[a] as number) - (times[b] as number) || rankOf(a) - rankOf(b) || a - b);
     return rows.filter((row, i) => i === 0 || times[row] !== times[rows[i - 1] as number]);
   }
 
   /** The values of `column` in the rows of {@link order}. Absent values are NaN. */
-  valuesOf(column: Column, order: Uint32Array | undefined): Float64Array {
-    if (order !== undefined) return Float64Array.from(order, (row) => column.at(row));
+  valuesOf(column: Column, order: readonly number[] | undefined): Float64Array {
+    if (order !== undefined) {
+      const ordered = new Float64Array(order.length);
+      for (let i = 0; i < order.length; i++) ordered[i] = column.at(order[i] as number);
+      return ordered;
+    }
     if (column.first === 0 && column.length === this.#rows) return column.values.subarray(0, this.#rows);
     const values = new Float64Array(this.#rows).fill(Number.NaN);
     if (column.length > 0) values.set(column.values.subarray(0, column.length), column.first);

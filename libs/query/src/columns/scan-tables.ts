@@ -3,7 +3,7 @@
  * have many schemas goes to the TypeScript decoder, which merges rows and keeps short-lived series small.
  */
 import { chunkSchemaHash } from '@ringwatch/metrics';
-import { declaredRows } from '@ringwatch/metrics/internal';
+import { declaredRows, haveSameSchema } from '@ringwatch/metrics/internal';
 import { ChunkTable, type ChunkRun, type RowRun } from '@ringwatch/top-k/internal';
 import type { ScanBatch, ScannedHost, ScannedSchema } from '../port/scan-batch.ts';
 import type { QueryContext } from '../query-context.ts';
@@ -20,7 +20,6 @@ import {
 const TABLE_CELLS = 256 * 1024;
 /** A table is dense, so series that exist in only one of a host's schemas waste its cells. */
 const SCHEMAS_MAX = 8;
-const HASH = { from: 14, to: 30 };
 
 /** Some of a host's series: `tags[i]` belongs to column i. */
 export interface DecodedTable<T> {
@@ -109,7 +108,7 @@ function runsOf(
       do {
         rows += declaredRows(batch.bytes, at);
         at += chunkBytes[chunk++] as number;
-      } while (chunk < chunkBytes.length && hasSameSchema(batch.bytes, from, at));
+      } while (chunk < chunkBytes.length && haveSameSchema(batch.bytes, from, batch.bytes, at));
       const [bytes, sizes] = [batch.bytes.subarray(from, at), chunkBytes.slice(first, chunk)];
       const now = batch.nowMs / 1_000;
       runs.push({
@@ -133,11 +132,6 @@ function runsOf(
   return runs.length > SCHEMAS_MAX && new Set(runs.map(({ schema }) => schema)).size > SCHEMAS_MAX
     ? undefined
     : runs;
-}
-
-function hasSameSchema(bytes: Uint8Array, first: number, second: number): boolean {
-  for (let i = HASH.from; i < HASH.to; i++) if (bytes[first + i] !== bytes[second + i]) return false;
-  return true;
 }
 
 /** A row has the timestamp, the interval and the selected columns. */

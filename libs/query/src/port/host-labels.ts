@@ -1,11 +1,26 @@
 /** How a host's id and labels become labels of its series. */
 import type { Labels as HostLabels, SeriesKey } from '@ringwatch/metrics';
+import { labelsOf, type HostRecord } from '@ringwatch/partition';
 import { METRIC_NAME, type Labels } from '@ringwatch/promql';
 
 export const INSTANCE = 'instance';
 const JOB = { name: 'job', value: 'ringwatch' };
 /** Prometheus gives this prefix to a scraped label that clashes with a target label. */
 const EXPORTED = 'exported_';
+
+/** Each entry has a copy of the encoded labels, because a host overwrites them in place. */
+const decodedLabels = new WeakMap<HostRecord, { readonly bytes: Uint8Array; readonly labels: HostLabels }>();
+
+/** The host's current labels. They are decoded once, not in every scan. */
+export function cachedLabelsOf(host: HostRecord): HostLabels {
+  const { labelBytes } = host;
+  if (labelBytes === undefined) return {};
+  const known = decodedLabels.get(host);
+  if (known !== undefined && labelBytes.equals(known.bytes)) return known.labels;
+  const labels = labelsOf(host) ?? {};
+  decodedLabels.set(host, { bytes: new Uint8Array(labelBytes), labels });
+  return labels;
+}
 
 /** The labels that all series of a host carry: `instance`, `job` and the host's own labels. */
 export function targetLabels(hostId: string, hostLabels: HostLabels): Labels {

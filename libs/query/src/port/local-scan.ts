@@ -1,10 +1,10 @@
 /** The scan of partitions that this broker hosts. It runs on the main thread and only copies bytes. */
 import { HostScope } from '@ringwatch/access';
-import { labelsOf, type HostRecord } from '@ringwatch/partition';
+import type { HostRecord } from '@ringwatch/partition';
 import { MissingParts, type Missing, type Replica } from '@ringwatch/replica';
 import type { Scan, ScanPart } from '@ringwatch/replica/internal';
 import { expiredGaps } from '../retention/expiry.ts';
-import { targetLabels } from './host-labels.ts';
+import { cachedLabelsOf, targetLabels } from './host-labels.ts';
 import type { LocalRead } from './local-reader.ts';
 import type { ScanBatch, ScanRequest } from './scan-batch.ts';
 import { newestOf, ScanBatcher } from './scan-batcher.ts';
@@ -57,7 +57,8 @@ async function selectHosts(
   for (const [i, host] of candidates.entries()) {
     if (i % HOSTS_PER_STEP === 0) await pause();
     if (listed?.has(host.hostId) === false || !scope.has(host.hostId)) continue;
-    if (filter.mayMatchHost(targetLabels(host.hostId, labelsOf(host) ?? {}))) hosts.push(host);
+    if (!filter.hasLabelMatchers || filter.mayMatchHost(targetLabels(host.hostId, cachedLabelsOf(host))))
+      hosts.push(host);
   }
   return hosts;
 }

@@ -1,9 +1,10 @@
 /** Packs the parts of a scan into batches that are cheap to send: two flat arrays and a few small objects. */
 import { chunkSchemaHash, type Schema } from '@ringwatch/metrics';
 import { upgradeSeriesKey } from '@ringwatch/metrics/internal';
-import { intervalOf, labelsOf, type HostRecord } from '@ringwatch/partition';
+import { intervalOf, type HostRecord } from '@ringwatch/partition';
 import type { Missing } from '@ringwatch/replica';
 import type { HostPart, RowRun } from '@ringwatch/replica/internal';
+import { cachedLabelsOf } from './host-labels.ts';
 import type { ScanBatch, ScannedHost, ScannedSchema, ScanRequest } from './scan-batch.ts';
 import type { SeriesFilter } from './series-filter.ts';
 
@@ -103,10 +104,9 @@ export class ScanBatcher {
   }
 
   #addHost(host: HostRecord, data: Omit<ScannedHost, 'hostId' | 'labels' | 'intervalMs' | 'newest'>): void {
-    const labels = labelsOf(host) ?? {};
     this.#hosts.push({
       hostId: host.hostId,
-      labels,
+      labels: cachedLabelsOf(host),
       intervalMs: intervalOf(host),
       newest: newestOf(host),
       ...data,

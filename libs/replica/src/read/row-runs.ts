@@ -17,6 +17,16 @@ export interface RowRun {
   readonly cells: number[];
 }
 
+const views = new WeakMap<Buffer, DataView>();
+
+/** A `DataView` reads a double several times faster than a `Buffer`, and a block serves many rows. */
+function viewOf(bytes: Buffer): DataView {
+  let view = views.get(bytes);
+  if (view === undefined)
+    views.set(bytes, (view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)));
+  return view;
+}
+
 export class RowRuns {
   readonly runs: RowRun[] = [];
 
@@ -38,6 +48,7 @@ export class RowRuns {
     }
     const { cells, columns } = run;
     cells.push(timestamp, intervalMs);
-    for (const column of columns) cells.push(values.readDoubleLE(at + column * 8));
+    const view = viewOf(values);
+    for (const column of columns) cells.push(view.getFloat64(at + column * 8, true));
   }
 }
