@@ -19,10 +19,15 @@ import { BROKER_SILENT, cancelledFault } from './broker-link.ts';
 import { brokersIn, CHANNEL_OPTIONS, retryDelayMs, type BrokerList } from './channel.ts';
 import { faultOfGrpc, isTransportError } from './grpc-fault.ts';
 
-export type MetricsStreamEvent =
-  | { readonly kind: 'reports'; readonly reports: readonly Report[] }
-  /** The last event, with the gaps and warnings of the whole stream. */
-  | { readonly kind: 'end'; readonly completeness: Completeness; readonly warnings: readonly string[] };
+/** The gaps and warnings of a stream so far. */
+interface Summary {
+  readonly completeness: Completeness;
+  readonly warnings: readonly string[];
+}
+
+/** The last event of a stream has the kind `end`. */
+export type MetricsStreamEvent = Summary &
+  ({ readonly kind: 'reports'; readonly reports: readonly Report[] } | { readonly kind: 'end' });
 
 export interface StreamLink {
   readonly brokers: BrokerList;
@@ -60,10 +65,10 @@ export async function* streamMetrics(
         const last = event.reports.at(-1);
         if (last === undefined && !event.end) continue;
         statuses[position] = { completeness, warnings };
-        if (last === undefined) return yield endOf(statuses);
+        if (last === undefined) return yield { kind: 'end', ...summaryOf(statuses) };
         request = { ...request, after: { hostId: last.hostId, timestamp: last.timestamp } };
         failures = 0;
-        yield { kind: 'reports', reports: reportsOfResponse(event) };
+        yield { kind: 'reports', reports: reportsOfResponse(event), ...summaryOf(statuses) };
       }
       throw new Fault('unavailable', 'the broker ended the stream before its last event');
     } catch (error) {
@@ -124,10 +129,10 @@ async function* readEvents(
   }
 }
 
-function endOf(statuses: readonly Status[]): MetricsStreamEvent {
+function summaryOf(statuses: readonly Status[]): Summary {
   const gaps = statuses.flatMap(({ completeness }) => completeness?.missing ?? []);
   const missing = [...new Map(gaps.map((gap) => [JSON.stringify(gap), gap])).values()];
   const stalenessMs = Math.max(...statuses.map(({ completeness }) => completeness?.stalenessMs ?? 0));
   const warnings = [...new Set(statuses.flatMap((status) => status.warnings?.messages ?? []))];
-  return { kind: 'end', completeness: { partial: missing.length > 0, missing, stalenessMs }, warnings };
+  return { completeness: { partial: missing.length > 0, missing, stalenessMs }, warnings };
 }

@@ -1,3 +1,5 @@
+import { once } from 'node:events';
+import { createServer, type AddressInfo } from 'node:net';
 import { promisify } from 'node:util';
 import { Server, ServerCredentials } from '@grpc/grpc-js';
 import { BrokerQueries, type MetricsStreamEvent } from '@ringwatch/broker-client';
@@ -95,6 +97,21 @@ test('a stream moves to another broker when its broker stops', async () => {
   await expectRest(stream);
   expect(servers.map(({ produced }) => produced > 0)).toEqual([true, true]);
 });
+
+test('a stream moves to another broker when its broker is silent', async () => {
+  const silent = createServer((socket) => socket.resume()).listen(0, '127.0.0.1');
+  onTestFinished(() => void silent.close());
+  await once(silent, 'listening');
+  const brokers = [
+    `127.0.0.1:${(silent.address() as AddressInfo).port}`,
+    (await startServer(60_000)).address,
+  ];
+  const queries = new BrokerQueries({ brokers, random: { next: () => 0 } });
+  onTestFinished(() => queries.close());
+  const connected = once(silent, 'connection');
+  expect((await queries.streamMetrics({}).next()).value).toMatchObject({ reports: [{ timestamp: 1 }] });
+  await connected;
+}, 30_000);
 
 test('streams are limited, and a client that leaves or cancels frees its slot', async () => {
   const server = await startServer(60_000);

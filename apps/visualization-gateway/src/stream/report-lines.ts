@@ -1,6 +1,5 @@
 /** The body of a stream: one line per report, and a final line with `end`. */
 import { describeMissing, type MetricsStreamEvent } from '@ringwatch/broker-client';
-import { Fault } from '@ringwatch/kernel';
 import { jsonText } from '@ringwatch/live';
 import type { Problem } from '@ringwatch/service';
 import type { z } from 'zod';
@@ -21,32 +20,29 @@ export async function writeLines(
 ): Promise<void> {
   const encoder = new LineEncoder();
   let reports = 0;
-  const writeReports = async (): Promise<End> => {
+  let last: MetricsStreamEvent | undefined;
+  let error: Problem | undefined;
+  try {
     for (let next = first; next.done !== true; next = await events.next()) {
-      const event = next.value;
-      if (event.kind === 'end') return endOf(event, reports);
-      for (const report of event.reports) await writer.write(encoder.encode(report));
-      reports += event.reports.length;
+      last = next.value;
+      if (last.kind === 'end') break;
+      for (const report of last.reports) await writer.write(encoder.encode(report));
+      reports += last.reports.length;
       await writer.flush();
     }
-    throw new Fault('internal', 'the stream of reports has no last event');
-  };
-  const end = await writeReports().catch((error: unknown): End => ({
-    complete: false,
-    reports,
-    error: problemOf(error),
-  }));
-  await writer.write(`${jsonText({ end })}\n`);
-  await writer.end();
-}
-
-function endOf({ completeness, warnings }: MetricsStreamEvent & { kind: 'end' }, reports: number): End {
-  const { partial, missing, stalenessMs } = completeness;
-  return {
-    complete: !partial,
+  } catch (thrown) {
+    error = problemOf(thrown);
+  }
+  const { missing = [], stalenessMs = 0 } = last?.completeness ?? {};
+  const warnings = [...(last?.warnings ?? [])];
+  const end: End = {
+    complete: last?.kind === 'end' && !last.completeness.partial,
     reports,
     missing: missing.map(describeMissing),
     stalenessMs,
-    ...(warnings.length > 0 && { warnings: [...warnings] }),
+    ...(warnings.length > 0 && { warnings }),
+    ...(error !== undefined && { error }),
   };
+  await writer.write(`${jsonText({ end })}\n`);
+  await writer.end();
 }

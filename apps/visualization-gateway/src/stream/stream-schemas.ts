@@ -57,8 +57,8 @@ export const streamEnd = z
     end: z.object({
       complete: z.boolean().meta({ description: 'True if the stream has neither a gap nor an error' }),
       reports: z.number().meta({ description: 'The number of lines before this one' }),
-      missing: latestResponse.shape.missing.optional(),
-      stalenessMs: latestResponse.shape.stalenessMs.optional(),
+      missing: latestResponse.shape.missing,
+      stalenessMs: latestResponse.shape.stalenessMs,
       warnings: latestResponse.shape.warnings,
       error: problem.optional().meta({ description: 'The error that ended the stream early' }),
     }),
