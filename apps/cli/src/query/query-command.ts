@@ -1,4 +1,5 @@
 /** `ringwatch query`: evaluates PromQL through a gateway's Prometheus API. */
+import { resultCsvLines, type QueryData } from '@ringwatch/kernel/internal/text';
 import { pipeline } from 'node:stream/promises';
 import { Option, type Command } from 'commander';
 import { Failure, type BrokerApi } from '../broker-api.ts';
@@ -14,7 +15,7 @@ import {
   type GatewayFlags,
 } from './gateway-flag.ts';
 import { queryRequest, type QueryFlags } from './query-request.ts';
-import { csvLines, tableText, type QueryData } from './query-output.ts';
+import { tableText } from './query-output.ts';
 
 interface Flags extends QueryFlags, GatewayFlags {
   readonly format: 'table' | 'json' | 'csv';
@@ -77,7 +78,7 @@ async function print(response: Response, format: Flags['format']): Promise<void>
   if (isEmpty && format === 'table') return void process.stderr.write('the query returned no series\n');
   const output =
     format === 'csv'
-      ? dataForOutput(csvLines(data), process.stdout.isTTY)
+      ? dataForOutput(resultCsvLines(data), process.stdout.isTTY)
       : [format === 'json' ? `${JSON.stringify(response, undefined, 2)}\n` : tableText(data)];
   await pipeline(output, process.stdout, { end: false }).catch((error: NodeJS.ErrnoException) => {
     // A reader such as `head` may exit early.

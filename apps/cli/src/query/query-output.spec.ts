@@ -1,7 +1,8 @@
+import { resultCsvLines, type QueryData } from '@ringwatch/kernel/internal/text';
 import { expect, test } from 'vitest';
-import { csvLines, tableText, type QueryData } from './query-output.ts';
+import { tableText } from './query-output.ts';
 
-const csv = (data: QueryData): string => [...csvLines(data)].join('');
+const csv = (data: QueryData): string => [...resultCsvLines(data)].join('');
 const vector = (metric: Record<string, string>, value = '1'): QueryData => ({
   resultType: 'vector',
   result: [{ metric, value: [60, value] }],
@@ -41,7 +42,7 @@ test('a label cannot add rows or terminal commands to a table', () => {
 });
 
 test('column names are unique', () => {
-  const [header] = csvLines(vector({ value: 'a', label_value: 'b' }));
+  const [header] = resultCsvLines(vector({ value: 'a', label_value: 'b' }));
   expect(header).toBe('label_value,label_label_value,timestamp,value\n');
 });
 

@@ -8,25 +8,11 @@
  * Import recognises their rows with {@link literalRow}. They never quoted the timestamp, so export quotes it
  * to mark a row that has an escaped host id.
  */
-
-/** Also matches an escaped formula, so that escaping is reversible. Includes the full-width forms. */
-const FORMULA = /^'*\s*[=+\-@\uFF1D\uFF0B\uFF0D\uFF20]/;
+import { CSV_FORMULA, spreadsheetCell, textCell } from '@ringwatch/kernel/internal/text';
 
 /** Returns the first two cells of a row. */
 export function hostAndTimeCells(hostId: string, timestamp: number): string {
-  return `${spreadsheetCell(hostId)},${FORMULA.test(hostId) ? `"${timestamp}"` : timestamp}`;
-}
-
-/** Returns a cell that a spreadsheet reads as one piece of text, never as a formula. */
-export function spreadsheetCell(text: string): string {
-  if (FORMULA.test(text)) return quote(`'${text}`);
-  // Spreadsheets in many locales split at a semicolon, and import trims an unquoted cell.
-  return /;|^\s|\s$/.test(text) ? quote(text) : textCell(text);
-}
-
-/** Quotes `text` if RFC 4180 requires it. */
-export function textCell(text: string): string {
-  return /[",\r\n]/.test(text) ? quote(text) : text;
+  return `${spreadsheetCell(hostId)},${CSV_FORMULA.test(hostId) ? `"${timestamp}"` : timestamp}`;
 }
 
 export function valueCell(value: number): string {
@@ -35,14 +21,10 @@ export function valueCell(value: number): string {
 
 /** Reverses the formula escape of {@link hostAndTimeCells}. */
 export function unescapeHost(cell: string): string {
-  return cell.startsWith("'") && FORMULA.test(cell) ? cell.slice(1) : cell;
+  return cell.startsWith("'") && CSV_FORMULA.test(cell) ? cell.slice(1) : cell;
 }
 
 /** Returns the row that a release without escaping exported for these values. */
 export function literalRow(hostId: string, timestamp: number, metric: string, value: number): string {
   return `${textCell(hostId)},${timestamp},${textCell(metric)},${valueCell(value)}\n`;
-}
-
-function quote(text: string): string {
-  return `"${text.replaceAll('"', '""')}"`;
 }

@@ -1,7 +1,8 @@
 /** Converts the records of a CSV file to typed rows. Each error names the line, the column and the cell. */
 import { ISO_TIME_EXAMPLE, parseIsoTime } from '@ringwatch/kernel/internal/text';
 import { Failure } from '../broker-api.ts';
-import { literalRow, textCell, unescapeHost } from './csv-cells.ts';
+import { textCell } from '@ringwatch/kernel/internal/text';
+import { literalRow, unescapeHost } from './csv-cells.ts';
 import { HEADER, type CsvHeader } from './csv-header.ts';
 import { CsvNumbers, type Refuse } from './csv-numbers.ts';
 import { MISPLACED_QUOTE, type CsvRecord } from './csv-records.ts';

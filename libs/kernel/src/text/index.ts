@@ -1,6 +1,16 @@
-/** Readers for untrusted text, for ringwatch's own packages. This subpath has no compatibility promise. */
+/** Readers and writers of untrusted text, for ringwatch's own packages, with no compatibility promise. */
+export { CSV_FORMULA, spreadsheetCell, textCell } from './csv-cells.ts';
 export { decodeText, TextStreamDecoder, type DecodeOptions } from './decode-text.ts';
 export { ISO_TIME_EXAMPLE, parseIsoTime, type IsoTime } from './iso-time.ts';
 export { DEFAULT_JSON_LIMITS, type JsonLimits } from './json-limits.ts';
 export { parseJson, parseJsonLines, type JsonOptions } from './parse-json.ts';
 export { parseTime, TIME_FORMS } from './parse-time.ts';
+export {
+  labelColumns,
+  labelValues,
+  resultCsvLines,
+  resultHeader,
+  seriesOfResult,
+  type QueryData,
+  type QuerySeries,
+} from './query-table.ts';
