@@ -13,6 +13,7 @@ import { Header } from './shell/header.tsx';
 import { SignIn } from './shell/sign-in.tsx';
 import { ShortcutsDialog } from './shell/shortcuts-dialog.tsx';
 import { shownName } from './shell/shown-name.ts';
+import { TopView } from './top/top-view.tsx';
 
 /** The root component: the header, the connection banner and the current view. */
 export function App(): JSX.Element {
@@ -41,6 +42,8 @@ function View({ route: here }: { readonly route: Route }): JSX.Element {
       return <HostView key={here.hostId} route={here} />;
     case 'cluster':
       return <ClusterView />;
+    case 'top':
+      return <TopView route={here} />;
     case 'explore':
       return <ExploreView route={here} />;
   }
@@ -54,6 +57,8 @@ function titleOf(here: Route): string {
       return `${shownName(here.hostId)} · ringwatch`;
     case 'cluster':
       return 'Brokers · ringwatch';
+    case 'top':
+      return 'Top hosts · ringwatch';
     case 'explore':
       return 'Explore · ringwatch';
   }

@@ -6,6 +6,8 @@ import './fleet/fleet.css';
 import './chart/chart.css';
 import './host/host.css';
 import './cluster/cluster.css';
+import './top/top.css';
+import './explore/explore.css';
 import { App } from './app.tsx';
 import { startLive } from './live/live-state.ts';
 import { followAddress } from './route.ts';

@@ -9,8 +9,9 @@ import { addExploreParams, parseExploreParams, type ExploreParams } from './expl
 import { FLEET_ORDERS, type FleetOrder } from './fleet/fleet-orders.ts';
 import { HOST_STATUSES, type HostStatus } from './fleet/host-status.ts';
 import { withBase, withoutBase } from './live/base-path.ts';
+import { addTopParams, parseTopParams, type TopParams } from './top/top-params.ts';
 
-export type Route = FleetRoute | HostRoute | ClusterRoute | ExploreRoute;
+export type Route = FleetRoute | HostRoute | ClusterRoute | TopRoute | ExploreRoute;
 
 /** Unix seconds. */
 export interface TimeSpan {
@@ -62,6 +63,11 @@ export interface ClusterRoute extends ChartsRoute {
   readonly page: 'cluster';
 }
 
+export interface TopRoute extends ChartsRoute, TopParams {
+  readonly page: 'top';
+  readonly range: Range;
+}
+
 export interface ExploreRoute extends ChartsRoute, ExploreParams {
   readonly page: 'explore';
   readonly range: Range;
@@ -89,6 +95,7 @@ export const CLUSTER: ClusterRoute = {
   tables: [],
 };
 const CLUSTER_PATH = '/cluster';
+const TOP_PATH = '/top';
 const EXPLORE_PATH = '/explore';
 const DEFAULT_RANGE: Range = '5m';
 /** The default range of the pages that run queries. */
@@ -106,8 +113,9 @@ const GIVEN_SHOWN = 40;
 export function parseRoute(path: string, search: string): Route {
   if (path === CLUSTER_PATH) return CLUSTER;
   const query = new URLSearchParams(search);
-  if (path === EXPLORE_PATH) {
+  if (path === TOP_PATH || path === EXPLORE_PATH) {
     const range = keyOf(RANGES, query.get('range')) ?? QUERY_RANGE;
+    if (path === TOP_PATH) return { page: 'top', range, ...parseTopParams(query), ...chartsOf(query) };
     return { page: 'explore', range, ...parseExploreParams(query), ...chartsOf(query) };
   }
   const hostId = hostIdOf(path, query);
@@ -144,12 +152,13 @@ export function formatRoute(route: Route): string {
 function pathOf(route: Route): string {
   if (route.page === 'cluster') return CLUSTER_PATH;
   const query = new URLSearchParams();
-  if (route.page === 'explore') {
-    addExploreParams(query, route);
+  if (route.page === 'top' || route.page === 'explore') {
+    if (route.page === 'top') addTopParams(query, route);
+    else addExploreParams(query, route);
     if (route.range !== QUERY_RANGE) query.set('range', route.range);
     addFrozen(query, route.frozen);
     addChartViews(query, route);
-    return withQuery(EXPLORE_PATH, query);
+    return withQuery(route.page === 'top' ? TOP_PATH : EXPLORE_PATH, query);
   }
   if (route.page === 'host') {
     if (route.range !== DEFAULT_RANGE) query.set('range', route.range);
@@ -176,6 +185,9 @@ function pathOf(route: Route): string {
 
 /** The default route of the fleet page. */
 export const FLEET = parseRoute('/', '') as FleetRoute;
+
+/** The default route of the Top page. */
+export const TOP = parseRoute(TOP_PATH, '') as TopRoute;
 
 /** The route of the Explore page without a query. */
 export const EXPLORE = parseRoute(EXPLORE_PATH, '') as ExploreRoute;

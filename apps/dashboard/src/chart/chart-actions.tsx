@@ -48,6 +48,7 @@ export function ChartActions({ shape, span, queries, enlarged }: ChartActionsPro
       <button
         type="button"
         class="quiet icon"
+        autofocus={enlarged}
         title={enlarged ? 'Close' : 'Enlarge'}
         aria-label={enlarged ? 'Close' : `Enlarge ${title}`}
         onClick={() => enlarge(enlarged ? undefined : id)}

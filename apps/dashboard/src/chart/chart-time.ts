@@ -20,6 +20,12 @@ export function freeze({ start, end }: TimeSpan): void {
   navigate({ ...route.peek(), frozen: { start: start - spare, end: end + spare } });
 }
 
+/** Doubles the displayed range around its middle. The result does not reach into the future. */
+export function zoomOut({ start, end }: TimeSpan): void {
+  const later = Math.max(end, Math.min(Math.floor(Date.now() / 1_000), end + (end - start) / 2));
+  freeze({ start: Math.max(0, later - 2 * (end - start)), end: later });
+}
+
 /** Returns to live data. */
 export function follow(): void {
   if (frozen.peek() !== undefined) navigate({ ...route.peek(), frozen: undefined });

@@ -3,8 +3,13 @@ import { formatInstant } from '../format/instant.ts';
 import { viewing } from '../live/live-state.ts';
 import { follow, frozen } from './chart-time.ts';
 
+export interface PausedBarProps {
+  /** False on a page that polls, and therefore has no updates to count. */
+  readonly counts?: boolean;
+}
+
 /** A sticky bar with the button that returns to live data while the charts are paused. */
-export function PausedBar(): JSX.Element | null {
+export function PausedBar({ counts = true }: PausedBarProps): JSX.Element | null {
   const state = viewing.value;
   const { value: span } = frozen;
   if (state.mode === 'following' || span === undefined) return null;
@@ -12,9 +17,11 @@ export function PausedBar(): JSX.Element | null {
     <div class="paused-bar" role="region" aria-label="Paused">
       <span>
         Paused at <b>{formatInstant(span.end)}</b>
-        <span class="wide-only">
-          , {state.behind} {state.behind === 1 ? 'update' : 'updates'} behind
-        </span>
+        {counts && (
+          <span class="wide-only">
+            , {state.behind} {state.behind === 1 ? 'update' : 'updates'} behind
+          </span>
+        )}
       </span>
       <button type="button" class="button primary" aria-keyshortcuts="L" onClick={follow}>
         Back to live

@@ -1,21 +1,14 @@
 /** The client for the gateway's Prometheus API. */
+import { seriesOfResult, type QueryData, type QuerySeries } from '@ringwatch/kernel/internal/text';
 import { request } from '../live/rest.ts';
 
 export const PROMETHEUS_API = '/prometheus/api/v1';
 
-export type Labels = Readonly<Record<string, string>>;
-
-/** The value is text, because JSON has no `NaN` or `+Inf`. */
-export type Sample = readonly [seconds: number, value: string];
-
-export interface QuerySeries {
-  readonly metric: Labels;
-  readonly values: readonly Sample[];
-}
+export type Labels = QuerySeries['metric'];
+export type Sample = QuerySeries['values'][number];
 
 /** The result of any query as a list of series. A scalar or a string is one series without labels. */
 export interface QueryResult {
-  readonly type: QueryData['resultType'];
   readonly series: readonly QuerySeries[];
   /** True if the result has more series than the request's limit. */
   readonly truncated: boolean;
@@ -30,20 +23,21 @@ export interface Steps {
   readonly step: number;
 }
 
-type QueryData =
-  | { readonly resultType: 'scalar' | 'string'; readonly result: Sample }
-  | { readonly resultType: 'vector'; readonly result: readonly { metric: Labels; value: Sample }[] }
-  | { readonly resultType: 'matrix'; readonly result: readonly QuerySeries[] };
-
 interface QueryResponse {
   readonly data: QueryData;
   readonly warnings?: readonly string[];
   readonly infos?: readonly string[];
 }
 
+/** The prefix of a warning that describes a gap in the data. */
+export const PARTIAL = 'partial response: ';
 const TRUNCATED = 'results truncated due to limit';
 /** Longer parameters are sent as a form, because proxies limit the length of a URL. */
 const URL_PARAMETERS_MAX = 2_000;
+
+export function isPartial(warning: string): boolean {
+  return warning.startsWith(PARTIAL);
+}
 
 /** Evaluates `query` at each step, and returns at most `limit` series. @throws {Problem} */
 export function queryRange(
@@ -77,16 +71,8 @@ async function run(
     : request(path, { method: 'POST', body: form, signal }));
   const { data, warnings = [], infos = [] } = (await response.json()) as QueryResponse;
   return {
-    type: data.resultType,
-    series: seriesOf(data),
+    series: seriesOfResult(data),
     truncated: warnings.includes(TRUNCATED),
     warnings: [...warnings, ...infos].filter((warning) => warning !== TRUNCATED),
   };
-}
-
-function seriesOf(data: QueryData): readonly QuerySeries[] {
-  if (data.resultType === 'matrix') return data.result;
-  if (data.resultType === 'vector')
-    return data.result.map(({ metric, value }) => ({ metric, values: [value] }));
-  return [{ metric: {}, values: [data.result] }];
 }

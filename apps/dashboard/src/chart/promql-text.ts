@@ -5,6 +5,8 @@ import type { Labels } from './prometheus-api.ts';
 const PLAIN_NAME = /^[a-zA-Z_]\w*$/;
 /** Words that the parser does not accept as a bare metric name, or reads as a number. */
 const RESERVED = /^(?:atan2|bool|group_left|group_right|ignoring|inf|nan|on)$/i;
+/** The labels that come first in the name of a series, without their own names. */
+const BARE_LABELS = ['__name__', 'instance'];
 const RATE_WINDOW_MIN_SECONDS = 60;
 
 /** Writes a string literal. JSON's escapes are valid in PromQL. */
@@ -30,18 +32,24 @@ export function rateWindow(stepSeconds: number, intervalSeconds = 0): string {
   return `${Math.ceil(seconds)}s`;
 }
 
-/** Names each series by the labels that distinguish it from the others. A name is empty without labels. */
+/** Names each series by the labels that distinguish it from the others. Without labels it is empty. */
 export function seriesNames(all: readonly Labels[]): string[] {
-  const [first = {}] = all;
-  const differs = (name: string): boolean => all.some((labels) => labels[name] !== first[name]);
-  const names = [...new Set(all.flatMap((labels) => Object.keys(labels)))];
-  const telling = all.length > 1 ? names.filter(differs) : names.filter((name) => name !== 'job');
+  const names = [...new Set([...BARE_LABELS, ...all.flatMap((labels) => Object.keys(labels))])];
+  const telling = all.length > 1 ? distinguishing(all, names) : names.filter((name) => name !== 'job');
   return all.map((labels) => {
     const own = telling.filter((name) => Object.hasOwn(labels, name));
-    const parts = own.map((name) => {
-      const isBare = name === '__name__' || name === 'instance' || (telling.length === 1 && all.length > 1);
-      return isBare ? labels[name] : `${name}="${labels[name]}"`;
-    });
+    const parts = own.map((name) =>
+      BARE_LABELS.includes(name) || telling.length === 1 ? labels[name] : `${name}="${labels[name]}"`,
+    );
     return shownName(parts.join(' '));
   });
+}
+
+/** Keeps each name that separates series which the previous names do not separate. */
+function distinguishing(all: readonly Labels[], names: readonly string[]): string[] {
+  const groupsBy = (some: readonly string[]): number =>
+    new Set(all.map((labels) => JSON.stringify(some.map((name) => labels[name])))).size;
+  const kept: string[] = [];
+  for (const name of names) if (groupsBy([...kept, name]) > groupsBy(kept)) kept.push(name);
+  return kept;
 }

@@ -23,12 +23,14 @@ export interface QueryChartProps extends Pick<ChartShape, 'id' | 'title' | 'note
   readonly rangeSeconds: number;
   /** The default is `lines`. */
   readonly kind?: ChartShape['kind'];
+  /** The plot's height in CSS pixels. By default it follows the width. */
+  readonly height?: number;
   /** The refresh interval. The default is one step, between 5 s and 60 s. */
   readonly refreshMs?: number;
 }
 
 export function QueryChart(props: QueryChartProps): JSX.Element {
-  const { queries, rangeSeconds, refreshMs, kind = 'lines', ...shape } = props;
+  const { queries, rangeSeconds, refreshMs, height, kind = 'lines', ...shape } = props;
   const { value: fixed } = frozen;
   const step = stepFor(fixed ? fixed.end - fixed.start : rangeSeconds);
   const expressions = queries.map(({ expr }) => expr);
@@ -51,6 +53,7 @@ export function QueryChart(props: QueryChartProps): JSX.Element {
       shape={{ ...shape, kind, series, ...(truncated && { note: `first ${series.length} series only` }) }}
       points={points}
       span={value?.span ?? fixed ?? lastSeconds(rangeSeconds)}
+      height={height}
       loading={loading}
       emptyText={loading ? 'Loading …' : problem ? undefined : 'No value in the time shown.'}
       queries={expressions}

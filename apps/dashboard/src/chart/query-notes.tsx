@@ -1,8 +1,8 @@
 import type { JSX } from 'preact';
 import { formatTime } from '../format/units.ts';
+import { isPartial, PARTIAL } from './prometheus-api.ts';
 import type { Polled } from './use-polled.ts';
 
-const PARTIAL = 'partial response: ';
 const WARNINGS_MAX = 5;
 
 export interface QueryNotesProps {
@@ -13,7 +13,7 @@ export interface QueryNotesProps {
 /** The error of a query, the gaps of a partial result, and other warnings. */
 export function QueryNotes({ polled: { problem, value, atMs }, warnings }: QueryNotesProps): JSX.Element {
   const distinct = [...new Set(warnings)];
-  const gaps = distinct.filter((text) => text.startsWith(PARTIAL)).map((text) => text.slice(PARTIAL.length));
+  const gaps = distinct.filter(isPartial).map((text) => text.slice(PARTIAL.length));
   return (
     <>
       {problem && (
@@ -25,7 +25,7 @@ export function QueryNotes({ polled: { problem, value, atMs }, warnings }: Query
         </p>
       )}
       <Warnings title="Partial result." texts={gaps} />
-      <Warnings title="Warning." texts={distinct.filter((text) => !text.startsWith(PARTIAL))} />
+      <Warnings title="Warning." texts={distinct.filter((text) => !isPartial(text))} />
     </>
   );
 }

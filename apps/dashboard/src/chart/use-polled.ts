@@ -15,6 +15,8 @@ export interface Polled<T> {
 /** Request timeout. It is a fallback for a lost connection: the gateway cancels a query after 35 s. */
 const TIMEOUT_MS = 120_000;
 const RETRY_MS = 5_000;
+/** The pause after a slow request is at least this multiple of its duration, to limit the load of a page. */
+const IDLE_FACTOR = 3;
 const NOTHING = { key: undefined, value: undefined, problem: undefined, atMs: 0 };
 
 /**
@@ -36,6 +38,7 @@ export function usePolled<T>(
       document.addEventListener('visibilitychange', whenVisible, { once: true, signal: left.signal });
     };
     const poll = async (): Promise<void> => {
+      const startedMs = performance.now();
       let nextMs = refreshMs;
       try {
         const value = await load(AbortSignal.any([left.signal, AbortSignal.timeout(TIMEOUT_MS)]));
@@ -48,7 +51,8 @@ export function usePolled<T>(
         if (isTransient(problem)) nextMs = RETRY_MS;
         else if (problem.status === 400) nextMs = undefined;
       }
-      if (nextMs !== undefined) timer = setTimeout(whenVisible, nextMs);
+      if (nextMs === undefined) return;
+      timer = setTimeout(whenVisible, Math.max(nextMs, IDLE_FACTOR * (performance.now() - startedMs)));
     };
     void poll();
     return () => {

@@ -1,11 +1,9 @@
 /** The brokers page: the members of the cluster and their roles for each partition. */
 import type { Cluster } from '@ringwatch/contracts';
 import type { JSX } from 'preact';
-import { useEffect } from 'preact/hooks';
-import { fleetMetric } from '../fleet/fleet-metrics.ts';
 import { formatTime } from '../format/units.ts';
-import { live, nowMs } from '../live/live-state.ts';
-import { FLEET } from '../route.ts';
+import { nowMs } from '../live/live-state.ts';
+import { useReports } from '../shell/use-reports.ts';
 import { Waiting } from '../shell/waiting.tsx';
 import { brokerRows, hostsOf, leaderless } from './broker-rows.ts';
 import { BrokersTable } from './brokers-table.tsx';
@@ -39,16 +37,6 @@ export function ClusterView(): JSX.Element {
       </div>
     </main>
   );
-}
-
-/** Subscribes like a default fleet page, because the header of every view shows whether hosts report. */
-function useReports(): void {
-  useEffect(() => {
-    const { names } = fleetMetric(FLEET.metric);
-    const ignore = (): void => undefined;
-    const sink = { reset: ignore, receive: ignore, forget: ignore };
-    return live.subscribe({ type: 'subscribe', id: 'fleet', metrics: { names } }, sink);
-  }, []);
 }
 
 /** Warns that the status is outdated. A single failed poll is ignored, because the next usually succeeds. */

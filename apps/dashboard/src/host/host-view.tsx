@@ -1,16 +1,20 @@
 /** The page of one host, with its live charts. */
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
-import { navigate, type HostRoute } from '../route.ts';
+import { rateWindow } from '../chart/promql-text.ts';
+import { stepFor } from '../chart/query-steps.ts';
+import { navigate, RANGES, type HostRoute } from '../route.ts';
 import { shownName } from '../shell/shown-name.ts';
 import { Waiting } from '../shell/waiting.tsx';
 import { Chart } from './chart.tsx';
 import { ClockNote } from './clock-note.tsx';
+import { statedInterval } from './column-reader.ts';
 import { HostHeader } from './host-header.tsx';
 import type { HostWindow } from './host-window.ts';
 import { MissingHost } from './missing-host.tsx';
 import { metricPanels } from './metric-panels.ts';
 import type { Panel } from './panel.ts';
+import { panelQueries } from './panel-queries.ts';
 import { PastNote } from './past-note.tsx';
 import { PausedBar } from '../chart/paused-bar.tsx';
 import { RefusedTime } from '../chart/refused-time.tsx';
@@ -29,8 +33,20 @@ export function HostView({ route }: { route: HostRoute }): JSX.Element {
   const empty = reader.window.newest === undefined && shown.past.value.state === 'loading';
   if (live.newest === undefined || empty) return <Waiting what={shownName(route.hostId)} />;
   const past = asked.past.value;
+  const { frozen, range } = route;
+  const window = rateWindow(
+    stepFor(frozen ? frozen.end - frozen.start : RANGES[range]),
+    statedInterval(live),
+  );
   const chart = (panel: Panel): JSX.Element => (
-    <Chart key={panel.id} panel={panel} reader={reader} span={span} loading={past.state === 'loading'} />
+    <Chart
+      key={panel.id}
+      panel={panel}
+      reader={reader}
+      span={span}
+      loading={past.state === 'loading'}
+      queries={panelQueries(panel, route.hostId, window)}
+    />
   );
   return (
     <main class="page">

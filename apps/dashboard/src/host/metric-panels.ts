@@ -44,6 +44,7 @@ function panelOf(name: string, found: readonly IndexedSeries[]): Panel {
   return {
     id: `metric-${name}`,
     title: name,
+    metric: name,
     ...note,
     unit: unitOf(name),
     kind: 'lines',

@@ -9,6 +9,8 @@ export interface PanelSeries extends SeriesShape {
 
 /** One chart of a host's page. */
 export interface Panel extends ChartShape {
+  /** The metric of a chart that shows all series of one metric. */
+  readonly metric?: string;
   /** True if the chart shows rates, which need at least two reports. */
   readonly rates?: boolean;
   /** One number for the whole chart, beside its title. */

@@ -1,7 +1,7 @@
 import type { JSX } from 'preact';
 import { live } from '../live/live-state.ts';
 import { viewer } from '../live/viewer.ts';
-import { CLUSTER, FLEET, formatRoute, navigate, route, type Route } from '../route.ts';
+import { CLUSTER, EXPLORE, FLEET, formatRoute, navigate, route, TOP, type Route } from '../route.ts';
 import { ConnectionPill } from './connection-pill.tsx';
 import { followLink } from './host-link.tsx';
 import { HostName } from './host-name.tsx';
@@ -34,6 +34,8 @@ export function Header(): JSX.Element {
             </span>
           </>
         )}
+        <ViewLink to={TOP} title="Top" />
+        <ViewLink to={EXPLORE} title="Explore" />
         {rights.includes('read:*') && <ViewLink to={CLUSTER} title="Brokers" />}
       </nav>
       <Backends />

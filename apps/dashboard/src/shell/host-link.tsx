@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { formatRoute, hostRoute, navigate, type TimeSpan } from '../route.ts';
+import { formatRoute, hostRoute, navigate, type Range, type TimeSpan } from '../route.ts';
 import { HostName } from './host-name.tsx';
 import { shownName } from './shown-name.ts';
 
@@ -7,11 +7,12 @@ export interface HostLinkProps {
   readonly hostId: string;
   /** The time range for the host's charts, or undefined for live data. */
   readonly frozen: TimeSpan | undefined;
+  readonly range?: Range;
 }
 
 /** A link to a host's page with client-side navigation. Opening it in a new tab works as usual. */
-export function HostLink({ hostId, frozen }: HostLinkProps): JSX.Element {
-  const route = hostRoute(hostId, frozen);
+export function HostLink({ hostId, frozen, range }: HostLinkProps): JSX.Element {
+  const route = { ...hostRoute(hostId, frozen), ...(range && { range }) };
   return (
     <a
       class="host-link"

@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import { CLUSTER, FLEET, navigate } from '../route.ts';
+import { CLUSTER, EXPLORE, FLEET, navigate, TOP } from '../route.ts';
 import { isTyping } from './keys.ts';
 
 interface Shortcuts {
@@ -14,6 +14,8 @@ const SHORTCUTS: readonly Shortcuts[] = [
     where: 'Everywhere',
     keys: [
       ['F', 'go to the fleet'],
+      ['T', 'go to the top hosts'],
+      ['E', 'go to Explore'],
       ['B', 'go to the brokers'],
       ['?', 'show this list'],
     ],
@@ -28,7 +30,7 @@ const SHORTCUTS: readonly Shortcuts[] = [
     ],
   },
   {
-    where: 'On the page of a host',
+    where: 'On pages with charts',
     keys: [
       ['Space', 'pause or resume all charts'],
       ['L', 'back to live'],
@@ -57,6 +59,8 @@ export function ShortcutsDialog(): JSX.Element {
       if (isTyping(event)) return;
       if (event.key === '?') openShortcuts();
       if (event.key === 'f' || event.key === 'F') navigate(FLEET);
+      if (event.key === 't' || event.key === 'T') navigate(TOP);
+      if (event.key === 'e' || event.key === 'E') navigate(EXPLORE);
       if (event.key === 'b' || event.key === 'B') navigate(CLUSTER);
     };
     addEventListener('keydown', onKeyDown);

@@ -290,6 +290,15 @@ async function deleteButtons(page: Page): Promise<number> {
   return page.getByRole('button', { name: 'Delete …' }).count();
 }
 
+/** The session also authenticates completion, and a query so long that the page sends it by POST. */
+async function exploreWithSession(page: Page, http: string): Promise<void> {
+  await page.goto(`${http}/explore?view=table&query=load1${'+'.repeat(2_500)}`);
+  await page.getByRole('cell', { name: 'guarded' }).waitFor();
+  await page.locator('.cm-content').fill('loa');
+  await page.getByRole('option', { name: 'load1' }).waitFor();
+  await page.goBack();
+}
+
 /** Runs in a page before its own scripts, and logs WebSocket events to the console. */
 function watchSockets(): void {
   globalThis.WebSocket = class extends globalThis.WebSocket {
@@ -322,6 +331,7 @@ test('the page requires sign-in, and ending a session closes all its sockets', a
     expect(await call('DELETE', '/api/v1/hosts/guarded')).toBe(403);
     expect(await call('GET', '/api/v1/hosts/guarded')).toBe(200);
     expect(await page.evaluate(() => document.cookie)).toBe('');
+    await exploreWithSession(page, http);
     await page.getByText('Sign out').click();
     await signIn(page, tokens.get('admin'));
     expect(await deleteButtons(page)).toBe(1);

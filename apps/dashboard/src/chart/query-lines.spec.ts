@@ -1,0 +1,48 @@
+import { expect, test } from 'vitest';
+import type { Labels, QueryResult } from './prometheus-api.ts';
+import { seriesNames } from './promql-text.ts';
+import { linesOf } from './query-lines.ts';
+import { columnOf, stepFor, stepsWithin } from './query-steps.ts';
+
+const STEPS = { start: 10, end: 50, step: 10 };
+
+test('steps are round multiples inside the range, and there is always one', () => {
+  expect([1, 3_600, 1_296_000, 1e9].map((seconds) => stepFor(seconds))).toEqual([1, 10, 3_600, 33 * 86_400]);
+  expect(stepsWithin({ start: 3.5, end: 59 }, 10)).toEqual(STEPS);
+  expect(stepsWithin({ start: 11, end: 12 }, 10)).toEqual({ start: 10, end: 10, step: 10 });
+});
+
+test('missing and non-finite samples are gaps', () => {
+  const samples = [
+    [10, '1'],
+    [30, 'NaN'],
+    [40, '+Inf'],
+    [50, '-2e3'],
+  ] as const;
+  expect(columnOf(samples, STEPS)).toEqual([1, null, null, null, -2_000]);
+});
+
+test('a line is named by the labels that distinguish it', () => {
+  const labels = (instance: string, mode: string): Labels => ({
+    __name__: 'x',
+    job: 'ringwatch',
+    instance,
+    mode,
+  });
+  expect(seriesNames([labels('a', 'user'), labels('a', 'idle')])).toEqual(['user', 'idle']);
+  expect(seriesNames([labels('a', 'user'), labels('b\u202E', 'idle')])).toEqual(['a', 'b⟨U+202E⟩']);
+  expect(seriesNames([labels('a', 'x'), labels('a', 'y'), labels('b', 'x')])[2]).toBe('b mode="x"');
+  expect(seriesNames([labels('a', 'user')])).toEqual(['x a mode="user"']);
+});
+
+test('a query with many series does not displace the other queries', () => {
+  const result = (...ids: string[]): QueryResult => ({
+    series: ids.map((instance) => ({ metric: { instance }, values: [] })),
+    truncated: false,
+    warnings: [],
+  });
+  const queries = [{ expr: 'many' }, { expr: 'one', legend: 'median' }];
+  const lines = linesOf({ steps: STEPS, queries, results: [result('a', 'b', 'c'), result('d')] }, 3);
+  expect(lines.series.map(({ label }) => label)).toEqual(['a', 'b', 'median']);
+  expect(lines.truncated).toBe(true);
+});

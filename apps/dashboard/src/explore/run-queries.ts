@@ -1,0 +1,64 @@
+/** Runs the queries of the Explore page. */
+import { queryInstant, queryRange, type QueryResult } from '../chart/prometheus-api.ts';
+import type { RangeResults } from '../chart/query-lines.ts';
+import { stepsWithin } from '../chart/query-steps.ts';
+import { Problem } from '../live/rest.ts';
+import type { TimeSpan } from '../route.ts';
+import { shownName } from '../shell/shown-name.ts';
+import type { ExploreParams } from './explore-params.ts';
+
+/** The number of series that the page loads per query, for the table and the CSV file. */
+export const LOADED_SERIES_MAX = 500;
+/** The number of series that the chart draws, from all queries together. */
+export const DRAWN_SERIES_MAX = 24;
+
+export interface ExploreResults extends RangeResults {
+  readonly view: ExploreParams['view'];
+  readonly span: TimeSpan;
+}
+
+/** The gateway rejected the query at `index` as invalid or too large. */
+export class RejectedQuery extends Problem {
+  constructor(
+    readonly index: number,
+    { status, title, detail, traceId }: Problem,
+  ) {
+    super(status, title, detail, traceId);
+  }
+}
+
+/** Returns the letter that names a query on the page. */
+export function queryName(index: number): string {
+  return String.fromCodePoint(0x41 + index);
+}
+
+/** @throws {Problem} the error of the first query that failed. */
+export async function runQueries(
+  { queries, view }: ExploreParams,
+  span: TimeSpan,
+  step: number,
+  signal: AbortSignal,
+): Promise<ExploreResults> {
+  const steps = stepsWithin(span, step);
+  const run = (expr: string): Promise<QueryResult> =>
+    view === 'chart'
+      ? queryRange(expr, steps, LOADED_SERIES_MAX, signal)
+      : queryInstant(expr, span.end, LOADED_SERIES_MAX, signal);
+  const results = (await Promise.allSettled(queries.map(run))).map((outcome, index) => {
+    if (outcome.status === 'fulfilled') return outcome.value;
+    const error: unknown = outcome.reason;
+    throw error instanceof Problem && [400, 413, 422].includes(error.status)
+      ? new RejectedQuery(index, error)
+      : error;
+  });
+  const named = queries.map((expr, i) =>
+    queries.length > 1 ? { expr, legend: legendOf(i, results[i]) } : { expr },
+  );
+  return { view, span, steps, queries: named, results };
+}
+
+/** With several queries, a line's name starts with the query's letter. */
+function legendOf(index: number, result: QueryResult | undefined): string {
+  const name = result?.series.length === 1 ? result.series[0]?.metric['__name__'] : undefined;
+  return name === undefined ? queryName(index) : `${queryName(index)} ${shownName(name)}`;
+}

@@ -1,0 +1,42 @@
+/** Loads the history of each ranked host with range queries. */
+import type { Column } from '../chart/columns.ts';
+import { queryRange } from '../chart/prometheus-api.ts';
+import { columnOf, stepFor, stepsWithin, timesOf } from '../chart/query-steps.ts';
+import { Problem } from '../live/rest.ts';
+import type { TimeSpan } from '../route.ts';
+import type { Ranking } from './ranking.ts';
+import { hostMatchers } from './top-query.ts';
+
+export interface Histories {
+  readonly times: readonly number[];
+  readonly byHost: ReadonlyMap<string, Column>;
+  readonly warnings: readonly string[];
+}
+
+const POINTS_MAX = 120;
+
+export function historyStep({ start, end }: TimeSpan): number {
+  return stepFor(end - start, POINTS_MAX);
+}
+
+/** A failure becomes a warning, because the ranking is useful without its histories. */
+export async function loadHistories(
+  { query, span, hosts }: Ranking,
+  signal: AbortSignal,
+): Promise<Histories> {
+  const steps = stepsWithin(span, historyStep(span));
+  const byHost = new Map<string, Column>();
+  const warnings: string[] = [];
+  try {
+    for (const matcher of hostMatchers(hosts.map(({ hostId }) => hostId))) {
+      const result = await queryRange(query.history(matcher), steps, hosts.length, signal);
+      for (const { metric, values } of result.series)
+        byHost.set(metric['instance'] ?? '', columnOf(values, steps));
+      warnings.push(...result.warnings);
+    }
+  } catch (error) {
+    if (!(error instanceof Problem)) throw error;
+    warnings.push(`the query for the history of the hosts failed: ${error.detail}`);
+  }
+  return { times: timesOf(steps), byHost, warnings };
+}

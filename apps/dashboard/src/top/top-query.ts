@@ -1,0 +1,95 @@
+/** Translates the Top page's source into a request for the ranking, and into PromQL for the sparklines. */
+import { isCounter } from '@ringwatch/metrics';
+import { MEASURES, type Select } from '../chart/measures.ts';
+import { promqlString, rateWindow, selectorOf } from '../chart/promql-text.ts';
+import { unitOf, type Unit } from '../format/units.ts';
+import type { TopFunction, TopParams } from './top-params.ts';
+
+export interface TopQuery {
+  readonly title: string;
+  readonly unit: Unit;
+  readonly function: TopFunction;
+  /** The parameters of `/api/v1/top`, without `k` and the range. */
+  readonly parameters: readonly [name: string, value: string][];
+  /** Returns the expression with one series for each host that `hosts`, a matcher, selects. */
+  history(hosts: string): string;
+}
+
+/** Rates assume this reporting interval. Their window then also holds two reports that are a minute apart. */
+const INTERVAL_SECONDS = 30;
+/** The brokers' limit for a regular expression is 16,384 characters. */
+const PATTERN_CHARACTERS_MAX = 8_000;
+/** The name of a selector, before the braces or quoted inside them. */
+const NAME = /^\s*(?:([^\s{]+)|\{\s*(?:__name__\s*=\s*)?"([^"\\]*)"\s*[,}])/;
+
+/**
+ * Returns undefined if the source is empty or names an unknown measure.
+ * @param isLarge true once a query has exceeded a limit of the brokers.
+ */
+export function topQueryOf(params: TopParams, step: number, isLarge = false): TopQuery | undefined {
+  const { kind, text } = params.source;
+  const measure = kind === 'measure' ? MEASURES.find(({ id }) => id === text) : undefined;
+  if (text.trim() === '' || (kind === 'measure' && measure === undefined)) return undefined;
+  const [, bare, quoted] = kind === 'metric' ? (NAME.exec(text) ?? []) : [];
+  const name = bare ?? quoted ?? '';
+  const reducer = params.function ?? (isCounter(name) ? 'rate' : 'avg');
+  const together = reducer === 'rate' ? 'sum' : params.order === 'top' ? 'max' : 'min';
+  const window = rateWindow(step, INTERVAL_SECONDS);
+  const measureExpr = (...hosts: string[]): string | undefined => {
+    const value: Select = (metric, ...matchers) => selectorOf(metric, ...matchers, ...hosts);
+    return measure?.expr(value, (...selector) => `rate(${value(...selector)}[${window}])`, isLarge);
+  };
+  const series = (hosts: string): string => {
+    if (kind === 'metric') return stepsOf(withMatcher(text, bare, hosts), reducer, step, window);
+    // An arbitrary expression cannot take a matcher. The line break ends a comment.
+    const own = measureExpr(hosts) ?? `(${text}\n) and on (instance) up{${hosts}}`;
+    return reducer === 'rate' ? `rate((${own})[${window}:${step}s])` : own;
+  };
+  return {
+    title: measure?.title ?? text,
+    unit: unitFor(measure?.unit ?? unitOf(name.replace(/_total$/, '')), reducer),
+    function: reducer,
+    parameters: [
+      [kind === 'metric' ? 'metric' : 'expr', measureExpr() ?? text],
+      ['function', reducer],
+      ['together', together],
+      ['order', params.order],
+      ...params.labels.map((label): [string, string] => ['label', label]),
+    ],
+    history: (hosts) =>
+      measure && reducer !== 'rate' ? series(hosts) : `${together} by (instance) (${series(hosts)})`,
+  };
+}
+
+/** Returns matchers that together select exactly these hosts. Long lists need several. */
+export function hostMatchers(hostIds: readonly string[]): string[] {
+  const patterns: string[] = [];
+  for (const hostId of hostIds) {
+    const escaped = hostId.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`);
+    const last = patterns.at(-1);
+    if (last === undefined || last.length + escaped.length >= PATTERN_CHARACTERS_MAX) patterns.push(escaped);
+    else patterns[patterns.length - 1] = `${last}|${escaped}`;
+  }
+  return patterns.map((pattern) => `instance=~${promqlString(pattern)}`);
+}
+
+/** Adds a matcher to a selector. A name such as `disk.used`, which `/api/v1/top` accepts, gets its quotes. */
+function withMatcher(selector: string, bareName: string | undefined, matcher: string): string {
+  const own = /\{(.*)\}/s.exec(selector)?.[1]?.trim() ?? '';
+  const matchers = own === '' ? [matcher] : [matcher, own];
+  return bareName === undefined ? `{${matchers.join(', ')}}` : selectorOf(bareName, ...matchers);
+}
+
+/** Reduces each step as the ranking reduces the range. A step without a report repeats the last value. */
+function stepsOf(selector: string, reducer: TopFunction, step: number, window: string): string {
+  if (reducer === 'rate') return `rate(${selector}[${window}])`;
+  if (reducer === 'last') return selector;
+  const call = reducer === 'p95' ? 'quantile_over_time(0.95, ' : `${reducer}_over_time(`;
+  return `${call}${selector}[${step}s]) or ${selector}`;
+}
+
+/** Seconds per second are a fraction of time. */
+function unitFor(unit: Unit, reducer: TopFunction): Unit {
+  if (reducer !== 'rate') return unit;
+  return unit === 'bytes' ? 'bytes-per-second' : unit === 'seconds' ? 'percent' : 'per-second';
+}

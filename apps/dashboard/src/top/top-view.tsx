@@ -1,0 +1,103 @@
+/** The page that ranks hosts, and shows since when each has had its value. */
+import type { JSX } from 'preact';
+import { useLayoutEffect, useState } from 'preact/hooks';
+import { PausedBar } from '../chart/paused-bar.tsx';
+import type { Labels } from '../chart/prometheus-api.ts';
+import { QueryChart } from '../chart/query-chart.tsx';
+import { QueryNotes } from '../chart/query-notes.tsx';
+import { lastSeconds, refreshMsFor, stepFor } from '../chart/query-steps.ts';
+import { RangeControls } from '../chart/range-controls.tsx';
+import { RefusedTime } from '../chart/refused-time.tsx';
+import { usePolled } from '../chart/use-polled.ts';
+import { QueryError } from '../explore/query-error.tsx';
+import { formatTime } from '../format/units.ts';
+import { RANGES, type TimeSpan, type TopRoute } from '../route.ts';
+import { shownName } from '../shell/shown-name.ts';
+import { useReports } from '../shell/use-reports.ts';
+import { historyStep, loadHistories } from './histories.ts';
+import { loadRanking, type Ranking } from './ranking.ts';
+import { TopControls } from './top-controls.tsx';
+import { hostMatchers, topQueryOf } from './top-query.ts';
+import { TopTable } from './top-table.tsx';
+
+/** The chart has one line for each colour of the palette. */
+const CHART_HOSTS_MAX = 8;
+const CHART_HEIGHT = 240;
+const OVER_LIMIT = 422;
+
+export function TopView({ route }: { readonly route: TopRoute }): JSX.Element {
+  useReports();
+  const [isLarge, setLarge] = useState(false);
+  const { frozen, range, k, source } = route;
+  const span = (): TimeSpan => frozen ?? lastSeconds(RANGES[range]);
+  const query = topQueryOf(route, historyStep(span()), isLarge);
+  const polled = usePolled(
+    JSON.stringify([query?.parameters, k, frozen ?? range]),
+    async (signal) => {
+      if (query === undefined) return undefined;
+      const ranking = await loadRanking(query, k, span(), signal);
+      return { ranking, histories: await loadHistories(ranking, signal) };
+    },
+    frozen ? undefined : refreshMsFor(stepFor(RANGES[range])),
+  );
+  const { value, problem, loading, atMs } = polled;
+  useLayoutEffect(() => {
+    if (problem?.status === OVER_LIMIT) setLarge(true);
+  }, [problem]);
+  const warnings = value ? [...value.ranking.warnings, ...value.histories.warnings] : [];
+  return (
+    <main class="page" aria-busy={loading}>
+      <div class="page-head range-head">
+        <div class="host-title">
+          <h1>Top hosts</h1>
+          {value && (
+            <span class="muted">
+              {value.ranking.hosts.length} of {value.ranking.total}
+              {!frozen && `, updated ${formatTime(atMs / 1_000)}`}
+            </span>
+          )}
+        </div>
+        <RangeControls route={route} span={span} />
+      </div>
+      <RefusedTime />
+      <TopControls route={route} reducer={query?.function ?? route.function ?? 'avg'} />
+      {problem?.status === 400 && !value ? (
+        <QueryError expression={source.text} error={problem.detail} />
+      ) : (
+        <QueryNotes polled={polled} warnings={warnings} />
+      )}
+      {query === undefined && <p class="muted">Choose or enter the quantity to rank the hosts by.</p>}
+      {query && loading && !value && <p class="muted">Ranking the hosts …</p>}
+      {value?.ranking.hosts.length === 0 && <p class="muted">No host has a value in this range.</p>}
+      {value && value.ranking.hosts.length > 0 && (
+        <>
+          <TopTable {...value} link={{ frozen, range }} />
+          <h2 class="visually-hidden">Chart</h2>
+          <TopChart ranking={value.ranking} />
+        </>
+      )}
+      <PausedBar counts={false} />
+    </main>
+  );
+}
+
+/** The histories of the first hosts. Dragging over the chart ranks the hosts for the selected range. */
+function TopChart({ ranking: { query, hosts, span } }: { readonly ranking: Ranking }): JSX.Element {
+  // The order by id keeps the query, and the colours, when only the ranks change.
+  const hostIds = hosts
+    .slice(0, CHART_HOSTS_MAX)
+    .map(({ hostId }) => hostId)
+    .sort();
+  const legend = (labels: Labels): string => shownName(labels['instance'] ?? '');
+  return (
+    <QueryChart
+      id="top"
+      title={query.title}
+      note={hostIds.length < hosts.length ? `first ${hostIds.length} hosts` : undefined}
+      unit={query.unit}
+      height={CHART_HEIGHT}
+      rangeSeconds={span.end - span.start}
+      queries={hostMatchers(hostIds).map((matcher) => ({ expr: query.history(matcher), legend }))}
+    />
+  );
+}
