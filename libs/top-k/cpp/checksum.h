@@ -8,7 +8,8 @@ class Crc32 {
     if (table_[0][1] == 0) FillTable();
     u32 crc = ~0u;
     for (; length >= 16; bytes += 16, length -= 16) {
-      const u32 rest = Word(8, Load<u32>(bytes + 4)) ^ Word(4, Load<u32>(bytes + 8)) ^ Word(0, Load<u32>(bytes + 12));
+      const u32 rest =
+          Word(8, Load<u32>(bytes + 4)) ^ Word(4, Load<u32>(bytes + 8)) ^ Word(0, Load<u32>(bytes + 12));
       crc = rest ^ Word(12, Load<u32>(bytes) ^ crc);
     }
     for (; length > 0; length--) crc = (crc >> 8) ^ table_[0][(crc ^ *bytes++) & 0xff];

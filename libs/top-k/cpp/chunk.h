@@ -4,7 +4,15 @@
 #include "column.h"
 
 // Keep these in step with CHUNK_PROBLEMS in src/chunk-faults.ts.
-enum ChunkStatus : i32 { kOk, kTruncated, kUnknownVersion, kBadChecksum, kBadHeader, kBadDirectory, kBadColumn };
+enum ChunkStatus : i32 {
+  kOk,
+  kTruncated,
+  kUnknownVersion,
+  kBadChecksum,
+  kBadHeader,
+  kBadDirectory,
+  kBadColumn
+};
 
 class Chunk {
  public:

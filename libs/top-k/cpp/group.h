@@ -38,14 +38,16 @@ inline bool AddSumPair(const Totals& totals, u32 step, const double* values) {
   const f64x2 sum = Load<f64x2>(totals.values + step), value = Load<f64x2>(values + step);
   const f64x2 total = sum + value, added = total - sum;
   const f64x2 error = (sum - (total - added)) + (value - added);
-  if (!IsFinite(error[0] + error[1]) || (totals.is_scaled[step] | totals.is_scaled[step + 1]) != 0) return false;
+  if (!IsFinite(error[0] + error[1]) || (totals.is_scaled[step] | totals.is_scaled[step + 1]) != 0)
+    return false;
   Store(totals.values + step, total);
   Store(totals.errors + step, Load<f64x2>(totals.errors + step) + error);
   Store(totals.counts + step, Load<f64x2>(totals.counts + step) + 1);
   return true;
 }
 
-inline void Add(Function function, const Totals& totals, const double* values, const u8* present, u32 from, u32 to) {
+inline void Add(Function function, const Totals& totals, const double* values, const u8* present, u32 from,
+                u32 to) {
   const double sign = function == kMin ? -1 : 1;
   for (u32 step = from; step < to; step++) {
     if (!present[step]) continue;

@@ -39,8 +39,9 @@ EXPORT double* valuesAddress() { return step_values; }
 EXPORT u8* presentAddress() { return step_present; }
 EXPORT double* totalsAddress() { return totals; }
 
-// Checks a chunk, and appends its unexpired rows with start <= timestamp < end at `row`. Table column c gets the
-// chunk's column sources[c], or NaN if that is negative. Returns the number of rows, or a negated ChunkStatus.
+// Checks a chunk, and appends its unexpired rows with start <= timestamp < end at `row`. Table column c gets
+// the chunk's column sources[c], or NaN if that is negative. Returns the number of rows, or a negated
+// ChunkStatus.
 EXPORT i32 addChunk(const u8* bytes, u32 length, u32 width, const i32* sources, u32 columns, double* table,
                     u32 stride, u32 row, double start, double end, double now) {
   Chunk chunk(bytes, length);
@@ -71,7 +72,8 @@ EXPORT void addRows(const double* cells, u32 rows, u32 width, const i32* sources
                     u32 stride, u32 row) {
   for (u32 column = 0; column <= columns; column++) {
     const i32 source = column == 0 ? 0 : sources[column - 1];
-    for (u32 i = 0; i < rows; i++) table[column * stride + row + i] = source < 0 ? kNaN : cells[i * width + source];
+    for (u32 i = 0; i < rows; i++)
+      table[column * stride + row + i] = source < 0 ? kNaN : cells[i * width + source];
   }
 }
 
@@ -88,7 +90,8 @@ EXPORT i32 toMilliseconds(double* times, u32 rows) {
 
 // Sets the range function and its steps. Call it again after the table has changed.
 EXPORT void setWindow(u32 function, u32 steps, double start_ms, double step_ms, double range_ms) {
-  spec = {static_cast<window::Function>(function), Min(steps, window::kStepsMax), start_ms, step_ms, range_ms};
+  spec = {static_cast<window::Function>(function), Min(steps, window::kStepsMax), start_ms, step_ms,
+          range_ms};
   has_table_plan = false;
 }
 
@@ -109,8 +112,8 @@ EXPORT u32 evaluate(const double* times, const double* values, u32 rows, double*
   }
   const u32 next = window::Apply(spec, series, plan, first, budget, step_values, step_present);
   if (group_function >= 0)
-    group::Add(static_cast<group::Function>(group_function), {totals, spec.steps}, step_values, step_present, first,
-               next);
+    group::Add(static_cast<group::Function>(group_function), {totals, spec.steps}, step_values, step_present,
+               first, next);
   u32 step = first;
   while (step < next && !step_present[step]) step++;
   return 2 * next + (step < next);

@@ -29,7 +29,8 @@ inline void Store(void* to, T value) {
 // WebAssembly has no scalar byte swap, so this uses a SIMD shuffle.
 inline u64 LoadBigEndian(const u8* from) {
   const u8x16 bytes = (u8x16)u64x2{Load<u64>(from), 0};
-  return ((u64x2)__builtin_shufflevector(bytes, bytes, 7, 6, 5, 4, 3, 2, 1, 0, 8, 9, 10, 11, 12, 13, 14, 15))[0];
+  return (
+      (u64x2)__builtin_shufflevector(bytes, bytes, 7, 6, 5, 4, 3, 2, 1, 0, 8, 9, 10, 11, 12, 13, 14, 15))[0];
 }
 
 template <typename T>

@@ -7,7 +7,9 @@
 // The longest read of the bit stream that needs only one 32-bit word.
 constexpr u32 kStepBits = 24;
 
-inline double Unzigzag(double coded) { return (static_cast<u64>(coded) & 1) == 0 ? coded / 2 : -(coded + 1) / 2; }
+inline double Unzigzag(double coded) {
+  return (static_cast<u64>(coded) & 1) == 0 ? coded / 2 : -(coded + 1) / 2;
+}
 
 struct Reader {
   const u8* bytes;
@@ -42,7 +44,8 @@ struct BitReader {
 
   // The next 25 to 32 bits, left-aligned.
   u32 Peek() {
-    if ((at >> 3) + 4 <= source.length) return __builtin_bswap32(Load<u32>(source.bytes + (at >> 3))) << (at & 7);
+    if ((at >> 3) + 4 <= source.length)
+      return __builtin_bswap32(Load<u32>(source.bytes + (at >> 3))) << (at & 7);
     source.failed = true;
     return 0;
   }

@@ -21,7 +21,9 @@ class RiceDecoder {
   static constexpr u32 kHasLowBits = 0x1f;
 
   RiceDecoder(Reader& from, u32 first)
-      : bits_{from, from.at * 8}, average_(16u << Min(first, kCodedBits - 1)), parameter_(ParameterOf(average_)) {}
+      : bits_{from, from.at * 8},
+        average_(16u << Min(first, kCodedBits - 1)),
+        parameter_(ParameterOf(average_)) {}
 
   static u32 ParameterOf(u32 unsigned_average) {
     const i32 average = static_cast<i32>(unsigned_average);
@@ -70,7 +72,8 @@ class RiceDecoder {
     u32 quotient = 0;
     while (quotient < kEscape && bits_.Take(1) == 1) quotient++;
     if (quotient == kEscape) return static_cast<u32>(bits_.TakeLong(Min(bits_.Take(5), kCodedBits)));
-    return ((quotient << parameter_) | static_cast<u32>(bits_.TakeLong(parameter_))) & ((1u << kCodedBits) - 1);
+    return ((quotient << parameter_) | static_cast<u32>(bits_.TakeLong(parameter_))) &
+           ((1u << kCodedBits) - 1);
   }
 
   // Numbers whose low bits are stored verbatim.

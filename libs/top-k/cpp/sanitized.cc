@@ -14,10 +14,12 @@ static void RunFunctions(std::vector<double>& table, u32 stride, u32 rows, u32 c
   for (u32 function = 0; function <= window::kLast; function++) {
     setWindow(function, 25, times[0] - 30000, 29000, 75000);
     for (u32 column = 1; column <= columns; column++) {
-      const std::vector<double> values(table.begin() + column * stride, table.begin() + column * stride + rows);
+      const std::vector<double> values(table.begin() + column * stride,
+                                       table.begin() + column * stride + rows);
       for (u32 step = 0; step < 25;)
         step = evaluate(times.data(), values.data(), rows, column % 3 == 0 ? nullptr : scratch.data(),
-                        (function + column) % (group::kCount + 1), step, 20) / 2;
+                        (function + column) % (group::kCount + 1), step, 20) /
+               2;
       std::vector<u32> indices(1 + function % rows);
       rank(values.data(), rows, indices.size(), column % 2 == 0 ? 1 : -1, indices.data());
     }
@@ -33,8 +35,8 @@ int main() {
     std::vector<i32> sources(columns);
     for (u32 column = 0; column < columns; column++) sources[column] = column;
     std::vector<double> table((columns + 1) * stride);
-    const double result = addChunk(bytes.data(), length, columns, sources.data(), columns, table.data(), stride, 0,
-                                   -__builtin_inf(), __builtin_inf(), -__DBL_MAX__);
+    const double result = addChunk(bytes.data(), length, columns, sources.data(), columns, table.data(),
+                                   stride, 0, -__builtin_inf(), __builtin_inf(), -__DBL_MAX__);
     std::fwrite(&result, sizeof result, 1, stdout);
     if (result <= 0) continue;
     for (u32 column = 0; column <= columns; column++) std::fwrite(&table[column * stride], 8, result, stdout);

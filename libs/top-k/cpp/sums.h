@@ -24,5 +24,6 @@ inline double SumOf(const double* values, u32 from, u32 to, double scale) {
 
 inline double MeanOf(const double* values, u32 from, u32 to) {
   const double sum = SumOf(values, from, to, 1);
-  return IsFinite(sum) ? sum / (to - from) : SumOf(values, from, to, kOverflowScale) / (to - from) / kOverflowScale;
+  return IsFinite(sum) ? sum / (to - from)
+                       : SumOf(values, from, to, kOverflowScale) / (to - from) / kOverflowScale;
 }

@@ -8,7 +8,19 @@ constexpr u32 kStepsMax = 16384;
 
 // Keep these in the order of RANGE_FUNCTIONS in src/operations.ts.
 enum Function : u32 {
-  kRate, kIncrease, kDelta, kInstantRate, kInstantDelta, kAverage, kSum, kMin, kMax, kCount, kPresent, kFirst, kLast
+  kRate,
+  kIncrease,
+  kDelta,
+  kInstantRate,
+  kInstantDelta,
+  kAverage,
+  kSum,
+  kMin,
+  kMax,
+  kCount,
+  kPresent,
+  kFirst,
+  kLast
 };
 
 // Step i covers (t - range_ms, t] for t = start_ms + i * step_ms.
@@ -69,7 +81,8 @@ inline bool HasReset(const Series& series) {
   const double* const values = series.values;
   u64x2 found = {};
   u32 i = 1;
-  for (; i + 1 < series.count; i += 2) found |= (u64x2)(Load<f64x2>(values + i) < Load<f64x2>(values + i - 1));
+  for (; i + 1 < series.count; i += 2)
+    found |= (u64x2)(Load<f64x2>(values + i) < Load<f64x2>(values + i - 1));
   return (found[0] | found[1]) != 0 || (i < series.count && values[i] < values[i - 1]);
 }
 
@@ -116,8 +129,8 @@ inline double Reduce(Function function, const Series& series, u32 from, u32 to) 
 }
 
 // Computes the steps from `first` on, until it has visited about `budget` samples. Returns the next step.
-inline u32 Apply(const Spec spec, const Series& series, const Step* steps, u32 first, u32 budget, double* results,
-                 u8* present) {
+inline u32 Apply(const Spec spec, const Series& series, const Step* steps, u32 first, u32 budget,
+                 double* results, u8* present) {
   const bool has_reset = spec.function <= kIncrease && HasReset(series);
   const bool visits_samples = has_reset || (spec.function >= kAverage && spec.function <= kMax);
   const u32 samples_min = spec.function <= kInstantDelta ? 2 : 1;

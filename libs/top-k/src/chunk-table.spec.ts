@@ -32,18 +32,26 @@ function chunkOf(times: number[], lifetime = 1_000): Buffer {
   return encodeChunk(reports, lifetime);
 }
 
+function rowsOf(columns: ArrayLike<number>[]): number[][] {
+  return Array.from(columns[0]!, (_, row) => columns.map((column) => column[row]!));
+}
+
 test(`C++ and TypeScript agree on random chunks of every form, intact and corrupt (seed ${SEED})`, () => {
   const seen = new Set<string>();
   for (const one of randomCases(SEED, 9_000)) {
     const expected = decodeInTypeScript(one);
     if (!hasPlainTimes(expected)) continue;
     const table = new ChunkTable([runOf([one.bytes], one.columns)], one.columns);
-    const [fault] = table.decode().faults;
-    const columns = Array.from({ length: one.columns }, (_, i) => [...table.values(i)]);
-    const hex = one.bytes.toString('hex');
-    if (typeof expected === 'string') expect([fault?.code, table.rows], hex).toEqual([expected, 0]);
-    else
-      expect([fault, table.rows, columns], hex).toEqual([undefined, expected[0]!.length, expected.slice(1)]);
+    const { faults, isAscending } = table.decode();
+    const rows = rowsOf([
+      table.timestamps(),
+      ...Array.from({ length: one.columns }, (_, i) => table.values(i)),
+    ]);
+    const expectedRows = typeof expected === 'string' ? [] : rowsOf(expected);
+    for (const row of expectedRows) row[0] = Math.floor(row[0]! * 1_000 + 0.5);
+    if (isAscending) expectedRows.sort((a, b) => a[0]! - b[0]!);
+    const code = typeof expected === 'string' ? expected : undefined;
+    expect([faults[0]?.code, rows], `chunk ${one.bytes.toString('hex')}`).toEqual([code, expectedRows]);
     for (const form of one.isIntact ? formsOf(one) : [typeof expected === 'string' ? expected : 'accepted'])
       seen.add(form);
   }
@@ -67,9 +75,23 @@ test('a table has the unexpired rows of its range, without the rows of a corrupt
   expect([...table.values(1)]).toEqual([Number.NaN, Number.NaN, Number.NaN, Number.NaN, 7]);
 });
 
-test('a table reports timestamps that are out of order or share a millisecond', () => {
-  for (const chunks of [[chunkOf([2]), chunkOf([1])], [chunkOf([1, 1.0002])]])
-    expect(new ChunkTable([runOf(chunks, 2)], 2).decode().isAscending).toBe(false);
+test('a table sorts rows that are out of order, and reports rows that share a millisecond', () => {
+  const tableOf = (...chunks: number[][]) =>
+    new ChunkTable(
+      [
+        runOf(
+          chunks.map((times) => chunkOf(times)),
+          2,
+        ),
+      ],
+      2,
+    );
+  const table = tableOf([1, 3, 5], [2, 4], [6]);
+  expect(table.decode().isAscending).toBe(true);
+  expect([...table.timestamps()]).toEqual([1_000, 2_000, 3_000, 4_000, 5_000, 6_000]);
+  expect([...table.values(1)]).toEqual([-1, -2, -3, -4, -5, -6]);
+  expect(tableOf([1, 2], [1]).decode().isAscending).toBe(false);
+  expect(tableOf([1, 1.0002]).decode().isAscending).toBe(false);
 });
 
 test('a table that another caller has displaced continues with its own data', () => {

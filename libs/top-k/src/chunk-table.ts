@@ -2,6 +2,7 @@
 import type { Fault } from '@ringwatch/kernel';
 import { chunkFault } from './chunk-faults.ts';
 import { Kernel } from './kernel.ts';
+import { sortRows } from './sort-rows.ts';
 import { Table, type Layout } from './table.ts';
 
 /** Consecutive chunks of one schema. */
@@ -42,7 +43,7 @@ export class ChunkTable extends Table {
 
   /**
    * Decodes the table. A corrupt chunk adds a fault and no rows. The range functions require `isAscending`:
-   * the timestamps, rounded to milliseconds, are strictly ascending.
+   * it is false if two rows share a millisecond, because the table cannot choose between them.
    */
   decode(): { readonly faults: readonly Fault[]; readonly isAscending: boolean } {
     this.layout();
@@ -82,7 +83,8 @@ export class ChunkTable extends Table {
         at += size;
       }
     }
-    this.#isAscending = call.toMilliseconds(heap, rows) === 1;
-    return { kernel, rows, stride, scratch: sources };
+    const layout = { kernel, rows, stride, scratch: sources };
+    this.#isAscending = call.toMilliseconds(heap, rows) === 1 || sortRows(layout, columns);
+    return layout;
   }
 }

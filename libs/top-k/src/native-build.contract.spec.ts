@@ -51,7 +51,7 @@ async function findProblem(bug?: Bug): Promise<string | undefined> {
 }
 
 test('the committed module is the result of compiling the C++', { timeout: TIMEOUT_MS }, async () => {
-  const { stdout } = await run(process.execPath, [join(ROOT, 'compile.mjs'), '--print']);
+  const { stdout } = await run(process.execPath, [join(ROOT, '../../tools/compile-kernels.mjs'), '--print']);
   const committed = readFileSync(join(ROOT, 'src/gen/kernel-module.ts'), 'utf8');
   expect(stdout === committed, 'run `npx nx run top-k:compile`').toBe(true);
 });

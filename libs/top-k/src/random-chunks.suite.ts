@@ -1,4 +1,6 @@
-/** Seeded chunks with every column form, gaps and corruption, and what the TypeScript decoder makes of them. */
+/**
+ * Seeded chunks with every column form, gaps and corruption, and what the TypeScript decoder makes of them.
+ */
 import { crc32 } from 'node:zlib';
 import { Fault } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';

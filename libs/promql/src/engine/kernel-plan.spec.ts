@@ -5,9 +5,8 @@ import { MemorySource } from '../memory-source.ts';
 import { parse } from '../syntax/parse.ts';
 import { evaluate, type EvaluateOptions } from './evaluate.ts';
 
-async function expectSameResults(query: string, options: EvaluateOptions): Promise<void> {
-  const expected = await evaluate(parse(query), { ...options, usesKernels: false });
-  expect(await evaluate(parse(query), options), query).toStrictEqual(expected);
+function evaluateBothWays(query: string, options: EvaluateOptions) {
+  return Promise.all([true, false].map((usesKernels) => evaluate(parse(query), { ...options, usesKernels })));
 }
 
 const value = fc.oneof(
@@ -54,7 +53,11 @@ test('the kernels equal the TypeScript functions and aggregations bit for bit', 
     fc.asyncProperty(query, series, fc.integer({ min: 10_000, max: 90_000 }), async (text, all, stepMs) => {
       const source = new MemorySource();
       all.forEach((one, i) => source.add({ __name__: 'x', i: `${i}`, g: `${i % 2}` }, one));
-      await expectSameResults(text, { source, time: { startMs: 0, endMs: 600_000, stepMs } });
+      const [found, expected] = await evaluateBothWays(text, {
+        source,
+        time: { startMs: 0, endMs: 600_000, stepMs },
+      });
+      expect(found).toStrictEqual(expected);
     }),
     { numRuns: 1_500 },
   );
@@ -63,10 +66,15 @@ test('the kernels equal the TypeScript functions and aggregations bit for bit', 
 test('queries that pause within a series share the kernels without affecting each other', async () => {
   let pauses = 0;
   const checkpoint = () => Promise.resolve(void pauses++);
-  const run = (query: string, factor: number) => {
+  const run = async (query: string, factor: number) => {
     const long = Array.from({ length: 4_000 }, (_, i) => [i * 1_000, (i * factor) % 101] as const);
     const source = new MemorySource().add({ __name__: 'x' }, long);
-    return expectSameResults(query, { source, checkpoint, time: { startMs: 0, endMs: 4e6, stepMs: 3_000 } });
+    const [found, expected] = await evaluateBothWays(query, {
+      source,
+      checkpoint,
+      time: { startMs: 0, endMs: 4e6, stepMs: 3_000 },
+    });
+    expect(found).toStrictEqual(expected);
   };
   await Promise.all([
     run('max_over_time(x[20m])', 3),

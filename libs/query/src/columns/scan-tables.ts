@@ -1,5 +1,5 @@
 /**
- * Runs a scan and decodes its hosts with the C++ kernels. A host whose rows conflict, are out of order or
+ * Runs a scan and decodes its hosts with the C++ kernels. A host whose rows share timestamps or
  * have many schemas goes to the TypeScript decoder, which merges rows and keeps short-lived series small.
  */
 import { chunkSchemaHash } from '@ringwatch/metrics';
@@ -61,7 +61,7 @@ export async function* scanTables<T>(
       for (const decoded of tablesOf(host, runs ?? [], select)) {
         const { faults, isAscending } = decoded.table.decode();
         if (faults.length > 0) context.addGaps(faults.map((fault) => corruptChunkGap(host.hostId, fault)));
-        // The order of a later table differs only if the first table has lost a chunk to a corrupt column.
+        // A later table fails this test only if the first table has lost a chunk to a corrupt column.
         isMerged = !isAscending && decoded.isFirst;
         if (!isAscending) break;
         context.countSeries(decoded.tags.length);

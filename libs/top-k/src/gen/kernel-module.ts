@@ -1,4 +1,4 @@
-// Generated from cpp/kernel.cc by compile.mjs. Do not edit.
+// Generated from cpp/kernel.cc by tools/compile-kernels.mjs. Do not edit.
 /** The WebAssembly module, in base64. */
 export const KERNEL_MODULE: string = `
 AGFzbQEAAAABdw9gAAF/YAt/f39/f39/f3x8fAF/YAF/AX9gAX8BfGAEf39/fwBgA39/fwF/YAJ/fwF/YAh/f39/f39/fwBgBX9/
