@@ -15,3 +15,4 @@ export { ROWS_MAX } from './chunk/column-format.ts';
 export { SeriesSelector } from './series-selector.ts';
 export { AGGREGATIONS, type Aggregation } from './aggregations/aggregation.ts';
 export { Sum } from './sum.ts';
+export { addGaugeSum } from './summary/gauge-stats.ts';

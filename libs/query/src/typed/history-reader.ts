@@ -20,6 +20,8 @@ export interface SeriesSink {
    * tier except `reports` needs it.
    */
   addSummary?(hostId: string, key: string, time: number, stats: Float64Array, at: number): void;
+  /** Limits scans to this range, if the read is wider in order to get more summaries. */
+  readonly sampleRange?: TimeRange;
   /** Returns false for a series whose samples need not be decoded. */
   wants?(hostId: string, key: string): boolean;
   /** Returns false for a series that its rollups cannot serve. */
@@ -50,6 +52,11 @@ const NAMES_MAX = 32;
 /** The work that one summary counts as, in samples. */
 const SUMMARY_WORK = 10;
 
+/** The time at which the tiers `summaries+rollups` change from rollups to summaries. */
+export function rollupsUntil({ expiry }: Cohort): number {
+  return Math.ceil(expiredUntil(expiry) / HOUR_SECONDS) * HOUR_SECONDS;
+}
+
 export class HistoryReader {
   hasUsedRollups = false;
   /** The ranges in which the sink has not received the reports that expired. */
@@ -76,7 +83,7 @@ export class HistoryReader {
       return this.#scan({ start, end, hostIds });
     }
     if (tiers === 'summaries+rollups') {
-      const boundary = Math.ceil(expiredUntil(expiry) / HOUR_SECONDS) * HOUR_SECONDS;
+      const boundary = rollupsUntil(this.cohort);
       await this.read('rollups', { start, end: Math.min(end, boundary) });
       return this.read('summaries', { start: Math.max(start, boundary), end });
     }
@@ -125,7 +132,9 @@ export class HistoryReader {
   }
 
   /** Scans a range in slabs, and jumps over the stretches without reports. */
-  async #scan({ start, end, hostIds }: Omit<RawPiece, 'kind'>): Promise<void> {
+  async #scan({ hostIds, ...piece }: Omit<RawPiece, 'kind'>): Promise<void> {
+    const { sampleRange = piece } = this.sink;
+    const [start, end] = [Math.max(piece.start, sampleRange.start), Math.min(piece.end, sampleRange.end)];
     const samples = Math.min(SLAB_SAMPLES_MAX, this.context.limits.memoryBytesMax / SLAB_BYTES_PER_SAMPLE);
     const slabSeconds = Math.max(SLAB_SECONDS_MIN, samples / this.cohort.samplesPerSecond);
     for (let from = start; from < end && this.sink.isFull?.() !== true;) {

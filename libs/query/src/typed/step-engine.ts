@@ -1,5 +1,5 @@
 /**
- * Reduces each series to one value per step. Stepped queries, aggregates and Top-K use it.
+ * Reduces each series to one value per step. Stepped queries and aggregates across hosts both use it.
  *
  * 1. Steps start at multiples of their length. Only samples in the query's range count in a step.
  * 2. A sample's increase is measured from the previous sample of its series, even one before the range.
@@ -41,8 +41,6 @@ export interface StepQuery extends TimeRange, Pick<SeriesSink, 'addReports' | 'a
   readonly aggregationOf: (key: string) => AggregationName;
   /** Receives each series' value in each step in which it has one, once, in no particular order. */
   readonly emit: (key: string, step: number, value: number, hostId: string) => void;
-  /** Narrows the series of `metrics`. It is called once per series. */
-  readonly selects?: (hostId: string, key: string) => boolean;
 }
 
 /** Runs the query, and records expired ranges as gaps of the context. */
@@ -51,11 +49,9 @@ export async function reduceSteps(
   query: StepQuery,
 ): Promise<{ readonly hasUsedRollups: boolean }> {
   const all = new SeriesTable<SeriesSteps>();
-  const rejected = new SeriesTable();
-  const seriesOf = (hostId: string, key: string): SeriesSteps | undefined => {
+  const seriesOf = (hostId: string, key: string): SeriesSteps => {
     const known = all.get(hostId, key);
-    if (known !== undefined || rejected.get(hostId, key) !== undefined) return known;
-    if (query.selects?.(hostId, key) === false) return void rejected.add({ hostId, key });
+    if (known !== undefined) return known;
     context.countSeries(1);
     return all.add(new SeriesSteps(hostId, key, query));
   };
@@ -63,9 +59,8 @@ export async function reduceSteps(
     ...(query.addReports && { addReports: query.addReports }),
     ...(query.addHours && { addHours: query.addHours }),
     ...(query.isFull && { isFull: query.isFull }),
-    ...(query.selects && { wants: (hostId, key) => seriesOf(hostId, key) !== undefined }),
-    addSamples: (hostId, key, times, values) => seriesOf(hostId, key)?.addSamples(times, values),
-    addSummary: (hostId, key, time, stats, at) => seriesOf(hostId, key)?.addSummary(time, stats, at),
+    addSamples: (hostId, key, times, values) => seriesOf(hostId, key).addSamples(times, values),
+    addSummary: (hostId, key, time, stats, at) => seriesOf(hostId, key).addSummary(time, stats, at),
     acceptsRollups: (key) => summarisedAs(isCounter(key)).includes(query.aggregationOf(key)),
   });
   await reader.read(query.tiers, query);

@@ -1,4 +1,5 @@
 import { TopHostsRequest } from '@ringwatch/contracts';
+import { SeededRandom } from '@ringwatch/kernel/fake';
 import { describe, expect, test } from 'vitest';
 import { reportOf } from '../query-bench.suite.ts';
 import { DAY, HOUR, minutely, TypedBench } from './typed-bench.suite.ts';
@@ -68,6 +69,54 @@ test.each(['avg', 'min', 'max', 'last'])('summaries serve %s without a scan', as
   expect(bench.pagesRead).toBe(0);
 });
 
+test('only the edges of hosts that can reach the top are scanned', async () => {
+  const { bench, reply, start } = await benchWith((host, minute) => ({ load: 10 * host + (minute % 2) }));
+  const pagesFor = async (k: number): Promise<number> => {
+    bench.pagesRead = 0;
+    const found = await reply({ metric: 'load', k, range: { start: start + 300, end: start + 3_300 } });
+    expect([found.hosts[0], found.total]).toEqual([{ hostId: 'db-4', value: 30.5 }, 4]);
+    return bench.pagesRead;
+  };
+  expect([await pagesFor(1), await pagesFor(4)]).toEqual([10, 40]);
+});
+
+test.each([1, 2, 3])('pruning never changes a ranking (seed %d)', async (seed) => {
+  const random = new SeededRandom(seed);
+  const below = (limit: number): number => Math.floor(random.next() * limit);
+  const pick = (...names: string[]): string => names[below(names.length)] as string;
+  const [summarised, raw] = [new TypedBench(), new TypedBench(false)];
+  const start = summarised.hourAgo(3);
+  // Rare spikes and short lives let the edges decide ranks, and whether a series has a value at all.
+  const sample = (level: number): number => level + (below(12) === 0 ? below(200) - 100 : below(3));
+  const reports = Array.from({ length: 16 }, (_, host) => {
+    const [level, from, until] = [below(30), below(40) - 20, 20 + below(60)];
+    return minutely(`h${host}`, start, 50, (minute) => {
+      if (minute < from || minute > until) return undefined;
+      return {
+        'v{s="a"}': sample(level),
+        ...(host % 2 === 0 && below(9) === 0 && { 'v{s="b"}': sample(9) }),
+      };
+    });
+  }).flat();
+  await Promise.all([summarised.store(reports), raw.store(reports)]);
+  [summarised.pagesRead, raw.pagesRead] = [0, 0];
+  for (let round = 0; round < 80; round++) {
+    const from = start + below(1_500);
+    const request = {
+      ...EMPTY,
+      metric: 'v',
+      k: 1 + below(4),
+      order: pick('top', 'bottom'),
+      function: pick('avg', 'avg', 'min', 'max', 'last'),
+      together: pick('avg', 'sum', 'min', 'max'),
+      range: { start: from, end: from + 1_200 + below(600) },
+    };
+    const found = await summarised.monitor.topHosts(request);
+    expect({ request, ...found }).toEqual({ request, ...(await raw.monitor.topHosts(request)) });
+  }
+  expect(summarised.pagesRead).toBeLessThan(raw.pagesRead / 3);
+});
+
 test('a range includes its start and excludes its end, whatever its length', async () => {
   const { top, start } = await benchWith((host, load) => (host === 0 ? { load } : undefined));
   for (const end of [3, 40]) {
@@ -95,7 +144,7 @@ test('an expression is evaluated at the end, or sampled over the range', async (
   expect(await top({ expr: 'used * size', function: 'max', k: 1 })).toEqual(['db-4=180']);
   expect(await reply({ expr: 'used / size' })).toMatchObject({
     total: 3,
-    warnings: { messages: ['hosts with an infinite value are omitted: 1 of 4'] },
+    warnings: { messages: ['hosts with an infinite value are omitted: 1'] },
   });
   expect(await reply({ expr: 'size / size' })).toMatchObject({ total: 3, warnings: undefined });
   await expect(top({ expr: 'sum(used)' })).rejects.toThrow('without the label instance');

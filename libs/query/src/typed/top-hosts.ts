@@ -1,5 +1,6 @@
 /** Top-K: each series is reduced over the range, the series of a host are combined, and hosts are ranked. */
 import type { TopHostsReply, TopHostsRequest } from '@ringwatch/contracts';
+import { rank } from '@ringwatch/top-k';
 import { compareHostIds } from '../port/host-reads.ts';
 import type { QueryContext } from '../query-context.ts';
 import { completenessOf, noMatchWarning } from './replies.ts';
@@ -18,20 +19,20 @@ export async function topHosts(request: TopHostsRequest, context: QueryContext):
     if (series === undefined) byHost.set(hostId, (series = new ValueSet()));
     series.add(value);
   };
-  const messages = (await reduceSummaries(query, context, add))
-    ? []
-    : await reducePromql(query, context, add);
+  const pruned = await reduceSummaries(query, context, add);
+  const messages = pruned === undefined ? await reducePromql(query, context, add) : [];
   const all = Array.from(byHost, ([hostId, series]) => ({ hostId, value: series.combine(query.together) }));
+  // The heap resolves ties by index.
   const hosts = all
     .filter(({ value }) => Number.isFinite(value))
     .sort((a, b) => compareHostIds(a.hostId, b.hostId));
   if (hosts.length < all.length)
-    messages.push(`hosts with an infinite value are omitted: ${all.length - hosts.length} of ${all.length}`);
+    messages.push(`hosts with an infinite value are omitted: ${all.length - hosts.length}`);
   if (all.length === 0) messages.push(noMatchWarning(request.metric || request.expr));
-  const sign = query.order === 'top' ? -1 : 1;
+  const values = Float64Array.from(hosts, ({ value }) => value);
   return {
-    hosts: hosts.toSorted((a, b) => sign * (a.value - b.value)).slice(0, query.k),
-    total: hosts.length,
+    hosts: Array.from(rank(values, query.k, query.order)).flatMap((index) => hosts[index] ?? []),
+    total: hosts.length + (pruned ?? 0),
     function: query.function,
     together: query.together,
     completeness: completenessOf(context),
