@@ -9,7 +9,7 @@ export {
   type RollupRecord,
 } from './summary/rollup-record.ts';
 export { upgradeMetrics, upgradeReport, upgradeSeriesKey } from './legacy-keys.ts';
-export type { ChunkRange, StoredChunks } from './chunk/stored-chunks.ts';
+export type { ChunkRange, StoredChunks, WindowCache } from './chunk/stored-chunks.ts';
 export { chunkSchemaHashes, declaredRows, haveSameSchema } from './chunk/chunk.ts';
 export { ROWS_MAX } from './chunk/column-format.ts';
 export { SeriesSelector } from './series-selector.ts';

@@ -63,30 +63,38 @@ export function newHost(hostId: string, seenMs: number, index: number): HostReco
 /**
  * Updates the host from the record at offset `at`. `seenMs` is the leader's time. A late report never counts
  * as a clock jump.
+ * @returns true if the host's labels changed.
  */
 export function observe(
   host: HostRecord,
   { block, at, schema }: { readonly block: Block; readonly at: number; readonly schema: KnownSchema },
   seenMs: number,
   isLate: boolean,
-): void {
+): boolean {
   const timestamp = block.timestampAt(at);
   host.lastSeenMs = Math.max(host.lastSeenMs, seenMs);
   recordArrival(host, timestamp);
   host.intervalMs = block.intervalMsAt(at) || host.intervalMs;
   const clockWentBack = !isLate && host.latestTimestamp * 1_000 > seenMs + CLOCK_SLACK_MS;
-  if (timestamp <= host.latestTimestamp && !clockWentBack) return;
+  if (timestamp <= host.latestTimestamp && !clockWentBack) return false;
   const valuesAt = block.valuesAt(at);
-  if (block.hasLabelsAt(at)) {
-    const labelsAt = block.labelsAt(at);
-    host.labelBytes = copyInto(host.labelBytes, block.bytes, labelsAt, labelsAt + block.labelBytesAt(at));
-  }
+  const isRelabelled = block.hasLabelsAt(at) && setLabels(host, block, at);
   const from = clockWentBack ? host.latestTimestamp : Number.NEGATIVE_INFINITY;
   const furthest = Math.max(host.clockWentBackFrom ?? Number.NEGATIVE_INFINITY, from);
   host.clockWentBackFrom = furthest > timestamp ? furthest : undefined;
   host.latestTimestamp = timestamp;
   setLatestSchema(host, schema);
   host.latestValues = copyInto(host.latestValues, block.bytes, valuesAt, block.next(at));
+  return isRelabelled;
+}
+
+/** @returns true if the record's labels differ from the host's. */
+function setLabels(host: HostRecord, block: Block, at: number): boolean {
+  const start = block.labelsAt(at);
+  const end = start + block.labelBytesAt(at);
+  if (host.labelBytes?.compare(block.bytes, start, end) === 0) return false;
+  host.labelBytes = copyInto(host.labelBytes, block.bytes, start, end);
+  return true;
 }
 
 /** Copies the bytes from `start` to `end` into `own`, or into a new buffer if the length differs. */

@@ -109,6 +109,7 @@ export class PartitionState {
   beforeChange: ((host: HostRecord) => void) | undefined;
 
   settings: PartitionSettings;
+  readonly #relabelled = new WeakMap<HostRecord, number>();
 
   /**
    * Ignores `storage`: routes arrive only through the log, so that all replicas start with the same routes.
@@ -193,6 +194,14 @@ export class PartitionState {
     if (main === undefined) return Infinity;
     const known = this.routes.tiers.flatMap((tier) => this.targets.get(targetOf(tier, main)) ?? []);
     return Math.min(...known.map(has));
+  }
+
+  /**
+   * The index of the entry that created the host or last changed its labels. It validates caches, and is not
+   * replicated: changes before the last snapshot restore are unknown.
+   */
+  labelledIndexOf(host: HostRecord): number {
+    return this.#relabelled.get(host) ?? host.sinceIndex;
   }
 
   /** @deprecated Use {@link locationsOf}. */
@@ -321,7 +330,7 @@ export class PartitionState {
     const host = known ?? this.#addHost(hostId, index);
     if (!this.#admitsSchema(host, schema, hour)) return ReportStatus.schemaQuota;
     const isLate = timestamp <= host.timeline.forgotten;
-    observe(host, { block, at, schema }, this.timeMs, isLate);
+    if (observe(host, { block, at, schema }, this.timeMs, isLate)) this.#relabelled.set(host, index);
     if (isLate) return ReportStatus.late;
     host.timeline.insert(timestamp, index, at, fingerprint);
     return ReportStatus.accepted;

@@ -7,4 +7,5 @@ export type { Labels, SelectRequest, Series, SeriesSource, SeriesTable } from '.
 export { typeOf, type Expression, type Position, type ValueType } from './syntax/ast.ts';
 export { format } from './syntax/format.ts';
 export { parse, parseSelector } from './syntax/parse.ts';
+export { reachOf, type SelectorReach } from './syntax/reach.ts';
 export { compareText, formatDecimal, formatSampleValue, parseDuration } from './text.ts';

@@ -1,3 +1,4 @@
+export { ChunkCache } from './cache/chunk-cache.ts';
 export { LocalReader, type HostedPartitions } from './port/local-reader.ts';
 export type { PartitionReader } from './port/partition-reader.ts';
 export { RemoteReader, serveRead, type ReadCall } from './port/remote-reader.ts';

@@ -5,15 +5,16 @@ import { QueryRequest } from '@ringwatch/contracts';
 import { xxh32 } from '@ringwatch/hash-ring';
 import { silentLogger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
-import { encodeChunk, packValues, schemaOf, type Labels, type Report } from '@ringwatch/metrics';
+import { encodeChunk, packValues, schemaOf, splitChunks, type Labels, type Report } from '@ringwatch/metrics';
 import type { ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
 import type { FlushMark, Missing, StorageTarget } from '@ringwatch/replica';
 import { MemoryTarget, ReplicaBench } from '@ringwatch/replica/fake';
 import { onTestFinished } from 'vitest';
+import type { ChunkCache } from './cache/chunk-cache.ts';
 import { LocalReader } from './port/local-reader.ts';
 import type { PartitionReader } from './port/partition-reader.ts';
 import { RemoteReader, serveRead } from './port/remote-reader.ts';
-import { QueryContext } from './query-context.ts';
+import { QueryContext, type QueryContextOptions } from './query-context.ts';
 import { DEFAULT_QUERY_LIMITS, type QueryLimits } from './query-limits.ts';
 import { QueryServer } from './thread/query-server.ts';
 import { QueryThread, type QueryWorker } from './thread/query-thread.ts';
@@ -47,14 +48,21 @@ export class QueryBench {
   /** The pages that the stores have returned. */
   pagesRead = 0;
   retentionSeconds = RETENTION_SECONDS;
+  /** The retention with which the chunks were written. Default: the current retention. */
+  lifetimeSeconds: number | undefined;
 
   constructor(kind: StoreKind = 'local') {
     this.benches = this.stores.map((store) => new ReplicaBench({ target: this.#targetOf(store, kind) }));
-    const replica = (partition: number) => (this.benches[partition] as ReplicaBench).replica;
-    const clock = { ...systemClock, nowMs: () => this.now * 1_000 };
-    this.local = new LocalReader({ replica, catchUp: async () => this.behind }, clock, setImmediate);
+    this.local = this.readerWith(undefined);
     this.remote = new RemoteReader((request, signal) => serveRead(this.local, PARTITIONS, request, signal));
     onTestFinished(async () => void (await Promise.all(this.benches.map((bench) => bench.close()))));
+  }
+
+  readerWith(chunkCache: ChunkCache | undefined): LocalReader {
+    const replica = (partition: number) => (this.benches[partition] as ReplicaBench).replica;
+    const clock = { ...systemClock, nowMs: () => this.now * 1_000 };
+    const partitions = { replica, catchUp: async () => this.behind };
+    return new LocalReader(partitions, clock, setImmediate, undefined, chunkCache);
   }
 
   /** Unix seconds. */
@@ -81,6 +89,7 @@ export class QueryBench {
   context(
     reader: PartitionReader = this.local,
     signal: AbortSignal = new AbortController().signal,
+    options: Partial<QueryContextOptions> = {},
   ): QueryContext {
     const ticket = { work: 0, checkpoint: () => (signal.throwIfAborted(), undefined) };
     return new QueryContext({
@@ -89,6 +98,7 @@ export class QueryBench {
       limits: DEFAULT_QUERY_LIMITS,
       signal,
       ticket,
+      ...options,
     });
   }
 
@@ -135,7 +145,7 @@ export class QueryBench {
   async #pageOf(
     store: MemoryTarget,
     hostId: string,
-    { start, end, wants }: ChunkRange,
+    { start, end, wants, cache }: ChunkRange,
   ): Promise<StoredChunks> {
     this.pagesRead++;
     const windowOf = (timestamp: number) => Math.floor(timestamp / WINDOW_SECONDS) * WINDOW_SECONDS;
@@ -154,11 +164,13 @@ export class QueryBench {
       this.tamper(
         encodeChunk(
           reports.filter(({ schema }) => schema.hash === hash),
-          this.retentionSeconds,
+          this.lifetimeSeconds ?? this.retentionSeconds,
         ),
       ),
     );
-    return { chunks, schemas, nextStart: windows[1] };
+    const slot = windows[0] === undefined ? undefined : cache?.(windows[0], windows[0] + WINDOW_SECONDS);
+    if (slot?.value === undefined) slot?.fill(Buffer.concat(chunks));
+    return { chunks: slot?.value ? splitChunks(slot.value) : chunks, schemas, nextStart: windows[1] };
   }
 }
 

@@ -1,8 +1,10 @@
 /** Everything that a running query uses: the read port, its limits, its gaps and its cancellation. */
 import { xxh32 } from '@ringwatch/hash-ring';
 import { MissingParts, type Missing } from '@ringwatch/replica';
+import type { ResultCache } from './cache/result-cache.ts';
 import type { PartitionReader, ReadKind, Reads } from './port/partition-reader.ts';
 import { limitFault, type QueryLimits } from './query-limits.ts';
+import type { QueryProfile } from './query-profile.ts';
 import type { QueryTicket } from './query-scheduler.ts';
 
 /** The work that one batch counts as, besides its content: two messages and a time slice. */
@@ -14,12 +16,18 @@ export interface QueryContextOptions {
   readonly limits: QueryLimits;
   readonly signal: AbortSignal;
   readonly ticket: Pick<QueryTicket, 'work' | 'checkpoint'>;
+  readonly resultCache?: ResultCache | undefined;
+  readonly profile?: QueryProfile | undefined;
 }
 
 export class QueryContext {
   readonly limits: QueryLimits;
   /** Aborts when the caller leaves or the query times out. */
   readonly signal: AbortSignal;
+  /** Undefined if the cache is off. */
+  readonly resultCache: ResultCache | undefined;
+  /** Undefined unless the request has `explain`. */
+  readonly profile: QueryProfile | undefined;
   /** The highest staleness of any batch. */
   stalenessMs = 0;
   readonly #gaps = new MissingParts();
@@ -29,6 +37,8 @@ export class QueryContext {
   constructor(private readonly options: QueryContextOptions) {
     this.limits = options.limits;
     this.signal = options.signal;
+    this.resultCache = options.resultCache;
+    this.profile = options.profile;
   }
 
   /** The gaps of all reads so far, merged by cause. */
@@ -50,18 +60,28 @@ export class QueryContext {
     request: Reads[K]['request'],
     hostIds?: readonly string[],
   ): AsyncGenerator<Reads[K]['batch']> {
+    for await (const batch of this.probe(kind, request, hostIds)) {
+      this.#gaps.add(batch.gaps);
+      this.stalenessMs = Math.max(this.stalenessMs, batch.stalenessMs);
+      await this.checkpoint(BATCH_WORK);
+      yield batch;
+    }
+  }
+
+  /** As {@link read}, for a read whose gaps are not gaps of the result. */
+  probe<K extends ReadKind>(
+    kind: K,
+    request: Reads[K]['request'],
+    hostIds?: readonly string[],
+  ): AsyncIterable<Reads[K]['batch']> {
     const { reader, partitionCount, ticket } = this.options;
     const partitions =
       hostIds === undefined
         ? Array.from({ length: partitionCount }, (_, partition) => partition)
         : [...new Set(hostIds.map((hostId) => this.partitionOf(hostId)))].sort((a, b) => a - b);
     const context = { signal: this.signal, work: () => ticket.work };
-    for await (const batch of reader.read({ kind, partitions, request }, context)) {
-      this.#gaps.add(batch.gaps);
-      this.stalenessMs = Math.max(this.stalenessMs, batch.stalenessMs);
-      await this.checkpoint(BATCH_WORK);
-      yield batch;
-    }
+    const batches = reader.read({ kind, partitions, request }, context);
+    return this.profile?.watch(kind, batches) ?? batches;
   }
 
   /**
@@ -70,19 +90,32 @@ export class QueryContext {
    * @throws the signal's reason after an abort.
    */
   checkpoint(work: number): Promise<void> | undefined {
-    return this.options.ticket.checkpoint(work);
+    const pause = this.options.ticket.checkpoint(work);
+    return pause && (this.profile?.queued(pause) ?? pause);
   }
 
   /** @throws {Fault} when the query has now selected too many series. */
   countSeries(count: number): void {
     this.#series += count;
+    if (this.profile !== undefined) this.profile.series = Math.max(this.profile.series, this.#series);
     if (this.#series > this.limits.seriesMax) throw limitFault(this.limits, 'seriesMax');
   }
 
   /** @throws {Fault} when the query has now decoded too many samples. */
   countSamples(count: number): void {
     this.#samples += count;
+    if (this.profile !== undefined) this.profile.samples += count;
     if (this.#samples > this.limits.samplesMax) throw limitFault(this.limits, 'samplesMax');
+  }
+
+  /** Call it before the same series are selected again for other steps. */
+  resetSeries(): void {
+    this.#series = 0;
+  }
+
+  /** Call it before the evaluation starts over. */
+  resetSamples(): void {
+    this.#samples = 0;
   }
 
   /** @throws {Fault} when `bytes` is more than a query may hold. */

@@ -37,6 +37,7 @@ import { PartitionScan } from './read/partition-scan.ts';
 import type { Scan, ScanPart } from './read/scan.ts';
 import { RecentQuery, type RecentQueryOptions } from './read/recent-query.ts';
 import { StoreStartup } from './read/store-startup.ts';
+import { WindowRevisions } from './read/window-revisions.ts';
 import { RefusedReports } from './flush/refused-reports.ts';
 import { deletedHosts, RetainedLog } from './log/retained-log.ts';
 import type { Outcome } from './log/submissions.ts';
@@ -80,6 +81,8 @@ export class Replica {
   readonly fleet: FleetQuery;
   readonly hours: HourQuery;
   readonly rollups: HostRollups;
+  /** For ringwatch's own packages: it carries no compatibility promise. */
+  readonly revisions: WindowRevisions;
   readonly #options: ReplicaOptions;
   readonly #retained: RetainedLog;
   readonly #sources: RecentQueryOptions;
@@ -133,6 +136,7 @@ export class Replica {
     this.#sources = { state, retained: this.#retained, late: this.#late, historiesOf };
     this.query = new RecentQuery(this.#sources);
     this.#logged = new LoggedSpans(state.appliedIndex);
+    this.revisions = new WindowRevisions(state.appliedIndex);
     const summarised = {
       placeOf: (hostId: string) => this.targets.soleHistoryOf(hostId),
       logged: this.#logged,
@@ -235,7 +239,8 @@ export class Replica {
     const { turn = (work) => work() } = target;
     await turn(async () => {
       if (state.hosts.get(hostId)?.sinceIndex !== sinceIndex) return;
-      await target.write(reports, { retentionMs: target.retentionMs, nowMs: this.#certainMs });
+      const options = { retentionMs: target.retentionMs, nowMs: this.#certainMs };
+      await target.write(reports, options).finally(() => this.revisions.backfilled(reports));
       this.#summaries.written(target, reports);
     });
   }
@@ -257,6 +262,7 @@ export class Replica {
     const entry = this.#retained.add(applied, data.length);
     this.#late.add(entry);
     this.#logged.add(entry);
+    this.revisions.add(entry);
     for (const hostId of deletedHosts(applied)) {
       this.#late.forget(hostId);
       this.refused.forget(hostId);
@@ -264,6 +270,7 @@ export class Replica {
     if (applied.entry.kind === 'trim') {
       this.#late.trim(state.firstIndex, index);
       this.#logged.trim(state.firstIndex);
+      this.revisions.trim(state.firstIndex);
       log.hold(state.firstIndex);
     }
     this.targets.applied(applied);

@@ -1,3 +1,4 @@
 /** For ringwatch's own packages. This entry point carries no compatibility promise. */
 export { BUILD, describeBuild, type Build } from './build.ts';
 export { unknownVariableWarnings } from './config/unknown-variables.ts';
+export { publishCacheUsage } from './cache-metrics.ts';

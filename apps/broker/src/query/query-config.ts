@@ -5,6 +5,10 @@ import { z } from 'zod';
 const limit = (value: number, description: string): z.ZodDefault<z.ZodNumber> =>
   z.number().int().min(1).default(value).describe(description);
 
+const MIB = 1024 * 1024;
+const cacheBytes = (value: number, what: string): z.ZodDefault<z.ZodNumber> =>
+  z.number().int().min(0).default(value).describe(`Size of the cache of ${what}; 0 turns it off`);
+
 /** The broker's flags for queries. */
 export const queryConfig = z.object({
   queryStepsMax: limit(DEFAULTS.stepsMax, 'Maximum number of steps of a range query'),
@@ -19,6 +23,8 @@ export const queryConfig = z.object({
     DEFAULTS.concurrencyMax,
     'Large queries that run at once; small queries never wait for them',
   ),
+  queryResultCacheBytes: cacheBytes(64 * MIB, 'PromQL range query results'),
+  queryChunkCacheBytes: cacheBytes(128 * MIB, 'chunks that were read from Redis'),
   querySource: z
     .enum(['local', 'peer'])
     .default('local')

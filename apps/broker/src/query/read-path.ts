@@ -2,6 +2,7 @@
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import type { Clock } from '@ringwatch/kernel';
 import {
+  ChunkCache,
   LocalReader,
   Monitor,
   QueryThread,
@@ -11,6 +12,7 @@ import {
   type RetentionHistory,
 } from '@ringwatch/query';
 import type { ServiceProcess } from '@ringwatch/service';
+import { publishCacheUsage } from '@ringwatch/service/internal';
 import type { ControlGroup } from '../cluster/control-group.ts';
 import type { Partitions } from '../storage/partitions.ts';
 import { PeerReads } from './peer-reads.ts';
@@ -48,12 +50,14 @@ export class ReadPath {
     }, credentials);
     this.clock = clock;
     this.partitionCount = partitions.count;
-    this.local = new LocalReader(partitions, clock, setImmediate, retention);
+    const { queryChunkCacheBytes, queryResultCacheBytes: resultCacheBytes } = config;
+    const chunkCache = queryChunkCacheBytes > 0 ? new ChunkCache(queryChunkCacheBytes, clock) : undefined;
+    this.local = new LocalReader(partitions, clock, setImmediate, retention, chunkCache);
     this.reader =
       config.querySource === 'peer' ? new RemoteReader((...call) => peers.call(...call)) : this.local;
     const { reader, partitionCount } = this;
     const [limits, spawn] = [queryLimitsOf(config), workerAt(QUERY_WORKER)];
-    this.thread = new QueryThread({ reader, partitionCount, limits, spawn, clock, logger });
+    this.thread = new QueryThread({ reader, partitionCount, limits, resultCacheBytes, spawn, clock, logger });
     this.monitor = new Monitor({ reader, partitionCount, limits, thread: this.thread });
     metrics.gauge(
       'ringwatch_queries_active',
@@ -61,6 +65,8 @@ export class ReadPath {
       [],
       () => this.thread.active,
     );
+    publishCacheUsage(metrics, 'result', 'Steps of range queries', () => this.thread.cacheUsage);
+    publishCacheUsage(metrics, 'chunk', 'Windows of a host', () => chunkCache?.usage);
     // A running query fails with `unavailable`, and its caller retries at another broker.
     lifecycle.on('stop-accepting', 'queries', () => this.thread.close());
     lifecycle.on('close', 'peer reads', () => peers.close());

@@ -4,7 +4,7 @@ import { RedisHistory, RedisLink, RedisStore, type WriteOptions } from '../index
 import { Keyspace } from '@ringwatch/redis-keyspace';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { reportOf } from '@ringwatch/metrics/internal';
+import { reportOf, type WindowCache } from '@ringwatch/metrics/internal';
 import { testServer } from '../../../../tools/services/index.mjs';
 
 const server = testServer('redis');
@@ -37,6 +37,24 @@ describe.runIf(server.available)('packed history in Redis', () => {
     };
     await Promise.all([writeAll(one, 0), writeAll(other, 1)]);
     expect(await timesOf(one, 'both')).toEqual(Array.from({ length: 40 }, (_, i) => i));
+  });
+
+  test('a page of chunks combines cached and fetched windows in order, and fills the cache', async () => {
+    const reports = [-1_800, -600, 0].map((at) => reportOf('cached', WINDOW + at, { x: at }));
+    await one.write(reports, HOUR);
+    const values = new Map<number, Uint8Array>();
+    const cache: WindowCache = (from) =>
+      from === WINDOW
+        ? undefined
+        : { value: values.get(from), fill: (value) => void values.set(from, value) };
+    const range = { start: 0, end: Infinity };
+    const expected = await one.chunks('cached', range);
+    expect(expected.chunks).toHaveLength(3);
+    expect(await one.chunks('cached', { ...range, cache })).toEqual(expected);
+    expect(Array.from(values.values(), ({ length }) => length > 0)).toEqual([true, false, true]);
+    await redis.del(keyspace.chunk('cached', WINDOW - 600));
+    values.delete(WINDOW - 1_800);
+    expect(await one.chunks('cached', { ...range, cache })).toEqual(expected);
   });
 
   test('a writer sees the reports that another writer added', async () => {

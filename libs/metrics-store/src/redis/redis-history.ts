@@ -58,6 +58,9 @@ const PAGE_WINDOWS = 48;
 
 type FetchedWindows = Awaited<ReturnType<HistoryLink['client']['read']>>;
 
+const NOT_FETCHED: FetchedWindows = { replies: [], stalenessMs: 0 };
+const NO_CHUNKS = new Uint8Array(0);
+
 /** The reports with start <= timestamp < end (Unix seconds), and the metrics to read from them. */
 interface Wanted {
   readonly start: number;
@@ -131,14 +134,22 @@ export class RedisHistory implements MetricsStore {
   }
 
   /** Reads one page of a host's packed history without decoding it. */
-  async chunks(hostId: string, { start, end, wants }: ChunkRange): Promise<StoredChunks> {
+  async chunks(hostId: string, { start, end, wants, cache }: ChunkRange): Promise<StoredChunks> {
     const stored = await this.#windowsOf(hostId, start, end);
     const windows = wants ? stored.filter((window) => wants(window, window + this.windowSeconds)) : stored;
     if (windows.length === 0) return { chunks: [], schemas: [], nextStart: undefined };
-    const { replies, stalenessMs } = await this.#fetch(hostId, windows.slice(0, PAGE_WINDOWS));
-    const chunks = replies.flatMap(([error, value]) => {
+    const page = windows.slice(0, PAGE_WINDOWS);
+    const slots = page.map((window) => cache?.(window, window + this.windowSeconds));
+    const missed = page.filter((_, i) => slots[i]?.value === undefined);
+    const { replies, stalenessMs } = missed.length === 0 ? NOT_FETCHED : await this.#fetch(hostId, missed);
+    let next = 0;
+    const chunks = slots.flatMap((slot) => {
+      if (slot?.value !== undefined) return splitChunks(slot.value);
+      const [error, stored] = replies[next++] as FetchedWindows['replies'][number];
       if (error !== null) throw redisFault(error);
-      return value === null ? [] : splitChunks(value as Buffer);
+      const value = (stored as Buffer | null) ?? NO_CHUNKS;
+      slot?.fill(value);
+      return splitChunks(value);
     });
     return {
       chunks,

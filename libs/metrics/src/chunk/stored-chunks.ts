@@ -7,7 +7,18 @@ export interface ChunkRange {
   readonly end: number;
   /** If given, the store skips each window from `from` to `to` for which this returns false. */
   readonly wants?: ((from: number, to: number) => boolean) | undefined;
+  /** A remote store consults this cache before it fetches a window. */
+  readonly cache?: WindowCache | undefined;
 }
+
+/**
+ * Looks up one host's window. Call it before fetching, and pass the fetched value to `fill`; an empty value
+ * stands for a window without chunks. Returns undefined if the window cannot be cached.
+ */
+export type WindowCache = (
+  from: number,
+  to: number,
+) => { readonly value: Uint8Array | undefined; fill(value: Uint8Array): void } | undefined;
 
 /** One page of a host's chunks. The chunks are whole, unverified, and may contain expired rows. */
 export interface StoredChunks {

@@ -2,6 +2,7 @@
 import type { Clock } from '@ringwatch/kernel';
 import type { HostRecord } from '@ringwatch/partition';
 import type { Missing, Replica } from '@ringwatch/replica';
+import type { ChunkCache } from '../cache/chunk-cache.ts';
 import { Pacer } from '../pacer.ts';
 import { expiryOf, type Expiry } from '../retention/expiry.ts';
 import { RetentionHistory } from '../retention/retention-history.ts';
@@ -9,6 +10,7 @@ import { readCohorts, readHosts } from './host-reads.ts';
 import { scanLocally } from './local-scan.ts';
 import type { PartitionReader, Read, ReadContext, ReadKind, Reads } from './partition-reader.ts';
 import { readReports } from './report-reads.ts';
+import { readRevisions } from './revision-reads.ts';
 import { readRollups } from './rollup-reads.ts';
 import { readSummaries } from './summary-reads.ts';
 
@@ -36,6 +38,7 @@ export interface LocalRead {
   /** Call between steps. It yields to the event loop when the time slice ends, and throws after an abort. */
   readonly pause: () => Promise<void> | undefined;
   readonly clock: Clock;
+  readonly chunkCache: ChunkCache | undefined;
 }
 
 type LocalReads = {
@@ -50,6 +53,7 @@ const READS: LocalReads = {
   hosts: readHosts,
   cohorts: readCohorts,
   reports: readReports,
+  revisions: readRevisions,
   summaries: readSummaries,
   rollups: readRollups,
 };
@@ -70,6 +74,7 @@ export class LocalReader implements PartitionReader {
     private readonly clock: Clock,
     defer: (run: () => void) => void,
     private readonly retention = new RetentionHistory(),
+    private readonly chunkCache?: ChunkCache,
   ) {
     this.#pacer = new Pacer({ clock, defer, sliceMs: SLICE_MS });
   }
@@ -100,6 +105,7 @@ export class LocalReader implements PartitionReader {
         gaps,
         pause,
         clock: this.clock,
+        chunkCache: this.chunkCache,
         replicaAt: (partition) => this.partitions.replica(partition),
         expiryOf: (replica, { hostId, firstSeenMs }, nowMs) => {
           const [retentionMs, past] = [replica.retentionMsOf(hostId), this.retention.pastOf(hostId)];

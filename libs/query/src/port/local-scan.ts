@@ -19,6 +19,7 @@ export async function* scanLocally(request: ScanRequest, read: LocalRead): Async
   const filter = new SeriesFilter(request.matchers);
   const batcher = new ScanBatcher(filter, request.content);
   batcher.addGaps(read.gaps);
+  const chunkCache = { hits: 0, misses: 0 };
   const partsOf = async function* (replica: Replica): AsyncGenerator<ScanPart> {
     const hosts = await selectHosts(replica, request, filter, pause);
     if (request.content === 'latest') return yield* latestParts(hosts, request);
@@ -29,7 +30,18 @@ export async function* scanLocally(request: ScanRequest, read: LocalRead): Async
     const { start, end, steps } = request;
     // `up` needs the hosts that went silent before the range, too.
     const active = request.content === 'samples' ? hosts.filter((host) => newestOf(host) >= start) : hosts;
-    yield* replica.scan({ hosts: active, start, end, wants: steps && isTouchedBy(steps), columnsOf, pause });
+    const cached = read.chunkCache?.begin(replica, chunkCache);
+    const wants = steps && isTouchedBy(steps);
+    const parts = replica.scan({
+      hosts: active,
+      start,
+      end,
+      wants,
+      columnsOf,
+      pause,
+      cacheOf: cached?.cacheOf,
+    });
+    yield* cached?.confirming(parts) ?? parts;
   };
   for await (const part of concatAhead(replicas.map(partsOf))) {
     if (part.kind === 'end') batcher.addGaps(part.gaps, part.stalenessMs);
@@ -38,7 +50,7 @@ export async function* scanLocally(request: ScanRequest, read: LocalRead): Async
     if (batcher.isFull) yield batcher.take(clock.nowMs());
     await pause();
   }
-  yield batcher.take(clock.nowMs());
+  yield { ...batcher.take(clock.nowMs()), chunkCache };
 }
 
 async function selectHosts(

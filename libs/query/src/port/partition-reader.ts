@@ -10,6 +10,7 @@
 import type { Missing } from '@ringwatch/replica';
 import type { CohortsBatch, CohortsRequest, HostsBatch, HostsRequest } from './host-reads.ts';
 import type { ReportsBatch, ReportsRequest } from './report-reads.ts';
+import type { RevisionsBatch, RevisionsRequest } from './revision-reads.ts';
 import type { ScanBatch, ScanRequest } from './scan-batch.ts';
 import type { SummaryBatch, SummaryRequest } from './summary-batch.ts';
 
@@ -26,6 +27,7 @@ export interface Reads {
   readonly hosts: { readonly request: HostsRequest; readonly batch: HostsBatch };
   readonly cohorts: { readonly request: CohortsRequest; readonly batch: CohortsBatch };
   readonly reports: { readonly request: ReportsRequest; readonly batch: ReportsBatch };
+  readonly revisions: { readonly request: RevisionsRequest; readonly batch: RevisionsBatch };
   readonly summaries: { readonly request: SummaryRequest; readonly batch: SummaryBatch };
   readonly rollups: { readonly request: SummaryRequest; readonly batch: SummaryBatch };
 }

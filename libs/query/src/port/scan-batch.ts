@@ -75,4 +75,6 @@ export interface ScanBatch extends BatchCompleteness {
   readonly cells: Float64Array;
   /** The time at which the rows of chunks are tested for expiry, in Unix milliseconds. */
   readonly nowMs: number;
+  /** In the last batch: the windows that the scan found in the chunk cache, or had to fetch. */
+  readonly chunkCache?: { readonly hits: number; readonly misses: number };
 }

@@ -10,8 +10,10 @@ import {
   parse,
   parseSelector,
   type Matcher,
+  type QueryResult,
 } from '@ringwatch/promql';
 import type { Missing } from '@ringwatch/replica';
+import type { StepRange } from '../cache/range-plan.ts';
 import type { QueryContext } from '../query-context.ts';
 import { limitFault } from '../query-limits.ts';
 import { JsonWriter } from './result-json.ts';
@@ -30,6 +32,7 @@ export const SELECTORS_MAX = 100;
 const METADATA_SECONDS = 3_600;
 /** The end of an unbounded range, in Unix seconds. */
 const END_OF_TIME = 2 ** 40;
+const LOOKBACK_MS = 300_000;
 const TRUNCATED = 'results truncated due to limit';
 
 interface Run {
@@ -61,24 +64,38 @@ export async function runPrometheusQuery(
 }
 
 async function runExpression(run: Run): Promise<void> {
-  const { request, context } = run;
-  const { limits, signal } = context;
+  const { value, warnings, infos } = await evaluateRequest(run.request, run.context);
+  run.warnings.push(...warnings);
+  run.infos.push(...infos);
+  const shown = 'series' in value ? { ...value, series: truncate(run, value.series) } : value;
+  const encode = (): Promise<void> => run.out.writeValue(shown);
+  await (run.context.profile?.encoding(encode) ?? encode());
+}
+
+function evaluateRequest(request: QueryRequest, context: QueryContext): Promise<QueryResult> {
+  const { limits, signal, resultCache } = context;
+  const [expression, scope] = [parse(request.expression), request.onlyHosts?.patterns];
+  const lookbackMs = request.lookbackMs > 0 ? Math.round(request.lookbackMs) : LOOKBACK_MS;
+  const evaluateAt = (time: number | StepRange): Promise<QueryResult> =>
+    evaluate(expression, {
+      source: new ReportSeriesSource(context, scope),
+      time,
+      lookbackMs,
+      limits,
+      signal,
+      checkpoint: (work) => context.checkpoint(work),
+    }).catch((error: unknown) => {
+      throw error instanceof LimitError ? limitFault(limits, error.limit, error.needed) : error;
+    });
   const endMs = Math.round(request.endMs ?? Date.now());
+  if (request.kind === 'query') return evaluateAt(endMs);
   const range = { startMs: Math.round(request.startMs ?? endMs), endMs, stepMs: Math.round(request.stepMs) };
-  const result = await evaluate(parse(request.expression), {
-    source: new ReportSeriesSource(context, request.onlyHosts?.patterns),
-    time: request.kind === 'query' ? endMs : range,
-    ...(request.lookbackMs > 0 && { lookbackMs: Math.round(request.lookbackMs) }),
-    limits,
-    signal,
-    checkpoint: (work) => context.checkpoint(work),
-  }).catch((error: unknown) => {
-    throw error instanceof LimitError ? limitFault(limits, error.limit, error.needed) : error;
-  });
-  run.warnings.push(...result.warnings);
-  run.infos.push(...result.infos);
-  const { value } = result;
-  await run.out.writeValue('series' in value ? { ...value, series: truncate(run, value.series) } : value);
+  if (resultCache !== undefined && request.noCache !== true) {
+    const query = { ...range, text: request.expression, expression, lookbackMs, scope };
+    return resultCache.evaluate(query, context, evaluateAt);
+  }
+  context.profile?.bypassResultCache(resultCache ? 'the request disables caching' : 'the cache is off');
+  return evaluateAt(range);
 }
 
 async function runListing(run: Run): Promise<void> {

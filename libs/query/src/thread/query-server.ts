@@ -1,9 +1,11 @@
 /** The query thread's side of the protocol: runs queries, and reads partitions through the main thread. */
 import { Fault, type Clock } from '@ringwatch/kernel';
+import { ResultCache } from '../cache/result-cache.ts';
 import { Pacer } from '../pacer.ts';
 import type { PartitionReader, Read, ReadContext, ReadKind, Reads } from '../port/partition-reader.ts';
 import { QueryContext } from '../query-context.ts';
 import { runQuery, type QueryKind } from '../query-kinds.ts';
+import { QueryProfile } from '../query-profile.ts';
 import { QueryScheduler } from '../query-scheduler.ts';
 import {
   fromPlainFault,
@@ -28,13 +30,16 @@ export class QueryServer {
   readonly #running = new Map<number, AbortController>();
   /** By read. */
   readonly #pending = new Map<number, PendingBatch>();
+  readonly #resultCache: ResultCache | undefined;
   #reads = 0;
 
   constructor(
     private readonly port: ThreadPort<ToQueryThread, FromQueryThread>,
     private readonly settings: ThreadSettings,
-    clock: Clock,
+    private readonly clock: Clock,
   ) {
+    const { resultCacheBytes = 0 } = settings;
+    this.#resultCache = resultCacheBytes > 0 ? new ResultCache(resultCacheBytes, clock) : undefined;
     const pacer = new Pacer({ clock, defer: setImmediate, sliceMs: SLICE_MS });
     this.#scheduler = new QueryScheduler(settings.limits.concurrencyMax, pacer);
     port.on('message', (message) => this.#receive(message));
@@ -60,12 +65,14 @@ export class QueryServer {
     const reader: PartitionReader = { read: (what, context) => this.#read(query, what, context) };
     this.#running.set(query, controller);
     try {
-      await ticket.checkpoint(0);
-      const result = await runQuery(
-        kind,
-        request,
-        new QueryContext({ ...this.settings, reader, signal, ticket }),
-      );
+      const [resultCache, profile] = [this.#resultCache, QueryProfile.of(request, this.clock)];
+      const context = new QueryContext({ ...this.settings, reader, signal, ticket, resultCache, profile });
+      await context.checkpoint(0);
+      const plain = await runQuery(kind, request, context);
+      const result = profile?.attachTo(plain) ?? plain;
+      const usage = resultCache?.takeUsage();
+      if (usage !== undefined && usage.hits + usage.misses > 0)
+        this.port.postMessage({ type: 'cache-usage', usage });
       this.port.postMessage({ type: 'result', query, result }, transferablesOf(result));
     } catch (error) {
       this.port.postMessage({ type: 'failed', query, fault: toPlainFault(error) });

@@ -8,6 +8,7 @@
  */
 import { Worker } from 'node:worker_threads';
 import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
+import type { CacheUsage } from '../cache/cache-usage.ts';
 import type { PartitionReader } from '../port/partition-reader.ts';
 import type { Queries, QueryKind } from '../query-kinds.ts';
 import { limitFault } from '../query-limits.ts';
@@ -45,7 +46,8 @@ export interface QueryThreadOptions extends ThreadSettings {
 export function workerAt(url: URL): QueryThreadOptions['spawn'] {
   return (workerData) => {
     const { concurrencyMax, memoryBytesMax } = workerData.limits;
-    const maxOldGenerationSizeMb = HEAP_BASE_MIB + Math.ceil((concurrencyMax * memoryBytesMax) / MIB);
+    const heapBytes = concurrencyMax * memoryBytesMax + (workerData.resultCacheBytes ?? 0);
+    const maxOldGenerationSizeMb = HEAP_BASE_MIB + Math.ceil(heapBytes / MIB);
     return new Worker(url, { workerData, resourceLimits: { maxOldGenerationSizeMb } });
   };
 }
@@ -60,6 +62,8 @@ interface RunningThread {
 }
 
 export class QueryThread {
+  /** The result cache. Hits and misses count steps. */
+  readonly cacheUsage: CacheUsage = { hits: 0, misses: 0, bytes: 0 };
   #thread: RunningThread | undefined;
   #queries = 0;
   #isClosed = false;
@@ -110,8 +114,8 @@ export class QueryThread {
   }
 
   #start(): RunningThread {
-    const { spawn, reader, partitionCount, limits } = this.options;
-    const worker = spawn({ partitionCount, limits });
+    const { spawn, reader, partitionCount, limits, resultCacheBytes = 0 } = this.options;
+    const worker = spawn({ partitionCount, limits, resultCacheBytes });
     const reads = new ReadRelay(reader, (message, transfer) => worker.postMessage(message, transfer));
     const thread: RunningThread = { worker, reads, waiting: new Map(), cancelled: new Map() };
     worker.on('message', (message) => this.#receive(thread, message));
@@ -131,6 +135,11 @@ export class QueryThread {
       case 'open':
         if (thread.waiting.has(message.query))
           thread.reads.open(message.query, message.read, message.what, message.work);
+        return;
+      case 'cache-usage':
+        this.cacheUsage.hits += message.usage.hits;
+        this.cacheUsage.misses += message.usage.misses;
+        this.cacheUsage.bytes = message.usage.bytes;
         return;
       case 'pull':
         return thread.reads.pull(message.read, message.work);
@@ -178,6 +187,7 @@ export class QueryThread {
 
   async #end(thread: RunningThread, fault: Fault): Promise<void> {
     this.#thread = undefined;
+    this.cacheUsage.bytes = 0;
     for (const query of [...thread.waiting.keys(), ...thread.cancelled.keys()])
       this.#settle(thread, query, fault);
     await thread.worker.terminate();

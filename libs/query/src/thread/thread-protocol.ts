@@ -1,5 +1,6 @@
 /** The messages between the main thread and the query thread. */
 import { Fault, toFault, type FaultCode } from '@ringwatch/kernel';
+import type { CacheUsage } from '../cache/cache-usage.ts';
 import type { Read } from '../port/partition-reader.ts';
 import type { QueryKind } from '../query-kinds.ts';
 import type { QueryLimits } from '../query-limits.ts';
@@ -7,6 +8,8 @@ import type { QueryLimits } from '../query-limits.ts';
 export interface ThreadSettings {
   readonly partitionCount: number;
   readonly limits: QueryLimits;
+  /** The size of the result cache. Default: 0, which turns it off. */
+  readonly resultCacheBytes?: number;
 }
 
 /** A structured clone of an error would lose its code and reason. */
@@ -35,6 +38,7 @@ export type FromQueryThread =
       readonly what: Read;
       readonly work: number;
     }
+  | { readonly type: 'cache-usage'; readonly usage: CacheUsage }
   | { readonly type: 'pull'; readonly read: number; readonly work: number }
   | { readonly type: 'close'; readonly read: number };
 

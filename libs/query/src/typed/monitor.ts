@@ -6,9 +6,11 @@
 import { describeMissing } from '@ringwatch/broker-client';
 import type * as wire from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
+import { systemClock } from '@ringwatch/kernel/system';
 import { asBuffer } from '../port/packed-reports.ts';
 import { QueryContext, type QueryContextOptions } from '../query-context.ts';
 import { runQuery } from '../query-kinds.ts';
+import { QueryProfile } from '../query-profile.ts';
 import type { QueryThread } from '../thread/query-thread.ts';
 import { getHost, latestReports, listHosts } from './host-listings.ts';
 import { rawReports } from './raw-reports.ts';
@@ -30,8 +32,11 @@ export class Monitor {
 
   async getMetrics(request: wire.GetMetricsRequest, signal?: AbortSignal): Promise<wire.GetMetricsReply> {
     const { when, steps } = request;
-    if (when?.$case !== 'range' || steps === undefined)
-      return withGapText(await this.#runHere(signal, (context) => rawReports(request, context)));
+    if (when?.$case !== 'range' || steps === undefined) {
+      const profile = QueryProfile.of(request, systemClock);
+      const raw = await this.#runHere(signal, (context) => rawReports(request, context), profile);
+      return withGapText(profile?.attachTo(raw) ?? raw);
+    }
     const reply = await this.#thread.run(
       'stepped',
       { ...request, range: when.value, steps },
@@ -69,6 +74,7 @@ export class Monitor {
   async #runHere<T>(
     given: AbortSignal | undefined,
     query: (context: QueryContext) => Promise<T>,
+    profile?: QueryProfile,
   ): Promise<T> {
     const signal = orNever(given);
     // The work stays 0, so the reads of a light query go before the reads of the query thread.
@@ -79,7 +85,7 @@ export class Monitor {
       },
     };
     try {
-      return await query(new QueryContext({ ...this.options, signal, ticket }));
+      return await query(new QueryContext({ ...this.options, signal, ticket, profile }));
     } catch (error) {
       throw signal.aborted ? new Fault('cancelled', 'the caller cancelled the query') : error;
     }

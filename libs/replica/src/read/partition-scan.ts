@@ -128,7 +128,8 @@ export class PartitionScan {
     try {
       if (target.chunks === undefined)
         return await this.#readReports(target, read, host.hostId, start, storeEnd);
-      const page = await target.chunks(host.hostId, { start, end: storeEnd, wants: this.scan.wants });
+      const cache = this.scan.cacheOf?.(host, history);
+      const page = await target.chunks(host.hostId, { start, end: storeEnd, wants: this.scan.wants, cache });
       read.check.add(page);
       return { ...page, runs: [] };
     } catch (error) {

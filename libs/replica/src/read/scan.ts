@@ -2,6 +2,7 @@
 import type { Schema } from '@ringwatch/metrics';
 import type { ChunkRange } from '@ringwatch/metrics/internal';
 import type { HostRecord } from '@ringwatch/partition';
+import type { History } from '../ports.ts';
 import type { Missing } from './missing.ts';
 import type { RowRun } from './row-runs.ts';
 
@@ -9,6 +10,8 @@ export interface Scan extends ChunkRange {
   readonly hosts: readonly HostRecord[];
   /** The columns to copy from rows that are not in chunks. */
   readonly columnsOf: (schema: Schema) => readonly number[];
+  /** Returns the cache of a host's windows in a store, if they may be cached. */
+  readonly cacheOf?: ((host: HostRecord, history: History) => ChunkRange['cache']) | undefined;
   /** Called between steps. It yields to the event loop when a time slice ends, and throws to cancel. */
   readonly pause: () => Promise<void> | undefined;
 }

@@ -60,7 +60,15 @@ export interface QueryRequest {
   /** 0 means five minutes. */
   readonly lookbackMs: number;
   /** Restricts the query to these hosts. */
-  readonly onlyHosts?: HostPatterns | undefined;
+  readonly onlyHosts?:
+    | HostPatterns
+    | undefined;
+  /** Neither reads nor fills the broker's result cache. */
+  readonly noCache?:
+    | boolean
+    | undefined;
+  /** Requests `QueryEnd.explanation`. */
+  readonly explain?: boolean | undefined;
 }
 
 /**
@@ -80,7 +88,14 @@ export interface QueryEnd {
   /** Includes a sentence for each gap in `completeness`. */
   readonly warnings: readonly string[];
   readonly infos: readonly string[];
-  readonly completeness: Completeness | undefined;
+  readonly completeness:
+    | Completeness
+    | undefined;
+  /**
+   * A JSON object for diagnosis: where the time went, and which tiers and caches answered. Its fields may
+   * change between releases.
+   */
+  readonly explanation?: string | undefined;
 }
 
 /** States whether a query response is complete, and which data is missing if it is not. */
@@ -139,7 +154,11 @@ export interface GetMetricsRequest {
     | Steps
     | undefined;
   /** Requests chunks instead of reports, which take about a sixth of the bytes and less CPU time. */
-  readonly packed?: boolean | undefined;
+  readonly packed?:
+    | boolean
+    | undefined;
+  /** Requests `explanation` in the reply. */
+  readonly explain?: boolean | undefined;
 }
 
 /** Steps are aligned to multiples of their length since the Unix epoch. */
@@ -189,7 +208,11 @@ export interface GetMetricsReply {
     | Warnings
     | undefined;
   /** For steps, the reports behind each of them. Older brokers leave it unset. */
-  readonly stepSamples?: StepSampleList | undefined;
+  readonly stepSamples?:
+    | StepSampleList
+    | undefined;
+  /** See QueryEnd.explanation. */
+  readonly explanation?: string | undefined;
 }
 
 export interface StepSampleList {
@@ -235,7 +258,11 @@ export interface AggregateHostsRequest {
    * Also combines the series by their value of this label: a host label, a series label or "instance". At most
    * 1,000 groups, with 100,000 steps in total.
    */
-  readonly by?: string | undefined;
+  readonly by?:
+    | string
+    | undefined;
+  /** Requests `explanation` in the reply. */
+  readonly explain?: boolean | undefined;
 }
 
 export interface AggregateHostsRequest_LabelsEntry {
@@ -255,7 +282,11 @@ export interface AggregateHostsReply {
     | Warnings
     | undefined;
   /** Set if the request has `by`. Older brokers ignore that field and leave this one unset. */
-  readonly groups?: AggregateGroupList | undefined;
+  readonly groups?:
+    | AggregateGroupList
+    | undefined;
+  /** See QueryEnd.explanation. */
+  readonly explanation?: string | undefined;
 }
 
 export interface AggregateGroupList {
@@ -304,7 +335,11 @@ export interface TopHostsRequest {
   /** Ranks only hosts that have all of these labels. */
   readonly labels: { [key: string]: string };
   /** Restricts the query to these hosts, as if no others existed. */
-  readonly onlyHosts?: HostPatterns | undefined;
+  readonly onlyHosts?:
+    | HostPatterns
+    | undefined;
+  /** Requests `explanation` in the reply. */
+  readonly explain?: boolean | undefined;
 }
 
 export interface TopHostsRequest_LabelsEntry {
@@ -321,7 +356,11 @@ export interface TopHostsReply {
   readonly function: string;
   readonly together: string;
   readonly completeness: Completeness | undefined;
-  readonly warnings?: Warnings | undefined;
+  readonly warnings?:
+    | Warnings
+    | undefined;
+  /** See QueryEnd.explanation. */
+  readonly explanation?: string | undefined;
 }
 
 export interface RankedHost {
@@ -707,6 +746,8 @@ function createBaseQueryRequest(): QueryRequest {
     limit: 0,
     lookbackMs: 0,
     onlyHosts: undefined,
+    noCache: undefined,
+    explain: undefined,
   };
 }
 
@@ -741,6 +782,12 @@ export const QueryRequest: MessageFns<QueryRequest> = {
     }
     if (message.onlyHosts !== undefined) {
       HostPatterns.encode(message.onlyHosts, writer.uint32(82).fork()).join();
+    }
+    if (message.noCache !== undefined) {
+      writer.uint32(112).bool(message.noCache);
+    }
+    if (message.explain !== undefined) {
+      writer.uint32(120).bool(message.explain);
     }
     return writer;
   },
@@ -838,6 +885,22 @@ export const QueryRequest: MessageFns<QueryRequest> = {
             message.onlyHosts = HostPatterns.decode(reader, reader.uint32());
             continue;
           }
+          case 14: {
+            if (tag !== 112) {
+              break;
+            }
+
+            message.noCache = reader.bool();
+            continue;
+          }
+          case 15: {
+            if (tag !== 120) {
+              break;
+            }
+
+            message.explain = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -909,7 +972,7 @@ export const QueryEvent: MessageFns<QueryEvent> = {
 };
 
 function createBaseQueryEnd(): QueryEnd {
-  return { warnings: [], infos: [], completeness: undefined };
+  return { warnings: [], infos: [], completeness: undefined, explanation: undefined };
 }
 
 export const QueryEnd: MessageFns<QueryEnd> = {
@@ -922,6 +985,9 @@ export const QueryEnd: MessageFns<QueryEnd> = {
     }
     if (message.completeness !== undefined) {
       Completeness.encode(message.completeness, writer.uint32(26).fork()).join();
+    }
+    if (message.explanation !== undefined) {
+      writer.uint32(122).string(message.explanation);
     }
     return writer;
   },
@@ -961,6 +1027,14 @@ export const QueryEnd: MessageFns<QueryEnd> = {
             }
 
             message.completeness = Completeness.decode(reader, reader.uint32());
+            continue;
+          }
+          case 15: {
+            if (tag !== 122) {
+              break;
+            }
+
+            message.explanation = reader.string();
             continue;
           }
         }
@@ -1189,6 +1263,7 @@ function createBaseGetMetricsRequest(): GetMetricsRequest {
     checksum: undefined,
     steps: undefined,
     packed: undefined,
+    explain: undefined,
   };
 }
 
@@ -1219,6 +1294,9 @@ export const GetMetricsRequest: MessageFns<GetMetricsRequest> = {
     }
     if (message.packed !== undefined) {
       writer.uint32(64).bool(message.packed);
+    }
+    if (message.explain !== undefined) {
+      writer.uint32(120).bool(message.explain);
     }
     return writer;
   },
@@ -1298,6 +1376,14 @@ export const GetMetricsRequest: MessageFns<GetMetricsRequest> = {
             }
 
             message.packed = reader.bool();
+            continue;
+          }
+          case 15: {
+            if (tag !== 120) {
+              break;
+            }
+
+            message.explain = reader.bool();
             continue;
           }
         }
@@ -1495,6 +1581,7 @@ function createBaseGetMetricsReply(): GetMetricsReply {
     chunks: [],
     warnings: undefined,
     stepSamples: undefined,
+    explanation: undefined,
   };
 }
 
@@ -1526,6 +1613,9 @@ export const GetMetricsReply: MessageFns<GetMetricsReply> = {
     }
     if (message.stepSamples !== undefined) {
       StepSampleList.encode(message.stepSamples, writer.uint32(74).fork()).join();
+    }
+    if (message.explanation !== undefined) {
+      writer.uint32(122).string(message.explanation);
     }
     return writer;
   },
@@ -1613,6 +1703,14 @@ export const GetMetricsReply: MessageFns<GetMetricsReply> = {
             }
 
             message.stepSamples = StepSampleList.decode(reader, reader.uint32());
+            continue;
+          }
+          case 15: {
+            if (tag !== 122) {
+              break;
+            }
+
+            message.explanation = reader.string();
             continue;
           }
         }
@@ -1741,6 +1839,7 @@ function createBaseAggregateHostsRequest(): AggregateHostsRequest {
     labels: {},
     onlyHosts: undefined,
     by: undefined,
+    explain: undefined,
   };
 }
 
@@ -1769,6 +1868,9 @@ export const AggregateHostsRequest: MessageFns<AggregateHostsRequest> = {
     }
     if (message.by !== undefined) {
       writer.uint32(66).string(message.by);
+    }
+    if (message.explain !== undefined) {
+      writer.uint32(120).bool(message.explain);
     }
     return writer;
   },
@@ -1853,6 +1955,14 @@ export const AggregateHostsRequest: MessageFns<AggregateHostsRequest> = {
             message.by = reader.string();
             continue;
           }
+          case 15: {
+            if (tag !== 120) {
+              break;
+            }
+
+            message.explain = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1924,7 +2034,14 @@ export const AggregateHostsRequest_LabelsEntry: MessageFns<AggregateHostsRequest
 };
 
 function createBaseAggregateHostsReply(): AggregateHostsReply {
-  return { steps: [], completeness: undefined, narrowed: undefined, warnings: undefined, groups: undefined };
+  return {
+    steps: [],
+    completeness: undefined,
+    narrowed: undefined,
+    warnings: undefined,
+    groups: undefined,
+    explanation: undefined,
+  };
 }
 
 export const AggregateHostsReply: MessageFns<AggregateHostsReply> = {
@@ -1943,6 +2060,9 @@ export const AggregateHostsReply: MessageFns<AggregateHostsReply> = {
     }
     if (message.groups !== undefined) {
       AggregateGroupList.encode(message.groups, writer.uint32(42).fork()).join();
+    }
+    if (message.explanation !== undefined) {
+      writer.uint32(122).string(message.explanation);
     }
     return writer;
   },
@@ -1998,6 +2118,14 @@ export const AggregateHostsReply: MessageFns<AggregateHostsReply> = {
             }
 
             message.groups = AggregateGroupList.decode(reader, reader.uint32());
+            continue;
+          }
+          case 15: {
+            if (tag !== 122) {
+              break;
+            }
+
+            message.explanation = reader.string();
             continue;
           }
         }
@@ -2195,6 +2323,7 @@ function createBaseTopHostsRequest(): TopHostsRequest {
     range: undefined,
     labels: {},
     onlyHosts: undefined,
+    explain: undefined,
   };
 }
 
@@ -2226,6 +2355,9 @@ export const TopHostsRequest: MessageFns<TopHostsRequest> = {
     });
     if (message.onlyHosts !== undefined) {
       HostPatterns.encode(message.onlyHosts, writer.uint32(74).fork()).join();
+    }
+    if (message.explain !== undefined) {
+      writer.uint32(120).bool(message.explain);
     }
     return writer;
   },
@@ -2318,6 +2450,14 @@ export const TopHostsRequest: MessageFns<TopHostsRequest> = {
             message.onlyHosts = HostPatterns.decode(reader, reader.uint32());
             continue;
           }
+          case 15: {
+            if (tag !== 120) {
+              break;
+            }
+
+            message.explain = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2389,7 +2529,15 @@ export const TopHostsRequest_LabelsEntry: MessageFns<TopHostsRequest_LabelsEntry
 };
 
 function createBaseTopHostsReply(): TopHostsReply {
-  return { hosts: [], total: 0, function: "", together: "", completeness: undefined, warnings: undefined };
+  return {
+    hosts: [],
+    total: 0,
+    function: "",
+    together: "",
+    completeness: undefined,
+    warnings: undefined,
+    explanation: undefined,
+  };
 }
 
 export const TopHostsReply: MessageFns<TopHostsReply> = {
@@ -2411,6 +2559,9 @@ export const TopHostsReply: MessageFns<TopHostsReply> = {
     }
     if (message.warnings !== undefined) {
       Warnings.encode(message.warnings, writer.uint32(50).fork()).join();
+    }
+    if (message.explanation !== undefined) {
+      writer.uint32(122).string(message.explanation);
     }
     return writer;
   },
@@ -2474,6 +2625,14 @@ export const TopHostsReply: MessageFns<TopHostsReply> = {
             }
 
             message.warnings = Warnings.decode(reader, reader.uint32());
+            continue;
+          }
+          case 15: {
+            if (tag !== 122) {
+              break;
+            }
+
+            message.explanation = reader.string();
             continue;
           }
         }
