@@ -3,14 +3,14 @@
  * VictoriaMetrics. Then query 4 on ten times the hosts, and its effect on the latency of acknowledgements.
  *
  * 1. Servers take turns within each round. A figure is the median wall time up to the last response byte.
- * 2. Responses are not compressed, and result caches are off. ringwatch has no result cache.
+ * 2. Responses are not compressed, and result caches are off, except in the part `moving`.
  * 3. The last five minutes are sent to ringwatch after the older reports have left its log.
  * 4. The run fails unless ringwatch returns the same results as Prometheus.
  *
  * The part `redis` waits until a 10-minute window has ended after loading, and two more minutes.
  *
  * usage: npm run bench -- query [hosts, default 200] [hours, 6] [days of one host, 15] [rounds, 9] [parts]
- *        parts: some of kernels,redis,victoria,scale,acks (default: all), or none
+ *        parts: some of kernels,redis,victoria,scale,moving,acks (default: all), or none
  */
 import { once } from 'node:events';
 import { Agent, get, type IncomingMessage } from 'node:http';
@@ -32,6 +32,7 @@ import { SteadyLoad, type Span } from './acknowledgements.ts';
 import { memoryGrowthMib, untilIdle } from './process-usage.ts';
 import { QueryData } from './query-data.ts';
 import { timeKernels } from './query-kernels.ts';
+import { measureMovingRanges } from './query-moving.ts';
 
 const [EMBEDDED, REDIS, PROMETHEUS, VICTORIA] = ['embedded', 'Redis', 'Prometheus', 'VictoriaMetrics'];
 const TAIL_SECONDS = 300;
@@ -48,7 +49,7 @@ const IDLE_TIMEOUT_MS = 40_000;
 const [hosts = 200, hours = 6, days = 15, rounds = 9] = process.argv.slice(2, 6).map(Number);
 if (![hosts - 1, hours, days, rounds].every((value) => value > 0))
   throw new Error('usage: npm run bench -- query [HOSTS (2 or more)] [HOURS] [DAYS] [ROUNDS] [PARTS]');
-const parts = new Set((process.argv[6] ?? 'kernels,redis,victoria,scale,acks').split(','));
+const parts = new Set((process.argv[6] ?? 'kernels,redis,victoria,scale,moving,acks').split(','));
 const data = new QueryData({ hosts, hours, days });
 const agent = new Agent({ keepAlive: true });
 const [servers, systems] = [[] as Server[], [] as QuerySystem[]];
@@ -109,9 +110,10 @@ async function settle(): Promise<void> {
   );
 }
 
-async function timeMs(url: string, request: ApiRequest): Promise<number> {
+async function timeMs(url: string, request: ApiRequest, cacheControl = 'no-store'): Promise<number> {
   const startMs = performance.now();
-  const call = get(`${url}/api/v1/${request.path}?${formOf(request).toString()}`, { agent });
+  const headers = { 'cache-control': cacheControl };
+  const call = get(`${url}/api/v1/${request.path}?${formOf(request).toString()}`, { agent, headers });
   const [response] = (await once(call, 'response')) as [IncomingMessage];
   if (response.statusCode !== 200)
     throw new Error(`${url} returned status ${response.statusCode}: ${await text(response)}`);
@@ -189,6 +191,18 @@ async function compareSizes(small: QuerySystem, large: QuerySystem, request: Api
   await large.stop();
 }
 
+async function compareRepeats(system: QuerySystem): Promise<void> {
+  const measured = measureMovingRanges({ system, data, hosts, hours, rounds, timeMs });
+  for await (const { name, coldMs, repeatedMs } of measured) {
+    const [cold, repeated] = [quantile(coldMs, 0.5), quantile(repeatedMs, 0.5)];
+    print(`moving range, ${name}: cold`, cold, 'ms');
+    print(`moving range, ${name}: repeated`, repeated, 'ms', {
+      against: 'cold',
+      ratio: rounded(repeated / cold),
+    });
+  }
+}
+
 /** Spans without queries and spans with query 4 alternate, under a steady load of reports. */
 async function compareAcknowledgements(system: QuerySystem, request: ApiRequest): Promise<void> {
   const url = await system.api();
@@ -242,6 +256,7 @@ try {
   await Promise.all([onRedis?.stop(), ...servers.splice(0).map((server) => server.stop())]);
   const [, fleetQuery] = data.queries()[3] as readonly [string, ApiRequest];
   if (large !== undefined) await compareSizes(embedded, large, fleetQuery);
+  if (parts.has('moving')) await compareRepeats(embedded);
   if (parts.has('acks')) await compareAcknowledgements(embedded, fleetQuery);
   progress('done');
 } finally {
