@@ -18,6 +18,12 @@ export const gatewayConfig = z.object({
     .max(3_600_000)
     .default(35_000)
     .describe("How long a query may take, in ms; keep it above the brokers' --query-timeout-ms"),
+  queryCacheBytes: z
+    .number()
+    .int()
+    .min(0)
+    .default(32 * 1024 * 1024)
+    .describe('Size of the cache for queries with Cache-Control: max-age; 0 turns it off'),
   dashboardDir: z
     .string()
     .min(1)

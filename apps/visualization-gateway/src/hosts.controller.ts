@@ -13,6 +13,7 @@ import {
 import { Clients } from '@ringwatch/service';
 import type { FastifyRequest } from 'fastify';
 import type { z } from 'zod';
+import { QueryCache } from './cache/query-cache.ts';
 import { checkQuery } from './check-query.ts';
 import { ClientSignal } from './client-signal.ts';
 import { FairTurns } from './fair-turns.ts';
@@ -27,6 +28,7 @@ export class HostsController {
   constructor(
     private readonly views: FleetViews,
     private readonly clients: Clients,
+    private readonly cache: QueryCache,
   ) {}
 
   @Get('hosts')
@@ -53,7 +55,8 @@ export class HostsController {
   @HttpCode(204)
   deleteHost(@Req() { raw }: Pick<FastifyRequest, 'raw'>, @Param() path: unknown): Promise<void> {
     const by = this.clients.nameOf(raw.headers) ?? this.clients.keyOf(raw);
-    return this.views.all.queries.deleteHost(checkQuery(hostPath, path).hostId, by);
+    const deleted = this.views.all.queries.deleteHost(checkQuery(hostPath, path).hostId, by);
+    return deleted.finally(() => this.cache.results?.clear());
   }
 
   /** Like {@link get}, for ids that URL parsers and proxies rewrite in a path, such as `..` and `a/b`. */

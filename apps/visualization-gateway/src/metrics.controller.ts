@@ -1,6 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
-import { Controller, Get, Headers, Query, UseInterceptors } from '@nestjs/common';
+import { Controller, Get, Headers, Query, Req, UseInterceptors } from '@nestjs/common';
 import type { z } from 'zod';
+import { TypedResults, type TypedRequest } from './cache/typed-results.ts';
 import { checkQuery } from './check-query.ts';
 import { ClientSignal } from './client-signal.ts';
 import { FairTurns } from './fair-turns.ts';
@@ -12,36 +13,42 @@ import { aggregateQuery, latestQuery, metricsQuery, topQuery } from './rest-sche
 @UseInterceptors(FairTurns)
 @Controller('api/v1')
 export class MetricsController {
-  constructor(private readonly views: FleetViews) {}
+  constructor(
+    private readonly views: FleetViews,
+    private readonly results: TypedResults,
+  ) {}
 
   @Get('metrics')
   async metrics(
-    @Headers() headers: IncomingHttpHeaders,
+    @Req() request: TypedRequest,
     @Query() query: unknown,
     @ClientSignal() signal: AbortSignal,
   ): Promise<z.output<typeof metricsResponse>> {
-    const { queries } = await this.views.begun(headers);
-    return queries.metrics(checkQuery(metricsQuery, query), signal);
+    const { queries } = await this.views.begun(request.headers);
+    const checked = checkQuery(metricsQuery, query);
+    return this.results.serve(request, signal, (shared) => queries.metrics(checked, shared));
   }
 
   @Get('aggregate')
   async aggregate(
-    @Headers() headers: IncomingHttpHeaders,
+    @Req() request: TypedRequest,
     @Query() query: unknown,
     @ClientSignal() signal: AbortSignal,
   ): Promise<z.output<typeof aggregateResponse>> {
-    const { queries } = await this.views.begun(headers);
-    return queries.aggregate(checkQuery(aggregateQuery, query), signal);
+    const { queries } = await this.views.begun(request.headers);
+    const checked = checkQuery(aggregateQuery, query);
+    return this.results.serve(request, signal, (shared) => queries.aggregate(checked, shared));
   }
 
   @Get('top')
   async top(
-    @Headers() headers: IncomingHttpHeaders,
+    @Req() request: TypedRequest,
     @Query() query: unknown,
     @ClientSignal() signal: AbortSignal,
   ): Promise<z.output<typeof topResponse>> {
-    const { queries } = await this.views.begun(headers);
-    return queries.top(checkQuery(topQuery, query), signal);
+    const { queries } = await this.views.begun(request.headers);
+    const checked = checkQuery(topQuery, query);
+    return this.results.serve(request, signal, (shared) => queries.top(checked, shared));
   }
 
   @Get('latest')

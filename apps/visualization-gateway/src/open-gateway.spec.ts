@@ -252,16 +252,9 @@ describe('REST', () => {
     const { body } = await get('/api/v1/openapi.json');
     const paths = body['paths'] as Record<string, { get: { parameters?: { name: string }[] } }>;
     expect(body['openapi']).toBe('3.1.0');
-    expect(paths['/api/v1/metrics']?.get.parameters?.map(({ name }) => name)).toEqual([
-      'host',
-      'at',
-      'start',
-      'end',
-      'metrics',
-      'step',
-      'aggregate',
-      'limit',
-    ]);
+    expect(paths['/api/v1/metrics']?.get.parameters?.map(({ name }) => name)).toEqual(
+      'host at start end metrics step aggregate limit explain nocache'.split(' '),
+    );
     expect(Object.keys(paths)).toHaveLength(25);
   });
 });

@@ -17,6 +17,7 @@ import {
   TrustedProxies,
   type ServiceProcess,
 } from '@ringwatch/service';
+import { publishCacheUsage } from '@ringwatch/service/internal';
 import {
   bootstrap,
   CONNECTIONS_MAX,
@@ -27,6 +28,7 @@ import {
 import { httpsOf, processCertificates } from '@ringwatch/tls';
 import { channelCredentials } from '@ringwatch/tls/grpc';
 import { useBatchBodies } from './batch/batch-schemas.ts';
+import { QueryCache } from './cache/query-cache.ts';
 import { backendsOf, type GatewayConfig } from './config.ts';
 import { FleetView } from './fleet-view.ts';
 import { FleetViews } from './fleet-views.ts';
@@ -73,6 +75,7 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
   const admission = new Admission({ ...config, trustedProxies, readiness, access, rights: ROUTE_RIGHTS });
   logger.debug({ routes: admission.routes }, 'routes');
   publishLimitUses(metrics, () => admission.viewing.uses());
+  const cache = openQueryCache(service);
   const dashboardDir = resolve(config.dashboardDir ?? join(import.meta.dirname, 'dashboard'));
   if (!hasPage(dashboardDir)) logger.warn({ dashboardDir }, 'no built page here: only the APIs are served');
 
@@ -89,7 +92,8 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
       admission,
       clients: new Clients(access, trustedProxies),
       status,
-      prometheus: new PrometheusApi(brokers, queryDeadlineMs),
+      prometheus: new PrometheusApi(brokers, queryDeadlineMs, cache),
+      cache,
       streaming: new Streaming({
         brokers,
         queryDeadlineMs,
@@ -111,6 +115,13 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
     http: httpOptions(config, dashboardDir),
     configure: (app) => void app.useWebSocketAdapter(new LiveAdapter(app, admission)),
   });
+}
+
+function openQueryCache({ config, metrics, lifecycle }: ServiceProcess<GatewayConfig>): QueryCache {
+  const cache = new QueryCache(config.queryCacheBytes, systemClock);
+  publishCacheUsage(metrics, 'gateway', 'Queries with a maximum age', () => cache.results?.usage);
+  lifecycle.on('close', 'query cache', () => cache.results?.clear());
+  return cache;
 }
 
 function httpOptions(config: GatewayConfig, dashboardDir: string): NonNullable<BootstrapOptions['http']> {

@@ -24,6 +24,8 @@ import { answeredReports, askedSeriesKey, MetricSelection, toPlain } from '@ring
 import type { z } from 'zod';
 import type { ReportFeed } from './report-feed.ts';
 import { brokerFault } from './broker-fault.ts';
+import { explainOf } from './cache/cache-parameters.ts';
+import { brokerExplanation } from './cache/query-cache.ts';
 import type {
   aggregateResponse,
   host,
@@ -137,7 +139,7 @@ export class Queries {
         ? ({ $case: 'range', value: { start, end } } as const)
         : ({ $case: 'at', value: at } as const);
     const reply = await withPublicFault(
-      this.#brokers.getMetrics({ hostId, when, metrics, limit, ...steps }, { signal }),
+      this.#brokers.getMetrics({ hostId, when, metrics, limit, ...steps, ...explainOf(query) }, { signal }),
     );
     return metricsResponseOf(hostId, reply);
   }
@@ -156,6 +158,7 @@ export class Queries {
       ...(by !== undefined && { by }),
       labels: Object.fromEntries(label.map(splitLabel)),
       ...this.#narrowing,
+      ...explainOf(query),
     };
     const reply = this.#checkNarrowed(
       await withPublicFault(this.#brokers.aggregateHosts(request, { signal })),
@@ -164,7 +167,7 @@ export class Queries {
       steps: [...reply.steps],
       ...(by !== undefined && { groups: groupsOf(by, reply) }),
       ...completenessOf(reply.completeness),
-      ...warningsOf(reply),
+      ...annotationsOf(reply),
     };
   }
 
@@ -174,7 +177,7 @@ export class Queries {
     const labels = Object.fromEntries(query.label.map(splitLabel));
     const request = { metric, expr, k, order, function: query.function ?? '', together, range, labels };
     const reply = await withPublicFault(
-      this.#brokers.topHosts({ ...request, ...this.#narrowing }, { signal }),
+      this.#brokers.topHosts({ ...request, ...this.#narrowing, ...explainOf(query) }, { signal }),
     ).catch((error: Fault) => {
       throw error.code === 'unimplemented' ? tooOld('Top-K queries') : error;
     });
@@ -185,7 +188,7 @@ export class Queries {
       together: reply.together,
       ...range,
       ...completenessOf(reply.completeness),
-      ...warningsOf(reply),
+      ...annotationsOf(reply),
     };
   }
 
@@ -304,7 +307,7 @@ function metricsResponseOf(hostId: string, reply: GetMetricsReply): z.output<typ
     ...(tier !== undefined && { tier }),
     ...(stepSamples !== undefined && { stepSamples: [...stepSamples.steps] }),
     ...completenessOf(completeness),
-    ...warningsOf(reply),
+    ...annotationsOf(reply),
   };
 }
 
@@ -325,12 +328,15 @@ function latestResponseOf(reply: GetLatestReply, clocks: Clocks): z.output<typeo
     })),
     ...(nextAfter !== '' && { nextAfter }),
     ...completenessOf(completeness),
-    ...warningsOf(reply),
+    ...annotationsOf(reply),
   };
 }
 
-function warningsOf({ warnings }: Pick<GetLatestReply, 'warnings'>): { readonly warnings?: string[] } {
-  return warnings === undefined ? {} : { warnings: [...warnings.messages] };
+function annotationsOf(
+  reply: Pick<GetMetricsReply, 'warnings' | 'explanation'>,
+): Pick<z.output<typeof metricsResponse>, 'warnings' | 'explain'> {
+  const [{ warnings }, broker] = [reply, brokerExplanation(reply)];
+  return { ...(warnings && { warnings: [...warnings.messages] }), ...(broker && { explain: { broker } }) };
 }
 
 function completenessOf(given: Completeness | undefined): {

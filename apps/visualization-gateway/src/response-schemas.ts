@@ -2,6 +2,7 @@
 import { RIGHTS } from '@ringwatch/access';
 import { FAULT_CODES } from '@ringwatch/kernel';
 import { z } from 'zod';
+import { explain } from './cache/cache-parameters.ts';
 import { hostId, status } from './rest-schemas.ts';
 
 const completeness = {
@@ -61,6 +62,7 @@ export const metricsResponse = z
     }),
     ...completeness,
     warnings,
+    explain,
   })
   .meta({ id: 'Metrics' });
 
@@ -83,6 +85,7 @@ export const aggregateResponse = z
       }),
     ...completeness,
     warnings,
+    explain,
   })
   .meta({ id: 'Aggregate', description: 'The steps that have a value, oldest first' });
 
@@ -98,6 +101,7 @@ export const topResponse = z
     end: z.number().meta({ description: 'The end of the range, in Unix seconds' }),
     ...completeness,
     warnings,
+    explain,
   })
   .meta({ id: 'Top' });
 

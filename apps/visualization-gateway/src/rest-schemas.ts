@@ -5,6 +5,7 @@
 import { TIME_FORMS } from '@ringwatch/kernel/internal/text';
 import { LIMITS_CEILING, timeUnitFault } from '@ringwatch/metrics';
 import { z } from 'zod';
+import { cacheParameters } from './cache/cache-parameters.ts';
 
 const HOSTS_LIMIT_MAX = 1_000;
 const HOSTS_LIMIT_DEFAULT = 100;
@@ -142,6 +143,7 @@ export const metricsQuery = z
     limit: numeric(count(STEPS_MAX))
       .optional()
       .meta({ description: `Default: ${REPORTS_LIMIT_DEFAULT}, or all steps` }),
+    ...cacheParameters,
   })
   .refine(({ at, step }) => at === undefined || step === undefined, {
     error: 'at excludes step',
@@ -200,6 +202,7 @@ export const aggregateQuery = z
       example: 'rack',
     }),
     label: labelFilter,
+    ...cacheParameters,
   })
   .refine(({ start, end }) => start < end, { error: 'it is not before end', path: ['start'] });
 
@@ -230,6 +233,7 @@ export const topQuery = z
     start: seconds.optional().meta(describeTime('The start of the range. Default: five minutes before end')),
     end: seconds.optional().meta(describeTime('The end of the range, exclusive. Default: now')),
     label: labelFilter,
+    ...cacheParameters,
   })
   .refine(({ metric, expr }) => (metric === undefined) !== (expr === undefined), 'give either metric or expr')
   .refine(({ start = -1, end = Infinity }) => start < end, {

@@ -2,6 +2,8 @@ import { Module, type DynamicModule } from '@nestjs/common';
 import { ConsulModule, type ConsulModuleOptions } from '@ringwatch/consul-client/nest';
 import { Clients } from '@ringwatch/service';
 import { BatchController } from './batch/batch.controller.ts';
+import { QueryCache } from './cache/query-cache.ts';
+import { TypedResults } from './cache/typed-results.ts';
 import { ClusterController } from './cluster.controller.ts';
 import { HostsController } from './hosts.controller.ts';
 import { QueryAdmission } from './query-admission.ts';
@@ -26,6 +28,7 @@ export interface GatewayParts {
   readonly status: GatewayStatus;
   readonly prometheus: PrometheusApi;
   readonly streaming: Streaming;
+  readonly cache: QueryCache;
   /** The gateway's registration in Consul; undefined without Consul. */
   readonly consul: ConsulModuleOptions | undefined;
 }
@@ -40,6 +43,7 @@ export class VisualizationGatewayModule {
     status,
     prometheus,
     streaming,
+    cache,
     consul,
   }: GatewayParts): DynamicModule {
     return {
@@ -61,6 +65,8 @@ export class VisualizationGatewayModule {
         LiveGateway,
         { provide: FleetViews, useValue: views },
         QueryAdmission,
+        TypedResults,
+        { provide: QueryCache, useValue: cache },
         { provide: Clients, useValue: clients },
         { provide: Admission, useValue: admission },
         { provide: GatewayStatus, useValue: status },

@@ -235,11 +235,14 @@ export async function getJson<T>(path: string, signal: AbortSignal): Promise<T> 
   return (await (await request(path, { signal })).json()) as T;
 }
 
+/** The maximum age lets the viewers of a page share one execution of each query. */
+const HEADERS = { accept: 'application/json', 'cache-control': 'max-age=1' };
+
 /** Sends a request to the gateway. @throws {Problem} unless the response is successful. */
 export async function request(path: string, init: RequestInit & { signal: AbortSignal }): Promise<Response> {
   let response: Response;
   try {
-    response = await fetch(withBase(path), { headers: { accept: 'application/json' }, ...init });
+    response = await fetch(withBase(path), { headers: HEADERS, ...init });
   } catch (error) {
     if (init.signal.aborted) throw error;
     throw new Problem(0, 'The gateway is not responding', String(error), undefined);

@@ -75,6 +75,13 @@ function promql(path: string): Prepare {
     }
     const parameters = new Parameters('', form.toString());
     return ({ prometheus, scope, signal }) =>
-      prometheus.respond(endpoint, { parameters, name: '', scope, signal });
+      prometheus.respond(endpoint, {
+        path: '',
+        parameters,
+        name: '',
+        cacheControl: undefined,
+        scope,
+        signal,
+      });
   };
 }

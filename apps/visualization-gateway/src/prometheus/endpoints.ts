@@ -19,7 +19,9 @@ export type ParameterName =
   | 'metric'
   | 'limit'
   | 'timeout'
-  | 'lookback_delta';
+  | 'lookback_delta'
+  | 'explain'
+  | 'nocache';
 
 export type Endpoint = {
   readonly operationId: string;
@@ -37,8 +39,8 @@ export type Endpoint = {
     }
 );
 
-const EVALUATION = ['limit', 'timeout', 'lookback_delta'] as const;
-const LISTING = ['start', 'end', 'limit', 'timeout'] as const;
+const EVALUATION = ['limit', 'timeout', 'lookback_delta', 'explain', 'nocache'] as const;
+const LISTING = ['start', 'end', 'limit', 'timeout', 'explain', 'nocache'] as const;
 
 /** By path below {@link API_PREFIX}. Each endpoint accepts GET and form POST. */
 export const ENDPOINTS: Readonly<Record<string, Endpoint>> = {

@@ -1,6 +1,7 @@
 /** The Prometheus API in the gateway's OpenAPI document. */
 import { z } from 'zod';
 import type { ZodOpenApiPathItemObject, ZodOpenApiPathsObject } from 'zod-openapi';
+import { cacheParameters, explain } from '../cache/cache-parameters.ts';
 import { API_PREFIX, ENDPOINTS, type Endpoint, type ParameterName } from './endpoints.ts';
 import { JSON_TYPE } from './error-envelope.ts';
 import { FORM_TYPE } from './form-bodies.ts';
@@ -19,6 +20,7 @@ const PARAMETERS: Readonly<Record<ParameterName, z.ZodType>> = {
   limit: z.int().min(0).describe('The maximum number of results. 0 means no limit'),
   timeout: z.string().describe(`Cancels the query after this time: ${DURATION}`),
   lookback_delta: z.string().describe(`The maximum age of a selected sample: ${DURATION}. Default: 5m`),
+  ...cacheParameters,
 };
 
 const labelPath = z.object({ name: z.string().describe('A label name, literal or with U__ escaping') });
@@ -29,6 +31,7 @@ const success = z
     data: z.unknown().describe('The result, as in the Prometheus HTTP API'),
     warnings: z.array(z.string()).optional().describe('Missing data, truncation and evaluation warnings'),
     infos: z.array(z.string()).optional(),
+    explain,
   })
   .meta({ id: 'PrometheusResponse' });
 

@@ -27,12 +27,23 @@ export class Parameters {
     this.#sources = [form, start < 0 ? '' : url.slice(start + 1)].map((text) => new URLSearchParams(text));
   }
 
+  get entries(): [name: string, value: string][] {
+    return this.#sources.flatMap((source) => [...source]);
+  }
+
   all(name: string): string[] {
     return this.#sources.flatMap((source) => source.getAll(name));
   }
 
   text(name: string): string {
     return this.all(name)[0] ?? '';
+  }
+
+  flag(name: string): boolean {
+    const text = this.text(name);
+    if (!['', 'false', '0', 'true', '1'].includes(text))
+      throw this.#malformed(name, 'boolean', 'use true or false');
+    return text === 'true' || text === '1';
   }
 
   /** An evaluation time in Unix milliseconds. */

@@ -1,33 +1,37 @@
 /** Runs Prometheus API requests on the brokers. The result bytes are passed on without being parsed. */
-import type { HostScope } from '@ringwatch/access';
 import type { BrokerQueries, QueryResult } from '@ringwatch/broker-client';
 import type { QueryRequest } from '@ringwatch/contracts';
 import { Fault, toFault } from '@ringwatch/kernel';
 import { brokerFault } from '../broker-fault.ts';
+import {
+  brokerExplanation,
+  type BrokerResult,
+  type CachedRequest,
+  type QueryCache,
+  type RunOptions,
+} from '../cache/query-cache.ts';
 import type { Endpoint } from './endpoints.ts';
-import { invalidParameter, type Parameters } from './parameters.ts';
+import { invalidParameter } from './parameters.ts';
 
-export interface ApiRequest {
-  readonly parameters: Parameters;
+export interface ApiRequest extends CachedRequest {
   /** The path parameter, or an empty string. */
   readonly name: string;
-  /** The hosts that the client may read. */
-  readonly scope: HostScope;
-  readonly signal: AbortSignal;
 }
 
 const SUCCESS_START = Buffer.from('{"status":"success","data":');
+const END = Buffer.from('}');
 
 export class PrometheusApi {
   constructor(
     private readonly brokers: Pick<BrokerQueries, 'query'>,
     private readonly deadlineMs: number,
+    private readonly cache: QueryCache,
   ) {}
 
   /** @returns the pieces of the response body. @throws {Fault} see error-envelope.ts for the statuses. */
-  async respond(endpoint: Endpoint, { parameters, name, scope, signal }: ApiRequest): Promise<Buffer[]> {
-    if ('data' in endpoint)
-      return envelope({ pieces: [Buffer.from(JSON.stringify(endpoint.data))], warnings: [], infos: [] });
+  async respond(endpoint: Endpoint, given: ApiRequest): Promise<Buffer[]> {
+    if ('data' in endpoint) return [SUCCESS_START, Buffer.from(JSON.stringify(endpoint.data)), END];
+    const { parameters, name, scope } = given;
     const request = {
       ...endpoint.request(parameters, name),
       ...(!scope.isAll && { onlyHosts: { patterns: scope.patterns } }),
@@ -35,15 +39,31 @@ export class PrometheusApi {
     const timeoutMs = parameters.durationMs('timeout') ?? Infinity;
     if (timeoutMs <= 0)
       throw invalidParameter('timeout', `the timeout is ${timeoutMs} ms; use at least 1 ms`);
-    const deadlineMs = Math.min(timeoutMs, this.deadlineMs);
+    const { value, explain } = await this.cache.serve(
+      given,
+      (options) => this.#query(request, Math.min(timeoutMs, this.deadlineMs), options),
+      (pieces) => pieces.reduce((sum, { length }) => sum + length, 0),
+    );
+    const end = explain === undefined ? END : Buffer.from(`,"explain":${JSON.stringify(explain)}}`);
+    return [SUCCESS_START, ...value, end];
+  }
+
+  async #query(
+    request: Partial<QueryRequest>,
+    deadlineMs: number,
+    { signal, explain, noCache }: RunOptions,
+  ): Promise<BrokerResult<Buffer[]>> {
     try {
-      return envelope(await this.brokers.query(request, { deadlineMs, signal }));
+      const sent = { ...request, ...(explain && { explain }), ...(noCache && { noCache }) };
+      const result = await this.brokers.query(sent, { deadlineMs, signal });
+      const isPartial = result.completeness?.partial === true;
+      return { value: dataAndAnnotations(result), isPartial, broker: brokerExplanation(result) };
     } catch (error) {
-      throw this.#explain(toFault(error), request, deadlineMs);
+      throw this.#publicFault(toFault(error), request, deadlineMs);
     }
   }
 
-  #explain(fault: Fault, { selectors }: Partial<QueryRequest>, deadlineMs: number): Fault {
+  #publicFault(fault: Fault, { selectors }: Partial<QueryRequest>, deadlineMs: number): Fault {
     if (fault.code === 'invalid_argument' && fault.reason.startsWith('promql_'))
       return invalidParameter(selectors === undefined ? 'query' : 'match[]', fault.detail);
     if (fault.code === 'unimplemented') {
@@ -58,8 +78,8 @@ export class PrometheusApi {
   }
 }
 
-function envelope({ pieces, warnings, infos }: Pick<QueryResult, 'pieces' | 'warnings' | 'infos'>): Buffer[] {
+function dataAndAnnotations({ pieces, warnings, infos }: QueryResult): Buffer[] {
   const field = (name: string, texts: readonly string[]): string =>
     texts.length === 0 ? '' : `,"${name}":${JSON.stringify(texts)}`;
-  return [SUCCESS_START, ...pieces, Buffer.from(`${field('warnings', warnings)}${field('infos', infos)}}`)];
+  return [...pieces, Buffer.from(field('warnings', warnings) + field('infos', infos))];
 }

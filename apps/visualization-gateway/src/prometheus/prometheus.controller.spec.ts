@@ -102,6 +102,21 @@ test.each([3, 500_000])('a result of %i characters is spliced in, with its warni
   expect(await send('labels')).toEqual({ status: 200, body });
 });
 
+test('only requests with a maximum age share a result, and only within their scope', async () => {
+  const outcomeOf = async (role: string, cacheControl: string, more = ''): Promise<unknown> => {
+    const headers = { ...bearer(role), 'cache-control': cacheControl };
+    const { body } = await send(`query?query=shared&explain=true${more}`, { headers });
+    return (body['explain'] as { gatewayCache: { outcome: string } }).gatewayCache.outcome;
+  };
+  expect(await outcomeOf('all', 'max-age=5')).toBe('miss');
+  expect(broker.asked).toMatchObject({ explain: true, noCache: undefined });
+  expect(await outcomeOf('all', 'max-age=5')).toBe('hit');
+  expect(await outcomeOf('web', 'max-age=5')).toBe('miss');
+  expect(await outcomeOf('all', '')).toBe('bypass');
+  expect(await outcomeOf('all', 'max-age=5', '&nocache=1')).toBe('bypass');
+  expect(broker.asked).toMatchObject({ noCache: true });
+});
+
 describe('errors have the Prometheus envelope', () => {
   test.each([
     ['invalid_argument', 'promql_invalid', failure(400, 'bad_data', 'invalid parameter "query": 1:2: text')],
@@ -120,6 +135,7 @@ describe('errors have the Prometheus envelope', () => {
     ['query_range?query=x&start=2&end=1&step=1', 'end'],
     ['query_range?query=x&start=1&end=2&step=0.0001', 'step'],
     ['query?query=x&timeout=0', 'timeout'],
+    ['query?query=x&explain=yes', 'explain'],
   ])('for %s', async (path, name) => {
     expect(await send(path)).toEqual(failure(400, 'bad_data', `invalid parameter "${name}"`));
     expect(broker.asked).toBeUndefined();

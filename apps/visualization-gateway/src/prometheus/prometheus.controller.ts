@@ -34,9 +34,12 @@ export class PrometheusController {
   ): Promise<void> {
     const endpoint = ENDPOINTS[request.routeOptions.url?.slice(API_PREFIX.length) ?? ''];
     assert(endpoint !== undefined, 'every route has an endpoint');
+    const { name = '' } = request.params;
     const body = await this.api.respond(endpoint, {
+      path: `${request.routeOptions.url} ${name}`,
       parameters: new Parameters(request.url, request.body),
-      name: request.params.name ?? '',
+      name,
+      cacheControl: request.headers['cache-control'],
       scope: this.clients.identify(request.headers)?.reads ?? HostScope.ALL,
       signal,
     });
