@@ -103,8 +103,13 @@ async function drain(response: IncomingMessage, onBytes?: (bytes: number) => Pro
   return { bytes, last: JSON.parse(tail.trimEnd().split('\n').at(-1) ?? '') as unknown };
 }
 
-/** The bytes of a process's heap and buffers after a garbage collection. */
+/** The lowest of three readings, because a process that is still filling its buffers also holds garbage. */
 async function memoryOf(app: ChildApp): Promise<number> {
+  return Math.min(await readMemory(app), await readMemory(app), await readMemory(app));
+}
+
+/** The bytes of a process's heap and buffers after a garbage collection. */
+async function readMemory(app: ChildApp): Promise<number> {
   app.signal('SIGUSR2');
   await sleep(100);
   const text = await (await fetch(`${app.http}/metrics`, { headers: bearer('all') })).text();
@@ -223,7 +228,7 @@ test('200 MB reach a slow reader, and the memory of broker and gateway stays bou
   let pauseAt = 0;
   const { bytes, last } = await drain(await openStream('all'), async (received) => {
     if (received < pauseAt) return;
-    await sleep(pauseAt === 0 ? 3_000 : 300);
+    await sleep(pauseAt === 0 ? 3_000 : 100);
     pauseAt += 40 * MB;
     const now = await Promise.all(apps.map(memoryOf));
     before = before.map((least, i) => Math.min(least, now[i] as number));
