@@ -5,9 +5,10 @@
 import ts from 'typescript';
 import { isSpec, lineOf, projectOf, walk, type Finding, type Workspace } from './workspace.ts';
 
-const CORES = 'kernel metrics hash-ring redis-keyspace raft partition cluster live access promql top-k'.split(
-  ' ',
-);
+const CORES =
+  'kernel metrics hash-ring redis-keyspace raft partition cluster live access promql top-k alerting'.split(
+    ' ',
+  );
 export const CORE_PACKAGES: ReadonlySet<string> = new Set(CORES.map((name) => `libs/${name}`));
 
 /** Modules without side effects. */

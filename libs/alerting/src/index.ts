@@ -1,0 +1,1 @@
+export type { AlertLabels, AlertNotice, Rule } from './rule.ts';

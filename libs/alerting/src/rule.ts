@@ -1,0 +1,38 @@
+/** The types that rules, their evaluation and notifications share. */
+
+export type AlertLabels = Readonly<Record<string, string>>;
+
+/** An alerting rule with all defaults applied. */
+export interface Rule {
+  /** Unique among all rules: the key of the rule's document, or the name of a built-in rule. */
+  readonly key: string;
+  /** The label `alertname`. Several rules may share it. */
+  readonly name: string;
+  readonly group: string;
+  readonly intervalMs: number;
+  /** PromQL. */
+  readonly expression: string;
+  readonly forMs: number;
+  readonly keepFiringForMs: number;
+  /** The values of labels and annotations are templates. */
+  readonly labels: AlertLabels;
+  readonly annotations: AlertLabels;
+  /** An evaluation that yields more alerts fails. */
+  readonly limit: number;
+  readonly isBuiltIn: boolean;
+  /** Why the rule cannot be evaluated. A broken rule is listed, and affects no other rule. */
+  readonly broken?: string;
+}
+
+/** A firing or resolved alert, as Alertmanager's v2 API describes it. Times are Unix milliseconds. */
+export interface AlertNotice {
+  readonly labels: AlertLabels;
+  readonly annotations: AlertLabels;
+  readonly isResolved: boolean;
+  /** When the alert began to fire. */
+  readonly startsAtMs: number;
+  /** When the alert was resolved, or when a firing alert expires unless it is sent again. */
+  readonly endsAtMs: number;
+  /** The rule's expression, for the link to its chart. */
+  readonly expression: string;
+}
