@@ -7,6 +7,7 @@ import type { Labels, Report } from '@ringwatch/metrics';
 import type { Metrics, Readiness } from '@ringwatch/service';
 import { DiskBuffer } from './buffer/disk-buffer.ts';
 import { labelsOf, type AgentConfig } from './config.ts';
+import { fillDemoHistory } from './demo/fill-history.ts';
 import { DemoHost } from './demo/demo-host.ts';
 import { HostCollector } from './host-collector.ts';
 import { ReportBuilder } from './report-builder.ts';
@@ -74,6 +75,11 @@ export class Agent {
 
   /** Measures until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
+    const isReporting = (): boolean => this.#shipper.counts.stored > this.#demo.length;
+    await Promise.all([fillDemoHistory({ ...this.#options, isReporting }, signal), this.#sample(signal)]);
+  }
+
+  async #sample(signal: AbortSignal): Promise<void> {
     const { config, clock } = this.#options;
     this.#shipper.pump();
     await sampleEvery(config.intervalMs, clock, signal, async (timestamp, seconds) => {

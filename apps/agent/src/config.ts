@@ -64,6 +64,10 @@ export const agentConfig = z.object({
     .max(10_000)
     .default(0)
     .describe('Number of synthetic hosts to report in addition to this machine'),
+  demoHistoryMs: durationMsField(DEFAULT_LIMITS.pastMaxMs, 'Length of the history of new synthetic hosts', {
+    minMs: 0,
+    maxMs: DEFAULT_LIMITS.pastMaxMs,
+  }),
   dataDir: z.string().min(1).default('.ringwatch/agent').describe('Folder for the report buffer'),
   bufferBytesMax: z
     .number()

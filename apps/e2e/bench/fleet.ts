@@ -61,6 +61,7 @@ function report(name: string, value: number, unit: string, against: string, targ
   console.log(JSON.stringify({ bench: 'fleet', name, value: rounded, unit, against, ratio }));
 }
 
+process.env['RINGWATCH_DEMO_HISTORY_MS'] = '0'; // The benchmark measures the steady state.
 const system = await launch('--brokers', '1', '--demo', String(HOSTS));
 for (const { title, path, width, height } of VIEWS) {
   const browser = await openBrowser();

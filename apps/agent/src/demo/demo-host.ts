@@ -33,7 +33,7 @@ export class DemoHost {
   readonly #counters = new Map<string, number>();
   /** The fractional amounts carried over to the next step, by counter. */
   readonly #remainders = new Map<string, number>();
-  #load = 0;
+  #load: number;
 
   /** @param number 1 for the first host; the same number gives the same host. */
   constructor(number: number) {
@@ -47,6 +47,7 @@ export class DemoHost {
       { length: CORES },
       () => new RandomWalk(random, { min: 0.01, max: 1, home, step: 0.04 }),
     );
+    this.#load = home * CORES;
     const memoryHome = 0.3 + random.next() * 0.4;
     this.#memory = new RandomWalk(random, { min: 0.1, max: 0.95, home: memoryHome, step: 0.004 });
     this.#network = new RandomWalk(random, {

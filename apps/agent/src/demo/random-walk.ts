@@ -23,6 +23,9 @@ export interface WalkRange {
   readonly step: number;
 }
 
+/** A longer step would forget the previous value, and turn the walk into noise. */
+const STEP_MAX_SECONDS = 3;
+
 /** A mean-reverting random walk with occasional jumps, which resembles load. */
 export class RandomWalk {
   readonly #random: Random;
@@ -39,8 +42,9 @@ export class RandomWalk {
     return this.#value;
   }
 
-  /** Advances the walk by `seconds` and returns the new value. */
-  advance(seconds: number): number {
+  /** Advances the walk by `elapsedSeconds` and returns the new value. */
+  advance(elapsedSeconds: number): number {
+    const seconds = Math.min(STEP_MAX_SECONDS, elapsedSeconds);
     const { min, max, home, step } = this.#range;
     const jump = this.#random.next() < 0.004 * seconds ? 20 : 1;
     const wander = (this.#random.next() - 0.5) * 2 * step * jump * Math.sqrt(seconds);

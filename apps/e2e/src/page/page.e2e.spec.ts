@@ -134,8 +134,8 @@ describe('the URL', () => {
   });
 });
 
-test('a time from yesterday shows its date and no values from today', async () => {
-  const end = Math.floor(Date.now() / 1000) - 86_400;
+test('a time before the history shows its date and no values from today', async () => {
+  const end = Math.floor(Date.now() / 1000) - 2 * 86_400;
   await open(`hosts/demo-web-0005?from=${end - 60}&to=${end}`, 'section.chart .u-over');
   await expect.poll(() => page.locator('.plot-note').first().textContent(), WAIT).toMatch(/^No value/);
   expect(new Set(await page.locator('.legend data').allTextContents())).toEqual(new Set(['–']));
