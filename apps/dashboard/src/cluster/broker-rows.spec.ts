@@ -1,6 +1,6 @@
 import type { Cluster, ClusterMember, ClusterPartition } from '@ringwatch/contracts';
 import { expect, test } from 'vitest';
-import { brokerRows, leaderless, type BrokerRow } from './broker-rows.ts';
+import { brokerRows, degradationOf, leaderless, type BrokerRow } from './broker-rows.ts';
 
 const member = (id: string, change: Partial<ClusterMember> = {}): ClusterMember => ({
   id,
@@ -86,4 +86,15 @@ test('partitions without a leader are listed by number', () => {
 test('brokers are sorted by address', () => {
   const members = ['10', '9', '2'].map((port) => member(port, { addresses: { http: `h:${port}` } }));
   expect(allOf('id', clusterOf(members, []))).toEqual(['2', '9', '10']);
+});
+
+test.each<[Partial<ClusterMember>, Partial<ClusterPartition>, string | undefined]>([
+  [{}, {}, undefined],
+  [{ inMaintenance: true }, {}, undefined],
+  [{ state: 'leaving' }, {}, undefined],
+  [{ silentMs: 4_000 }, {}, '1 of 2 brokers'],
+  [{ state: 'down' }, {}, '1 of 2 brokers'],
+  [{}, { leader: undefined }, '1 of 1 partitions without a leader'],
+])('a broker with %j and a partition with %j degrade the cluster to: %s', (broker, change, text) => {
+  expect(degradationOf(clusterOf([member('a'), member('b', broker)], [partition(change)]))).toBe(text);
 });

@@ -62,6 +62,15 @@ export function leaderless({ partitions }: Cluster): readonly number[] {
   return partitions.flatMap(({ leader }, number) => (leader === undefined ? [number] : []));
 }
 
+/** Describes why the cluster is degraded, such as `2 of 3 brokers`. Undefined if it is healthy. */
+export function degradationOf(cluster: Cluster): string | undefined {
+  const rows = brokerRows(cluster);
+  const responding = rows.filter(({ state }) => state !== 'silent' && state !== 'down').length;
+  if (responding < rows.length) return `${responding} of ${rows.length} brokers`;
+  const lost = leaderless(cluster).length;
+  return lost === 0 ? undefined : `${lost} of ${cluster.partitions.length} partitions without a leader`;
+}
+
 /** Returns the total number of hosts in `partitions`. */
 export function hostsOf(partitions: readonly ClusterPartition[]): number {
   return partitions.reduce((sum, { hosts }) => sum + hosts, 0);

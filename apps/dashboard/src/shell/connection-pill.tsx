@@ -1,6 +1,9 @@
 import type { JSX } from 'preact';
 import type { Phase } from '@ringwatch/live';
+import { useDegradation } from '../cluster/use-degradation.ts';
 import { live, nowMs, viewing } from '../live/live-state.ts';
+import { CLUSTER, formatRoute, navigate } from '../route.ts';
+import { followLink } from './host-link.tsx';
 
 const WORDS: Readonly<Record<Phase, string>> = {
   connecting: 'Connecting',
@@ -11,13 +14,24 @@ const WORDS: Readonly<Record<Phase, string>> = {
   error: 'Disconnected',
 };
 
-/** The connection status indicator in the header. */
+/** The connection status indicator in the header. While data arrives, it also reports a degraded cluster. */
 export function ConnectionPill(): JSX.Element {
   const { phase, retryAtMs, quietSinceMs } = live.state.value;
   const quiet = quietSinceMs !== undefined;
   const paused = viewing.value.mode === 'paused';
   const shown = quiet ? 'reconnecting' : paused && phase === 'live' ? 'paused' : phase;
   const waitSeconds = retryAtMs === undefined ? undefined : Math.ceil((retryAtMs - nowMs.value) / 1000);
+  const degradation = useDegradation();
+  if (degradation !== undefined && !quiet && (phase === 'live' || phase === 'empty')) {
+    return (
+      <span class="pill phase-degraded" role="status">
+        <span class="dot" aria-hidden="true" />
+        <a href={formatRoute(CLUSTER)} onClick={(event) => followLink(event, () => navigate(CLUSTER))}>
+          Degraded<span class="wide-only">: {degradation}</span>
+        </a>
+      </span>
+    );
+  }
   return (
     <span class={`pill phase-${shown}`} role="status">
       <span class="dot" aria-hidden="true" />

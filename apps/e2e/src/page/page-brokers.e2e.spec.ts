@@ -41,6 +41,7 @@ test('a broker that is killed is shown as silent, and the others lead all partit
   const rows = page.locator('.brokers tbody tr');
   await expect.poll(() => rows.filter({ hasText: 'active' }).count(), WAIT).toBe(3);
   const partitions = (await page.locator('.matrix thead th').count()) - 1;
+  await expect.poll(() => page.locator('.pill').textContent(), WAIT).toBe('Live');
   const { address, pid } = printed('broker-2');
   process.kill(pid, 'SIGKILL');
   const killed = rows.filter({ hasText: address });
@@ -52,4 +53,10 @@ test('a broker that is killed is shown as silent, and the others lead all partit
     `${AXE};axe.run().then(({ violations }) => violations.map(({ id }) => id))`,
   );
   expect(violations).toEqual([]);
+});
+
+test('the header shows that the cluster is degraded, and links to the brokers', async () => {
+  await page.goto(system.url);
+  await page.locator('.pill').getByRole('link', { name: 'Degraded: 2 of 3 brokers' }).click(WAIT);
+  expect(page.url()).toBe(`${system.url}cluster`);
 });
