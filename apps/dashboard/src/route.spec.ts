@@ -46,6 +46,7 @@ test('every route round-trips through its URL', () => {
     metric: text,
     view: fc.constantFrom('map', 'table'),
     find: fc.oneof(text, fc.constant('')),
+    thresholds: fc.oneof(text, fc.constant('')),
     status: fc.constantFrom('offline', 'late', 'unknown', 'online', undefined),
     groups: fc.array(text, { maxLength: 2 }),
     sort: fc.constantFrom('name', 'value', 'status', 'age'),

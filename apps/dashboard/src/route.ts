@@ -39,6 +39,8 @@ export interface FleetRoute extends ChartsRoute {
   readonly metric: string;
   readonly view: 'map' | 'table';
   readonly find: string;
+  /** The text of the warning and critical thresholds, such as `75, 90`. Empty uses the metric's default. */
+  readonly thresholds: string;
   /** Only hosts of this status; undefined for all. */
   readonly status: HostStatus | undefined;
   /** Labels that hosts are grouped by, at most two. */
@@ -135,6 +137,7 @@ export function parseRoute(path: string, search: string): Route {
     metric: query.get('metric') || DEFAULT_METRIC,
     view: query.get('view') === 'table' ? 'table' : 'map',
     find: query.get('find') ?? '',
+    thresholds: query.get('thresholds') ?? '',
     status: HOST_STATUSES.find((status) => status === query.get('status')),
     groups: query.getAll('group').filter(Boolean).slice(0, GROUPS_MAX),
     sort: keyOf(FLEET_ORDERS, query.get('sort')) ?? DEFAULT_ORDER,
@@ -173,6 +176,7 @@ function pathOf(route: Route): string {
   if (route.metric !== DEFAULT_METRIC) query.set('metric', route.metric);
   if (route.view !== 'map') query.set('view', route.view);
   if (route.find !== '') query.set('find', route.find);
+  if (route.thresholds !== '') query.set('thresholds', route.thresholds);
   if (route.status !== undefined) query.set('status', route.status);
   for (const group of route.groups) query.append('group', group);
   if (route.sort !== DEFAULT_ORDER) query.set('sort', route.sort);

@@ -29,11 +29,13 @@ export interface Palette {
   /** The outline and background colours for offline hosts. */
   readonly bad: string;
   readonly badGround: string;
+  /** The background and text colours of a cell that has reached a threshold. */
+  readonly severities: Readonly<Record<'warning' | 'critical', { ground: string; ink: string }>>;
   /** Series colours that colour-blind viewers can distinguish (Okabe and Ito, adjusted to the background). */
   readonly series: readonly string[];
 }
 
-const SERIES_COLOURS = 8;
+const SERIES_COLOURS = 12;
 
 export const palette = signal<Palette>(readPalette('dark'));
 
@@ -82,6 +84,10 @@ function readPalette(of: 'light' | 'dark'): Palette {
     noValue: read('--no-value'),
     bad: read('--bad'),
     badGround: read('--bad-bg'),
+    severities: {
+      warning: { ground: read('--warning-cell'), ink: read('--on-warning-cell') },
+      critical: { ground: read('--critical-cell'), ink: read('--on-critical-cell') },
+    },
     series: Array.from({ length: SERIES_COLOURS }, (_, i) => read(`--series-${i + 1}`)),
   };
 }

@@ -5,9 +5,10 @@ import { formatTimeAmong } from '../format/instant.ts';
 import { formatValue } from '../format/units.ts';
 import { nowMs } from '../live/live-state.ts';
 import { route } from '../route.ts';
+import { shownName } from '../shell/shown-name.ts';
 import { palette } from '../theme.ts';
 import { ChartActions } from './chart-actions.tsx';
-import { colourOf } from './chart-options.ts';
+import { colourOf, isDashed } from './chart-options.ts';
 import { ChartTable } from './chart-table.tsx';
 import { cursorTime, enlarge } from './chart-time.ts';
 import { pointsWithin, type Column } from './columns.ts';
@@ -15,6 +16,8 @@ import { Plot, type PlotProps } from './plot.tsx';
 
 /** The fraction of the window's height that an enlarged plot fills. */
 const ENLARGED_SHARE = 0.62;
+const SWATCH = 'M2 0h6l2 2v6l-2 2H2L0 8V2z';
+const DASHED_SWATCH = 'M0 1h4v8H0zM6 1h4v8H6z';
 
 export interface ChartCardProps extends PlotProps {
   /** True while data is loading. */
@@ -68,7 +71,7 @@ function ChartSection(props: ChartCardProps & { readonly enlarged: boolean }): J
   return (
     <section class={enlarged ? 'chart' : 'card chart'} aria-label={shape.title} aria-busy={props.loading}>
       <header>
-        <h3 title={shape.title}>{shape.title}</h3>
+        <h3 title={shownName(shape.title)}>{shownName(shape.title)}</h3>
         {headline && (
           <span>
             <b>{formatValue(headline.column[at], shape.unit)}</b> {headline.word}
@@ -87,10 +90,13 @@ function ChartSection(props: ChartCardProps & { readonly enlarged: boolean }): J
         {shape.series.map(({ label, colour }, i) => (
           <li key={`${i} ${label}`}>
             <svg class="swatch" viewBox="0 0 10 10" aria-hidden="true">
-              <rect width="10" height="10" rx="2" fill={colourOf(palette.value, colour)} />
+              <path
+                d={isDashed(shape, colour) ? DASHED_SWATCH : SWATCH}
+                fill={colourOf(palette.value, colour)}
+              />
             </svg>
-            <span class="label" title={label}>
-              {label}
+            <span class="label" title={shownName(label)}>
+              {shownName(label)}
             </span>
             <data value={String(columns[i]?.[at] ?? '')}>{formatValue(columns[i]?.[at], shape.unit)}</data>
           </li>

@@ -19,6 +19,8 @@ const FONT = '11px system-ui, sans-serif';
 const AXIS_WIDTH = 66;
 const DRAG_MIN_PIXELS = 8;
 const DOT_SIZE = 6;
+const SOLID_LINES_MAX = 8;
+const DASH = [6, 4];
 /** Opacity of stacked areas. They have no outlines, which would hide thin layers. */
 const STACK_ALPHA = 0.8;
 /** Tick steps of the time axis: these numbers of seconds or minutes, then hours. */
@@ -104,13 +106,23 @@ export function colourOf(colours: Palette, index: number): string {
   return colours.series[index % colours.series.length] as string;
 }
 
-function seriesOptions(shape: ChartShape, { label, area }: SeriesShape, colour: string): uPlot.Series {
+/** Only the first colours differ for colour-blind viewers, so further lines are also dashed. */
+export function isDashed({ kind }: ChartShape, colour: number): boolean {
+  return kind === 'lines' && colour >= SOLID_LINES_MAX;
+}
+
+function seriesOptions(
+  shape: ChartShape,
+  { label, area, colour: index }: SeriesShape,
+  colour: string,
+): uPlot.Series {
   const stack = shape.kind === 'stack';
   const filled = stack || shape.series.length === 1 || area === true;
   return {
     label,
     stroke: colour,
     width: stack ? 0 : 1.5,
+    ...(isDashed(shape, index) && { dash: DASH.map((length) => length * devicePixelRatio) }),
     points: {
       show: false,
       size: DOT_SIZE,

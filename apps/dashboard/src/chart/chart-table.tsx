@@ -1,6 +1,7 @@
 import type { JSX } from 'preact';
 import { formatTimeAmong } from '../format/instant.ts';
 import { formatValue } from '../format/units.ts';
+import { shownName } from '../shell/shown-name.ts';
 import { nowMs } from '../live/live-state.ts';
 import type { ChartShape } from './chart-shape.ts';
 import type { Column, pointsWithin } from './columns.ts';
@@ -27,7 +28,7 @@ export function ChartTable({ shape, times, columns, shown: { first, after } }: C
             <th scope="col">Time</th>
             {shape.series.map(({ label }, c) => (
               <th key={c} scope="col">
-                {label}
+                {shownName(label)}
               </th>
             ))}
           </tr>

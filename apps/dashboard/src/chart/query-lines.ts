@@ -11,6 +11,8 @@ export interface ChartQuery {
    * line is named by the labels that distinguish it, or by the expression.
    */
   readonly legend?: string | ((labels: Labels) => string);
+  /** The palette index of the lines. By default each line gets the next colour. */
+  readonly colour?: number;
 }
 
 /** The results of range queries that were evaluated at the same steps. */
@@ -43,13 +45,13 @@ export function linesOf(loaded: RangeResults | undefined, seriesMax: number): Qu
       queries[q] as ChartQuery,
       series.map(({ metric }) => metric),
     );
-    return series.map(({ values }, rank) => ({ label: names[rank] as string, values, rank }));
+    return series.map(({ values }, rank) => ({ label: names[rank] as string, values, rank, q }));
   });
   const kept = new Set(all.toSorted((a, b) => a.rank - b.rank).slice(0, seriesMax));
   const lines = all.filter((line) => kept.has(line));
   const columns = lines.map(({ values }) => columnOf(values, steps));
   return {
-    series: lines.map(({ label }, colour) => ({ label, colour })),
+    series: lines.map(({ label, q }, i) => ({ label, colour: queries[q]?.colour ?? i })),
     points: { times: timesOf(steps), columns, gapSeconds: Infinity },
     truncated: lines.length < all.length || results.some(({ truncated }) => truncated),
   };

@@ -1,19 +1,84 @@
 /**
- * The syntax of the search field: a host must match every word. `web` and `web-*` match anywhere in its name.
- * `role:db` and `role=d*` match a label by a prefix of its value.
+ * The syntax of the search field. A host must match every word.
+ *
+ * - `web` and `web-*` match anywhere in its name.
+ * - `role:db` and `role=d*` match a label by a prefix of its value.
+ * - `cpu>50` and `queue_depth<=10k` compare a measure or a metric. `value` names the map's metric.
+ * - A leading `-` or `!` negates a word, and so does `role!=db`.
  */
 import { compileGlob } from '@ringwatch/kernel';
+import { parseValue } from '../format/parse-value.ts';
+import { FLEET_METRICS, fleetMetric, type FleetMetric } from './fleet-metrics.ts';
 import type { FleetHost } from './fleet-store.ts';
 
-export type HostTest = (host: Pick<FleetHost, 'id' | 'labels'>) => boolean;
+type HostTest = (host: Pick<FleetHost, 'id' | 'labels' | 'now' | 'before'>) => boolean;
 
-/** Compiles the search text into a predicate. Empty text matches every host. */
-export function compileFind(find: string): HostTest {
-  const tests = find.toLowerCase().split(/\s+/).filter(Boolean).map(compileWord);
-  return (host) => tests.every((test) => test(host));
+export interface HostSearch {
+  /** Tests the words about names and labels. The result changes only with a host's labels. */
+  readonly matchesIdentity: HostTest;
+  /** Tests the comparisons. The result may change with each report. */
+  readonly matchesValues: HostTest;
+  /** The metric names that the comparisons read. */
+  readonly names: readonly string[];
 }
 
-function compileWord(word: string): HostTest {
+interface Word {
+  readonly test: HostTest;
+  /** The metric that the word compares, if it is a comparison. */
+  readonly metric?: FleetMetric;
+}
+
+const COMPARISON = /^([a-z_][\w.:-]*)([<>]=?)(.*)$/i;
+const COMPARE: Readonly<Record<string, (value: number, limit: number) => boolean>> = {
+  '>': (value, limit) => value > limit,
+  '>=': (value, limit) => value >= limit,
+  '<': (value, limit) => value < limit,
+  '<=': (value, limit) => value <= limit,
+};
+
+/** Compiles the search text. Empty text matches every host. @param shown the metric of the map. */
+export function compileFind(find: string, shown: FleetMetric): HostSearch {
+  const texts = find.replaceAll(/\s*([<>]=?|!=)\s*/g, '$1').split(/\s+/);
+  const words = texts.flatMap((text) => compileSigned(text, shown) ?? []);
+  const allOf =
+    (some: readonly Word[]): HostTest =>
+    (host) =>
+      some.every(({ test }) => test(host));
+  return {
+    matchesIdentity: allOf(words.filter(({ metric }) => metric === undefined)),
+    matchesValues: allOf(words.filter(({ metric }) => metric !== undefined)),
+    names: [...new Set(words.flatMap(({ metric }) => metric?.names ?? []))],
+  };
+}
+
+/** Returns undefined for an unfinished word such as `-` or `cpu>`, so that typing does not empty the map. */
+function compileSigned(signed: string, shown: FleetMetric): Word | undefined {
+  const [, sign = '', text = ''] = /^([-!]?)(.*)$/s.exec(signed.replace(/^([^-!].*?)!=/, '-$1=')) ?? [];
+  const [, name, operator = '', limit] = COMPARISON.exec(text) ?? [];
+  if (text === '' || limit === '') return undefined;
+  const comparison = name === undefined ? undefined : compileComparison(name, operator, limit ?? '', shown);
+  const word = comparison ?? { test: compileIdentity(text.toLowerCase()) };
+  return sign === '' ? word : { ...word, test: (host) => !word.test(host) };
+}
+
+function compileComparison(
+  name: string,
+  operator: string,
+  text: string,
+  shown: FleetMetric,
+): Word | undefined {
+  const builtIn = FLEET_METRICS.find(({ id }) => id === name.toLowerCase());
+  const metric = name === 'value' ? shown : (builtIn ?? fleetMetric(name));
+  const [limit, compare] = [parseValue(text, metric.unit), COMPARE[operator]];
+  if (limit === undefined || compare === undefined) return undefined;
+  const test: HostTest = ({ now, before }) => {
+    const value = now && metric.measure(now, before);
+    return value !== undefined && compare(value, limit);
+  };
+  return { test, metric };
+}
+
+function compileIdentity(word: string): HostTest {
   const inName = compileGlob(`*${word}*`);
   const [, label, value] = /^([^:=]+)[:=](.*)$/.exec(word) ?? [];
   if (label === undefined) return ({ id }) => inName(id.toLowerCase());

@@ -19,6 +19,8 @@ export interface FleetGrid {
   readonly detail: CellDetail;
 }
 
+/** The shortest side of a cell that can still be seen and pointed at. */
+export const SIDE_MIN = 7;
 /** The gap between cells grows with them. */
 const GAP_SHARE = 1 / 14;
 const GAP_MAX = 7;
@@ -36,7 +38,7 @@ const EMPTY_WEIGHT = 1.5;
 export function fleetGrid(cells: number, box: Box): FleetGrid {
   // A box that is too small yields tiny cells. The caller detects that and enlarges the layout.
   const side = Math.sqrt((Math.max(1, box.width) * Math.max(1, box.height)) / Math.max(1, cells));
-  const gap = Math.min(GAP_MAX, Math.max(1, Math.round(side * GAP_SHARE)));
+  const gap = gapFor(side);
   const { aspect } = ASPECTS.find((shape) => side >= shape.side) ?? ASPECTS[2];
   const guess = Math.sqrt((cells * Math.max(1, box.width)) / Math.max(1, box.height) / aspect);
   let best = { columns: 1, penalty: Infinity };
@@ -52,6 +54,11 @@ export function fleetGrid(cells: number, box: Box): FleetGrid {
   const rows = Math.ceil(cells / best.columns);
   const size = cellSize(box, best.columns, rows, gap);
   return { box, cells, columns: best.columns, rows, gap, detail: detailOf(size) };
+}
+
+/** Returns the gap between cells whose sides are about this long. */
+export function gapFor(side: number): number {
+  return Math.min(GAP_MAX, Math.max(1, Math.round(side * GAP_SHARE)));
 }
 
 /** Returns the box of a cell, snapped to whole pixels so that cells are sharp and do not overlap. */
@@ -82,7 +89,7 @@ function cellSize(box: Box, columns: number, rows: number, gap: number): { width
   };
 }
 
-function detailOf({ width, height }: { width: number; height: number }): CellDetail {
+export function detailOf({ width, height }: { width: number; height: number }): CellDetail {
   if (width >= CARD.width && height >= CARD.height) return 'card';
   return width >= VALUE.width && height >= VALUE.height ? 'value' : 'colour';
 }

@@ -70,6 +70,38 @@ describe('the map', () => {
     expect(areaOf(boxes(layout)) / (1400 * 700)).toBeGreaterThan(0.55);
   });
 
+  test('cells have one size in all groups, and each lies within the frames of its groups', () => {
+    const skew = fc.integer({ min: 1, max: 4 });
+    fc.assert(
+      fc.property(count, racks, skew, width, height, (n, groups, power, w, h) => {
+        const all = hosts(n, (i) => ({
+          rack: String(Math.floor(groups * (i / n) ** power)),
+          row: `${i % 3}`,
+        }));
+        const root = groupHosts(all, ['rack', 'row']);
+        const layout = layoutFleet(root, w, h);
+        const cells = boxes(layout);
+        expect(new Set(cells.map((box) => `${box.width} ${box.height}`)).size).toBe(1);
+        expect(layout.frames).toHaveLength(root.parts.flatMap((part) => [part, ...part.parts]).length);
+        for (const { group, box } of layout.frames) {
+          const isInside = (cell: Box): boolean =>
+            cell.x > box.x &&
+            cell.y > box.y &&
+            cell.x + cell.width < box.x + box.width &&
+            cell.y + cell.height < box.y + box.height;
+          expect(root.hosts.filter((_, i) => isInside(cells[i] as Box))).toEqual(group.hosts);
+        }
+      }),
+      { numRuns: 40 },
+    );
+  });
+
+  test.each([366, 980, 1_400])('51 hosts in two levels of groups all show their names at %d px', (w) => {
+    const all = hosts(51, (i): Record<string, string> => (i ? { role: `${i % 5}`, zone: `${i % 3}` } : {}));
+    const { grids } = layoutFleet(groupHosts(all, ['role', 'zone']), w, 690);
+    expect(new Set(grids.map(({ grid }) => grid.detail))).toEqual(new Set(['card']));
+  });
+
   test('grows beyond the window rather than shrink cells to nothing', () => {
     const layout = layoutFleet(groupHosts(hosts(10_000), []), 366, 500);
     expect(layout.height).toBeGreaterThan(500);
@@ -119,6 +151,14 @@ describe('groups', () => {
       ['role db', 'role web'],
       ['role db', 'role web'],
     ]);
+  });
+
+  test('mark invisible characters in their titles', () => {
+    const { parts } = groupHosts(
+      hosts(1, () => ({ rack: 'a\u202eb' })),
+      ['rack'],
+    );
+    expect(parts[0]?.title).toBe('rack a⟨U+202E⟩b');
   });
 
   test('can be made by any label that a host has', () => {

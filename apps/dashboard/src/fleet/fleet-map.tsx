@@ -12,10 +12,11 @@ import { palette } from '../theme.ts';
 import { boxOfCell, cellAt, layoutFleet, stepCell, type FleetLayout, type Step } from './fleet-layout.ts';
 import { FleetPainter } from './fleet-painter.ts';
 import type { FleetHost, FleetStore } from './fleet-store.ts';
-import { GroupTitles } from './group-titles.tsx';
+import { GroupFrames } from './group-frames.tsx';
 import type { HostGroup } from './group-hosts.ts';
 import type { HostStatus } from './host-status.ts';
 import { HoverCard } from './hover-card.tsx';
+import { severityOf, type Thresholds } from './thresholds.ts';
 import { useMark } from './use-mark.ts';
 import { useSize } from './use-size.ts';
 
@@ -37,9 +38,10 @@ export interface FleetMapProps {
   readonly store: FleetStore;
   readonly root: HostGroup;
   readonly scale: Ends;
+  readonly thresholds: Thresholds | undefined;
   /** Increases whenever the data changes. */
   readonly version: number;
-  /** For a small fleet, the map is a strip of this height instead of filling the window. */
+  /** For a small fleet, the map is a strip of at least this height instead of filling the window. */
   readonly stripHeight: number | undefined;
   /** The time range to show when a host's page is opened from the map. */
   readonly frozen: TimeSpan | undefined;
@@ -47,15 +49,16 @@ export interface FleetMapProps {
 
 export function FleetMap(props: FleetMapProps): JSX.Element {
   const { store, root, stripHeight, frozen } = props;
-  const [frame, { width, height }] = useSize<HTMLDivElement>();
-  const scroller = useRef<HTMLDivElement>(null);
+  const [room, { width, height }] = useSize<HTMLDivElement>();
+  const frame = useRef<HTMLDivElement>(null);
   const canvas = useRef<HTMLCanvasElement>(null);
   const { hosts } = root;
   const layout = useMemo(() => {
-    const cardsWidth = stripHeight === undefined ? width : Math.min(width, hosts.length * CARD_WIDTH_MAX);
-    return layoutFleet(root, Math.max(cardsWidth, 1), Math.max(height, 1));
+    const isRow = stripHeight !== undefined && root.parts.length === 0;
+    const cardsWidth = isRow ? Math.min(width, hosts.length * CARD_WIDTH_MAX) : width;
+    return layoutFleet(root, Math.max(cardsWidth, 1), Math.max(stripHeight ?? height, 1));
   }, [root, width, height, stripHeight]);
-  const mark = useMark({ frame, scroller }, hosts, layout);
+  const mark = useMark(frame, hosts, layout);
   const marked = mark.at;
   const host = marked === undefined ? undefined : hosts[marked];
   usePainting(canvas, layout, props, marked);
@@ -76,53 +79,57 @@ export function FleetMap(props: FleetMapProps): JSX.Element {
   };
   return (
     <div
-      class={stripHeight === undefined ? 'fleet-map' : 'fleet-map strip'}
+      class="fleet-map"
       ref={frame}
       role="application"
       tabIndex={0}
-      style={stripHeight === undefined ? {} : { height: `${stripHeight}px` }}
+      style={{ height: `${width > 0 ? layout.height : (stripHeight ?? 0)}px` }}
       aria-label="Fleet map. Arrow keys move between hosts, Enter opens one."
       onKeyDown={onKeyDown}
       onBlur={() => mark.set(undefined, 'key')}
     >
-      <div class="fleet-scroller" ref={scroller}>
-        <canvas
-          ref={canvas}
-          aria-hidden="true"
-          onPointerMove={(event) => mark.set(cellOf(event), 'pointer')}
-          onPointerLeave={() => mark.set(undefined, 'pointer')}
-          onClick={(event) => open(cellOf(event))}
-        />
-        <GroupTitles titles={layout.titles} />
-      </div>
+      <div class="fleet-room" ref={room} />
+      <GroupFrames
+        frames={layout.frames}
+        unit={store.metric.unit}
+        isCurrent={(each) => store.statusOf(each, store.time.nowMs.value) !== 'offline'}
+      />
+      <canvas
+        ref={canvas}
+        aria-hidden="true"
+        onPointerMove={(event) => mark.set(cellOf(event), 'pointer')}
+        onPointerLeave={() => mark.set(undefined, 'pointer')}
+        onClick={(event) => open(cellOf(event))}
+      />
       {host && marked !== undefined && (
         <HoverCard
           store={store}
           host={host}
           cell={boxOfCell(layout, marked)}
-          scrolled={scroller.current?.scrollTop ?? 0}
-          room={{ width, height }}
+          room={{ width, height: layout.height }}
         />
       )}
       <span class="visually-hidden" aria-live="polite">
-        {host && spoken(store, host)}
+        {host && spoken(props, host)}
       </span>
     </div>
   );
 }
 
-/** Describes the marked host for screen readers: name, status and value. */
-function spoken(store: FleetStore, host: FleetHost): string {
+/** Describes the marked host for screen readers: name, status, value and severity. */
+function spoken({ store, thresholds }: FleetMapProps, host: FleetHost): string {
   const { title, unit } = store.metric;
   const status = store.statusOf(host, store.time.nowMs.value);
-  return `${shownName(host.id)}, ${status}: ${title} ${formatValue(host.value, unit)}`;
+  const severity = status === 'offline' ? undefined : severityOf(host.value, thresholds);
+  const value = `${title} ${formatValue(host.value, unit)}${severity === undefined ? '' : `, ${severity}`}`;
+  return `${shownName(host.id)}, ${status}: ${value}`;
 }
 
 /** Repaints on the next animation frame after data, theme, size, time or the marked cell changed. */
 function usePainting(
   canvas: { readonly current: HTMLCanvasElement | null },
   layout: FleetLayout,
-  { store, root, scale, version }: FleetMapProps,
+  { store, root, scale, thresholds, version }: FleetMapProps,
   marked: number | undefined,
 ): void {
   const painter = useMemo(() => new FleetPainter(), []);
@@ -143,6 +150,7 @@ function usePainting(
         hosts,
         metric: store.metric,
         scale,
+        thresholds,
         palette: colours,
         marked,
         statusOf,
@@ -150,7 +158,7 @@ function usePainting(
       });
     });
     return () => cancelAnimationFrame(request);
-  }, [store, layout, hosts, scale.low, scale.high, marked, colours, statuses, ages, version]);
+  }, [store, layout, hosts, scale.low, scale.high, thresholds, marked, colours, statuses, ages, version]);
 }
 
 /** Hashes all statuses, so that a clock tick causes a repaint only if a status changed. */

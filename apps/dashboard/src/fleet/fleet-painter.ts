@@ -10,6 +10,7 @@ import type { FleetMetric } from './fleet-metrics.ts';
 import { isDemo, TRAIL_MAX, type FleetHost } from './fleet-store.ts';
 import { heatColour, textOnHeat } from './heat-scale.ts';
 import type { HostStatus } from './host-status.ts';
+import { SEVERITY_SIGNS, severityOf, type Severity, type Thresholds } from './thresholds.ts';
 
 export interface FleetPicture {
   readonly layout: FleetLayout;
@@ -17,6 +18,7 @@ export interface FleetPicture {
   readonly metric: FleetMetric;
   /** The values that get the weakest and the strongest colour. */
   readonly scale: Ends;
+  readonly thresholds: Thresholds | undefined;
   readonly palette: Palette;
   /** The cell under the pointer or the focus, if any. */
   readonly marked: number | undefined;
@@ -31,6 +33,8 @@ export interface CellLook {
   /** The value's position on the colour scale (0 to 1), or undefined if there is no value. */
   readonly ratio: number | undefined;
   readonly demo: boolean;
+  /** The threshold that the value has reached. Its colour replaces that of the scale. */
+  readonly severity?: Severity | undefined;
 }
 
 const FONT = 'system-ui, sans-serif';
@@ -90,6 +94,7 @@ function sameFrame(a: FleetPicture, b: FleetPicture): boolean {
     a.layout === b.layout &&
     a.hosts === b.hosts &&
     a.palette === b.palette &&
+    a.thresholds === b.thresholds &&
     a.metric === b.metric
   );
 }
@@ -120,7 +125,8 @@ function paintCell(
 ): void {
   const { palette, scale } = picture;
   const ratio = host.value === undefined ? undefined : shareOfScale(host.value, scale);
-  const look = { status, ratio, demo: isDemo(host.labels) };
+  const severity = status === 'offline' ? undefined : severityOf(host.value, picture.thresholds);
+  const look = { status, ratio, demo: isDemo(host.labels), severity };
   context.clearRect(box.x, box.y, box.width, box.height);
   paintLook(context, palette, look, box);
   context.fillStyle = inkOn(palette, look);
@@ -133,13 +139,14 @@ function paintCell(
 export function paintLook(
   context: CanvasRenderingContext2D,
   palette: Palette,
-  { status, ratio, demo }: CellLook,
+  look: CellLook,
   box: Box,
 ): void {
+  const { status, demo } = look;
   const offline = status === 'offline';
   traceBox(context, box);
   context.globalAlpha = status === 'unknown' ? FADED : 1;
-  context.fillStyle = groundOf(palette, status, ratio);
+  context.fillStyle = groundOf(palette, look);
   context.fill();
   context.globalAlpha = offline ? BAD_HATCH_ALPHA : 1;
   if (status !== 'online') {
@@ -147,16 +154,18 @@ export function paintLook(
     context.fill();
   }
   context.globalAlpha = 1;
-  if (demo) paintCorner(context, inkOn(palette, { status, ratio, demo }), box);
+  if (demo) paintCorner(context, inkOn(palette, look), box);
   if (offline) outline(context, palette.bad, box);
 }
 
-function groundOf(palette: Palette, status: HostStatus, ratio: number | undefined): string {
+function groundOf(palette: Palette, { status, ratio, severity }: CellLook): string {
   if (status === 'offline') return palette.badGround;
+  if (severity !== undefined) return palette.severities[severity].ground;
   return ratio === undefined ? palette.noValue : heatColour(palette.theme, ratio);
 }
 
-function inkOn(palette: Palette, { status, ratio }: CellLook): string {
+function inkOn(palette: Palette, { status, ratio, severity }: CellLook): string {
+  if (severity !== undefined && status !== 'unknown') return palette.severities[severity].ink;
   const plain = ratio === undefined || status === 'offline' || status === 'unknown';
   return plain ? palette.text : textOnHeat(palette.theme, ratio);
 }
@@ -177,11 +186,12 @@ function paintCorner(context: CanvasRenderingContext2D, ink: string, { x, y, wid
 
 function writeCard(
   context: CanvasRenderingContext2D,
-  { metric, scale, nowMs, palette }: FleetPicture,
+  picture: FleetPicture,
   host: FleetHost,
   status: HostStatus,
   box: Box,
 ): void {
+  const { scale, nowMs, palette } = picture;
   const { x, y, width, height } = box;
   const large = height >= 76;
   const pad = Math.round(clamp(6, height * 0.13, 18));
@@ -196,7 +206,7 @@ function writeCard(
   context.font = `600 ${Math.round(clamp(14, Math.min(height * 0.22, width * 0.2), 40))}px ${FONT}`;
   const { fillStyle: ink } = context;
   if (offline) context.fillStyle = palette.bad;
-  const text = offline ? 'offline' : formatValue(host.value, metric.unit);
+  const text = offline ? 'offline' : valueText(picture, host);
   context.fillText(shortened(context, text, inner), x + pad, y + height - pad);
   if (!large) return;
   context.fillStyle = ink;
@@ -206,13 +216,18 @@ function writeCard(
   context.fillText(note, x + width - pad, y + height - pad);
 }
 
+function valueText({ metric, thresholds }: FleetPicture, { value }: FleetHost): string {
+  const [text, severity] = [formatValue(value, metric.unit), severityOf(value, thresholds)];
+  return severity === undefined ? text : `${text} ${SEVERITY_SIGNS[severity]}`;
+}
+
 function ageText({ seenAtMs }: FleetHost, nowMs: number): string {
   return seenAtMs === 0 ? '' : formatAge(nowMs - seenAtMs);
 }
 
 function writeValue(
   context: CanvasRenderingContext2D,
-  { metric, palette }: FleetPicture,
+  picture: FleetPicture,
   host: FleetHost,
   status: HostStatus,
   { x, y, width, height }: Box,
@@ -221,8 +236,8 @@ function writeValue(
   context.textBaseline = 'middle';
   context.font = `500 11px ${FONT}`;
   const offline = status === 'offline';
-  if (offline) context.fillStyle = palette.bad;
-  const text = offline ? 'off' : formatValue(host.value, metric.unit);
+  if (offline) context.fillStyle = picture.palette.bad;
+  const text = offline ? 'off' : valueText(picture, host);
   context.fillText(shortened(context, text, width - 4), x + width / 2, y + height / 2 + 0.5);
 }
 

@@ -41,6 +41,8 @@ export interface FleetHost {
   /** When the newest report arrived, in the page's wall time, or 0 if there is none. */
   seenAtMs: number;
   now: Reading | undefined;
+  /** The reading before `now`, which rates need. */
+  before?: Reading | undefined;
   value: number | undefined;
   /** Recent values for the sparkline, oldest first. */
   readonly trail: number[];
@@ -72,10 +74,10 @@ export class FleetStore implements SubscriptionSink {
     for (const report of reports) {
       if (report.older) continue; // Only the newest report is shown.
       const host = this.#host(report.host);
-      const before = host.now;
+      host.before = host.now;
       host.now = report;
       host.seenAtMs = report.seenAtMs;
-      host.value = this.metric.measure(report, before);
+      host.value = this.metric.measure(report, host.before);
       if (host.value === undefined) continue;
       host.trail.push(host.value);
       if (host.trail.length > TRAIL_MAX) host.trail.shift();
@@ -116,7 +118,7 @@ export class FleetStore implements SubscriptionSink {
     const known = this.#hosts.get(id);
     if (known !== undefined) return known;
     const nothing = { labels: {}, intervalMs: 0, seenAtMs: 0, now: undefined, value: undefined };
-    const host: FleetHost = { id, ...nothing, trail: [] };
+    const host: FleetHost = { id, ...nothing, before: undefined, trail: [] };
     this.#hosts.set(id, host);
     this.#sorted = undefined;
     return host;

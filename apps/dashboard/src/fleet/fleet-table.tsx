@@ -4,6 +4,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import { formatValue } from '../format/units.ts';
 import { takeLeftHost, type FleetRoute } from '../route.ts';
 import { HostLink } from '../shell/host-link.tsx';
+import { shownName } from '../shell/shown-name.ts';
 import { isDemo, type FleetHost, type FleetStore } from './fleet-store.ts';
 import { orderHosts } from './fleet-order.ts';
 import { FLEET_ORDERS, type FleetOrder } from './fleet-orders.ts';
@@ -73,7 +74,7 @@ interface RowProps extends Pick<FleetRoute, 'frozen'> {
 function Row({ store, host, frozen }: RowProps): JSX.Element {
   const status = store.statusOf(host, store.time.nowMs.value);
   const labels = Object.entries(host.labels).filter(([name]) => name !== 'synthetic');
-  const text = labels.map(([name, value]) => `${name}=${value}`).join(' ');
+  const text = labels.map(([name, value]) => `${shownName(name)}=${shownName(value)}`).join(' ');
   return (
     <tr>
       <th scope="row">

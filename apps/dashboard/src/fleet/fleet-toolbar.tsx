@@ -1,11 +1,13 @@
 import type { JSX } from 'preact';
-import { useMemo, useRef } from 'preact/hooks';
+import { useMemo, useRef, useState } from 'preact/hooks';
 import type { FleetRoute } from '../route.ts';
+import { shownName } from '../shell/shown-name.ts';
 import { FLEET_METRICS, idOfMetric, offeredNames, type FleetMetric } from './fleet-metrics.ts';
 import type { FleetOrder } from './fleet-orders.ts';
 import type { FleetHost } from './fleet-store.ts';
 import { labelNames } from './group-hosts.ts';
 import { showPast } from './past-bar.tsx';
+import { defaultThresholds } from './thresholds.ts';
 import { useMetricNames } from './use-metric-names.ts';
 
 export interface FleetToolbarProps {
@@ -22,28 +24,34 @@ const ORDERS: Readonly<Record<FleetOrder, string>> = {
   age: 'Last report',
 };
 
-/** The controls for the fleet's metric, filter, grouping, sorting and view. */
+/**
+ * The controls for the fleet's metric, filter, grouping, sorting and view. On a narrow screen, all but the
+ * search are folded behind a button.
+ */
 export function FleetToolbar({ route, metric, hosts, change }: FleetToolbarProps): JSX.Element {
-  const typing = useRef(false);
+  const [isOpen, setOpen] = useState(false);
   return (
-    <div class="toolbar filters" role="toolbar" aria-label="Fleet view">
+    <div class={isOpen ? 'toolbar filters' : 'toolbar filters folded'} role="toolbar" aria-label="Fleet view">
+      <TextField
+        name="find"
+        title="Find"
+        placeholder="web -role:db cpu>50"
+        value={route.find}
+        edit={(find, how) => change({ find }, how)}
+      />
+      <button type="button" class="button unfold" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+        <span class="muted">{metric.title} ·</span> Options
+      </button>
       <ColourBy metric={metric} change={change} />
-      <label class="field">
-        <span>Find</span>
-        <input
-          type="search"
-          placeholder="web, web-* or role:db"
-          spellcheck={false}
-          value={route.find}
-          onInput={(event) => {
-            // Typing creates one history entry per edit, not one per letter.
-            change({ find: event.currentTarget.value }, typing.current ? 'replace' : undefined);
-            typing.current = true;
-          }}
-          onChange={() => void (typing.current = false)}
-          onBlur={() => void (typing.current = false)}
+      {route.view === 'map' && (
+        <TextField
+          name="thresholds"
+          title="Thresholds"
+          placeholder={defaultThresholds(metric)}
+          value={route.thresholds}
+          edit={(thresholds, how) => change({ thresholds }, how)}
         />
-      </label>
+      )}
       {route.view === 'map' && <GroupBy route={route} hosts={hosts} change={change} />}
       {route.view === 'map' && (
         <Choice
@@ -74,6 +82,36 @@ export function FleetToolbar({ route, metric, hosts, change }: FleetToolbarProps
   );
 }
 
+interface TextFieldProps {
+  readonly name: string;
+  readonly title: string;
+  readonly placeholder: string;
+  readonly value: string;
+  edit(value: string, how: 'replace' | undefined): void;
+}
+
+/** A field whose text is in the URL. Typing creates one history entry per edit, not one per letter. */
+function TextField({ name, title, placeholder, value, edit }: TextFieldProps): JSX.Element {
+  const typing = useRef(false);
+  return (
+    <label class={`field ${name}`}>
+      <span>{title}</span>
+      <input
+        type="search"
+        placeholder={placeholder}
+        spellcheck={false}
+        value={value}
+        onInput={(event) => {
+          edit(event.currentTarget.value, typing.current ? 'replace' : undefined);
+          typing.current = true;
+        }}
+        onChange={() => void (typing.current = false)}
+        onBlur={() => void (typing.current = false)}
+      />
+    </label>
+  );
+}
+
 function ColourBy({ metric, change }: Pick<FleetToolbarProps, 'metric' | 'change'>): JSX.Element {
   const names = offeredNames(useMetricNames());
   const known = FLEET_METRICS.includes(metric) || names.some(({ name }) => name === metric.title);
@@ -81,7 +119,10 @@ function ColourBy({ metric, change }: Pick<FleetToolbarProps, 'metric' | 'change
   return (
     <label class="field">
       <span>Colour by</span>
-      <select value={metric.id} onChange={(event) => change({ metric: event.currentTarget.value })}>
+      <select
+        value={metric.id}
+        onChange={(event) => change({ metric: event.currentTarget.value, thresholds: '' })}
+      >
         <optgroup label="Host overview">
           {FLEET_METRICS.map(({ id, title }) => (
             <option key={id} value={id} selected={id === metric.id}>
@@ -93,7 +134,7 @@ function ColourBy({ metric, change }: Pick<FleetToolbarProps, 'metric' | 'change
           <optgroup label="By metric name">
             {own.map(({ name, hosts }) => (
               <option key={name} value={idOfMetric(name)} selected={idOfMetric(name) === metric.id}>
-                {hosts === undefined ? name : `${name} (${hosts})`}
+                {hosts === undefined ? shownName(name) : `${shownName(name)} (${hosts})`}
               </option>
             ))}
           </optgroup>
@@ -111,7 +152,7 @@ function GroupBy({ route, hosts, change }: Omit<FleetToolbarProps, 'metric'>): J
   if (offered.length === 0) return null;
   const choices = (but: string): (readonly [string, string])[] => [
     ['', '–'],
-    ...offered.filter((name) => name !== but).map((name) => [name, name] as const),
+    ...offered.filter((name) => name !== but).map((name) => [name, shownName(name)] as const),
   ];
   return (
     <>

@@ -7,15 +7,19 @@ import { RefusedTime } from '../chart/refused-time.tsx';
 import { live } from '../live/live-state.ts';
 import { navigate, type FleetRoute } from '../route.ts';
 import { EmptyFleet } from '../shell/empty-fleet.tsx';
+import { shownName } from '../shell/shown-name.ts';
 import { Waiting } from '../shell/waiting.tsx';
+import { compileFind } from './find-hosts.ts';
 import { FleetCounts } from './fleet-counts.tsx';
 import { fleetMetric, type FleetMetric } from './fleet-metrics.ts';
 import { FleetMap } from './fleet-map.tsx';
+import { FleetOverview } from './fleet-overview.tsx';
 import type { FleetHost } from './fleet-store.ts';
 import { FleetTable } from './fleet-table.tsx';
 import { FleetToolbar } from './fleet-toolbar.tsx';
 import { HeatLegend } from './heat-legend.tsx';
 import { NoHistory, PastBar } from './past-bar.tsx';
+import { parseThresholds } from './thresholds.ts';
 import { TrendCharts } from './trend-charts.tsx';
 import { useFleet } from './use-fleet.ts';
 import { onlyWithMetric, useShownHosts } from './use-shown-hosts.ts';
@@ -28,8 +32,11 @@ const CARD = { width: 230, height: 96 };
 export function FleetView({ route }: { route: FleetRoute }): JSX.Element {
   const metric = useMemo(() => fleetMetric(route.metric), [route.metric]);
   const { frozen } = route;
-  const { store, version, past } = useFleet(metric, frozen?.end);
-  const { root, statuses, lacking } = useShownHosts(store, route);
+  const search = useMemo(() => compileFind(route.find, metric), [route.find, metric]);
+  const { store, version, past } = useFleet(metric, search.names, frozen?.end);
+  const { root, named, statuses, lacking } = useShownHosts(store, route, search);
+  const given = useMemo(() => parseThresholds(route.thresholds, store.metric), [route.thresholds, store]);
+  const thresholds = typeof given === 'string' ? undefined : given;
   const { hosts } = root;
   const all = store.hosts();
   if (all.length === 0 && frozen === undefined) {
@@ -54,26 +61,26 @@ export function FleetView({ route }: { route: FleetRoute }): JSX.Element {
           choose={(status) => change({ status })}
         />
         <MissingMetricToggle route={route} metric={store.metric} lacking={lacking} change={change} />
-        {route.view === 'map' && <HeatLegend metric={store.metric} scale={scale} />}
+        {route.view === 'map' && <HeatLegend metric={store.metric} scale={scale} thresholds={thresholds} />}
       </div>
       <FleetToolbar route={route} metric={metric} hosts={all} change={change} />
       <RefusedTime />
+      {given === 'invalid' && <InvalidThresholds />}
       {frozen && <PastBar frozen={frozen} />}
       <PastNote past={past} />
       {all.length === 0 && <NoHistory past={past} />}
       {all.length > 0 && hosts.length === 0 && <NoneFound route={route} metric={store.metric} />}
       {route.view === 'map' && hosts.length > 0 && (
-        <FleetMap
-          store={store}
-          root={root}
-          scale={scale}
-          version={version}
-          stripHeight={few ? stripHeight(hosts.length) : undefined}
-          frozen={frozen}
-        />
-      )}
-      {route.view === 'map' && few && hosts.length > 0 && (
-        <TrendCharts hostIds={hosts.map(({ id }) => id).sort()} />
+        <div class={few || route.groups.length > 1 ? 'fleet-body' : 'fleet-body beside'}>
+          <FleetMap
+            {...{ store, root, scale, thresholds, version, frozen }}
+            stripHeight={few ? stripHeight(hosts.length) : undefined}
+          />
+          {few && <TrendCharts hostIds={hosts.map(({ id }) => id).sort()} />}
+          {named.length > 1 && (
+            <FleetOverview {...{ route, thresholds, all }} metric={store.metric} hosts={named} />
+          )}
+        </div>
       )}
       {route.view === 'table' && hosts.length > 0 && (
         <FleetTable store={store} hosts={hosts} route={route} change={change} />
@@ -101,11 +108,19 @@ function MissingMetricToggle({ route, metric, lacking, change }: LackingProps): 
   );
 }
 
+function InvalidThresholds(): JSX.Element {
+  return (
+    <p class="note note-warn" role="status">
+      The thresholds are invalid. Enter a warning and a critical value, such as “75, 90”, or “off”.
+    </p>
+  );
+}
+
 function NoneFound({ route, metric }: { route: FleetRoute; metric: FleetMetric }): JSX.Element {
   const { find, status } = route;
   const conditions = [
     status !== undefined && `is ${status}`,
-    find !== '' && `matches “${find}”`,
+    find !== '' && `matches “${shownName(find.trim())}”`,
     onlyWithMetric(route, metric) && `has ${metric.title}`,
   ].filter((part) => part !== false);
   return (

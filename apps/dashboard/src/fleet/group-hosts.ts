@@ -1,5 +1,6 @@
 /** Groups hosts by the values of one or two labels for the map. */
 import { naturalOrder } from '../format/natural-order.ts';
+import { shownName } from '../shell/shown-name.ts';
 import type { FleetHost } from './fleet-store.ts';
 
 export interface HostGroup {
@@ -23,10 +24,13 @@ export function groupHosts(hosts: readonly FleetHost[], labels: readonly string[
     else same.push(host);
   }
   const values = [...byValue.keys()].sort(byLabelValue);
-  const parts = values.map((value) =>
-    groupHosts(byValue.get(value) ?? [], inner, value === undefined ? `no ${label}` : `${label} ${value}`),
-  );
+  const parts = values.map((value) => groupHosts(byValue.get(value) ?? [], inner, groupTitle(label, value)));
   return { title, hosts: parts.flatMap((part) => part.hosts), parts };
+}
+
+/** Returns `rack r7`, or `no rack` for hosts without the label. Invisible characters are marked. */
+export function groupTitle(label: string, value: string | undefined): string {
+  return value === undefined ? `no ${shownName(label)}` : `${shownName(label)} ${shownName(value)}`;
 }
 
 /** Returns the sorted names of all labels that any of the hosts has. */

@@ -6,9 +6,10 @@ import { palette } from '../theme.ts';
 import type { FleetMetric } from './fleet-metrics.ts';
 import { paintLook, type CellLook } from './fleet-painter.ts';
 import { heatColour } from './heat-scale.ts';
+import { formatThreshold, SEVERITIES, type Thresholds } from './thresholds.ts';
 
-const SCALE = { width: 160, height: 10 };
-const SWATCH = { x: 0, y: 0, width: 26, height: 16 };
+const SCALE = { width: 100, height: 10 };
+const SWATCH = { x: 0, y: 0, width: 20, height: 16 };
 /** The position on the colour scale that the sample swatches use. */
 const SOME_RATIO = 0.4;
 
@@ -22,16 +23,25 @@ const MARKS: readonly (readonly [label: string, look: CellLook])[] = [
 export interface HeatLegendProps {
   readonly metric: FleetMetric;
   readonly scale: Ends;
+  readonly thresholds: Thresholds | undefined;
 }
 
 /** The legend for the map's colours and markings. */
-export function HeatLegend({ metric, scale }: HeatLegendProps): JSX.Element {
+export function HeatLegend({ metric, scale, thresholds }: HeatLegendProps): JSX.Element {
   const [low, high] = formatTicks([scale.low, scale.high], metric.unit);
   return (
     <p class="heat-legend">
       <span>{low}</span>
       <Scale />
       <span>{high}</span>
+      {thresholds &&
+        SEVERITIES.slice(thresholds.warning === thresholds.critical ? 1 : 0).map((severity) => (
+          <span key={severity} class="mark threshold">
+            <Swatch look={{ status: 'online', ratio: undefined, demo: false, severity }} />
+            <span class="visually-hidden">{severity}</span>{' '}
+            {formatThreshold(thresholds, severity, metric.unit)}
+          </span>
+        ))}
       {MARKS.map(([label, look]) => (
         <span key={label} class="mark">
           <Swatch look={look} /> {label}

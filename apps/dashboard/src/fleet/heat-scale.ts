@@ -1,8 +1,7 @@
 /**
  * Maps values to colours. Lightness is monotonic (rising in the dark theme, falling in the light theme), so
- * the order is readable with any colour vision and in print. The dark anchors follow cividis (Nuñez, Anderton
- * and Renslow 2018), and the light anchors are a blue ramp. In both, the lowest value is closest to the
- * background.
+ * the order is readable with any colour vision and in print. Both ramps are blue, which leaves amber and red
+ * for thresholds. The lowest value is closest to the background.
  */
 
 type Rgb = readonly [number, number, number];
@@ -10,11 +9,11 @@ type Rgb = readonly [number, number, number];
 const ANCHORS: Readonly<Record<'light' | 'dark', readonly Rgb[]>> = {
   dark: [
     [27, 43, 70],
-    [31, 80, 116],
-    [31, 118, 140],
-    [52, 156, 134],
-    [142, 194, 98],
-    [250, 217, 84],
+    [30, 72, 112],
+    [32, 104, 148],
+    [48, 138, 178],
+    [98, 174, 204],
+    [168, 212, 228],
   ],
   light: [
     [224, 236, 246],

@@ -14,8 +14,6 @@ export interface HoverCardProps {
   readonly store: FleetStore;
   readonly host: FleetHost;
   readonly cell: Box;
-  /** How far the map is scrolled, in pixels. */
-  readonly scrolled: number;
   /** The size of the map's frame, which the card must stay within. */
   readonly room: Size;
 }
@@ -40,8 +38,8 @@ export function HoverCard(props: HoverCardProps): JSX.Element {
         </dd>
         {labels.map(([name, value]) => (
           <>
-            <dt>{name}</dt>
-            <dd>{value}</dd>
+            <dt>{shownName(name)}</dt>
+            <dd>{shownName(value)}</dd>
           </>
         ))}
       </dl>
@@ -50,8 +48,8 @@ export function HoverCard(props: HoverCardProps): JSX.Element {
 }
 
 /** Positions the card below its cell, or above it in the lower half of a tall map, within the right edge. */
-function positionOf({ cell, scrolled, room }: HoverCardProps): Readonly<Record<string, string>> {
-  const y = cell.y - scrolled;
+function positionOf({ cell, room }: HoverCardProps): Readonly<Record<string, string>> {
+  const { y } = cell;
   const left = `${Math.max(0, Math.min(cell.x, room.width - CARD_WIDTH))}px`;
   const above = y > room.height / 2 && y > CARD_HEIGHT;
   const position = { left, width: `${Math.min(CARD_WIDTH, room.width)}px` };

@@ -11,13 +11,17 @@ const FOLLOW_MANY_EVERY_MS = 1_000;
 const MANY_HOSTS = 200;
 
 /**
- * Subscribes to `metric`. It returns the previous metric's hosts until new data arrives, to avoid flicker.
+ * Subscribes to `names`, which include those of `metric`. It returns the previous metric's hosts until new
+ * data arrives, to avoid flicker.
  */
-export function useFleetStore(metric: FleetMetric): { readonly store: FleetStore; readonly version: number } {
+export function useFleetStore(
+  metric: FleetMetric,
+  names: readonly string[],
+): { readonly store: FleetStore; readonly version: number } {
   const store = useMemo(() => {
     const context = (): FleetContext => contextOf(live.state.value, live.heardAtMs);
     return new FleetStore(metric, context, { nowMs, isPast: false });
-  }, [metric]);
+  }, [metric, names]);
   const shown = useRef(store);
   const [version, setVersion] = useState(0);
   useEffect(() => {
@@ -32,7 +36,7 @@ export function useFleetStore(metric: FleetMetric): { readonly store: FleetStore
         many ? FOLLOW_MANY_EVERY_MS : FOLLOW_EVERY_MS,
       );
     });
-    const frame = { type: 'subscribe', id: 'fleet', metrics: { names: metric.names } } as const;
+    const frame = { type: 'subscribe', id: 'fleet', metrics: { names } } as const;
     const unsubscribe = live.subscribe(frame, store);
     return () => {
       unsubscribe();

@@ -19,6 +19,8 @@ export interface ShownFleet {
 
 interface PastQuery {
   readonly metric: FleetMetric;
+  /** The metric names to load. */
+  readonly names: readonly string[];
   readonly at: number;
 }
 
@@ -31,13 +33,20 @@ const LOADING: PastState = { state: 'loading' };
 const NO_PAST: PastState = { state: 'ready', missing: [] };
 
 /**
+ * @param searched further metric names that the search needs.
  * @param at Unix seconds, or undefined for live data. While a historical query is in flight, the previous
  * view stays, unless no broker is reachable.
  */
-export function useFleet(metric: FleetMetric, at: number | undefined): ShownFleet {
-  const now = useFleetStore(metric);
+export function useFleet(
+  metric: FleetMetric,
+  searched: readonly string[],
+  at: number | undefined,
+): ShownFleet {
+  const wanted = [...new Set([...metric.names, ...searched])];
+  const names = useMemo(() => wanted, [wanted.join('\n')]);
+  const now = useFleetStore(metric, names);
   const isOffline = isCutOff(live.state.value);
-  const result = usePastResult(metric, at, isOffline);
+  const result = usePastResult(metric, names, at, isOffline);
   const nothing = useMemo(() => nothingAt(metric, at ?? 0), [metric, at]);
   const shown = useRef(nothing);
   if (at === undefined) shown.current = now.store;
@@ -50,6 +59,7 @@ export function useFleet(metric: FleetMetric, at: number | undefined): ShownFlee
 /** Returns the query result for this metric and time, or undefined while it is pending. */
 function usePastResult(
   metric: FleetMetric,
+  names: readonly string[],
   at: number | undefined,
   isOffline: boolean,
 ): PastResult | undefined {
@@ -60,21 +70,21 @@ function usePastResult(
     const settle = (next: PastResult): void => {
       if (!abort.signal.aborted) setResult(next);
     };
-    queryPast({ metric, at }, abort.signal).then(settle, (error: unknown) => {
+    queryPast({ metric, names, at }, abort.signal).then(settle, (error: unknown) => {
       const past = { state: 'failed', problem: problemOf(error) } as const;
-      settle({ metric, at, store: nothingAt(metric, at), past });
+      settle({ metric, names, at, store: nothingAt(metric, at), past });
     });
     return () => abort.abort();
-  }, [metric, at, isOffline]);
-  return result?.metric === metric && result.at === at ? result : undefined;
+  }, [metric, names, at, isOffline]);
+  return result?.metric === metric && result.names === names && result.at === at ? result : undefined;
 }
 
-async function queryPast({ metric, at }: PastQuery, signal: AbortSignal): Promise<PastResult> {
+async function queryPast({ metric, names, at }: PastQuery, signal: AbortSignal): Promise<PastResult> {
   // Clamp a future time to the present, or every host would appear offline.
   const moment = Math.min(at, Date.now() / 1_000);
-  const [latest, known] = await Promise.all([latestAt(moment, metric.names, signal), knownHosts(signal)]);
+  const [latest, known] = await Promise.all([latestAt(moment, names, signal), knownHosts(signal)]);
   const { store, missing } = pastFleet(metric, moment, { ...latest, known });
-  return { metric, at, store, past: { state: 'ready', missing } };
+  return { metric, names, at, store, past: { state: 'ready', missing } };
 }
 
 function nothingAt(metric: FleetMetric, at: number): FleetStore {

@@ -2,6 +2,7 @@
 import type { RefObject } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { takeLeftHost } from '../route.ts';
+import type { Box } from './fleet-grid.ts';
 import { boxOfCell, type FleetLayout } from './fleet-layout.ts';
 import type { FleetHost } from './fleet-store.ts';
 
@@ -15,13 +16,11 @@ export interface Mark {
   set(at: number | undefined, by: 'key' | 'pointer'): void;
 }
 
-export interface MarkedElements {
-  readonly frame: RefObject<HTMLElement | null>;
-  /** Scrolls when the map is higher than its frame. */
-  readonly scroller: RefObject<HTMLElement | null>;
-}
-
-export function useMark(elements: MarkedElements, hosts: readonly FleetHost[], layout: FleetLayout): Mark {
+export function useMark(
+  frame: RefObject<HTMLElement | null>,
+  hosts: readonly FleetHost[],
+  layout: FleetLayout,
+): Mark {
   const [hostId, setHostId] = useState<string | undefined>(undefined);
   const byKey = useRef(false);
   const index = hostId === undefined ? -1 : hosts.findIndex(({ id }) => id === hostId);
@@ -29,12 +28,13 @@ export function useMark(elements: MarkedElements, hosts: readonly FleetHost[], l
   useEffect(() => {
     const leftHost = takeLeftHost();
     if (leftHost === undefined || !hosts.some(({ id }) => id === leftHost)) return;
-    elements.frame.current?.focus({ preventScroll: true });
+    frame.current?.focus({ preventScroll: true });
     byKey.current = true;
     setHostId(leftHost);
   }, []);
   useEffect(() => {
-    if (at !== undefined && layout.width > 1 && byKey.current) scrollToCell(elements, layout, at);
+    if (at !== undefined && layout.width > 1 && byKey.current)
+      scrollToCell(frame.current, boxOfCell(layout, at));
   }, [at, layout.width]);
   const set = (next: number | undefined, by: 'key' | 'pointer'): void => {
     byKey.current = by === 'key';
@@ -43,14 +43,9 @@ export function useMark(elements: MarkedElements, hosts: readonly FleetHost[], l
   return { at, set };
 }
 
-function scrollToCell({ frame, scroller }: MarkedElements, layout: FleetLayout, index: number): void {
-  const inner = scroller.current;
-  if (frame.current === null || inner === null) return;
-  const cell = boxOfCell(layout, index);
-  if (cell.y < inner.scrollTop) inner.scrollTop = cell.y;
-  const below = cell.y + cell.height - inner.clientHeight;
-  if (below > inner.scrollTop) inner.scrollTop = below;
-  const top = frame.current.getBoundingClientRect().top + cell.y - inner.scrollTop;
+function scrollToCell(frame: HTMLElement | null, cell: Box): void {
+  if (frame === null) return;
+  const top = frame.getBoundingClientRect().top + cell.y;
   const under = top + cell.height + SCROLL_MARGIN - innerHeight;
   const over = top - SCROLL_MARGIN;
   if (under > 0) scrollBy(0, under);

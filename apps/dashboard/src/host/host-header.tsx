@@ -35,7 +35,7 @@ export function HostHeader({ route, window, stepSeconds, span }: HostHeaderProps
         <ul class="labels" aria-label="Labels">
           {names.map(([name, value]) => (
             <li key={name}>
-              <span class="muted">{name}</span> {value}
+              <span class="muted">{shownName(name)}</span> {shownName(value)}
             </li>
           ))}
         </ul>

@@ -22,6 +22,7 @@ import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { openBrowser } from '../browser.ts';
 import { routesOf, type Route } from '../declared-routes.ts';
+import { openPrefixProxy } from '../prefix-proxy.ts';
 import { answerTo } from './frame-answer.ts';
 import { attackFromOtherOrigin } from './other-origin.ts';
 import { appMain } from '../system.ts';
@@ -40,6 +41,7 @@ const PAST = '2020-01-01T00:00:00Z';
 /** Rules are reloaded every second. */
 const WAIT = { timeout: 10_000 };
 
+const proxy = await openPrefixProxy('/ringwatch');
 const folder = mkdtempSync(join(tmpdir(), 'ringwatch-access-'));
 const file = join(folder, 'access.json');
 const apps = new Map<string, ChildApp>();
@@ -80,13 +82,14 @@ beforeAll(async () => {
     apps.set(name, await ChildApp.start({ main: appMain(name), args: [...args, ...more] }));
   };
   await Promise.all([start('broker', '--grpc-port', '0'), start('config-sync', '--grpc-port', '0')]);
-  await start('visualization-gateway', '--brokers', appOf('broker').grpc);
+  await start('visualization-gateway', '--brokers', appOf('broker').grpc, '--allowed-origins', proxy.origin);
   // Cluster changes return 503 until the control group has a leader.
   const resume = { method: 'DELETE', url: '/api/v1/cluster/moves/paused', right: 'operate' } as const;
   await vi.waitUntil(async () => (await ask('broker', resume, bearer('operate'))) === 204, WAIT);
 });
 
 afterAll(stopAll);
+afterAll(() => proxy.close());
 
 async function ask(name: (typeof APPS)[number], { method, url }: Route, headers = {}): Promise<number> {
   const path = url.replaceAll(/:\w+|\*/g, 'x');
@@ -356,6 +359,22 @@ test('the page requires sign-in, and ending a session closes all its sockets', a
     await expect.poll(() => told, WAIT).toContain('socket closed 1008');
     await page.waitForSelector('text=Token');
     expect((await fetch(`${http}/api/v1/hosts`, { headers: { cookie } })).status).toBe(401);
+  } finally {
+    await browser.close();
+  }
+});
+
+test('a viewer signs in, gets live data and signs out behind a proxy with a path prefix', async () => {
+  proxy.forwardTo(appOf('visualization-gateway').http);
+  const browser = await openBrowser();
+  try {
+    const page = await browser.newPage();
+    await page.goto(`${proxy.url}?view=table`);
+    await signIn(page, tokens.get('read'));
+    await page.waitForSelector('tbody tr');
+    await page.getByText('Sign out').click();
+    await page.getByRole('button', { name: 'Sign in' }).waitFor();
+    expect(proxy.strays).toEqual([]);
   } finally {
     await browser.close();
   }
