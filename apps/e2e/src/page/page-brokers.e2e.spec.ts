@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { BrowserContext, Locator, Page } from 'playwright-core';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { openBrowser } from '../browser.ts';
 import { launch, stopLaunchers, type Launched } from '../launcher.ts';
 
@@ -14,6 +14,7 @@ let browser: BrowserContext;
 let page: Page;
 
 beforeAll(async () => {
+  vi.stubEnv('RINGWATCH_DEMO_HISTORY_MS', '0');
   [system, browser] = await Promise.all([launch('--demo', '30'), openBrowser()]);
   page = browser.pages()[0] ?? (await browser.newPage());
 });

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { BrowserContext, Page } from 'playwright-core';
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { openBrowser } from '../browser.ts';
 import { launch, stopLaunchers, type Launched } from '../launcher.ts';
 import { openSilentProxy, type SilentProxy } from './silent-proxy.ts';
@@ -75,6 +75,7 @@ interface Placed {
 const search = (): string => new URL(page.url()).search;
 
 beforeAll(async () => {
+  vi.stubEnv('RINGWATCH_DEMO_HISTORY_MS', '0');
   [system, browser] = await Promise.all([
     launch('--brokers', '1', '--demo', String(DEMO_HOSTS)),
     openBrowser(),
@@ -134,8 +135,8 @@ describe('the URL', () => {
   });
 });
 
-test('a time before the history shows its date and no values from today', async () => {
-  const end = Math.floor(Date.now() / 1000) - 2 * 86_400;
+test('a time from yesterday shows its date and no values from today', async () => {
+  const end = Math.floor(Date.now() / 1000) - 86_400;
   await open(`hosts/demo-web-0005?from=${end - 60}&to=${end}`, 'section.chart .u-over');
   await expect.poll(() => page.locator('.plot-note').first().textContent(), WAIT).toMatch(/^No value/);
   expect(new Set(await page.locator('.legend data').allTextContents())).toEqual(new Set(['–']));
@@ -197,8 +198,8 @@ test('every metric is offered, and only the hosts with it are shown', async () =
 });
 
 test('the title of a narrow group shows its value, not the name that all groups share', async () => {
-  await page.setViewportSize({ width: 250, height: 844 });
-  await open('?group=role&group=zone&find=demo', '.group-title.level-1');
+  await page.setViewportSize({ width: 170, height: 844 });
+  await open('?group=role&group=zone&find=demo', '.group-title.level-1 .summary:not(:empty)');
   const linesOf = (part: string): Promise<number[]> =>
     page
       .locator(`.group-title.level-1 ${part}`)
