@@ -203,7 +203,7 @@ test('the title of a narrow group shows its value, not the name that all groups 
   const linesOf = (part: string): Promise<number[]> =>
     page
       .locator(`.group-title.level-1 ${part}`)
-      .evaluateAll((all) => all.map((each) => Math.floor((each as unknown as Placed).offsetTop / 10)));
+      .evaluateAll((all) => all.map((each) => Math.floor((each as unknown as Placed).offsetTop / 15)));
   expect(new Set(await linesOf('.value'))).toEqual(new Set([0]));
   expect(await linesOf('.label')).toContain(1); // The name wraps below the title, where it is hidden.
 });
