@@ -62,13 +62,15 @@ type ControlChange =
   | { readonly kind: 'version'; readonly version: number };
 
 /** The newest version that this release supports. Its entries are written once every member supports it. */
-export const CLUSTER_VERSION = 6;
+export const CLUSTER_VERSION = 7;
 /** The first version in which partitions support several storage clusters. */
 export const STORAGE_ROUTES_VERSION = 4;
 /** The first version in which partitions support the packed storage tier. */
 export const PACKED_HISTORY_VERSION = 5;
 /** The first version in which leaders round values as routes specify. */
 export const ROUNDING_VERSION = 6;
+/** The first version with committed alert state and the extended fields of alerting rules. */
+export const ALERTING_VERSION = 7;
 
 const FORMAT = 1;
 /** The cluster version that introduced each kind of entry. */
