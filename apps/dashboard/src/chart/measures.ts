@@ -1,5 +1,6 @@
 /** The built-in measures of the fleet map as PromQL, with one series per host. */
 import type { Unit } from '../format/units.ts';
+import { selectorOf } from './promql-text.ts';
 
 /** Writes a selector. It may add matchers for the hosts. */
 export type Select = (name: string, ...matchers: string[]) => string;
@@ -63,6 +64,17 @@ export const MEASURES: readonly Measure[] = [
       ['read', 'written'].map((way) => sum(rate(`disk_${way}_bytes_total`))).join(' + '),
   },
 ];
+
+/** @param hosts matchers that restrict the hosts. */
+export function measureExpr(
+  measure: Measure,
+  window: string,
+  hosts: readonly string[],
+  isLarge = false,
+): string {
+  const value: Select = (name, ...matchers) => selectorOf(name, ...matchers, ...hosts);
+  return measure.expr(value, (...selector) => `rate(${value(...selector)}[${window}])`, isLarge);
+}
 
 /** The used fraction of each file system, as `df` computes it: reserved blocks count as neither part. */
 export function usedSpace(value: Select): string {

@@ -7,6 +7,8 @@ const PLAIN_NAME = /^[a-zA-Z_]\w*$/;
 const RESERVED = /^(?:atan2|bool|group_left|group_right|ignoring|inf|nan|on)$/i;
 /** The labels that come first in the name of a series, without their own names. */
 const BARE_LABELS = ['__name__', 'instance'];
+/** The brokers' limit for a regular expression is 16,384 characters. */
+const PATTERN_CHARACTERS_MAX = 8_000;
 const RATE_WINDOW_MIN_SECONDS = 60;
 
 /** Writes a string literal. JSON's escapes are valid in PromQL. */
@@ -24,6 +26,18 @@ export function selectorOf(name: string, ...matchers: readonly string[]): string
   if (!PLAIN_NAME.test(name) || RESERVED.test(name))
     return `{${[promqlString(name), ...matchers].join(', ')}}`;
   return matchers.length === 0 ? name : `${name}{${matchers.join(', ')}}`;
+}
+
+/** Returns matchers that together select exactly these hosts. Long lists need several. */
+export function instanceMatchers(hostIds: readonly string[]): string[] {
+  const patterns: string[] = [];
+  for (const hostId of hostIds) {
+    const escaped = hostId.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`);
+    const last = patterns.at(-1);
+    if (last === undefined || last.length + escaped.length >= PATTERN_CHARACTERS_MAX) patterns.push(escaped);
+    else patterns[patterns.length - 1] = `${last}|${escaped}`;
+  }
+  return patterns.map((pattern) => `instance=~${promqlString(pattern)}`);
 }
 
 /** Returns a window for `rate` that covers a step and four reporting intervals, such as `60s`. */

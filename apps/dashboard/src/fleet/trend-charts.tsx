@@ -5,6 +5,8 @@ import { useEffect, useMemo } from 'preact/hooks';
 import { backfill, pagesUntil } from '../host/backfill.ts';
 import { Chart } from '../host/chart.tsx';
 import { frozen } from '../chart/chart-time.ts';
+import { measureExpr, MEASURES } from '../chart/measures.ts';
+import { instanceMatchers, rateWindow } from '../chart/promql-text.ts';
 import { ColumnReader } from '../host/column-reader.ts';
 import { live, view, viewing } from '../live/live-state.ts';
 import { RANGES, type TimeSpan } from '../route.ts';
@@ -27,11 +29,24 @@ export function TrendCharts({ hostIds }: { readonly hostIds: readonly string[] }
       <h2 class="visually-hidden">Charts</h2>
       <div class="charts main">
         {panels.map((panel) => (
-          <Chart key={panel.id} panel={panel} reader={reader} span={span} />
+          <Chart
+            key={panel.id}
+            panel={panel}
+            reader={reader}
+            span={span}
+            queries={queriesOf(panel.id, hostIds)}
+          />
         ))}
       </div>
     </section>
   );
+}
+
+/** The PromQL equivalent of a chart, for "Open in Explore". */
+function queriesOf(panelId: string, hostIds: readonly string[]): readonly string[] {
+  const measure = MEASURES.find(({ id }) => panelId === `trend-${id}`);
+  if (measure === undefined) return [];
+  return instanceMatchers(hostIds).map((hosts) => measureExpr(measure, rateWindow(0), [hosts]));
 }
 
 function trendOf(hostIds: readonly string[]) {

@@ -1,11 +1,11 @@
 /** Loads the history of each ranked host with range queries. */
 import type { Column } from '../chart/columns.ts';
 import { queryRange } from '../chart/prometheus-api.ts';
+import { instanceMatchers } from '../chart/promql-text.ts';
 import { columnOf, stepFor, stepsWithin, timesOf } from '../chart/query-steps.ts';
 import { Problem } from '../live/rest.ts';
 import type { TimeSpan } from '../route.ts';
 import type { Ranking } from './ranking.ts';
-import { hostMatchers } from './top-query.ts';
 
 export interface Histories {
   readonly times: readonly number[];
@@ -28,7 +28,7 @@ export async function loadHistories(
   const byHost = new Map<string, Column>();
   const warnings: string[] = [];
   try {
-    for (const matcher of hostMatchers(hosts.map(({ hostId }) => hostId))) {
+    for (const matcher of instanceMatchers(hosts.map(({ hostId }) => hostId))) {
       const result = await queryRange(query.history(matcher), steps, hosts.length, signal);
       for (const { metric, values } of result.series)
         byHost.set(metric['instance'] ?? '', columnOf(values, steps));

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
+import { instanceMatchers } from '../chart/promql-text.ts';
 import { formatRoute, parseRoute, TOP, type TopRoute } from '../route.ts';
 import { withChanges, type TopResponse } from './ranking.ts';
-import { hostMatchers, topQueryOf } from './top-query.ts';
+import { topQueryOf } from './top-query.ts';
 
 const queryOf = (search: string) => topQueryOf(parseRoute('/top', search) as TopRoute, 30);
 
@@ -40,7 +41,7 @@ test('host matchers select exactly their hosts, and long lists are split', () =>
     String.raw`c\d"`,
     ...Array.from({ length: 96 }, (_, i) => `${i}`.padEnd(250, '.')),
   ];
-  const patterns = hostMatchers(hostIds).map(
+  const patterns = instanceMatchers(hostIds).map(
     (matcher) => JSON.parse(matcher.slice('instance=~'.length)) as string,
   );
   const matches = (id: string): number =>

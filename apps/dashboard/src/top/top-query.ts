@@ -1,7 +1,7 @@
 /** Translates the Top page's source into a request for the ranking, and into PromQL for the sparklines. */
 import { isCounter } from '@ringwatch/metrics';
-import { MEASURES, type Select } from '../chart/measures.ts';
-import { promqlString, rateWindow, selectorOf } from '../chart/promql-text.ts';
+import { measureExpr, MEASURES } from '../chart/measures.ts';
+import { rateWindow, selectorOf } from '../chart/promql-text.ts';
 import { unitOf, type Unit } from '../format/units.ts';
 import type { TopFunction, TopParams } from './top-params.ts';
 
@@ -17,8 +17,6 @@ export interface TopQuery {
 
 /** Rates assume this reporting interval. Their window then also holds two reports that are a minute apart. */
 const INTERVAL_SECONDS = 30;
-/** The brokers' limit for a regular expression is 16,384 characters. */
-const PATTERN_CHARACTERS_MAX = 8_000;
 /** The name of a selector, before the braces or quoted inside them. */
 const NAME = /^\s*(?:([^\s{]+)|\{\s*(?:__name__\s*=\s*)?"([^"\\]*)"\s*[,}])/;
 
@@ -35,14 +33,12 @@ export function topQueryOf(params: TopParams, step: number, isLarge = false): To
   const reducer = params.function ?? (isCounter(name) ? 'rate' : 'avg');
   const together = reducer === 'rate' ? 'sum' : params.order === 'top' ? 'max' : 'min';
   const window = rateWindow(step, INTERVAL_SECONDS);
-  const measureExpr = (...hosts: string[]): string | undefined => {
-    const value: Select = (metric, ...matchers) => selectorOf(metric, ...matchers, ...hosts);
-    return measure?.expr(value, (...selector) => `rate(${value(...selector)}[${window}])`, isLarge);
-  };
+  const builtIn = (...hosts: string[]): string | undefined =>
+    measure && measureExpr(measure, window, hosts, isLarge);
   const series = (hosts: string): string => {
     if (kind === 'metric') return stepsOf(withMatcher(text, bare, hosts), reducer, step, window);
     // An arbitrary expression cannot take a matcher. The line break ends a comment.
-    const own = measureExpr(hosts) ?? `(${text}\n) and on (instance) up{${hosts}}`;
+    const own = builtIn(hosts) ?? `(${text}\n) and on (instance) up{${hosts}}`;
     return reducer === 'rate' ? `rate((${own})[${window}:${step}s])` : own;
   };
   return {
@@ -50,7 +46,7 @@ export function topQueryOf(params: TopParams, step: number, isLarge = false): To
     unit: unitFor(measure?.unit ?? unitOf(name.replace(/_total$/, '')), reducer),
     function: reducer,
     parameters: [
-      [kind === 'metric' ? 'metric' : 'expr', measureExpr() ?? text],
+      [kind === 'metric' ? 'metric' : 'expr', builtIn() ?? text],
       ['function', reducer],
       ['together', together],
       ['order', params.order],
@@ -59,18 +55,6 @@ export function topQueryOf(params: TopParams, step: number, isLarge = false): To
     history: (hosts) =>
       measure && reducer !== 'rate' ? series(hosts) : `${together} by (instance) (${series(hosts)})`,
   };
-}
-
-/** Returns matchers that together select exactly these hosts. Long lists need several. */
-export function hostMatchers(hostIds: readonly string[]): string[] {
-  const patterns: string[] = [];
-  for (const hostId of hostIds) {
-    const escaped = hostId.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`);
-    const last = patterns.at(-1);
-    if (last === undefined || last.length + escaped.length >= PATTERN_CHARACTERS_MAX) patterns.push(escaped);
-    else patterns[patterns.length - 1] = `${last}|${escaped}`;
-  }
-  return patterns.map((pattern) => `instance=~${promqlString(pattern)}`);
 }
 
 /** Adds a matcher to a selector. A name such as `disk.used`, which `/api/v1/top` accepts, gets its quotes. */

@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { PausedBar } from '../chart/paused-bar.tsx';
 import type { Labels } from '../chart/prometheus-api.ts';
+import { instanceMatchers } from '../chart/promql-text.ts';
 import { QueryChart } from '../chart/query-chart.tsx';
 import { QueryNotes } from '../chart/query-notes.tsx';
 import { lastSeconds, refreshMsFor, stepFor } from '../chart/query-steps.ts';
@@ -17,7 +18,7 @@ import { useReports } from '../shell/use-reports.ts';
 import { historyStep, loadHistories } from './histories.ts';
 import { loadRanking, type Ranking } from './ranking.ts';
 import { TopControls } from './top-controls.tsx';
-import { hostMatchers, topQueryOf } from './top-query.ts';
+import { topQueryOf } from './top-query.ts';
 import { TopTable } from './top-table.tsx';
 
 /** The chart has one line for each colour of the palette. */
@@ -97,7 +98,7 @@ function TopChart({ ranking: { query, hosts, span } }: { readonly ranking: Ranki
       unit={query.unit}
       height={CHART_HEIGHT}
       rangeSeconds={span.end - span.start}
-      queries={hostMatchers(hostIds).map((matcher) => ({ expr: query.history(matcher), legend }))}
+      queries={instanceMatchers(hostIds).map((matcher) => ({ expr: query.history(matcher), legend }))}
     />
   );
 }

@@ -245,3 +245,10 @@ test.each(['CPU', 'CPU by core', 'Memory', 'Load', 'Network', 'Disk I/O', 'Disk 
     await expect.poll(() => page.locator('.legend data').allTextContents(), WAIT).toEqual(onHost);
   },
 );
+
+test('a chart of a small fleet opens in Explore with the same hosts', async () => {
+  await open(`?find=db-2&from=${NOW - 300}&to=${NOW}`);
+  await page.locator('.trend').getByRole('link', { name: 'Open Memory used in Explore' }).click(WAIT);
+  await page.getByRole('region', { name: 'Result' }).waitFor(WAIT);
+  expect(await page.locator('.legend li').allTextContents()).toEqual(['db-2121 %', 'db-2828 %']);
+});
