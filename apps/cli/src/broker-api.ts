@@ -163,7 +163,7 @@ export class BrokerApi {
 
   /** As {@link postForm}, for a GET request. */
   async get(path: string, timeoutMs: number): Promise<{ status: number; body: unknown }> {
-    const response = await this.#send(new URL(path, this.#url), 'GET', timeoutMs);
+    const response = await this.#send(path, 'GET', timeoutMs);
     return { status: response.status, body: tryParseJson(response.text) };
   }
 
