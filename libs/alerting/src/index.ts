@@ -1,2 +1,12 @@
 export { BUILT_IN_RULES } from './built-in-rules.ts';
 export type { AlertLabels, AlertNotice, Rule } from './rule.ts';
+export {
+  checkRuleDocument,
+  documentOf,
+  ruleOf,
+  rulesOf,
+  type KeyedRuleDocument,
+  type RuleDefaults,
+  type RuleDocument,
+} from './rule-document.ts';
+export { compileTemplate, TemplateError, type Template, type TemplateData } from './template.ts';

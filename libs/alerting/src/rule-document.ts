@@ -1,0 +1,150 @@
+/** Turns the documents of the family `alert-rules` into rules, and checks their expressions and templates. */
+import { Fault } from '@ringwatch/kernel';
+import { parse, ParseError, typeOf, type Position } from '@ringwatch/promql';
+import type { AlertLabels, Rule } from './rule.ts';
+import { compileTemplate, TemplateError } from './template.ts';
+
+/** The value of a document. The configuration API's reference describes the fields. */
+export interface RuleDocument {
+  readonly expression: string;
+  readonly severity: 'info' | 'warning' | 'critical';
+  readonly forMs?: number | undefined;
+  /** The label `severity` overrides the field of that name. If it is empty, the rule sets no severity. */
+  readonly labels?: AlertLabels | undefined;
+  /** The annotation `summary`. */
+  readonly summary?: string | undefined;
+  readonly name?: string | undefined;
+  readonly group?: string | undefined;
+  readonly intervalMs?: number | undefined;
+  readonly keepFiringForMs?: number | undefined;
+  readonly annotations?: AlertLabels | undefined;
+  readonly limit?: number | undefined;
+  readonly disabled?: boolean | undefined;
+}
+
+/** A document as a configuration reader lists it. A deleted document has no value. */
+export interface KeyedRuleDocument {
+  readonly key: string;
+  readonly value: RuleDocument | undefined;
+}
+
+export interface RuleDefaults {
+  readonly builtIn: readonly Rule[];
+  /** The interval of a rule whose document sets none. Default: 15 s. */
+  readonly intervalMs?: number;
+  /** The limit of a rule whose document sets none. Default: 1,000 alerts. */
+  readonly limit?: number;
+}
+
+/** An error in the expression or in a template of a document. */
+export interface RuleProblem {
+  /** The path of the field, such as `['labels', 'team']`. */
+  readonly path: readonly string[];
+  /** The position within the field's text. The detail starts with it. */
+  readonly position: Position;
+  readonly detail: string;
+  readonly reason: string;
+}
+
+const DEFAULT_GROUP = 'default';
+const DEFAULT_INTERVAL_MS = 15_000;
+const DEFAULT_LIMIT = 1_000;
+const SEVERITIES = ['info', 'warning', 'critical'] as const;
+
+function checkExpression(text: string): void {
+  const type = typeOf(parse(text));
+  if (type === 'vector' || type === 'scalar') return;
+  const name = type === 'string' ? 'string' : 'range vector';
+  throw new ParseError({ line: 1, column: 1 }, `a rule needs an instant vector or a scalar, not a ${name}`);
+}
+
+/** Returns the first error of the expression and of each template. */
+export function problemsOf(document: RuleDocument): RuleProblem[] {
+  const problems: RuleProblem[] = [];
+  const check = (path: readonly string[], text: string, compile: (text: string) => unknown): void => {
+    try {
+      compile(text);
+    } catch (error) {
+      if (!(error instanceof ParseError || error instanceof TemplateError)) throw error;
+      problems.push({ path, position: error.position, detail: error.detail, reason: error.reason });
+    }
+  };
+  check(['expression'], document.expression, checkExpression);
+  check(['summary'], document.summary ?? '', compileTemplate);
+  for (const field of ['labels', 'annotations'] as const) {
+    for (const [name, text] of Object.entries(document[field] ?? {}))
+      check([field, name], text, compileTemplate);
+  }
+  return problems;
+}
+
+const describe = (problems: readonly RuleProblem[]): string =>
+  problems.map(({ path, detail }) => `${path.join('.')}: ${detail}`).join('; ');
+
+/** Checks a document before it is written. @throws {Fault} `invalid_argument`, with fields and positions. */
+export function checkRuleDocument(document: RuleDocument): void {
+  const problems = problemsOf(document);
+  if (problems[0] === undefined) return;
+  throw new Fault('invalid_argument', describe(problems), { reason: problems[0].reason });
+}
+
+/** Returns the rule of one document, even if it is disabled. */
+export function ruleOf(key: string, document: RuleDocument, defaults: RuleDefaults): Rule {
+  const replaced = defaults.builtIn.find((rule) => rule.key === key);
+  const { severity = document.severity, ...labels } = document.labels ?? {};
+  const { summary, annotations } = document;
+  const broken = describe(problemsOf(document));
+  return {
+    key,
+    name: document.name ?? key,
+    group: document.group ?? replaced?.group ?? DEFAULT_GROUP,
+    intervalMs: document.intervalMs ?? replaced?.intervalMs ?? defaults.intervalMs ?? DEFAULT_INTERVAL_MS,
+    expression: document.expression,
+    forMs: document.forMs ?? 0,
+    keepFiringForMs: document.keepFiringForMs ?? 0,
+    labels: { ...labels, ...(severity !== '' && { severity }) },
+    annotations: { ...(summary !== undefined && { summary }), ...annotations },
+    limit: document.limit ?? replaced?.limit ?? defaults.limit ?? DEFAULT_LIMIT,
+    isBuiltIn: false,
+    ...(broken !== '' && { broken }),
+  };
+}
+
+/**
+ * Returns the rules to evaluate: the built-in rules, then the stored ones. A document replaces the built-in
+ * rule of the same key. Broken rules are included, and disabled rules are not.
+ */
+export function rulesOf(documents: Iterable<KeyedRuleDocument>, defaults: RuleDefaults): Rule[] {
+  const rules = new Map(defaults.builtIn.map((rule) => [rule.key, rule]));
+  for (const { key, value } of documents) {
+    if (value?.disabled === true) rules.delete(key);
+    else if (value !== undefined) rules.set(key, ruleOf(key, value, defaults));
+  }
+  return [...rules.values()];
+}
+
+/**
+ * Builds the smallest document for a rule. It leaves out defaults, so that a simple rule uses only the fields
+ * that every cluster version reads.
+ */
+export function documentOf(
+  rule: Omit<Rule, 'intervalMs' | 'limit' | 'isBuiltIn'> & Pick<RuleDocument, 'intervalMs' | 'limit'>,
+): RuleDocument {
+  const { severity: given = '', ...others } = rule.labels;
+  const severity = SEVERITIES.find((known) => known === given);
+  const labels = severity === undefined ? { ...others, severity: given } : others;
+  const { summary, ...annotations } = rule.annotations;
+  return {
+    expression: rule.expression,
+    severity: severity ?? 'warning',
+    ...(rule.forMs > 0 && { forMs: rule.forMs }),
+    ...(Object.keys(labels).length > 0 && { labels }),
+    ...(summary !== undefined && { summary }),
+    ...(rule.name !== rule.key && { name: rule.name }),
+    ...(rule.group !== DEFAULT_GROUP && { group: rule.group }),
+    ...(rule.intervalMs !== undefined && { intervalMs: rule.intervalMs }),
+    ...(rule.keepFiringForMs > 0 && { keepFiringForMs: rule.keepFiringForMs }),
+    ...(Object.keys(annotations).length > 0 && { annotations }),
+    ...(rule.limit !== undefined && { limit: rule.limit }),
+  };
+}
