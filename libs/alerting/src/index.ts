@@ -10,3 +10,4 @@ export {
   type RuleDocument,
 } from './rule-document.ts';
 export { compileTemplate, TemplateError, type Template, type TemplateData } from './template.ts';
+export { stateOf, stepRule, type Alert, type Alerts, type RuleSample } from './rule-state.ts';

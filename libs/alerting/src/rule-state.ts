@@ -1,0 +1,147 @@
+/**
+ * The state machine of an alerting rule, with the semantics of Prometheus. It is a pure function from the
+ * rule's alerts and one query result to its next alerts.
+ *
+ * 1. A label set that appears in the result is pending, and fires once it has been present for `forMs`.
+ * 2. A pending alert that is absent from the result is dropped. A firing alert is resolved once it has been
+ *    absent for `keepFiringForMs`, and is then retained so that its resolution can be sent again.
+ * 3. Unlike in Prometheus, a rule that exceeds its limit keeps its alerts: a failure resolves nothing.
+ */
+import { Fault } from '@ringwatch/kernel';
+import { formatLabels, formatSampleValue, METRIC_NAME } from '@ringwatch/promql';
+import type { AlertLabels, Rule } from './rule.ts';
+
+/** How long a resolved alert is retained. */
+export const RESOLVED_RETENTION_MS = 15 * 60_000;
+
+/** Times are Unix milliseconds. */
+export interface Alert {
+  readonly labels: AlertLabels;
+  readonly annotations: AlertLabels;
+  /** The latest sample value. It is text because JSON has no NaN or infinity. */
+  readonly value: string;
+  readonly activeAtMs: number;
+  readonly firedAtMs?: number | undefined;
+  /** The first evaluation from which the alert was absent, while `keepFiringForMs` keeps it firing. */
+  readonly keepFiringSinceMs?: number | undefined;
+  readonly resolvedAtMs?: number | undefined;
+}
+
+/** The alerts of one rule, by {@link alertIdOf}. */
+export type Alerts = ReadonlyMap<string, Alert>;
+
+export interface RuleSample {
+  readonly labels: AlertLabels;
+  readonly value: number;
+}
+
+export interface RuleEvaluation {
+  readonly timeMs: number;
+  readonly samples: readonly RuleSample[];
+  /** Expands a label or annotation template for a sample. Must not throw. */
+  readonly expand: (template: string, sample: RuleSample) => string;
+  /** Returns true if an alert's absence from `samples` proves nothing. That alert stays unchanged. */
+  readonly isHeld?: (id: string) => boolean;
+}
+
+export function stateOf(alert: Alert): 'pending' | 'firing' | 'resolved' {
+  if (alert.resolvedAtMs !== undefined) return 'resolved';
+  return alert.firedAtMs === undefined ? 'pending' : 'firing';
+}
+
+/** Equal label sets, and only they, have equal ids. */
+export function alertIdOf(labels: AlertLabels): string {
+  const names = Object.keys(labels).sort();
+  return JSON.stringify(names.flatMap((name) => [name, labels[name]]));
+}
+
+/**
+ * Returns the rule's alerts after one evaluation. The first evaluation starts from an empty map.
+ * @throws {Fault} `out_of_range` above the rule's limit; `failed_precondition` if two alerts have equal
+ *   labels.
+ */
+export function stepRule(rule: Rule, before: Alerts, evaluation: RuleEvaluation): Alerts {
+  const { timeMs, samples, isHeld } = evaluation;
+  if (samples.length > rule.limit) {
+    const detail =
+      `the rule yields more alerts than its limit of ${rule.limit}; ` +
+      'aggregate or narrow the expression, or raise the limit';
+    throw new Fault('out_of_range', detail, { reason: 'alert_limit' });
+  }
+  const after = new Map<string, Alert>();
+  for (const sample of samples) {
+    const labels = labelsOf(rule, sample, evaluation);
+    const id = alertIdOf(labels);
+    if (after.has(id)) throw duplicateLabels(labels);
+    const known = before.get(id);
+    const active = known?.resolvedAtMs === undefined ? known : undefined;
+    const activeAtMs = active?.activeAtMs ?? timeMs;
+    const firedAtMs = active?.firedAtMs ?? (timeMs - activeAtMs >= rule.forMs ? timeMs : undefined);
+    const annotations = Object.fromEntries(expandAll(rule.annotations, sample, evaluation));
+    after.set(id, { labels, annotations, value: formatSampleValue(sample.value), activeAtMs, firedAtMs });
+  }
+  for (const [id, alert] of before) {
+    if (after.has(id)) continue;
+    const isKept = alert.resolvedAtMs === undefined && isHeld?.(id) === true;
+    const next = isKept ? alert : stepAbsent(alert, timeMs, rule.keepFiringForMs);
+    if (next !== undefined) after.set(id, next);
+  }
+  return withoutOldestResolved(after, timeMs, rule.limit);
+}
+
+/** Returns the alerts of a rule that was deleted or disabled: firing alerts are resolved at once. */
+export function retireAlerts(before: Alerts, timeMs: number): Alerts {
+  const after = new Map<string, Alert>();
+  for (const [id, alert] of before) {
+    const next = stepAbsent(alert, timeMs, 0);
+    if (next !== undefined) after.set(id, next);
+  }
+  return after;
+}
+
+function stepAbsent(alert: Alert, timeMs: number, keepFiringForMs: number): Alert | undefined {
+  const { firedAtMs, resolvedAtMs, keepFiringSinceMs = timeMs } = alert;
+  if (firedAtMs === undefined) return undefined;
+  if (resolvedAtMs !== undefined) return timeMs - resolvedAtMs > RESOLVED_RETENTION_MS ? undefined : alert;
+  if (keepFiringForMs > 0 && timeMs - keepFiringSinceMs < keepFiringForMs)
+    return { ...alert, keepFiringSinceMs };
+  // The previous evaluator's clock may have been ahead, and Alertmanager rejects an end before the start.
+  return { ...alert, keepFiringSinceMs: undefined, resolvedAtMs: Math.max(timeMs, firedAtMs) };
+}
+
+/** Bounds the resolved alerts of a rule whose labels keep changing. New resolutions always stay. */
+function withoutOldestResolved(alerts: Map<string, Alert>, timeMs: number, limit: number): Alerts {
+  if (alerts.size <= limit) return alerts;
+  const earlier = [...alerts].flatMap(([id, { resolvedAtMs = timeMs }]) =>
+    resolvedAtMs < timeMs ? [{ id, resolvedAtMs }] : [],
+  );
+  for (const { id } of earlier.sort((a, b) => b.resolvedAtMs - a.resolvedAtMs).slice(limit))
+    alerts.delete(id);
+  return alerts;
+}
+
+/** The rule's labels override the sample's, and an empty value removes a label. */
+function labelsOf(rule: Rule, sample: RuleSample, evaluation: RuleEvaluation): AlertLabels {
+  const labels = new Map(Object.entries(sample.labels));
+  labels.delete(METRIC_NAME);
+  for (const [name, value] of expandAll(rule.labels, sample, evaluation)) {
+    if (value === '') labels.delete(name);
+    else labels.set(name, value);
+  }
+  return Object.fromEntries(labels.set('alertname', rule.name));
+}
+
+function expandAll(
+  templates: AlertLabels,
+  sample: RuleSample,
+  { expand }: RuleEvaluation,
+): (readonly [string, string])[] {
+  return Object.entries(templates).map(([name, template]) => [name, expand(template, sample)]);
+}
+
+function duplicateLabels(labels: AlertLabels): Fault {
+  const detail =
+    `the rule yields several alerts with the labels ${formatLabels(labels)}; ` +
+    'keep a label that distinguishes the series';
+  return new Fault('failed_precondition', detail, { reason: 'duplicate_alert' });
+}
