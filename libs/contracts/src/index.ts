@@ -35,6 +35,8 @@ export {
   GetLatestRequest,
   GetMetricsReply,
   GetMetricsRequest,
+  GetRulesReply,
+  GetRulesRequest,
   Host,
   HostPatterns,
   HostStatus,

@@ -34,6 +34,7 @@ const CALLERS: Readonly<Record<(typeof APPS)[number], Readonly<Record<string, re
     'MonitorService/GetHost': ALL,
     'MonitorService/GetLatest': ALL,
     'MonitorService/GetMetrics': ALL,
+    'MonitorService/GetRules': ALL,
     'MonitorService/ListHosts': ALL,
     'MonitorService/Query': ALL,
     'MonitorService/StreamMetrics': ALL,

@@ -41,6 +41,22 @@ export namespace HostStatus {
   export type OFFLINE = typeof HostStatus.OFFLINE;
 }
 
+export interface GetRulesRequest {
+  /** Restricts the alerts to those whose label `instance` matches one of these patterns. */
+  readonly onlyHosts?:
+    | HostPatterns
+    | undefined;
+  /** Returns the responding broker's own view. Brokers set it when they forward the request. */
+  readonly isLocal: boolean;
+}
+
+export interface GetRulesReply {
+  /** JSON, as in the field `data` of Prometheus' /api/v1/rules. */
+  readonly data: string;
+  /** Why the response may be stale or the alerts are not durable. */
+  readonly warnings: readonly string[];
+}
+
 /** The fields mean the same as the parameters of the Prometheus HTTP API. */
 export interface QueryRequest {
   /** "query", "query_range", "series", "labels", "label_values", "metadata" or "format_query". */
@@ -733,6 +749,120 @@ export interface Forgotten {
   readonly index: number;
   readonly hostIds: readonly string[];
 }
+
+function createBaseGetRulesRequest(): GetRulesRequest {
+  return { onlyHosts: undefined, isLocal: false };
+}
+
+export const GetRulesRequest: MessageFns<GetRulesRequest> = {
+  encode(message: GetRulesRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.onlyHosts !== undefined) {
+      HostPatterns.encode(message.onlyHosts, writer.uint32(10).fork()).join();
+    }
+    if (message.isLocal !== false) {
+      writer.uint32(16).bool(message.isLocal);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetRulesRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetRulesRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.onlyHosts = HostPatterns.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.isLocal = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseGetRulesReply(): GetRulesReply {
+  return { data: "", warnings: [] };
+}
+
+export const GetRulesReply: MessageFns<GetRulesReply> = {
+  encode(message: GetRulesReply, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.data !== "") {
+      writer.uint32(10).string(message.data);
+    }
+    for (const v of message.warnings) {
+      writer.uint32(18).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetRulesReply {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetRulesReply() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.data = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.warnings.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
 
 function createBaseQueryRequest(): QueryRequest {
   return {
@@ -5562,6 +5692,19 @@ export const MonitorServiceService = {
     responseSerialize: (value: StreamMetricsEvent): Buffer => Buffer.from(StreamMetricsEvent.encode(value).finish()),
     responseDeserialize: (value: Buffer): StreamMetricsEvent => StreamMetricsEvent.decode(value),
   },
+  /**
+   * Returns the alerting rules with their health and their pending and firing alerts. A broker forwards the
+   * request to the broker that evaluates rules; if that fails, it returns the committed alerts and a warning.
+   */
+  getRules: {
+    path: "/ringwatch.v1.MonitorService/GetRules" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: GetRulesRequest): Buffer => Buffer.from(GetRulesRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): GetRulesRequest => GetRulesRequest.decode(value),
+    responseSerialize: (value: GetRulesReply): Buffer => Buffer.from(GetRulesReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): GetRulesReply => GetRulesReply.decode(value),
+  },
 } as const;
 
 export interface MonitorServiceServer extends UntypedServiceImplementation {
@@ -5596,6 +5739,11 @@ export interface MonitorServiceServer extends UntypedServiceImplementation {
   batchQuery: handleServerStreamingCall<BatchQueryRequest, BatchQueryEvent>;
   /** Streams the reports of many hosts in a range of any size, sorted by host id and then by time. */
   streamMetrics: handleServerStreamingCall<StreamMetricsRequest, StreamMetricsEvent>;
+  /**
+   * Returns the alerting rules with their health and their pending and firing alerts. A broker forwards the
+   * request to the broker that evaluates rules; if that fails, it returns the committed alerts and a warning.
+   */
+  getRules: handleUnaryCall<GetRulesRequest, GetRulesReply>;
 }
 
 export interface MonitorServiceClient extends Client {
@@ -5772,6 +5920,25 @@ export interface MonitorServiceClient extends Client {
     metadata?: Metadata,
     options?: Partial<CallOptions>,
   ): ClientReadableStream<StreamMetricsEvent>;
+  /**
+   * Returns the alerting rules with their health and their pending and firing alerts. A broker forwards the
+   * request to the broker that evaluates rules; if that fails, it returns the committed alerts and a warning.
+   */
+  getRules(
+    request: GetRulesRequest,
+    callback: (error: ServiceError | null, response: GetRulesReply) => void,
+  ): ClientUnaryCall;
+  getRules(
+    request: GetRulesRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: GetRulesReply) => void,
+  ): ClientUnaryCall;
+  getRules(
+    request: GetRulesRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: GetRulesReply) => void,
+  ): ClientUnaryCall;
 }
 
 export const MonitorServiceClient = makeGenericClientConstructor(
