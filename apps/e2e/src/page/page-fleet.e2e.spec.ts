@@ -104,6 +104,17 @@ test('links, reloads and the socket stay under the prefix', async () => {
   await page.locator('.pill', { hasText: 'Live' }).waitFor(WAIT);
 });
 
+test('an overview chart opens in Explore, whose lazy chunks load under the prefix', async () => {
+  await open('', '.overview .legend li');
+  await overview(0)
+    .getByRole('link', { name: /Explore/ })
+    .click();
+  await page.reload();
+  await page.waitForSelector('.cm-content', WAIT);
+  await expect.poll(() => page.locator('.legend li').count(), WAIT).toBe(3);
+  expect(page.url()).toContain(`${proxy.url}explore?`);
+});
+
 test('demo hosts have a day of history on their pages and on the map', async () => {
   const end = Math.floor(Date.now() / 1_000) - 23 * 3_600;
   const latest = `${system.url}api/v1/latest?at=${end - 600}&metrics=load1`;
