@@ -9,8 +9,8 @@ import type { ExploreParams } from './explore-params.ts';
 
 /** The number of series that the page loads per query, for the table and the CSV file. */
 export const LOADED_SERIES_MAX = 500;
-/** The number of series that the chart draws, from all queries together. */
-export const DRAWN_SERIES_MAX = 24;
+/** The number of series that the chart draws, from all queries. More would repeat a line style. */
+export const DRAWN_SERIES_MAX = 20;
 
 export interface ExploreResults extends RangeResults {
   readonly view: ExploreParams['view'];

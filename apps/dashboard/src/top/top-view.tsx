@@ -21,7 +21,7 @@ import { TopControls } from './top-controls.tsx';
 import { topQueryOf } from './top-query.ts';
 import { TopTable } from './top-table.tsx';
 
-/** The chart has one line for each colour of the palette. */
+/** The chart has at most as many lines as are drawn solid. */
 const CHART_HOSTS_MAX = 8;
 const CHART_HEIGHT = 240;
 const OVER_LIMIT = 422;
