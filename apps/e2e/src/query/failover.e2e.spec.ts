@@ -1,4 +1,4 @@
-/** The Prometheus API and `ringwatch query` on three brokers, with TLS and tokens. */
+/** The Prometheus API and the query commands on three brokers, with TLS and tokens. */
 import { readFileSync } from 'node:fs';
 import { stopAll, type ChildApp } from '@ringwatch/testing';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
@@ -14,15 +14,18 @@ let brokers: readonly ChildApp[];
 let webTokenFile: string;
 let gateway: ChildApp;
 
-async function query(tokenFile: string, ...words: readonly string[]): Promise<string> {
+async function run(command: string, tokenFile: string, ...words: readonly string[]): Promise<string> {
   const keys = [
     '--certificates',
     (await guardedFolder('operator', 'operator')) ?? '',
     '--token-file',
     tokenFile,
   ];
-  return (await ringwatch(...keys, 'query', '--gateway', gateway.http, ...words)).stdout;
+  return (await ringwatch(...keys, command, '--gateway', gateway.http, ...words)).stdout;
 }
+
+const query = run.bind(undefined, 'query');
+const top = run.bind(undefined, 'top');
 
 async function get(path: string, headers = {}): Promise<{ status: number; body: unknown }> {
   const response = await fetch(`${gateway.http}/${path}`, { headers });
@@ -79,6 +82,22 @@ test('ringwatch query prints a table, CSV and JSON, and reports a syntax error',
   expect(json).toMatchObject({ status: 'success', data: { resultType: 'matrix', result: [{}, {}] } });
   const stderr = expect.stringMatching(/1:5: parse error/) as string;
   await expect(query(all, 'sum(')).rejects.toMatchObject({ code: 64, stdout: '', stderr });
+});
+
+test('ringwatch top prints a table and JSON, only of the hosts of its token', async () => {
+  const all = process.env[CLIENT_TOKEN_FILE] ?? '';
+  for (const source of [['load1'], ['load1', '--function', 'p95'], ['--expr', 'last_over_time(load1[1h])']]) {
+    const table = await top(webTokenFile, ...source, '--start', 'now-1h');
+    expect(table).toMatch(/^rank +host +\w+\n1 +web-1 +2\n2 +web-2 +2\n$/);
+  }
+  const flags = ['load1', '--start', 'now-1h', '-k', '1', '--json'];
+  expect(JSON.parse(await top(all, ...flags))).toMatchObject({
+    hosts: [{ hostId: 'db-1', value: 2 }],
+    total: 3,
+  });
+  expect(JSON.parse(await top(webTokenFile, ...flags, '--label', 'role==db'))).toMatchObject({ total: 0 });
+  const stderr = expect.stringContaining('k: 0 is not a whole number of 1 to 1000') as string;
+  await expect(top(all, 'load1', '-k', '0')).rejects.toMatchObject({ code: 64, stdout: '', stderr });
 });
 
 test.each(['SIGSTOP', 'SIGKILL'] as const)(
