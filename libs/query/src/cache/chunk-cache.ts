@@ -5,7 +5,8 @@
  *    revision, the host's incarnation, the routes and the store's identity are unchanged.
  * 2. The entries of a scan become usable when the scan has confirmed the store's identity. Otherwise they
  *    could hold the bytes of a server that replaced the store during the scan.
- * 3. Corrupt chunks, the responses of Redis replicas and hosts with several stores are never cached.
+ * 3. Corrupt chunks and the responses of Redis replicas are never cached. Neither is a host with history in
+ *    several storage clusters, because moving it changes its windows without a log entry.
  */
 import type { Clock } from '@ringwatch/kernel';
 import { openChunk, splitChunks } from '@ringwatch/metrics';
@@ -61,7 +62,8 @@ export class ChunkCache {
     if (!targets.isShared) return undefined;
     const scan = { startedMs: this.clock.monotonicMs(), isConfirmed: false };
     const cacheOf: CachedScan['cacheOf'] = ({ hostId, sinceIndex }, history) => {
-      if (targets.historiesOf(hostId).length > 1) return undefined;
+      const packed = targets.historiesOf(hostId).filter(({ target }) => target.chunks !== undefined);
+      if (packed.length > 1) return undefined;
       const stamp = `${generationOf(replica)} ${state.routes.since} ${storeStamp(history)}`;
       const { flushed = 0 } = history.mark() ?? {};
       // A scan may still read a host that has been deleted since it began.
