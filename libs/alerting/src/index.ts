@@ -11,3 +11,5 @@ export {
 } from './rule-document.ts';
 export { compileTemplate, TemplateError, type Template, type TemplateData } from './template.ts';
 export { stateOf, stepRule, type Alert, type Alerts, type RuleSample } from './rule-state.ts';
+export { Notifier, type NotifierOptions } from './notifier.ts';
+export type { Receiver } from './notifier-payloads.ts';

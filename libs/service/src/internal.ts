@@ -2,3 +2,10 @@
 export { BUILD, describeBuild, type Build } from './build.ts';
 export { unknownVariableWarnings } from './config/unknown-variables.ts';
 export { publishCacheUsage } from './cache-metrics.ts';
+export {
+  notificationConfig,
+  postJson,
+  publishNotifier,
+  receiversOf,
+  type NotificationConfig,
+} from './notifications.ts';

@@ -1,0 +1,115 @@
+import { silentLogger, sleep } from '@ringwatch/kernel';
+import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
+import { expect, test } from 'vitest';
+import { Notifier } from './notifier.ts';
+import type { AlertNotice } from './rule.ts';
+
+const MINUTE = 60_000;
+
+function setUp(queuedMax = 1_000) {
+  const clock = new FakeClock();
+  const behaviour: Record<string, number | 'hang'> = { alertmanager: 200, webhook: 200 };
+  const bodies: Record<string, any[]> = { alertmanager: [], webhook: [] };
+  const notifier = new Notifier({
+    receivers: (['alertmanager', 'webhook'] as const).map((kind) => ({ kind, url: kind, name: kind })),
+    clock,
+    random: new SeededRandom(1),
+    logger: silentLogger,
+    externalUrl: 'https://example.com/rw/',
+    queuedMax,
+    post: async (url, body, signal) => {
+      const status = behaviour[url]!;
+      await sleep(clock, status === 'hang' ? 60 * MINUTE : 5, signal);
+      signal.throwIfAborted();
+      if (status === 200) bodies[url]!.push(JSON.parse(body));
+      return Number(status);
+    },
+  });
+  const startsAtMs = clock.nowMs();
+  const alert = (instance: string, isResolved = false, alertname = 'Down'): AlertNotice => ({
+    labels: { alertname, instance },
+    annotations: { summary: `"${instance}"\n` },
+    isResolved,
+    startsAtMs,
+    endsAtMs: clock.nowMs() + (isResolved ? 0 : 4 * MINUTE),
+    expression: 'up == 0',
+  });
+  const hooked = () =>
+    bodies['webhook']!.map(({ alerts }) => alerts.map((one: any) => `${one.labels.instance} ${one.status}`));
+  return { clock, behaviour, bodies, notifier, alert, hooked };
+}
+
+test('Alertmanager gets every repetition, and a webhook only changes and a reminder', async () => {
+  const { clock, bodies, notifier, alert, hooked } = setUp();
+  for (let minute = 0; minute < 300; minute++) {
+    notifier.send([alert('a', minute >= 290)]);
+    await clock.advance(MINUTE);
+  }
+  expect(bodies['alertmanager']).toHaveLength(300);
+  expect(hooked()).toEqual([['a firing'], ['a firing'], ['a resolved']]);
+});
+
+test("a webhook gets Alertmanager's payload, with one alert name per request", async () => {
+  const { clock, bodies, notifier, alert, hooked } = setUp();
+  notifier.send([alert('a'), alert('x', false, 'Other'), alert('b', true)]);
+  await clock.advance(100);
+  expect(hooked()).toEqual([['a firing', 'b resolved'], ['x firing']]);
+  const [first] = bodies['webhook']!;
+  expect(first).toMatchObject({ version: '4', status: 'firing', groupLabels: { alertname: 'Down' } });
+  expect([first.commonLabels, first.commonAnnotations]).toEqual([{ alertname: 'Down' }, {}]);
+  expect(first.alerts[0]).toMatchObject({
+    annotations: { summary: '"a"\n' },
+    endsAt: '0001-01-01T00:00:00Z',
+    generatorURL: 'https://example.com/rw/explore?q=up+%3D%3D+0',
+  });
+});
+
+test.each([503, 'hang'] as const)(
+  'a receiver that fails with %s delays no other, and catches up',
+  async (fault) => {
+    const { clock, behaviour, bodies, notifier, alert, hooked } = setUp();
+    behaviour['webhook'] = fault;
+    notifier.send([alert('a')]);
+    await clock.advance(10);
+    expect(bodies['alertmanager']).toHaveLength(1);
+    notifier.send([alert('a', true)]);
+    await clock.advance(20 * MINUTE);
+    expect(notifier.stats[1]).toMatchObject({ queued: 2, problem: expect.stringMatching(/503|10000 ms/) });
+    expect(notifier.stats[1]!.errors).toBeLessThan(120);
+    behaviour['webhook'] = 200;
+    await clock.advance(MINUTE);
+    expect(hooked()).toEqual([['a firing'], ['a resolved']]);
+    expect(notifier.stats[1]).toMatchObject({ sent: 2, queued: 0, problem: undefined });
+  },
+);
+
+test('a firing alert that has expired in the queue is not sent, because it would count as resolved', async () => {
+  const { clock, behaviour, bodies, notifier, alert } = setUp();
+  behaviour['alertmanager'] = 503;
+  notifier.send([alert('a')]);
+  await clock.advance(4 * MINUTE);
+  behaviour['alertmanager'] = 200;
+  await clock.advance(MINUTE);
+  expect([bodies['alertmanager'], notifier.stats[0]!.dropped]).toEqual([[], 1]);
+});
+
+test('a repetition delivers the alerts that overflowed the queue or were rejected', async () => {
+  const { clock, behaviour, notifier, alert, hooked } = setUp(2);
+  behaviour['webhook'] = 400;
+  for (let round = 0; round < 3; round++) {
+    notifier.send(['a', 'b', 'c'].map((host) => alert(host)));
+    expect(notifier.stats[1]!.queued).toBeLessThanOrEqual(2);
+    await clock.advance(MINUTE);
+    behaviour['webhook'] = 200;
+  }
+  expect(hooked()).toEqual([['b firing', 'c firing'], ['a firing']]);
+});
+
+test('clear cancels the request in flight, and later alerts are delivered', async () => {
+  const { clock, notifier, alert, hooked } = setUp();
+  notifier.send([alert('a')]);
+  notifier.clear();
+  notifier.send([alert('b')]);
+  await clock.advance(100);
+  expect(hooked()).toEqual([['b firing']]);
+});
