@@ -26,11 +26,11 @@ export async function timeKernels(
   startSeconds: number,
   rounds: number,
 ): Promise<{ query: string; kernels: number[]; oracle: number[] }[]> {
-  const byHost = Map.groupBy(
+  const byHost = groupBy(
     data.reports(Math.min(HOSTS, hostCount), startSeconds, data.end),
     ({ hostId }) => hostId,
   );
-  const hosts = Array.from(byHost.values(), packed);
+  const hosts = byHost.map(packed);
   const results = [];
   for (const [query, stepMs] of Object.entries(QUERIES)) {
     const time = { startMs: startSeconds * 1_000, endMs: data.end * 1_000, stepMs };
@@ -48,9 +48,16 @@ export async function timeKernels(
   return results;
 }
 
+function groupBy(reports: Iterable<Report>, keyOf: (report: Report) => unknown): Report[][] {
+  const groups = new Map<unknown, Report[]>();
+  for (const report of reports)
+    if (groups.get(keyOf(report))?.push(report) === undefined) groups.set(keyOf(report), [report]);
+  return [...groups.values()];
+}
+
 function packed(reports: readonly Report[]): Host {
   const { hostId, schema } = reports[0] as Report;
-  const windows = Map.groupBy(reports, ({ timestamp }) => Math.floor(timestamp / WINDOW_SECONDS));
+  const windows = groupBy(reports, ({ timestamp }) => Math.floor(timestamp / WINDOW_SECONDS));
   const columns = [...schema.keys.keys()].filter((column) => schema.keys[column]?.startsWith('cpu_'));
   const labels = columns.map((column) => {
     const key = parseSeriesKey(schema.keys[column] as string);
@@ -60,7 +67,7 @@ function packed(reports: readonly Report[]): Host {
       Object.fromEntries(key.labels),
     );
   });
-  const chunks = Array.from(windows.values(), (window) => encodeChunk(window, 86_400));
+  const chunks = windows.map((window) => encodeChunk(window, 86_400));
   return { chunks, rows: reports.length, width: schema.keys.length, columns, labels };
 }
 

@@ -27,7 +27,7 @@ export function payloadOf(
     startsAt: new Date(startsAtMs).toISOString(),
     endsAt: new Date(endsAtMs).toISOString(),
     generatorURL:
-      externalUrl && `${externalUrl}/explore?${new URLSearchParams({ q: expression }).toString()}`,
+      externalUrl && `${externalUrl}/explore?${new URLSearchParams({ query: expression }).toString()}`,
   });
   if (kind === 'alertmanager') return alerts.map(postable);
   const alertname = alerts[0]?.labels['alertname'] ?? '';

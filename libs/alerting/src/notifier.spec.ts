@@ -60,7 +60,7 @@ test("a webhook gets Alertmanager's payload, with one alert name per request", a
   expect(first.alerts[0]).toMatchObject({
     annotations: { summary: '"a"\n' },
     endsAt: '0001-01-01T00:00:00Z',
-    generatorURL: 'https://example.com/rw/explore?q=up+%3D%3D+0',
+    generatorURL: 'https://example.com/rw/explore?query=up+%3D%3D+0',
   });
 });
 
