@@ -194,7 +194,7 @@ function writeCard(
   const { scale, nowMs, palette } = picture;
   const { x, y, width, height } = box;
   const large = height >= 76;
-  const pad = Math.round(clamp(6, height * 0.13, 18));
+  const pad = Math.round(clamp(6, Math.min(height * 0.13, width * 0.055), 18));
   const offline = status === 'offline';
   if (large && !offline) drawTrail(context, host.trail, scale, box);
   const inner = width - 2 * pad;

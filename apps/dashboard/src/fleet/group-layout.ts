@@ -44,8 +44,8 @@ interface Sized {
 const TITLE_HEIGHT = 23;
 const PADDING = 5;
 const FRAME_GAP = 6;
-/** The width that a short name with an average and a maximum needs. */
-const TITLE_WIDTH = 160;
+/** The width for a group's name, average and maximum. Frames of small cells may clip the name. */
+const TITLE_WIDTH = { whole: 196, clipped: 160 };
 const CELL_WIDTH_MAX = 320;
 const ASPECTS = [1, 1.5, 2, 2.6] as const;
 /** Up to this many hosts, the map grows instead of shrinking cells until their names vanish. */
@@ -149,7 +149,8 @@ function linesOf(group: HostGroup, shape: Shape, width: number): Sized['lines'] 
 }
 
 function sizeOf(group: HostGroup, shape: Shape, innerMax: number): Sized {
-  const titleWidth = Math.min(TITLE_WIDTH - 2 * PADDING, innerMax);
+  const frameMin = shape.width >= NAMED_CELL.width ? TITLE_WIDTH.whole : TITLE_WIDTH.clipped;
+  const titleWidth = Math.min(frameMin - 2 * PADDING, innerMax);
   const framed = (width: number, height: number): Pick<Sized, 'group' | 'width' | 'height'> => {
     return {
       group,
