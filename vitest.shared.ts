@@ -56,12 +56,12 @@ export function vitestConfig(overrides: ViteUserConfig['test'] = {}): ViteUserCo
         testTimeout: timeoutMs,
         hookTimeout: timeoutMs,
         globalSetup: [tempRoot],
-        setupFiles: [waitTimeout],
         expect: { poll: { timeout: WAIT_TIMEOUT_MS } },
         // Unit specs share their worker's modules, because loading them per spec costs a third of the run
         // time.
         isolate: suite !== 'unit',
         ...overrides,
+        setupFiles: [waitTimeout, overrides.setupFiles ?? []].flat(),
       },
     };
   }) as ViteUserConfig;

@@ -46,6 +46,8 @@ services:
     image: ringwatch-config-sync
     environment:
       RINGWATCH_INSECURE: 'true'
+      RINGWATCH_PROCESS_NAME: compose
+      RINGWATCH_BROKERS: broker:7102
       RINGWATCH_CONSUL_URL: http://consul:8500
       RINGWATCH_REDIS_URL: redis://redis:6379
     ports: ['127.0.0.1:7201:7201', '127.0.0.1:7202:7202']
@@ -60,6 +62,7 @@ services:
     image: ringwatch-broker
     environment:
       RINGWATCH_INSECURE: 'true'
+      RINGWATCH_PROCESS_NAME: compose
       RINGWATCH_REDIS_URL: redis://redis:6379
       RINGWATCH_CONSUL_URL: http://consul:8500
     ports: ['127.0.0.1:7101:7101', '127.0.0.1:7102:7102']
@@ -77,6 +80,7 @@ services:
       RINGWATCH_BROKERS: broker:7102
       RINGWATCH_CONSUL_URL: http://consul:8500
       RINGWATCH_CONFIG_REDIS_URL: redis://redis:6379
+      RINGWATCH_PROCESS_NAME: compose
       RINGWATCH_BACKENDS: store=redis,config=consul
     ports: ['127.0.0.1:7301:7301']
     volumes: ['visualization-gateway:/var/lib/ringwatch']

@@ -10,6 +10,7 @@ import {
   portField,
   urlsField,
 } from '@ringwatch/service';
+import { hostPortField, selfReportFields } from '@ringwatch/service/internal';
 import { z } from 'zod';
 import { queryConfig } from './query/query-config.ts';
 
@@ -17,7 +18,6 @@ import { queryConfig } from './query/query-config.ts';
 const HOST_RETENTION_MS_MAX = 36_525 * 86_400_000;
 
 const MIB = 1024 * 1024;
-const hostPort = z.string().regex(/^[^\s:]+:\d{1,5}$|^\[[0-9a-f:]+\]:\d{1,5}$/i, 'expected host:port');
 
 const HISTORY_WINDOW =
   'Width of a history window in seconds; must be equal on all brokers and cannot change later';
@@ -27,7 +27,7 @@ export const brokerConfig = z.object({
   ...commonFields({ httpPort: 7101 }),
   grpcPort: portField(7102, 'gRPC port: ingest, queries, subscriptions'),
   peers: z
-    .array(hostPort)
+    .array(hostPortField())
     .max(REPLICAS_MAX - 1)
     .default([])
     .describe('The other brokers, each as host:port of its --cluster-port; if unset, the broker runs alone'),
@@ -126,6 +126,7 @@ export const brokerConfig = z.object({
     .default(256 * MIB)
     .describe('Size of the in-memory cache of log entries, in bytes'),
   ...queryConfig.shape,
+  ...selfReportFields(),
   drainMs: durationMsField(5_000, 'How long a broker keeps flushing to the store during shutdown'),
 });
 

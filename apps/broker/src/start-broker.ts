@@ -6,6 +6,7 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { followAccess, openConfigReader } from '@ringwatch/config-store';
 import { PACKAGE, packageDefinition } from '@ringwatch/contracts';
+import { SystemIngest } from '@ringwatch/ingest';
 import { Fault, sleep } from '@ringwatch/kernel';
 import { acquireFileLock, systemClock } from '@ringwatch/kernel/system';
 import { LIMITS_CEILING } from '@ringwatch/metrics';
@@ -23,6 +24,7 @@ import {
   type ConsulLogin,
   type ServiceProcess,
 } from '@ringwatch/service';
+import { startSelfReports } from '@ringwatch/service/internal';
 import { bootstrap, tokenInterceptor, type RunningApp } from '@ringwatch/service/nest';
 import { httpsOf, processCertificates, ROLES, type Certificates, type Role } from '@ringwatch/tls';
 import { channelCredentials, guardedGrpc } from '@ringwatch/tls/grpc';
@@ -48,6 +50,7 @@ import { restoreSnapshot, Snapshots } from './backup/snapshots.ts';
 /** Returns the certificate roles that may call a gRPC method. */
 function rolesOf(path: string): readonly Role[] {
   if (path.startsWith(`/${PACKAGE}.PeerService/`)) return ['broker'];
+  if (path.startsWith(`/${PACKAGE}.SelfReportService/`)) return ['gateway', 'config-sync'];
   return /\/(DeleteHost|GetClientUses)$/.test(path) ? ['gateway', 'operator'] : ROLES;
 }
 
@@ -131,7 +134,21 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
     },
   });
   port = Number(new URL(running.http).port);
+  reportSelf(service, running.app.get(SystemIngest), certificates);
   return running;
+}
+
+function reportSelf(
+  service: ServiceProcess<BrokerConfig>,
+  ingest: SystemIngest,
+  certificates: Certificates | undefined,
+): void {
+  startSelfReports(service, {
+    role: 'broker',
+    certificateName: certificates?.current.member.name,
+    clock: systemClock,
+    send: (batch) => ingest.storeBatch(batch),
+  });
 }
 
 /** The Redis copy of the configuration defaults to the reports' Redis, unless that is a Redis Cluster. */

@@ -1,5 +1,6 @@
 import { parsePrimaryUrl } from '@ringwatch/redis-client';
 import { commonFields, consulTokenFields, parsedField, portField, urlsField } from '@ringwatch/service';
+import { hostPortField, selfReportFields } from '@ringwatch/service/internal';
 import { z } from 'zod';
 
 /** The configuration of config-sync itself. */
@@ -18,6 +19,11 @@ export const configSyncConfig = z.object({
   ...consulTokenFields(),
   redisUrl: parsedField(parsePrimaryUrl, 'Redis that receives a copy of the configuration; optional').meta({
     secret: true,
+  }),
+  ...selfReportFields(),
+  brokers: z.array(hostPortField()).min(1).max(64).optional().meta({
+    description: 'gRPC addresses of the brokers that store the metrics of this process, host:port',
+    defaultText: 'the brokers in Consul, if --consul-url is set',
   }),
 });
 

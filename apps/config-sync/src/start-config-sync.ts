@@ -17,6 +17,7 @@ import { ConfigStatus } from './config-status.ts';
 import { ConfigSyncModule } from './config-sync.module.ts';
 import { mountKv } from './kv-routes.ts';
 import { openConfigStore } from './open-config-store.ts';
+import { reportSelf } from './report-self.ts';
 import { QUERY_PARAMETERS, ROUTE_RIGHTS } from './route-rights.ts';
 
 /** Opens the stores, then the listener. @throws {Fault} when the embedded store cannot be opened. */
@@ -40,7 +41,7 @@ export async function startConfigSync(service: ServiceProcess<ConfigSyncConfig>)
   const status = new ConfigStatus(store, authority);
   status.publish(metrics, readiness);
   const trustedProxies = new TrustedProxies(config.trustedProxies);
-  return bootstrap({
+  const running = await bootstrap({
     module: ConfigSyncModule.of(
       store,
       status,
@@ -73,4 +74,6 @@ export async function startConfigSync(service: ServiceProcess<ConfigSyncConfig>)
       }),
     },
   });
+  void reportSelf(service, certificates, consul);
+  return running;
 }

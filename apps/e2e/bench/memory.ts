@@ -9,9 +9,10 @@
  *
  * usage: npm run bench -- memory [seconds of idle time and of measurement, default 20]
  */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { launch } from '../src/launcher.ts';
+import { appOf, cpuMsOf } from './process-usage.ts';
 
 /** Memory targets in MB, per process and in total, by number of brokers. */
 const TARGETS: Readonly<Record<number, Readonly<Record<string, number>>>> = {
@@ -33,21 +34,6 @@ function memoryOf(pid: number): Memory {
   return { rss: mb('Rss'), shared: mb('Shared_Clean') + mb('Shared_Dirty') };
 }
 
-/** Milliseconds of CPU that a process used, all its threads together. */
-function cpuMsOf(pid: number): number {
-  const threads = readdirSync(`/proc/${pid}/task`);
-  return sum(
-    threads.map(
-      (id) => Number(readFileSync(`/proc/${pid}/task/${id}/schedstat`, 'utf8').split(' ')[0]) / 1e6,
-    ),
-  );
-}
-
-function nameOf(pid: number): string {
-  const command = readFileSync(`/proc/${pid}/cmdline`, 'utf8');
-  return /apps\/([\w-]+)\/bundle\/main\.js/.exec(command)?.[1] ?? 'launcher';
-}
-
 function against(target: number, value: number): object {
   return { against: target, ratio: Math.round((value / target) * 1_000) / 1_000 };
 }
@@ -63,7 +49,7 @@ async function measure(brokers: number): Promise<void> {
   const targets = TARGETS[brokers] ?? {};
   const system = await launch('--brokers', String(brokers));
   const apps = await system.children();
-  const agent = apps.find((pid) => nameOf(pid) === 'agent') as number;
+  const agent = apps.find((pid) => appOf(pid) === 'agent') as number;
   const tell = (
     name: string,
     value: number,
@@ -77,7 +63,7 @@ async function measure(brokers: number): Promise<void> {
   await sleep(seconds * 1_000);
   const all: Memory[] = [...apps, ...(await system.wrappers())].map((pid) => {
     const memory = memoryOf(pid);
-    const name = nameOf(pid);
+    const name = appOf(pid);
     tell(name, memory.rss, 'MB', targets[name], { private: Math.round(memory.rss - memory.shared) });
     return memory;
   });

@@ -1,5 +1,5 @@
 /** The CPU and memory usage of other processes, from `/proc`. */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 
 const TICKS_PER_SECOND = 100;
@@ -27,6 +27,19 @@ export async function memoryGrowthMib(pid: number, work: () => Promise<unknown>)
   const timer = setInterval(() => (peak = Math.max(peak, anonymousKib())), MEMORY_SAMPLE_MS);
   await work().finally(() => clearInterval(timer));
   return (peak - before) / 1_024;
+}
+
+/** Milliseconds of CPU that a process used, all its threads together. */
+export function cpuMsOf(pid: number): number {
+  const nsOf = (thread: string): number =>
+    Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8').split(' ')[0]);
+  return readdirSync(`/proc/${pid}/task`).reduce((sum, thread) => sum + nsOf(thread), 0) / 1e6;
+}
+
+/** The app that a process of `npm start` runs. */
+export function appOf(pid: number): string {
+  const command = readFileSync(`/proc/${pid}/cmdline`, 'utf8');
+  return /apps\/([\w-]+)\/bundle\/main\.js/.exec(command)?.[1] ?? 'launcher';
 }
 
 function cpuTicksOf(pid: number): number {

@@ -1,13 +1,12 @@
 import { parsePrimaryUrl } from '@ringwatch/redis-client';
 import { commonFields, consulTokenFields, parsedField, urlsField } from '@ringwatch/service';
+import { hostPortField, selfReportFields } from '@ringwatch/service/internal';
 import { z } from 'zod';
-
-const address = z.string().regex(/^[^\s:]+:\d{1,5}$|^\[[0-9a-f:]+\]:\d{1,5}$/i, 'expected host:port');
 
 /** The gateway's configuration. Run-time settings are in the settings document instead. */
 export const gatewayConfig = z.object({
   ...commonFields({ httpPort: 7301 }),
-  brokers: z.array(address).min(1).max(64).optional().meta({
+  brokers: z.array(hostPortField()).min(1).max(64).optional().meta({
     description: 'gRPC addresses of the brokers, host:port',
     defaultText: 'the brokers in Consul, or else 127.0.0.1:7102',
   }),
@@ -61,6 +60,7 @@ export const gatewayConfig = z.object({
     'URL of Consul, or of a config-sync with embedded Consul; if unset, default settings apply',
   ),
   ...consulTokenFields(),
+  ...selfReportFields(),
   configRedisUrl: parsedField(parsePrimaryUrl, 'URL of the Redis copy of the configuration').meta({
     secret: true,
   }),

@@ -4,6 +4,7 @@
  */
 import { join, resolve } from 'node:path';
 import { BROKER_SERVICE, BrokerQueries, BROKERS_DEFAULT } from '@ringwatch/broker-client';
+import { SelfReportClient } from '@ringwatch/broker-client/internal';
 import { followAccess, openConfigReader } from '@ringwatch/config-store';
 import { ServiceAddresses } from '@ringwatch/consul-client';
 import { systemClock } from '@ringwatch/kernel/system';
@@ -17,7 +18,7 @@ import {
   TrustedProxies,
   type ServiceProcess,
 } from '@ringwatch/service';
-import { publishCacheUsage } from '@ringwatch/service/internal';
+import { startSelfReports, publishCacheUsage } from '@ringwatch/service/internal';
 import {
   bootstrap,
   CONNECTIONS_MAX,
@@ -25,7 +26,7 @@ import {
   type BootstrapOptions,
   type RunningApp,
 } from '@ringwatch/service/nest';
-import { httpsOf, processCertificates } from '@ringwatch/tls';
+import { httpsOf, processCertificates, type Certificates } from '@ringwatch/tls';
 import { channelCredentials } from '@ringwatch/tls/grpc';
 import { useBatchBodies } from './batch/batch-schemas.ts';
 import { QueryCache } from './cache/query-cache.ts';
@@ -51,7 +52,7 @@ const BODY_BYTES_MAX = 16 * 1024;
 export async function openGateway(service: ServiceProcess<GatewayConfig>): Promise<RunningApp> {
   const { config, logger, lifecycle, metrics, readiness, access } = service;
   const { configRedisUrl: redisUrl, dataDir: folder, queryDeadlineMs } = config;
-  const { consul, addresses, link, https } = await linksOf(service);
+  const { consul, addresses, link, https, certificates } = await linksOf(service);
   const reader = await openConfigReader({ consul, redisUrl, folder, logger });
   followAccess(access, reader);
   const brokers = new BrokerQueries({ ...link, connect: connectNest, queryDeadlineMs });
@@ -86,7 +87,7 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
     await addresses.close();
     await reader.close();
   });
-  return bootstrap({
+  const running = await bootstrap({
     module: VisualizationGatewayModule.of({
       views,
       admission,
@@ -114,6 +115,22 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
     https,
     http: httpOptions(config, dashboardDir),
     configure: (app) => void app.useWebSocketAdapter(new LiveAdapter(app, admission)),
+  });
+  reportSelf(service, new SelfReportClient(link.brokers, link.credentials), certificates);
+  return running;
+}
+
+function reportSelf(
+  service: ServiceProcess<GatewayConfig>,
+  client: SelfReportClient,
+  certificates: Certificates | undefined,
+): void {
+  service.lifecycle.on('close', 'self-reports', () => client.close());
+  startSelfReports(service, {
+    role: 'gateway',
+    certificateName: certificates?.current.member.name,
+    clock: systemClock,
+    send: (batch, signal) => client.send(batch, signal),
   });
 }
 
@@ -154,5 +171,5 @@ async function linksOf(service: ServiceProcess<GatewayConfig>) {
     credentials: channelCredentials(certificates),
     createClient: createSubscriptionClient,
   };
-  return { consul, addresses, link, https: httpsOf(config.https, certificates) };
+  return { consul, addresses, link, certificates, https: httpsOf(config.https, certificates) };
 }

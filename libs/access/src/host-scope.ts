@@ -1,4 +1,4 @@
-import { compileGlob, Fault } from '@ringwatch/kernel';
+import { compileGlob, Fault, isSystemHost } from '@ringwatch/kernel';
 
 /** Maximum patterns in one scope. Every pattern is tested against every host. */
 export const PATTERNS_MAX = 64;
@@ -24,7 +24,9 @@ export class HostScope {
     return JSON.stringify(this.patterns);
   }
 
+  /** Only the scope of all hosts covers system hosts, even if another pattern matches their ids. */
   has(hostId: string): boolean {
+    if (isSystemHost(hostId)) return this.isAll;
     return this.#matchers.some((matches) => matches(hostId));
   }
 

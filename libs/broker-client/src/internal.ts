@@ -1,2 +1,3 @@
 /** Exports for ringwatch's own packages. They carry no compatibility promise. */
 export { BATCH_CONCURRENCY, BATCH_QUERIES_MAX, checkBatchSize, runBatch, type Sized } from './run-batch.ts';
+export { SelfReportClient } from './self-report-client.ts';

@@ -5,6 +5,7 @@ export {
   UploadReply,
   IngestServiceClient,
   IngestServiceService,
+  SelfReportServiceClient,
   type IngestServiceServer,
 } from './gen/ringwatch/v1/ingest.ts';
 export {

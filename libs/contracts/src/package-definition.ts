@@ -1,6 +1,6 @@
 import type { ServiceDefinition, MethodDefinition } from '@grpc/grpc-js';
 import { ConfigServiceService } from './gen/ringwatch/v1/config.ts';
-import { IngestServiceService } from './gen/ringwatch/v1/ingest.ts';
+import { IngestServiceService, SelfReportServiceService } from './gen/ringwatch/v1/ingest.ts';
 import { MonitorServiceService, protobufPackage } from './gen/ringwatch/v1/monitor.ts';
 import { PeerServiceService } from './gen/ringwatch/v1/peer.ts';
 
@@ -15,6 +15,7 @@ type AnyMethod = MethodDefinition<unknown, unknown>;
  */
 export const packageDefinition: Record<string, Record<string, AnyMethod>> = {
   [`${PACKAGE}.IngestService`]: definitionOf(IngestServiceService),
+  [`${PACKAGE}.SelfReportService`]: definitionOf(SelfReportServiceService),
   [`${PACKAGE}.MonitorService`]: definitionOf(MonitorServiceService),
   [`${PACKAGE}.ConfigService`]: definitionOf(ConfigServiceService),
   [`${PACKAGE}.PeerService`]: definitionOf(PeerServiceService),

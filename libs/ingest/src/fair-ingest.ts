@@ -43,7 +43,7 @@ export class FairIngest {
 
   /** Stores a gRPC batch and returns an outcome per report. */
   async storeBatch(batch: Batch, reporter: Reporter): Promise<BatchAck> {
-    const count = countOf(batch);
+    const count = countReports(batch);
     const { ingest } = this.#options;
     ingest.checkCount(count);
     const overLimit = await this.#throttle(reporter, { reports: count, samples: () => samplesIn(batch) });
@@ -112,7 +112,7 @@ function hidePositions<T extends IngestResult | BatchAck>(result: T, { scope }: 
 }
 
 /** Counts a batch's reports. A block's header is not validated yet, so its count is capped by its size. */
-function countOf({ block, reports }: Batch): number {
+export function countReports({ block, reports }: Batch): number {
   if (block === undefined) return reports.length;
   if (block.length < BLOCK_HEADER_BYTES) return 0;
   return Math.min(block.readUInt32LE(4), Math.floor(block.length / RECORD_HEADER_BYTES));

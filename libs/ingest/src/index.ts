@@ -2,5 +2,6 @@ export { createIngest, type CreateIngestOptions, type WritePath } from './create
 export { bytesOf, FairIngest } from './fair-ingest.ts';
 export { SURPLUS_FACTOR, surplusFault, type IngestResult } from './ingest.ts';
 export { toItemFault } from './item-fault.ts';
+export { SystemIngest } from './system-ingest.ts';
 export type { IngestPartitions, IngestSettings, IngestState } from './ports.ts';
 export { countLive, ReporterLimits, unrestrictedReporter, type Reporter } from './reporter-limits.ts';

@@ -7,10 +7,11 @@
  * 3. A jump of the local wall clock does not reject a correct report: see {@link Ingest.#limits}.
  * 4. An accepted report is stored: a report older than its host's retention is rejected. Restore mode is the
  *    exception, since a host may have no newer report to create it.
+ * 5. Reports for system hosts are rejected. They have their own write path, `SystemIngest`.
  *
  * Tested by ingest.spec.ts.
  */
-import { Fault, toFault, type Clock } from '@ringwatch/kernel';
+import { Fault, SYSTEM_HOST_PREFIX, toFault, type Clock } from '@ringwatch/kernel';
 import type { Batch, BatchAck, LogPosition } from '@ringwatch/contracts';
 import {
   Block,
@@ -54,6 +55,7 @@ export interface IngestOptions {
   readonly clock: Clock;
   /** Called with the outcome of each request. */
   readonly onResult: (result: IngestResult) => void;
+  readonly acceptsSystemHosts?: boolean;
 }
 
 /** The records of a request after validation. */
@@ -80,6 +82,7 @@ export const SURPLUS_FACTOR = 2;
 const REQUEST_SCHEMAS_MAX = 20_000;
 /** Bytes per submission. The smallest log accepts 2 MiB entries, and an entry may batch other requests. */
 const SUBMITTED_BYTES_MAX = 1024 * 1024;
+const SYSTEM_PREFIX_BYTES = Buffer.from(SYSTEM_HOST_PREFIX);
 
 export class Ingest {
   readonly #schemas = new SchemaTable(REQUEST_SCHEMAS_MAX);
@@ -189,14 +192,16 @@ export class Ingest {
 
   /** Submits each record that has no fault yet to its partition. */
   async #store({ block, schemas, positions, outcomes, hostFault }: Checked): Promise<IngestResult> {
-    const { partitions, onResult } = this.options;
+    const { partitions, onResult, acceptsSystemHosts = false } = this.options;
     const { replicas } = partitions;
     if (block.count > 0)
       this.#steady.heard(block.hostIdAt(block.start), block.timestampAt(block.start) * 1_000);
     const itemOf = (i: number): number => positions?.[i] ?? i;
     const nowMs = Math.min(this.options.clock.nowMs(), this.#steady.nowMs());
     const selected = selectRecords({ block, schemas }, (at, i) => {
-      const partition = partitions.partitionOfBytes(block.hostIdBytesAt(at));
+      const hostIdBytes = block.hostIdBytesAt(at);
+      if (!acceptsSystemHosts && hasSystemPrefix(hostIdBytes)) outcomes[itemOf(i)] ??= reservedHostFault();
+      const partition = partitions.partitionOfBytes(hostIdBytes);
       const { state } = replicas[partition] as { state: IngestState };
       outcomes[itemOf(i)] ??= hostFault?.(block.hostIdAt(at), state) ?? this.#expiredFault(block, at, nowMs);
       if (outcomes[itemOf(i)] !== undefined) return undefined;
@@ -252,6 +257,17 @@ export class Ingest {
       throw error;
     }
   }
+}
+
+/** Compares bytes, so that the common case decodes no host id. */
+function hasSystemPrefix(hostId: Buffer): boolean {
+  for (let i = 0; i < SYSTEM_PREFIX_BYTES.length; i++) if (hostId[i] !== SYSTEM_PREFIX_BYTES[i]) return false;
+  return true;
+}
+
+function reservedHostFault(): Fault {
+  const message = `the host id prefix ${SYSTEM_HOST_PREFIX} is reserved for ringwatch; use another host id`;
+  return new Fault('permission_denied', message, { reason: 'host_reserved' });
 }
 
 /** Splits a large selection, in order, into parts that each fit a log entry. */

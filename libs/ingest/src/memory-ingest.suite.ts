@@ -23,6 +23,7 @@ export class MemoryIngest {
   readonly clock = new FakeClock();
   readonly log = new MemoryReplicaLog();
   readonly replica: Replica;
+  readonly partitions: IngestPartitions;
   readonly ingest: Ingest;
   readonly results: IngestResult[] = [];
 
@@ -48,6 +49,7 @@ export class MemoryIngest {
       partitionOfBytes: () => 0,
       submit: (_, selection) => replica.submit(selection),
     };
+    this.partitions = partitions;
     this.ingest = new Ingest({ partitions, settings, clock, onResult: (result) => results.push(result) });
   }
 

@@ -8,6 +8,7 @@ export { compileGlob } from './glob.ts';
 export { silentLogger, type Logger } from './logger.ts';
 export { SingleFlight } from './single-flight.ts';
 export { Semaphore } from './semaphore.ts';
+export { isSystemHost, SYSTEM_HOST_PREFIX } from './system-host.ts';
 export { TimeSlices } from './time-slices.ts';
 export { Slots, SharedReads } from './deprecated.ts';
 export { startWatchdog } from './watchdog.ts';

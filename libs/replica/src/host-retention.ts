@@ -2,8 +2,10 @@
  * The lifetime of a silent host. By default it leaves the listings after 15 days, and is deleted when its
  * last hourly rollup has expired. With an explicit retention it stays listed until it is deleted.
  *
- * Listing is computed at read time and is not part of the replicated state. Only deletions are logged.
+ * Listing is computed at read time and is not part of the replicated state. Only deletions are logged. System
+ * hosts are never listed.
  */
+import { isSystemHost } from '@ringwatch/kernel';
 import type { HostRecord, PartitionState } from '@ringwatch/partition';
 
 const DAY_MS = 86_400_000;
@@ -38,13 +40,14 @@ export class HostRetention {
   get listedCount(): number {
     const sinceMs = this.options.nowMs() - this.listedMs;
     let count = 0;
-    for (const { lastSeenMs } of this.options.state.hosts.values()) if (lastSeenMs >= sinceMs) count++;
+    for (const { hostId, lastSeenMs } of this.options.state.hosts.values())
+      if (lastSeenMs >= sinceMs && !isSystemHost(hostId)) count++;
     return count;
   }
 
   /** Returns true if the host appears in listings, counts and live snapshots. */
-  isListed({ lastSeenMs }: HostRecord): boolean {
-    return lastSeenMs >= this.options.nowMs() - this.listedMs;
+  isListed({ hostId, lastSeenMs }: HostRecord): boolean {
+    return lastSeenMs >= this.options.nowMs() - this.listedMs && !isSystemHost(hostId);
   }
 
   /** Returns true if the host is due for deletion at `nowMs`. */

@@ -9,3 +9,6 @@ export {
   receiversOf,
   type NotificationConfig,
 } from './notifications.ts';
+export { hostPortField } from './config/common-fields.ts';
+export { selfReportFields } from './self-reports/self-report-fields.ts';
+export { startSelfReports } from './self-reports/self-reporter.ts';

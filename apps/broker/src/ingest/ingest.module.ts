@@ -1,5 +1,6 @@
 import { Module, type DynamicModule } from '@nestjs/common';
-import { countLive, createIngest, FairIngest, ReporterLimits } from '@ringwatch/ingest';
+import { ALERTING_VERSION } from '@ringwatch/cluster';
+import { countLive, createIngest, FairIngest, ReporterLimits, SystemIngest } from '@ringwatch/ingest';
 import type { Clock } from '@ringwatch/kernel';
 import { publishLimitUses, type ServiceProcess } from '@ringwatch/service';
 import type { RouteRights } from '@ringwatch/service/nest';
@@ -9,11 +10,13 @@ import type { Partitions } from '../storage/partitions.ts';
 import { IngestController } from './ingest.controller.ts';
 import { IngestMetrics } from './ingest-metrics.ts';
 import { ReportsController } from './reports.controller.ts';
+import { SelfReportController } from './self-report.controller.ts';
 
 /** The right that each route of this module requires. */
 export const INGEST_RIGHTS: RouteRights = {
   'POST /api/v1/reports': 'report',
   'CALL /ringwatch.v1.IngestService/*': 'report',
+  'CALL /ringwatch.v1.SelfReportService/*': 'member',
 };
 
 export interface IngestParts {
@@ -38,12 +41,14 @@ export class IngestModule {
     });
     metrics.publishHeldBack(() => ingest.heldBack);
     publishLimitUses(process.metrics, () => limits.uses());
+    const isSupported = (): boolean => control.state.clusterVersion >= ALERTING_VERSION;
     return {
       module: IngestModule,
-      controllers: [IngestController, ReportsController],
+      controllers: [IngestController, ReportsController, SelfReportController],
       providers: [
         { provide: FairIngest, useValue: ingest },
         { provide: ReporterLimits, useValue: limits },
+        { provide: SystemIngest, useValue: new SystemIngest({ partitions, settings, clock, isSupported }) },
       ],
       exports: [ReporterLimits],
     };

@@ -28,7 +28,7 @@ export function planSystem(options: StartOptions, ports: Ports, env: NodeJS.Proc
   const plan = (app: App, name: string, args: string[], urls: NodeJS.ProcessEnv = {}): PlannedApp => ({
     app,
     name,
-    args: [...args, '--data-dir', join(data, name)],
+    args: [...args, ...(app === 'agent' ? [] : ['--process-name', name]), '--data-dir', join(data, name)],
     env: { ...Object.fromEntries(inherited), ...urls },
   });
   const names = brokerNames(count);
@@ -48,10 +48,15 @@ export function planSystem(options: StartOptions, ports: Ports, env: NodeJS.Proc
     `config=${consul === undefined ? 'embedded' : 'consul'}`,
   ].flatMap((backend) => ['--backends', backend]);
   return [
-    plan('config-sync', 'config-sync', ['--http-port', port('sync'), '--grpc-port', port('syncGrpc')], {
-      RINGWATCH_CONSUL_URL: consul,
-      RINGWATCH_REDIS_URL: copy,
-    }),
+    plan(
+      'config-sync',
+      'config-sync',
+      ['--http-port', port('sync'), '--grpc-port', port('syncGrpc'), ...brokers],
+      {
+        RINGWATCH_CONSUL_URL: consul,
+        RINGWATCH_REDIS_URL: copy,
+      },
+    ),
     ...names.map((name) =>
       plan('broker', name, brokerFlags(name), {
         RINGWATCH_CONSUL_URL: consulUrl,

@@ -43,6 +43,7 @@ const CALLERS: Readonly<Record<(typeof APPS)[number], Readonly<Record<string, re
     'PeerService/Forward': ['broker'],
     'PeerService/GetRollups': ['broker'],
     'PeerService/Read': ['broker'],
+    'SelfReportService/Store': ['gateway', 'config-sync'],
   },
   'config-sync': {
     'ConfigService/DeleteDocument': ['operator'],

@@ -1,10 +1,11 @@
 /** How a host's id and labels become labels of its series. */
+import { isSystemHost } from '@ringwatch/kernel';
 import type { Labels as HostLabels, SeriesKey } from '@ringwatch/metrics';
 import { labelsOf, type HostRecord } from '@ringwatch/partition';
 import { METRIC_NAME, type Labels } from '@ringwatch/promql';
 
 export const INSTANCE = 'instance';
-const JOB = { name: 'job', value: 'ringwatch' };
+const JOB = { name: 'job', value: 'ringwatch', systemValue: 'ringwatch-system' };
 /** Prometheus gives this prefix to a scraped label that clashes with a target label. */
 const EXPORTED = 'exported_';
 
@@ -26,7 +27,7 @@ export function cachedLabelsOf(host: HostRecord): HostLabels {
 export function targetLabels(hostId: string, hostLabels: HostLabels): Labels {
   const labels: Record<string, string> = Object.create(null);
   labels[INSTANCE] = hostId;
-  labels[JOB.name] = JOB.value;
+  labels[JOB.name] = isSystemHost(hostId) ? JOB.systemValue : JOB.value;
   addLabels(labels, Object.entries(hostLabels));
   return labels;
 }

@@ -1,6 +1,7 @@
-/** The reads `hosts` and `cohorts`, which use the host tables only. */
+/** The reads `hosts` and `cohorts`, which use the host tables only. They omit system hosts. */
 import { HostScope } from '@ringwatch/access';
 import { HostStatus as WireStatus, type Host } from '@ringwatch/contracts';
+import { isSystemHost } from '@ringwatch/kernel';
 import { MetricSelection, type Labels } from '@ringwatch/metrics';
 import { intervalOf, labelsOf, latestOf, statusOf, type HostRecord } from '@ringwatch/partition';
 import type { Replica } from '@ringwatch/replica';
@@ -156,7 +157,7 @@ function matcherOf(filter: HostFilter, { nowMs, hostRetention }: Replica): (host
   const { status = WireStatus.UNSPECIFIED } = filter;
   const wanted = Object.entries(filter.labels ?? {});
   return (host) => {
-    if (!scope.has(host.hostId)) return false;
+    if (isSystemHost(host.hostId) || !scope.has(host.hostId)) return false;
     if (filter.onlyListed === true && !hostRetention.isListed(host)) return false;
     if (status !== WireStatus.UNSPECIFIED && WIRE_STATUS[statusOf(host, nowMs)] !== status) return false;
     if (wanted.length === 0) return true;

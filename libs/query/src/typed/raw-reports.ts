@@ -1,5 +1,6 @@
 /** The reports of one host as they were sent: one report by its timestamp, or a page of a range. */
 import type { GetMetricsReply, GetMetricsRequest } from '@ringwatch/contracts';
+import { isSystemHost } from '@ringwatch/kernel';
 import { justAfter } from '@ringwatch/metrics';
 import { unpackReports } from '../port/packed-reports.ts';
 import type { RangeResult } from '../port/report-reads.ts';
@@ -25,6 +26,8 @@ export async function rawReports(
   await checkQueriedHost(hostId, context);
   checkMetrics(metrics);
   const range = rangeOf(request);
+  // Only the history copy between brokers, which requests chunks, reads the reports of a system host.
+  if (isSystemHost(hostId) && request.packed !== true) throw hostNotFound(hostId);
   const pick = request.when?.$case === 'at' ? 'exact' : 'first';
   const ranges = [{ ...range, hostId, partition: context.partitionOf(hostId) }];
   const read = { ranges, metrics, pick, limit: pageSize(request.limit, REPORTS_MAX) } as const;

@@ -1,4 +1,5 @@
 /** Reduces the series of a Top-K query by evaluating it as PromQL. */
+import { isSystemHost } from '@ringwatch/kernel';
 import { evaluate, format, LimitError, parse, type Matcher } from '@ringwatch/promql';
 import { INSTANCE, targetLabels } from '../port/host-labels.ts';
 import { ReportSeriesSource } from '../promql/select-series.ts';
@@ -36,7 +37,7 @@ export async function reducePromql(
       const remedy = 'keep the label, as in sum by (instance) (…)';
       throw invalid('expr_invalid', `expr returns a series without the label instance; ${remedy}`);
     }
-    if (wanted?.has(hostId) !== false) add(hostId, values[0] as number);
+    if (!isSystemHost(hostId) && wanted?.has(hostId) !== false) add(hostId, values[0] as number);
     const pause = context.checkpoint(SERIES_WORK);
     if (pause !== undefined) await pause;
   }

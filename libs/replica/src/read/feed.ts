@@ -5,10 +5,11 @@
  * 2. A cursor from another log, or before the first retained index, gets a reset: the newest report of every
  *    host, followed by all later entries. Without a reset there are no gaps and no duplicates.
  * 3. A host that has left the listings is omitted from resets, and is announced like a deleted host.
+ * 4. No event mentions a system host.
  */
-import { Fault, sleep, type Clock } from '@ringwatch/kernel';
+import { Fault, isSystemHost, sleep, SYSTEM_HOST_PREFIX, type Clock } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
-import { latestOf, type PartitionState } from '@ringwatch/partition';
+import { latestOf, ReportStatus, type PartitionState } from '@ringwatch/partition';
 import { forgottenHosts, hasReports, type RetainedEntry, type RetainedLog } from '../log/retained-log.ts';
 
 export type FeedEvent =
@@ -39,6 +40,7 @@ export const IDLE_MS = 1_000;
 const RETRY_MS = 1_000;
 /** Interval between checks for hosts that have left the listings. */
 const UNLIST_EVERY_MS = 60_000;
+const SYSTEM_PREFIX_BYTES = Buffer.from(SYSTEM_HOST_PREFIX);
 
 export interface FeedOptions {
   readonly clock: Clock;
@@ -117,7 +119,7 @@ export class Feed {
     const all: Report[] = [];
     for (const host of state.hosts.values()) {
       const latest = host.lastSeenMs < nowMs - listedMs ? undefined : latestOf(host);
-      if (latest !== undefined) all.push(latest);
+      if (latest !== undefined && !isSystemHost(host.hostId)) all.push(latest);
     }
     for (let at = 0; at === 0 || at < all.length; at += RESET_REPORTS) {
       const reports = all.slice(at, at + RESET_REPORTS);
@@ -130,7 +132,8 @@ export class Feed {
     const { state, listedMs = Infinity } = this.options;
     const hostIds: string[] = [];
     for (const { hostId, lastSeenMs } of state.hosts.values())
-      if (lastSeenMs >= fromMs - listedMs && lastSeenMs < toMs - listedMs) hostIds.push(hostId);
+      if (lastSeenMs >= fromMs - listedMs && lastSeenMs < toMs - listedMs && !isSystemHost(hostId))
+        hostIds.push(hostId);
     for (let at = 0; at < hostIds.length; at += RESET_REPORTS)
       yield { kind: 'forgotten', index, hostIds: hostIds.slice(at, at + RESET_REPORTS) };
   }
@@ -154,7 +157,21 @@ export class Feed {
 }
 
 function* eventsOf(entry: RetainedEntry): Generator<FeedEvent> {
-  if (hasReports(entry)) yield { kind: 'applied', index: entry.index, entry };
-  const hostIds = forgottenHosts(entry);
+  const visible = withoutSystemReports(entry);
+  if (hasReports(visible)) yield { kind: 'applied', index: entry.index, entry: visible };
+  // Frequent self-reports must not suppress the heartbeat.
+  else if (visible !== entry) yield { kind: 'idle', index: entry.index };
+  const hostIds = forgottenHosts(entry).filter((hostId) => !isSystemHost(hostId));
   if (hostIds.length > 0) yield { kind: 'forgotten', index: entry.index, hostIds };
+}
+
+/** Marks the reports of system hosts as duplicates, which readers of an entry skip. */
+function withoutSystemReports(retained: RetainedEntry): RetainedEntry {
+  const { entry } = retained;
+  if (entry.kind !== 'reports' || !entry.block.bytes.includes(SYSTEM_PREFIX_BYTES)) return retained;
+  const { block } = entry;
+  const statuses = Uint8Array.from(retained.statuses);
+  for (let at = block.start, i = 0; at < block.end; at = block.next(at), i++)
+    if (isSystemHost(block.hostIdAt(at))) statuses[i] = ReportStatus.duplicate;
+  return { ...retained, statuses };
 }

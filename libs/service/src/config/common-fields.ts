@@ -19,6 +19,10 @@ export function portField(defaultPort: number, description: string) {
     .describe(`${description}; 0 picks a free port`);
 }
 
+export function hostPortField() {
+  return z.string().regex(/^[^\s:]+:\d{1,5}$|^\[[0-9a-f:]+\]:\d{1,5}$/i, 'expected host:port');
+}
+
 /** An optional, comma-separated list of URLs that use one of `schemes`, such as `redis` or `https`. */
 export function urlsField(schemes: readonly string[], description: string) {
   const wanted = schemes.map((scheme) => `${scheme}://`);

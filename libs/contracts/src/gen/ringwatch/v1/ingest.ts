@@ -9,9 +9,11 @@ import {
   Client,
   type ClientDuplexStream,
   type ClientOptions,
+  type ClientUnaryCall,
   type ClientWritableStream,
   type handleBidiStreamingCall,
   type handleClientStreamingCall,
+  type handleUnaryCall,
   makeGenericClientConstructor,
   type Metadata,
   type ServiceError,
@@ -427,6 +429,60 @@ export const IngestServiceClient = makeGenericClientConstructor(
 ) as unknown as {
   new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): IngestServiceClient;
   service: typeof IngestServiceService;
+  serviceName: string;
+};
+
+/** Ingests the metrics that ringwatch's own processes report about themselves. Not for other clients. */
+export type SelfReportServiceService = typeof SelfReportServiceService;
+export const SelfReportServiceService = {
+  /**
+   * Accepts only hosts named `ringwatch-system/ROLE/NAME`. With TLS, the role and the name must be those of
+   * the caller's certificate. Fails with FAILED_PRECONDITION before the cluster has version 7.
+   */
+  store: {
+    path: "/ringwatch.v1.SelfReportService/Store" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: Batch): Buffer => Buffer.from(Batch.encode(value).finish()),
+    requestDeserialize: (value: Buffer): Batch => Batch.decode(value),
+    responseSerialize: (value: BatchAck): Buffer => Buffer.from(BatchAck.encode(value).finish()),
+    responseDeserialize: (value: Buffer): BatchAck => BatchAck.decode(value),
+  },
+} as const;
+
+export interface SelfReportServiceServer extends UntypedServiceImplementation {
+  /**
+   * Accepts only hosts named `ringwatch-system/ROLE/NAME`. With TLS, the role and the name must be those of
+   * the caller's certificate. Fails with FAILED_PRECONDITION before the cluster has version 7.
+   */
+  store: handleUnaryCall<Batch, BatchAck>;
+}
+
+export interface SelfReportServiceClient extends Client {
+  /**
+   * Accepts only hosts named `ringwatch-system/ROLE/NAME`. With TLS, the role and the name must be those of
+   * the caller's certificate. Fails with FAILED_PRECONDITION before the cluster has version 7.
+   */
+  store(request: Batch, callback: (error: ServiceError | null, response: BatchAck) => void): ClientUnaryCall;
+  store(
+    request: Batch,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: BatchAck) => void,
+  ): ClientUnaryCall;
+  store(
+    request: Batch,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: BatchAck) => void,
+  ): ClientUnaryCall;
+}
+
+export const SelfReportServiceClient = makeGenericClientConstructor(
+  SelfReportServiceService,
+  "ringwatch.v1.SelfReportService",
+) as unknown as {
+  new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): SelfReportServiceClient;
+  service: typeof SelfReportServiceService;
   serviceName: string;
 };
 

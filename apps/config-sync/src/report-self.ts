@@ -1,0 +1,37 @@
+import { BROKER_SERVICE } from '@ringwatch/broker-client';
+import { SelfReportClient } from '@ringwatch/broker-client/internal';
+import { ServiceAddresses } from '@ringwatch/consul-client';
+import { systemClock } from '@ringwatch/kernel/system';
+import type { ConsulLogin, ServiceProcess } from '@ringwatch/service';
+import { startSelfReports } from '@ringwatch/service/internal';
+import type { Certificates } from '@ringwatch/tls';
+import { channelCredentials } from '@ringwatch/tls/grpc';
+import type { ConfigSyncConfig } from './config.ts';
+
+/**
+ * Starts self-reports to the brokers of `--brokers`, or else to the brokers in Consul. Resolves when Consul
+ * has responded, so startup should not wait for it.
+ */
+export async function reportSelf(
+  service: ServiceProcess<ConfigSyncConfig>,
+  certificates: Certificates | undefined,
+  consul: ConsulLogin | undefined,
+): Promise<void> {
+  const { config, lifecycle, logger } = service;
+  const given = config.brokers;
+  if (config.selfReportIntervalMs === 0) return;
+  if (given === undefined && consul === undefined)
+    return logger.info({}, 'self-reports are off, because neither --brokers nor --consul-url is set');
+  const addresses = await ServiceAddresses.open({ given, consul, service: BROKER_SERVICE, fallback: [] });
+  const client = new SelfReportClient(addresses.list, channelCredentials(certificates));
+  lifecycle.on('close', 'self-reports', () => {
+    client.close();
+    return addresses.close();
+  });
+  startSelfReports(service, {
+    role: 'config-sync',
+    certificateName: certificates?.current.member.name,
+    clock: systemClock,
+    send: (batch, signal) => client.send(batch, signal),
+  });
+}
