@@ -1,6 +1,7 @@
 import { Module, type DynamicModule } from '@nestjs/common';
 import { Clients, Lifecycle, Readiness, type ServiceProcess } from '@ringwatch/service';
 import type { RouteRights } from '@ringwatch/service/nest';
+import { AlertingModule, type AlertingParts } from './alerting/alerting.module.ts';
 import { BACKUP_RIGHTS, BackupModule, type BackupParts } from './backup/backup.module.ts';
 import { ClusterView } from './cluster/cluster-view.ts';
 import { CLUSTER_RIGHTS, ClusterModule, type ClusterModuleParts } from './cluster/cluster.module.ts';
@@ -21,7 +22,8 @@ export const ROUTE_RIGHTS: RouteRights = {
   ...BACKUP_RIGHTS,
 };
 
-export interface BrokerParts extends IngestParts, QueryParts, ClusterModuleParts, StatusParts, BackupParts {
+export interface BrokerParts
+  extends IngestParts, QueryParts, ClusterModuleParts, StatusParts, BackupParts, AlertingParts {
   readonly process: Pick<ServiceProcess, 'lifecycle' | 'metrics' | 'readiness' | 'logger'>;
   readonly view: ClusterView;
   readonly clients: Clients;
@@ -52,6 +54,7 @@ export class BrokerModule {
         ClusterModule.of(parts),
         StatusModule.of(parts),
         BackupModule.of(parts),
+        AlertingModule.of(parts),
       ],
       providers: shared,
       exports: shared,

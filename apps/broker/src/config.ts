@@ -12,6 +12,7 @@ import {
 } from '@ringwatch/service';
 import { hostPortField, selfReportFields } from '@ringwatch/service/internal';
 import { z } from 'zod';
+import { evaluationConfig } from './alerting/evaluation-config.ts';
 import { queryConfig } from './query/query-config.ts';
 
 /** 100 years. */
@@ -127,6 +128,7 @@ export const brokerConfig = z.object({
     .describe('Size of the in-memory cache of log entries, in bytes'),
   ...queryConfig.shape,
   ...selfReportFields(),
+  ...evaluationConfig.shape,
   drainMs: durationMsField(5_000, 'How long a broker keeps flushing to the store during shutdown'),
 });
 

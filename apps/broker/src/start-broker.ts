@@ -28,6 +28,7 @@ import { startSelfReports } from '@ringwatch/service/internal';
 import { bootstrap, tokenInterceptor, type RunningApp } from '@ringwatch/service/nest';
 import { httpsOf, processCertificates, ROLES, type Certificates, type Role } from '@ringwatch/tls';
 import { channelCredentials, guardedGrpc } from '@ringwatch/tls/grpc';
+import { startEvaluation } from './alerting/start-evaluation.ts';
 import { BrokerModule, ROUTE_RIGHTS } from './broker.module.ts';
 import { BrokerStatus } from './status/broker-status.ts';
 import { publishCluster } from './cluster/cluster-metrics.ts';
@@ -115,8 +116,10 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const retention = await openRetentionHistory({ dataDir, settings, clock, logger });
   const identity = { self: member.id, credentials: channelCredentials(certificates) };
   const readPath = new ReadPath({ process: service, ...parts, ...identity, retention, clock });
+  const shared = { process: service, ...parts, readPath };
+  const ruleListing = startEvaluation({ ...shared, ...identity, reader, notify: () => undefined });
   const running = await bootstrap({
-    module: BrokerModule.of({ process: service, ...parts, readPath, settings, status, clock, httpPort }),
+    module: BrokerModule.of({ ...shared, ruleListing, settings, status, clock, httpPort }),
     config,
     logger,
     lifecycle,

@@ -7,25 +7,15 @@
  *    absent for `keepFiringForMs`, and is then retained so that its resolution can be sent again.
  * 3. Unlike in Prometheus, a rule that exceeds its limit keeps its alerts: a failure resolves nothing.
  */
+import { alertIdOf, type StoredAlert } from '@ringwatch/cluster/internal';
 import { Fault } from '@ringwatch/kernel';
 import { formatLabels, formatSampleValue, METRIC_NAME } from '@ringwatch/promql';
 import type { AlertLabels, Rule } from './rule.ts';
 
 /** How long a resolved alert is retained. */
-export const RESOLVED_RETENTION_MS = 15 * 60_000;
+const RESOLVED_RETENTION_MS = 15 * 60_000;
 
-/** Times are Unix milliseconds. */
-export interface Alert {
-  readonly labels: AlertLabels;
-  readonly annotations: AlertLabels;
-  /** The latest sample value. It is text because JSON has no NaN or infinity. */
-  readonly value: string;
-  readonly activeAtMs: number;
-  readonly firedAtMs?: number | undefined;
-  /** The first evaluation from which the alert was absent, while `keepFiringForMs` keeps it firing. */
-  readonly keepFiringSinceMs?: number | undefined;
-  readonly resolvedAtMs?: number | undefined;
-}
+export type Alert = StoredAlert;
 
 /** The alerts of one rule, by {@link alertIdOf}. */
 export type Alerts = ReadonlyMap<string, Alert>;
@@ -47,12 +37,6 @@ export interface RuleEvaluation {
 export function stateOf(alert: Alert): 'pending' | 'firing' | 'resolved' {
   if (alert.resolvedAtMs !== undefined) return 'resolved';
   return alert.firedAtMs === undefined ? 'pending' : 'firing';
-}
-
-/** Equal label sets, and only they, have equal ids. */
-export function alertIdOf(labels: AlertLabels): string {
-  const names = Object.keys(labels).sort();
-  return JSON.stringify(names.flatMap((name) => [name, labels[name]]));
 }
 
 /**

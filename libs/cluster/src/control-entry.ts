@@ -3,6 +3,7 @@
  * leader's time, "kind": …, …}`. See docs/internals/formats/control-entry.md.
  */
 import { Fault } from '@ringwatch/kernel';
+import type { AlertsChange } from './alert-table.ts';
 
 /** A broker's listeners, each as `host:port`. */
 export interface MemberAddresses {
@@ -58,6 +59,8 @@ type ControlChange =
   | { readonly kind: 'moves'; readonly arePaused: boolean }
   /** Limits the rate at which each member copies history. With 0, copying uses at most half of its time. */
   | { readonly kind: 'copying'; readonly bytesPerSecond: number }
+  /** Records transitions of one rule's alerts. Only the leader proposes it. */
+  | ({ readonly kind: 'alerts' } & AlertsChange)
   /** Raises the cluster version, which enables that version's entries. All members must support it. */
   | { readonly kind: 'version'; readonly version: number };
 
@@ -85,6 +88,7 @@ const KINDS: Readonly<Record<ControlEntry['kind'], number>> = {
   maintenance: 2,
   moves: 2,
   copying: 3,
+  alerts: ALERTING_VERSION,
 };
 
 /** Returns the cluster version required to write `entry`, or Infinity for an unknown kind. */

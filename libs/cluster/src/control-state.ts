@@ -1,6 +1,6 @@
 /**
- * The control group's state: the cluster's members, and the desired and actual replicas of each partition. It
- * is deterministic and changes only by applying log entries.
+ * The control group's state: the cluster's members, the desired and actual replicas of each partition, and
+ * the alerts. It is deterministic and changes only by applying log entries.
  *
  * 1. The log assigns each member a Raft node id, which is never reused.
  * 2. Each epoch has one map, and epochs increase by one.
@@ -14,6 +14,7 @@
  */
 import { Fault } from '@ringwatch/kernel';
 import { emptyMap, type PartitionMap, type RingMember } from '@ringwatch/hash-ring';
+import { AlertTable, type RuleAlerts, type RuleAlertsSnapshot } from './alert-table.ts';
 import { readControl, type ControlEntry, type MemberProfile } from './control-entry.ts';
 
 export interface ClusterMember extends MemberProfile {
@@ -48,6 +49,8 @@ export interface ControlSnapshot {
   readonly arePaused?: boolean;
   readonly copyBytesPerSecond?: number;
   readonly changes?: readonly NamedChange[];
+  /** Absent while there are no alerts, and therefore before cluster version 7. */
+  readonly alerts?: readonly RuleAlertsSnapshot[];
 }
 
 /** An audit record: a log entry that a named client requested. */
@@ -74,6 +77,7 @@ export class ControlState {
   readonly clusterId: string;
   readonly #members = new Map<string, ClusterMember>();
   readonly #placements: PartitionPlacement[];
+  readonly #alerts: AlertTable;
   #map: PartitionMap;
   #nextNodeId: number;
   #appliedIndex: number;
@@ -91,6 +95,7 @@ export class ControlState {
     this.#changes = [...(snapshot.changes ?? [])];
     this.#nextNodeId = snapshot.nextNodeId;
     this.#map = snapshot.map;
+    this.#alerts = new AlertTable(snapshot.alerts);
     this.#placements = [...snapshot.places];
     for (const member of snapshot.members) this.#members.set(member.id, member);
   }
@@ -158,6 +163,11 @@ export class ControlState {
     return this.#changes;
   }
 
+  /** The committed alerts, by rule key. */
+  get alerts(): ReadonlyMap<string, RuleAlerts> {
+    return this.#alerts.rules;
+  }
+
   /** The members that are current, desired or pending voters of any partition. */
   get holders(): ReadonlySet<string> {
     const reported = this.#placements.flatMap(({ replicas, rising = [] }) => [...replicas, ...rising]);
@@ -191,6 +201,7 @@ export class ControlState {
       arePaused: this.#arePaused,
       copyBytesPerSecond: this.#copyBytesPerSecond,
       changes: this.#changes,
+      ...(this.alerts.size > 0 && { alerts: this.#alerts.snapshot() }),
     };
   }
 
@@ -247,6 +258,8 @@ export class ControlState {
       case 'copying':
         this.#copyBytesPerSecond = entry.bytesPerSecond;
         return undefined;
+      case 'alerts':
+        return this.#alerts.apply(this.#appliedIndex, entry);
       case 'version':
         return this.#raiseVersion(entry.version);
     }

@@ -8,5 +8,6 @@ export { withHeartbeats } from './stream/heartbeats.ts';
 export { metricsEvents } from './stream/metrics-events.ts';
 export { QueryThread, workerAt } from './thread/query-thread.ts';
 export { Monitor } from './typed/monitor.ts';
+export { isExpiryGap } from './retention/expiry.ts';
 export { RetentionHistory } from './retention/retention-history.ts';
 export { DEFAULT_QUERY_LIMITS } from './query-limits.ts';

@@ -10,6 +10,7 @@ import {
   encodeControl,
   initialGroupMembers,
   versionFor,
+  type ClusterMember,
   type ControlEntry,
   type ControlPort,
   type ControlState,
@@ -77,6 +78,19 @@ export class ControlGroup implements ControlPort {
     return this.#group;
   }
 
+  /** The Raft term in which this broker leads, or undefined if it does not lead. */
+  get leaderTerm(): number | undefined {
+    const isLeading = this.#group.lead === this.#options.membership.nodeId && this.#failed === undefined;
+    return isLeading ? this.#group.term : undefined;
+  }
+
+  /** The leader, or undefined if this broker leads or no leader is known. */
+  get remoteLeader(): ClusterMember | undefined {
+    const { lead } = this.#group;
+    if (lead === this.#options.membership.nodeId) return undefined;
+    return [...this.state.members.values()].find(({ nodeId }) => nodeId === lead);
+  }
+
   /** The leader's time. It advances by the monotonic clock, so a wall clock jump cannot expire a member. */
   readonly timeMs = (): number => {
     const { clock } = this.#options;
@@ -110,7 +124,7 @@ export class ControlGroup implements ControlPort {
     this.#checkVersion(entry);
     const { founding, nodeId, others, greeter } = this.#options.membership;
     const { lead } = this.#group;
-    if (lead === nodeId) return this.#proposeHere(entry);
+    if (lead === nodeId) return this.proposeHere(entry);
     const address = others.addressOf(lead, 'cluster');
     if (address === undefined) throw noLeader();
     await greeter.propose(address, { clusterId: founding.clusterId, entry, isHandedOn: true });
@@ -123,10 +137,11 @@ export class ControlGroup implements ControlPort {
       throw new Fault('failed_precondition', `this broker belongs to cluster ${own}`, {
         reason: 'other_cluster',
       });
-    await (isHandedOn ? this.#proposeHere(entry) : this.propose(entry));
+    await (isHandedOn ? this.proposeHere(entry) : this.propose(entry));
   };
 
-  async #proposeHere(entry: ControlEntry): Promise<void> {
+  /** As {@link propose}, but fails on a follower instead of forwarding the entry. */
+  async proposeHere(entry: ControlEntry): Promise<void> {
     this.#checkVersion(entry);
     const { index } = await this.#group.propose(encodeControl(entry, this.timeMs()));
     const refusal = this.#machine.refusalOf(index);

@@ -1,0 +1,16 @@
+import { durationMsField } from '@ringwatch/service';
+import { z } from 'zod';
+
+/** The broker's flags for rule evaluation. */
+export const evaluationConfig = z.object({
+  evaluateRules: z
+    .boolean()
+    .default(true)
+    .describe('Evaluate alerting rules while this broker leads the control group; set it on all brokers'),
+  ruleIntervalMs: durationMsField(15_000, 'Evaluation interval of alerting rules that set no interval', {
+    minMs: 100,
+    maxMs: 3_600_000,
+  }),
+});
+
+export type EvaluationConfig = z.output<typeof evaluationConfig>;

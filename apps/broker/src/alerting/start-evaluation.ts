@@ -1,0 +1,71 @@
+/** Wires the rule evaluator to the control group, the configuration, the query thread and the metrics. */
+import type { ChannelCredentials } from '@grpc/grpc-js';
+import { RuleEvaluator, type AlertLog, type AlertNotice } from '@ringwatch/alerting';
+import { ALERTING_VERSION } from '@ringwatch/cluster';
+import type { ConfigReader } from '@ringwatch/config-store';
+import type { ServiceProcess } from '@ringwatch/service';
+import type { ControlGroup } from '../cluster/control-group.ts';
+import type { ReadPath } from '../query/read-path.ts';
+import { ConfiguredRules } from './configured-rules.ts';
+import type { EvaluationConfig } from './evaluation-config.ts';
+import { NOT_DURABLE, RuleListing } from './rule-listing.ts';
+import { ruleQueryOf } from './rule-query.ts';
+
+export interface EvaluationParts {
+  readonly process: Pick<ServiceProcess<EvaluationConfig>, 'config' | 'logger' | 'lifecycle' | 'metrics'>;
+  readonly control: ControlGroup;
+  readonly reader: ConfigReader;
+  readonly readPath: ReadPath;
+  readonly credentials: ChannelCredentials;
+  readonly notify: (alerts: readonly AlertNotice[]) => void;
+}
+
+export function startEvaluation(parts: EvaluationParts): RuleListing {
+  const { control, reader, readPath, credentials, notify } = parts;
+  const { config, logger, lifecycle, metrics } = parts.process;
+  const log = alertLogOf(control);
+  const source = new ConfiguredRules(reader, config.ruleIntervalMs);
+  const query = ruleQueryOf(readPath.thread);
+  const evaluator = new RuleEvaluator({ log, source, query, notify, clock: readPath.clock, logger });
+  publishEvaluation(metrics, evaluator);
+  if (config.evaluateRules) {
+    if (!log.isDurable) logger.warn({}, NOT_DURABLE);
+    void evaluator.run();
+    lifecycle.signal.addEventListener('abort', () => evaluator.stop(), { once: true });
+  }
+  const listing = new RuleListing(config.evaluateRules ? evaluator : undefined, control, credentials);
+  lifecycle.on('close', 'rule listing', () => listing.close());
+  return listing;
+}
+
+function alertLogOf(control: ControlGroup): AlertLog {
+  return {
+    get leaderTerm() {
+      return control.leaderTerm;
+    },
+    get isDurable() {
+      return control.state.clusterVersion >= ALERTING_VERSION;
+    },
+    get committed() {
+      return control.state.alerts;
+    },
+    catchUp: () => control.group.readIndex(),
+    commit: (change) => control.proposeHere({ kind: 'alerts', ...change }),
+  };
+}
+
+function publishEvaluation(metrics: ServiceProcess['metrics'], evaluator: RuleEvaluator): void {
+  const counters = [
+    ['ringwatch_rule_evaluations_total', 'Evaluations of alerting rules', 'evaluated'],
+    ['ringwatch_rule_evaluation_failures_total', 'Evaluations that failed or had a partial result', 'failed'],
+    [
+      'ringwatch_rule_evaluations_missed_total',
+      'Evaluations skipped because earlier ones ran late',
+      'missed',
+    ],
+  ] as const;
+  for (const [name, help, count] of counters) metrics.counter(name, help, [], () => evaluator.counts[count]);
+  metrics.gauges('ringwatch_alerts', 'Alerts by state; 0 unless this broker evaluates', ['state'], () =>
+    (['pending', 'firing'] as const).map((state) => [{ state }, evaluator.countAlerts(state)]),
+  );
+}

@@ -1,0 +1,58 @@
+/**
+ * Decides which alerts go to the notifier: each transition to firing or resolved, and all of a rule's firing
+ * and resolved alerts again every minute. It reads the store and not the outcome of an evaluation, so it also
+ * sends a transition whose commit timed out and succeeded later.
+ */
+import { stateOf, type Alert, type Alerts } from '../rule-state.ts';
+import type { AlertNotice } from '../rule.ts';
+import type { AlertStore } from './alert-store.ts';
+
+export const RESEND_MS = 60_000;
+/** A receiver resolves a firing alert by itself unless it is sent again within this time. */
+const VALIDITY_MS = 4 * RESEND_MS;
+
+export class AlertSender {
+  /** By rule key: the alerts at the last call of {@link take}, and the monotonic time of the next resend. */
+  readonly #sent = new Map<string, { readonly alerts: Alerts; readonly resendAtMs: number }>();
+
+  constructor(private readonly store: AlertStore) {}
+
+  hasDue(monotonicMs: number): boolean {
+    return [...this.store.keys].some((key) => this.#dueOf(key, monotonicMs).length > 0);
+  }
+
+  /** Returns the notices that are due, and records them as sent. */
+  take(monotonicMs: number, nowMs: number): AlertNotice[] {
+    const { keys } = this.store;
+    for (const key of this.#sent.keys()) if (!keys.has(key)) this.#sent.delete(key);
+    return [...keys].flatMap((key) => {
+      const [record, due] = [this.store.read(key), this.#dueOf(key, monotonicMs)];
+      if (record === undefined) return [];
+      const { resendAtMs = monotonicMs } = this.#sent.get(key) ?? {};
+      const nextMs = resendAtMs <= monotonicMs ? monotonicMs + RESEND_MS : resendAtMs;
+      this.#sent.set(key, { alerts: record.alerts, resendAtMs: nextMs });
+      return due.map((alert) => noticeOf(alert, record.expression, nowMs));
+    });
+  }
+
+  #dueOf(key: string, monotonicMs: number): Alert[] {
+    const [alerts, sent] = [this.store.read(key)?.alerts, this.#sent.get(key)];
+    const previous = sent !== undefined && monotonicMs < sent.resendAtMs ? sent.alerts : undefined;
+    if (alerts === undefined || alerts === previous) return [];
+    const due: Alert[] = [];
+    for (const [id, alert] of alerts) {
+      const known = previous?.get(id);
+      const isSent = alert.firedAtMs === known?.firedAtMs && alert.resolvedAtMs === known?.resolvedAtMs;
+      if (stateOf(alert) !== 'pending' && !isSent) due.push(alert);
+    }
+    if (due.length === 0 && sent !== undefined && previous !== undefined)
+      this.#sent.set(key, { ...sent, alerts });
+    return due;
+  }
+}
+
+function noticeOf(alert: Alert, expression: string, nowMs: number): AlertNotice {
+  const { labels, annotations, firedAtMs: startsAtMs = nowMs, resolvedAtMs } = alert;
+  const endsAtMs = resolvedAtMs ?? Math.max(nowMs, startsAtMs) + VALIDITY_MS;
+  return { labels, annotations, isResolved: resolvedAtMs !== undefined, startsAtMs, endsAtMs, expression };
+}

@@ -1,0 +1,190 @@
+/** Evaluates the rules and sends their alerts while this broker leads the control group in one Raft term. */
+import { Semaphore, toFault, type Clock, type Fault, type Logger } from '@ringwatch/kernel';
+import type { AlertNotice, Rule } from '../rule.ts';
+import { AlertSender } from './alert-sender.ts';
+import { ALERT_LIMITS, AlertStore, type AlertLimits } from './alert-store.ts';
+import type { AlertLog, RuleSource, RunRuleQuery } from './ports.ts';
+import { RuleRunner } from './rule-runner.ts';
+import { RuleSchedule, type DueRules } from './rule-schedule.ts';
+
+/** Rule queries in flight, besides one slow query. */
+const QUERIES_MAX = 2;
+/** An expression whose last query took longer waits in a queue of its own, where it delays no fast rule. */
+const SLOW_QUERY_MS = 1_000;
+/** How often the alerts of removed rules are checked. */
+const RETIRE_EVERY_MS = 1_000;
+
+export interface EvaluatorOptions {
+  readonly log: AlertLog;
+  readonly source: RuleSource;
+  readonly query: RunRuleQuery;
+  /** Must neither block nor throw. */
+  readonly notify: (alerts: readonly AlertNotice[]) => void;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly limits?: AlertLimits;
+}
+
+/** Counts of rule evaluations. `failed` includes the evaluations with a partial result. */
+export interface EvaluationCounts {
+  evaluated: number;
+  failed: number;
+  missed: number;
+}
+
+export interface LastEvaluation {
+  readonly expression: string;
+  readonly timeMs: number;
+  readonly durationMs: number;
+  readonly fault: Fault | undefined;
+}
+
+export class LeaderTerm {
+  readonly store: AlertStore;
+  /** By rule key. */
+  readonly evaluations = new Map<string, LastEvaluation>();
+  readonly #schedule = new RuleSchedule();
+  readonly #runner: RuleRunner;
+  readonly #sender: AlertSender;
+  readonly #queues = { fast: new Semaphore(QUERIES_MAX), slow: new Semaphore(1) };
+  /** The expressions that are queued or being evaluated. */
+  readonly #running = new Set<string>();
+  readonly #slow = new Set<string>();
+  /** The keys of the rules whose alerts are being committed. */
+  readonly #writing = new Set<string>();
+  readonly #end = new AbortController();
+  #rules: readonly Rule[] | undefined;
+  #retireAtMs = 0;
+  #isSending = false;
+
+  /** The log must have applied all entries of earlier terms. */
+  constructor(
+    readonly term: number,
+    private readonly options: EvaluatorOptions,
+    private readonly counts: EvaluationCounts,
+  ) {
+    const { log, source, clock, limits = ALERT_LIMITS } = options;
+    this.store = new AlertStore(log, limits);
+    this.#runner = new RuleRunner(this.store, source, clock, this.#end.signal);
+    this.#sender = new AlertSender(this.store);
+  }
+
+  get isOver(): boolean {
+    return this.#end.signal.aborted || this.options.log.leaderTerm !== this.term;
+  }
+
+  /** Starts the work that is due. @returns the time until the next evaluation, in milliseconds. */
+  tick(): number {
+    const nowMs = this.options.clock.nowMs();
+    this.#updateRules();
+    this.#retireRemovedRules();
+    void this.#send();
+    let nextMs = Infinity;
+    for (const [expression, dueMs] of this.#schedule.dueTimes(nowMs)) {
+      if (dueMs > nowMs) nextMs = Math.min(nextMs, dueMs);
+      else if (!this.#running.has(expression)) void this.#enqueue(expression);
+    }
+    return nextMs - nowMs;
+  }
+
+  end(): void {
+    this.#end.abort();
+  }
+
+  #updateRules(): void {
+    const { source, clock } = this.options;
+    const { rules } = source;
+    if (rules === this.#rules) return;
+    this.#rules = rules;
+    this.#schedule.update(rules, clock.nowMs());
+    for (const [key, { expression }] of this.evaluations) {
+      if (this.#schedule.ruleOf(key)?.expression === expression) continue;
+      this.evaluations.delete(key);
+      this.#slow.delete(expression);
+    }
+  }
+
+  #retireRemovedRules(): void {
+    const { clock, logger } = this.options;
+    if (clock.monotonicMs() < this.#retireAtMs) return;
+    this.#retireAtMs = clock.monotonicMs() + RETIRE_EVERY_MS;
+    for (const rule of this.store.keys) {
+      if (this.#schedule.ruleOf(rule) !== undefined || this.#writing.has(rule)) continue;
+      this.#write(rule, () => this.#runner.retire(rule)).catch((error: unknown) =>
+        logger.debug({ rule, fault: toFault(error).detail }, 'cannot resolve the alerts of a removed rule'),
+      );
+    }
+  }
+
+  async #enqueue(expression: string): Promise<void> {
+    const queue = this.#slow.has(expression) ? this.#queues.slow : this.#queues.fast;
+    this.#running.add(expression);
+    await queue.run(async () => {
+      if (this.isOver) return;
+      await this.#evaluate(expression, this.#schedule.take(expression, this.options.clock.nowMs()));
+    });
+    this.#running.delete(expression);
+  }
+
+  /** Never rejects. */
+  async #evaluate(expression: string, { timeMs, rules, missed }: DueRules): Promise<void> {
+    if (rules.length === 0) return;
+    const { clock, query } = this.options;
+    this.counts.missed += missed;
+    const startMs = clock.monotonicMs();
+    const samplesMax = 1 + rules.reduce((most, { limit }) => Math.max(most, limit), 0);
+    const result = await query({ expression, timeMs, samplesMax }, this.#end.signal).catch(toFault);
+    if (clock.monotonicMs() - startMs > SLOW_QUERY_MS) this.#slow.add(expression);
+    else this.#slow.delete(expression);
+    for (const { key } of rules) {
+      if (this.isOver) return;
+      // The rule may have been changed or removed during the query.
+      this.#updateRules();
+      const rule = this.#schedule.ruleOf(key);
+      if (rule?.expression !== expression || rule.broken !== undefined || this.#writing.has(key)) continue;
+      if (rule.limit >= samplesMax) continue;
+      const fault =
+        result instanceof Error
+          ? result
+          : await this.#write(key, () => this.#runner.apply(rule, timeMs, result)).catch(toFault);
+      this.#record(key, { expression, timeMs, durationMs: clock.monotonicMs() - startMs, fault });
+    }
+  }
+
+  async #write(key: string, write: () => Promise<void>): Promise<undefined> {
+    this.#writing.add(key);
+    try {
+      await write();
+      return undefined;
+    } finally {
+      this.#writing.delete(key);
+      void this.#send();
+    }
+  }
+
+  #record(rule: string, evaluation: LastEvaluation): void {
+    if (this.isOver) return;
+    const [{ fault }, previous] = [evaluation, this.evaluations.get(rule)?.fault];
+    this.evaluations.set(rule, evaluation);
+    this.counts.evaluated++;
+    if (fault === undefined) return;
+    this.counts.failed++;
+    if (previous === undefined || previous.reason !== fault.reason)
+      this.options.logger.warn({ rule, fault: fault.detail }, 'rule evaluation failed');
+  }
+
+  /** Never rejects. A quorum confirms the leader first, so a deposed leader sends nothing. */
+  async #send(): Promise<void> {
+    const { log, clock, logger, notify } = this.options;
+    if (this.#isSending || this.isOver || !this.#sender.hasDue(clock.monotonicMs())) return;
+    this.#isSending = true;
+    try {
+      await log.catchUp();
+      if (!this.isOver) notify(this.#sender.take(clock.monotonicMs(), clock.nowMs()));
+    } catch (error) {
+      logger.debug({ fault: toFault(error).detail }, 'cannot confirm leadership; alerts are sent later');
+    } finally {
+      this.#isSending = false;
+    }
+  }
+}

@@ -1,0 +1,40 @@
+/** The interfaces through which the evaluator reaches the broker. The simulation implements them too. */
+import type { AlertsChange, RuleAlerts } from '@ringwatch/cluster/internal';
+import type { RuleSample } from '../rule-state.ts';
+import type { Rule } from '../rule.ts';
+
+/** This broker's replica of the control group. */
+export interface AlertLog {
+  /** The Raft term in which this broker leads, or undefined if it does not lead. */
+  readonly leaderTerm: number | undefined;
+  /** False until the cluster version allows alert entries. */
+  readonly isDurable: boolean;
+  /** The applied alerts, by rule key. */
+  readonly committed: ReadonlyMap<string, RuleAlerts>;
+  /** Resolves once a quorum has confirmed the leader and this broker has applied all committed entries. */
+  catchUp(): Promise<unknown>;
+  /** Resolves once the change is applied here. Rejects on a follower: a change is never forwarded. */
+  commit(change: AlertsChange): Promise<void>;
+}
+
+export interface RuleSource {
+  /** The enabled rules. The array is replaced after each change of the configuration. */
+  readonly rules: readonly Rule[];
+  /** Returns false if this broker may have missed a change of the rule's document. */
+  isCurrent(key: string): boolean;
+}
+
+export interface RuleQuery {
+  readonly expression: string;
+  readonly timeMs: number;
+  /** The result may be truncated to this many samples. */
+  readonly samplesMax: number;
+}
+
+export interface RuleQueryResult {
+  readonly samples: readonly RuleSample[];
+  /** The reason for each gap of a partial result. */
+  readonly gaps: readonly string[];
+}
+
+export type RunRuleQuery = (query: RuleQuery, signal: AbortSignal) => Promise<RuleQueryResult>;

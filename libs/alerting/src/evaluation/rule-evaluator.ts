@@ -1,0 +1,89 @@
+/**
+ * Runs on every broker, and evaluates the rules while that broker leads the control group. See
+ * docs/internals/rule-evaluation.md. Tested by rule-evaluator.spec.ts and simulation.spec.ts.
+ */
+import { sleep, toFault } from '@ringwatch/kernel';
+import { stateOf, type Alerts } from '../rule-state.ts';
+import type { Rule } from '../rule.ts';
+import {
+  LeaderTerm,
+  type EvaluationCounts,
+  type EvaluatorOptions,
+  type LastEvaluation,
+} from './leader-term.ts';
+
+/** A change of leadership or of the rules is noticed within this time. */
+const TICK_MS_MAX = 500;
+/** Bounds the scheduling overhead with many rules. */
+const TICK_MS_MIN = 20;
+
+export interface RuleStatus {
+  readonly rule: Rule;
+  readonly alerts: Alerts;
+  /** Undefined unless this broker has evaluated the rule in its current term. */
+  readonly last: LastEvaluation | undefined;
+}
+
+export class RuleEvaluator {
+  readonly counts: EvaluationCounts = { evaluated: 0, failed: 0, missed: 0 };
+  readonly #end = new AbortController();
+  #term: LeaderTerm | undefined;
+
+  constructor(private readonly options: EvaluatorOptions) {}
+
+  get isEvaluating(): boolean {
+    return this.#term?.isOver === false;
+  }
+
+  /** The rules with their alerts. A broker that does not evaluate returns the committed alerts. */
+  get statuses(): RuleStatus[] {
+    const { source, log } = this.options;
+    const term = this.isEvaluating ? this.#term : undefined;
+    return source.rules.map((rule) => {
+      const record = term === undefined ? log.committed.get(rule.key) : term.store.read(rule.key);
+      return { rule, alerts: record?.alerts ?? new Map(), last: term?.evaluations.get(rule.key) };
+    });
+  }
+
+  /** Returns 0 unless this broker evaluates, so that a sum over all brokers counts each alert once. */
+  countAlerts(state: ReturnType<typeof stateOf>): number {
+    const store = this.isEvaluating ? this.#term?.store : undefined;
+    let count = 0;
+    for (const key of store?.keys ?? [])
+      for (const alert of store?.read(key)?.alerts.values() ?? []) if (stateOf(alert) === state) count++;
+    return count;
+  }
+
+  /** Resolves after {@link stop}. */
+  async run(): Promise<void> {
+    const { signal } = this.#end;
+    while (!signal.aborted) {
+      if (!this.isEvaluating) await this.#takeOver();
+      const waitMs = this.isEvaluating ? this.#term?.tick() : undefined;
+      const boundedMs = Math.min(Math.max(waitMs ?? Infinity, TICK_MS_MIN), TICK_MS_MAX);
+      await sleep(this.options.clock, boundedMs, signal);
+    }
+  }
+
+  stop(): void {
+    this.#end.abort();
+    this.#term?.end();
+  }
+
+  /** Ends the previous term, and begins a new term if this broker leads. */
+  async #takeOver(): Promise<void> {
+    const { log, logger } = this.options;
+    this.#term?.end();
+    this.#term = undefined;
+    const term = log.leaderTerm;
+    if (term === undefined) return;
+    try {
+      await log.catchUp();
+    } catch (error) {
+      return logger.debug({ fault: toFault(error).detail }, 'cannot start rule evaluation yet');
+    }
+    if (log.leaderTerm !== term || this.#end.signal.aborted) return;
+    this.#term = new LeaderTerm(term, this.options, this.counts);
+    logger.info({ term, isDurable: log.isDurable }, 'this broker evaluates the alerting rules');
+  }
+}
