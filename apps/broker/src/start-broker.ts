@@ -117,7 +117,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const identity = { self: member.id, credentials: channelCredentials(certificates) };
   const readPath = new ReadPath({ process: service, ...parts, ...identity, retention, clock });
   const shared = { process: service, ...parts, readPath };
-  const ruleListing = startEvaluation({ ...shared, ...identity, reader, notify: () => undefined });
+  const ruleListing = startEvaluation({ ...shared, ...identity, reader });
   const running = await bootstrap({
     module: BrokerModule.of({ ...shared, ruleListing, settings, status, clock, httpPort }),
     config,

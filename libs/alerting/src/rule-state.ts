@@ -62,7 +62,9 @@ export function stepRule(rule: Rule, before: Alerts, evaluation: RuleEvaluation)
     const activeAtMs = active?.activeAtMs ?? timeMs;
     const firedAtMs = active?.firedAtMs ?? (timeMs - activeAtMs >= rule.forMs ? timeMs : undefined);
     const annotations = Object.fromEntries(expandAll(rule.annotations, sample, evaluation));
-    after.set(id, { labels, annotations, value: formatSampleValue(sample.value), activeAtMs, firedAtMs });
+    const previous = firedAtMs === undefined ? resolutionOf(known, timeMs) : undefined;
+    const value = formatSampleValue(sample.value);
+    after.set(id, { labels, annotations, value, activeAtMs, firedAtMs, previous });
   }
   for (const [id, alert] of before) {
     if (after.has(id)) continue;
@@ -85,12 +87,21 @@ export function retireAlerts(before: Alerts, timeMs: number): Alerts {
 
 function stepAbsent(alert: Alert, timeMs: number, keepFiringForMs: number): Alert | undefined {
   const { firedAtMs, resolvedAtMs, keepFiringSinceMs = timeMs } = alert;
-  if (firedAtMs === undefined) return undefined;
-  if (resolvedAtMs !== undefined) return timeMs - resolvedAtMs > RESOLVED_RETENTION_MS ? undefined : alert;
+  if (firedAtMs === undefined || resolvedAtMs !== undefined) {
+    const resolution = resolutionOf(alert, timeMs);
+    return resolution && { ...alert, ...resolution, previous: undefined };
+  }
   if (keepFiringForMs > 0 && timeMs - keepFiringSinceMs < keepFiringForMs)
     return { ...alert, keepFiringSinceMs };
   // The previous evaluator's clock may have been ahead, and Alertmanager rejects an end before the start.
   return { ...alert, keepFiringSinceMs: undefined, resolvedAtMs: Math.max(timeMs, firedAtMs) };
+}
+
+/** Returns the latest resolution of a label set, while it is retained. */
+function resolutionOf(alert: Alert | undefined, timeMs: number): Alert['previous'] {
+  const { firedAtMs, resolvedAtMs } = alert?.previous ?? alert ?? {};
+  if (firedAtMs === undefined || resolvedAtMs === undefined) return undefined;
+  return timeMs - resolvedAtMs > RESOLVED_RETENTION_MS ? undefined : { firedAtMs, resolvedAtMs };
 }
 
 /** Bounds the resolved alerts of a rule whose labels keep changing. New resolutions always stay. */

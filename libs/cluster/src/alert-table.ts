@@ -17,6 +17,8 @@ export interface StoredAlert {
   /** The first evaluation from which the alert was absent, while `keep_firing_for` keeps it firing. */
   readonly keepFiringSinceMs?: number | undefined;
   readonly resolvedAtMs?: number | undefined;
+  /** The resolved alert that this pending alert replaced. Its resolution may not be delivered yet. */
+  readonly previous?: { readonly firedAtMs: number; readonly resolvedAtMs: number } | undefined;
 }
 
 /** The rule that produced a set of alerts. It outlives the rule's document. */

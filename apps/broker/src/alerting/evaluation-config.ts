@@ -1,7 +1,8 @@
 import { durationMsField } from '@ringwatch/service';
+import { notificationConfig } from '@ringwatch/service/internal';
 import { z } from 'zod';
 
-/** The broker's flags for rule evaluation. */
+/** The broker's flags for rule evaluation and notifications. */
 export const evaluationConfig = z.object({
   evaluateRules: z
     .boolean()
@@ -11,6 +12,7 @@ export const evaluationConfig = z.object({
     minMs: 100,
     maxMs: 3_600_000,
   }),
+  ...notificationConfig.shape,
 });
 
 export type EvaluationConfig = z.output<typeof evaluationConfig>;

@@ -1,9 +1,11 @@
-/** Wires the rule evaluator to the control group, the configuration, the query thread and the metrics. */
+/** Wires the rule evaluator to the control group, the configuration, the query thread and the notifier. */
 import type { ChannelCredentials } from '@grpc/grpc-js';
-import { RuleEvaluator, type AlertLog, type AlertNotice } from '@ringwatch/alerting';
+import { Notifier, RuleEvaluator, type AlertLog } from '@ringwatch/alerting';
 import { ALERTING_VERSION } from '@ringwatch/cluster';
 import type { ConfigReader } from '@ringwatch/config-store';
+import { systemRandom as random } from '@ringwatch/kernel/system';
 import type { ServiceProcess } from '@ringwatch/service';
+import { postJson, publishNotifier, receiversOf } from '@ringwatch/service/internal';
 import type { ControlGroup } from '../cluster/control-group.ts';
 import type { ReadPath } from '../query/read-path.ts';
 import { ConfiguredRules } from './configured-rules.ts';
@@ -12,21 +14,23 @@ import { NOT_DURABLE, RuleListing } from './rule-listing.ts';
 import { ruleQueryOf } from './rule-query.ts';
 
 export interface EvaluationParts {
-  readonly process: Pick<ServiceProcess<EvaluationConfig>, 'config' | 'logger' | 'lifecycle' | 'metrics'>;
+  readonly process: ServiceProcess<EvaluationConfig>;
   readonly control: ControlGroup;
   readonly reader: ConfigReader;
   readonly readPath: ReadPath;
   readonly credentials: ChannelCredentials;
-  readonly notify: (alerts: readonly AlertNotice[]) => void;
 }
 
 export function startEvaluation(parts: EvaluationParts): RuleListing {
-  const { control, reader, readPath, credentials, notify } = parts;
+  const { control, reader, readPath, credentials } = parts;
   const { config, logger, lifecycle, metrics } = parts.process;
+  const [{ clock }, { externalUrl }, receivers] = [readPath, config, receiversOf(config)];
+  const notifier = new Notifier({ receivers, externalUrl, post: postJson, clock, random, logger });
+  publishNotifier(parts.process, receivers, notifier);
   const log = alertLogOf(control);
   const source = new ConfiguredRules(reader, config.ruleIntervalMs);
   const query = ruleQueryOf(readPath.thread);
-  const evaluator = new RuleEvaluator({ log, source, query, notify, clock: readPath.clock, logger });
+  const evaluator = new RuleEvaluator({ log, source, query, notifier, clock, logger });
   publishEvaluation(metrics, evaluator);
   if (config.evaluateRules) {
     if (!log.isDurable) logger.warn({}, NOT_DURABLE);

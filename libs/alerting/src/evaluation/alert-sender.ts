@@ -40,8 +40,9 @@ export class AlertSender {
     const previous = sent !== undefined && monotonicMs < sent.resendAtMs ? sent.alerts : undefined;
     if (alerts === undefined || alerts === previous) return [];
     const due: Alert[] = [];
-    for (const [id, alert] of alerts) {
-      const known = previous?.get(id);
+    for (const [id, current] of alerts) {
+      const last = previous?.get(id);
+      const [alert, known] = [notifiedStateOf(current), last && notifiedStateOf(last)];
       const isSent = alert.firedAtMs === known?.firedAtMs && alert.resolvedAtMs === known?.resolvedAtMs;
       if (stateOf(alert) !== 'pending' && !isSent) due.push(alert);
     }
@@ -49,6 +50,11 @@ export class AlertSender {
       this.#sent.set(key, { ...sent, alerts });
     return due;
   }
+}
+
+/** Receivers never see a pending alert, but they see the resolved alert that it replaced. */
+function notifiedStateOf(alert: Alert): Alert {
+  return alert.previous === undefined ? alert : { ...alert, ...alert.previous };
 }
 
 function noticeOf(alert: Alert, expression: string, nowMs: number): AlertNotice {

@@ -1,6 +1,7 @@
 /** Evaluates the rules and sends their alerts while this broker leads the control group in one Raft term. */
 import { Semaphore, toFault, type Clock, type Fault, type Logger } from '@ringwatch/kernel';
-import type { AlertNotice, Rule } from '../rule.ts';
+import type { Notifier } from '../notifier.ts';
+import type { Rule } from '../rule.ts';
 import { AlertSender } from './alert-sender.ts';
 import { ALERT_LIMITS, AlertStore, type AlertLimits } from './alert-store.ts';
 import type { AlertLog, RuleSource, RunRuleQuery } from './ports.ts';
@@ -18,8 +19,7 @@ export interface EvaluatorOptions {
   readonly log: AlertLog;
   readonly source: RuleSource;
   readonly query: RunRuleQuery;
-  /** Must neither block nor throw. */
-  readonly notify: (alerts: readonly AlertNotice[]) => void;
+  readonly notifier: Pick<Notifier, 'send' | 'clear'>;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly limits?: AlertLimits;
@@ -87,8 +87,10 @@ export class LeaderTerm {
     return nextMs - nowMs;
   }
 
+  /** Also drops undelivered alerts: they could overtake the newer alerts that the next leader sends. */
   end(): void {
     this.#end.abort();
+    this.options.notifier.clear();
   }
 
   #updateRules(): void {
@@ -175,12 +177,12 @@ export class LeaderTerm {
 
   /** Never rejects. A quorum confirms the leader first, so a deposed leader sends nothing. */
   async #send(): Promise<void> {
-    const { log, clock, logger, notify } = this.options;
+    const { log, clock, logger, notifier } = this.options;
     if (this.#isSending || this.isOver || !this.#sender.hasDue(clock.monotonicMs())) return;
     this.#isSending = true;
     try {
       await log.catchUp();
-      if (!this.isOver) notify(this.#sender.take(clock.monotonicMs(), clock.nowMs()));
+      if (!this.isOver) notifier.send(this.#sender.take(clock.monotonicMs(), clock.nowMs()));
     } catch (error) {
       logger.debug({ fault: toFault(error).detail }, 'cannot confirm leadership; alerts are sent later');
     } finally {
