@@ -5,6 +5,7 @@ import { BrokerQueries, IngestStream, type IngestStreamOptions } from '@ringwatc
 import { sleep, type Clock, type Logger } from '@ringwatch/kernel';
 import type { Labels, Report } from '@ringwatch/metrics';
 import type { Metrics, Readiness } from '@ringwatch/service';
+import { publishConnection } from '@ringwatch/service/internal';
 import { DiskBuffer } from './buffer/disk-buffer.ts';
 import { labelsOf, type AgentConfig } from './config.ts';
 import { fillDemoHistory } from './demo/fill-history.ts';
@@ -126,6 +127,10 @@ export class Agent {
     );
     counter('agent_stored_reports_total', 'Reports that a broker stored', () => counts.stored);
     counter('agent_refused_reports_total', 'Reports permanently refused', () => sum(counts.refused));
+    publishConnection(metrics, 'broker', () => ({
+      isUp: this.#stream.state.kind === 'connected',
+      errors: this.#stream.disconnects,
+    }));
     readiness.watch('broker', () => {
       const { state } = this.#stream;
       if (state.kind === 'connected') return { state: 'ok', detail: state.broker };

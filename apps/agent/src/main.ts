@@ -14,6 +14,7 @@ import {
   runService,
   startProcess,
 } from '@ringwatch/service';
+import { observeConsul } from '@ringwatch/service/internal';
 import { httpsOf, processCertificates } from '@ringwatch/tls';
 import { channelCredentials, tokenCredentials } from '@ringwatch/tls/grpc';
 import { Agent } from './agent.ts';
@@ -37,7 +38,7 @@ await runService(service, async () => {
   const certificates = processCertificates(config.certificates, 'agent', service, systemClock);
   const addresses = await ServiceAddresses.open({
     given: config.brokers,
-    consul: consulLoginOf(config, certificates),
+    consul: config.brokers ? undefined : observeConsul(metrics, consulLoginOf(config, certificates)),
     service: BROKER_SERVICE,
     fallback: BROKERS_DEFAULT,
     readiness,

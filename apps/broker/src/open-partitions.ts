@@ -11,17 +11,11 @@ import {
 import { MAIN_STORAGE_KEY } from '@ringwatch/config-store';
 import { Semaphore, toFault, type Clock, type Fault, type Logger } from '@ringwatch/kernel';
 import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
-import {
-  adoptMarks,
-  StorageClusters,
-  targetOf,
-  WRITES_MAX,
-  type TargetScope,
-} from '@ringwatch/metrics-store/internal';
+import { adoptMarks, StorageClusters, targetOf, WRITES_MAX } from '@ringwatch/metrics-store/internal';
 import { migrationGap, migrationSettings, type LegacyFolder, type Migration } from '@ringwatch/migration';
 import type { PartitionSettings } from '@ringwatch/partition';
 import type { RaftThread } from '@ringwatch/raft-node';
-import type { Missing } from '@ringwatch/replica';
+import type { Missing, StorageTarget } from '@ringwatch/replica';
 import type { Certificates } from '@ringwatch/tls';
 import { channelCredentials } from '@ringwatch/tls/grpc';
 import { foldersOf, hasOthers, type BrokerConfig } from './config.ts';
@@ -33,6 +27,7 @@ import { openRaft } from './storage/open-raft.ts';
 import { Partitions } from './storage/partitions.ts';
 import { Peers } from './storage/peers.ts';
 import type { SettingsHolder } from './settings.ts';
+import type { StorageMetrics } from './status/storage-metrics.ts';
 import { startMigration } from './storage/start-migration.ts';
 
 const WORK_EVERY_MS = 500;
@@ -44,7 +39,10 @@ export interface OpenedPartitions {
   readonly partitions: Partitions;
   readonly control: ControlGroup;
   readonly store: MetricsStore;
+  /** Undefined if the broker uses the embedded store. */
+  readonly clusters: StorageClusters | undefined;
   readonly raft: RaftThread;
+  readonly peers: Peers;
   /** Present if release 529322a wrote the data directory, which must then be migrated. */
   readonly migration: Migration | undefined;
   /** Flushes for up to `--drain-ms`, then closes the log and the store. */
@@ -57,6 +55,7 @@ export interface OpenPartitionsOptions {
   readonly membership: Membership;
   readonly legacyFolder: LegacyFolder | undefined;
   readonly settings: SettingsHolder;
+  readonly storageMetrics: Pick<StorageMetrics, 'observe'>;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Called when the log or the embedded store can no longer be written. The process should exit. */
@@ -78,14 +77,15 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
   const { store } = main;
   const closeStores = (): Promise<void> => clusters?.close() ?? store.close();
   if (before !== undefined && store instanceof EmbeddedStore) adoptMarks(store, before, founding.clusterId);
-  const scopeOf = (partition: number): TargetScope => ({
-    partition,
+  const scope = {
     partitions: founding.partitions,
     clusterId: founding.clusterId,
     logBytesMax,
     settings,
     before,
-  });
+  };
+  const targetAt = (tier: Parameters<typeof targetOf>[0], partition: number): StorageTarget =>
+    options.storageMetrics.observe(targetOf(tier, { ...scope, partition }));
   const credentials = channelCredentials(options.certificates);
   const peers = new Peers({ clock, addressOf: (node) => others.addressOf(node, 'grpc'), credentials });
   try {
@@ -103,8 +103,8 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       founding,
       nodeId,
       peers,
-      target: (partition) => targetOf(main, scopeOf(partition)),
-      otherTarget: (partition, place) => targetOf(clusters?.get(place) ?? main, scopeOf(partition)),
+      target: (partition) => targetAt(main, partition),
+      otherTarget: (partition, place) => targetAt(clusters?.get(place) ?? main, partition),
       settings: () =>
         migrationSettings(
           partitionSettings(settings, clusters !== undefined, control.state.clusterVersion),
@@ -129,7 +129,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       await partitions.close(config.drainMs);
       await closeStores();
     };
-    return { partitions, control, store, raft, migration, close };
+    return { partitions, control, store, clusters, raft, peers, migration, close };
   } catch (error) {
     await closeStores();
     throw error;

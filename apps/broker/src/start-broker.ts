@@ -24,13 +24,15 @@ import {
   type ConsulLogin,
   type ServiceProcess,
 } from '@ringwatch/service';
-import { startSelfReports } from '@ringwatch/service/internal';
+import { observeConsul, publishConfigCopy, startSelfReports } from '@ringwatch/service/internal';
 import { bootstrap, tokenInterceptor, type RunningApp } from '@ringwatch/service/nest';
 import { httpsOf, processCertificates, ROLES, type Certificates, type Role } from '@ringwatch/tls';
 import { channelCredentials, guardedGrpc } from '@ringwatch/tls/grpc';
 import { startEvaluation } from './alerting/start-evaluation.ts';
 import { BrokerModule, ROUTE_RIGHTS } from './broker.module.ts';
 import { BrokerStatus } from './status/broker-status.ts';
+import { publishRaft } from './status/raft-metrics.ts';
+import { StorageMetrics } from './status/storage-metrics.ts';
 import { publishCluster } from './cluster/cluster-metrics.ts';
 import { QUERY_PARAMETERS } from './cluster/cluster.module.ts';
 import { ClusterView } from './cluster/cluster-view.ts';
@@ -39,7 +41,7 @@ import { ConsulDirectory } from './cluster/consul-directory.ts';
 import type { ControlGroup } from './cluster/control-group.ts';
 import { useReportBodyParsers } from './ingest/json-body.ts';
 import { openMembership } from './cluster/membership.ts';
-import { openPartitions } from './open-partitions.ts';
+import { openPartitions, type OpenedPartitions, type OpenPartitionsOptions } from './open-partitions.ts';
 import { withProgress } from './progress-log.ts';
 import { ReadPath } from './query/read-path.ts';
 import { openRetentionHistory } from './query/retention-file.ts';
@@ -79,9 +81,10 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   if (legacyFolder !== undefined) await legacyFolder.begin();
   else if (restore !== undefined) await restoreSnapshot(restore, dataDir, certificates?.current.member.name);
   const folder = foldersOf(dataDir).config;
-  const consul = consulLoginOf(config, certificates);
+  const consul = observeConsul(metrics, consulLoginOf(config, certificates));
   const reader = await openConfigReader({ consul, redisUrl: configRedisUrl, folder, logger });
   lifecycle.on('close', 'settings', () => reader.close());
+  publishConfigCopy(metrics, reader);
   followAccess(service.access, reader);
   const settings = new SettingsHolder(reader, redisUrl !== undefined);
   const onBroken = (fault: Fault): void => exitImmediately(logger, fault);
@@ -91,15 +94,13 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   lifecycle.on('close', 'membership', membership.close);
   readiness.set(STARTING, 'failed', 'reading the log');
   const opening = { config, certificates, membership, legacyFolder, settings, clock, logger, onBroken };
-  const opened = await withProgress(service, () => openPartitions(opening));
-  const { partitions, control, store, raft, migration, close } = opened;
-  lifecycle.on('close', 'partitions', close);
-  lifecycle.on('stop-accepting', 'leaders', () => partitions.handOver());
+  const opened = await openStorage(service, opening);
+  const { partitions, control, store, raft, peers, migration } = opened;
   const status = new BrokerStatus(partitions, store, settings);
   status.publish(metrics, readiness);
   const { member, others, foundBy, nodeId, before, clearFormerCluster } = membership;
   const view = new ClusterView(member.id, control, partitions, others, foundBy);
-  publishCluster({ view, control, others, offlineMs }, metrics, readiness);
+  publishCluster({ view, control, others, peers, offlineMs }, metrics, readiness);
   let port = 0;
   const httpPort = (): number => port;
   const recovery = new Recovery({ nodeId, control, partitions, others, clock, offlineMs });
@@ -152,6 +153,24 @@ function reportSelf(
     clock: systemClock,
     send: (batch) => ingest.storeBatch(batch),
   });
+}
+
+/** Opens the log and the store, and registers their shutdown hooks and metrics. */
+async function openStorage(
+  service: ServiceProcess<BrokerConfig>,
+  options: Omit<OpenPartitionsOptions, 'storageMetrics'>,
+): Promise<OpenedPartitions> {
+  const { config, logger, lifecycle, metrics } = service;
+  const sampling = { clock: options.clock, logger, signal: lifecycle.signal };
+  const storageMetrics = new StorageMetrics(metrics, sampling);
+  const opened = await withProgress(service, () => openPartitions({ ...options, storageMetrics }));
+  const { partitions, control, store, clusters, raft, close } = opened;
+  lifecycle.on('close', 'partitions', close);
+  lifecycle.on('stop-accepting', 'leaders', () => partitions.handOver());
+  storageMetrics.publish(config, store, clusters);
+  const groups = { control: control.group, partitions: partitions.hosted.map(({ group }) => group) };
+  publishRaft({ raft, ...groups }, metrics, sampling);
+  return opened;
 }
 
 /** The Redis copy of the configuration defaults to the reports' Redis, unless that is a Redis Cluster. */

@@ -9,6 +9,7 @@ import {
   TrustedProxies,
   type ServiceProcess,
 } from '@ringwatch/service';
+import { observeConsul, publishConfigCopy } from '@ringwatch/service/internal';
 import { bootstrap, tokenInterceptor, type RunningApp } from '@ringwatch/service/nest';
 import { httpsOf, processCertificates } from '@ringwatch/tls';
 import { guardedGrpc } from '@ringwatch/tls/grpc';
@@ -33,13 +34,14 @@ export async function startConfigSync(service: ServiceProcess<ConfigSyncConfig>)
     );
   const certificates = processCertificates(config.certificates, 'config-sync', service, systemClock);
   const https = httpsOf(config.https, certificates, { asksForCertificates: true });
-  const consul = consulLoginOf(config, certificates);
+  const consul = observeConsul(metrics, consulLoginOf(config, certificates));
   const { store, embedded, close } = await openConfigStore(config, consul, logger);
   lifecycle.on('close', 'configuration', close);
   await store.start();
   const authority = embedded === undefined ? 'consul' : 'embedded';
   const status = new ConfigStatus(store, authority);
   status.publish(metrics, readiness);
+  publishConfigCopy(metrics, store);
   const trustedProxies = new TrustedProxies(config.trustedProxies);
   const running = await bootstrap({
     module: ConfigSyncModule.of(

@@ -5,7 +5,7 @@
 import { join, resolve } from 'node:path';
 import { BROKER_SERVICE, BrokerQueries, BROKERS_DEFAULT } from '@ringwatch/broker-client';
 import { SelfReportClient } from '@ringwatch/broker-client/internal';
-import { followAccess, openConfigReader } from '@ringwatch/config-store';
+import { followAccess, openConfigReader, type ConfigReader } from '@ringwatch/config-store';
 import { ServiceAddresses } from '@ringwatch/consul-client';
 import { systemClock } from '@ringwatch/kernel/system';
 import { jsonText } from '@ringwatch/live';
@@ -18,7 +18,12 @@ import {
   TrustedProxies,
   type ServiceProcess,
 } from '@ringwatch/service';
-import { startSelfReports, publishCacheUsage } from '@ringwatch/service/internal';
+import {
+  observeConsul,
+  publishCacheUsage,
+  publishConfigCopy,
+  startSelfReports,
+} from '@ringwatch/service/internal';
 import {
   bootstrap,
   CONNECTIONS_MAX,
@@ -29,6 +34,7 @@ import {
 import { httpsOf, processCertificates, type Certificates } from '@ringwatch/tls';
 import { channelCredentials } from '@ringwatch/tls/grpc';
 import { useBatchBodies } from './batch/batch-schemas.ts';
+import { BrokerConnectionMetrics } from './broker-connection-metrics.ts';
 import { QueryCache } from './cache/query-cache.ts';
 import { backendsOf, type GatewayConfig } from './config.ts';
 import { FleetView } from './fleet-view.ts';
@@ -52,10 +58,10 @@ const BODY_BYTES_MAX = 16 * 1024;
 export async function openGateway(service: ServiceProcess<GatewayConfig>): Promise<RunningApp> {
   const { config, logger, lifecycle, metrics, readiness, access } = service;
   const { configRedisUrl: redisUrl, dataDir: folder, queryDeadlineMs } = config;
-  const { consul, addresses, link, https, certificates } = await linksOf(service);
+  const { consul, addresses, link, connection, https, certificates } = await linksOf(service);
   const reader = await openConfigReader({ consul, redisUrl, folder, logger });
   followAccess(access, reader);
-  const brokers = new BrokerQueries({ ...link, connect: connectNest, queryDeadlineMs });
+  const brokers = new BrokerQueries({ ...link, connect: connection.observe(connectNest), queryDeadlineMs });
   const backends = backendsOf(config);
   const settings = new GatewaySettings(reader, backends['config']);
   const clock = systemClock;
@@ -75,7 +81,7 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
   const trustedProxies = new TrustedProxies(config.trustedProxies);
   const admission = new Admission({ ...config, trustedProxies, readiness, access, rights: ROUTE_RIGHTS });
   logger.debug({ routes: admission.routes }, 'routes');
-  publishLimitUses(metrics, () => admission.viewing.uses());
+  publishMetrics(service, { reader, connection, views, admission });
   const cache = openQueryCache(service);
   const dashboardDir = resolve(config.dashboardDir ?? join(import.meta.dirname, 'dashboard'));
   if (!hasPage(dashboardDir)) logger.warn({ dashboardDir }, 'no built page here: only the APIs are served');
@@ -134,6 +140,21 @@ function reportSelf(
   });
 }
 
+function publishMetrics(
+  { config, metrics }: ServiceProcess<GatewayConfig>,
+  parts: {
+    reader: ConfigReader;
+    connection: BrokerConnectionMetrics;
+    views: FleetViews;
+    admission: Admission;
+  },
+): void {
+  publishConfigCopy(metrics, parts.reader);
+  parts.connection.publish(metrics, parts.views.all.feed);
+  publishLimitUses(metrics, () => parts.admission.viewing.uses());
+  metrics.gauge('ringwatch_live_viewers_limit', 'Limit on open sockets').set(config.socketsMax);
+}
+
 function openQueryCache({ config, metrics, lifecycle }: ServiceProcess<GatewayConfig>): QueryCache {
   const cache = new QueryCache(config.queryCacheBytes, systemClock);
   publishCacheUsage(metrics, 'gateway', 'Queries with a maximum age', () => cache.results?.usage);
@@ -163,7 +184,7 @@ function httpOptions(config: GatewayConfig, dashboardDir: string): NonNullable<B
 async function linksOf(service: ServiceProcess<GatewayConfig>) {
   const { config } = service;
   const certificates = processCertificates(config.certificates, 'gateway', service, systemClock);
-  const consul = consulLoginOf(config, certificates);
+  const consul = observeConsul(service.metrics, consulLoginOf(config, certificates));
   const places = { given: config.brokers, consul, service: BROKER_SERVICE, fallback: BROKERS_DEFAULT };
   const addresses = await ServiceAddresses.open({ ...places, readiness: service.readiness });
   const link = {
@@ -171,5 +192,6 @@ async function linksOf(service: ServiceProcess<GatewayConfig>) {
     credentials: channelCredentials(certificates),
     createClient: createSubscriptionClient,
   };
-  return { consul, addresses, link, certificates, https: httpsOf(config.https, certificates) };
+  const connection = new BrokerConnectionMetrics();
+  return { consul, addresses, link, connection, certificates, https: httpsOf(config.https, certificates) };
 }

@@ -50,6 +50,7 @@ export class ReportFeed {
   /** The cause and start of the current outage; undefined while connected. */
   #down: { readonly why: string; readonly sinceMs: number } | undefined;
   #status: SourceStatus;
+  #disconnects = 0;
   #cancelCheck = (): void => undefined;
 
   constructor(options: ReportFeedOptions) {
@@ -66,6 +67,11 @@ export class ReportFeed {
   /** The `host:port` of the connected broker's HTTP ingest API; undefined until the broker reports it. */
   get httpAddress(): string | undefined {
     return this.#httpAddress;
+  }
+
+  /** The number of lost connections and failed connection attempts. */
+  get disconnects(): number {
+    return this.#disconnects;
   }
 
   get status(): SourceStatus {
@@ -89,6 +95,7 @@ export class ReportFeed {
   #handle(event: SubscriptionEvent): void {
     if (event.kind === 'disconnected') {
       const why = `broker ${event.broker} does not answer: ${brokerTrouble(event.fault)}`;
+      this.#disconnects++;
       this.#listed.clear(); // An interrupted reset starts over.
       this.#down = { why, sinceMs: this.#down?.sinceMs ?? this.#options.clock.monotonicMs() };
       return;

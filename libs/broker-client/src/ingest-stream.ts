@@ -92,6 +92,7 @@ export class IngestStream {
   #sequence = 0;
   #brokerIndex = 0;
   #failures = 0;
+  #disconnects = 0;
 
   constructor(options: IngestStreamOptions) {
     checkIntegers(options, { inFlightMax: { min: 1 }, ackTimeoutMs: { min: 1 } });
@@ -105,6 +106,11 @@ export class IngestStream {
 
   get state(): IngestState {
     return this.#state;
+  }
+
+  /** The number of lost connections and failed connection attempts. */
+  get disconnects(): number {
+    return this.#disconnects;
   }
 
   /** The number of batches in flight. */
@@ -233,6 +239,7 @@ export class IngestStream {
   #onEnd(connection: PushConnection, fault: Fault): void {
     if (connection !== this.#connection || this.#state.kind === 'closed') return;
     this.#connection = undefined;
+    this.#disconnects++;
     this.#cancelAckTimer();
     this.#blameOldest(fault);
     for (const pending of this.#pending.values()) pending.written = false;

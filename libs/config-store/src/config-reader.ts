@@ -69,6 +69,7 @@ export interface ConfigReading<F extends Family = Family> {
 
 interface Contact {
   fault: string | undefined;
+  errors: number;
   atMs: number | undefined;
   readonly held: Set<Family>;
   /** The error of each unreadable document, by ID. */
@@ -140,6 +141,12 @@ export class ConfigReader {
     return [...this.#contacts].flatMap(([source, { fault, held, unreadable }]) =>
       source === 'snapshot' ? [] : [{ source, fault, held: [...held], unreadable: [...unreadable.values()] }],
     );
+  }
+
+  /** Whether the last read of the Redis copy succeeded, and how many failed. Undefined without a copy. */
+  get copyConnection(): { readonly isUp: boolean; readonly errors: number } | undefined {
+    const contact = this.#contacts.get('redis');
+    return contact && { isUp: contact.fault === undefined, errors: contact.errors };
   }
 
   /** All known documents, including tombstones. */
@@ -265,7 +272,9 @@ export class ConfigReader {
 
   #lost(source: Source, detail: string): void {
     const contact = this.#contacts.get(source);
-    if (contact !== undefined) contact.fault = detail;
+    if (contact === undefined) return;
+    contact.fault = detail;
+    contact.errors++;
   }
 
   /** The time at which a live source last responded, in Unix ms. Falls back to the snapshot's time. */
@@ -322,7 +331,13 @@ export class ConfigReader {
 }
 
 function noContact(): Contact {
-  return { fault: 'has not answered yet', atMs: undefined, held: new Set(), unreadable: new Map() };
+  return {
+    fault: 'has not answered yet',
+    errors: 0,
+    atMs: undefined,
+    held: new Set(),
+    unreadable: new Map(),
+  };
 }
 
 /** Returns why a document from the copy or a snapshot is rejected, or undefined if it is valid. */

@@ -171,6 +171,11 @@ export class ConfigStore {
     return this.#reader.sources;
   }
 
+  /** See {@link ConfigReader.copyConnection}. */
+  get copyConnection(): ConfigReader['copyConnection'] {
+    return this.#reader.copyConnection;
+  }
+
   /** The result of the relay's last comparison, or undefined if there is no copy. */
   get relayReport(): RelayReport | undefined {
     return this.#copy === undefined ? undefined : this.#relay.report;

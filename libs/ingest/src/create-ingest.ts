@@ -1,8 +1,10 @@
-import { FairIngest } from './fair-ingest.ts';
+import { FairIngest, type FairIngestOptions } from './fair-ingest.ts';
 import { Ingest, type IngestOptions } from './ingest.ts';
 import { ReporterLimits, type ReporterLimitsOptions } from './reporter-limits.ts';
 
-export type CreateIngestOptions = IngestOptions & ReporterLimitsOptions;
+export type CreateIngestOptions = IngestOptions &
+  ReporterLimitsOptions &
+  Pick<FairIngestOptions, 'onAcknowledged'>;
 
 export interface WritePath {
   /** Accepts reports in every input format. */
@@ -14,5 +16,6 @@ export interface WritePath {
 /** Assembles the write path: rate limits, then fair queueing, then validation and routing. */
 export function createIngest(options: CreateIngestOptions): WritePath {
   const limits = new ReporterLimits(options);
-  return { ingest: new FairIngest({ ingest: new Ingest(options), limits, clock: options.clock }), limits };
+  const { clock, onAcknowledged } = options;
+  return { ingest: new FairIngest({ ingest: new Ingest(options), limits, clock, onAcknowledged }), limits };
 }

@@ -18,6 +18,8 @@ export interface FairIngestOptions {
   readonly ingest: Pick<Ingest, 'storeBatch' | 'storeJson' | 'checkCount'>;
   readonly limits: ReporterLimits;
   readonly clock: Clock;
+  /** Called with the time that each request spent in the queue and in storage, without throttling. */
+  readonly onAcknowledged?: ((ms: number) => void) | undefined;
 }
 
 const MIB = 1024 * 1024;
@@ -50,7 +52,7 @@ export class FairIngest {
     if (overLimit !== undefined) return rejectBatch(batch, count, overLimit);
     try {
       const store = (): Promise<BatchAck> => ingest.storeBatch(batch, this.#hostFaultFor(reporter));
-      return hidePositions(await this.#queue.run(reporter.id, bytesOf(batch), store), reporter);
+      return hidePositions(await this.#enqueue(reporter.id, bytesOf(batch), store), reporter);
     } catch (error) {
       const fault = toFault(error);
       if (fault.reason === CLIENT_QUEUE_FULL) return rejectBatch(batch, count, fault);
@@ -66,7 +68,17 @@ export class FairIngest {
     const overLimit = await this.#throttle(reporter, { reports: count, samples: () => samplesInJson(body) });
     if (overLimit !== undefined) throw overLimit;
     const work = (): Promise<IngestResult> => ingest.storeJson(body, this.#hostFaultFor(reporter));
-    return hidePositions(await this.#queue.run(reporter.id, count * JSON_REPORT_BYTES, work), reporter);
+    return hidePositions(await this.#enqueue(reporter.id, count * JSON_REPORT_BYTES, work), reporter);
+  }
+
+  async #enqueue<T>(client: string, bytes: number, store: () => Promise<T>): Promise<T> {
+    const { clock, onAcknowledged } = this.#options;
+    const startMs = clock.monotonicMs();
+    try {
+      return await this.#queue.run(client, bytes, store);
+    } finally {
+      onAcknowledged?.(clock.monotonicMs() - startMs);
+    }
   }
 
   /**

@@ -1,2 +1,3 @@
 /** For ringwatch's own packages. This entry point carries no compatibility promise. */
 export { SimulatedCrash, SimulatedLogDisk, type SimulatedLogDiskOptions } from './wal/simulated-log-disk.ts';
+export { NO_SYNCS } from './wal/sync-timer.ts';

@@ -26,6 +26,10 @@ export interface ServerInfo {
   readonly isClusterNode: boolean | undefined;
   /** The fraction of `maxmemory` in use, from 0 to 1. Undefined if there is no limit. */
   readonly fullness: number | undefined;
+  /** `used_memory`. */
+  readonly usedBytes?: number | undefined;
+  /** `maxmemory`. Undefined if there is no limit. */
+  readonly limitBytes?: number | undefined;
 }
 
 /** @throws the error of `redis` if the server is unreachable. */
@@ -41,6 +45,8 @@ export async function readServerInfo(redis: RedisCaller): Promise<ServerInfo> {
     version: fields.get('redis_version'),
     evictionPolicy: fields.get('maxmemory_policy'),
     fullness: limit && used ? used / limit : undefined,
+    usedBytes: used || undefined,
+    limitBytes: limit || undefined,
     isClusterNode: fields.has('cluster_enabled') ? fields.get('cluster_enabled') === '1' : undefined,
   };
 }

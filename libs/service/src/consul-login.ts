@@ -11,6 +11,8 @@ export interface ConsulLogin {
   readonly tokenFile: string | undefined;
   /** Returns the current client certificate, for a server that requests one. */
   readonly tls: (() => OwnCertificate) | undefined;
+  /** Called after each request with whether it reached Consul. */
+  readonly onResult?: (isReachable: boolean) => void;
 }
 
 /** @returns undefined where no Consul is configured. */

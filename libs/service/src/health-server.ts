@@ -16,6 +16,7 @@ import { hostRefusal } from './host-guard.ts';
 import { httpsOptions, type Https } from './https.ts';
 import type { Metrics } from './metrics.ts';
 import type { Readiness } from './readiness.ts';
+import { httpRequestCounter } from './request-metrics.ts';
 
 export const HEALTH_PATHS = ['/livez', '/readyz', '/metrics'] as const;
 export type HealthPath = (typeof HEALTH_PATHS)[number];
@@ -81,8 +82,10 @@ export class HealthServer {
     port: number,
     elsewhere = new Fault('not_found', 'no such path'),
   ): Promise<HealthServer> {
+    const count = httpRequestCounter(sources.metrics);
     const answer = (request: IncomingMessage, response: ServerResponse): void => {
       const path = HEALTH_PATHS.find((each) => each === request.url?.split('?', 1)[0]);
+      count(path !== undefined && request.method === 'GET' ? `GET ${path}` : undefined, response);
       if (sources.readiness.draining) response.setHeader('connection', 'close');
       const { headers, socket } = request;
       const refusal =

@@ -12,3 +12,5 @@ export {
 export { hostPortField } from './config/common-fields.ts';
 export { selfReportFields } from './self-reports/self-report-fields.ts';
 export { startSelfReports } from './self-reports/self-reporter.ts';
+export { observeConsul, publishConfigCopy, publishConnection } from './connection-metrics.ts';
+export { durationHistogram, publishDurations } from './duration-metrics.ts';

@@ -14,6 +14,7 @@ import { createLogger, type ProcessLogger } from './create-logger.ts';
 import { Lifecycle } from './lifecycle.ts';
 import { Metrics, type MetricsOptions } from './metrics.ts';
 import { Readiness } from './readiness.ts';
+import { publishReadiness } from './readiness-metrics.ts';
 import { releaseStartMemory } from './v8-memory.ts';
 
 /** The shared infrastructure of a process. */
@@ -69,6 +70,7 @@ export function startProcess<S extends ConfigSchema>(
   metrics.gauges('ringwatch_build_info', 'Always 1; the labels name the build', ['version', 'commit'], () => [
     [BUILD, 1],
   ]);
+  publishReadiness(metrics, readiness);
   const parts = { logger, metrics, readiness, lifecycle };
   const access =
     rules === undefined ? undefined : openAccess(rules, { ...parts, clock: clock ?? systemClock });

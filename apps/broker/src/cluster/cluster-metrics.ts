@@ -1,5 +1,7 @@
 import type { Cluster } from '@ringwatch/contracts';
 import type { Check, Metrics, Readiness } from '@ringwatch/service';
+import { publishConnection } from '@ringwatch/service/internal';
+import type { Peers } from '../storage/peers.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { ControlGroup } from './control-group.ts';
 import type { OtherBrokers } from './other-brokers.ts';
@@ -11,13 +13,14 @@ export interface ClusterParts {
   readonly view: ClusterView;
   readonly control: ControlGroup;
   readonly others: OtherBrokers;
+  readonly peers: Pick<Peers, 'endedStreams'>;
   /** A member without a heartbeat for this long counts as down, even before the control group marks it. */
   readonly offlineMs: number;
 }
 
 /** Publishes this broker's view of the cluster as gauges and readiness checks. */
 export function publishCluster(
-  { view, control, others, offlineMs }: ClusterParts,
+  { view, control, others, peers, offlineMs }: ClusterParts,
   metrics: Metrics,
   readiness: Readiness,
 ): void {
@@ -45,6 +48,10 @@ export function publishCluster(
     [],
     () => others.clockOffsetMs / 1_000,
   );
+  publishConnection(metrics, 'peer', () => ({
+    isUp: Object.values(others.silentMs).every((silentMs) => silentMs < offlineMs),
+    errors: peers.endedStreams,
+  }));
   readiness.watch('cluster', () => control.check());
   readiness.watch('clock', () => clockCheck(others.clockOffsetMs));
 }

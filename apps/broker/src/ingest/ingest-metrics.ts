@@ -1,9 +1,13 @@
 import type { IngestResult } from '@ringwatch/ingest';
 import type { Metrics } from '@ringwatch/service';
+import { durationHistogram } from '@ringwatch/service/internal';
 import type { Counter } from 'prom-client';
 
-/** Counters of the reports that were received. */
+const OUTCOMES = ['accepted', 'duplicate', 'late', 'refused'];
+
+/** Counters of the reports that were received, and the latency of their acknowledgements. */
 export class IngestMetrics {
+  readonly recordAcknowledgement: (ms: number) => void;
   readonly #reports: Counter<'outcome'>;
   readonly #refused: Counter<'reason'>;
 
@@ -12,6 +16,13 @@ export class IngestMetrics {
     this.#refused = metrics.counter('ringwatch_reports_refused_total', 'Refused reports by reason', [
       'reason',
     ]);
+    // `rate` misses the first increase of a series that did not start at 0.
+    for (const outcome of OUTCOMES) this.#reports.inc({ outcome }, 0);
+    this.recordAcknowledgement = durationHistogram(
+      metrics,
+      'ringwatch_acknowledgement_duration_seconds',
+      'Time from the arrival of a request with reports to its acknowledgement',
+    );
   }
 
   publishHeldBack(read: () => number): void {

@@ -37,6 +37,7 @@ export class IngestModule {
       settings,
       clock,
       onResult: (result) => metrics.count(result),
+      onAcknowledged: metrics.recordAcknowledgement,
       brokers: () => countLive(control.state.members.values()),
     });
     metrics.publishHeldBack(() => ingest.heldBack);

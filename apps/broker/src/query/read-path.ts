@@ -12,7 +12,7 @@ import {
   type RetentionHistory,
 } from '@ringwatch/query';
 import type { ServiceProcess } from '@ringwatch/service';
-import { publishCacheUsage } from '@ringwatch/service/internal';
+import { durationHistogram, publishCacheUsage } from '@ringwatch/service/internal';
 import type { ControlGroup } from '../cluster/control-group.ts';
 import type { Partitions } from '../storage/partitions.ts';
 import { PeerReads } from './peer-reads.ts';
@@ -57,7 +57,9 @@ export class ReadPath {
       config.querySource === 'peer' ? new RemoteReader((...call) => peers.call(...call)) : this.local;
     const { reader, partitionCount } = this;
     const [limits, spawn] = [queryLimitsOf(config), workerAt(QUERY_WORKER)];
-    this.thread = new QueryThread({ reader, partitionCount, limits, resultCacheBytes, spawn, clock, logger });
+    const onFinished = durationHistogram(metrics, 'ringwatch_query_duration_seconds', 'Duration of a query');
+    const settings = { partitionCount, limits, resultCacheBytes };
+    this.thread = new QueryThread({ ...settings, reader, spawn, clock, logger, onFinished });
     this.monitor = new Monitor({ reader, partitionCount, limits, thread: this.thread });
     metrics.gauge(
       'ringwatch_queries_active',

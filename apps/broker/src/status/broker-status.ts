@@ -1,5 +1,6 @@
+import { systemClock } from '@ringwatch/kernel/system';
 import type { MetricsStore } from '@ringwatch/metrics-store';
-import { MAIN_CLUSTER, packedPlaceOf } from '@ringwatch/partition';
+import { MAIN_CLUSTER, packedPlaceOf, statusOf } from '@ringwatch/partition';
 import type { Check, Metrics, Readiness } from '@ringwatch/service';
 import { BUILD } from '@ringwatch/service/internal';
 import type { Partitions } from '../storage/partitions.ts';
@@ -65,6 +66,9 @@ export class BrokerStatus {
       'Hosts in the listings',
       sum(({ hostRetention }) => hostRetention.listedCount),
     );
+    metrics.gauges('ringwatch_hosts_by_status', 'Hosts in the listings by status', ['status'], () =>
+      this.#hostsByStatus(),
+    );
     gauge('ringwatch_log_bytes', 'Bytes of the log on disk', () => this.partitions.logBytes);
     gauge(
       'ringwatch_log_retained_bytes',
@@ -124,6 +128,15 @@ export class BrokerStatus {
 
   #sum(of: (replica: Partitions['replicas'][number]) => number): number {
     return this.partitions.replicas.reduce((sum, replica) => sum + of(replica), 0);
+  }
+
+  #hostsByStatus(): readonly (readonly [{ readonly status: string }, number])[] {
+    const counts = { online: 0, late: 0, offline: 0 };
+    const nowMs = systemClock.nowMs();
+    for (const { state, hostRetention } of this.partitions.replicas)
+      for (const host of state.hosts.values())
+        if (hostRetention.isListed(host)) counts[statusOf(host, nowMs)]++;
+    return Object.entries(counts).map(([status, count]) => [{ status }, count]);
   }
 
   #partitionsCheck(): Check {

@@ -29,8 +29,14 @@ export interface PeersOptions {
 
 export class Peers {
   readonly #streams = new Map<string, PeerStream>();
+  #endedStreams = 0;
 
   constructor(private readonly options: PeersOptions) {}
+
+  /** The number of streams that failed or that the other broker ended. */
+  get endedStreams(): number {
+    return this.#endedStreams;
+  }
 
   /**
    * Forwards reports of one partition to its leader.
@@ -57,7 +63,10 @@ export class Peers {
     }
     let stream = this.#streams.get(address);
     if (stream === undefined) {
-      stream = new PeerStream(address, this.options, () => this.#streams.delete(address));
+      stream = new PeerStream(address, this.options, () => {
+        this.#streams.delete(address);
+        this.#endedStreams++;
+      });
       this.#streams.set(address, stream);
     }
     return stream;

@@ -134,3 +134,15 @@ test('a client error is not retried, and names the address that returned it', as
 test.each(['', ',', 'http://a:1,', 'http://a:1,b:2', 'ftp://a'])('%j is refused', (url) => {
   expect(() => new ConsulKv({ url })).toThrow('not a Consul URL');
 });
+
+test('onResult reports once per request whether it reached Consul', async () => {
+  let listener = good;
+  const { url } = await serverOf((request, response) => listener(request, response));
+  const results: boolean[] = [];
+  const kv = new ConsulKv({ url, timeoutMs: 1_000, onResult: (isReachable) => results.push(isReachable) });
+  onTestFinished(() => kv.close());
+  const dropped: RequestListener = (_, response) => void response.destroy();
+  for (listener of [good, dropped, says(403, 'Permission denied'), says(500, 'No cluster leader')])
+    await kv.list('p/').catch(() => undefined);
+  expect(results).toEqual([true, false, true, false]);
+});

@@ -208,6 +208,20 @@ export class ConsulLink {
   }
 
   async #call(send: Send, call: Call): Promise<ConsulAnswer> {
+    const { onResult } = this.#options;
+    try {
+      const answer = await this.#callWithRetries(send, call);
+      onResult?.(true);
+      return answer;
+    } catch (error) {
+      // A cancelled request shows nothing about Consul, and a rejected one has reached it.
+      if (error instanceof Fault && error.code !== 'cancelled' && !this.#isClosed)
+        onResult?.(error.code !== 'unavailable' && !isTransient(error));
+      throw error;
+    }
+  }
+
+  async #callWithRetries(send: Send, call: Call): Promise<ConsulAnswer> {
     const { signal, waitMs = 0, isRead } = call;
     const { timeoutMs: longestMs, clock, random } = this.#options;
     const count = call.at === undefined ? this.#addresses.length : 1;

@@ -15,6 +15,8 @@ export interface ConsulOptions {
   readonly tls?: ConsulTls | (() => ConsulTls) | undefined;
   /** Request timeout in milliseconds, added to the wait time of a blocking query. Default 2,000. */
   readonly timeoutMs?: number | undefined;
+  /** Called after each request, and its retries, with whether it reached a Consul that has a leader. */
+  readonly onResult?: ((isReachable: boolean) => void) | undefined;
   /** Defaults to the system clock. */
   readonly clock?: Clock | undefined;
   readonly random?: Random | undefined;

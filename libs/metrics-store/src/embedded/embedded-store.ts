@@ -23,8 +23,7 @@
  */
 import { type Clock, Fault, silentLogger, type Logger } from '@ringwatch/kernel';
 import type { MetricSelection, Report, Schema } from '@ringwatch/metrics';
-import { upgradeReport } from '@ringwatch/metrics/internal';
-import type { ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
+import { upgradeReport, type ChunkRange, type StoredChunks } from '@ringwatch/metrics/internal';
 import { chunkWindowStart, DEFAULT_RETENTION } from '@ringwatch/redis-keyspace';
 import type { Database, RootDatabase } from 'lmdb';
 import { ChunkTree } from './chunk-tree.ts';
@@ -129,6 +128,11 @@ export class EmbeddedStore implements MetricsStore {
     for (const { key: hostId, value } of this.#hosts.getRange())
       this.#inMemory.restore(hostId, decodeHost(value));
     this.#scheduleMaintenance();
+  }
+
+  /** The size of the chunks on disk, which `bytesMax` limits. */
+  get historyBytes(): number {
+    return this.#chunks.bytes;
   }
 
   /**

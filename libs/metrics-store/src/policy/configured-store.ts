@@ -6,7 +6,7 @@
 import { Fault, toFault, type Logger } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
 import { MAIN_CLUSTER, packedPlaceOf } from '@ringwatch/partition';
-import { formatRedisUrl, parseRedisUrl } from '@ringwatch/redis-client';
+import { formatRedisUrl, parseRedisUrl, type ServerInfo } from '@ringwatch/redis-client';
 import {
   RedisHistory,
   RedisStore,
@@ -125,6 +125,11 @@ export class ConfiguredStore implements MetricsStore {
   /** Stores a watermark in Redis. Returns false if the caller should try again later. */
   keepWatermark(partition: number, logId: string, index: number): boolean {
     return this.#store instanceof Fault ? false : this.#store.keepWatermark(partition, logId, index);
+  }
+
+  /** See `RedisStore.readServers`. The packed tier returns none: the raw tier has the same servers. */
+  async readServers(): Promise<readonly ServerInfo[]> {
+    return this.isPacked ? [] : (this.#open as RedisStore).readServers();
   }
 
   get caveat(): string | undefined {

@@ -1,6 +1,7 @@
 /** The Redis storage tiers of a broker. Each tier is opened on first use. */
 import { Semaphore } from '@ringwatch/kernel';
-import { clusterOf } from '@ringwatch/partition';
+import { clusterOf, MAIN_CLUSTER } from '@ringwatch/partition';
+import type { ServerInfo } from '@ringwatch/redis-client';
 import type { MetricsStore } from '../index.ts';
 import { ConfiguredStore, type ConfiguredStoreOptions } from './configured-store.ts';
 import { REDIS_WRITES_MAX } from './store-target.ts';
@@ -30,6 +31,15 @@ export class StorageClusters {
   /** The raw tiers that are open. A cluster's raw tier lists all of its hosts. */
   get stores(): readonly MetricsStore[] {
     return [...this.#open].flatMap(([tier, { store }]) => (tier === clusterOf(tier) ? [store] : []));
+  }
+
+  /** Reads INFO from the primaries of each open cluster. A cluster that was deconfigured is skipped. */
+  readServers(): Promise<readonly PromiseSettledResult<readonly ServerInfo[]>[]> {
+    const { settings } = this.options;
+    const configured = [...this.#open].filter(
+      ([tier]) => tier === MAIN_CLUSTER || settings.storageCluster(tier) !== undefined,
+    );
+    return Promise.allSettled(configured.map(([, { store }]) => store.readServers()));
   }
 
   async close(): Promise<void> {

@@ -8,6 +8,7 @@ import {
   RedisClient,
   redisFault,
   type ReadsFrom,
+  type ServerInfo,
 } from '@ringwatch/redis-client';
 import { Keyspace } from '@ringwatch/redis-keyspace';
 import type { StoreIdentity } from '../metrics-store.ts';
@@ -74,6 +75,12 @@ export class RedisLink implements HistoryLink {
     const identity = await this.state.identity(isFresh);
     this.schemas.belongTo(identity);
     return identity;
+  }
+
+  /** See `RedisState.readServers`. Waits briefly for the first connection. */
+  async readServers(): Promise<readonly ServerInfo[]> {
+    await this.#begun;
+    return this.state.readServers();
   }
 
   /** A warning for the operator about the servers' configuration. */

@@ -120,14 +120,17 @@ export class RedisState {
     return this.keys.beacons.map((beacon) => this.keys.watermark(partition, beacon));
   }
 
-  async #read(): Promise<StoreIdentity> {
+  /** Reads INFO from every primary. @throws {Fault} if one does not respond. */
+  async readServers(): Promise<readonly ServerInfo[]> {
     const { primaries } = this.client;
     if (primaries.length === 0) throw new Fault('unavailable', 'Redis is unavailable: not connected');
-    const infos = await Promise.all(primaries.map((server) => readServerInfo(server))).catch(
-      (error: unknown) => {
-        throw redisFault(this.client.reasonOf(error));
-      },
-    );
+    return Promise.all(primaries.map((server) => readServerInfo(server))).catch((error: unknown) => {
+      throw redisFault(this.client.reasonOf(error));
+    });
+  }
+
+  async #read(): Promise<StoreIdentity> {
+    const infos = await this.readServers();
     for (const info of infos) checkServerInfo(info, this.client.isCluster);
     this.#caveat = caveatOf(infos);
     const canaries = await readCanaries(

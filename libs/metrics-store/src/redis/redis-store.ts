@@ -9,7 +9,13 @@
  */
 import { Fault, SharedReads } from '@ringwatch/kernel';
 import { sameReport, type Report } from '@ringwatch/metrics';
-import { redisFault, scriptCommand, type KeyedCommand, type RedisReply } from '@ringwatch/redis-client';
+import {
+  redisFault,
+  scriptCommand,
+  type KeyedCommand,
+  type RedisReply,
+  type ServerInfo,
+} from '@ringwatch/redis-client';
 import {
   DEFAULT_RETENTION,
   FORGET_HOST,
@@ -78,6 +84,11 @@ export class RedisStore implements MetricsStore {
   /** Resolves once connected. @throws {Fault} as `RedisClient.ready`. */
   ready(): Promise<void> {
     return this.#link.client.ready();
+  }
+
+  /** Reads INFO from every primary. @throws {Fault} if one does not respond. */
+  readServers(): Promise<readonly ServerInfo[]> {
+    return this.#link.readServers();
   }
 
   async write(reports: readonly Report[], options: WriteOptions): Promise<readonly WriteOutcome[]> {

@@ -40,6 +40,8 @@ export interface QueryThreadOptions extends ThreadSettings {
   readonly logger: Logger;
   /** Starts the thread; see {@link workerAt}. */
   readonly spawn: (settings: ThreadSettings) => QueryWorker;
+  /** Called with the duration of each query that started, whatever its outcome. */
+  readonly onFinished?: (ms: number) => void;
 }
 
 /** @param url a module that imports `@ringwatch/query/worker`. */
@@ -84,13 +86,14 @@ export class QueryThread {
     request: Queries[K]['request'],
     signal: AbortSignal,
   ): Promise<Queries[K]['result']> {
-    const { clock, limits } = this.options;
+    const { clock, limits, onFinished } = this.options;
     if (signal.aborted) throw cancelled();
     if (this.#isClosed) throw stopping();
     if (this.active >= QUERIES_MAX) {
       const detail = `cannot start the query: the broker already runs ${QUERIES_MAX} queries; retry later`;
       throw new Fault('unavailable', detail, { reason: 'too_many_queries', retryAfterMs: 1_000 });
     }
+    const startMs = clock.monotonicMs();
     const thread = (this.#thread ??= this.#start());
     const query = ++this.#queries;
     const onAbort = (): void => this.#cancel(thread, query, cancelled());
@@ -103,6 +106,7 @@ export class QueryThread {
       thread.worker.postMessage({ type: 'run', query, kind, request });
     });
     stopTimer();
+    onFinished?.(clock.monotonicMs() - startMs);
     signal.removeEventListener('abort', onAbort);
     if (outcome instanceof Fault) throw outcome;
     return outcome.result as Queries[K]['result'];

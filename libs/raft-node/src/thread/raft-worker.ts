@@ -37,6 +37,7 @@ import {
   type WorkerEvent,
 } from './thread-protocol.ts';
 import type { Timing, TimingOptions } from '../timing.ts';
+import { timeSyncs } from '../wal/sync-timer.ts';
 import { Wal } from '../wal/wal.ts';
 
 /** Options of the worker. All values must support structured cloning. */
@@ -68,6 +69,7 @@ class RaftWorker {
     warn: (fields, message) => this.#log('warn', fields, message),
     error: (fields, message) => this.#log('error', fields, message),
   };
+  readonly #timed = timeSyncs(nodeLogDisk, systemClock);
   #raft: MultiRaft | undefined;
   #transport: TcpTransport | undefined;
   #wal: Wal | undefined;
@@ -118,7 +120,7 @@ class RaftWorker {
     this.#wal = Wal.open({
       ...(Object.fromEntries(sizes) as Record<string, number>),
       ...shared,
-      disk: nodeLogDisk,
+      disk: this.#timed.disk,
       folder: join(folder, 'wal'),
       onTorn: (path, at) => this.#logger.warn({ path, at }, 'discarded a torn write at the end of the log'),
       onBroken,
@@ -274,6 +276,7 @@ class RaftWorker {
       case 'stats':
         return {
           wal: this.#wal?.stats,
+          syncs: this.#timed.durations,
           isDiskFull: raft.isDiskFull,
           groups: [...raft.groups()].map((group) => [group.id, group.stats()]),
         };

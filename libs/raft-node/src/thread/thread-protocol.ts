@@ -42,6 +42,7 @@ import { ByteWriter, VARINT_BYTES_MAX } from '../byte-writer.ts';
 import type { GroupStats } from '../group/group-context.ts';
 import type { GroupOptions } from '../group/group-options.ts';
 import type { GroupId } from '../peers/peer-transport.ts';
+import type { SyncDurations } from '../wal/sync-timer.ts';
 import type { WalStats } from '../wal/wal-options.ts';
 
 export const TO_WORKER = {
@@ -113,6 +114,7 @@ export interface ThreadStatus extends Omit<Status, 'progress'> {
 /** Statistics of the log and of every group. */
 export interface ThreadStats {
   readonly wal: WalStats;
+  readonly syncs: SyncDurations;
   /** While the disk is full this node gives up its leaderships, and accepts only the entries that fit. */
   readonly isDiskFull: boolean;
   readonly groups: readonly (readonly [GroupId, GroupStats])[];

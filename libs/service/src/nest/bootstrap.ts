@@ -134,9 +134,15 @@ export async function bootstrap(options: BootstrapOptions): Promise<RunningApp> 
 
 /** Must run after the global filter is installed, because the microservice inherits it. */
 function connectGrpc(app: NestFastifyApplication, options: BootstrapOptions): GrpcListener | undefined {
-  const { grpc, config, rights } = options;
+  const { grpc, config, rights, metrics } = options;
   if (grpc === undefined) return undefined;
-  const listener = new GrpcListener({ ...grpc, rights, host: config.listen, port: config.grpcPort ?? 0 });
+  const listener = new GrpcListener({
+    ...grpc,
+    rights,
+    metrics,
+    host: config.listen,
+    port: config.grpcPort ?? 0,
+  });
   app.connectMicroservice({ strategy: listener }, { inheritAppConfig: true });
   return listener;
 }

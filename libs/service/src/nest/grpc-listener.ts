@@ -11,8 +11,10 @@ import { Server as TlsServer } from 'node:tls';
 import { Server, ServerCredentials, type ServerOptions } from '@grpc/grpc-js';
 import { checkIntegers, TIMER_MAX_MS } from '@ringwatch/kernel';
 import { ServerGrpc } from '@nestjs/microservices';
+import type { Metrics } from '../metrics.ts';
 import { formatHostPort } from '../start-process.ts';
 import { http2ServersOf, widenWindows } from '../widen-windows.ts';
+import { countCalls } from './count-calls.ts';
 import { pipelineResponses } from './pipeline-responses.ts';
 import { CALL, GuardedRoutes, type GuardedRoute, type RouteRights } from './route-rights.ts';
 import { decodeStrictly, refuseUndecodable, type PackageDefinition } from './decode-strictly.ts';
@@ -34,6 +36,8 @@ export interface GrpcListenerOptions {
   readonly messageBytesMax?: number;
   /** How long running calls may take to finish when the server drains; default 10 s. */
   readonly drainGraceMs?: number;
+  /** Receives the counter of calls. Default: calls are not counted. */
+  readonly metrics?: Metrics;
 }
 
 const MESSAGE_BYTES_MAX = 4 * 1024 * 1024;
@@ -92,6 +96,7 @@ export class GrpcListener extends ServerGrpc {
       messageBytesMax = MESSAGE_BYTES_MAX,
       host,
       port,
+      metrics,
       credentials = ServerCredentials.createInsecure(),
     } = this.#options;
     const authority = formatHostPort(host, port);
@@ -99,7 +104,7 @@ export class GrpcListener extends ServerGrpc {
       ...CHANNEL_OPTIONS,
       'grpc.max_receive_message_length': messageBytesMax,
       'grpc.max_send_message_length': messageBytesMax,
-      interceptors: [pipelineResponses, refuseUndecodable],
+      interceptors: [pipelineResponses, ...(metrics ? [countCalls(metrics)] : []), refuseUndecodable],
     });
     this.#port = await new Promise<number>((resolve, reject) => {
       server.bindAsync(authority, credentials, (error, bound) => {

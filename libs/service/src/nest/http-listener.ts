@@ -27,6 +27,7 @@ import { faultToProblem } from '../fault-mapping.ts';
 import { answerHealth, HEALTH_PATHS, type HealthSources } from '../health-server.ts';
 import { httpsOptions } from '../https.ts';
 import { hostRefusal, originRefusal, siteRefusal } from '../host-guard.ts';
+import { httpRequestCounter } from '../request-metrics.ts';
 import { faultOfFastify } from './fault-filter.ts';
 import { queryRefusal, type QueryParameters } from './query-parameters.ts';
 import { GuardedRoutes, needOfToken, type GuardedRoute, type RouteRights } from './route-rights.ts';
@@ -140,7 +141,10 @@ export class HttpListener {
   #addHooks(fastify: FastifyInstance): void {
     const sources = this.#options;
     fastify.addHook('onRoute', ({ method, url }) => this.#routes.add(method, url));
+    const count = httpRequestCounter(sources.metrics);
     fastify.addHook('onRequest', (request, reply, done) => {
+      const { url } = request.routeOptions;
+      count(url === undefined ? undefined : `${request.method} ${url}`, reply.raw);
       if (sources.readiness.draining) void reply.header('connection', 'close');
       const decide = (): void => {
         // Skip a client that disconnected during verification: its body reservation would never be released.

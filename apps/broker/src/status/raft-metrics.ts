@@ -1,0 +1,48 @@
+import type { RaftThread, ThreadGroup, ThreadStats, ThreadStatus } from '@ringwatch/raft-node';
+import { NO_SYNCS } from '@ringwatch/raft-node/internal';
+import type { Metrics } from '@ringwatch/service';
+import { publishDurations } from '@ringwatch/service/internal';
+import { samplePeriodically, type SamplingContext } from './sample-periodically.ts';
+
+export interface RaftParts {
+  readonly raft: RaftThread;
+  readonly control: ThreadGroup;
+  readonly partitions: readonly ThreadGroup[];
+}
+
+/** Exports leadership, elections, replica lag and fsync latency. */
+export function publishRaft(
+  { raft, control, partitions }: RaftParts,
+  metrics: Metrics,
+  context: SamplingContext,
+): void {
+  let stats: Pick<ThreadStats, 'groups' | 'syncs'> = { groups: [], syncs: NO_SYNCS };
+  let lagEntries = 0;
+  const led = (): readonly ThreadGroup[] => partitions.filter(({ isLeader }) => isLeader);
+  const gauge = (name: string, help: string, read: () => number): unknown =>
+    metrics.gauge(name, help, [], read);
+  gauge('ringwatch_partitions', 'Partitions of the cluster', () => partitions.length);
+  gauge('ringwatch_partitions_led', 'Partitions that this broker leads', () => led().length);
+  gauge('ringwatch_control_leader', 'Whether this broker leads the control group', () =>
+    Number(control.isLeader),
+  );
+  gauge(
+    'ringwatch_replica_lag_entries',
+    'Committed entries that the slowest replica lacks, in the partitions that this broker leads',
+    () => lagEntries,
+  );
+  metrics.counter('ringwatch_elections_total', 'Elections that this broker started', [], () =>
+    stats.groups.reduce((sum, [, { elections }]) => sum + elections, 0),
+  );
+  const fsync = 'Duration of an fsync of the log';
+  publishDurations(metrics, 'ringwatch_fsync_duration_seconds', fsync, () => stats.syncs);
+  void samplePeriodically(context, async () => {
+    stats = await raft.stats();
+    const statuses = await Promise.all(led().map((group) => group.status()));
+    lagEntries = Math.max(0, ...statuses.flatMap(lagsOf));
+  });
+}
+
+function lagsOf({ hardState, progress }: ThreadStatus): readonly number[] {
+  return progress.map(({ match }) => hardState.commit - match);
+}

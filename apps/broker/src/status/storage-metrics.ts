@@ -1,0 +1,97 @@
+import { statfs } from 'node:fs/promises';
+import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
+import type { StorageClusters } from '@ringwatch/metrics-store/internal';
+import type { ServerInfo } from '@ringwatch/redis-client';
+import type { StorageTarget } from '@ringwatch/replica';
+import type { Metrics } from '@ringwatch/service';
+import { durationHistogram, publishConnection } from '@ringwatch/service/internal';
+import type { BrokerConfig } from '../config.ts';
+import { samplePeriodically, type SamplingContext } from './sample-periodically.ts';
+
+/** Exports the latency and errors of store writes, and the use of the store, Redis and the disk. */
+export class StorageMetrics {
+  readonly #recordWrite: (ms: number) => void;
+  #writeErrors = 0;
+
+  constructor(
+    private readonly metrics: Metrics,
+    private readonly context: SamplingContext,
+  ) {
+    const name = 'ringwatch_store_write_duration_seconds';
+    this.#recordWrite = durationHistogram(metrics, name, 'Duration of a write to the store');
+    const help = 'Failed writes to the store';
+    metrics.counter('ringwatch_store_write_errors_total', help, [], () => this.#writeErrors);
+  }
+
+  /** Returns `target` with measured writes. */
+  observe(target: StorageTarget): StorageTarget {
+    const { clock } = this.context;
+    const write: StorageTarget['write'] = async (...request) => {
+      const startMs = clock.monotonicMs();
+      try {
+        return await target.write(...request);
+      } catch (error) {
+        this.#writeErrors++;
+        throw error;
+      } finally {
+        this.#recordWrite(clock.monotonicMs() - startMs);
+      }
+    };
+    return { ...target, write };
+  }
+
+  /** @param clusters undefined if the broker uses the embedded store. */
+  publish(
+    { dataDir, logBytesMax, storeBytesMax }: Pick<BrokerConfig, 'dataDir' | 'logBytesMax' | 'storeBytesMax'>,
+    store: MetricsStore,
+    clusters: StorageClusters | undefined,
+  ): void {
+    this.#gauge('ringwatch_log_limit_bytes', 'Size limit of the log').set(logBytesMax);
+    const size = this.#gauge('ringwatch_disk_size_bytes', 'Size of the file system of the data directory');
+    const available = this.#gauge('ringwatch_disk_available_bytes', 'Available space for the data directory');
+    void samplePeriodically(this.context, async () => {
+      const { bsize, blocks, bavail } = await statfs(dataDir);
+      size.set(blocks * bsize);
+      available.set(bavail * bsize);
+    });
+    if (clusters !== undefined) this.#publishRedis(clusters);
+    if (!(store instanceof EmbeddedStore)) return;
+    this.#gauge('ringwatch_store_limit_bytes', 'Size limit of the embedded store').set(storeBytesMax);
+    const used = this.#gauge('ringwatch_store_bytes', 'Size of the history in the embedded store');
+    void samplePeriodically(this.context, async () => used.set(store.historyBytes));
+  }
+
+  #publishRedis(clusters: StorageClusters): void {
+    const used = this.#gauge('ringwatch_redis_memory_used_bytes', 'used_memory of the fullest Redis primary');
+    const limit = this.#gauge('ringwatch_redis_memory_limit_bytes', 'maxmemory of the fullest Redis primary');
+    const eviction = this.#gauge(
+      'ringwatch_redis_eviction_enabled',
+      'Whether a Redis primary may evict keys',
+    );
+    let [isUp, probeErrors] = [false, 0];
+    publishConnection(this.metrics, 'redis', () => ({ isUp, errors: probeErrors + this.#writeErrors }));
+    void samplePeriodically(this.context, async () => {
+      const results = await clusters.readServers();
+      const failures = results.filter(({ status }) => status === 'rejected').length;
+      isUp = failures === 0;
+      probeErrors += failures;
+      const servers = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []));
+      const [fullest] = servers.toSorted(byFullness);
+      if (fullest === undefined) return;
+      used.set(fullest.usedBytes ?? 0);
+      limit.set(fullest.limitBytes ?? 0);
+      eviction.set(
+        Number(servers.some(({ evictionPolicy = 'noeviction' }) => evictionPolicy !== 'noeviction')),
+      );
+    });
+  }
+
+  #gauge(name: string, help: string): { set(value: number): void } {
+    return this.metrics.gauge(name, help);
+  }
+}
+
+/** Sorts the fullest server first, and servers without a limit by their size. */
+function byFullness(a: ServerInfo, b: ServerInfo): number {
+  return (b.fullness ?? 0) - (a.fullness ?? 0) || (b.usedBytes ?? 0) - (a.usedBytes ?? 0);
+}

@@ -1,0 +1,33 @@
+import { ServerInterceptingCall, status, type ServerInterceptor } from '@grpc/grpc-js';
+import type { Metrics } from '../metrics.ts';
+
+/**
+ * Returns an interceptor that counts gRPC calls by method and status when they end. A call that the
+ * credentials' interceptors deny never reaches it, and is counted as a refusal instead.
+ */
+export function countCalls(metrics: Metrics): ServerInterceptor {
+  const help = 'Finished gRPC calls by method and status';
+  const calls = metrics.counter('ringwatch_grpc_requests_total', help, ['route', 'code']);
+  return ({ path: route }, call) => {
+    let isOpen = false;
+    const count = (code: status): void => {
+      if (isOpen) calls.inc({ route, code: status[code] });
+      isOpen = false;
+    };
+    return new ServerInterceptingCall(call, {
+      start: (next) =>
+        next({
+          onReceiveMetadata: (metadata, accept) => {
+            isOpen = true;
+            accept(metadata);
+          },
+          // grpc-js also calls this after a call has sent its status.
+          onCancel: () => count(status.CANCELLED),
+        }),
+      sendStatus: (sent, next) => {
+        count(sent.code);
+        next(sent);
+      },
+    });
+  };
+}
