@@ -1,4 +1,5 @@
-// Generates the protocol's code, the flags and CLI references, and the list of known variables.
+// Generates the protocol's code, the references of flags, commands and built-in rules, the list of known
+// variables, and the rule file and Grafana dashboard in monitoring/.
 // `--check` writes nothing and fails when a file differs.
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -7,6 +8,8 @@ import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { cliPage } from './cli-reference.ts';
 import { configurationPage, readConfiguration, variablesModule } from './configuration.ts';
+import { grafanaDashboard } from './monitoring-dashboard.ts';
+import { readRuleGroups, ruleFile, rulesPage } from './monitoring-rules.ts';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const check = process.argv.includes('--check');
@@ -68,13 +71,16 @@ function differences(generated, committed) {
     .map((name) => join(committed, name));
 }
 
-/** Writes the flags and CLI references and the list of known variables, or compares them. */
-async function configuration() {
-  const read = await readConfiguration();
+/** Writes the files that are derived from the sources, or compares them. */
+async function derivedFiles() {
+  const [read, rules] = [await readConfiguration(), await readRuleGroups()];
   const files = [
     [join(root, 'docs/reference/flags.md'), configurationPage(read)],
     [join(root, 'docs/reference/cli.md'), await cliPage()],
     [join(root, 'libs/service/src/config/app-variables.ts'), variablesModule(read)],
+    [join(root, 'docs/reference/built-in-rules.md'), rulesPage(rules)],
+    [join(root, 'monitoring/ringwatch-rules.yaml'), ruleFile(rules)],
+    [join(root, 'monitoring/grafana-dashboard.json'), grafanaDashboard()],
   ];
   if (!check) for (const [path, text] of files) writeFileSync(path, text);
   return files
@@ -82,7 +88,7 @@ async function configuration() {
     .map(([path]) => path);
 }
 
-const stale = [...protocol(), ...(await configuration())];
+const stale = [...protocol(), ...(await derivedFiles())];
 for (const path of stale)
   console.error(`generate: ${relative(root, path)} differs from its source (run node tools/generate.mjs)`);
 process.exit(stale.length === 0 ? 0 : 1);
