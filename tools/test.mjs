@@ -18,6 +18,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs, stripVTControlCharacters } from 'node:util';
 import { affectedSubjects } from './e2e-subjects.mjs';
 import {
+  ensureAlertmanager,
   ensureChromium,
   ensurePrometheusPrograms,
   ensureGxx,
@@ -243,7 +244,7 @@ async function openServices() {
       ensureStrace,
       ensureGxx,
       ensureWasmCompiler,
-      ensurePrometheusPrograms,
+      ensurePrometheusPrograms, ensureAlertmanager,
     ])
       await ensure();
   const { redisUrl, consulUrl, reasons } = services;

@@ -6,6 +6,7 @@ export { startConsul } from './consul.mjs';
 export { startConsulDataCenters, startConsulServers, startConsulWithAcls } from './consul-groups.mjs';
 export { startEtcd } from './etcd.mjs';
 export {
+  ensureAlertmanager,
   ensureChromium,
   ensureConsul,
   ensureEtcd,
@@ -22,6 +23,7 @@ export { runReadmeExamples } from './readme-examples.mjs';
 export { freePort } from './server-process.mjs';
 export { testServer } from './test-server.mjs';
 export { startVictoriaMetrics } from './victoria-metrics.mjs';
+export { startAlertmanager } from './alertmanager.mjs';
 export { startVmalert } from './vmalert.mjs';
 
 /**

@@ -128,6 +128,16 @@ export async function ensurePrometheusProgram(name) {
   return found.reason === undefined ? { ...found, version: versionOf(found.path) } : found;
 }
 
+/** `{ path }` of Alertmanager, or `{ reason }`. Its package would start a service, so it is unpacked. */
+export function ensureAlertmanager() {
+  const folder = join(cache, `alertmanager-${UNSTABLE_SUITE}`);
+  const path = join(folder, 'usr', 'bin', 'prometheus-alertmanager');
+  return ensure(['alertmanager', 'prometheus-alertmanager', path], 'install alertmanager', async () => {
+    await unpackFrom(UNSTABLE_SUITE, ['prometheus-alertmanager'], folder);
+    return path;
+  });
+}
+
 /**
  * Prometheus 3, promtool, VictoriaMetrics and vmalert as `{ paths, versions }`, or `{ reason }` for the first
  * missing program. `versions` is a line to print.

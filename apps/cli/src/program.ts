@@ -9,6 +9,7 @@ import { addClusterCommands } from './cluster-commands.ts';
 import type { CommandContext } from './command-context.ts';
 import { EXIT } from './exit-codes.ts';
 import { PROCESS_COMMANDS } from './process-commands.ts';
+import { addAlertsCommand } from './query/alerts-command.ts';
 import { addQueryCommand } from './query/query-command.ts';
 import { addTopCommand } from './query/top-command.ts';
 import { addStatusCommands } from './status-commands.ts';
@@ -46,6 +47,7 @@ export function createProgram(): Command {
   listProcessCommands(program);
   addQueryCommand(program, context);
   addTopCommand(program, context);
+  addAlertsCommand(program, context);
   addStatusCommands(program, context);
   addClusterCommands(program, context);
   addStoreCommands(program, context);

@@ -2,6 +2,7 @@ import { parsePrimaryUrl } from '@ringwatch/redis-client';
 import { commonFields, consulTokenFields, parsedField, urlsField } from '@ringwatch/service';
 import { hostPortField, selfReportFields } from '@ringwatch/service/internal';
 import { z } from 'zod';
+import { alertsConfig } from './alerts/alerts-config.ts';
 
 /** The gateway's configuration. Run-time settings are in the settings document instead. */
 export const gatewayConfig = z.object({
@@ -55,6 +56,7 @@ export const gatewayConfig = z.object({
       'File with the session keys, which all gateways must share; see ringwatch access session-keys',
     defaultText: 'a file in the data directory, created at the first start',
   }),
+  ...alertsConfig.shape,
   consulUrl: urlsField(
     ['http', 'https'],
     'URL of Consul, or of a config-sync with embedded Consul; if unset, default settings apply',

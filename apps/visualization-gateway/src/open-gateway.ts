@@ -33,6 +33,7 @@ import {
 } from '@ringwatch/service/nest';
 import { httpsOf, processCertificates, type Certificates } from '@ringwatch/tls';
 import { channelCredentials } from '@ringwatch/tls/grpc';
+import { startAlerts } from './alerts/start-alerts.ts';
 import { useBatchBodies } from './batch/batch-schemas.ts';
 import { BrokerConnectionMetrics } from './broker-connection-metrics.ts';
 import { QueryCache } from './cache/query-cache.ts';
@@ -99,7 +100,7 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
       admission,
       clients: new Clients(access, trustedProxies),
       status,
-      prometheus: new PrometheusApi(brokers, queryDeadlineMs, cache),
+      prometheus: new PrometheusApi(brokers, queryDeadlineMs, cache, startAlerts(service, brokers)),
       cache,
       streaming: new Streaming({
         brokers,

@@ -12,6 +12,9 @@ export interface StartOptions {
   readonly consul: string | undefined;
   /** An absolute path. */
   readonly data: string;
+  /** The receivers of alerts that flags name. The processes inherit receivers from variables. */
+  readonly alertmanagers: readonly string[];
+  readonly webhooks: readonly string[];
 }
 
 const BROKER_COUNTS = [1, 3, 5];
@@ -36,6 +39,8 @@ export function parseStartOptions(
       redis: { type: 'string' },
       consul: { type: 'string' },
       data: { type: 'string' },
+      'alertmanager-url': { type: 'string', multiple: true },
+      'webhook-url': { type: 'string', multiple: true },
       help: { type: 'boolean', short: 'h' },
       version: { type: 'boolean' },
     },
@@ -50,7 +55,16 @@ export function parseStartOptions(
     redis: serverUrl('Redis', values.redis, env),
     consul: serverUrl('Consul', values.consul, env),
     data,
+    alertmanagers: receiverUrls('--alertmanager-url', values['alertmanager-url']),
+    webhooks: receiverUrls('--webhook-url', values['webhook-url']),
   };
+}
+
+/** The message omits the URL, which may be secret. Commas are escaped, because they separate a variable. */
+function receiverUrls(flag: string, given: readonly string[] = []): string[] {
+  if (given.some((url) => !/^https?:\/\//i.test(url) || !URL.canParse(url)))
+    throw new Error(`${flag} takes an http:// or https:// URL`);
+  return given.map((url) => url.replaceAll(',', '%2C'));
 }
 
 function integerIn(flag: string, text: string | undefined, min: number, max: number): number | undefined {

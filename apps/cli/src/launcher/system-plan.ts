@@ -40,6 +40,11 @@ export function planSystem(options: StartOptions, ports: Ports, env: NodeJS.Proc
     const peers = names.filter((peer) => peer !== name);
     return [...listeners, ...cluster, ...peers.flatMap((peer) => ['--peers', local(`${peer}Cluster`)])];
   };
+  const notifications = {
+    RINGWATCH_EXTERNAL_URL: env['RINGWATCH_EXTERNAL_URL'] || `http://${local('gateway')}`,
+    ...(options.alertmanagers.length > 0 && { RINGWATCH_ALERTMANAGER_URL: options.alertmanagers.join(',') }),
+    ...(options.webhooks.length > 0 && { RINGWATCH_WEBHOOK_URL: options.webhooks.join(',') }),
+  };
   const consulUrl = consul ?? `http://${local('sync')}`;
   // A Redis Cluster holds only reports, not the copy of the configuration.
   const copy = redisGroupOf(redis ?? '')?.kind === 'cluster' ? undefined : redis;
@@ -61,13 +66,14 @@ export function planSystem(options: StartOptions, ports: Ports, env: NodeJS.Proc
       plan('broker', name, brokerFlags(name), {
         RINGWATCH_CONSUL_URL: consulUrl,
         RINGWATCH_REDIS_URL: redis,
+        ...notifications,
       }),
     ),
     plan(
       'visualization-gateway',
       'visualization-gateway',
       ['--http-port', port('gateway'), ...brokers, ...backends],
-      { RINGWATCH_CONSUL_URL: consulUrl, RINGWATCH_CONFIG_REDIS_URL: copy },
+      { RINGWATCH_CONSUL_URL: consulUrl, RINGWATCH_CONFIG_REDIS_URL: copy, ...notifications },
     ),
     plan('agent', 'agent', ['--http-port', port('agent'), ...brokers, '--demo', String(demo)]),
   ];

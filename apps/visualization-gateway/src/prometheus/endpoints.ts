@@ -21,7 +21,12 @@ export type ParameterName =
   | 'timeout'
   | 'lookback_delta'
   | 'explain'
-  | 'nocache';
+  | 'nocache'
+  | 'type'
+  | 'rule_name[]'
+  | 'rule_group[]'
+  | 'file[]'
+  | 'exclude_alerts';
 
 export type Endpoint = {
   readonly operationId: string;
@@ -37,6 +42,7 @@ export type Endpoint = {
       /** The constant `data` of the response. */
       readonly data: object;
     }
+  | { readonly listing: 'rules' | 'alerts' }
 );
 
 const EVALUATION = ['limit', 'timeout', 'lookback_delta', 'explain', 'nocache'] as const;
@@ -94,7 +100,13 @@ export const ENDPOINTS: Readonly<Record<string, Endpoint>> = {
     summary: 'Returns an empty list, because ringwatch stores no exemplars',
     data: [],
   },
-  rules: { operationId: 'Rules', summary: 'Returns an empty list of rule groups', data: { groups: [] } },
+  rules: {
+    operationId: 'Rules',
+    summary: 'Lists the alerting rules with their health and alerts',
+    optional: ['type', 'rule_name[]', 'rule_group[]', 'file[]', 'exclude_alerts'],
+    listing: 'rules',
+  },
+  alerts: { operationId: 'Alerts', summary: 'Lists the pending and firing alerts', listing: 'alerts' },
   'status/buildinfo': {
     operationId: 'BuildInfo',
     summary: 'Returns the Prometheus version whose API the gateway implements',

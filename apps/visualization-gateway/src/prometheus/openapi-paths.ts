@@ -20,6 +20,11 @@ const PARAMETERS: Readonly<Record<ParameterName, z.ZodType>> = {
   limit: z.int().min(0).describe('The maximum number of results. 0 means no limit'),
   timeout: z.string().describe(`Cancels the query after this time: ${DURATION}`),
   lookback_delta: z.string().describe(`The maximum age of a selected sample: ${DURATION}. Default: 5m`),
+  type: z.enum(['alert', 'record']).describe('Only rules of this type'),
+  'rule_name[]': z.array(z.string()).describe('Only rules with one of these names'),
+  'rule_group[]': z.array(z.string()).describe('Only rules in one of these groups'),
+  'file[]': z.array(z.string()).describe('Only groups of these origins: built-in or alert-rules'),
+  exclude_alerts: z.boolean().describe('Omits the alerts of each rule'),
   ...cacheParameters,
 };
 

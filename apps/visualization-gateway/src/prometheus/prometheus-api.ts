@@ -2,6 +2,7 @@
 import type { BrokerQueries, QueryResult } from '@ringwatch/broker-client';
 import type { QueryRequest } from '@ringwatch/contracts';
 import { Fault, toFault } from '@ringwatch/kernel';
+import type { RulesApi } from '../alerts/rules-api.ts';
 import { brokerFault } from '../broker-fault.ts';
 import {
   brokerExplanation,
@@ -26,11 +27,13 @@ export class PrometheusApi {
     private readonly brokers: Pick<BrokerQueries, 'query'>,
     private readonly deadlineMs: number,
     private readonly cache: QueryCache,
+    private readonly rules: RulesApi,
   ) {}
 
   /** @returns the pieces of the response body. @throws {Fault} see error-envelope.ts for the statuses. */
   async respond(endpoint: Endpoint, given: ApiRequest): Promise<Buffer[]> {
     if ('data' in endpoint) return [SUCCESS_START, Buffer.from(JSON.stringify(endpoint.data)), END];
+    if ('listing' in endpoint) return [Buffer.from(JSON.stringify(await this.rules.respond(endpoint.listing, given)))];
     const { parameters, name, scope } = given;
     const request = {
       ...endpoint.request(parameters, name),

@@ -1,0 +1,98 @@
+/** Alerts of three brokers and of a gateway reach a real Alertmanager and a webhook, beside a hanging receiver. */
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
+import { promisify } from 'node:util';
+import { ChildApp, stopAll } from '@ringwatch/testing';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { startAlertmanager, type Server } from '../../../../tools/services/index.mjs';
+import { BrokerCluster } from '../cluster/broker-cluster.ts';
+import { programs, programsNote, required } from '../prometheus/reference-programs.ts';
+import { appMain } from '../system.ts';
+
+const HOST = '<b>"web"\\{{ 1 }}';
+const WAIT = { timeout: 180_000, interval: 250 };
+
+describe.skipIf(programs.reason !== undefined)(`notifications (${programsNote})`, () => {
+  const payloads: { path: string; authorization: string | undefined; body: any }[] = [];
+  const receiver = createServer((request, response) => {
+    const { url: path = '', headers } = request;
+    if (path === '/hanging') return;
+    void json(request).then((body) => {
+      payloads.push({ path, authorization: headers.authorization, body });
+      response.end();
+    });
+  });
+  let [alertmanager, cluster, gateway] = [] as unknown as [Server, BrokerCluster, ChildApp];
+
+  const payloadsOf = (path: string, name: string) =>
+    payloads.filter((one) => one.path === path && one.body.groupLabels.alertname === name);
+  const statusesAt = (path: string, name: string) => [...new Set(payloadsOf(path, name).map(({ body }) => body.status))];
+  const expectAtBoth = async (name: string, statuses: string[]) => {
+    for (const path of ['/direct', '/routed']) await expect.poll(() => statusesAt(path, name), WAIT).toEqual(statuses);
+  };
+  const report = async () => {
+    const body = JSON.stringify({ hostId: HOST, intervalMs: 1_000, metrics: { load1: 1 } });
+    const init = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
+    return (await fetch(`${cluster.brokers[0]!.http}/api/v1/reports`, init)).ok;
+  };
+  const cli = () => promisify(execFile)(process.execPath, [appMain('cli'), 'alerts', '--gateway', gateway.http]);
+
+  beforeAll(async () => {
+    await once(receiver.listen(0, '127.0.0.1'), 'listening');
+    const address = `127.0.0.1:${(receiver.address() as AddressInfo).port}`;
+    alertmanager = await required(startAlertmanager({ webhookUrl: `http://${address}/routed` }));
+    const flags = [
+      ['--evaluate-rules', '--rule-interval-ms', '1000', '--external-url', 'https://example.com/rw'],
+      ['--webhook-url', `http://${address}/hanging`, '--webhook-url', `http://ops:s%40cret@${address}/direct`],
+      ['--alertmanager-url', alertmanager.url],
+    ].flat();
+    const folder = mkdtempSync(join(tmpdir(), 'ringwatch-notifications-'));
+    cluster = await BrokerCluster.start(3, folder, flags);
+    const brokers = cluster.brokers.flatMap(({ grpc }) => ['--brokers', grpc]);
+    const args = ['--http-port', '0', '--data-dir', join(folder, 'gateway'), ...brokers, ...flags];
+    gateway = await ChildApp.start({ main: appMain('visualization-gateway'), args });
+  });
+
+  afterAll(async () => {
+    receiver.close().closeAllConnections();
+    await Promise.all([alertmanager.stop(), stopAll()]);
+  });
+
+  test('a host that stops reporting fires at both receivers, and its next reports resolve the alert', async () => {
+    await expect.poll(report, WAIT).toBe(true);
+    await expectAtBoth('HostOffline', ['firing']);
+    const [direct, routed] = ['/direct', '/routed'].map((path) => payloadsOf(path, 'HostOffline')[0]!);
+    expect(direct!.body.alerts).toEqual(routed!.body.alerts);
+    expect(Object.keys(routed!.body)).toEqual(expect.arrayContaining(Object.keys(direct!.body)));
+    expect(direct!.body.alerts[0].labels.instance).toBe(HOST);
+    expect(direct!.body.alerts[0].annotations.summary).toContain(HOST);
+    expect(direct!.authorization).toBe(`Basic ${btoa('ops:s@cret')}`);
+    expect((await cli()).stdout).toMatch(/^firing +\w+ +HostOffline +<b>"web"/m);
+    await expect.poll(async () => (await report()) && statusesAt('/routed', 'HostOffline'), WAIT).toContain('resolved');
+    await expectAtBoth('HostOffline', ['firing', 'resolved']);
+  });
+
+  test('the hanging receiver is named on /readyz, and no log line has a password', async () => {
+    const pages = () => Promise.all(cluster.brokers.map(async ({ http }) => (await fetch(`${http}/readyz`)).text()));
+    await expect.poll(async () => (await pages()).join(), WAIT).toMatch(/webhook 1 \(127[^)]*\): no response/);
+    expect([gateway, ...cluster.brokers].flatMap(({ lines }) => lines).join()).not.toContain('cret@');
+  });
+
+  test('the gateway raises the loss of quorum and of all brokers, and resolves both', async () => {
+    await Promise.all(cluster.brokers.slice(1).map((broker) => broker.kill()));
+    await expectAtBoth('RingwatchQuorumLost', ['firing']);
+    await cluster.brokers[0]!.kill();
+    await expectAtBoth('RingwatchNoBrokerReachable', ['firing']);
+    const { stdout, stderr } = await cli();
+    expect(stdout).toMatch(/^firing +critical +RingwatchNoBrokerReachable/m);
+    expect(stderr).toContain("the brokers' rules and alerts are missing");
+    await Promise.all([0, 1].map((index) => cluster.restart(index)));
+    for (const name of ['RingwatchNoBrokerReachable', 'RingwatchQuorumLost']) await expectAtBoth(name, ['firing', 'resolved']);
+  });
+});

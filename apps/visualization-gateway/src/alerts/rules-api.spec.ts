@@ -1,0 +1,48 @@
+import { HostScope } from '@ringwatch/access';
+import { ClusterWatch } from '@ringwatch/alerting';
+import { FakeClock } from '@ringwatch/kernel/fake';
+import { expect, test, vi } from 'vitest';
+import { Parameters } from '../prometheus/parameters.ts';
+import { RulesApi } from './rules-api.ts';
+
+const rule = (name: string) => ({ name, alerts: [{ labels: { alertname: name } }] });
+const groups = [
+  { name: 'one', file: 'built-in', rules: [rule('A'), rule('B')] },
+  { name: 'two', file: 'alert-rules', rules: [rule('C')] },
+];
+
+function setUp() {
+  const getRules = vi.fn<(request: object) => Promise<{ data: string; warnings: string[] }>>(async () => ({
+    data: JSON.stringify({ groups }),
+    warnings: [],
+  }));
+  const options = { probe: async () => 'ok' as const, notify: () => undefined, gateway: 'gw', intervalMs: 1 };
+  const api = new RulesApi({ getRules }, new ClusterWatch({ ...options, clock: new FakeClock() }));
+  const get = (listing: 'rules' | 'alerts', query = '', scope = HostScope.ALL): Promise<any> =>
+    api.respond(listing, { parameters: new Parameters(`?${query}`), scope, signal: new AbortController().signal });
+  return { getRules, get };
+}
+
+test.each([
+  ['', 'A B C RingwatchNoBrokerReachable RingwatchQuorumLost'],
+  ['rule_name[]=B&rule_name[]=C', 'B C'],
+  ['rule_group[]=one&type=alert', 'A B'],
+  ['file[]=alert-rules', 'C'],
+  ['type=record', ''],
+])('/rules?%s lists %s', async (query, names) => {
+  const { data } = await setUp().get('rules', query);
+  expect(data.groups.flatMap(({ rules }: any) => rules.map(({ name }: any) => name)).join(' ')).toBe(names);
+});
+
+test('/alerts lists the alerts of all rules, and /rules can omit them', async () => {
+  const { get } = setUp();
+  expect((await get('alerts')).data.alerts.map(({ labels }: any) => labels.alertname)).toEqual(['A', 'B', 'C']);
+  expect((await get('rules', 'exclude_alerts=true')).data.groups[0].rules[0].alerts).toEqual([]);
+  await expect(get('rules', 'type=other')).rejects.toThrow('use alert or record');
+});
+
+test("a restricted token's patterns go to the broker, and it sees no rule of the gateway", async () => {
+  const { get, getRules } = setUp();
+  expect((await get('rules', '', new HostScope(['web-*']))).data).toEqual({ groups });
+  expect(getRules.mock.calls[0]![0]).toEqual({ onlyHosts: { patterns: ['web-*'] } });
+});
