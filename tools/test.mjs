@@ -244,7 +244,8 @@ async function openServices() {
       ensureStrace,
       ensureGxx,
       ensureWasmCompiler,
-      ensurePrometheusPrograms, ensureAlertmanager,
+      ensurePrometheusPrograms,
+      ensureAlertmanager,
     ])
       await ensure();
   const { redisUrl, consulUrl, reasons } = services;

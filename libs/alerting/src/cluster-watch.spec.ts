@@ -8,7 +8,11 @@ async function noticesFor(script: ClusterHealth[]): Promise<string[]> {
   const watch = new ClusterWatch({
     probe: async () => script[notices.length]!,
     notify: (alerts) =>
-      void notices.push(alerts.map(({ labels, isResolved }) => `${isResolved ? '-' : '+'}${labels['alertname']!.slice(9, 11)}`).join(' ')),
+      void notices.push(
+        alerts
+          .map(({ labels, isResolved }) => `${isResolved ? '-' : '+'}${labels['alertname']!.slice(9, 11)}`)
+          .join(' '),
+      ),
     gateway: 'gw-1',
     intervalMs: 15_000,
     clock,

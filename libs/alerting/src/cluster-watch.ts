@@ -83,7 +83,7 @@ export class ClusterWatch {
           // An unreachable cluster may still lack its quorum.
           isHeld: () => health === 'unreachable',
         }),
-        last: { timeMs, durationMs: clock.nowMs() - timeMs, fault: undefined },
+        last: { timeMs, durationMs: clock.nowMs() - timeMs, expression: CHART, fault: undefined },
       }));
       this.options.notify(this.#statuses.flatMap(({ alerts }) => this.#noticesOf(alerts)));
     }

@@ -13,6 +13,8 @@ import type {
   GetLatestRequest,
   GetMetricsReply,
   GetMetricsRequest,
+  GetRulesReply,
+  GetRulesRequest,
   Host,
   ListHostsReply,
   ListHostsRequest,
@@ -173,6 +175,12 @@ export class BrokerQueries {
   /** The brokers and their partitions, as known to one broker. @throws as {@link getMetrics}. */
   getCluster(options?: QueryOptions): Promise<Cluster> {
     const rpc = unary<Cluster>('getCluster', { consistent: false });
+    return this.#pool.callAny(rpc, limitsOf(options, this.#deadlineMs));
+  }
+
+  /** The alerting rules and their alerts, as the JSON of Prometheus. @throws as {@link getMetrics}. */
+  getRules(request: Pick<GetRulesRequest, 'onlyHosts'> = {}, options?: QueryOptions): Promise<GetRulesReply> {
+    const rpc = unary<GetRulesReply>('getRules', { ...request, isLocal: false });
     return this.#pool.callAny(rpc, limitsOf(options, this.#deadlineMs));
   }
 

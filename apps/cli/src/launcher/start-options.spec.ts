@@ -7,7 +7,13 @@ import { parseStartOptions } from './start-options.ts';
 const cwd = mkdtempSync(join(tmpdir(), 'ringwatch-options-'));
 
 test('the default is three brokers, with data in the current folder', () => {
-  expect(parseStartOptions([], {}, cwd)).toEqual({ brokers: 3, demo: 0, data: join(cwd, '.ringwatch') });
+  expect(parseStartOptions([], {}, cwd)).toEqual({
+    brokers: 3,
+    demo: 0,
+    alertmanagers: [],
+    webhooks: [],
+    data: join(cwd, '.ringwatch'),
+  });
 });
 
 test.each([
@@ -41,4 +47,14 @@ test('every broker that has data is started', () => {
     mkdirSync(join(data, name), { recursive: true });
   expect(parseStartOptions(['--data', data], {}, cwd)).toMatchObject({ brokers: 5 });
   expect(() => parseStartOptions(['--data', data, '--brokers', '3'], {}, cwd)).toThrow('--brokers 5');
+});
+
+test('receivers must be HTTP URLs, and the error does not repeat them', () => {
+  const args = ['--webhook-url', 'https://example.com/a,b', '--webhook-url', 'http://127.0.0.1:1'];
+  expect(parseStartOptions(args, {}, cwd)).toMatchObject({
+    webhooks: ['https://example.com/a%2Cb', 'http://127.0.0.1:1'],
+  });
+  expect(() => parseStartOptions(['--alertmanager-url', 'user:secret@host:9093'], {}, cwd)).toThrow(
+    /^--alertmanager-url takes an http:\/\/ or https:\/\/ URL$/,
+  );
 });

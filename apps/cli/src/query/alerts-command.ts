@@ -49,20 +49,25 @@ export function addAlertsCommand(program: Command, { api }: CommandContext): voi
         .flatMap((rule) => rule.alerts)
         .filter(({ state }) => flags.firing !== true || state === 'firing')
         .sort((a, b) => urgencyOf(a) - urgencyOf(b) || a.activeAt.localeCompare(b.activeAt));
-      if (flags.json === true) process.stdout.write(`${JSON.stringify({ alerts, warnings }, undefined, 2)}\n`);
+      if (flags.json === true)
+        process.stdout.write(`${JSON.stringify({ alerts, warnings }, undefined, 2)}\n`);
       else process.stdout.write(alerts.length === 0 ? 'no alerts\n' : tableOf(alerts));
     });
 }
 
 /** A rule that fails is a warning, because its alerts may be missing. */
 async function readRules(gateway: BrokerApi): Promise<{ rules: Rule[]; warnings: string[] }> {
-  const { status, body } = await gateway.get('/prometheus/api/v1/rules', RESPONSE_MS_MAX).catch(throwUnreachable);
+  const { status, body } = await gateway
+    .get('/prometheus/api/v1/rules', RESPONSE_MS_MAX)
+    .catch(throwUnreachable);
   const { data, warnings = [], error } = (body ?? {}) as RulesResponse;
   if (status !== 200 && status !== 404 && error !== undefined) throw gatewayFailure(status, error);
   if (data?.groups === undefined)
     throw new Failure(`the server returned status ${status} and no rules; ${UPGRADE_REMEDY}`);
   const rules = data.groups.flatMap((group) => group.rules);
-  const failures = rules.flatMap(({ name, lastError }) => (lastError ? [`rule ${name} fails: ${lastError}`] : []));
+  const failures = rules.flatMap(({ name, lastError }) =>
+    lastError ? [`rule ${name} fails: ${lastError}`] : [],
+  );
   return { rules, warnings: [...warnings, ...failures] };
 }
 
@@ -74,7 +79,14 @@ function urgencyOf({ state, labels }: Alert): number {
 function tableOf(alerts: readonly Alert[]): string {
   const rows = alerts.map(({ state, labels, annotations, activeAt }) => {
     const since = activeAt.replace(/\.\d+Z$/, 'Z');
-    const cells = [state, labels['severity'], labels['alertname'], labels['instance'], since, annotations['summary']];
+    const cells = [
+      state,
+      labels['severity'],
+      labels['alertname'],
+      labels['instance'],
+      since,
+      annotations['summary'],
+    ];
     return cells.map((cell) => tableCell(cell ?? '-'));
   });
   return table([['state', 'severity', 'alert', 'host', 'since', 'summary'], ...rows]);

@@ -1,4 +1,7 @@
-/** Alerts of three brokers and of a gateway reach a real Alertmanager and a webhook, beside a hanging receiver. */
+/**
+ * Alerts of three brokers and of a gateway reach a real Alertmanager and a webhook, beside a hanging
+ * receiver.
+ */
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync } from 'node:fs';
@@ -32,16 +35,20 @@ describe.skipIf(programs.reason !== undefined)(`notifications (${programsNote})`
 
   const payloadsOf = (path: string, name: string) =>
     payloads.filter((one) => one.path === path && one.body.groupLabels.alertname === name);
-  const statusesAt = (path: string, name: string) => [...new Set(payloadsOf(path, name).map(({ body }) => body.status))];
+  const statusesAt = (path: string, name: string) => [
+    ...new Set(payloadsOf(path, name).map(({ body }) => body.status)),
+  ];
   const expectAtBoth = async (name: string, statuses: string[]) => {
-    for (const path of ['/direct', '/routed']) await expect.poll(() => statusesAt(path, name), WAIT).toEqual(statuses);
+    for (const path of ['/direct', '/routed'])
+      await expect.poll(() => statusesAt(path, name), WAIT).toEqual(statuses);
   };
   const report = async () => {
     const body = JSON.stringify({ hostId: HOST, intervalMs: 1_000, metrics: { load1: 1 } });
     const init = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
     return (await fetch(`${cluster.brokers[0]!.http}/api/v1/reports`, init)).ok;
   };
-  const cli = () => promisify(execFile)(process.execPath, [appMain('cli'), 'alerts', '--gateway', gateway.http]);
+  const cli = () =>
+    promisify(execFile)(process.execPath, [appMain('cli'), 'alerts', '--gateway', gateway.http]);
 
   beforeAll(async () => {
     await once(receiver.listen(0, '127.0.0.1'), 'listening');
@@ -49,7 +56,12 @@ describe.skipIf(programs.reason !== undefined)(`notifications (${programsNote})`
     alertmanager = await required(startAlertmanager({ webhookUrl: `http://${address}/routed` }));
     const flags = [
       ['--evaluate-rules', '--rule-interval-ms', '1000', '--external-url', 'https://example.com/rw'],
-      ['--webhook-url', `http://${address}/hanging`, '--webhook-url', `http://ops:s%40cret@${address}/direct`],
+      [
+        '--webhook-url',
+        `http://${address}/hanging`,
+        '--webhook-url',
+        `http://ops:s%40cret@${address}/direct`,
+      ],
       ['--alertmanager-url', alertmanager.url],
     ].flat();
     const folder = mkdtempSync(join(tmpdir(), 'ringwatch-notifications-'));
@@ -74,13 +86,18 @@ describe.skipIf(programs.reason !== undefined)(`notifications (${programsNote})`
     expect(direct!.body.alerts[0].annotations.summary).toContain(HOST);
     expect(direct!.authorization).toBe(`Basic ${btoa('ops:s@cret')}`);
     expect((await cli()).stdout).toMatch(/^firing +\w+ +HostOffline +<b>"web"/m);
-    await expect.poll(async () => (await report()) && statusesAt('/routed', 'HostOffline'), WAIT).toContain('resolved');
+    await expect
+      .poll(async () => (await report()) && statusesAt('/routed', 'HostOffline'), WAIT)
+      .toContain('resolved');
     await expectAtBoth('HostOffline', ['firing', 'resolved']);
   });
 
   test('the hanging receiver is named on /readyz, and no log line has a password', async () => {
-    const pages = () => Promise.all(cluster.brokers.map(async ({ http }) => (await fetch(`${http}/readyz`)).text()));
-    await expect.poll(async () => (await pages()).join(), WAIT).toMatch(/webhook 1 \(127[^)]*\): no response/);
+    const pages = () =>
+      Promise.all(cluster.brokers.map(async ({ http }) => (await fetch(`${http}/readyz`)).text()));
+    await expect
+      .poll(async () => (await pages()).join(), WAIT)
+      .toMatch(/webhook 1 \(127[^)]*\): no response/);
     expect([gateway, ...cluster.brokers].flatMap(({ lines }) => lines).join()).not.toContain('cret@');
   });
 
@@ -93,6 +110,7 @@ describe.skipIf(programs.reason !== undefined)(`notifications (${programsNote})`
     expect(stdout).toMatch(/^firing +critical +RingwatchNoBrokerReachable/m);
     expect(stderr).toContain("the brokers' rules and alerts are missing");
     await Promise.all([0, 1].map((index) => cluster.restart(index)));
-    for (const name of ['RingwatchNoBrokerReachable', 'RingwatchQuorumLost']) await expectAtBoth(name, ['firing', 'resolved']);
+    for (const name of ['RingwatchNoBrokerReachable', 'RingwatchQuorumLost'])
+      await expectAtBoth(name, ['firing', 'resolved']);
   });
 });

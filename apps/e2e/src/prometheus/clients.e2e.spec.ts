@@ -121,6 +121,8 @@ describe.skipIf(programs.reason)(`Prometheus clients (${programsNote})`, () => {
     const violationsOf = loadOpenApi();
     const further: ApiRequest[] = [
       { path: 'metadata' },
+      { path: 'rules' },
+      { path: 'alerts' },
       { path: 'format_query', params: { query: 'sum(load1)by(role)' } },
       { path: 'format_query', method: 'POST', params: { query: 'sum(' } },
       { path: 'query', params: { query: 'rate(load1[5m])' } },

@@ -52,7 +52,8 @@ export function grafanaRequests(start: number, end: number): ApiRequest[] {
 export function grafanaShapeRequests(start: number, end: number): ApiRequest[] {
   return [
     { path: 'status/buildinfo' },
-    { path: 'rules' },
+    // The reference has no alerting rules. `rules` without this filter is checked against the OpenAPI file.
+    { path: 'rules', params: { type: 'record' } },
     { path: 'label/__name__/values', params: { limit: 2, start, end } },
     { path: 'labels', params: { limit: 2, start, end } },
     { path: 'series', params: { limit: 1, start, end, 'match[]': 'load1{role="db"}' } },

@@ -19,7 +19,11 @@ function setUp() {
   const options = { probe: async () => 'ok' as const, notify: () => undefined, gateway: 'gw', intervalMs: 1 };
   const api = new RulesApi({ getRules }, new ClusterWatch({ ...options, clock: new FakeClock() }));
   const get = (listing: 'rules' | 'alerts', query = '', scope = HostScope.ALL): Promise<any> =>
-    api.respond(listing, { parameters: new Parameters(`?${query}`), scope, signal: new AbortController().signal });
+    api.respond(listing, {
+      parameters: new Parameters(`?${query}`),
+      scope,
+      signal: new AbortController().signal,
+    });
   return { getRules, get };
 }
 
@@ -36,7 +40,11 @@ test.each([
 
 test('/alerts lists the alerts of all rules, and /rules can omit them', async () => {
   const { get } = setUp();
-  expect((await get('alerts')).data.alerts.map(({ labels }: any) => labels.alertname)).toEqual(['A', 'B', 'C']);
+  expect((await get('alerts')).data.alerts.map(({ labels }: any) => labels.alertname)).toEqual([
+    'A',
+    'B',
+    'C',
+  ]);
   expect((await get('rules', 'exclude_alerts=true')).data.groups[0].rules[0].alerts).toEqual([]);
   await expect(get('rules', 'type=other')).rejects.toThrow('use alert or record');
 });

@@ -46,7 +46,10 @@ export class RulesApi {
     } catch (error) {
       const fault = toFault(error);
       const why = fault.code === 'unimplemented' ? 'upgrade the brokers' : brokerFault(fault).detail;
-      return { groups: own, warnings: [`partial response: the brokers' rules and alerts are missing: ${why}`] };
+      return {
+        groups: own,
+        warnings: [`partial response: the brokers' rules and alerts are missing: ${why}`],
+      };
     }
   }
 }

@@ -33,7 +33,8 @@ export class PrometheusApi {
   /** @returns the pieces of the response body. @throws {Fault} see error-envelope.ts for the statuses. */
   async respond(endpoint: Endpoint, given: ApiRequest): Promise<Buffer[]> {
     if ('data' in endpoint) return [SUCCESS_START, Buffer.from(JSON.stringify(endpoint.data)), END];
-    if ('listing' in endpoint) return [Buffer.from(JSON.stringify(await this.rules.respond(endpoint.listing, given)))];
+    if ('listing' in endpoint)
+      return [Buffer.from(JSON.stringify(await this.rules.respond(endpoint.listing, given)))];
     const { parameters, name, scope } = given;
     const request = {
       ...endpoint.request(parameters, name),

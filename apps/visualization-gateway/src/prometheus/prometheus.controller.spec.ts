@@ -87,7 +87,10 @@ test.each([
 });
 
 test("Grafana's other requests succeed without a broker", async () => {
-  expect((await send('rules')).body).toEqual({ status: 'success', data: { groups: [] } });
+  expect((await send('rules')).body).toMatchObject({
+    data: { groups: [{ name: 'ringwatch-gateway' }] },
+    warnings: [expect.stringContaining('upgrade the brokers')],
+  });
   expect((await post('query_exemplars', 'query=up')).body).toEqual({ status: 'success', data: [] });
   const { data } = (await send('status/buildinfo')).body;
   expect(data).toMatchObject({ version: expect.stringMatching(/^3\./) as string });
