@@ -4,7 +4,7 @@
 // 2. Nothing here throws: an unavailable program yields `{ reason }`, which explains how to install it.
 import { spawnSync } from 'node:child_process';
 import { accessSync, constants, existsSync, readFileSync } from 'node:fs';
-import { mkdir, symlink } from 'node:fs/promises';
+import { cp, mkdir, symlink } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { delimiter, isAbsolute, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -132,10 +132,18 @@ export async function ensurePrometheusProgram(name) {
 export function ensureAlertmanager() {
   const folder = join(cache, `alertmanager-${UNSTABLE_SUITE}`);
   const path = join(folder, 'usr', 'bin', 'prometheus-alertmanager');
-  return ensure(['alertmanager', 'prometheus-alertmanager', path], 'install alertmanager', async () => {
-    await unpackFrom(UNSTABLE_SUITE, ['prometheus-alertmanager'], folder);
-    return path;
-  });
+  // Debian's build reads its templates from this fixed folder.
+  const templates = '/usr/share/prometheus/alertmanager';
+  const unpacked = existsSync(join(templates, 'default.tmpl')) ? [path] : [];
+  return ensure(
+    ['alertmanager', 'prometheus-alertmanager', ...unpacked],
+    'install alertmanager',
+    async () => {
+      await unpackFrom(UNSTABLE_SUITE, ['prometheus-alertmanager'], folder);
+      await cp(join(folder, templates), templates, { recursive: true, force: false });
+      return path;
+    },
+  );
 }
 
 /**
