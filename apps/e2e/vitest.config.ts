@@ -43,7 +43,7 @@ export default vitestConfig({
   testTimeout: TIMEOUT_MS,
   hookTimeout: TIMEOUT_MS,
   env: { RINGWATCH_LOG_BYTES_MAX: String(LOG_BYTES_MAX) },
-  setupFiles: [fileURLToPath(new URL('src/self-reports-setup.ts', import.meta.url))],
+  setupFiles: [fileURLToPath(new URL('./src/self-reports-setup.ts', import.meta.url))],
   sequence: { sequencer: LongestFirst },
   projects: [
     {

@@ -72,7 +72,6 @@ const MIGRATION_POLL_MS = 50;
 export async function startBroker(service: ServiceProcess<BrokerConfig>): Promise<RunningApp> {
   const { config, logger, lifecycle, metrics, readiness } = service;
   const { redisUrl, dataDir, restore, offlineAfterMs: offlineMs } = config;
-  const configRedisUrl = configRedisUrlOf(config);
   const clock = systemClock;
   const legacyFolder = await lockFolder(service);
   const certificates = processCertificates(config.certificates, 'broker', service, clock);
@@ -82,7 +81,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   else if (restore !== undefined) await restoreSnapshot(restore, dataDir, certificates?.current.member.name);
   const folder = foldersOf(dataDir).config;
   const consul = observeConsul(metrics, consulLoginOf(config, certificates));
-  const reader = await openConfigReader({ consul, redisUrl: configRedisUrl, folder, logger });
+  const reader = await openConfigReader({ consul, redisUrl: configRedisUrlOf(config), folder, logger });
   lifecycle.on('close', 'settings', () => reader.close());
   publishConfigCopy(metrics, reader);
   followAccess(service.access, reader);

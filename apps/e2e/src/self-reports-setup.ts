@@ -1,9 +1,5 @@
-/**
- * Turns self-reports off for every process that a spec starts, because they add hosts, keys and log entries
- * at unpredictable times. The subject `alerts` keeps the product's default. Older releases ignore the
- * variable, and a flag overrides it.
- */
+/** Runs before each spec. Only the subject `alerts` keeps self-reports on, as they are in the product. */
 import { expect } from 'vitest';
+import { turnOffSelfReports } from './system.ts';
 
-if (expect.getState().testPath?.includes('/src/alerts/') !== true)
-  process.env['RINGWATCH_SELF_REPORT_INTERVAL_MS'] = '0';
+if (expect.getState().testPath?.includes('/src/alerts/') !== true) turnOffSelfReports();

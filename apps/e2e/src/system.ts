@@ -11,6 +11,14 @@ export function appMain(app: string): string {
   return join(ROOT, 'apps', app, 'bundle', 'main.js');
 }
 
+/**
+ * Turns self-reports off for every process that starts from now on, because they add hosts, keys and log
+ * entries at unpredictable times. Older releases ignore the variable, and a flag overrides it.
+ */
+export function turnOffSelfReports(): void {
+  process.env['RINGWATCH_SELF_REPORT_INTERVAL_MS'] = '0';
+}
+
 const INSTALL = { strace: ensureStrace, chromium: ensureChromium };
 
 /**

@@ -1,13 +1,15 @@
 /** The metrics that the server processes store in ringwatch itself. */
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { IngestStream, reportOf } from '@ringwatch/broker-client';
+import { BrokerQueries, IngestStream, reportOf } from '@ringwatch/broker-client';
+import { unpackResponse } from '@ringwatch/metrics';
 import { stopAll, type ChildApp } from '@ringwatch/testing';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { startRedis, type Server } from '../../../../tools/services/index.mjs';
 import { clientCredentials } from '../client-credentials.ts';
 import { launch, stopLaunchers, type Launched } from '../launcher.ts';
-import { startGuardedSystem, type GuardedSystem } from '../query/guarded-system.ts';
+import { ringwatch, startGuardedSystem, type GuardedSystem } from '../query/guarded-system.ts';
 
 const INTERVAL_MS = 500;
 const UP = 'up{job="ringwatch-system"}';
@@ -27,6 +29,14 @@ async function promql(gateway: string, query: string, init?: RequestInit): Promi
 
 async function instancesOf(gateway: string, query: string): Promise<string[]> {
   return (await promql(gateway, query)).map(({ metric }) => metric['instance'] ?? '').sort();
+}
+
+/** True if `metric` has the name and all labels of a series key. */
+function matches(key: string, metric: Series['metric']): boolean {
+  const labels = [...key.matchAll(/(\w+)="([^"]*)"/g)];
+  return (
+    key.startsWith(`${metric['__name__']}{`) && labels.every(([, name = '', value]) => metric[name] === value)
+  );
 }
 
 function untilUp(gateway: string, hosts: readonly string[]): Promise<void> {
@@ -72,8 +82,8 @@ describe('under the launcher', () => {
       `top?expr=${metric}`,
     ]) {
       const response = await request(`/api/v1/${path}`);
-      expect([path, response.status]).toEqual([path, 200]);
-      expect(await response.text(), path).not.toMatch(/ringwatch-system|ringwatch_build_info|config-sync/);
+      const leak = /ringwatch-system|ringwatch_build_info|config-sync/.exec(await response.text());
+      expect([path, response.status, leak]).toEqual([path, 200, null]);
     }
     const metrics = `metrics?host=${BROKER}&${range}`;
     for (const path of [`host?id=${BROKER}`, metrics, `${metrics}&step=10`])
@@ -82,16 +92,18 @@ describe('under the launcher', () => {
     await expect.poll(brokerStatus, WAIT).toMatchObject({ hosts: 1 });
   });
 
-  test('every ringwatch metric on /metrics is reported', async () => {
+  test('every ringwatch series on /metrics is reported', async () => {
     const processes = [system.broker, system.configSync, system.url];
     for (const [i, url] of processes.entries()) {
       const text = await (await fetch(new URL('/metrics', url))).text();
-      const names = new Set(text.match(/^ringwatch_\w+/gm));
+      const keys = (text.match(/^ringwatch_\w+\{.*\}/gm) ?? []).map((key) =>
+        key.replaceAll(/\b(route|reason)="[^"]*"/g, '').replace(/code="(\d)\d\d"/, 'code="$1xx"'),
+      );
       const missing = async (): Promise<string[]> => {
         const series = await promql(system.url, `{instance="${HOSTS[i]}"}`);
-        return [...names].filter((name) => !series.some(({ metric }) => metric['__name__'] === name));
+        return keys.filter((key) => !series.some(({ metric }) => matches(key, metric)));
       };
-      expect(names.size).toBeGreaterThan(3);
+      expect(keys.length).toBeGreaterThan(3);
       await expect.poll(missing).toEqual([]);
     }
   });
@@ -103,6 +115,13 @@ describe('under the launcher', () => {
       body: JSON.stringify({ hostId: BROKER, metrics: { up: 1 } }),
     });
     expect([response.status, await response.json()]).toMatchObject([403, { reason: 'host_reserved' }]);
+  });
+
+  test('a backup can be restored, because it omits the processes', async () => {
+    const store = (command: string) =>
+      ringwatch('store', command, join(system.data, 'backup'), '--broker', system.broker);
+    await store('backup');
+    expect((await store('restore')).stdout).not.toMatch(/ringwatch-system|host_reserved/);
   });
 
   test('self-reports continue while Redis is down', async () => {
@@ -153,6 +172,16 @@ describe('with certificates and tokens', () => {
     });
     const { refusals } = await stream.send([report]).finally(() => stream.close());
     expect(refusals.map(({ fault }) => fault.reason)).toEqual(['host_reserved']);
+  });
+
+  test('the request of a broker that copies history returns self-reports', async () => {
+    const hostId = HOSTS[0] as string;
+    const queries = new BrokerQueries({ brokers: [brokerAt(0).grpc], credentials: clientCredentials() });
+    const when = { $case: 'range', value: { start: 1, end: Date.now() / 1_000 } } as const;
+    const reply = await queries
+      .getMetrics({ hostId, when, metrics: [], limit: 0, packed: true })
+      .finally(() => queries.close());
+    expect(unpackResponse(hostId, reply).length).toBeGreaterThan(0);
   });
 
   test('a short loss of quorum leaves no gap', async () => {

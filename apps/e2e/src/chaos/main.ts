@@ -18,6 +18,7 @@ import { argv, exit, getuid, stdout } from 'node:process';
 import { parseArgs } from 'node:util';
 import { SeededRandom } from '@ringwatch/kernel/fake';
 import { guardAll } from '../certified.ts';
+import { turnOffSelfReports } from '../system.ts';
 import { clusterFullDisk, damagedLog } from './cluster-disks.ts';
 import {
   clusterCrash,
@@ -116,6 +117,7 @@ if (unknown.length > 0) {
   exit(64);
 }
 const seed = Number(values.seed ?? Math.floor(Math.random() * SEEDS));
+turnOffSelfReports();
 if (values.guarded) await guardAll();
 const counts = { passed: 0, failed: 0 };
 let running: Trial | undefined;

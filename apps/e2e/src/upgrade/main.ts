@@ -14,6 +14,7 @@ import { pathToFileURL } from 'node:url';
 import { packValues, schemaOf, type PlainReport, type Report } from '@ringwatch/metrics';
 import { stopAll } from '@ringwatch/testing';
 import { startRedis } from '../../../../tools/services/index.mjs';
+import { turnOffSelfReports } from '../system.ts';
 import { saveFixture, shiftedClockEnv, type FixtureId } from './fixture.ts';
 import * as samples from './fixture-reports.ts';
 import { dumpRedis, type RedisKey } from './redis-dump.ts';
@@ -31,6 +32,7 @@ const isSingleBroker = release === samples.SINGLE_BROKER_RELEASE;
 const startedMs = Date.now();
 const nowMs = (): number => samples.NOW * 1_000 + Date.now() - startedMs;
 Object.assign(process.env, shiftedClockEnv(nowMs()));
+turnOffSelfReports();
 
 /** Uses the release's own buffer class: a running agent would record the metrics of this machine. */
 async function writeAgentBuffer(data: string, stop: FixtureId['stop']): Promise<void> {
