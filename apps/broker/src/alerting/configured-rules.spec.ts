@@ -1,0 +1,25 @@
+import type { ConfigReader } from '@ringwatch/config-store';
+import { expect, test } from 'vitest';
+import { ConfiguredRules } from './configured-rules.ts';
+
+type Status = ConfigReader['sources'][number];
+
+const consul: Status = { source: 'authority', fault: undefined, held: [], unreadable: [] };
+const redis: Status = { ...consul, source: 'redis' };
+
+test.each<[string, Status[], boolean]>([
+  ['no source', [], true],
+  ['Consul, while Redis is down', [consul, { ...redis, fault: 'down' }], true],
+  ['only Redis', [redis], true],
+  ['Redis, while Consul has not responded', [{ ...consul, fault: 'has not answered yet' }, redis], false],
+  ['a held listing', [{ ...consul, held: ['alert-rules'] }], false],
+  ['an unreadable document', [{ ...consul, unreadable: ['config/alert-rules/Hot is unreadable'] }], false],
+  [
+    'another unreadable document',
+    [{ ...consul, unreadable: ['config/alert-rules/Hot2 is unreadable'] }],
+    true,
+  ],
+])('a rule is current or not with %s', (_, sources, isCurrent) => {
+  const rules = new ConfiguredRules({ sources, list: () => [], onChange: () => () => undefined }, 15_000);
+  expect(rules.isCurrent('Hot')).toBe(isCurrent);
+});

@@ -1,0 +1,95 @@
+/**
+ * A control group for tests: the production `ControlState` on every replica, over a model of Raft. Replicas
+ * apply late, a deposed leader keeps its belief, and a commit may time out and still take effect.
+ */
+import { ALERTING_VERSION, ControlState, encodeControl, type ControlSnapshot } from '@ringwatch/cluster';
+import type { AlertsChange, RuleAlerts } from '@ringwatch/cluster/internal';
+import { Fault, sleep, type Clock } from '@ringwatch/kernel';
+import type { AlertLog } from './ports.ts';
+
+export type CommitOutcome = 'ok' | 'lost' | 'late';
+
+const COMMIT_MS = 10;
+const TIMEOUT_MS = 2_000;
+
+function initialState(): ControlState {
+  const addresses = { cluster: '', raft: '', grpc: '', http: '' };
+  const members = [{ id: 'a', addresses, zone: '', weight: 1, version: ALERTING_VERSION }];
+  return ControlState.founded({ clusterId: 'test', partitions: 1, members, replicas: [['a']] });
+}
+
+export class ControlModel {
+  readonly entries: Buffer[] = [];
+  /** The state after all committed entries. */
+  readonly state = initialState();
+  term = 0;
+  isDurable = true;
+  outcome = (): CommitOutcome => 'ok';
+  onCommit = (_rule: string, _before: RuleAlerts | undefined): void => undefined;
+
+  constructor(readonly clock: Clock) {}
+
+  /** The previous leader does not learn of the election. */
+  elect(replica: ControlReplica | undefined): void {
+    this.term++;
+    if (replica !== undefined) replica.leaderTerm = this.term;
+  }
+
+  append(change: AlertsChange): Fault | undefined {
+    const entry = encodeControl({ kind: 'alerts', ...change }, this.clock.nowMs());
+    const before = this.state.alerts.get(change.rule);
+    const refusal = this.state.apply(this.entries.push(entry), entry);
+    this.onCommit(change.rule, before);
+    return refusal;
+  }
+}
+
+export class ControlReplica implements AlertLog {
+  leaderTerm: number | undefined;
+  #state = initialState();
+
+  constructor(private readonly group: ControlModel) {}
+
+  get isDurable(): boolean {
+    return this.group.isDurable;
+  }
+
+  get committed(): ReadonlyMap<string, RuleAlerts> {
+    return this.#state.alerts;
+  }
+
+  async catchUp(): Promise<void> {
+    await sleep(this.group.clock, COMMIT_MS);
+    if (this.leaderTerm !== this.group.term) throw new Fault('unavailable', 'no quorum');
+    this.#apply();
+  }
+
+  async commit(change: AlertsChange): Promise<void> {
+    const { group, leaderTerm: term } = this;
+    const outcome = group.outcome();
+    const append = (): Fault | undefined => {
+      if (term !== group.term) return new Fault('unavailable', 'not the leader');
+      const refusal = group.append(change);
+      this.#apply();
+      return refusal;
+    };
+    if (outcome === 'late') group.clock.after(3 * TIMEOUT_MS, append);
+    await sleep(group.clock, outcome === 'ok' ? COMMIT_MS : TIMEOUT_MS);
+    const fault = outcome === 'ok' ? append() : new Fault('deadline_exceeded', 'the outcome is unknown');
+    if (fault !== undefined) throw fault;
+  }
+
+  /** Returns the replica after a restart from a snapshot. */
+  restarted(): ControlReplica {
+    this.leaderTerm = undefined;
+    const next = new ControlReplica(this.group);
+    next.#state = new ControlState(JSON.parse(JSON.stringify(this.#state.snapshot())) as ControlSnapshot);
+    return next;
+  }
+
+  #apply(): void {
+    const { entries } = this.group;
+    for (let index = this.#state.appliedIndex + 1; index <= entries.length; index++)
+      this.#state.apply(index, entries[index - 1] as Buffer);
+  }
+}

@@ -1,0 +1,57 @@
+import { ControlState } from '@ringwatch/cluster';
+import { afterEach, expect, test, vi } from 'vitest';
+import type { AlertNotice } from '../rule.ts';
+import { ControlReplica } from './control-model.suite.ts';
+import type { EvaluatorOptions } from './leader-term.ts';
+import { AlertSimulation } from './simulation.suite.ts';
+
+/** `ALERT_SEEDS=500` runs a longer search. */
+const SEEDS = Array.from({ length: Number(process.env['ALERT_SEEDS'] ?? 12) }, (_, i) => i + 1);
+const TIMEOUT = { timeout: 120_000 };
+
+afterEach(() => void vi.restoreAllMocks());
+
+test.each(SEEDS)('seed %i loses no alert and resolves none falsely', TIMEOUT, async (seed) => {
+  const { violations, entries } = await new AlertSimulation(seed).run();
+  expect(violations).toEqual([]);
+  expect(entries).toBeGreaterThan(10);
+});
+
+const BUGS: Record<string, (options: EvaluatorOptions) => Partial<EvaluatorOptions>> = {
+  'a partial result counts as complete': ({ query }) => ({
+    query: async (...call) => ({ ...(await query(...call)), gaps: [] }),
+  }),
+  'a failed query counts as empty': ({ query }) => ({
+    query: (...call) => query(...call).catch(() => ({ samples: [], gaps: [] })),
+  }),
+  'unread configuration counts as current': ({ source }) => ({
+    source: Object.assign(source, { isCurrent: () => true }),
+  }),
+  'leadership is not confirmed': () => {
+    vi.spyOn(ControlReplica.prototype, 'catchUp').mockResolvedValue();
+    return {};
+  },
+  'snapshots lack the alerts': () => {
+    vi.spyOn(ControlState.prototype, 'snapshot').mockImplementation(function (this: ControlState) {
+      const { clusterId, clusterVersion, appliedIndex, nextNodeId, map, placements: places } = this;
+      return { version: 1, clusterId, clusterVersion, appliedIndex, nextNodeId, members: [], map, places };
+    });
+    return {};
+  },
+  'alerts are not sent again': ({ notifier }) => {
+    const sent = new Set<string>();
+    const isNew = ({ labels, startsAtMs, isResolved }: AlertNotice): boolean =>
+      sent.size < sent.add(JSON.stringify([labels, startsAtMs, isResolved])).size;
+    return { notifier: { ...notifier, send: (alerts) => notifier.send(alerts.filter(isNew)) } };
+  },
+};
+
+test.each(Object.entries(BUGS))('the simulation finds a planted bug: %s', TIMEOUT, async (_, plant) => {
+  let violations: readonly string[] = [];
+  for (let seed = 1; seed <= 12 && violations.length === 0; seed++) {
+    const simulation = new AlertSimulation(seed);
+    simulation.rewire = (options) => ({ ...options, ...plant(options) });
+    ({ violations } = await simulation.run());
+  }
+  expect(violations).not.toEqual([]);
+});

@@ -1,0 +1,244 @@
+/**
+ * Three production evaluators with their notifiers, under elections, restarts, unread configuration,
+ * uncertain commits, partial and failed queries, and failing receivers. A calm period follows. The simulation
+ * checks:
+ *
+ * 1. No false resolution: an alert ends, or restarts its `for`, only if its condition was false.
+ * 2. No early alert, and no notification from a deposed leader.
+ * 3. No lost alert: a long condition fires, each firing reaches the webhook (or a later firing of the same
+ *    labels does), and in the end both receivers agree with the conditions.
+ */
+import type { RuleAlerts } from '@ringwatch/cluster/internal';
+import { Fault, randomBelow, silentLogger, sleep } from '@ringwatch/kernel';
+import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
+import { Notifier } from '../notifier.ts';
+import { stateOf, type Alert } from '../rule-state.ts';
+import type { AlertLabels } from '../rule.ts';
+import { ControlModel, ControlReplica } from './control-model.suite.ts';
+import type { EvaluatorOptions } from './leader-term.ts';
+import type { RuleQuery, RuleQueryResult } from './ports.ts';
+import { RuleEvaluator } from './rule-evaluator.ts';
+import { testRule } from './test-rule.suite.ts';
+
+const HOSTS = ['a', 'b', 'c', 'd'];
+const RULES = [
+  testRule('Now'),
+  testRule('Later', { forMs: 40_000 }),
+  testRule('Sticky', { expression: 'hot > 0', keepFiringForMs: 20_000 }),
+];
+const NO_RULES: typeof RULES = [];
+const RECEIVERS = (['webhook', 'alertmanager'] as const).map((kind) => ({ kind, url: kind, name: kind }));
+const FAULTS_MS = 600_000;
+const CALM_MS = 330_000;
+/** The longest time from an evaluation to its commit. */
+const COMMIT_DELAY_MS_MAX = 20_000;
+/** A condition that lasts this long must fire every rule, whatever the faults. */
+const LONG_CONDITION_MS = 180_000;
+
+interface Broker {
+  readonly replica: ControlReplica;
+  readonly evaluator: RuleEvaluator;
+}
+
+interface PostedAlert {
+  readonly labels: AlertLabels;
+  readonly status?: string;
+  readonly startsAt: string;
+  readonly endsAt: string;
+}
+
+const seriesOf = (labels: AlertLabels): string => `${labels['alertname']}/${labels['instance']}`;
+
+export class AlertSimulation {
+  /** Plants a bug in the wiring of each evaluator. */
+  rewire = (options: EvaluatorOptions): EvaluatorOptions => options;
+  readonly #clock = new FakeClock();
+  readonly #random: SeededRandom;
+  readonly #group = new ControlModel(this.#clock);
+  readonly #brokers: Broker[] = [];
+  /** The periods in which each host's condition is true. */
+  readonly #conditions = new Map<string, (readonly [fromMs: number, toMs: number])[]>();
+  /** The latest committed version of each alert that fired, by series and time. */
+  readonly #firings = new Map<string, { series: string; firedAtMs: number; resolvedAtMs: number }>();
+  /** The latest alert of each series, by receiver. */
+  readonly #received = {
+    webhook: new Map<string, PostedAlert>(),
+    alertmanager: new Map<string, PostedAlert>(),
+  };
+  readonly #untilMs = { partial: 0, failing: 0, empty: 0, webhook: 0, alertmanager: 0 };
+  readonly #violations: string[] = [];
+  #isCalm = false;
+
+  constructor(seed: number) {
+    this.#random = new SeededRandom(seed);
+    const endMs = this.#clock.nowMs() + FAULTS_MS;
+    for (const host of HOSTS) {
+      const periods: [number, number][] = [];
+      for (let fromMs = this.#clock.nowMs() + this.#below(60_000); fromMs < endMs;) {
+        const toMs = fromMs + this.#below(this.#below(2) === 0 ? 30_000 : 300_000);
+        periods.push([fromMs, toMs < endMs ? toMs : Infinity]);
+        fromMs = toMs + this.#below(60_000);
+      }
+      this.#conditions.set(host, periods);
+    }
+    this.#group.outcome = () => (['lost', 'late'] as const)[this.#isCalm ? 2 : this.#below(20)] ?? 'ok';
+    this.#group.onCommit = (rule, before) => this.#checkCommit(before, this.#group.state.alerts.get(rule));
+  }
+
+  /** @returns the violations, and the number of committed entries. */
+  async run(): Promise<{ readonly violations: readonly string[]; readonly entries: number }> {
+    for (let i = 0; i < 3; i++) this.#brokers.push(this.#start(new ControlReplica(this.#group), 0));
+    this.#elect(0);
+    while (this.#clock.monotonicMs() < FAULTS_MS) {
+      await this.#clock.advance(this.#below(30_000));
+      this.#injectFault();
+    }
+    this.#isCalm = true;
+    await this.#clock.advance(CALM_MS);
+    this.#checkOutcome();
+    for (const { evaluator } of this.#brokers) evaluator.stop();
+    return { violations: this.#violations, entries: this.#group.entries.length };
+  }
+
+  #below(bound: number): number {
+    return randomBelow(this.#random, bound);
+  }
+
+  #injectFault(): void {
+    const [nowMs, index] = [this.#clock.nowMs(), this.#below(3)];
+    const kinds = ['partial', 'failing', 'webhook', 'alertmanager', 'election', 'restart'] as const;
+    const kind = kinds[this.#below(kinds.length)] as (typeof kinds)[number];
+    if (kind === 'partial' || kind === 'failing') this.#untilMs[kind] = nowMs + this.#below(25_000);
+    else if (kind === 'webhook' || kind === 'alertmanager') this.#untilMs[kind] = nowMs + this.#below(90_000);
+    else {
+      const { evaluator, replica } = this.#brokers[index] as Broker;
+      if (kind === 'restart') {
+        evaluator.stop();
+        this.#brokers[index] = this.#start(replica.restarted(), this.#below(3) * 20_000);
+      }
+      this.#elect(index);
+      // Agents have not delivered their reports yet, so results are complete and empty.
+      this.#untilMs.empty = nowMs + this.#below(2) * 10_000;
+    }
+  }
+
+  #elect(index: number): void {
+    const { term } = this.#group;
+    const deposed = this.#brokers.find(({ replica }) => replica.leaderTerm === term)?.replica;
+    this.#group.elect(this.#brokers[index]?.replica);
+    this.#clock.after(this.#below(70_000), () => {
+      if (deposed?.leaderTerm === term) deposed.leaderTerm = undefined;
+    });
+  }
+
+  #start(replica: ControlReplica, configDelayMs: number): Broker {
+    const [clock, random, logger] = [this.#clock, this.#random, silentLogger];
+    const configAtMs = clock.monotonicMs() + configDelayMs;
+    const isCurrent = (): boolean => clock.monotonicMs() >= configAtMs;
+    const source = {
+      isCurrent,
+      get rules() {
+        return isCurrent() ? RULES : NO_RULES;
+      },
+    };
+    const real = new Notifier({ receivers: RECEIVERS, post: this.#post, clock, random, logger });
+    const notifier: EvaluatorOptions['notifier'] = {
+      clear: () => real.clear(),
+      send: (alerts) => {
+        this.#check(replica.leaderTerm === this.#group.term, 'a deposed leader sent alerts');
+        real.send(alerts);
+      },
+    };
+    const options = { log: replica, source, query: this.#query, notifier, clock, logger };
+    const evaluator = new RuleEvaluator(this.rewire(options));
+    void evaluator.run();
+    return { replica, evaluator };
+  }
+
+  readonly #query = async ({ timeMs }: RuleQuery): Promise<RuleQueryResult> => {
+    await sleep(this.#clock, this.#below(10) === 0 ? 3_000 : 5);
+    const nowMs = this.#clock.nowMs();
+    if (nowMs < this.#untilMs.failing) throw new Fault('unavailable', 'the query failed');
+    const isPartial = nowMs < this.#untilMs.partial;
+    const hosts = HOSTS.filter((host) => this.#isTrue(host, timeMs) && !(isPartial && this.#below(2) === 0));
+    const samples = hosts.map((instance) => ({ labels: { instance }, value: 1 }));
+    return { samples: nowMs < this.#untilMs.empty ? [] : samples, gaps: isPartial ? ['a gap'] : [] };
+  };
+
+  readonly #post = async (url: string, body: string, signal: AbortSignal): Promise<number> => {
+    const kind = url as 'webhook' | 'alertmanager';
+    if (this.#clock.nowMs() < this.#untilMs[kind]) {
+      if (this.#below(2) === 0) await sleep(this.#clock, 60_000, signal);
+      signal.throwIfAborted();
+      return 503;
+    }
+    const payload = JSON.parse(body) as PostedAlert[] | { readonly alerts: PostedAlert[] };
+    for (const alert of Array.isArray(payload) ? payload : payload.alerts) {
+      const series = seriesOf(alert.labels);
+      // A deposed leader may still retry what it queued earlier, so receivers order by the start time.
+      const known = this.#received[kind].get(series);
+      const isOutdated = known?.startsAt === alert.startsAt && known.status === 'resolved';
+      if (alert.startsAt >= (known?.startsAt ?? '') && !isOutdated) this.#received[kind].set(series, alert);
+      const isTrue = this.#isTrue(alert.labels['instance'], Date.parse(alert.endsAt));
+      this.#check(alert.status !== 'resolved' || !isTrue, `the webhook saw ${series} falsely resolved`);
+    }
+    return 200;
+  };
+
+  /** Whether a host's condition is true throughout a period. */
+  #isTrue(host: string | undefined, fromMs: number, toMs = fromMs): boolean {
+    return this.#conditions.get(host ?? '')?.some(([start, end]) => start <= fromMs && toMs < end) === true;
+  }
+
+  #checkCommit(before: RuleAlerts | undefined, after: RuleAlerts | undefined): void {
+    const nowMs = this.#clock.nowMs();
+    for (const [id, alert] of before?.alerts ?? []) {
+      const next = after?.alerts.get(id);
+      if (stateOf(alert) === 'resolved' || (next !== undefined && continues(alert, next))) continue;
+      const fromMs = Math.max(alert.activeAtMs, nowMs - COMMIT_DELAY_MS_MAX);
+      const wasTrue = this.#isTrue(alert.labels['instance'], fromMs, nowMs);
+      this.#check(!wasTrue, `${seriesOf(alert.labels)} ended while its condition was true`);
+    }
+    for (const { labels, activeAtMs, firedAtMs, resolvedAtMs = Infinity } of after?.alerts.values() ?? []) {
+      if (firedAtMs === undefined) continue;
+      const series = seriesOf(labels);
+      this.#firings.set(`${series} ${firedAtMs}`, { series, firedAtMs, resolvedAtMs });
+      if (resolvedAtMs !== Infinity) continue;
+      const { forMs = 0 } = RULES.find(({ name }) => name === labels['alertname']) ?? {};
+      const isJustified = firedAtMs - activeAtMs >= forMs && this.#isTrue(labels['instance'], firedAtMs);
+      this.#check(isJustified, `${series} fired too early`);
+    }
+  }
+
+  #checkOutcome(): void {
+    const nowMs = this.#clock.nowMs();
+    const { webhook, alertmanager } = this.#received;
+    for (const { series, firedAtMs } of this.#firings.values())
+      this.#check(
+        Date.parse(webhook.get(series)?.startsAt ?? '') >= firedAtMs,
+        `${series} was not delivered`,
+      );
+    for (const [instance, periods] of this.#conditions) {
+      for (const { name: alertname } of RULES) {
+        const [series, isTrue] = [seriesOf({ alertname, instance }), this.#isTrue(instance, nowMs)];
+        this.#check((webhook.get(series)?.status === 'firing') === isTrue, `the webhook has ${series} wrong`);
+        const isFiring = Date.parse(alertmanager.get(series)?.endsAt ?? '') > nowMs;
+        this.#check(isFiring === isTrue, `Alertmanager has ${series} wrong`);
+        const firings = [...this.#firings.values()].filter((firing) => firing.series === series);
+        for (const [fromMs, toMs] of periods.filter(([from, to]) => to - from > LONG_CONDITION_MS)) {
+          const hasFired = firings.some((firing) => firing.firedAtMs < toMs && firing.resolvedAtMs > fromMs);
+          this.#check(hasFired, `${series} never fired`);
+        }
+      }
+    }
+  }
+
+  #check(holds: boolean, violation: string): void {
+    if (!holds) this.#violations.push(`at ${this.#clock.monotonicMs()} ms: ${violation}`);
+  }
+}
+
+function continues(alert: Alert, next: Alert): boolean {
+  const keepsFiring = alert.firedAtMs === undefined || next.firedAtMs === alert.firedAtMs;
+  return next.activeAtMs === alert.activeAtMs && keepsFiring && next.resolvedAtMs === undefined;
+}

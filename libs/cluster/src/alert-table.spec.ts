@@ -1,0 +1,43 @@
+import { expect, test } from 'vitest';
+import { readControl, versionFor } from './control-entry.ts';
+import { ControlState, type ControlSnapshot } from './control-state.ts';
+
+/** Stored bytes of cluster version 7. If a test fails, fix the code and not these texts. */
+const EMPTY_SNAPSHOT =
+  '{"version":1,"clusterId":"c","clusterVersion":7,"appliedIndex":0,"nextNodeId":1,"members":[],' +
+  '"map":{"epoch":0,"replicas":[]},"places":[],"arePaused":false,"copyBytesPerSecond":0,"changes":[]}';
+const ALERTS =
+  '[{"labels":{"alertname":"Hot","instance":"a"},"annotations":{"summary":"a is hot"},"value":"+Inf",' +
+  '"activeAtMs":1000,"firedAtMs":2000,"keepFiringSinceMs":3000},{"labels":{"alertname":"Hot"},' +
+  '"annotations":{},"value":"1","activeAtMs":3000,"previous":{"firedAtMs":1000,"resolvedAtMs":2000}}]';
+const HEAD = '{"v":1,"timeMs":3000,"kind":"alerts","rule":"Hot","expression":"t > 80","definition":42';
+const SET_ENTRY = Buffer.from(`${HEAD},"base":0,"set":${ALERTS},"remove":[]}`);
+const REMOVE_ENTRY = Buffer.from(
+  `${HEAD},"base":5,"set":[],"remove":[{"instance":"a","alertname":"Hot"},{"alertname":"Hot"}]}`,
+);
+const SNAPSHOT = {
+  ...(JSON.parse(EMPTY_SNAPSHOT) as ControlSnapshot),
+  appliedIndex: 5,
+  alerts: JSON.parse(
+    `[{"rule":"Hot","revision":5,"expression":"t > 80","definition":42,"alerts":${ALERTS}}]`,
+  ) as [],
+};
+
+test('a stored entry yields the stored snapshot, and needs cluster version 7', () => {
+  const state = new ControlState(JSON.parse(EMPTY_SNAPSHOT) as ControlSnapshot);
+  expect(state.apply(5, SET_ENTRY)).toBeUndefined();
+  expect(state.snapshot()).toEqual(SNAPSHOT);
+  expect(versionFor(readControl(SET_ENTRY))).toBe(7);
+});
+
+test('a snapshot without alerts has the format of the previous version', () => {
+  const state = new ControlState(SNAPSHOT);
+  expect(state.apply(6, REMOVE_ENTRY)).toBeUndefined();
+  expect(JSON.stringify({ ...state.snapshot(), appliedIndex: 0 })).toBe(EMPTY_SNAPSHOT);
+});
+
+test('transitions that were computed from an older revision have no effect', () => {
+  const state = new ControlState(SNAPSHOT);
+  expect(state.apply(6, SET_ENTRY)?.reason).toBe('stale_alerts');
+  expect(state.snapshot().alerts).toEqual(SNAPSHOT.alerts);
+});
