@@ -4,7 +4,16 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { vitestConfig } from '../../vitest.shared.ts';
 
 /** Specs that take over a minute, longest first. Started last, they would run on alone. */
-const LONG = ['chaos/short.', 'members.', 'failing-disk.', 'durability.', 'page.', 'start.', 'tarball.'];
+const LONG = [
+  'chaos/short.',
+  'built-in-rules.',
+  'members.',
+  'failing-disk.',
+  'durability.',
+  'page.',
+  'start.',
+  'tarball.',
+];
 
 /** Specs that have timing assertions, rebuild the bundles or saturate the CPU. */
 const ALONE = [

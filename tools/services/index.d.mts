@@ -116,7 +116,7 @@ export function startEtcd(options?: EtcdOptions): Promise<EtcdCluster | Missing>
 /** The server accepts samples at `/api/v1/write`. */
 export function startVictoriaMetrics(options?: Pick<ServerOptions, 'args'>): Promise<Server | Missing>;
 /** The server accepts samples at `/api/v1/write`. */
-export function startPrometheus(): Promise<Server | Missing>;
+export function startPrometheus(options?: { readonly configuration?: string }): Promise<Server | Missing>;
 export function startVmalert(options: {
   readonly datasourceUrl: string;
   /** Rule groups, as in a rule file. */

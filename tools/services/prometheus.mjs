@@ -7,16 +7,16 @@ import { dataFolder, freePort, startProcess } from './server-process.mjs';
 const PROBE_TIMEOUT_MS = 1_000;
 
 /**
- * Starts a Prometheus with default settings and a fresh data directory. It scrapes nothing and accepts remote
- * writes.
+ * Starts a Prometheus with a fresh data directory. It accepts remote writes.
+ * @param options `configuration` is the text of prometheus.yml. By default nothing is scraped.
  * @returns `{ url, port, pid, stop(), kill(), pause(), resume() }`, or `{ reason }` if it is unavailable
  */
-export async function startPrometheus() {
+export async function startPrometheus(options = {}) {
   const program = await ensurePrometheusProgram('prometheus');
   if (program.reason !== undefined) return program;
   const data = await dataFolder(undefined, 'prometheus');
   const configuration = join(data.path, 'prometheus.yml');
-  await writeFile(configuration, '');
+  await writeFile(configuration, options.configuration ?? '');
   const port = await freePort();
   const url = `http://127.0.0.1:${port}`;
   const server = await startProcess({
