@@ -7,6 +7,7 @@ export type { AlertLabels, AlertNotice, Rule } from './rule.ts';
 export {
   checkRuleDocument,
   documentOf,
+  problemsOf,
   ruleOf,
   rulesOf,
   type KeyedRuleDocument,
@@ -17,3 +18,4 @@ export { compileTemplate, TemplateError, type Template, type TemplateData } from
 export { stateOf, stepRule, type Alert, type Alerts, type RuleSample } from './rule-state.ts';
 export { Notifier, type NotifierOptions } from './notifier.ts';
 export type { Receiver } from './notifier-payloads.ts';
+export { previewRule, type Firing, type PreviewSeries } from './preview.ts';

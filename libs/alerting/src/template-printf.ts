@@ -79,7 +79,8 @@ function typeName(value: TemplateValue): string {
 export function formatValue(value: TemplateValue, directive = PLAIN): string {
   if (typeof value === 'object') {
     const pairs = Object.entries(value).sort(([a], [b]) => compareText(a, b));
-    return `map[${pairs.map((pair) => pair.map((text) => formatValue(text, directive)).join(':')).join(' ')}]`;
+    const entries = pairs.map((pair) => pair.map((text) => formatValue(text, directive)).join(':'));
+    return `map[${entries.join(' ')}]`;
   }
   let text: string | undefined;
   if (typeof value === 'string') text = formatString(value, directive);

@@ -1,0 +1,116 @@
+/** Generates templates together with their expected output, then mutates them. */
+import { randomBelow, type Random } from '@ringwatch/kernel';
+import { SeededRandom } from '@ringwatch/kernel/fake';
+import { expect, test } from 'vitest';
+import { compileTemplate, TemplateError, type TemplateData } from './template.ts';
+
+type Compile = typeof compileTemplate;
+
+const SEEDS = 3_000;
+const LABEL_VALUES = ['web-1', '{{ $value }}', '%s%d', '$&', ' a ', '<b>"\\', '}}', '😀'];
+const NOISE = ['{{', '}}', '(', ')', '|', '"', '`', '\\', '%', '-', ' ', '\n', '/*', '.', '$', '9', '\ud800'];
+
+function generate(random: Random): { text: string; data: TemplateData; expected: string } {
+  const pick = <T>(items: readonly T[]): T => items[randomBelow(random, items.length)] as T;
+  // Sixteenths are exact in binary, so many of them are ties for rounding.
+  const data = { labels: { a: pick(LABEL_VALUES) }, value: (1 + randomBelow(random, 16_000)) / 16 };
+  let [text, expected] = ['', ''];
+  for (let left = 1 + randomBelow(random, 4); left > 0; left--) {
+    const [value, label] = [pick(['$value', '.Value']), pick(['$labels', '.Labels'])];
+    const digits = randomBelow(random, 4);
+    const options = { minimumFractionDigits: digits, maximumFractionDigits: digits, useGrouping: false };
+    const fixed = data.value.toLocaleString('en', { ...options, roundingMode: 'halfEven' });
+    let [action, output] = pick<[string, string]>([
+      [value, String(data.value)],
+      [`${label}.a`, data.labels.a],
+      [`${label}.${pick(['b', 'toString'])}`, ''],
+      [`${value} | printf "%.${digits}f"`, fixed],
+      [`printf "%.${digits}f%%%s" ${value} ${label}.a`, `${fixed}%${data.labels.a}`],
+    ]);
+    if (action.includes('printf') && pick([true, false]))
+      [action, output] = [pick([`printf "<%s>" (${action})`, `${action}|printf \`<%v>\``]), `<${output}>`];
+    const [open, before] = pick([
+      ['{{', ' \n'],
+      ['{{ ', ' \n'],
+      ['{{- ', ''],
+    ]);
+    const [close, after] = pick([
+      ['}}', '\t'],
+      ['\n}}', '\t'],
+      [' -}}', ''],
+    ]);
+    text += `x \n${open}${action}${close}\t}`;
+    expected += `x${before}${output}${after}}`;
+  }
+  return { text, data, expected };
+}
+
+/** Any text either compiles and expands, or is refused with a position inside it. */
+function checkMutation(compile: Compile, text: string, data: TemplateData): void {
+  let template;
+  try {
+    template = compile(text);
+  } catch (error) {
+    if (!(error instanceof TemplateError)) throw error;
+    const { line, column } = error.position;
+    if (column < 1 || column > (text.split('\n')[line - 1]?.length ?? -1) + 1) throw error;
+    return;
+  }
+  for (const value of [data.value, Number.NaN, -Infinity, 5e-324, 1e308]) template({ ...data, value });
+}
+
+function firstFailure(compile: Compile): string | undefined {
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    const random = new SeededRandom(seed);
+    const { text, data, expected } = generate(random);
+    const at = randomBelow(random, text.length);
+    const mutated = text.slice(0, at) + NOISE[seed % NOISE.length] + text.slice(at + randomBelow(random, 3));
+    try {
+      expect(compile(text)(data)).toBe(expected);
+      checkMutation(compile, mutated, data);
+    } catch (error) {
+      return `seed ${seed}: ${String(error)}`;
+    }
+  }
+  return undefined;
+}
+
+test('generated templates print their expected output, and mutated ones never crash', () => {
+  expect(firstFailure(compileTemplate)).toBeUndefined();
+});
+
+const rethrowing =
+  (replace: (error: TemplateError) => Error): Compile =>
+  (text) => {
+    try {
+      return compileTemplate(text);
+    } catch (error) {
+      throw replace(error as TemplateError);
+    }
+  };
+
+test.each<[string, Compile]>([
+  [
+    'label values are expanded as templates',
+    (text) => (data) =>
+      compileTemplate(text)({ ...data, labels: { a: compileTemplate(data.labels['a'] ?? '')(data) } }),
+  ],
+  [
+    'ties round up',
+    (text) => (data) =>
+      compileTemplate(
+        text.replaceAll(
+          /\$value \| printf "%\.(\d)f"/g,
+          (_, digits) => `"${data.value.toFixed(Number(digits))}"`,
+        ),
+      )(data),
+  ],
+  ['trim markers are ignored', (text) => compileTemplate(text.replaceAll('{{- ', '{{ '))],
+  ['a syntax error is a crash', rethrowing(({ message }) => new TypeError(message))],
+  [
+    'lines are counted from 0',
+    rethrowing(({ position }) => new TemplateError({ ...position, line: position.line - 1 }, 'planted')),
+  ],
+])('the fuzzer finds a planted bug: %s', (_, compile) => {
+  expect(firstFailure(compile)).toMatch(/^seed \d+/);
+});
