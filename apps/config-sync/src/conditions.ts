@@ -32,12 +32,12 @@ export function conditionOf(ifMatch: string | undefined, ifNoneMatch: string | u
 }
 
 /**
- * Parses the `dryRun` query parameter. A bare `?dryRun` means true.
+ * Parses a boolean query parameter. A bare name, such as `?dryRun`, means true.
  * @throws {Fault} `invalid_argument`, reason `parameter_invalid`, for another value or a repetition.
  */
-export function isDryRun(parameter: unknown = 'false'): boolean {
+export function isSet(name: string, parameter: unknown = 'false'): boolean {
   if (typeof parameter === 'string' && /^(true|1|)$/i.test(parameter)) return true;
   if (typeof parameter === 'string' && /^(false|0)$/i.test(parameter)) return false;
-  const detail = 'dryRun must be given once, as true or false; nothing was changed';
+  const detail = `${name} must be given once, as true or false; nothing was changed`;
   throw new Fault('invalid_argument', detail, { reason: 'parameter_invalid' });
 }

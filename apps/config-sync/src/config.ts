@@ -22,7 +22,7 @@ export const configSyncConfig = z.object({
   }),
   ...selfReportFields(),
   brokers: z.array(hostPortField()).min(1).max(64).optional().meta({
-    description: 'gRPC addresses of the brokers that store the metrics of this process, host:port',
+    description: 'gRPC addresses of the brokers, for self-reports and the cluster version, host:port',
     defaultText: 'the brokers in Consul, if --consul-url is set',
   }),
 });

@@ -83,3 +83,20 @@ test('access rules are stored in canonical form, and a new date must be ISO 8601
     detail: expect.stringContaining('tokens.3f9a0c2e71d4.expires must be a valid ISO 8601 date'),
   });
 });
+
+const rule = { expression: 'load1 > 8', severity: 'info' };
+
+test.each([
+  [{ expression: 'load is high' }, 400, 'promql_invalid', /^expression: 1:6: /],
+  [{ labels: { team: 'a {{ if }}' } }, 400, 'template_invalid', /^labels\.team: 1:6: /],
+  [{ group: 'web' }, 503, 'cluster_version_unknown', /knows no broker.*--brokers/],
+])('a rule with %j is refused', async (fields, status, reason, detail) => {
+  const response = await send('PUT', 'alert-rules/refused', { ...rule, ...fields });
+  expect(response).toMatchObject({ status, reason, detail: expect.stringMatching(detail) });
+});
+
+test('a broken rule is stored on request, and stays readable', async () => {
+  const value = { ...rule, expression: 'load is high' };
+  await send('PUT', 'alert-rules/legacy?allowBroken=true', value);
+  expect(await send('GET', 'alert-rules')).toMatchObject({ documents: [{ value }], unreadable: [] });
+});

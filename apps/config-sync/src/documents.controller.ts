@@ -15,7 +15,7 @@ import {
 import { ConfigStore, type WriteOptions } from '@ringwatch/config-store';
 import { Clients } from '@ringwatch/service';
 import type { FastifyReply } from 'fastify';
-import { conditionOf, etagOf, isDryRun } from './conditions.ts';
+import { conditionOf, etagOf, isSet } from './conditions.ts';
 import { StoredAnswers, writeAnswer } from './document-answer.ts';
 
 /** The HTTP handlers for documents. */
@@ -54,8 +54,13 @@ export class DocumentsController {
     @Headers() headers: IncomingHttpHeaders,
     @Res({ passthrough: true }) reply: FastifyReply,
     @Query('dryRun') dryRun: unknown,
+    @Query('allowBroken') allowBroken: unknown,
   ): Promise<object> {
-    const options = { ...this.#optionsOf(family, headers), dryRun: isDryRun(dryRun) };
+    const options = {
+      ...this.#optionsOf(family, headers),
+      dryRun: isSet('dryRun', dryRun),
+      allowBroken: isSet('allowBroken', allowBroken),
+    };
     const result = await this.store.putJson(family, key, value, options);
     void reply.header('etag', etagOf(result.document.version));
     return writeAnswer(result, options);
@@ -68,7 +73,7 @@ export class DocumentsController {
     @Headers() headers: IncomingHttpHeaders,
     @Query('dryRun') dryRun: unknown,
   ): Promise<object> {
-    const options = { ...this.#optionsOf(family, headers), dryRun: isDryRun(dryRun) };
+    const options = { ...this.#optionsOf(family, headers), dryRun: isSet('dryRun', dryRun) };
     return writeAnswer(await this.store.delete(family, key, options), options);
   }
 

@@ -1,8 +1,12 @@
 import { join } from 'node:path';
+import { checkRuleDocument } from '@ringwatch/alerting';
+import { ALERTING_VERSION } from '@ringwatch/cluster';
 import { ConfigStore, RedisCopy } from '@ringwatch/config-store';
 import { ConsulKv, EmbeddedConsul } from '@ringwatch/consul-client';
 import type { Logger } from '@ringwatch/kernel';
 import type { ConsulLogin } from '@ringwatch/service';
+import type { Certificates } from '@ringwatch/tls';
+import { ClusterVersion } from './cluster-version.ts';
 import type { ConfigSyncConfig } from './config.ts';
 
 /** The store and its underlying resources. */
@@ -18,9 +22,10 @@ export interface OpenConfigStore {
  * @throws {Fault} `failed_precondition` or `data_loss` if the embedded store cannot be opened.
  */
 export async function openConfigStore(
-  { redisUrl, dataDir }: ConfigSyncConfig,
+  { redisUrl, dataDir, brokers }: ConfigSyncConfig,
   login: ConsulLogin | undefined,
   logger: Logger,
+  certificates: Certificates | undefined,
 ): Promise<OpenConfigStore> {
   const consul = login === undefined ? undefined : new ConsulKv(login);
   const embedded =
@@ -28,7 +33,15 @@ export async function openConfigStore(
   const kv = consul ?? (embedded as EmbeddedConsul);
   const copy = redisUrl === undefined ? undefined : new RedisCopy({ url: redisUrl, logger });
   const snapshotPath = join(dataDir, 'snapshot');
-  const store = new ConfigStore({ kv, snapshotPath, logger, ...(copy === undefined ? {} : { copy }) });
+  const version = new ClusterVersion({ brokers, consul: login, embedded, certificates });
+  const alertRules = { check: checkRuleDocument, isFinalised: () => version.isAtLeast(ALERTING_VERSION) };
+  const store = new ConfigStore({
+    kv,
+    snapshotPath,
+    logger,
+    alertRules,
+    ...(copy === undefined ? {} : { copy }),
+  });
   return {
     store,
     embedded,

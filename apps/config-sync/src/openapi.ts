@@ -23,6 +23,12 @@ const conditions = z.object({ 'if-match': ifMatch, 'if-none-match': ifNoneMatch 
 const query = z.object({
   dryRun: z.boolean().optional().meta({ description: 'Validate the request without writing anything' }),
 });
+const ruleQuery = query.extend({
+  allowBroken: z
+    .boolean()
+    .optional()
+    .meta({ description: 'Store the rule even if its expression or a template is invalid' }),
+});
 
 let made: object | undefined;
 
@@ -73,7 +79,7 @@ function pathsOf(name: Family): ZodOpenApiPathsObject {
           `put${id}`,
           `Writes a document of ${name}`,
           writtenDocument(value),
-          { path, query, header: conditions },
+          { path, query: name === 'alert-rules' ? ruleQuery : query, header: conditions },
           true,
         ),
         requestBody: { required: true, content: { 'application/json': { schema: value } } },

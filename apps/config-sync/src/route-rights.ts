@@ -18,6 +18,6 @@ export const ROUTE_RIGHTS: RouteRights = {
 
 /** The query parameters of mutating routes. Administrative routes refuse all others. */
 export const QUERY_PARAMETERS = {
-  'PUT /api/v1/config/:family/:key': ['dryRun'],
+  'PUT /api/v1/config/:family/:key': ['dryRun', 'allowBroken'],
   'DELETE /api/v1/config/:family/:key': ['dryRun'],
 };

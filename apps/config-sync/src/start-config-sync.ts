@@ -35,7 +35,7 @@ export async function startConfigSync(service: ServiceProcess<ConfigSyncConfig>)
   const certificates = processCertificates(config.certificates, 'config-sync', service, systemClock);
   const https = httpsOf(config.https, certificates, { asksForCertificates: true });
   const consul = observeConsul(metrics, consulLoginOf(config, certificates));
-  const { store, embedded, close } = await openConfigStore(config, consul, logger);
+  const { store, embedded, close } = await openConfigStore(config, consul, logger, certificates);
   lifecycle.on('close', 'configuration', close);
   await store.start();
   const authority = embedded === undefined ? 'consul' : 'embedded';

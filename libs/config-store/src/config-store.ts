@@ -12,7 +12,13 @@ import { systemClock } from '@ringwatch/kernel/system';
 import { SourceOfTruth } from './source-of-truth.ts';
 import { ConfigReader } from './config-reader.ts';
 import { ConfigRelay, type RelayReport } from './config-relay.ts';
-import { ConfigWriter, missing, type WriteOptions, type WriteResult } from './config-writer.ts';
+import {
+  ConfigWriter,
+  missing,
+  type AlertRuleChecks,
+  type WriteOptions,
+  type WriteResult,
+} from './config-writer.ts';
 import { idOf, type ConfigDocument } from './document.ts';
 import type { Source } from './document-table.ts';
 import { MemoryCopy, type ConfigCopy } from './config-copy.ts';
@@ -30,6 +36,8 @@ export interface ConfigStoreOptions {
   readonly clock?: Clock;
   readonly random?: Random;
   readonly logger?: Logger;
+  /** If absent, only the schema is checked, and the fields of cluster version 7 are refused. */
+  readonly alertRules?: AlertRuleChecks | undefined;
 }
 
 /** A document that is not deleted, with its source and age. */
@@ -70,6 +78,7 @@ export class ConfigStore {
     this.#writer = new ConfigWriter({
       authority: this.#authority,
       clock,
+      alertRules: options.alertRules,
       ...(copy === undefined ? {} : { copy }),
     });
     this.#reader = new ConfigReader(options);

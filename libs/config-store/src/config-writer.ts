@@ -8,6 +8,7 @@
  * 4. A precondition is checked against the same read that the compare-and-set uses, so it cannot race.
  * 5. A route must name an existing storage cluster. Deleting that cluster later is not prevented; brokers
  * then report that its reports are waiting.
+ * 6. An alerting rule gets fields of cluster version 7 only once the cluster is known to have that version.
  */
 import { readAccess } from '@ringwatch/access';
 import { checkNewDates, normalizeAccess } from '@ringwatch/access/internal';
@@ -22,6 +23,7 @@ import {
   checkKey,
   checkValue,
   COPIED_FAMILIES,
+  extendedFieldsOf,
   MAIN_STORAGE_KEY,
   valueOf,
   type Family,
@@ -47,6 +49,8 @@ export interface WriteOptions {
   readonly by?: string | undefined;
   /** Runs every check and writes nothing. The result has the document's current version. */
   readonly dryRun?: boolean;
+  /** Skips {@link AlertRuleChecks.check}, so that a broken rule can be restored or disabled. */
+  readonly allowBroken?: boolean;
 }
 
 export interface WriteResult {
@@ -57,11 +61,21 @@ export interface WriteResult {
   readonly copy: string;
 }
 
+/** The checks of a write to `alert-rules` that go beyond the schema. Readers never apply them. */
+export interface AlertRuleChecks {
+  /** @throws {Fault} for an invalid expression or template. */
+  check(rule: FamilyValue<'alert-rules'>): void;
+  /** Returns true if the cluster has version 7 or later. @throws {Fault} if its version is unknown. */
+  isFinalised(): Promise<boolean>;
+}
+
 export interface ConfigWriterOptions {
   readonly authority: SourceOfTruth;
   /** The Redis copy, if there is one. */
   readonly copy?: ConfigCopy;
   readonly clock?: Clock;
+  /** If absent, only the schema is checked, and the fields of cluster version 7 are refused. */
+  readonly alertRules?: AlertRuleChecks | undefined;
 }
 
 /** The only write path for configuration. */
@@ -69,8 +83,10 @@ export class ConfigWriter {
   readonly #authority: SourceOfTruth;
   readonly #copy: ConfigCopy | undefined;
   readonly #clock: Clock;
+  readonly #alertRules: AlertRuleChecks | undefined;
 
-  constructor({ authority, copy, clock = systemClock }: ConfigWriterOptions) {
+  constructor({ authority, copy, clock = systemClock, alertRules }: ConfigWriterOptions) {
+    this.#alertRules = alertRules;
     this.#authority = authority;
     this.#copy = copy;
     this.#clock = clock;
@@ -79,8 +95,8 @@ export class ConfigWriter {
   /**
    * Writes a document. Use {@link putJson} for untyped input.
    * @throws {Fault} `invalid_argument` (value, key, `storage_cluster_missing`); `not_found` (family);
-   * `failed_precondition` (`version_mismatch`); `aborted` (contention); `unavailable` (source of truth down);
-   * `resource_exhausted` (family full).
+   * `failed_precondition` (`version_mismatch`, `old_cluster_version`); `aborted` (contention);
+   * `unavailable` (source of truth down); `resource_exhausted` (family full).
    */
   put<F extends Family>(
     family: F,
@@ -113,6 +129,16 @@ export class ConfigWriter {
     throw new Fault('invalid_argument', detail, { reason: 'storage_cluster_missing' });
   }
 
+  async #checkRule(rule: FamilyValue<'alert-rules'>, allowBroken: boolean): Promise<void> {
+    if (!allowBroken) this.#alertRules?.check(rule);
+    const fields = extendedFieldsOf(rule);
+    if (fields.length === 0 || (await this.#alertRules?.isFinalised()) === true) return;
+    const detail =
+      `a rule with ${fields.join(', ')} requires cluster version 7, because older brokers cannot read it; ` +
+      'upgrade every process and run "ringwatch finalise"';
+    throw new Fault('failed_precondition', detail, { reason: 'old_cluster_version' });
+  }
+
   /** Deletes a document. @throws {Fault} as {@link put}, and `not_found` if it does not exist. */
   async delete(family: string, key: string, options: WriteOptions = {}): Promise<WriteResult> {
     const known = checkFamily(family);
@@ -134,7 +160,7 @@ export class ConfigWriter {
     family: Family,
     key: string,
     text: string | undefined,
-    { ifVersion, by, dryRun = false }: WriteOptions,
+    { ifVersion, by, dryRun = false, allowBroken = false }: WriteOptions,
   ): Promise<WriteResult> {
     for (let race = 0; race < RACES_MAX; race++) {
       const read = await this.#authority.read(family, key);
@@ -151,6 +177,8 @@ export class ConfigWriter {
       }
       if (family === 'routes' && text !== undefined)
         await this.#checkCluster(valueOf(family, text).storageCluster);
+      if (family === 'alert-rules' && text !== undefined)
+        await this.#checkRule(valueOf(family, text), allowBroken);
       if (family === 'access' && text !== undefined)
         checkNewDates(readAccess(text), current?.text === undefined ? undefined : readAccess(current.text));
       const stamp = { atMs: this.#clock.nowMs(), by };

@@ -15,8 +15,10 @@ const COUNT_MAX = 1_000_000;
 const TEXT_CHARS_MAX = 4_096;
 const LABELS_MAX = 32;
 const PORT_MAX = 65_535;
+const RULE_WAIT_MS_MAX = 30 * DAY_MS;
+const RULE_ALERTS_MAX = 100_000;
 
-/** The maximum size of a document as canonical JSON. The control plane limits a whole family to 256 KiB. */
+/** The maximum size of a document as canonical JSON. */
 export const DOCUMENT_BYTES_MAX = 64 * 1024;
 /** Enough for about 2,000 tokens, and within Consul's value size limit including the envelope. */
 const ACCESS_BYTES_MAX = 500 * 1024;
@@ -166,23 +168,50 @@ const route = z
   })
   .meta({ examples: [{ hosts: 'web-*', storageCluster: 'main', layout: 'raw', priority: 10 }] });
 
+const waitMs = z.number().int().min(0).max(RULE_WAIT_MS_MAX);
+const ruleName = z.string().regex(/^\P{Cc}{1,256}$/u, 'expected 1 to 256 characters on one line');
+
+/** The fields that every cluster version reads. */
+const basicRuleFields = {
+  expression: z.string().min(1).max(TEXT_CHARS_MAX).describe('The condition that fires the alert, in PromQL'),
+  forMs: waitMs.optional().describe('How long it must hold before the alert fires, milliseconds'),
+  severity: z.enum(['info', 'warning', 'critical']).describe('The severity of the alert'),
+  labels: labels.optional().describe('Added to the alert; the values are templates'),
+  summary: z.string().max(TEXT_CHARS_MAX).optional().describe('The annotation summary, a template'),
+};
+
 const alertRule = z
   .strictObject({
-    expression: z.string().min(1).max(TEXT_CHARS_MAX).describe('The condition that fires the alert'),
-    forMs: z
+    ...basicRuleFields,
+    name: ruleName.optional().describe('The name of the alert; default: the key'),
+    group: ruleName.optional().describe('The group in which the rule is listed'),
+    intervalMs: durationMs(DAY_MS).optional().describe('The evaluation interval, milliseconds'),
+    keepFiringForMs: waitMs
+      .optional()
+      .describe('How long the alert keeps firing after the condition ends, milliseconds'),
+    annotations: z
+      .record(z.string().regex(/^[A-Za-z_][\w./-]{0,127}$/), z.string().max(TEXT_CHARS_MAX))
+      .refine((given) => Object.keys(given).length <= LABELS_MAX, `at most ${LABELS_MAX} annotations`)
+      .optional()
+      .describe('Descriptions of the alert; the values are templates'),
+    limit: z
       .number()
       .int()
-      .min(0)
-      .max(DAY_MS)
+      .min(1)
+      .max(RULE_ALERTS_MAX)
       .optional()
-      .describe('How long it must hold before the alert fires, milliseconds'),
-    severity: z.enum(['info', 'warning', 'critical']).describe('The severity of the alert'),
-    labels: labels.optional().describe('Added to the alert'),
-    summary: z.string().max(TEXT_CHARS_MAX).optional().describe('A human-readable description'),
+      .describe('An evaluation that yields more alerts fails'),
+    disabled: z.boolean().optional().describe('If true, the rule is not evaluated'),
   })
   .meta({
     examples: [{ expression: 'load1 > 8', forMs: 60_000, severity: 'warning', labels: { team: 'web' } }],
   });
+
+/** Lists the parts of a rule that processes before cluster version 7 cannot read. */
+export function extendedFieldsOf(rule: FamilyValue<'alert-rules'>): string[] {
+  const fields = Object.keys(rule).filter((field) => !Object.hasOwn(basicRuleFields, field));
+  return (rule.forMs ?? 0) > DAY_MS ? [...fields, 'forMs above one day'] : fields;
+}
 
 const featureFlag = z
   .strictObject({

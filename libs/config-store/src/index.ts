@@ -12,6 +12,7 @@ export {
   ConfigWriter,
   COPY_APPLIED,
   COPY_LATER,
+  type AlertRuleChecks,
   type ConfigWriterOptions,
   type WriteOptions,
   type WriteResult,

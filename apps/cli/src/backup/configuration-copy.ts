@@ -37,19 +37,20 @@ const REMEDY = 'name config-sync with --config-sync, or pass --no-configuration'
 export async function findConfigSync(
   broker: BrokerApi,
   system: SystemDescription | undefined,
-  { configSync: given }: ConfigurationFlags,
+  { configSync: given }: Pick<ConfigurationFlags, 'configSync'>,
+  remedy = REMEDY,
 ): Promise<BrokerApi> {
   if (given !== undefined) {
     const url = given.includes('://') ? given : `http://${given}`;
     if (!URL.canParse(url)) throw new Failure(`--config-sync ${given} is not host:port or a URL`, EXIT.usage);
     return broker.at(given.replace(/^\w+:\/\//, ''));
   }
-  if (system?.configSync === undefined) throw new Failure(`the broker knows no config-sync; ${REMEDY}`);
+  if (system?.configSync === undefined) throw new Failure(`the broker knows no config-sync; ${remedy}`);
   const address = system.configSync.replace(LOCAL_HOST, `${broker.hostname}:`);
   const configSync = broker.at(address);
   // The address may be that of a real Consul, which must not be given the operator's token.
   await configSync.withoutToken.request('GET', 'status').catch((error: Failure) => {
-    if (error.reason !== 'token_missing') throw new Failure(`${error.message}; ${REMEDY}`, error.exitCode);
+    if (error.reason !== 'token_missing') throw new Failure(`${error.message}; ${remedy}`, error.exitCode);
   });
   return configSync;
 }
@@ -105,7 +106,12 @@ export async function restoreConfiguration(
   for (const document of [...clusters, ...missing.filter((one) => !clusters.includes(one))]) {
     const path = `config/${encodeURIComponent(document.family)}/${encodeURIComponent(document.key)}`;
     const content = { headers: { 'if-none-match': '*' }, value: document.value };
-    await configSync.request('PUT', path, content).catch(({ message, exitCode }: Failure) => {
+    const written = configSync.request('PUT', path, content).catch((error: Failure) => {
+      // Earlier releases stored any text as a rule. An older config-sync does not know the parameter.
+      if (!/^(promql|template)_/.test(error.reason ?? '')) throw error;
+      return configSync.request('PUT', `${path}?allowBroken=true`, content);
+    });
+    await written.catch(({ message, exitCode }: Failure) => {
       throw new Failure(`restoring ${idOf(document)} failed: ${message}`, exitCode);
     });
     existing.set(idOf(document), document.value);
