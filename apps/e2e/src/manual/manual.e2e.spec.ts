@@ -26,7 +26,11 @@ describe('on a system that the launcher started', () => {
             /127\.0\.0\.1:(\d+)/g,
             (_, port: string) => addresses[port] ?? `unmapped-port:${port}x`,
           ),
-      env: { RINGWATCH_BROKER: system.broker, PID: printed(/broker-2 .* process (\d+)/) },
+      env: {
+        RINGWATCH_BROKER: system.broker,
+        RINGWATCH_GATEWAY: system.url,
+        PID: printed(/broker-2 .* process (\d+)/),
+      },
     };
   }, PAGE_TIMEOUT_MS);
   afterAll(stopLaunchers);
@@ -40,6 +44,7 @@ describe('on a system that the launcher started', () => {
     ['guides/agent.md', 1],
     ['guides/live-updates.md', 0],
     ['guides/configuration.md', 4],
+    ['guides/alerts.md', 0],
     ['operations/backup-and-restore.md', 0],
     ['getting-started.md', 3],
   ])(

@@ -1,0 +1,46 @@
+import { expect, test } from 'vitest';
+import { planImport, type ImportPlan } from './import-plan.ts';
+import type { FileRule } from './rule-file.ts';
+import type { StoredRule } from './stored-rules.ts';
+
+function rule(name: string, expression: string, group = 'node'): FileRule {
+  return { file: 'a.yml', line: 1, name, group, document: { expression, severity: 'info', group } };
+}
+
+const storedBy = ({ rules }: ImportPlan): StoredRule[] =>
+  rules.map(({ key, value }) => ({ key, value, version: '1-1' }));
+const actionsOf = ({ rules }: ImportPlan): string[] => rules.map(({ key, action }) => `${action} ${key}`);
+
+const [low, high] = [rule('Load', 'load1 > 4'), rule('Load', 'load1 > 8')];
+const stored = storedBy(planImport([low, high], []));
+
+test('repeated and unusual names get valid keys, and a second import changes nothing', () => {
+  const sources = [low, high, rule('Disk is full!', 'a'), rule('磁盘', 'a'), rule('HostOffline', 'a')];
+  const first = planImport(sources, []);
+  expect(first.rules.map(({ key, value }) => [key, value.name])).toEqual([
+    ['Load', undefined],
+    ['Load.2', 'Load'],
+    ['Disk_is_full_', 'Disk is full!'],
+    ['rule', '磁盘'],
+    ['HostOffline', undefined],
+  ]);
+  const second = planImport(sources.toReversed(), storedBy(first));
+  expect(second.rules.map(({ action }) => action)).toEqual(sources.map(() => 'unchanged'));
+});
+
+test('a changed rule keeps its key, and a removed rule is reported', () => {
+  expect(actionsOf(planImport([rule('Load', 'load1 > 5'), high], stored))).toEqual([
+    'updated Load',
+    'unchanged Load.2',
+  ]);
+  expect(planImport([high], stored).leftover).toEqual(['Load']);
+});
+
+test('a namesake in another group is not overwritten', () => {
+  expect(actionsOf(planImport([rule('Load', 'x', 'db')], stored))).toEqual(['created Load.3']);
+});
+
+test('a disabled rule stays disabled', () => {
+  const disabled = stored.map((one) => ({ ...one, value: { ...one.value, disabled: true } }));
+  expect(planImport([rule('Load', 'x')], disabled).rules[0]?.value.disabled).toBe(true);
+});

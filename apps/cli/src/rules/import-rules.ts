@@ -1,0 +1,99 @@
+/** `ringwatch rules check` and `ringwatch rules import`. */
+import { DOCUMENTS_MAX } from '@ringwatch/config-store';
+import { Failure } from '../broker-api.ts';
+import type { CommandContext } from '../command-context.ts';
+import { plural } from '../plural.ts';
+import { tableCell } from '../query/query-output.ts';
+import { planImport, type PlannedRule } from './import-plan.ts';
+import { readRuleFiles, type RuleFiles } from './rule-file.ts';
+import { builtInRule, StoredRules, type ConfigSyncFlags } from './stored-rules.ts';
+
+type Print = CommandContext['print'];
+
+export const asLines = (lines: readonly string[]): string =>
+  lines.map((line) => `${tableCell(line)}\n`).join('');
+
+/** @throws {Failure} after printing every error of the files. */
+export async function readValidFiles(
+  files: readonly string[],
+  print: Print,
+  outcome = '',
+): Promise<RuleFiles> {
+  const result = await readRuleFiles(files);
+  const { errors } = result;
+  if (errors.length === 0) return result;
+  const lines = errors.map(
+    ({ file, line, message }) => `${file}${line === undefined ? '' : `:${line}`}: ${message}`,
+  );
+  print({ errors }, asLines(lines));
+  throw new Failure(`found ${plural(errors.length, 'error')}${outcome}`);
+}
+
+function skippedLines({ skipped }: RuleFiles): string[] {
+  return skipped.map(({ file, line, record }) => `${file}:${line}: skipped the recording rule ${record}`);
+}
+
+export async function checkRules(files: readonly string[], print: Print): Promise<void> {
+  const result = await readValidFiles(files, print);
+  print(
+    result,
+    asLines([...skippedLines(result), `${plural(result.rules.length, 'alerting rule')}, no errors`]),
+  );
+}
+
+/** config-sync has no transactions, so every write is tried as a dry run before the first real one. */
+async function writeAll(
+  stored: StoredRules,
+  changes: readonly PlannedRule[],
+  isDryRun: boolean,
+): Promise<void> {
+  const total = stored.documents.length + changes.filter(({ action }) => action === 'created').length;
+  if (total > DOCUMENTS_MAX) {
+    const remedy = 'delete or leave out some rules; nothing was imported';
+    throw new Failure(`the import would store ${total} rules, and the limit is ${DOCUMENTS_MAX}; ${remedy}`);
+  }
+  for (const option of isDryRun ? (['dryRun'] as const) : (['dryRun', undefined] as const)) {
+    for (const [done, { key, value, source }] of changes.entries()) {
+      await stored.put(key, value, option).catch(({ message, exitCode }: Failure) => {
+        const outcome =
+          option === 'dryRun'
+            ? 'nothing was imported'
+            : `${done} of ${changes.length} changes were written, and repeating the import writes the rest`;
+        throw new Failure(
+          `${source.file}:${source.line}: alert ${source.name}: ${message}; ${outcome}`,
+          exitCode,
+        );
+      });
+    }
+  }
+}
+
+export async function importRules(
+  files: readonly string[],
+  flags: ConfigSyncFlags & { readonly dryRun?: boolean },
+  print: Print,
+): Promise<void> {
+  const { dryRun = false } = flags;
+  const result = await readValidFiles(files, print, '; nothing was imported');
+  const stored = await StoredRules.read(flags);
+  const plan = planImport(result.rules, stored.documents);
+  const changes = plan.rules.filter(({ action }) => action !== 'unchanged');
+  await writeAll(stored, changes, dryRun);
+  const rules = plan.rules.map(({ key, action, value, source: { name, group, file, line } }) => {
+    const [replacesBuiltIn, disabled] = [builtInRule(key) !== undefined, value.disabled === true];
+    return { key, name, group, file, line, action, replacesBuiltIn, disabled };
+  });
+  const counts = ['created', 'updated', 'unchanged'].map(
+    (kind) => `${rules.filter(({ action }) => action === kind).length} ${kind}`,
+  );
+  const lines = [
+    ...rules.flatMap(({ key, action, replacesBuiltIn, disabled }) => {
+      const note = replacesBuiltIn ? ', which replaces the built-in rule' : '';
+      return action === 'unchanged' ? [] : [`${action} ${key}${note}${disabled ? ' (disabled)' : ''}`];
+    }),
+    ...skippedLines(result),
+    ...plan.leftover.map((key) => `kept ${key}, which is in an imported group but in none of the files`),
+    `${counts.join(', ')}, ${result.skipped.length} skipped${dryRun ? '; dry run: nothing was written' : ''}`,
+  ];
+  print({ dryRun, rules, skipped: result.skipped, leftover: plan.leftover }, asLines(lines));
+}

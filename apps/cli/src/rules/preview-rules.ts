@@ -1,0 +1,131 @@
+/** `ringwatch rules preview`: replays rules over the results of a gateway's range queries. */
+import { BUILT_IN_RULES, previewRule, ruleOf, type Firing, type Rule } from '@ringwatch/alerting';
+import { seriesOfResult } from '@ringwatch/kernel/internal/text';
+import { formatLabels, parseDuration } from '@ringwatch/promql';
+import { EXIT, Failure, type BrokerApi } from '../broker-api.ts';
+import { table } from '../cluster-view.ts';
+import type { CommandContext } from '../command-context.ts';
+import { plural } from '../plural.ts';
+import { gatewayOf, type GatewayFlags } from '../query/gateway-flag.ts';
+import { sendQuery } from '../query/query-command.ts';
+import { tableCell } from '../query/query-output.ts';
+import { unixSeconds } from '../unix-seconds.ts';
+import { asLines, readValidFiles } from './import-rules.ts';
+import { StoredRules, type ConfigSyncFlags } from './stored-rules.ts';
+
+export interface PreviewFlags extends ConfigSyncFlags, GatewayFlags {
+  readonly file?: string;
+  readonly expr?: string;
+  readonly for?: string;
+  readonly keepFiringFor?: string;
+  readonly start: string;
+  readonly end: string;
+}
+
+type Range = Parameters<typeof previewRule>[1];
+
+interface RulePreview extends Awaited<ReturnType<typeof previewRule>> {
+  readonly name: string;
+  readonly group: string;
+  /** The gateway's warnings, such as those about missing data. */
+  readonly warnings: readonly string[];
+}
+
+const DEFAULTS = { builtIn: BUILT_IN_RULES };
+/** `--json` has all firings. */
+const ROWS_MAX = 100;
+
+function durationOf(flag: string, text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  const durationMs = text === '0' ? 0 : parseDuration(text);
+  if (durationMs !== undefined) return durationMs;
+  throw new Failure(`${flag} "${text}" is not a duration, such as 30s, 5m or 1h30m`, EXIT.usage);
+}
+
+async function selectRules(
+  name: string | undefined,
+  flags: PreviewFlags,
+  { print }: CommandContext,
+): Promise<Rule[]> {
+  if (flags.expr !== undefined) {
+    const document = { expression: flags.expr, severity: 'warning', labels: { severity: '' } } as const;
+    return [ruleOf(name ?? 'Preview', document, DEFAULTS)];
+  }
+  if (flags.file !== undefined) {
+    const { rules } = await readValidFiles([flags.file], print);
+    const selected = rules.filter((rule) => name === undefined || rule.name === name);
+    if (selected.length > 0) return selected.map((rule) => ruleOf(rule.name, rule.document, DEFAULTS));
+    throw new Failure(`${flags.file} has no alerting rule${name === undefined ? '' : ` named "${name}"`}`);
+  }
+  if (name === undefined) throw new Failure('name a stored rule, or pass --file or --expr', EXIT.usage);
+  return [{ ...(await StoredRules.read(flags)).get(name), isBuiltIn: false }];
+}
+
+async function previewThrough(gateway: BrokerApi, rule: Rule, range: Range): Promise<RulePreview> {
+  if (rule.broken !== undefined) throw new Failure(`rule ${rule.key} is invalid: ${rule.broken}`, EXIT.usage);
+  const warnings = new Set<string>();
+  const preview = await previewRule(rule, range, async ({ startMs, endMs }, stepMs) => {
+    const [start = '', end = '', step = ''] = [startMs, endMs, stepMs].map((ms) => String(ms / 1_000));
+    const form = new URLSearchParams({ query: rule.expression, start, end, step });
+    const response = await sendQuery(gateway, 'query_range', form).catch(({ message, exitCode }: Failure) => {
+      throw new Failure(`the preview of ${rule.name} failed: ${message}`, exitCode);
+    });
+    for (const warning of response.warnings ?? []) warnings.add(warning);
+    return seriesOfResult(response.data).map(({ metric, values }) => ({
+      labels: metric,
+      points: values.map(
+        ([seconds, text]) => [seconds * 1_000, Number(text.replace('Inf', 'Infinity'))] as const,
+      ),
+    }));
+  });
+  return { name: rule.name, group: rule.group, ...preview, warnings: [...warnings] };
+}
+
+const isoTime = (timeMs: number): string => new Date(timeMs).toISOString().replace('.000Z', 'Z');
+
+function firingRow({ labels: all, value, firedAtMs, resolvedAtMs }: Firing): string[] {
+  const { alertname: _, ...labels } = all;
+  const resolved = resolvedAtMs === undefined ? 'still firing' : isoTime(resolvedAtMs);
+  return [isoTime(firedAtMs), resolved, value, tableCell(formatLabels(labels))];
+}
+
+function previewText({ name, stepMs, firings, failures, warnings }: RulePreview): string {
+  const lines = [
+    `${name} would have fired ${plural(firings.length, 'time')}, evaluated every ${stepMs / 1_000} s`,
+    ...warnings.map((warning) => `warning: ${warning}`),
+  ];
+  if (failures !== undefined) {
+    const { count, firstAtMs, detail } = failures;
+    lines.push(
+      `warning: ${plural(count, 'evaluation')} failed, the first at ${isoTime(firstAtMs)}: ${detail}`,
+    );
+  }
+  if (firings.length > ROWS_MAX) lines.push(`the last ${ROWS_MAX} follow; --json prints all`);
+  const rows = firings.slice(-ROWS_MAX).map(firingRow);
+  return (
+    asLines(lines) + (rows.length === 0 ? '' : table([['FIRED', 'RESOLVED', 'VALUE', 'LABELS'], ...rows]))
+  );
+}
+
+export async function previewRules(
+  name: string | undefined,
+  flags: PreviewFlags,
+  context: CommandContext,
+): Promise<void> {
+  const nowMs = Date.now();
+  const range = {
+    startMs: unixSeconds(flags.start, nowMs) * 1_000,
+    endMs: unixSeconds(flags.end, nowMs) * 1_000,
+  };
+  if (range.startMs > range.endMs)
+    throw new Failure(`--start ${flags.start} is after --end ${flags.end}`, EXIT.usage);
+  const forMs = durationOf('--for', flags.for);
+  const keepMs = durationOf('--keep-firing-for', flags.keepFiringFor);
+  const gateway = gatewayOf(flags, context.api);
+  const rules: RulePreview[] = [];
+  for (const rule of await selectRules(name, flags, context)) {
+    const tried = { ...rule, forMs: forMs ?? rule.forMs, keepFiringForMs: keepMs ?? rule.keepFiringForMs };
+    rules.push(await previewThrough(gateway, tried, range));
+  }
+  context.print({ ...range, rules }, rules.map(previewText).join('\n'));
+}

@@ -1,0 +1,98 @@
+import { expect, test } from 'vitest';
+import { parseRuleFile } from './rule-file.ts';
+
+const FILE = `groups:
+  - name: node
+    interval: 30s
+    limit: 50
+    labels: { team: infra, severity: critical }
+    rules:
+      - record: job:load1:max
+        expr: max(load1)
+      - &load
+        alert: Load
+        expr: |
+          load1 > 8
+        for: 1h30m
+        keep_firing_for: 5m
+        labels: { version: 1.10, paged: true, severity: page }
+        annotations: { summary: '{{ $value }}', runbook_url: ~ }
+      - <<: *load
+        expr: 1
+        labels:
+`;
+
+const errorsOf = (text: string): string[] =>
+  parseRuleFile('a.yml', text).errors.map(({ line, message }) => `${line}: ${message}`);
+
+test.each(['\n', '\r\n', '\r'])('group fields, merge keys and unquoted scalars are read (%j)', (newline) => {
+  const { rules, skipped, errors } = parseRuleFile('a.yml', FILE.replaceAll('\n', newline));
+  expect(errors).toEqual([]);
+  expect(skipped).toEqual([{ file: 'a.yml', line: 7, record: 'job:load1:max' }]);
+  const common = { group: 'node', intervalMs: 30_000, limit: 50, forMs: 5_400_000, keepFiringForMs: 300_000 };
+  const texts = { summary: '{{ $value }}', annotations: { runbook_url: '' } };
+  const labels = { team: 'infra', version: '1.10', paged: 'true', severity: 'page' };
+  expect(rules.map(({ document }) => document)).toEqual([
+    { ...common, ...texts, expression: 'load1 > 8', severity: 'warning', labels },
+    { ...common, ...texts, expression: '1', severity: 'critical', labels: { team: 'infra' } },
+  ]);
+});
+
+test('all errors are reported at once, with their lines', () => {
+  const text = `groups:
+  - name: a
+    interval: 10ms
+    rules:
+      - alert: A
+        expr: |
+          load1
+            > > 8
+        for: 5
+        lables: {}
+      - alert: B
+        labels:
+          my-team: x
+          host: {{ $labels.instance }}
+        annotations:
+          summary: '{{ query "up" }}'
+      - expr: up
+        expr: up
+  - name: a
+    query_offset: 1m
+`;
+  expect(errorsOf(text)).toEqual(
+    [
+      /^3: alert A: interval: .*1000 milliseconds/,
+      /^3: alert B: interval/,
+      /^8: alert A: expr: 2:5: parse error/,
+      /^9: for "5" is not a duration/,
+      /^10: unknown field "lables"/,
+      /^11: alert B: expr: .*no expression/,
+      /^13: alert B: labels.my-team: a name/,
+      /^14: label host must be text; put .* in quotes/,
+      /^16: alert B: annotations.summary: 1:4: .*"query"/,
+      /^17: a rule needs either/,
+      /^18: .*"expr" twice/,
+      /^19: the group name "a" is repeated/,
+      /^20: query_offset is not supported/,
+    ].map((pattern) => expect.stringMatching(pattern)),
+  );
+});
+
+test.each([
+  ['groups:\n\t- name: a', /^2: invalid YAML/],
+  ['groups: []\n---\ngroups: []', /^3: a second YAML document/],
+  ['kind: PrometheusRule\nspec: {}', /^1: this is a Kubernetes resource/],
+  ['- alert: A', /^1: a rule file must be a mapping/],
+  ['groups: *absent', /^1: alias \*absent has no anchor/],
+  ['&a { <<: *a }', /^1: merge keys are nested deeper/],
+  [`groups: ${'['.repeat(20_000)}`, /invalid YAML/],
+])('a file that is no rule file is refused (%#)', (text, pattern) => {
+  expect(errorsOf(text)[0]).toMatch(pattern);
+});
+
+test('aliases cannot multiply a small file beyond the limit', () => {
+  const group = `&g { name: a, rules: [&r { record: a }${', *r'.repeat(500)}] }`;
+  const text = `groups: [${group}${', *g'.repeat(500)}]`;
+  expect(errorsOf(text).join()).toContain('limit of 100000 values');
+});

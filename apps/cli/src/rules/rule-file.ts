@@ -1,0 +1,201 @@
+/** Reads Prometheus rule files, and checks each rule as config-sync would. */
+import { readFile, stat } from 'node:fs/promises';
+import { documentOf, problemsOf, type RuleDocument } from '@ringwatch/alerting';
+import { DOCUMENT_BYTES_MAX, familySchema } from '@ringwatch/config-store';
+import { toFault } from '@ringwatch/kernel';
+import { decodeText } from '@ringwatch/kernel/internal/text';
+import { parseDuration } from '@ringwatch/promql';
+import { YamlTree, type Entry, type Fields } from './yaml-tree.ts';
+
+interface Place {
+  readonly file: string;
+  readonly line: number;
+}
+
+export interface FileRule extends Place {
+  readonly name: string;
+  readonly group: string;
+  /** Without the field `name`, which depends on the key. */
+  readonly document: RuleDocument;
+}
+
+export interface RuleFiles {
+  readonly rules: FileRule[];
+  /** The recording rules. */
+  readonly skipped: (Place & { readonly record: string })[];
+  /** `line` is absent if the file cannot be read. */
+  readonly errors: { readonly file: string; readonly line?: number; readonly message: string }[];
+}
+
+interface Group {
+  readonly name: string;
+  readonly fields: Fields;
+  readonly labels: Fields;
+  readonly intervalMs: number;
+  readonly limit: number;
+}
+
+const FILE_BYTES_MAX = 4 * 1024 * 1024;
+const GROUP_FIELDS = ['name', 'interval', 'limit', 'labels', 'query_offset', 'rules'];
+const RULE_FIELDS = ['alert', 'record', 'expr', 'for', 'keep_firing_for', 'labels', 'annotations'];
+/** The file's names for the fields of a document, where they differ. */
+const FILE_NAMES: Readonly<Record<string, string>> = {
+  expression: 'expr',
+  forMs: 'for',
+  keepFiringForMs: 'keep_firing_for',
+  intervalMs: 'interval',
+  name: 'alert',
+  group: 'name',
+};
+
+class RuleFileParser {
+  readonly result: RuleFiles = { rules: [], skipped: [], errors: [] };
+  readonly #file: string;
+  readonly #tree: YamlTree;
+
+  constructor(file: string, text: string) {
+    this.#file = file;
+    this.#tree = new YamlTree(text);
+    if (this.#tree.root !== undefined) this.#readGroups(this.#tree.root);
+    // An error in a group's labels or in an anchor is found once per rule.
+    const unique = new Map(this.#tree.errors.map((error) => [`${error.line} ${error.message}`, error]));
+    for (const error of [...unique.values()].sort((a, b) => a.line - b.line))
+      this.result.errors.push({ file, ...error });
+  }
+
+  #readGroups(root: Entry): void {
+    const tree = this.#tree;
+    const top = tree.fields(root, 'a rule file');
+    if (top.has('spec') && top.has('kind'))
+      return tree.fail(root.line, 'this is a Kubernetes resource; save the content of "spec" as a rule file');
+    this.#checkNames(top, ['groups']);
+    const names = new Set<string>();
+    for (const entry of tree.list(top.get('groups'), 'groups')) {
+      const group = this.#readGroup(entry);
+      if (group.name === '') tree.fail(entry.line, 'a group needs a name');
+      else if (names.has(group.name)) tree.fail(entry.line, `the group name "${group.name}" is repeated`);
+      names.add(group.name);
+      for (const rule of tree.list(group.fields.get('rules'), 'rules')) this.#readRule(rule, group);
+    }
+  }
+
+  #readGroup(entry: Entry): Group {
+    const tree = this.#tree;
+    const fields = tree.fields(entry, 'a group');
+    const lineOf = (name: string): number => (fields.get(name) ?? entry).line;
+    this.#checkNames(fields, GROUP_FIELDS);
+    if (this.#duration(fields, 'query_offset') > 0)
+      tree.fail(lineOf('query_offset'), 'query_offset is not supported; use "offset" in the expressions');
+    const limit = tree.text(fields.get('limit'), 'limit');
+    const isCount = /^\d*$/.test(limit);
+    if (!isCount) tree.fail(lineOf('limit'), `limit "${limit}" is not a whole number`);
+    return {
+      name: tree.text(fields.get('name'), 'name'),
+      fields,
+      labels: tree.fields(fields.get('labels'), 'labels'),
+      intervalMs: this.#duration(fields, 'interval'),
+      limit: isCount ? Number(limit) : 0,
+    };
+  }
+
+  #readRule(entry: Entry, group: Group): void {
+    const [tree, place] = [this.#tree, { file: this.#file, line: entry.line }];
+    const fields = tree.fields(entry, 'a rule');
+    this.#checkNames(fields, RULE_FIELDS);
+    const [name, record] = [
+      tree.text(fields.get('alert'), 'alert'),
+      tree.text(fields.get('record'), 'record'),
+    ];
+    if ((name === '') === (record === ''))
+      return tree.fail(entry.line, 'a rule needs either "alert" or "record"');
+    if (record !== '') return void this.result.skipped.push({ ...place, record });
+    const labels = new Map([...group.labels, ...tree.fields(fields.get('labels'), 'labels')]);
+    const annotations = tree.fields(fields.get('annotations'), 'annotations');
+    const texts = (entries: Fields, kind: string): Record<string, string> =>
+      Object.fromEntries([...entries].map(([key, value]) => [key, tree.text(value, `${kind} ${key}`)]));
+    const document = documentOf({
+      key: name,
+      name,
+      group: group.name === '' ? 'default' : group.name,
+      // Trailing white space depends only on the style of a YAML block.
+      expression: tree.text(fields.get('expr'), 'expr').trimEnd(),
+      forMs: this.#duration(fields, 'for'),
+      keepFiringForMs: this.#duration(fields, 'keep_firing_for'),
+      labels: texts(labels, 'label'),
+      annotations: texts(annotations, 'annotation'),
+      // In a rule file, 0 selects the default.
+      intervalMs: group.intervalMs > 0 ? group.intervalMs : undefined,
+      limit: group.limit > 0 ? group.limit : undefined,
+    });
+    for (const { path, textLine, detail } of errorsOf({ ...document, name })) {
+      const [field = '', key] = path[0] === 'summary' ? ['annotations', 'summary'] : path;
+      const fileName = FILE_NAMES[field] ?? field;
+      const inner = key === undefined ? undefined : (field === 'labels' ? labels : annotations).get(key);
+      const at = inner ?? fields.get(fileName) ?? group.fields.get(fileName) ?? entry;
+      const subject = [`alert ${name}`, key === undefined ? fileName : `${fileName}.${key}`].filter(Boolean);
+      tree.fail(
+        textLine === undefined ? at.line : tree.lineWithin(at, textLine),
+        [...subject, detail].join(': '),
+      );
+    }
+    this.result.rules.push({ ...place, name, group: group.name, document });
+  }
+
+  #checkNames(fields: Fields, known: readonly string[]): void {
+    for (const [name, { line }] of fields) {
+      if (!known.includes(name))
+        this.#tree.fail(line, `unknown field "${name}"; expected ${known.join(', ')}`);
+    }
+  }
+
+  /** @returns milliseconds; 0 if the field is absent or invalid. */
+  #duration(fields: Fields, name: string): number {
+    const entry = fields.get(name);
+    const text = this.#tree.text(entry, name);
+    const durationMs = text === '' || text === '0' ? 0 : parseDuration(text);
+    if (durationMs === undefined)
+      this.#tree.fail(entry?.line ?? 1, `${name} "${text}" is not a duration, such as 30s, 5m or 1h30m`);
+    return durationMs ?? 0;
+  }
+}
+
+function errorsOf(document: RuleDocument): { path: readonly string[]; textLine?: number; detail: string }[] {
+  if (Buffer.byteLength(JSON.stringify(document)) > DOCUMENT_BYTES_MAX)
+    return [{ path: [], detail: `the rule exceeds the limit of ${DOCUMENT_BYTES_MAX} bytes; shorten it` }];
+  const issues = familySchema('alert-rules').safeParse(document).error?.issues ?? [];
+  return [
+    ...issues
+      .filter(({ path }) => path[0] !== 'expression' || document.expression !== '')
+      .map(({ path, code, message }) => {
+        const unit = String(path[0]).endsWith('Ms') ? ' milliseconds' : '';
+        const badName = 'a name starts with a letter, and has at most 128 letters, digits and underscores';
+        return { path: path.map(String), detail: code === 'invalid_key' ? badName : message + unit };
+      }),
+    ...problemsOf(document).map(({ path, position, detail }) => ({ path, textLine: position.line, detail })),
+  ];
+}
+
+export function parseRuleFile(file: string, text: string): RuleFiles {
+  return new RuleFileParser(file, text).result;
+}
+
+/** Collects the rules and all errors of the files. A file that is named twice is read once. */
+export async function readRuleFiles(files: readonly string[]): Promise<RuleFiles> {
+  const results: RuleFiles[] = [];
+  for (const file of new Set(files)) {
+    try {
+      const { size } = await stat(file);
+      if (size > FILE_BYTES_MAX)
+        throw new Error(`its ${size} bytes exceed the limit of ${FILE_BYTES_MAX}; split it`);
+      results.push(parseRuleFile(file, decodeText(await readFile(file), { source: file })));
+    } catch (error) {
+      const errors = [{ file, message: `cannot read the file: ${toFault(error).detail}` }];
+      results.push({ rules: [], skipped: [], errors });
+    }
+  }
+  return {
+    rules: results.flatMap(({ rules }) => rules),
+    skipped: results.flatMap(({ skipped }) => skipped),
+    errors: results.flatMap(({ errors }) => errors),
+  };
+}

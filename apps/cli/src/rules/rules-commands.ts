@@ -1,0 +1,90 @@
+/** `ringwatch rules`: manages alerting rules. */
+import { Option, type Command } from 'commander';
+import { table } from '../cluster-view.ts';
+import type { CommandContext } from '../command-context.ts';
+import { gatewayOption } from '../query/gateway-flag.ts';
+import { tableCell } from '../query/query-output.ts';
+import { asLines, checkRules, importRules } from './import-rules.ts';
+import { previewRules, type PreviewFlags } from './preview-rules.ts';
+import { builtInRule, StoredRules, type ConfigSyncFlags } from './stored-rules.ts';
+
+type Print = CommandContext['print'];
+
+const flagsOf = (command: Command): ConfigSyncFlags => command.optsWithGlobals<ConfigSyncFlags>();
+
+export function addRulesCommands(program: Command, context: CommandContext): void {
+  const { print } = context;
+  const rules = program.command('rules').description('check, import, preview and manage alerting rules');
+  const add = (usage: string, description: string): Command =>
+    rules
+      .command(usage)
+      .description(description)
+      .option('--config-sync <address>', 'host:port of config-sync; default: as reported by the broker');
+  rules
+    .command('check <files...>')
+    .description('validate Prometheus rule files, without a running system')
+    .action((files: string[]) => checkRules(files, print));
+  add('import <files...>', 'store the alerting rules of Prometheus rule files')
+    .option('--dry-run', 'list the changes and write nothing')
+    .action((files: string[], _: unknown, command: Command) => importRules(files, flagsOf(command), print));
+  add('preview [rule]', 'show when a stored rule, the rules of a file or an expression would have fired')
+    .addOption(gatewayOption())
+    .option('--file <file>', 'a Prometheus rule file; [rule] selects an alert name in it')
+    .addOption(new Option('--expr <expression>', 'a PromQL expression').conflicts('file'))
+    .option('--for <duration>', "how long the condition must hold; default: the rule's value")
+    .option('--keep-firing-for <duration>', "how long an alert outlasts it; default: the rule's value")
+    .option('--start <time>', 'now-1h, Unix seconds or ISO 8601', 'now-1d')
+    .option('--end <time>', 'the end, in the same formats', 'now')
+    .action((name: string | undefined, _: unknown, command: Command) =>
+      previewRules(name, command.optsWithGlobals<PreviewFlags>(), context),
+    );
+  add('list', 'list the built-in and the stored rules').action(async (_: unknown, command: Command) =>
+    listRules(await StoredRules.read(flagsOf(command)), print),
+  );
+  add('delete <keys...>', 'delete stored rules; a replaced built-in rule applies again').action(
+    async (keys: string[], _: unknown, command: Command) =>
+      deleteRules(await StoredRules.read(flagsOf(command)), [...new Set(keys)], print),
+  );
+  for (const [verb, description] of [
+    ['disable', 'stop evaluating rules, built-in or stored'],
+    ['enable', 'evaluate disabled rules again'],
+  ] as const) {
+    add(`${verb} <keys...>`, description).action(async (keys: string[], _: unknown, command: Command) =>
+      switchRules(await StoredRules.read(flagsOf(command)), [...new Set(keys)], `${verb}d`, print),
+    );
+  }
+}
+
+function listRules(stored: StoredRules, print: Print): void {
+  const [rules, { unreadable }] = [stored.list(), stored];
+  const rows = rules.map(({ key, group, labels, state, origin }) =>
+    [key, group, labels['severity'] ?? '-', state, origin].map(tableCell),
+  );
+  const broken = rules.flatMap((rule) => (rule.broken === undefined ? [] : [`${rule.key}: ${rule.broken}`]));
+  const header = ['KEY', 'GROUP', 'SEVERITY', 'STATE', 'ORIGIN'];
+  print({ rules, unreadable }, table([header, ...rows]) + asLines([...broken, ...unreadable]));
+}
+
+async function deleteRules(stored: StoredRules, keys: readonly string[], print: Print): Promise<void> {
+  for (const key of keys) stored.checkStored(key);
+  for (const key of keys) await stored.delete(key);
+  const note = (key: string): string =>
+    builtInRule(key) === undefined ? '' : '; the built-in rule applies again';
+  print({ deleted: keys }, asLines(keys.map((key) => `deleted ${key}${note(key)}`)));
+}
+
+async function switchRules(
+  stored: StoredRules,
+  keys: readonly string[],
+  state: 'disabled' | 'enabled',
+  print: Print,
+): Promise<void> {
+  for (const key of keys) stored.get(key);
+  const rules: { key: string; state: string; changed: boolean }[] = [];
+  for (const key of keys)
+    rules.push({ key, state, changed: await stored.setDisabled(key, state === 'disabled') });
+  print(
+    { rules },
+    asLines(rules.map(({ key, changed }) => (changed ? `${state} ${key}` : `${key} is already ${state}`))),
+  );
+}

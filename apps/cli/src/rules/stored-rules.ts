@@ -1,0 +1,125 @@
+/** Reads and writes the family `alert-rules` through config-sync. */
+import { isDeepStrictEqual } from 'node:util';
+import { BUILT_IN_RULES, documentOf, ruleOf, type Rule, type RuleDocument } from '@ringwatch/alerting';
+import { findConfigSync } from '../backup/configuration-copy.ts';
+import { BackupRoutes } from '../backup/backup-routes.ts';
+import { BrokerApi, Failure, type GlobalFlags } from '../broker-api.ts';
+
+export interface ConfigSyncFlags extends GlobalFlags {
+  readonly configSync?: string;
+}
+
+export interface StoredRule {
+  readonly key: string;
+  readonly value: RuleDocument;
+  readonly version: string;
+}
+
+export interface ListedRule extends Omit<Rule, 'isBuiltIn'> {
+  readonly state: 'enabled' | 'disabled' | 'broken';
+  readonly origin: 'built-in' | 'stored' | 'replaces built-in';
+}
+
+const FAMILY = 'config/alert-rules';
+const REMEDY = 'name config-sync with --config-sync';
+
+export function builtInRule(key: string): Rule | undefined {
+  return BUILT_IN_RULES.find((rule) => rule.key === key);
+}
+
+/** True if the document differs from the built-in rule of its key at most in being disabled. */
+function isCopyOfBuiltIn({ key, value: stored }: StoredRule): boolean {
+  const { disabled: _, ...value } = stored;
+  const builtIn = builtInRule(key);
+  return builtIn !== undefined && isDeepStrictEqual(value, documentOf(builtIn));
+}
+
+export class StoredRules {
+  private constructor(
+    private readonly configSync: BrokerApi,
+    readonly documents: readonly StoredRule[],
+    /** A message for each document that is corrupt in the source of truth. */
+    readonly unreadable: readonly string[],
+  ) {}
+
+  /** Reads the documents. Later writes fail if their document has changed since. */
+  static async read(flags: ConfigSyncFlags): Promise<StoredRules> {
+    const configSync = await configSyncOf(flags);
+    const listing = (await configSync.request('GET', FAMILY)) as Partial<StoredRules> | undefined;
+    if (listing?.documents === undefined) throw new Failure(`the server is not config-sync; ${REMEDY}`);
+    return new StoredRules(configSync, listing.documents, listing.unreadable ?? []);
+  }
+
+  /** The built-in and the stored rules. */
+  list(): ListedRule[] {
+    const rules = new Map<string, ListedRule>();
+    for (const { isBuiltIn: _, ...rule } of BUILT_IN_RULES)
+      rules.set(rule.key, { ...rule, state: 'enabled', origin: 'built-in' });
+    for (const stored of this.documents) {
+      const { isBuiltIn: _, ...rule } = ruleOf(stored.key, stored.value, { builtIn: BUILT_IN_RULES });
+      const active = rule.broken === undefined ? 'enabled' : 'broken';
+      const changed = rules.has(rule.key) ? 'replaces built-in' : 'stored';
+      rules.set(rule.key, {
+        ...rule,
+        state: stored.value.disabled === true ? 'disabled' : active,
+        origin: isCopyOfBuiltIn(stored) ? 'built-in' : changed,
+      });
+    }
+    return [...rules.values()];
+  }
+
+  /** @throws {Failure} if no rule has the key. */
+  get(key: string): ListedRule {
+    const rule = this.list().find((one) => one.key === key);
+    if (rule === undefined)
+      throw new Failure(`no rule has the key "${key}"; "ringwatch rules list" shows the keys`);
+    return rule;
+  }
+
+  async put(key: string, value: RuleDocument, option?: 'dryRun' | 'allowBroken'): Promise<void> {
+    const version = this.#find(key)?.version;
+    const headers: Record<string, string> =
+      version === undefined ? { 'if-none-match': '*' } : { 'if-match': `"${version}"` };
+    const query = option === undefined ? '' : `?${option}=true`;
+    await this.configSync.request('PUT', `${FAMILY}/${key}${query}`, { headers, value });
+  }
+
+  /** @throws {Failure} unless a document has the key. */
+  checkStored(key: string): void {
+    this.get(key);
+    if (this.#find(key) === undefined)
+      throw new Failure(`the built-in rule ${key} cannot be deleted; use "ringwatch rules disable ${key}"`);
+  }
+
+  async delete(key: string): Promise<void> {
+    await this.configSync.request('DELETE', `${FAMILY}/${key}`);
+  }
+
+  /** A built-in rule is disabled by a copy of it, which enabling deletes. @returns true after a change. */
+  async setDisabled(key: string, isDisabled: boolean): Promise<boolean> {
+    const [rule, stored] = [this.get(key), this.#find(key)];
+    if ((rule.state === 'disabled') === isDisabled) return false;
+    const { disabled: _, ...value } = stored?.value ?? documentOf(rule);
+    if (isDisabled) await this.put(key, { ...value, disabled: true }, 'allowBroken');
+    else if (rule.origin === 'built-in') await this.delete(key);
+    else await this.put(key, value);
+    return true;
+  }
+
+  #find(key: string): StoredRule | undefined {
+    return this.documents.find((one) => one.key === key);
+  }
+}
+
+async function configSyncOf(flags: ConfigSyncFlags): Promise<BrokerApi> {
+  if (flags.configSync !== undefined)
+    return BrokerApi.of({ ...flags, broker: flags.configSync }, '--config-sync');
+  const broker = BrokerApi.of(flags);
+  const system = await new BackupRoutes(broker).describe().catch(({ message, exitCode }: Failure) => {
+    throw new Failure(
+      `cannot get the address of config-sync from the broker: ${message}; ${REMEDY}`,
+      exitCode,
+    );
+  });
+  return findConfigSync(broker, system, {}, REMEDY);
+}

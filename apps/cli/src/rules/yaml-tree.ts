@@ -1,0 +1,116 @@
+/** Reads YAML as Prometheus does: every scalar is text, and aliases and merge keys are resolved. */
+import { isAlias, isMap, isScalar, isSeq, LineCounter, parseAllDocuments, visit, type Node } from 'yaml';
+
+export interface LineError {
+  readonly line: number;
+  readonly message: string;
+}
+
+/** A value, with the line of its key or list item. `node` is undefined for null. */
+export interface Entry {
+  readonly line: number;
+  readonly node: Node | undefined;
+}
+
+export type Fields = ReadonlyMap<string, Entry>;
+
+/** Bounds the work for aliases, with which a small file can describe a huge tree. */
+const ENTRIES_MAX = 100_000;
+const MERGE_DEPTH_MAX = 16;
+
+/** Each accessor records a value of the wrong type in `errors`, and returns an empty value for it. */
+export class YamlTree {
+  readonly errors: LineError[] = [];
+  /** Undefined after a syntax error. */
+  readonly root: Entry | undefined;
+  readonly #lines = new LineCounter();
+  readonly #targets = new Map<Node, Node | undefined>();
+  #entriesLeft = ENTRIES_MAX;
+
+  constructor(text: string) {
+    // The library's check for duplicate keys takes quadratic time.
+    const options = { lineCounter: this.#lines, prettyErrors: false, uniqueKeys: false };
+    const documents = parseAllDocuments(text.replaceAll(/\r\n?/g, '\n'), options);
+    for (const { pos, message } of documents.flatMap(({ errors }) => errors))
+      this.fail(this.#lines.linePos(pos[0]).line, `invalid YAML: ${message}`);
+    if (this.errors.length > 0) return;
+    const [first, second] = documents.filter(
+      ({ contents }) => this.#entry(contents, contents).node !== undefined,
+    );
+    if (second !== undefined)
+      this.fail(
+        this.#lineOf(second.contents),
+        'a second YAML document starts here; move it to a file of its own',
+      );
+    const anchors = new Map<string, Node>();
+    visit(first ?? null, {
+      Node: (_, node) => {
+        if (!isAlias(node)) return void (node.anchor !== undefined && anchors.set(node.anchor, node));
+        this.#targets.set(node, anchors.get(node.source));
+        if (!anchors.has(node.source)) this.fail(this.#lineOf(node), `alias *${node.source} has no anchor`);
+      },
+    });
+    this.root = this.#entry(first?.contents, first?.contents);
+  }
+
+  fail(line: number, message: string): void {
+    this.errors.push({ line, message });
+  }
+
+  text(entry: Entry | undefined, name: string): string {
+    if (entry?.node === undefined) return '';
+    if (isScalar(entry.node)) return entry.node.source ?? '';
+    const remedy = isMap(entry.node) && entry.node.flow ? '; put a value that starts with "{" in quotes' : '';
+    this.fail(entry.line, `${name} must be text${remedy}`);
+    return '';
+  }
+
+  /** The line in the file of a line of a scalar's text. Only literal blocks keep their lines. */
+  lineWithin({ line, node }: Entry, textLine: number): number {
+    return isScalar(node) && node.type === 'BLOCK_LITERAL' ? this.#lineOf(node) + textLine : line;
+  }
+
+  list(entry: Entry | undefined, name: string): Entry[] {
+    if (entry?.node === undefined) return [];
+    if (isSeq(entry.node))
+      return this.#counted(entry, entry.node.items).map((item) => this.#entry(item, item));
+    this.fail(entry.line, `${name} must be a list`);
+    return [];
+  }
+
+  fields(entry: Entry | undefined, name: string, depth = 0): Fields {
+    const [own, merged] = [new Map<string, Entry>(), new Map<string, Entry>()];
+    if (entry?.node === undefined) return own;
+    if (!isMap(entry.node)) this.fail(entry.line, `${name} must be a mapping of names to values`);
+    for (const pair of isMap(entry.node) ? this.#counted(entry, entry.node.items) : []) {
+      const key = this.text(this.#entry(pair.key, pair.key), `a key of ${name}`);
+      const value = this.#entry(pair.key, pair.value);
+      if (own.has(key)) this.fail(value.line, `${name} has the key "${key}" twice`);
+      else if (key !== '<<') own.set(key, value);
+      else if (depth === MERGE_DEPTH_MAX) this.fail(value.line, `merge keys are nested deeper than ${depth}`);
+      else {
+        for (const source of isSeq(value.node) ? this.list(value, '<<').reverse() : [value])
+          for (const field of this.fields(source, '<<', depth + 1)) merged.set(...field);
+      }
+    }
+    return new Map([...merged, ...own]);
+  }
+
+  #counted<T>({ line }: Entry, items: readonly T[]): readonly T[] {
+    const wasWithinLimit = this.#entriesLeft >= 0;
+    this.#entriesLeft -= items.length;
+    if (this.#entriesLeft >= 0) return items;
+    if (wasWithinLimit) this.fail(line, `the file exceeds the limit of ${ENTRIES_MAX} values; split it`);
+    return [];
+  }
+
+  #lineOf(node: unknown): number {
+    return Math.max(this.#lines.linePos((node as Node | null | undefined)?.range?.[0] ?? 0).line, 1);
+  }
+
+  #entry(at: unknown, value: unknown): Entry {
+    const node = isAlias(value) ? this.#targets.get(value) : (value as Node | null | undefined);
+    const isNull = node === null || (isScalar(node) && node.value === null);
+    return { line: this.#lineOf(at), node: isNull ? undefined : node };
+  }
+}
