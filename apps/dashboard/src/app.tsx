@@ -10,10 +10,14 @@ import { refreshViewer } from './live/viewer.ts';
 import { route, type Route } from './route.ts';
 import { ConnectionBanner } from './shell/connection-banner.tsx';
 import { Header } from './shell/header.tsx';
+import { lazyView } from './shell/lazy-view.tsx';
 import { SignIn } from './shell/sign-in.tsx';
 import { ShortcutsDialog } from './shell/shortcuts-dialog.tsx';
 import { shownName } from './shell/shown-name.ts';
 import { TopView } from './top/top-view.tsx';
+
+const AlertsView = lazyView('Alerts', async () => (await import('./alerts/alerts-view.tsx')).AlertsView);
+const SystemView = lazyView('System', async () => (await import('./system/system-view.tsx')).SystemView);
 
 /** The root component: the header, the connection banner and the current view. */
 export function App(): JSX.Element {
@@ -46,6 +50,10 @@ function View({ route: here }: { readonly route: Route }): JSX.Element {
       return <TopView route={here} />;
     case 'explore':
       return <ExploreView route={here} />;
+    case 'alerts':
+      return <AlertsView route={here} />;
+    case 'system':
+      return <SystemView route={here} />;
   }
 }
 
@@ -61,5 +69,9 @@ function titleOf(here: Route): string {
       return 'Top hosts · ringwatch';
     case 'explore':
       return 'Explore · ringwatch';
+    case 'alerts':
+      return 'Alerts · ringwatch';
+    case 'system':
+      return 'System · ringwatch';
   }
 }

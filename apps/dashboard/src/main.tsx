@@ -8,6 +8,7 @@ import './host/host.css';
 import './cluster/cluster.css';
 import './top/top.css';
 import './explore/explore.css';
+import './alerts/alert-marks.css';
 import { App } from './app.tsx';
 import { startLive } from './live/live-state.ts';
 import { followAddress } from './route.ts';

@@ -11,7 +11,14 @@ import { HOST_STATUSES, type HostStatus } from './fleet/host-status.ts';
 import { withBase, withoutBase } from './live/base-path.ts';
 import { addTopParams, parseTopParams, type TopParams } from './top/top-params.ts';
 
-export type Route = FleetRoute | HostRoute | ClusterRoute | TopRoute | ExploreRoute;
+export type Route =
+  | FleetRoute
+  | HostRoute
+  | ClusterRoute
+  | TopRoute
+  | ExploreRoute
+  | AlertsRoute
+  | SystemRoute;
 
 /** Unix seconds. */
 export interface TimeSpan {
@@ -75,6 +82,19 @@ export interface ExploreRoute extends ChartsRoute, ExploreParams {
   readonly range: Range;
 }
 
+export interface AlertsRoute extends ChartsRoute {
+  readonly page: 'alerts';
+  readonly range: Range;
+  readonly find: string;
+  /** Only the alerts of this host; undefined for all. */
+  readonly host: string | undefined;
+}
+
+export interface SystemRoute extends ChartsRoute {
+  readonly page: 'system';
+  readonly range: Range;
+}
+
 /** How far back the charts reach. */
 export type Range = keyof typeof RANGES;
 
@@ -99,9 +119,13 @@ export const CLUSTER: ClusterRoute = {
 const CLUSTER_PATH = '/cluster';
 const TOP_PATH = '/top';
 const EXPLORE_PATH = '/explore';
+const ALERTS_PATH = '/alerts';
+const SYSTEM_PATH = '/system';
 const DEFAULT_RANGE: Range = '5m';
-/** The default range of the pages that run queries. */
+/** The default range of Top and Explore. */
 const QUERY_RANGE: Range = '1h';
+/** The default range of Alerts and System. The retained log covers it while the store is unreachable. */
+const STATUS_RANGE: Range = '15m';
 const DEFAULT_METRIC = 'cpu';
 const DEFAULT_ORDER: FleetOrder = 'name';
 /** Host ids that change in a path even when escaped: browsers resolve dots, and proxies decode slashes. */
@@ -119,6 +143,11 @@ export function parseRoute(path: string, search: string): Route {
     const range = keyOf(RANGES, query.get('range')) ?? QUERY_RANGE;
     if (path === TOP_PATH) return { page: 'top', range, ...parseTopParams(query), ...chartsOf(query) };
     return { page: 'explore', range, ...parseExploreParams(query), ...chartsOf(query) };
+  }
+  if (path === ALERTS_PATH || path === SYSTEM_PATH) {
+    const charts = { range: keyOf(RANGES, query.get('range')) ?? STATUS_RANGE, ...chartsOf(query) };
+    if (path === SYSTEM_PATH) return { page: 'system', ...charts };
+    return { page: 'alerts', find: query.get('find') ?? '', host: query.get('host') ?? undefined, ...charts };
   }
   const hostId = hostIdOf(path, query);
   if (hostId !== undefined) {
@@ -163,6 +192,7 @@ function pathOf(route: Route): string {
     addChartViews(query, route);
     return withQuery(route.page === 'top' ? TOP_PATH : EXPLORE_PATH, query);
   }
+  if (route.page === 'alerts' || route.page === 'system') return statusPathOf(route);
   if (route.page === 'host') {
     if (route.range !== DEFAULT_RANGE) query.set('range', route.range);
     addFrozen(query, route.frozen);
@@ -187,6 +217,16 @@ function pathOf(route: Route): string {
   return withQuery('/', query);
 }
 
+function statusPathOf(route: AlertsRoute | SystemRoute): string {
+  const query = new URLSearchParams();
+  if (route.page === 'alerts' && route.find !== '') query.set('find', route.find);
+  if (route.page === 'alerts' && route.host !== undefined) query.set('host', route.host);
+  if (route.range !== STATUS_RANGE) query.set('range', route.range);
+  addFrozen(query, route.frozen);
+  addChartViews(query, route);
+  return withQuery(route.page === 'alerts' ? ALERTS_PATH : SYSTEM_PATH, query);
+}
+
 /** The default route of the fleet page. */
 export const FLEET = parseRoute('/', '') as FleetRoute;
 
@@ -195,6 +235,12 @@ export const TOP = parseRoute(TOP_PATH, '') as TopRoute;
 
 /** The route of the Explore page without a query. */
 export const EXPLORE = parseRoute(EXPLORE_PATH, '') as ExploreRoute;
+
+/** The route of the Alerts view without a filter. */
+export const ALERTS = parseRoute(ALERTS_PATH, '') as AlertsRoute;
+
+/** The default route of the System view. */
+export const SYSTEM = parseRoute(SYSTEM_PATH, '') as SystemRoute;
 
 /** Returns the shortest preset range that covers `seconds`, or the longest. */
 export function rangeCovering(seconds: number): Range {

@@ -69,7 +69,11 @@ function ChartSection(props: ChartCardProps & { readonly enlarged: boolean }): J
   const at = cursorTime.value === undefined ? shown.after - 1 : times.lastIndexOf(cursorTime.value);
   const isEmpty = columns.every((column) => column.slice(shown.first, shown.after).every((v) => v === null));
   return (
-    <section class={enlarged ? 'chart' : 'card chart'} aria-label={shape.title} aria-busy={props.loading}>
+    <section
+      class={enlarged ? 'chart' : 'card chart'}
+      aria-label={shape.label ?? shape.title}
+      aria-busy={props.loading}
+    >
       <header>
         <h3 title={shownName(shape.title)}>{shownName(shape.title)}</h3>
         {headline && (

@@ -117,7 +117,7 @@ function seriesOptions(
   colour: string,
 ): uPlot.Series {
   const stack = shape.kind === 'stack';
-  const filled = stack || shape.series.length === 1 || area === true;
+  const filled = stack || (shape.series.length === 1 && !isDashed(shape, index)) || area === true;
   return {
     label,
     stroke: colour,

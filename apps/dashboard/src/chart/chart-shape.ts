@@ -15,6 +15,8 @@ export interface ChartShape {
   /** Identifies the chart in the URL. It is unique on its page. */
   readonly id: string;
   readonly title: string;
+  /** The accessible name, if the title is not unique on its page. */
+  readonly label?: string;
   /** A few words beside the title. */
   readonly note?: string | undefined;
   readonly unit: Unit;

@@ -17,7 +17,10 @@ import { QueryNotes } from './query-notes.tsx';
 import { lastSeconds, refreshMsFor, stepFor, stepsWithin } from './query-steps.ts';
 import { usePolled } from './use-polled.ts';
 
-export interface QueryChartProps extends Pick<ChartShape, 'id' | 'title' | 'note' | 'unit' | 'full'> {
+export interface QueryChartProps extends Pick<
+  ChartShape,
+  'id' | 'title' | 'label' | 'note' | 'unit' | 'full'
+> {
   readonly queries: readonly ChartQuery[];
   /** How far back the chart reaches while the page follows live data. */
   readonly rangeSeconds: number;

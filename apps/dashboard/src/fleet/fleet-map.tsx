@@ -4,6 +4,9 @@
  */
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import type { JSX } from 'preact';
+import type { ActiveAlert } from '../alerts/active-alerts.ts';
+import { alertNames } from '../alerts/alert-marks.tsx';
+import { hostAlerts } from '../alerts/alert-state.ts';
 import type { Ends } from '../format/axis.ts';
 import { formatValue } from '../format/units.ts';
 import { hostRoute, navigate, type TimeSpan } from '../route.ts';
@@ -31,6 +34,8 @@ const STEPS: Readonly<Record<string, Step>> = {
 
 /** Maximum card width in a small fleet. */
 const CARD_WIDTH_MAX = 320;
+
+const NO_ALERTS: ReadonlyMap<string, readonly ActiveAlert[]> = new Map();
 
 const STATUS_CODES: Readonly<Record<HostStatus, number>> = { online: 1, late: 2, offline: 3, unknown: 4 };
 
@@ -105,6 +110,7 @@ export function FleetMap(props: FleetMapProps): JSX.Element {
         <HoverCard
           store={store}
           host={host}
+          firing={firingOf(props).get(host.id)}
           cell={boxOfCell(layout, marked)}
           room={{ width, height: layout.height }}
         />
@@ -116,22 +122,31 @@ export function FleetMap(props: FleetMapProps): JSX.Element {
   );
 }
 
-/** Describes the marked host for screen readers: name, status, value and severity. */
-function spoken({ store, thresholds }: FleetMapProps, host: FleetHost): string {
+/** Returns the firing alerts by host. A map of the past has none, because alerts have no history. */
+function firingOf({ frozen }: FleetMapProps): typeof NO_ALERTS {
+  return frozen === undefined ? hostAlerts.value : NO_ALERTS;
+}
+
+/** Describes the marked host for screen readers: name, status, value, severity and alerts. */
+function spoken(props: FleetMapProps, host: FleetHost): string {
+  const { store, thresholds } = props;
+  const firing = firingOf(props).get(host.id);
   const { title, unit } = store.metric;
   const status = store.statusOf(host, store.time.nowMs.value);
   const severity = status === 'offline' ? undefined : severityOf(host.value, thresholds);
   const value = `${title} ${formatValue(host.value, unit)}${severity === undefined ? '' : `, ${severity}`}`;
-  return `${shownName(host.id)}, ${status}: ${value}`;
+  return `${shownName(host.id)}, ${status}: ${value}${firing ? `. Firing: ${alertNames(firing)}` : ''}`;
 }
 
 /** Repaints on the next animation frame after data, theme, size, time or the marked cell changed. */
 function usePainting(
   canvas: { readonly current: HTMLCanvasElement | null },
   layout: FleetLayout,
-  { store, root, scale, thresholds, version }: FleetMapProps,
+  props: FleetMapProps,
   marked: number | undefined,
 ): void {
+  const { store, root, scale, thresholds, version } = props;
+  const firing = firingOf(props);
   const painter = useMemo(() => new FleetPainter(), []);
   const colours = palette.value;
   const now = store.time.nowMs.value;
@@ -154,11 +169,25 @@ function usePainting(
         palette: colours,
         marked,
         statusOf,
+        alertOf: (host) => firing.get(host.id)?.[0]?.level,
         nowMs: now,
       });
     });
     return () => cancelAnimationFrame(request);
-  }, [store, layout, hosts, scale.low, scale.high, thresholds, marked, colours, statuses, ages, version]);
+  }, [
+    store,
+    layout,
+    hosts,
+    scale.low,
+    scale.high,
+    thresholds,
+    marked,
+    colours,
+    statuses,
+    ages,
+    version,
+    firing,
+  ]);
 }
 
 /** Hashes all statuses, so that a clock tick causes a repaint only if a status changed. */

@@ -1,4 +1,5 @@
 /** Paints the fleet's cells. Everything it shows is also in the table. */
+import type { AlertLevel } from '../alerts/active-alerts.ts';
 import { shareOfScale, type Ends } from '../format/axis.ts';
 import { formatAge, formatValue } from '../format/units.ts';
 import { shownName } from '../shell/shown-name.ts';
@@ -23,6 +24,8 @@ export interface FleetPicture {
   /** The cell under the pointer or the focus, if any. */
   readonly marked: number | undefined;
   statusOf(host: FleetHost): HostStatus;
+  /** The level of the host's most severe firing alert. */
+  alertOf(host: FleetHost): AlertLevel | undefined;
   /** The reference time for ages. */
   readonly nowMs: number;
 }
@@ -35,6 +38,7 @@ export interface CellLook {
   readonly demo: boolean;
   /** The threshold that the value has reached. Its colour replaces that of the scale. */
   readonly severity?: Severity | undefined;
+  readonly alert?: AlertLevel | undefined;
 }
 
 const FONT = 'system-ui, sans-serif';
@@ -44,6 +48,9 @@ const FADED = 0.45;
 /** Opacity of the hatching on offline cells, low enough to keep the text readable. */
 const BAD_HATCH_ALPHA = 0.22;
 const CORNER_MAX = 12;
+/** The radius of the dot that marks a firing alert. */
+const DOT_MIN = 2;
+const DOT_MAX = 6;
 /** Cached hatch patterns by colour. */
 const hatches = new Map<string, CanvasPattern | string>();
 /** The height (as a fraction of the card) and the opacity of the sparkline. */
@@ -72,7 +79,7 @@ export class FleetPainter {
         if (host === undefined) continue;
         const marked = first + i === picture.marked;
         const status = picture.statusOf(host);
-        const shows = shownBy(host, status, marked, grid.detail, picture.nowMs);
+        const shows = `${shownBy(host, status, marked, grid.detail, picture.nowMs)} ${picture.alertOf(host)}`;
         if (shows === this.#shown[first + i]) continue;
         this.#shown[first + i] = shows;
         paintCell(context, picture, host, { box: cellBox(grid, i), status, marked, detail: grid.detail });
@@ -126,7 +133,7 @@ function paintCell(
   const { palette, scale } = picture;
   const ratio = host.value === undefined ? undefined : shareOfScale(host.value, scale);
   const severity = status === 'offline' ? undefined : severityOf(host.value, picture.thresholds);
-  const look = { status, ratio, demo: isDemo(host.labels), severity };
+  const look = { status, ratio, demo: isDemo(host.labels), severity, alert: picture.alertOf(host) };
   context.clearRect(box.x, box.y, box.width, box.height);
   paintLook(context, palette, look, box);
   context.fillStyle = inkOn(palette, look);
@@ -156,6 +163,21 @@ export function paintLook(
   context.globalAlpha = 1;
   if (demo) paintCorner(context, inkOn(palette, look), box);
   if (offline) outline(context, palette.bad, box);
+  if (look.alert !== undefined) paintAlert(context, palette, look.alert, box);
+}
+
+/** Marks a firing alert with a dot in the upper right corner. A ring separates it from any cell colour. */
+function paintAlert(context: CanvasRenderingContext2D, palette: Palette, level: AlertLevel, box: Box): void {
+  const size = Math.min(box.width, box.height);
+  const radius = Math.min(size / 3, clamp(DOT_MIN, size / 4.5, DOT_MAX));
+  const inset = Math.min(size / 2, radius + clamp(1, size / 14, DOT_MAX));
+  context.beginPath();
+  context.arc(box.x + box.width - inset, box.y + inset, radius, 0, 2 * Math.PI);
+  context.fillStyle = level === 'info' ? palette.muted : palette.severities[level].ground;
+  context.fill();
+  context.lineWidth = radius / 3;
+  context.strokeStyle = palette.text;
+  context.stroke();
 }
 
 function groundOf(palette: Palette, { status, ratio, severity }: CellLook): string {
@@ -198,10 +220,11 @@ function writeCard(
   const offline = status === 'offline';
   if (large && !offline) drawTrail(context, host.trail, scale, box);
   const inner = width - 2 * pad;
+  const dotWidth = picture.alertOf(host) === undefined ? 0 : 2 * DOT_MAX;
   context.textAlign = 'left';
   context.textBaseline = 'top';
   context.font = `500 ${Math.round(clamp(11, Math.min(height * 0.12, width * 0.1), 16))}px ${FONT}`;
-  context.fillText(shortened(context, shownName(host.id), inner), x + pad, y + pad);
+  context.fillText(shortened(context, shownName(host.id), inner - dotWidth), x + pad, y + pad);
   context.textBaseline = 'alphabetic';
   context.font = `600 ${Math.round(clamp(14, Math.min(height * 0.22, width * 0.2), 40))}px ${FONT}`;
   const { fillStyle: ink } = context;

@@ -1,6 +1,7 @@
 /** The fleet as a table, for screen readers, sorting and copying. */
 import type { JSX } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
+import { AlertBadge } from '../alerts/alert-marks.tsx';
 import { formatValue } from '../format/units.ts';
 import { takeLeftHost, type FleetRoute } from '../route.ts';
 import { HostLink } from '../shell/host-link.tsx';
@@ -81,6 +82,7 @@ function Row({ store, host, frozen }: RowProps): JSX.Element {
         <span class="host-cell">
           <HostLink hostId={host.id} frozen={frozen} />
           {isDemo(host.labels) && <span class="badge">demo</span>}
+          {frozen === undefined && <AlertBadge hostId={host.id} />}
         </span>
       </th>
       <td class="number">{formatValue(host.value, store.metric.unit)}</td>

@@ -17,6 +17,7 @@ const SOME_RATIO = 0.4;
 const MARKS: readonly (readonly [label: string, look: CellLook])[] = [
   ['offline', { status: 'offline', ratio: undefined, demo: false }],
   ['late', { status: 'late', ratio: SOME_RATIO, demo: false }],
+  ['alert', { status: 'online', ratio: undefined, demo: false, alert: 'critical' }],
   ['demo', { status: 'online', ratio: SOME_RATIO, demo: true }],
 ];
 

@@ -1,4 +1,6 @@
 import type { JSX } from 'preact';
+import type { ActiveAlert } from '../alerts/active-alerts.ts';
+import { alertNames } from '../alerts/alert-marks.tsx';
 import { formatTime, formatValue } from '../format/units.ts';
 import { shownName } from '../shell/shown-name.ts';
 import type { Box } from './fleet-grid.ts';
@@ -13,6 +15,7 @@ const CARD_GAP = 6;
 export interface HoverCardProps {
   readonly store: FleetStore;
   readonly host: FleetHost;
+  readonly firing: readonly ActiveAlert[] | undefined;
   readonly cell: Box;
   /** The size of the map's frame, which the card must stay within. */
   readonly room: Size;
@@ -20,7 +23,7 @@ export interface HoverCardProps {
 
 /** Shows details of the hovered or focused host. */
 export function HoverCard(props: HoverCardProps): JSX.Element {
-  const { store, host } = props;
+  const { store, host, firing } = props;
   const status = store.statusOf(host, store.time.nowMs.value);
   const labels = Object.entries(host.labels);
   return (
@@ -31,6 +34,12 @@ export function HoverCard(props: HoverCardProps): JSX.Element {
         <dd>{formatValue(host.value, store.metric.unit)}</dd>
         <dt>Status</dt>
         <dd class={`status-text status-${status}`}>{status}</dd>
+        {firing && (
+          <>
+            <dt>Alerts</dt>
+            <dd>{alertNames(firing)}</dd>
+          </>
+        )}
         <dt>Last report</dt>
         <dd>
           {host.now === undefined ? '–' : formatTime(host.now.timestamp)}

@@ -1,6 +1,7 @@
 /** The page of one host, with its live charts. */
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
+import { HostAlerts } from '../alerts/alert-marks.tsx';
 import { rateWindow } from '../chart/promql-text.ts';
 import { stepFor } from '../chart/query-steps.ts';
 import { navigate, RANGES, type HostRoute } from '../route.ts';
@@ -52,6 +53,7 @@ export function HostView({ route }: { route: HostRoute }): JSX.Element {
     <main class="page">
       <HostHeader route={route} window={live} stepSeconds={reader.window.stepSeconds} span={span} />
       <RefusedTime />
+      <HostAlerts hostId={route.hostId} />
       <ClockNote window={live} />
       <PastNote past={past.state === 'failed' ? past : shown.past.value} />
       <h2 class="visually-hidden">System</h2>

@@ -1,7 +1,19 @@
-import type { JSX } from 'preact';
+import type { ComponentChildren, JSX } from 'preact';
+import { AlertCount } from '../alerts/alert-marks.tsx';
 import { live } from '../live/live-state.ts';
 import { viewer } from '../live/viewer.ts';
-import { CLUSTER, EXPLORE, FLEET, formatRoute, navigate, route, TOP, type Route } from '../route.ts';
+import {
+  ALERTS,
+  CLUSTER,
+  EXPLORE,
+  FLEET,
+  formatRoute,
+  navigate,
+  route,
+  SYSTEM,
+  TOP,
+  type Route,
+} from '../route.ts';
 import { ConnectionPill } from './connection-pill.tsx';
 import { followLink } from './host-link.tsx';
 import { HostName } from './host-name.tsx';
@@ -36,6 +48,10 @@ export function Header(): JSX.Element {
         )}
         <ViewLink to={TOP} title="Top" />
         <ViewLink to={EXPLORE} title="Explore" />
+        <ViewLink to={ALERTS} title="Alerts">
+          <AlertCount />
+        </ViewLink>
+        {rights.includes('read:*') && <ViewLink to={SYSTEM} title="System" />}
         {rights.includes('read:*') && <ViewLink to={CLUSTER} title="Brokers" />}
       </nav>
       <Backends />
@@ -49,7 +65,13 @@ export function Header(): JSX.Element {
   );
 }
 
-function ViewLink({ to, title }: { readonly to: Route; readonly title: string }): JSX.Element {
+interface ViewLinkProps {
+  readonly to: Route;
+  readonly title: string;
+  readonly children?: ComponentChildren;
+}
+
+function ViewLink({ to, title, children }: ViewLinkProps): JSX.Element {
   return (
     <a
       href={formatRoute(to)}
@@ -57,6 +79,7 @@ function ViewLink({ to, title }: { readonly to: Route; readonly title: string })
       onClick={(event) => followLink(event, () => navigate(to))}
     >
       {title}
+      {children}
     </a>
   );
 }

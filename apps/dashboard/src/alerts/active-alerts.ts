@@ -1,0 +1,60 @@
+/** Orders, filters and indexes the alerts of a rule listing. */
+import type { Labels } from '../chart/prometheus-api.ts';
+import type { Alert, AlertRule, RuleGroup } from './rules-api.ts';
+
+/** The colour of an alert. Any severity other than `critical` and `info` is shown as a warning. */
+export type AlertLevel = (typeof LEVELS)[number];
+
+export interface ActiveAlert extends Alert {
+  readonly rule: AlertRule;
+  readonly level: AlertLevel;
+  readonly activeAtMs: number;
+  /** Undefined if the alert has no label `instance`. */
+  readonly hostId: string | undefined;
+}
+
+const LEVELS = ['critical', 'warning', 'info'] as const;
+
+/** Returns firing before pending alerts, each by severity, and then the newest first. */
+export function activeAlerts(groups: readonly RuleGroup[]): ActiveAlert[] {
+  const alerts = groups.flatMap(({ rules }) =>
+    rules.flatMap((rule) => (rule.alerts ?? []).map((alert) => activeAlertOf(alert, rule))),
+  );
+  const rank = ({ state, level }: ActiveAlert): number =>
+    (state === 'firing' ? 0 : LEVELS.length) + LEVELS.indexOf(level);
+  return alerts.sort((a, b) => rank(a) - rank(b) || b.activeAtMs - a.activeAtMs);
+}
+
+function activeAlertOf(alert: Alert, rule: AlertRule): ActiveAlert {
+  const { severity, instance } = alert.labels;
+  const level = LEVELS.find((each) => each === severity?.toLowerCase()) ?? 'warning';
+  return { ...alert, rule, level, activeAtMs: Date.parse(alert.activeAt), hostId: instance };
+}
+
+/** Groups the firing alerts by host, in their given order. */
+export function firingByHost(alerts: readonly ActiveAlert[]): ReadonlyMap<string, readonly ActiveAlert[]> {
+  const byHost = new Map<string, ActiveAlert[]>();
+  for (const alert of alerts) {
+    if (alert.state !== 'firing' || alert.hostId === undefined) continue;
+    const known = byHost.get(alert.hostId);
+    if (known === undefined) byHost.set(alert.hostId, [alert]);
+    else known.push(alert);
+  }
+  return byHost;
+}
+
+/** Formats labels as `name=value`. */
+export function labelPairs(labels: Labels): string[] {
+  return Object.entries(labels).map(([name, value]) => `${name}=${value}`);
+}
+
+/** Returns true if each word of `find` occurs in one of the texts, in any case. */
+export function hasWords(find: string, texts: readonly string[]): boolean {
+  const text = texts.join('\n').toLowerCase();
+  const words = find.toLowerCase().split(/\s+/);
+  return words.every((word) => text.includes(word));
+}
+
+export function alertMatches({ state, labels, annotations }: Alert, find: string): boolean {
+  return hasWords(find, [state, ...labelPairs(labels), ...Object.values(annotations)]);
+}

@@ -1,0 +1,90 @@
+import type { JSX } from 'preact';
+import { useMemo, useState } from 'preact/hooks';
+import { QueryChart } from '../chart/query-chart.tsx';
+import { formatTimeAmong } from '../format/instant.ts';
+import { RANGES, type AlertsRoute } from '../route.ts';
+import { HostLink } from '../shell/host-link.tsx';
+import { shownName } from '../shell/shown-name.ts';
+import { SYSTEM_JOB } from '../system/system-job.ts';
+import { labelPairs, type ActiveAlert } from './active-alerts.ts';
+import { AlertSince } from './alert-marks.tsx';
+import { alertQueries } from './alert-queries.ts';
+
+export interface AlertCardProps {
+  readonly alert: ActiveAlert;
+  readonly route: AlertsRoute;
+  /** False if the chart loads only on request. */
+  readonly hasChart: boolean;
+}
+
+const CHART_HEIGHT = 130;
+/** The palette's red, which is drawn dashed. */
+const THRESHOLD_COLOUR = 9;
+
+/** One alert with its annotations, labels and chart. */
+export function AlertCard({ alert, route, hasChart }: AlertCardProps): JSX.Element {
+  const [isRequested, setRequested] = useState(false);
+  const { rule, state, level, hostId } = alert;
+  const firesAt = alert.activeAtMs / 1_000 + rule.duration;
+  const { alertname: _name, severity, ...labels } = alert.labels;
+  const { summary, description, ...others } = alert.annotations;
+  return (
+    <li class={`card alert-card alert-edge ${state} level-${level}`}>
+      <div class="alert-text">
+        <div class="alert-title">
+          <h3>{shownName(rule.name)}</h3>
+          {severity && <span class="badge alert-badge">{shownName(severity)}</span>}
+          {hostId !== undefined && labels['job'] !== SYSTEM_JOB && (
+            <HostLink hostId={hostId} frozen={route.frozen} range={route.range} />
+          )}
+        </div>
+        <p>
+          <AlertSince alert={alert} />
+          {state === 'pending' && (
+            <span class="muted">, fires at {formatTimeAmong(firesAt, firesAt, Date.now() / 1_000)}</span>
+          )}
+        </p>
+        {summary && <p class="annotation summary">{summary}</p>}
+        {description && <p class="annotation muted">{description}</p>}
+        {Object.entries(others).map(([name, text]) => (
+          <p key={name} class="annotation">
+            <span class="muted">{shownName(name)}:</span> {text}
+          </p>
+        ))}
+        <ul class="labels" aria-label="Labels">
+          {labelPairs(labels).map((pair) => (
+            <li key={pair}>{shownName(pair)}</li>
+          ))}
+        </ul>
+      </div>
+      {rule.query !== '' &&
+        (hasChart || isRequested ? (
+          <AlertChart alert={alert} route={route} />
+        ) : (
+          <button type="button" class="button" onClick={() => setRequested(true)}>
+            Show chart
+          </button>
+        ))}
+    </li>
+  );
+}
+
+function AlertChart({ alert: { rule, labels }, route }: Omit<AlertCardProps, 'hasChart'>): JSX.Element {
+  const id = labelPairs(labels).join(' ');
+  const { title, value, threshold, unit } = useMemo(() => alertQueries(rule, labels), [rule, id]);
+  const limit = threshold === undefined ? [] : [{ expr: threshold, legend: 'threshold' }];
+  return (
+    <QueryChart
+      id={id}
+      label={`Chart of ${id}`}
+      title={title.replaceAll(/\s+/g, ' ')}
+      unit={unit}
+      height={CHART_HEIGHT}
+      rangeSeconds={RANGES[route.range]}
+      queries={[
+        { expr: value, legend: 'value' },
+        ...limit.map((query) => ({ ...query, colour: THRESHOLD_COLOUR })),
+      ]}
+    />
+  );
+}

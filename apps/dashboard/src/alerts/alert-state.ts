@@ -1,0 +1,44 @@
+/** The rules and alerts that the header, the fleet, the host page and the Alerts view share. */
+import { computed, signal } from '@preact/signals';
+import { useLayoutEffect } from 'preact/hooks';
+import { isPartial } from '../chart/prometheus-api.ts';
+import { usePolled, type Polled } from '../chart/use-polled.ts';
+import { viewer } from '../live/viewer.ts';
+import { activeAlerts, firingByHost } from './active-alerts.ts';
+import { getRules, type RuleListing } from './rules-api.ts';
+
+const REFRESH_MS = 5_000;
+/** The response grows with the alerts, so a long list is refreshed less often. */
+const MANY_ALERTS = 1_000;
+const MANY_ALERTS_REFRESH_MS = 30_000;
+
+export const polledRules = signal<Polled<RuleListing | undefined>>({
+  value: undefined,
+  problem: undefined,
+  atMs: 0,
+  loading: true,
+});
+
+const listing = computed(() => polledRules.value.value);
+
+/** True if the last request failed, or its response lacks the brokers' alerts. */
+export const isIncomplete = computed(
+  () => polledRules.value.problem !== undefined || (listing.value?.warnings.some(isPartial) ?? false),
+);
+
+/** All firing and pending alerts, the most urgent first. */
+export const alerts = computed(() => activeAlerts(listing.value?.groups ?? []));
+
+/** The firing alerts of each host, the most severe first. */
+export const hostAlerts = computed(() => firingByHost(alerts.value));
+
+/** Keeps {@link polledRules} current. Only one component may call it. */
+export function useRulePolling(): void {
+  const mayRead = viewer.value.rights.some((right) => right.startsWith('read'));
+  const polled = usePolled(
+    String(mayRead),
+    async (abort) => (mayRead ? getRules(abort) : undefined),
+    alerts.value.length > MANY_ALERTS ? MANY_ALERTS_REFRESH_MS : REFRESH_MS,
+  );
+  useLayoutEffect(() => void (polledRules.value = polled), [polled.value, polled.problem, polled.loading]);
+}

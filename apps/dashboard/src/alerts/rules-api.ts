@@ -1,0 +1,45 @@
+/** The client for Prometheus' rules endpoint, whose response also contains the active alerts. */
+import { PROMETHEUS_API, type Labels } from '../chart/prometheus-api.ts';
+import { getJson } from '../live/rest.ts';
+
+export interface Alert {
+  readonly labels: Labels;
+  readonly annotations: Labels;
+  readonly state: 'pending' | 'firing';
+  /** When the expression first returned the series, in RFC 3339. The rule's `for` starts then. */
+  readonly activeAt: string;
+}
+
+export interface AlertRule {
+  readonly name: string;
+  readonly query: string;
+  /** The rule's `for`, in seconds. */
+  readonly duration: number;
+  /** The values of labels and annotations are templates. */
+  readonly labels: Labels;
+  readonly annotations: Labels;
+  readonly alerts?: readonly Alert[];
+  readonly health: 'ok' | 'err' | 'unknown';
+  readonly lastError?: string;
+}
+
+export interface RuleGroup {
+  readonly name: string;
+  readonly rules: readonly AlertRule[];
+}
+
+export interface RuleListing {
+  readonly groups: readonly RuleGroup[];
+  readonly warnings: readonly string[];
+}
+
+interface RulesResponse {
+  readonly data: Pick<RuleListing, 'groups'>;
+  readonly warnings?: readonly string[];
+}
+
+/** Returns the alerting rules with the alerts that the viewer may read. @throws {Problem} */
+export async function getRules(signal: AbortSignal): Promise<RuleListing> {
+  const { data, warnings = [] } = await getJson<RulesResponse>(`${PROMETHEUS_API}/rules?type=alert`, signal);
+  return { groups: data.groups, warnings };
+}
