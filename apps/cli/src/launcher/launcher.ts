@@ -11,6 +11,7 @@ import { describeBuild, unknownVariableWarnings } from '@ringwatch/service/inter
 import { EXIT } from '../exit-codes.ts';
 import { mainOf } from './app-bundles.ts';
 import { folderRefusal, migrationRefusal } from './data-folder.ts';
+import { finaliseHint } from './finalise-hint.ts';
 import { choosePorts } from './ports.ts';
 import { serverRefusal } from './server-probe.ts';
 import { withoutSecrets } from './server-urls.ts';
@@ -54,8 +55,10 @@ export async function launch(invocation: Invocation): Promise<void> {
   const stop = (): void => void supervisor.stop(0);
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, stop);
   onNpmExit(stop);
-  if (await supervisor.started())
-    console.log(describeSystem(options, ports, (name) => supervisor.pidOf(name)));
+  if (!(await supervisor.started())) return;
+  console.log(describeSystem(options, ports, (name) => supervisor.pidOf(name)));
+  const hint = await finaliseHint(`http://127.0.0.1:${ports['broker']}`);
+  if (hint !== undefined) console.log(hint);
 }
 
 function fail(code: number, message: string): never {

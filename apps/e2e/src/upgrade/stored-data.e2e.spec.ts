@@ -35,6 +35,9 @@ test.for(CASES)(
       const { hash, value } = document as Record<string, unknown>;
       expect(await response.json()).toEqual(expect.objectContaining({ hash, value }));
     }
+    // A migration from the single-broker release bootstraps a new cluster, which starts finalised.
+    const hasHint = (): boolean => system.output().includes(`ringwatch --broker ${system.broker} finalise`);
+    await expect.poll(hasHint, { timeout: 10_000 }).toBe(id.release !== SINGLE_BROKER_RELEASE);
     expect(await system.stop()).toBe(0);
   },
 );
