@@ -10,6 +10,8 @@ export interface DataSize {
   readonly hours: number;
   /** The first host has this many days of reports. */
   readonly days: number;
+  /** The end of the reports in Unix seconds, a whole minute. Default: a minute ago. */
+  readonly end?: number;
 }
 
 const INTERVAL_SECONDS = 15;
@@ -31,7 +33,7 @@ const HOSTS_PER_WRITE = 10;
 
 export class QueryData {
   /** Unix seconds. */
-  readonly end = Math.floor(Date.now() / 60_000 - 1) * 60;
+  readonly end: number;
   readonly start: number;
   readonly #hosts: number;
   readonly #fleetStart: number;
@@ -39,6 +41,7 @@ export class QueryData {
   readonly #rows: Float64Array[];
 
   constructor(size: DataSize) {
+    this.end = size.end ?? Math.floor(Date.now() / 60_000 - 1) * 60;
     this.#hosts = size.hosts;
     this.#fleetStart = this.end - Math.round(size.hours * 60) * 60;
     // Two hours are left out, so that 15 days lie within the default retention.
@@ -62,12 +65,13 @@ export class QueryData {
   }
 
   /** The same samples as bodies of remote write requests, in the order of time. */
-  *writeRequests(): Generator<Buffer<ArrayBuffer>> {
-    for (let from = this.start; from < this.end; from += WRITE_SECONDS) {
+  *writeRequests(start = this.start, end = this.end): Generator<Buffer<ArrayBuffer>> {
+    for (let from = start; from < end; from += WRITE_SECONDS) {
+      const to = Math.min(from + WRITE_SECONDS, end);
       const hosts = from + WRITE_SECONDS > this.#fleetStart ? this.#hosts : 1;
       for (let first = 0; first < hosts; first += HOSTS_PER_WRITE) {
         const group = Array.from({ length: Math.min(HOSTS_PER_WRITE, hosts - first) }, (_, i) => first + i);
-        yield encodeWriteRequest(group.flatMap((host) => this.#seriesOf(host, from, from + WRITE_SECONDS)));
+        yield encodeWriteRequest(group.flatMap((host) => this.#seriesOf(host, from, to)));
       }
     }
   }
