@@ -3,3 +3,6 @@ import { expect } from 'vitest';
 import { turnOffSelfReports } from './system.ts';
 
 if (expect.getState().testPath?.includes('/src/alerts/') !== true) turnOffSelfReports();
+// These subjects count or time queries and reads of the store, to which the built-in rules would add.
+if (/\/src\/(prometheus|query|storage|timed)\//.test(expect.getState().testPath ?? ''))
+  process.env['RINGWATCH_EVALUATE_RULES'] = 'false';

@@ -1,7 +1,7 @@
 export { BUILT_IN_RULES } from './built-in-rules.ts';
 export { ClusterWatch, type ClusterHealth } from './cluster-watch.ts';
 export type { AlertLog, RuleSource, RunRuleQuery } from './evaluation/ports.ts';
-export { RuleEvaluator } from './evaluation/rule-evaluator.ts';
+export { NOT_DURABLE, RuleEvaluator } from './evaluation/rule-evaluator.ts';
 export { encodeRules } from './evaluation/rules-json.ts';
 export type { AlertLabels, AlertNotice, Rule } from './rule.ts';
 export {

@@ -3,7 +3,7 @@
  */
 import { Metadata, type ChannelCredentials } from '@grpc/grpc-js';
 import { HostScope, PATTERNS_MAX } from '@ringwatch/access';
-import { encodeRules, type RuleEvaluator } from '@ringwatch/alerting';
+import { encodeRules, NOT_DURABLE, type RuleEvaluator } from '@ringwatch/alerting';
 import { CHANNEL_OPTIONS, MESSAGE_BYTES_MAX } from '@ringwatch/broker-client';
 import { ALERTING_VERSION } from '@ringwatch/cluster';
 import { MonitorServiceClient, type GetRulesReply, type GetRulesRequest } from '@ringwatch/contracts';
@@ -17,8 +17,6 @@ const FORWARD_TIMEOUT_MS = 700;
 /** Leaves capacity in the message for the warnings. */
 const DATA_BYTES_MAX = MESSAGE_BYTES_MAX - 4_096;
 
-export const NOT_DURABLE =
-  'alert state is kept in memory only, so a restart or failover resets it; run ringwatch finalise';
 const TURNED_OFF = 'rule evaluation is turned off on this broker (--no-evaluate-rules)';
 const NOT_EVALUATING =
   'the broker that evaluates rules is not reachable; alerts are as last committed, and rule health is unknown';

@@ -10,7 +10,7 @@ import type { ControlGroup } from '../cluster/control-group.ts';
 import type { ReadPath } from '../query/read-path.ts';
 import { ConfiguredRules } from './configured-rules.ts';
 import type { EvaluationConfig } from './evaluation-config.ts';
-import { NOT_DURABLE, RuleListing } from './rule-listing.ts';
+import { RuleListing } from './rule-listing.ts';
 import { ruleQueryOf } from './rule-query.ts';
 
 export interface EvaluationParts {
@@ -33,7 +33,6 @@ export function startEvaluation(parts: EvaluationParts): RuleListing {
   const evaluator = new RuleEvaluator({ log, source, query, notifier, clock, logger });
   publishEvaluation(metrics, evaluator);
   if (config.evaluateRules) {
-    if (!log.isDurable) logger.warn({}, NOT_DURABLE);
     void evaluator.run();
     lifecycle.signal.addEventListener('abort', () => evaluator.stop(), { once: true });
   }

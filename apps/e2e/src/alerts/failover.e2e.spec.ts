@@ -65,12 +65,7 @@ beforeAll(async () => {
   sync = await ChildApp.start({ main: appMain('config-sync'), args });
   const url = `http://127.0.0.1:${(webhook.address() as AddressInfo).port}`;
   const flags = ['--partitions', '2', '--consul-url', sync.http, '--webhook-url', url];
-  cluster = await BrokerCluster.start(3, folder, [
-    ...flags,
-    '--evaluate-rules',
-    '--rule-interval-ms',
-    '1000',
-  ]);
+  cluster = await BrokerCluster.start(3, folder, [...flags, '--rule-interval-ms', '1000']);
   const timestamp = Math.floor(Date.now() / 1_000);
   const body = JSON.stringify({ hostId: 'web-1', timestamp, metrics: { temperature: 90 } });
   const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body };

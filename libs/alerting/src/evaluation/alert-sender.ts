@@ -7,7 +7,7 @@ import { stateOf, type Alert, type Alerts } from '../rule-state.ts';
 import type { AlertNotice } from '../rule.ts';
 import type { AlertStore } from './alert-store.ts';
 
-export const RESEND_MS = 60_000;
+const RESEND_MS = 60_000;
 /** A receiver resolves a firing alert by itself unless it is sent again within this time. */
 const VALIDITY_MS = 4 * RESEND_MS;
 

@@ -17,6 +17,9 @@ const TICK_MS_MAX = 500;
 /** Bounds the scheduling overhead with many rules. */
 const TICK_MS_MIN = 20;
 
+export const NOT_DURABLE =
+  'alert state is kept in memory only, so a restart or failover resets it; run ringwatch finalise';
+
 export interface RuleStatus {
   readonly rule: Rule;
   readonly alerts: Alerts;
@@ -84,6 +87,7 @@ export class RuleEvaluator {
     }
     if (log.leaderTerm !== term || this.#end.signal.aborted) return;
     this.#term = new LeaderTerm(term, this.options, this.counts);
-    logger.info({ term, isDurable: log.isDurable }, 'this broker evaluates the alerting rules');
+    logger.info({ term }, 'this broker evaluates the alerting rules');
+    if (!log.isDurable) logger.warn({}, NOT_DURABLE);
   }
 }
