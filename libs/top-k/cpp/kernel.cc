@@ -77,12 +77,12 @@ EXPORT void addRows(const double* cells, u32 rows, u32 width, const i32* sources
   }
 }
 
-// Rounds timestamps from seconds to milliseconds. Returns 1 if they are then strictly ascending.
-EXPORT i32 toMilliseconds(double* times, u32 rows) {
+// Optionally rounds timestamps from seconds to milliseconds. Returns 1 if they are then strictly ascending.
+EXPORT i32 finishTimes(double* times, u32 rows, bool to_milliseconds) {
   bool is_ascending = true;
   double previous = -__builtin_inf();
   for (u32 i = 0; i < rows; previous = times[i++]) {
-    times[i] = __builtin_floor(times[i] * 1000 + 0.5);
+    if (to_milliseconds) times[i] = __builtin_floor(times[i] * 1000 + 0.5);
     is_ascending &= times[i] > previous;
   }
   return is_ascending;

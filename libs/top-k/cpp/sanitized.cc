@@ -8,7 +8,7 @@
 #include "kernel.cc"
 
 static void RunFunctions(std::vector<double>& table, u32 stride, u32 rows, u32 columns) {
-  if (!toMilliseconds(table.data(), rows)) return;
+  if (!finishTimes(table.data(), rows, true)) return;
   const std::vector<double> times(table.begin(), table.begin() + rows);
   std::vector<double> scratch(2 * rows);
   for (u32 function = 0; function <= window::kLast; function++) {

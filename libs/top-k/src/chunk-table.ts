@@ -34,16 +34,18 @@ export class ChunkTable extends Table {
   #faults: Fault[] = [];
   #isAscending = true;
 
+  /** @param unit of the table's timestamps. The range functions need `ms`, which rounds them. */
   constructor(
     private readonly runs: readonly (ChunkRun | RowRun)[],
     private readonly columns: number,
+    private readonly unit: 'ms' | 's' = 'ms',
   ) {
     super();
   }
 
   /**
    * Decodes the table. A corrupt chunk adds a fault and no rows. The range functions require `isAscending`:
-   * it is false if two rows share a millisecond, because the table cannot choose between them.
+   * it is false if two rows share a timestamp, because the table cannot choose between them.
    */
   decode(): { readonly faults: readonly Fault[]; readonly isAscending: boolean } {
     this.layout();
@@ -84,7 +86,8 @@ export class ChunkTable extends Table {
       }
     }
     const layout = { kernel, rows, stride, scratch: sources };
-    this.#isAscending = call.toMilliseconds(heap, rows) === 1 || sortRows(layout, columns);
+    this.#isAscending =
+      call.finishTimes(heap, rows, Number(this.unit === 'ms')) === 1 || sortRows(layout, columns);
     return layout;
   }
 }

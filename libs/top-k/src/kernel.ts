@@ -9,7 +9,7 @@ type Functions = Readonly<
     | 'totalsAddress'
     | 'addChunk'
     | 'addRows'
-    | 'toMilliseconds'
+    | 'finishTimes'
     | 'setWindow'
     | 'evaluate'
     | 'rank',

@@ -74,7 +74,7 @@ export abstract class Table {
     cells.set(doubles.subarray(at, at + cells.length));
   }
 
-  /** A copy of the timestamps, in Unix milliseconds. */
+  /** A copy of the timestamps. */
   timestamps(): Float64Array {
     return this.values(-1);
   }

@@ -36,12 +36,19 @@ interface Part {
   readonly cell: number;
 }
 
+interface Selection<T> {
+  readonly select: (key: string) => T | undefined;
+  readonly keysOf: ColumnScan<T>['keysOf'];
+  readonly unit: 'ms' | 's';
+}
+
 type Run = { readonly schema: ScannedSchema } & (Omit<ChunkRun, 'sources'> | Omit<RowRun, 'sources'>);
 
 /** As `scanColumns`. Use each table before the next, which displaces it from the kernel's memory. */
 export async function* scanTables<T>(
   context: QueryContext,
   scan: ColumnScan<T>,
+  unit: 'ms' | 's' = 'ms',
 ): AsyncGenerator<DecodedTable<T> | HostColumns<T>> {
   const { selectorOf, keysOf: _keysOf, ...request } = scan;
   const schemas = new Map<string, ScannedSchema>();
@@ -58,13 +65,13 @@ export async function* scanTables<T>(
       const select = selectorOf(host);
       const runs = parts.some((part) => part.host.mayConflict) ? undefined : runsOf(parts, schemas, scan);
       let isMerged = runs === undefined;
-      for (const decoded of tablesOf(host, runs ?? [], select)) {
+      for (const decoded of tablesOf(host, runs ?? [], { select, keysOf: scan.keysOf, unit })) {
         const { faults, isAscending } = decoded.table.decode();
         if (faults.length > 0) context.addGaps(faults.map((fault) => corruptChunkGap(host.hostId, fault)));
         // A later table fails this test only if the first table has lost a chunk to a corrupt column.
         isMerged = !isAscending && decoded.isFirst;
         if (!isAscending) break;
-        context.countSeries(decoded.tags.length);
+        if (scan.countsSeries !== false) context.countSeries(decoded.tags.length);
         const samples = decoded.table.rows * decoded.tags.length;
         context.countSamples(samples);
         if (samples > 0) yield decoded;
@@ -74,6 +81,22 @@ export async function* scanTables<T>(
       if (isMerged) yield await merge(new HostDecoder(context, scan, schemas, host, select), parts, context);
       [parts, heldBytes] = [[], 0];
     }
+  }
+}
+
+/**
+ * As `scanColumns` for the content `samples`, but a host with many series may be yielded in several parts.
+ */
+export async function* scanSamples(
+  context: QueryContext,
+  scan: ColumnScan<string>,
+): AsyncGenerator<HostColumns<string>> {
+  for await (const decoded of scanTables(context, scan, 's')) {
+    if ('table' in decoded) {
+      const { host, tags, table } = decoded;
+      const columns = tags.map((key, column) => ({ key, tag: key, values: table.values(column) }));
+      yield { host, times: table.timestamps(), intervals: undefined, columns };
+    } else yield decoded;
   }
 }
 
@@ -143,7 +166,7 @@ function rowWidth({ columns }: ScannedSchema): number {
 function* tablesOf<T>(
   host: ScannedHost,
   runs: readonly Run[],
-  select: (key: string) => T | undefined,
+  { select, keysOf, unit }: Selection<T>,
 ): Generator<DecodedTable<T> & { readonly isFirst: boolean }> {
   const tags: T[] = [];
   /** By key; -1 for a key that the selector rejects. */
@@ -156,7 +179,9 @@ function* tablesOf<T>(
     if (positionsOf.has(schema)) continue;
     const positions: number[] = [];
     positionsOf.set(schema, positions);
+    const narrowed = keysOf && new Set(keysOf(schema));
     schema.keys.forEach((key, position) => {
+      if (narrowed?.has(key) === false) return;
       let series = seriesOf.get(key);
       if (series === undefined) {
         const tag = select(key);
@@ -181,6 +206,6 @@ function* tablesOf<T>(
       });
       return { ...run, sources };
     });
-    yield { host, tags: some, table: new ChunkTable(mapped, some.length), isFirst: first === 0 };
+    yield { host, tags: some, table: new ChunkTable(mapped, some.length, unit), isFirst: first === 0 };
   }
 }

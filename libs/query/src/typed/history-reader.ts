@@ -6,6 +6,7 @@ import { MetricSelection, STATS } from '@ringwatch/metrics';
 import { SeriesSelector } from '@ringwatch/metrics/internal';
 import { METRIC_NAME, type Matcher } from '@ringwatch/promql';
 import { scanColumns } from '../columns/scan-columns.ts';
+import { scanSamples } from '../columns/scan-tables.ts';
 import type { Cohort } from '../port/host-reads.ts';
 import { HOUR_SECONDS } from '../port/rollup-reads.ts';
 import type { HoursPiece, Piece, RawPiece, WindowPiece } from '../port/summary-batch.ts';
@@ -147,7 +148,8 @@ export class HistoryReader {
   /** @returns true if the slab has any report. */
   async #scanSlab({ start, end, hostIds }: Omit<RawPiece, 'kind'>): Promise<boolean> {
     const { context, sink } = this;
-    const hosts = scanColumns(context, {
+    const scan = sink.addReports === undefined ? scanSamples : scanColumns<string>;
+    const hosts = scan(context, {
       start,
       end,
       hostIds,
@@ -156,7 +158,7 @@ export class HistoryReader {
       ignoresExpiry: true,
       countsSeries: false,
       keysOf: (schema) => this.#select.of(schema).schema.keys,
-      selectorOf: (host) => (key) => (sink.wants?.(host.hostId, key) === false ? undefined : true),
+      selectorOf: (host) => (key) => (sink.wants?.(host.hostId, key) === false ? undefined : key),
     });
     let hasReports = false;
     for await (const { host, times, columns } of hosts) {
