@@ -6,10 +6,16 @@ import type { AlertNotice } from './rule.ts';
 
 const MINUTE = 60_000;
 
+interface Payload {
+  commonLabels: object;
+  commonAnnotations: object;
+  alerts: { status: string; labels: Record<string, string> }[];
+}
+
 function setUp(queuedMax = 1_000) {
   const clock = new FakeClock();
   const behaviour: Record<string, number | 'hang'> = { alertmanager: 200, webhook: 200 };
-  const bodies: Record<string, any[]> = { alertmanager: [], webhook: [] };
+  const bodies: Record<string, Payload[]> = { alertmanager: [], webhook: [] };
   const notifier = new Notifier({
     receivers: (['alertmanager', 'webhook'] as const).map((kind) => ({ kind, url: kind, name: kind })),
     clock,
@@ -35,7 +41,7 @@ function setUp(queuedMax = 1_000) {
     expression: 'up == 0',
   });
   const hooked = () =>
-    bodies['webhook']!.map(({ alerts }) => alerts.map((one: any) => `${one.labels.instance} ${one.status}`));
+    bodies['webhook']!.map(({ alerts }) => alerts.map((one) => `${one.labels['instance']} ${one.status}`));
   return { clock, behaviour, bodies, notifier, alert, hooked };
 }
 
@@ -54,7 +60,7 @@ test("a webhook gets Alertmanager's payload, with one alert name per request", a
   notifier.send([alert('a'), alert('x', false, 'Other'), alert('b', true)]);
   await clock.advance(100);
   expect(hooked()).toEqual([['a firing', 'b resolved'], ['x firing']]);
-  const [first] = bodies['webhook']!;
+  const first = bodies['webhook']![0]!;
   expect(first).toMatchObject({ version: '4', status: 'firing', groupLabels: { alertname: 'Down' } });
   expect([first.commonLabels, first.commonAnnotations]).toEqual([{ alertname: 'Down' }, {}]);
   expect(first.alerts[0]).toMatchObject({

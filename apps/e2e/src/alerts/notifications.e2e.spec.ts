@@ -21,13 +21,19 @@ import { appMain } from '../system.ts';
 const HOST = '<b>"web"\\{{ 1 }}';
 const WAIT = { timeout: 180_000, interval: 250 };
 
+interface Payload {
+  status: string;
+  groupLabels: { alertname: string };
+  alerts: { labels: { instance: string }; annotations: { summary: string } }[];
+}
+
 describe.skipIf(programs.reason !== undefined)(`notifications (${programsNote})`, () => {
-  const payloads: { path: string; authorization: string | undefined; body: any }[] = [];
+  const payloads: { path: string; authorization: string | undefined; body: Payload }[] = [];
   const receiver = createServer((request, response) => {
     const { url: path = '', headers } = request;
     if (path === '/hanging') return;
     void json(request).then((body) => {
-      payloads.push({ path, authorization: headers.authorization, body });
+      payloads.push({ path, authorization: headers.authorization, body: body as Payload });
       response.end();
     });
   });
@@ -82,8 +88,8 @@ describe.skipIf(programs.reason !== undefined)(`notifications (${programsNote})`
     const [direct, routed] = ['/direct', '/routed'].map((path) => payloadsOf(path, 'HostOffline')[0]!);
     expect(direct!.body.alerts).toEqual(routed!.body.alerts);
     expect(Object.keys(routed!.body)).toEqual(expect.arrayContaining(Object.keys(direct!.body)));
-    expect(direct!.body.alerts[0].labels.instance).toBe(HOST);
-    expect(direct!.body.alerts[0].annotations.summary).toContain(HOST);
+    expect(direct!.body.alerts[0]!.labels.instance).toBe(HOST);
+    expect(direct!.body.alerts[0]!.annotations.summary).toContain(HOST);
     expect(direct!.authorization).toBe(`Basic ${btoa('ops:s@cret')}`);
     expect((await cli()).stdout).toMatch(/^firing +\w+ +HostOffline +<b>"web"/m);
     await expect

@@ -18,12 +18,12 @@ function setUp() {
   }));
   const options = { probe: async () => 'ok' as const, notify: () => undefined, gateway: 'gw', intervalMs: 1 };
   const api = new RulesApi({ getRules }, new ClusterWatch({ ...options, clock: new FakeClock() }));
-  const get = (listing: 'rules' | 'alerts', query = '', scope = HostScope.ALL): Promise<any> =>
+  const get = (listing: 'rules' | 'alerts', query = '', scope = HostScope.ALL) =>
     api.respond(listing, {
       parameters: new Parameters(`?${query}`),
       scope,
       signal: new AbortController().signal,
-    });
+    }) as Promise<{ data: { groups: typeof groups; alerts: { labels: { alertname: string } }[] } }>;
   return { getRules, get };
 }
 
@@ -35,17 +35,13 @@ test.each([
   ['type=record', ''],
 ])('/rules?%s lists %s', async (query, names) => {
   const { data } = await setUp().get('rules', query);
-  expect(data.groups.flatMap(({ rules }: any) => rules.map(({ name }: any) => name)).join(' ')).toBe(names);
+  expect(data.groups.flatMap(({ rules }) => rules.map(({ name }) => name)).join(' ')).toBe(names);
 });
 
 test('/alerts lists the alerts of all rules, and /rules can omit them', async () => {
   const { get } = setUp();
-  expect((await get('alerts')).data.alerts.map(({ labels }: any) => labels.alertname)).toEqual([
-    'A',
-    'B',
-    'C',
-  ]);
-  expect((await get('rules', 'exclude_alerts=true')).data.groups[0].rules[0].alerts).toEqual([]);
+  expect((await get('alerts')).data.alerts.map(({ labels }) => labels.alertname)).toEqual(['A', 'B', 'C']);
+  expect((await get('rules', 'exclude_alerts=true')).data.groups[0]!.rules[0]!.alerts).toEqual([]);
   await expect(get('rules', 'type=other')).rejects.toThrow('use alert or record');
 });
 
