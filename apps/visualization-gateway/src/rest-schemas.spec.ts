@@ -1,7 +1,7 @@
 import { LIMITS_CEILING } from '@ringwatch/metrics';
 import { expect, test } from 'vitest';
 import { checkQuery } from './check-query.ts';
-import { hostPath, hostsQuery, latestQuery, metricsQuery, topQuery } from './rest-schemas.ts';
+import { aggregateQuery, hostPath, hostsQuery, latestQuery, metricsQuery, topQuery } from './rest-schemas.ts';
 
 test.each(['0', '10', '10.5', '1700000000.123456', '1e11', '5e-7'])('%s is a time', (at) => {
   expect(checkQuery(metricsQuery, { host: 'a', at }).at).toBe(Number(at));
@@ -77,10 +77,20 @@ test.each([
   [{ function: 'median' }, 'function: "median" is not one of avg, max, min, last, rate, p95'],
   [{ order: 'up' }, 'order: "up" is not one of top, bottom'],
   [{ expr: 'load1' }, 'give either metric or expr'],
-  [{ start: 'now', end: 'now' }, 'start: it is not before end'],
+  [{ start: 'now', end: 'now' }, 'start: must be before end'],
   [{ start: 'now-100y' }, 'start: '],
 ])('a Top-K query with %j is refused', (query, message) => {
   expect(() => checkQuery(topQuery, { metric: 'load1', ...query })).toThrow(message);
+});
+
+test.each([
+  [{ end: undefined }, 'end: required, and must be a time; use Unix seconds'],
+  [{ metric: undefined }, 'metric: required'],
+  [{ by: ['role', 'zone'] }, 'by: accepts only one value'],
+  [{ range: '1h' }, 'unknown parameter "range"; use metric, start, end, step,'],
+])('the error for an aggregate with %o states the remedy', (query, message) => {
+  const valid = { metric: 'load1', start: 'now-1h', end: 'now' };
+  expect(() => checkQuery(aggregateQuery, { ...valid, ...query })).toThrow(message);
 });
 
 test('an error quotes only the start of the value', () => {

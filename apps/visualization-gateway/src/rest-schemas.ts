@@ -61,7 +61,10 @@ function insteadOf(wanted: string) {
   const given = (input: unknown): string =>
     typeof input === 'string' ? JSON.stringify(input) : String(input);
   return {
-    error: ({ input }: { input?: unknown }) => `${given(input).slice(0, GIVEN_SHOWN)} is not ${wanted}`,
+    error: ({ input }: { input?: unknown }) =>
+      input === undefined
+        ? `required, and must be ${wanted}`
+        : `${given(input).slice(0, GIVEN_SHOWN)} is not ${wanted}`,
   };
 }
 
@@ -158,7 +161,7 @@ export const metricsQuery = z
     path: ['at'],
   })
   .refine(({ start = 0, end = Infinity }) => start < end, {
-    error: 'it is not before end',
+    error: 'must be before end',
     path: ['start'],
   });
 
@@ -204,7 +207,7 @@ export const aggregateQuery = z
     label: labelFilter,
     ...cacheParameters,
   })
-  .refine(({ start, end }) => start < end, { error: 'it is not before end', path: ['start'] });
+  .refine(({ start, end }) => start < end, { error: 'must be before end', path: ['start'] });
 
 export const topQuery = z
   .strictObject({
@@ -237,7 +240,7 @@ export const topQuery = z
   })
   .refine(({ metric, expr }) => (metric === undefined) !== (expr === undefined), 'give either metric or expr')
   .refine(({ start = -1, end = Infinity }) => start < end, {
-    error: 'it is not before end',
+    error: 'must be before end',
     path: ['start'],
   });
 

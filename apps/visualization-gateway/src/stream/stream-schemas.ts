@@ -23,7 +23,7 @@ export const streamQuery = z
         'The timestamp of that report, in Unix seconds. Without it, the stream resumes at the next host',
     }),
   })
-  .refine(({ start, end }) => start < end, { error: 'it is not before end', path: ['start'] })
+  .refine(({ start, end }) => start < end, { error: 'must be before end', path: ['start'] })
   .refine(({ step, aggregate }) => step !== undefined || aggregate.length === 0, {
     error: 'it needs step',
     path: ['aggregate'],
