@@ -10,6 +10,9 @@ import { builtInRule, StoredRules, type ConfigSyncFlags } from './stored-rules.t
 
 type Print = CommandContext['print'];
 
+/** Every process rereads the configuration after a write. Concurrent writes share one such read. */
+const WRITES_IN_FLIGHT = 32;
+
 export const asLines = (lines: readonly string[]): string =>
   lines.map((line) => `${tableCell(line)}\n`).join('');
 
@@ -52,20 +55,29 @@ async function writeAll(
     const remedy = 'delete or leave out some rules; nothing was imported';
     throw new Failure(`the import would store ${total} rules, and the limit is ${DOCUMENTS_MAX}; ${remedy}`);
   }
-  for (const option of isDryRun ? (['dryRun'] as const) : (['dryRun', undefined] as const)) {
-    for (const [done, { key, value, source }] of changes.entries()) {
-      await stored.put(key, value, option).catch(({ message, exitCode }: Failure) => {
-        const outcome =
-          option === 'dryRun'
-            ? 'nothing was imported'
-            : `${done} of ${changes.length} changes were written, and repeating the import writes the rest`;
-        throw new Failure(
-          `${source.file}:${source.line}: alert ${source.name}: ${message}; ${outcome}`,
-          exitCode,
-        );
-      });
+  await putAll(stored, changes, 'dryRun');
+  if (!isDryRun) await putAll(stored, changes);
+}
+
+/** Starts no more writes after the first failure. */
+async function putAll(
+  stored: StoredRules,
+  changes: readonly PlannedRule[],
+  option?: 'dryRun',
+): Promise<void> {
+  const [queue, failures] = [changes.values(), new Map<PlannedRule, Failure>()];
+  const drain = async (): Promise<void> => {
+    for (const rule of queue) {
+      if (failures.size > 0) return;
+      await stored.put(rule.key, rule.value, option).catch((error: Failure) => failures.set(rule, error));
     }
-  }
+  };
+  await Promise.all(Array.from({ length: WRITES_IN_FLIGHT }, drain));
+  const failed = changes.find((rule) => failures.has(rule));
+  if (failed === undefined) return;
+  const [{ file, line, name }, { message, exitCode }] = [failed.source, failures.get(failed) as Failure];
+  const outcome = option === 'dryRun' ? 'nothing was imported' : 'the import is incomplete, so repeat it';
+  throw new Failure(`${file}:${line}: alert ${name}: ${message}; ${outcome}`, exitCode);
 }
 
 export async function importRules(
