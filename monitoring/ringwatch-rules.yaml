@@ -27,7 +27,8 @@ groups:
             of its space available
           description: Writes fail when the file system is full. Delete files or enlarge it.
       - alert: HostDiskFullWithinADay
-        expr: filesystem_available_bytes / (-deriv(filesystem_available_bytes[10m]) > 0) < 86400
+        expr: filesystem_available_bytes / (-deriv(filesystem_available_bytes[10m]) > 0) < 86400 and
+          filesystem_available_bytes offset 9m
         for: 30m
         keep_firing_for: 10m
         labels:

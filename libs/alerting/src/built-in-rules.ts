@@ -73,8 +73,11 @@ const HOST_RESOURCES: readonly Definition[] = [
     description: 'Writes fail when the file system is full. Delete files or enlarge it.',
   },
   {
+    // The second condition excludes new hosts, whose few samples extrapolate the writes of their startup.
     name: 'HostDiskFullWithinADay',
-    expression: 'filesystem_available_bytes / (-deriv(filesystem_available_bytes[10m]) > 0) < 86400',
+    expression:
+      'filesystem_available_bytes / (-deriv(filesystem_available_bytes[10m]) > 0) < 86400 ' +
+      'and filesystem_available_bytes offset 9m',
     forMs: 30 * MINUTE,
     keepFiringForMs: 10 * MINUTE,
     severity: 'warning',
