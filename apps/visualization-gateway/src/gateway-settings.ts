@@ -1,4 +1,9 @@
-import { SETTINGS_KEY, formatVersion, troubleOf, type ConfigReader } from '@ringwatch/config-store';
+import {
+  SETTINGS_KEY,
+  formatVersion,
+  describeSourceProblem,
+  type ConfigReader,
+} from '@ringwatch/config-store';
 import type { Check } from '@ringwatch/service';
 
 const INTERVAL_MS_DEFAULT = 1_000;
@@ -51,7 +56,7 @@ export class GatewaySettings {
   /** Always ready, but degraded while a source fails, withholds a change or is unreadable. */
   check(): Check {
     const problems = this.#reader.sources.flatMap((status) => {
-      const trouble = troubleOf(status);
+      const trouble = describeSourceProblem(status);
       return trouble === undefined ? [] : [`${this.#nameOf(status.source)}: ${trouble}`];
     });
     return problems.length === 0 ? { state: 'ok' } : { state: 'degraded', detail: problems.join('; ') };

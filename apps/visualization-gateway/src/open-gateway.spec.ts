@@ -165,7 +165,7 @@ describe('REST', () => {
     });
   });
 
-  test('a value of -0 is answered as -0', async () => {
+  test('a value of -0 is returned as -0', async () => {
     broker.reports.push(report('minus', 10, { load1: -0 }));
     const answer = await fetch(`${app.http}/api/v1/metrics?host=minus&at=10`);
     broker.reports.pop();
@@ -211,10 +211,10 @@ describe('REST', () => {
     ['two functions in one', '/api/v1/metrics?host=a&start=1&end=2&step=1&aggregate=a=max,b=min'],
     ['no metric', '/api/v1/aggregate?start=1&end=2'],
     ['an unknown function', '/api/v1/aggregate?metric=a&start=1&end=2&function=median'],
-    ['a time that is none', '/api/v1/metrics?host=a&at=soon'],
-    ['an endless time', '/api/v1/metrics?host=a&at=Infinity'],
+    ['an invalid time', '/api/v1/metrics?host=a&at=soon'],
+    ['an infinite time', '/api/v1/metrics?host=a&at=Infinity'],
     ['a limit of zero', '/api/v1/hosts?limit=0'],
-    ['a limit beyond the most', '/api/v1/hosts?limit=1001'],
+    ['a limit above the maximum', '/api/v1/hosts?limit=1001'],
     ['an unknown status', '/api/v1/hosts?status=gone'],
     ['a label without a value', '/api/v1/hosts?label=rack'],
     ['two values of one label', '/api/v1/hosts?label=rack=r1&label=rack=r2'],
@@ -303,7 +303,7 @@ describe('live', () => {
     expect(response).toBe(code);
   });
 
-  test('an allowed origin and the own host may', async () => {
+  test('an allowed origin and the same origin are accepted', async () => {
     for (const origin of ['https://friend.example', app.http]) {
       const viewer = await view(origin).subscribed({ id: 'all' });
       expect(viewer.values.has('web-1')).toBe(true);

@@ -44,7 +44,7 @@ test.each([
 });
 
 test.each(['-1', '-1700000000000', '2026-11-31T10:00:00Z', 'now-1', '1e400'])(
-  'the refusal of the time %j says what a time looks like',
+  'the error for the time %j lists the valid formats',
   (at) => {
     const says = /^at: .+ is not a time; use Unix seconds, ISO 8601 .+ now-1h/;
     const detail = expect.stringMatching(says);

@@ -310,6 +310,14 @@ const CONFIGURATION: readonly Definition[] = [
   },
 ];
 
+/** The built-in rules for another default interval. Costly groups stay proportionally slower. */
+export function builtInRulesEvery(intervalMs: number): Rule[] {
+  return BUILT_IN_RULES.map((rule) => ({
+    ...rule,
+    intervalMs: (rule.intervalMs / INTERVAL_MS) * intervalMs,
+  }));
+}
+
 function groupOf(
   group: string,
   definitions: readonly Definition[],

@@ -1,4 +1,4 @@
-export { BUILT_IN_RULES } from './built-in-rules.ts';
+export { BUILT_IN_RULES, builtInRulesEvery } from './built-in-rules.ts';
 export { ClusterWatch, type ClusterHealth } from './cluster-watch.ts';
 export type { AlertLog, RuleSource, RunRuleQuery } from './evaluation/ports.ts';
 export { NOT_DURABLE, RuleEvaluator } from './evaluation/rule-evaluator.ts';

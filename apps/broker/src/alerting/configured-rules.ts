@@ -1,5 +1,5 @@
 /** The built-in rules and the `alert-rules` documents, as this broker's configuration reader knows them. */
-import { BUILT_IN_RULES, rulesOf, type Rule, type RuleSource } from '@ringwatch/alerting';
+import { builtInRulesEvery, rulesOf, type Rule, type RuleSource } from '@ringwatch/alerting';
 import type { ConfigReader } from '@ringwatch/config-store';
 
 const FAMILY = 'alert-rules';
@@ -7,7 +7,7 @@ const FAMILY = 'alert-rules';
 export class ConfiguredRules implements RuleSource {
   #rules: readonly Rule[] | undefined;
 
-  /** @param intervalMs the interval of the built-in rules, and of documents that set none. */
+  /** @param intervalMs the default interval of the built-in rules, and of documents that set none. */
   constructor(
     private readonly reader: Pick<ConfigReader, 'list' | 'onChange' | 'sources'>,
     private readonly intervalMs: number,
@@ -20,7 +20,7 @@ export class ConfiguredRules implements RuleSource {
   get rules(): readonly Rule[] {
     const { reader, intervalMs } = this;
     this.#rules ??= rulesOf(reader.list(FAMILY), {
-      builtIn: BUILT_IN_RULES.map((rule) => ({ ...rule, intervalMs })),
+      builtIn: builtInRulesEvery(intervalMs),
       intervalMs,
     });
     return this.#rules;

@@ -2,7 +2,7 @@
 import type { DeleteHostReply, DeleteHostRequest } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import { checkHostId, LIMITS_CEILING } from '@ringwatch/metrics';
-import type { HostPlaces, HostRefusals } from '@ringwatch/replica';
+import type { HostStorage, HostRefusals } from '@ringwatch/replica';
 import type { Partitions } from '../storage/partitions.ts';
 
 /** The log keeps this many characters of the name of the client that deletes a host. */
@@ -33,7 +33,7 @@ export class HostAdmin {
   }
 
   /** The storage clusters that hold the host's reports. */
-  placesOf(hostId: string): HostPlaces {
-    return this.partitions.replicaOf(hostId).targets.placesOf(hostId);
+  storageOf(hostId: string): HostStorage {
+    return this.partitions.replicaOf(hostId).targets.storageOf(hostId);
   }
 }

@@ -26,8 +26,8 @@ export class HostsController {
   /** Returns the storage clusters that hold the host's reports. */
   @Get(':hostId/storage')
   storage(@Param('hostId') hostId: string): HostStorageAnswer {
-    const places = this.hosts.placesOf(hostId);
-    const { cluster, identity = null, before, settled = null, digits = null } = places;
+    const storage = this.hosts.storageOf(hostId);
+    const { cluster, identity = null, before, settled = null, digits = null } = storage;
     return { cluster, identity, before: [...before], settled, digits };
   }
 

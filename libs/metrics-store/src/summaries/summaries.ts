@@ -119,25 +119,25 @@ export class Summaries {
       return [...starts];
     };
     const { values } = this.options;
-    await values.remove(startsOf(this.windowSeconds).map((window) => this.#placeOf(window)));
-    await values.remove(startsOf(HOUR_SECONDS).map((hour) => this.#placeOf(hour, '1h')));
+    await values.remove(startsOf(this.windowSeconds).map((window) => this.#keyOf(window)));
+    await values.remove(startsOf(HOUR_SECONDS).map((hour) => this.#keyOf(hour, '1h')));
   }
 
   /** Returns the windows in `windows` that have no summary. */
   missing(windows: readonly number[]): Promise<number[]> {
-    return this.#missing(windows, (window) => this.#placeOf(window));
+    return this.#missing(windows, (window) => this.#keyOf(window));
   }
 
   /** Returns the hours in `hours` whose rollups may not cover all their windows. */
   missingHours(hours: readonly number[]): Promise<number[]> {
-    return this.#missing(hours, (hour) => this.#placeOf(hour, '1h'));
+    return this.#missing(hours, (hour) => this.#keyOf(hour, '1h'));
   }
 
   /** Builds the summary of an ended window. Returns false if a concurrent write invalidated it. */
   async make(made: WindowSummaryRequest): Promise<boolean> {
     const { values } = this.options;
     const { window, lifetimeMs } = made;
-    const place = this.#placeOf(window);
+    const place = this.#keyOf(window);
     const token = await this.#begin(place);
     const { index } = made;
     const hosts = await this.#summarise(made);
@@ -151,7 +151,7 @@ export class Summaries {
 
   /** Builds the rollups of an hour of whole windows. Returns false if invalidated or a summary is missing. */
   async makeHour({ hour, isKnown, lifetimeMs }: HourRollupRequest): Promise<boolean> {
-    const place = this.#placeOf(hour, '1h');
+    const place = this.#keyOf(hour, '1h');
     const token = await this.#begin(place);
     const { windowSeconds } = this;
     const windows = Array.from({ length: HOUR_SECONDS / windowSeconds }, (_, i) => hour + i * windowSeconds);
@@ -194,10 +194,10 @@ export class Summaries {
       directories.flatMap((directory, i) =>
         (directory?.tables ?? []).map(async (table, part) => {
           const { schema, columns } = select.of(await this.options.values.schema(table.head.schemaHash));
-          const places = table.head.placesOf(columns);
+          const places = table.head.locationsOf(columns);
           const at = places[0]?.at ?? 0;
           const bytes = (places.at(-1)?.at ?? 0) + (places.at(-1)?.bytes ?? 0) - at;
-          const place = this.#placeOf(windows[i] as number, part + 1);
+          const place = this.#keyOf(windows[i] as number, part + 1);
           return { table, schema, places, place, span: { at, bytes } };
         }),
       ),
@@ -236,7 +236,7 @@ export class Summaries {
       for (const { hours: some, head, body } of decodeDay(bytes)) {
         const { schema, columns } = select.of(await this.options.values.schema(head.schemaHash));
         const table = { hostIds: some.map(() => hostId), head };
-        const { stats } = readSeries(table, schema, head.placesOf(columns), body, 0);
+        const { stats } = readSeries(table, schema, head.locationsOf(columns), body, 0);
         for (const [row, hour] of some.entries()) {
           const at = (days[i] as number) + hour * HOUR_SECONDS;
           if (at < start || at >= end) continue;
@@ -261,9 +261,7 @@ export class Summaries {
   }
 
   async #directories(windows: readonly number[]): Promise<(Directory | undefined)[]> {
-    const stored = await this.options.values.read(
-      windows.map((window) => ({ place: this.#placeOf(window) })),
-    );
+    const stored = await this.options.values.read(windows.map((window) => ({ place: this.#keyOf(window) })));
     const directories: (Directory | undefined)[] = [];
     for (const bytes of stored)
       directories.push(bytes && this.#isOurs(bytes) ? decoded(bytes, directories.at(-1)) : undefined);
@@ -297,7 +295,7 @@ export class Summaries {
     return starts.filter((_, i) => !this.#isOurs(found[i] ?? Buffer.of()));
   }
 
-  #placeOf(window: number, part: SummaryPart = 0): { partition: number; window: number; part: SummaryPart } {
+  #keyOf(window: number, part: SummaryPart = 0): { partition: number; window: number; part: SummaryPart } {
     return { partition: this.options.partition, window, part };
   }
 
@@ -319,7 +317,7 @@ export class Summaries {
    */
   async #hostsIn(window: number): Promise<(HostSummary & { readonly index: number })[] | undefined> {
     const { values } = this.options;
-    const place = this.#placeOf(window);
+    const place = this.#keyOf(window);
     const [stored] = await values.read([{ place }]);
     if (stored === undefined || !this.#isOurs(stored)) return undefined;
     try {

@@ -55,7 +55,7 @@ function* pagesOf(range: TimeRange, days: number, now: number): Generator<TimeRa
  * had no reports that have expired since.
  */
 function guaranteedHours(replica: Replica, hostId: string, request: SummaryRequest): TimeRange {
-  const windowSeconds = replica.targets.placeOf(hostId)?.target.summaries?.windowSeconds ?? Number.NaN;
+  const windowSeconds = replica.targets.soleHistoryOf(hostId)?.target.summaries?.windowSeconds ?? Number.NaN;
   const isGuaranteed =
     HOUR_SECONDS % windowSeconds === 0 &&
     request.expiry.every(({ retentionMs }) => retentionMs > 2 * windowSeconds * 1_000);

@@ -7,7 +7,7 @@ import type { LocalRead } from './local-reader.ts';
 import { mapReads } from './report-reads.ts';
 import type { Piece, SummaryBatch, SummaryRequest, WindowPiece } from './summary-batch.ts';
 
-type History = ReturnType<Replica['targets']['placeOf']>;
+type History = ReturnType<Replica['targets']['soleHistoryOf']>;
 
 /** The windows of one batch, at most. */
 const SLAB_WINDOWS_MAX = 36;
@@ -48,7 +48,7 @@ export async function* readSummaries(request: SummaryRequest, read: LocalRead): 
 function groupsOf(replica: Replica, request: SummaryRequest, select: MetricSelection): TargetGroup[] {
   const groups = new Map<StorageTarget | undefined, TargetGroup>();
   for (const host of hostsOf(replica, request.hostIds)) {
-    const history = replica.targets.placeOf(host.hostId);
+    const history = replica.targets.soleHistoryOf(host.hostId);
     const group = groups.get(history?.target) ?? new TargetGroup(replica, history, select, request.start);
     groups.set(history?.target, group);
     group.add(host);

@@ -22,7 +22,7 @@ export class TypedBench extends QueryBench {
     super(kind);
     if (!hasSummaries) return;
     for (const [partition, { replica, clock }] of this.benches.entries()) {
-      const target = replica.targets.placeOf('')?.target as StorageTarget;
+      const target = replica.targets.soleHistoryOf('')?.target as StorageTarget;
       const store = this.stores[partition] as MemoryTarget;
       const values = this.#memoryValues();
       const summaries = new Summaries({ partition, log: 'log', values, store, windowSeconds: 600, clock });

@@ -32,8 +32,19 @@ export class LateReports {
    * Returns the log positions of up to `limit` late reports of a host in [start, end), oldest first.
    * `lastIndex` is the last applied index.
    */
-  placesOf(hostId: string, start: number, end: number, limit: number, lastIndex: number): ReportLocation[] {
+  locationsOf(
+    hostId: string,
+    start: number,
+    end: number,
+    limit: number,
+    lastIndex: number,
+  ): ReportLocation[] {
     return this.#byHost.get(hostId)?.range(start, end, limit, lastIndex) ?? [];
+  }
+
+  /** @deprecated Use {@link locationsOf}. */
+  placesOf(hostId: string, start: number, end: number, limit: number, lastIndex: number): ReportLocation[] {
+    return this.locationsOf(hostId, start, end, limit, lastIndex);
   }
 
   /** Drops the reports before `firstIndex`, the first retained index. */

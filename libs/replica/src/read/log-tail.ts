@@ -63,8 +63,8 @@ export class LogTail {
         }
       }
     };
-    want(state.placesOf(hostId, start, end, Infinity), RowRank.log);
-    want(late.placesOf(hostId, start, end, Infinity, state.appliedIndex), RowRank.logLate);
+    want(state.locationsOf(hostId, start, end, Infinity), RowRank.log);
+    want(late.locationsOf(hostId, start, end, Infinity, state.appliedIndex), RowRank.logLate);
     const storeEnd = inStoreUntil >= end ? end : justAfter(inStoreUntil);
     this.hosts.push({ host, histories, storeEnd, rows });
   }

@@ -13,7 +13,7 @@
  */
 import { Fault } from '@ringwatch/kernel';
 import { justAfter, sameReport, type MetricSelection, type Report } from '@ringwatch/metrics';
-import type { PartitionState, Place } from '@ringwatch/partition';
+import type { PartitionState, ReportLocation } from '@ringwatch/partition';
 import type { LateReports } from '../log/late-reports.ts';
 import type { Missing } from './missing.ts';
 import type { History, StorageTarget, StoredRange } from '../ports.ts';
@@ -95,10 +95,10 @@ export class RecentQuery {
   async #read(hostId: string, start: number, end: number, limit: number, ask: AskHistory): Promise<Read> {
     const { late, state } = this.options;
     const missing: Missing[] = [];
-    const read = (placesOf: () => Place[]): Promise<readonly Report[]> =>
-      this.#recent(placesOf, start, end, missing);
-    const recent = await read(() => state.placesOf(hostId, start, end, limit));
-    const lateOnes = await read(() => late.placesOf(hostId, start, end, limit, state.appliedIndex));
+    const read = (locationsOf: () => ReportLocation[]): Promise<readonly Report[]> =>
+      this.#recent(locationsOf, start, end, missing);
+    const recent = await read(() => state.locationsOf(hostId, start, end, limit));
+    const lateOnes = await read(() => late.locationsOf(hostId, start, end, limit, state.appliedIndex));
     const waiting = lateOnes.map((report) => ({ ...report, late: true }));
     // Read this after the log: a concurrent trim may have moved reports to the range queried below.
     const completeAfter = state.retainedAfter(hostId);
@@ -119,14 +119,14 @@ export class RecentQuery {
 
   /** Reads reports from the retained log, and records a gap if that fails. */
   async #recent(
-    placesOf: () => Place[],
+    locationsOf: () => ReportLocation[],
     start: number,
     end: number,
     missing: Missing[],
   ): Promise<readonly Report[]> {
     for (let attempt = 1; ; attempt++) {
       try {
-        return await this.#readPlaces(placesOf());
+        return await this.#readLocations(locationsOf());
       } catch (error) {
         if (!(error instanceof Fault)) throw error;
         if (error.code === 'out_of_range' && attempt < TRIES) continue;
@@ -142,8 +142,8 @@ export class RecentQuery {
   }
 
   /** Reads several parts concurrently, so that the log's thread fetches one while another is decoded. */
-  async #readPlaces(places: readonly Place[]): Promise<Report[]> {
-    const inLog = places.toSorted((a, b) => a.index - b.index);
+  async #readLocations(locations: readonly ReportLocation[]): Promise<Report[]> {
+    const inLog = locations.toSorted((a, b) => a.index - b.index);
     const size = Math.max(PART_PLACES_MIN, Math.ceil(inLog.length / PARTS_MAX));
     const parts: Promise<Report[]>[] = [];
     for (let at = 0; at < inLog.length; at += size) parts.push(this.#readPart(inLog.slice(at, at + size)));
@@ -151,11 +151,11 @@ export class RecentQuery {
   }
 
   /** Reads reports in log order. Nearby entries are fetched in a single read. */
-  async #readPart(places: readonly Place[]): Promise<Report[]> {
+  async #readPart(locations: readonly ReportLocation[]): Promise<Report[]> {
     const reports: Report[] = [];
     let read: readonly RetainedEntry[] = [];
     let at = 0;
-    for (const place of places) {
+    for (const place of locations) {
       while (at < read.length && (read[at] as RetainedEntry).index < place.index) at++;
       if (at === read.length) {
         read = await this.options.retained.read(place.index);
