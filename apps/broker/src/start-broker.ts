@@ -4,7 +4,7 @@
  */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { followAccess, openConfigReader } from '@ringwatch/config-store';
+import { followAccess, openConfigReader, type ConfigReader } from '@ringwatch/config-store';
 import { PACKAGE, packageDefinition } from '@ringwatch/contracts';
 import { SystemIngest } from '@ringwatch/ingest';
 import { Fault, sleep } from '@ringwatch/kernel';
@@ -79,12 +79,8 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const stopProbes = await serveProbes(service, httpsOf(config.https, certificates));
   if (legacyFolder !== undefined) await legacyFolder.begin();
   else if (restore !== undefined) await restoreSnapshot(restore, dataDir, certificates?.current.member.name);
-  const folder = foldersOf(dataDir).config;
   const consul = observeConsul(metrics, consulLoginOf(config, certificates));
-  const reader = await openConfigReader({ consul, redisUrl: configRedisUrlOf(config), folder, logger });
-  lifecycle.on('close', 'settings', () => reader.close());
-  publishConfigCopy(metrics, reader);
-  followAccess(service.access, reader);
+  const reader = await followConfiguration(service, consul);
   const settings = new SettingsHolder(reader, redisUrl !== undefined);
   const onBroken = (fault: Fault): void => exitImmediately(logger, fault);
   const directory = openDirectory(service, consul);
@@ -170,6 +166,19 @@ async function openStorage(
   const groups = { control: control.group, partitions: partitions.hosted.map(({ group }) => group) };
   publishRaft({ raft, ...groups }, metrics, sampling);
   return opened;
+}
+
+async function followConfiguration(
+  service: ServiceProcess<BrokerConfig>,
+  consul: ConsulLogin | undefined,
+): Promise<ConfigReader> {
+  const { config, logger, lifecycle, metrics } = service;
+  const folder = foldersOf(config.dataDir).config;
+  const reader = await openConfigReader({ consul, redisUrl: configRedisUrlOf(config), folder, logger });
+  lifecycle.on('close', 'settings', () => reader.close());
+  publishConfigCopy(metrics, reader);
+  followAccess(service.access, reader);
+  return reader;
 }
 
 /** The Redis copy of the configuration defaults to the reports' Redis, unless that is a Redis Cluster. */

@@ -89,7 +89,7 @@ test.each([503, 'hang'] as const)(
   },
 );
 
-test('a firing alert that has expired in the queue is not sent, because it would count as resolved', async () => {
+test('an expired firing alert is not sent, because it would count as resolved', async () => {
   const { clock, behaviour, bodies, notifier, alert } = setUp();
   behaviour['alertmanager'] = 503;
   notifier.send([alert('a')]);

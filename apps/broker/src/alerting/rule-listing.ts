@@ -19,7 +19,7 @@ const DATA_BYTES_MAX = MESSAGE_BYTES_MAX - 4_096;
 
 const TURNED_OFF = 'rule evaluation is turned off on this broker (--no-evaluate-rules)';
 const NOT_EVALUATING =
-  'the broker that evaluates rules is not reachable; alerts are as last committed, and rule health is unknown';
+  'the broker that evaluates rules is unreachable; alerts are as last committed, and rule health is unknown';
 
 export class RuleListing {
   #leader: { readonly address: string; readonly client: MonitorServiceClient } | undefined;

@@ -82,7 +82,7 @@ describe.skipIf(programs.reason !== undefined)(`notifications (${programsNote})`
     await Promise.all([alertmanager.stop(), stopAll()]);
   });
 
-  test('a host that stops reporting fires at both receivers, and its next reports resolve the alert', async () => {
+  test('a silent host fires at both receivers, and its next reports resolve the alert', async () => {
     await expect.poll(report, WAIT).toBe(true);
     await expectAtBoth('HostOffline', ['firing']);
     const [direct, routed] = ['/direct', '/routed'].map((path) => payloadsOf(path, 'HostOffline')[0]!);
