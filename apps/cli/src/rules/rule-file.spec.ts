@@ -81,6 +81,7 @@ test('all errors are reported at once, with their lines', () => {
 
 test.each([
   ['groups:\n\t- name: a', /^2: invalid YAML/],
+  ['groups:\u00A0[]', /^1: .*no-break space/],
   ['groups: []\n---\ngroups: []', /^3: a second YAML document/],
   ['kind: PrometheusRule\nspec: {}', /^1: this is a Kubernetes resource/],
   ['- alert: A', /^1: a rule file must be a mapping/],

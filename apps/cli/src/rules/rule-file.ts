@@ -59,8 +59,11 @@ class RuleFileParser {
     if (this.#tree.root !== undefined) this.#readGroups(this.#tree.root);
     // An error in a group's labels or in an anchor is found once per rule.
     const unique = new Map(this.#tree.errors.map((error) => [`${error.line} ${error.message}`, error]));
-    for (const error of [...unique.values()].sort((a, b) => a.line - b.line))
-      this.result.errors.push({ file, ...error });
+    const lines = text.split(/\r\n?|\n/);
+    for (const { line, message } of [...unique.values()].sort((a, b) => a.line - b.line)) {
+      const note = lines[line - 1]?.includes('\u00A0') ? '; replace the no-break space in this line' : '';
+      this.result.errors.push({ file, line, message: message + note });
+    }
   }
 
   #readGroups(root: Entry): void {
