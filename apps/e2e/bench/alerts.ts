@@ -4,7 +4,7 @@
  *
  * 1. Both servers run at the same time. They hold ten minutes of reports, and receive more every 15 s.
  * 2. The CPU of the rules is the CPU with rules minus the CPU of a preceding phase with ingest alone. The
- *    built-in rules are disabled, and no two expressions are identical.
+ *    built-in rules are replaced by a constant and not counted. No two measured expressions are identical.
  * 3. The run fails if an evaluation fails, or if the servers have different numbers of active alerts.
  *
  * usage: npm run bench -- alerts [hosts, default 1000] [rules, 200] [measured intervals, 6]
@@ -126,7 +126,7 @@ async function checkAlerts({ broker }: QuerySystem): Promise<void> {
 
 async function measure(sync: ChildApp, system: QuerySystem): Promise<void> {
   for (const { key } of BUILT_IN_RULES)
-    await configure(sync, `alert-rules/${key}`, { expression: '0', severity: 'info', disabled: true });
+    await configure(sync, `alert-rules/${key}`, { expression: 'vector(0) > 0', severity: 'info' });
   await sendUntilNow(system);
   const baseline = await coresDuring(system, BASELINE_INTERVALS);
   await loadRules(sync);
@@ -134,7 +134,8 @@ async function measure(sync: ChildApp, system: QuerySystem): Promise<void> {
   const before = await countersOf(system);
   const total = await coresDuring(system, intervals);
   const counts = (await countersOf(system)).map((count, i) => count - (before[i] as number));
-  const [evaluated = 0, missed = 0, failed, theirEvaluated = 0, theirMissed, theirFailed] = counts;
+  const [all = 0, missed = 0, failed, theirEvaluated = 0, theirMissed, theirFailed] = counts;
+  const evaluated = all - BUILT_IN_RULES.length * intervals;
   const [cores = 0, theirCores = 0] = total.map((value, i) => value - (baseline[i] as number));
   print('evaluations', evaluated, 'evaluations', { prometheus: theirEvaluated });
   print('missed evaluations', missed, 'evaluations', { prometheusGroups: theirMissed });
@@ -150,7 +151,8 @@ try {
   const args = ['--http-port', '0', '--grpc-port', '0', '--data-dir', join(folder, 'sync')];
   const sync = await ChildApp.start({ main: appMain('config-sync'), args });
   const system = await QuerySystem.start(16, ['--consul-url', sync.http]);
-  await measure(sync, system).finally(() => system.stop());
+  await measure(sync, system);
+  await system.stop();
 } finally {
   await Promise.all([prometheus.stop(), stopAll()]);
 }
