@@ -137,18 +137,6 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   return running;
 }
 
-async function followConfiguration(
-  { config, logger, lifecycle, metrics, access }: ServiceProcess<BrokerConfig>,
-  consul: ConsulLogin | undefined,
-): Promise<ConfigReader> {
-  const folder = foldersOf(config.dataDir).config;
-  const reader = await openConfigReader({ consul, redisUrl: configRedisUrlOf(config), folder, logger });
-  lifecycle.on('close', 'settings', () => reader.close());
-  publishConfigCopy(metrics, reader);
-  followAccess(access, reader);
-  return reader;
-}
-
 function reportSelf(
   service: ServiceProcess<BrokerConfig>,
   ingest: SystemIngest,
