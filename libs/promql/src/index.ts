@@ -4,7 +4,7 @@ export { formatLabels, sortByLabels } from './labels.ts';
 export { acceptedValues, compileMatcher, METRIC_NAME, type Matcher, type MatchType } from './matcher.ts';
 export { MemorySource } from './memory-source.ts';
 export type { Labels, SelectRequest, Series, SeriesSource, SeriesTable } from './series-source.ts';
-export { typeOf, type Expression, type Position, type ValueType } from './syntax/ast.ts';
+export { selectorsOf, typeOf, type Expression, type Position, type ValueType } from './syntax/ast.ts';
 export { format } from './syntax/format.ts';
 export { parse, parseSelector } from './syntax/parse.ts';
 export { reachOf, type SelectorReach } from './syntax/reach.ts';

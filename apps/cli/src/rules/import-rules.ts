@@ -1,5 +1,6 @@
 /** `ringwatch rules check` and `ringwatch rules import`. */
 import { DOCUMENTS_MAX } from '@ringwatch/config-store';
+import { parse, selectorsOf } from '@ringwatch/promql';
 import { Failure } from '../broker-api.ts';
 import type { CommandContext } from '../command-context.ts';
 import { plural } from '../plural.ts';
@@ -32,8 +33,22 @@ export async function readValidFiles(
   throw new Failure(`found ${plural(errors.length, 'error')}${outcome}`);
 }
 
-function skippedLines({ skipped }: RuleFiles): string[] {
-  return skipped.map(({ file, line, record }) => `${file}:${line}: skipped the recording rule ${record}`);
+/** Also warns about each alert that reads the series of a skipped rule. */
+function skippedLines({ skipped, rules }: RuleFiles): string[] {
+  const recorded = new Set(skipped.map(({ record }) => record));
+  const warnings = rules.flatMap(({ file, line, name: alert, document }) => {
+    const names = new Set(selectorsOf(parse(document.expression)).map(({ name = '' }) => name));
+    return [...names]
+      .filter((name) => recorded.has(name))
+      .map(
+        (name) =>
+          `${file}:${line}: warning: ${alert} reads ${name}, which is not recorded; use its expression`,
+      );
+  });
+  return [
+    ...skipped.map(({ file, line, record }) => `${file}:${line}: skipped the recording rule ${record}`),
+    ...warnings,
+  ];
 }
 
 export async function checkRules(files: readonly string[], print: Print): Promise<void> {

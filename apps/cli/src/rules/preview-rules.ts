@@ -1,12 +1,13 @@
 /** `ringwatch rules preview`: replays rules over the results of a gateway's range queries. */
+import { existsSync } from 'node:fs';
 import { BUILT_IN_RULES, previewRule, ruleOf, type Firing, type Rule } from '@ringwatch/alerting';
 import { seriesOfResult } from '@ringwatch/kernel/internal/text';
-import { formatLabels, parseDuration } from '@ringwatch/promql';
+import { format, formatLabels, parse, parseDuration, selectorsOf } from '@ringwatch/promql';
 import { EXIT, Failure, type BrokerApi } from '../broker-api.ts';
 import { table } from '../cluster-view.ts';
 import type { CommandContext } from '../command-context.ts';
 import { plural } from '../plural.ts';
-import { gatewayOf, type GatewayFlags } from '../query/gateway-flag.ts';
+import { gatewayOf, RESPONSE_MS_MAX, throwUnreachable, type GatewayFlags } from '../query/gateway-flag.ts';
 import { sendQuery } from '../query/query-command.ts';
 import { tableCell } from '../query/query-output.ts';
 import { unixSeconds } from '../unix-seconds.ts';
@@ -58,6 +59,8 @@ async function selectRules(
     throw new Failure(`${flags.file} has no alerting rule${name === undefined ? '' : ` named "${name}"`}`);
   }
   if (name === undefined) throw new Failure('name a stored rule, or pass --file or --expr', EXIT.usage);
+  if (/\.ya?ml$/i.test(name) && existsSync(name))
+    throw new Failure(`${name} is a file; pass it with --file`, EXIT.usage);
   return [{ ...(await StoredRules.read(flags)).get(name), isBuiltIn: false }];
 }
 
@@ -78,7 +81,21 @@ async function previewThrough(gateway: BrokerApi, rule: Rule, range: Range): Pro
       ),
     }));
   });
+  for (const selector of await emptySelectors(gateway, rule, range))
+    warnings.add(`${selector} matches no series in this range; check the metric name and the labels`);
   return { name: rule.name, group: rule.group, ...preview, warnings: [...warnings] };
+}
+
+async function emptySelectors(gateway: BrokerApi, rule: Rule, { startMs, endMs }: Range): Promise<string[]> {
+  const [start, end, empty] = [String(startMs / 1_000), String(endMs / 1_000), [] as string[]];
+  for (const selector of new Set(selectorsOf(parse(rule.expression)).map((node) => format(node)))) {
+    const query = new URLSearchParams({ 'match[]': selector, start, end, limit: '1' });
+    const { body } = await gateway
+      .get(`/prometheus/api/v1/series?${query.toString()}`, RESPONSE_MS_MAX)
+      .catch(throwUnreachable);
+    if ((body as { data?: unknown[] } | undefined)?.data?.length === 0) empty.push(selector);
+  }
+  return empty;
 }
 
 const isoTime = (timeMs: number): string => new Date(timeMs).toISOString().replace('.000Z', 'Z');

@@ -62,9 +62,10 @@ function rates({ rate }: Series): SystemChart[] {
     { id: 'reports', title: 'Reports', unit, queries: [sumBy('outcome', rate('ringwatch_reports_total'))] },
     {
       id: 'http',
-      title: 'HTTP requests',
+      title: 'HTTP requests to brokers and gateways',
       unit,
-      queries: [sumBy('code', rate('ringwatch_http_requests_total'))],
+      // config-sync's embedded Consul responds with 404 to every poll of an empty family.
+      queries: [sumBy('code', rate('ringwatch_http_requests_total', 'app!="config-sync"'))],
     },
     {
       id: 'grpc',

@@ -175,3 +175,20 @@ test('600 rules of 1 KB are imported once, and not at all if one is invalid', as
   const count = async () => (await evaluated()).filter(({ name }) => name.startsWith('Many')).length;
   await expect.poll(count, WAIT).toBe(600);
 });
+
+test('check warns about a skipped recording, and preview about a selector without series', async () => {
+  const file = join(mkdtempSync(join(tmpdir(), 'ringwatch-rules-')), 'team.yml');
+  const rules = [
+    { record: 'job:load', expr: 'sum(load1)' },
+    { alert: 'Busy', expr: 'job:load offset 1m > 1 and on () up{job="ringwatch"}' },
+  ];
+  writeFileSync(file, JSON.stringify({ groups: [{ name: 'team', rules }] }));
+  expect((await ringwatch('rules', 'check', file)).stdout).toContain(
+    'Busy reads job:load, which is not recorded',
+  );
+  const preview = () =>
+    cli('rules', 'preview', '--file', file, '--gateway', system.url, '--start', 'now-10m');
+  await expect.poll(preview, { timeout: 60_000 }).toMatchObject({
+    rules: [{ warnings: [expect.stringMatching(/^job:load matches no series/)] }],
+  });
+});

@@ -164,3 +164,11 @@ export function isComparison(operator: BinaryOperator): operator is ComparisonOp
 export function isSetOperator(operator: BinaryOperator): operator is SetOperator {
   return operator === 'and' || operator === 'or' || operator === 'unless';
 }
+
+/** The selectors of an expression from left to right, without `offset` and `@`. */
+export function selectorsOf(node: Expression): Selector[] {
+  if (node.kind === 'range') return selectorsOf(node.selector);
+  if (node.kind !== 'selector') return childrenOf(node).flatMap(selectorsOf);
+  const { offset: _offset, at: _at, ...selector } = node;
+  return [selector];
+}

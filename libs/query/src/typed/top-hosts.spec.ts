@@ -176,6 +176,7 @@ test.each(['max', 'p95'])('a corrupt chunk makes %s partial', async (name) => {
 test.each<[string, string, Partial<TopHostsRequest>]>([
   ['metric_missing', 'set metric or expr', { metric: '' }],
   ['metric_invalid', 'metric: ', { metric: 'load{a=' }],
+  ['metric_invalid', 'pass it as expr', { metric: 'rate(cpu_seconds_total[5m])' }],
   ['expr_invalid', 'both metric and expr', { expr: 'load' }],
   ['expr_invalid', 'expr: ', { metric: '', expr: 'load +' }],
   ['expr_invalid', 'instant vector', { metric: '', expr: 'load[5m]' }],

@@ -67,6 +67,8 @@ function matchersOf(metric: string): readonly Matcher[] {
   try {
     return parseSelector(metric);
   } catch (syntaxError) {
+    if (metric.includes('(') && isExpression(metric))
+      throw invalid('metric_invalid', 'this is an expression and not a selector; pass it as expr');
     try {
       const { name, labels } = parseSeriesKey(metric);
       const pairs = [[METRIC_NAME, name] as const, ...labels];
@@ -74,6 +76,15 @@ function matchersOf(metric: string): readonly Matcher[] {
     } catch {
       throw syntaxError;
     }
+  }
+}
+
+function isExpression(text: string): boolean {
+  try {
+    parse(text);
+    return true;
+  } catch {
+    return false;
   }
 }
 
