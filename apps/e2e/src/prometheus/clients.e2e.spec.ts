@@ -45,7 +45,10 @@ function shapeOf(value: unknown): unknown {
 describe.skipIf(programs.reason)(`Prometheus clients (${programsNote})`, () => {
   beforeAll(async () => {
     const fleet = seededFleet(1, START);
-    [system, prometheus] = await Promise.all([QuerySystem.start(4), required(startPrometheus())]);
+    [system, prometheus] = await Promise.all([
+      QuerySystem.start(4, ['--evaluate-rules']),
+      required(startPrometheus()),
+    ]);
     await Promise.all([system.send(fleet.map(reportOf)), writeToPrometheus(prometheus.url, fleet)]);
     [ours, theirs] = [await system.api(), prometheus.url];
   });
