@@ -8,4 +8,4 @@ export { selectorsOf, typeOf, type Expression, type Position, type ValueType } f
 export { format } from './syntax/format.ts';
 export { parse, parseSelector } from './syntax/parse.ts';
 export { reachOf, type SelectorReach } from './syntax/reach.ts';
-export { compareText, formatDecimal, formatSampleValue, parseDuration } from './text.ts';
+export { compareText, formatDecimal, formatSampleValue, parseDuration, parseSampleValue } from './text.ts';

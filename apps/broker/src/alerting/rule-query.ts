@@ -1,6 +1,7 @@
 /** Runs a rule's expression in the query thread, with the limits of every other query. */
 import type { RuleSample, RunRuleQuery } from '@ringwatch/alerting';
 import type { QueryRequest } from '@ringwatch/contracts';
+import { parseSampleValue } from '@ringwatch/promql';
 import { isExpiryGap, type QueryThread } from '@ringwatch/query';
 
 type JsonSample = readonly [time: number, value: string];
@@ -34,5 +35,5 @@ export function ruleQueryOf(thread: Pick<QueryThread, 'run'>): RunRuleQuery {
 }
 
 function numberOf([, text]: JsonSample): number {
-  return Number(text.replace('Inf', 'Infinity'));
+  return parseSampleValue(text) ?? Number.NaN;
 }

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { BUILT_IN_RULES, previewRule, ruleOf, type Firing, type Rule } from '@ringwatch/alerting';
 import { seriesOfResult } from '@ringwatch/kernel/internal/text';
-import { format, formatLabels, parse, parseDuration, selectorsOf } from '@ringwatch/promql';
+import { format, formatLabels, parse, parseDuration, parseSampleValue, selectorsOf } from '@ringwatch/promql';
 import { EXIT, Failure, type BrokerApi } from '../broker-api.ts';
 import { table } from '../cluster-view.ts';
 import type { CommandContext } from '../command-context.ts';
@@ -77,7 +77,7 @@ async function previewThrough(gateway: BrokerApi, rule: Rule, range: Range): Pro
     return seriesOfResult(response.data).map(({ metric, values }) => ({
       labels: metric,
       points: values.map(
-        ([seconds, text]) => [seconds * 1_000, Number(text.replace('Inf', 'Infinity'))] as const,
+        ([seconds, text]) => [seconds * 1_000, parseSampleValue(text) ?? Number.NaN] as const,
       ),
     }));
   });
