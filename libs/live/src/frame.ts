@@ -36,12 +36,36 @@ export interface MetricFilter {
   readonly series?: readonly string[];
 }
 
+/** A position in the brokers' log: the last covered log index of each partition. */
+export interface Position {
+  readonly logId: string;
+  readonly indexes: readonly number[];
+}
+
+/** An optional part of the protocol. A client uses it only if `welcome` lists it. */
+export type LiveFeature = 'resume' | 'everyMs' | 'webtransport';
+
+/**
+ * Why a subscription starts again from a snapshot. Clients must accept other reasons as well.
+ * - `position_expired`: the gateway no longer holds all reports after the position.
+ * - `log_changed`: the position belongs to another log.
+ * - `position_ahead`: the gateway did not reach the position in time.
+ * - `source_reset`: the gateway itself had to reload from the brokers.
+ */
+export type ResetReason = 'position_expired' | 'log_changed' | 'position_ahead' | 'source_reset';
+
 export interface SubscribeFrame {
   readonly type: 'subscribe';
   /** Chosen by the client; subscribing again with the same id replaces the subscription. */
   readonly id: string;
   readonly hosts?: HostFilter;
   readonly metrics?: MetricFilter;
+  /** Requests positions. Needs the feature `resume`. */
+  readonly resumable?: true;
+  /** Resumes after this position, and implies `resumable`. Needs the feature `resume`. */
+  readonly from?: Position;
+  /** At most one update per period, with the latest report of each host. Needs the feature `everyMs`. */
+  readonly everyMs?: number;
 }
 
 /** The frames that a client may send. */
@@ -110,6 +134,8 @@ export type ServerFrame =
       /** The backends in use, for display: `{ store: "redis", config: "embedded" }`. */
       readonly backends: Readonly<Record<string, string>>;
       readonly status: SourceStatus;
+      /** The supported {@link LiveFeature}s. Older gateways omit the list. */
+      readonly features?: readonly string[];
     }
   | {
       readonly type: 'snapshot';
@@ -124,6 +150,8 @@ export type ServerFrame =
       readonly schemas: readonly WireSchema[];
       readonly hosts: readonly WireHost[];
       readonly reports: readonly WireReport[];
+      /** Set in the last frame if the subscription is resumable. */
+      readonly position?: Position;
     }
   | {
       readonly type: 'update';
@@ -133,9 +161,15 @@ export type ServerFrame =
       readonly schemas?: readonly WireSchema[];
       readonly hosts?: readonly WireHost[];
       readonly reports: readonly WireReport[];
-      /** Number of reports dropped because this viewer read too slowly. */
+      /** Number of reports dropped because this viewer read too slowly or set `everyMs`. */
       readonly skipped?: number;
+      /** Every matching report up to this position was sent or counted in `skipped`. */
+      readonly position?: Position;
     }
+  /** Accepts `from`. Schema ids restart, and the client keeps its hosts and reports. */
+  | { readonly type: 'resumed'; readonly id: string }
+  /** Announces a possible gap in a resumable subscription. A snapshot follows. */
+  | { readonly type: 'reset'; readonly id: string; readonly reason: ResetReason }
   | { readonly type: 'settings'; readonly intervalMs: number }
   | { readonly type: 'status'; readonly status: SourceStatus }
   | { readonly type: 'pong'; readonly serverTimeMs: number; readonly nonce?: number }

@@ -18,6 +18,12 @@ export const PATTERN_LENGTH_MAX = 4_096;
 export const FILTER_LABELS_MAX = 32;
 /** Maximum length of a subscription id, in UTF-16 code units. */
 export const SUBSCRIPTION_ID_LENGTH_MAX = 64;
+/** Maximum length of a position's log id, in UTF-16 code units. */
+export const LOG_ID_LENGTH_MAX = 256;
+/** Maximum indexes in a position. */
+export const POSITION_INDEXES_MAX = 4_096;
+/** Maximum `everyMs` of a subscription: one hour. */
+export const EVERY_MS_MAX = 3_600_000;
 
 /** Rate limit for client frames: the burst size. */
 export const CLIENT_FRAMES_BURST = 40;

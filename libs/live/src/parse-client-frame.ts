@@ -4,13 +4,16 @@
  */
 import { Fault } from '@ringwatch/kernel';
 import { parseJson } from '@ringwatch/kernel/internal/text';
-import type { ClientFrame, HostFilter, MetricFilter, SubscribeFrame } from './frame.ts';
+import type { ClientFrame, HostFilter, MetricFilter, Position, SubscribeFrame } from './frame.ts';
 import {
+  EVERY_MS_MAX,
   FILTER_LABELS_MAX,
   FRAME_SIZE_MAX,
   LIVE_VERSION,
+  LOG_ID_LENGTH_MAX,
   PATTERN_LENGTH_MAX,
   PATTERNS_MAX,
+  POSITION_INDEXES_MAX,
   SUBSCRIPTION_ID_LENGTH_MAX,
 } from './limits.ts';
 
@@ -48,13 +51,42 @@ export function parseClientFrame(text: string): ClientFrame {
 }
 
 function subscribeOf(frame: Json): SubscribeFrame {
-  onlyFields(frame, 'frame', ['v', 'type', 'id', 'hosts', 'metrics']);
+  onlyFields(frame, 'frame', ['v', 'type', 'id', 'hosts', 'metrics', 'resumable', 'from', 'everyMs']);
   return {
     type: 'subscribe',
     id: idOf(frame),
     ...(frame['hosts'] !== undefined && { hosts: hostsOf(objectOf(frame['hosts'], 'hosts')) }),
     ...(frame['metrics'] !== undefined && { metrics: metricsOf(objectOf(frame['metrics'], 'metrics')) }),
+    ...(isResumable(frame['resumable']) && { resumable: true }),
+    ...(frame['from'] !== undefined && { from: positionOf(objectOf(frame['from'], 'from')) }),
+    ...(frame['everyMs'] !== undefined && { everyMs: everyMsOf(frame['everyMs']) }),
   };
+}
+
+function isResumable(value: unknown): boolean {
+  if (value === undefined || typeof value === 'boolean') return value === true;
+  throw refuse('frame_malformed', 'resumable must be true or false');
+}
+
+function positionOf(position: Json): Position {
+  onlyFields(position, 'from', ['logId', 'indexes']);
+  const { logId, indexes } = position;
+  if (typeof logId !== 'string' || logId.length === 0 || logId.length > LOG_ID_LENGTH_MAX)
+    throw refuse('frame_malformed', `from.logId must be a string of 1 to ${LOG_ID_LENGTH_MAX} characters`);
+  if (!Array.isArray(indexes) || indexes.length > POSITION_INDEXES_MAX || !indexes.every(isCount)) {
+    const detail = `from.indexes must be a list of at most ${POSITION_INDEXES_MAX} non-negative integers`;
+    throw refuse('frame_malformed', detail);
+  }
+  return { logId, indexes };
+}
+
+function everyMsOf(value: unknown): number {
+  if (isCount(value) && value <= EVERY_MS_MAX) return value;
+  throw refuse('frame_malformed', `everyMs must be an integer from 0 to ${EVERY_MS_MAX}`);
+}
+
+function isCount(value: unknown): value is number {
+  return Number.isSafeInteger(value) && (value as number) >= 0;
 }
 
 function hostsOf(filter: Json): HostFilter {

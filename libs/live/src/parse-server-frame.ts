@@ -13,6 +13,8 @@ const LISTS: Readonly<Record<Kind, readonly string[]>> = {
   welcome: [],
   snapshot: ['schemas', 'hosts', 'reports'],
   update: ['reports'],
+  resumed: [],
+  reset: [],
   settings: [],
   status: [],
   pong: [],

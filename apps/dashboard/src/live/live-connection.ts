@@ -191,6 +191,8 @@ export class LiveConnection {
       case 'error':
         if (frame.code === 'resource_exhausted') return this.#postpone(frame);
         return this.#set({ fault: { title: frame.reason, detail: frame.detail } });
+      case 'resumed':
+      case 'reset':
       case 'closing':
       case 'pong':
         return;
