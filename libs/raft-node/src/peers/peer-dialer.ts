@@ -147,7 +147,10 @@ export class PeerDialer {
     this.#socket = undefined;
   }
 
-  readonly #written = (): void => {
+  readonly #written = (error?: Error | null): void => {
+    // A failed socket calls back synchronously for each further write, before it emits `error`. Treating
+    // that as progress would make the lane write in an endless loop.
+    if (error) return;
     if (this.#state === 'up' && this.#socket?.writableLength === 0) this.#events.onWritten();
   };
 

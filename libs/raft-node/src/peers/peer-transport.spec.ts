@@ -1,10 +1,11 @@
 import type { NodeId } from '@ringwatch/raft';
 import { MemoryHub } from '../index.ts';
 import { PeerRecorder } from './peer-recorder.suite.ts';
-import { afterAll } from 'vitest';
+import { sendSnapshot, snapshotAt, sourceOf, type CountingSource } from './peer-samples.suite.ts';
+import { afterAll, expect, test } from 'vitest';
 import { closeMembers, memberOf, newAuthority } from '@ringwatch/tls/internal';
 import { describePeerTransport, type PeerNetwork, type PeerNode } from './peer-transport.suite.ts';
-import { TcpNetwork } from './tcp-network.suite.ts';
+import { TcpNetwork, type TcpNode } from './tcp-network.suite.ts';
 
 describePeerTransport('memory', () => new MemoryNetwork());
 
@@ -16,6 +17,23 @@ const members = new Map(
 );
 describePeerTransport('TCP with certificates', () => new TcpNetwork({ appendBytesMax: 256 * 1024 }, members));
 afterAll(closeMembers);
+
+// The write fails before the connection reports its end in about one round of twenty.
+test('a failed write ends a snapshot instead of reading the rest of its source', async () => {
+  const chunk = Buffer.alloc(256 * 1024);
+  const chunksMax = 2_000;
+  for (let round = 0; round < 40; round++) {
+    const network = new TcpNetwork({}, members);
+    const [one, two] = [...(await network.open([1, 2])).values()] as [TcpNode, TcpNode];
+    const source: CountingSource = sourceOf([], () => (source.read < chunksMax ? chunk : undefined));
+    const accepted = sendSnapshot(one.transport, snapshotAt(5), source);
+    await two.recorder.until(() => (two.recorder.snapshots[0]?.chunks.length ?? 0) > 2);
+    await two.transport.close();
+    expect(await accepted).toBe(false);
+    await network.close();
+    expect(source.read).toBeLessThan(chunksMax);
+  }
+}, 120_000);
 
 class MemoryNetwork implements PeerNetwork {
   readonly #hub = new MemoryHub((callback, from, to) => {
