@@ -20,6 +20,7 @@
  *
  * Tested by guard-connection.contract.spec.ts.
  */
+import type { Socket } from 'node:net';
 import { Fault } from '@ringwatch/kernel';
 import { Redis, type RedisOptions } from 'ioredis';
 
@@ -28,7 +29,7 @@ const UNHANDLED_COMMANDS = new Set(['select', 'subscribe', 'psubscribe', 'ssubsc
 /** The parts of ioredis that open further connections. */
 interface Internals {
   duplicate: (...args: unknown[]) => Redis;
-  readonly connector: { connectToSentinel?: (...args: unknown[]) => Redis };
+  readonly connector: { stream?: Socket; connectToSentinel?: (...args: unknown[]) => Redis };
 }
 
 const ignore = (): void => undefined;
@@ -46,8 +47,7 @@ export function createRedis(options: RedisOptions): Redis {
 export function guardConnection(redis: Redis): Redis {
   // An unsolicited reply is emitted as an error, which throws without a listener.
   redis.on('error', ignore);
-  // ioredis listens for one socket error only; a TLS socket can emit an alert and then a reset.
-  redis.on('connect', () => redis.stream.on('error', ignore));
+  handleSocketErrors(redis);
   handleRejections(redis);
   requireDatabase(redis);
   const internals = redis as unknown as Internals;
@@ -57,6 +57,22 @@ export function guardConnection(redis: Redis): Redis {
   const connect = connector.connectToSentinel?.bind(connector);
   if (connect !== undefined) connector.connectToSentinel = (...args) => guardConnection(connect(...args));
   return redis;
+}
+
+/**
+ * ioredis listens for one error per socket, but a TLS socket can emit several, during its handshake too: for
+ * example a reset and an alert. Without a listener, the second error would crash the process.
+ */
+function handleSocketErrors(redis: Redis): void {
+  const { connector } = redis as unknown as Internals;
+  let current = connector.stream?.on('error', ignore);
+  // A setter also sees the first socket of a client whose constructor has already started to connect.
+  Object.defineProperty(connector, 'stream', {
+    get: () => current,
+    set: (socket: Socket | undefined) => {
+      current = socket?.on('error', ignore);
+    },
+  });
 }
 
 /** A caller that awaits one of these commands still receives its rejection. */

@@ -1,8 +1,10 @@
 /** Uses real TLS servers that require a client certificate, which is the Redis default. */
+import { once } from 'node:events';
 import { cpSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { RedisClient } from './index.ts';
+import { openRedis, PROBE_OPTIONS, RedisClient } from './index.ts';
 import { CERTIFICATE_FILES } from '@ringwatch/tls';
 import { writeCertificates, type CertificateAuthority } from '@ringwatch/tls/authority';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -56,6 +58,25 @@ function pinging(url: string): () => Promise<unknown> {
   clients.push(client);
   return () => client.call({ key: 'k', name: 'ping', args: [] }).catch(String);
 }
+
+test('a socket that emits several errors during its handshake does not crash the process', async () => {
+  const silent = createServer((socket) => socket.on('error', () => undefined).resume()).listen(
+    0,
+    '127.0.0.1',
+  );
+  await once(silent, 'listening');
+  const url = `rediss://127.0.0.1:${(silent.address() as AddressInfo).port}`;
+  const { redis } = openRedis(url, { ...PROBE_OPTIONS, connectTimeout: 0 });
+  const duplicate = redis.duplicate({ lazyConnect: false });
+  redis.connect().catch(() => undefined);
+  for (const client of [redis, duplicate]) {
+    await expect.poll(() => client.stream, WAIT).toBeDefined();
+    client.stream.emit('error', new Error('reset'));
+    expect(() => client.stream.emit('error', new Error('alert'))).not.toThrow();
+    client.stream.destroy();
+  }
+  await once(silent.close(), 'close');
+});
 
 describe.skipIf(!testServer('redis').available)('redis over TLS', () => {
   test('a client needs a certificate and must trust the server certificate', async () => {
