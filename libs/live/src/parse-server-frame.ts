@@ -38,16 +38,21 @@ export function parseServerFrame(text: string): ServerFrame {
   if (frame['v'] !== LIVE_VERSION)
     throw invalidFrame(
       'frame_version',
-      `unsupported frame version ${String(frame['v'])} (expected ${LIVE_VERSION})`,
+      `unsupported frame version ${describe(frame['v'])} (expected ${LIVE_VERSION})`,
     );
   const kind = frame['type'];
   if (typeof kind !== 'string' || !Object.hasOwn(LISTS, kind)) {
-    throw invalidFrame('frame_unknown_type', `unknown frame type ${String(kind)}`);
+    throw invalidFrame('frame_unknown_type', `unknown frame type ${describe(kind)}`);
   }
   for (const field of LISTS[kind as Kind]) {
     if (!Array.isArray(frame[field])) throw invalidFrame('frame_malformed', `${kind}.${field} is not a list`);
   }
   return frame as unknown as ServerFrame;
+}
+
+/** `String` throws for a parsed object that has a `toString` field. */
+function describe(value: unknown): string {
+  return typeof value === 'object' && value !== null ? '(an object)' : String(value);
 }
 
 function invalidFrame(reason: string, detail: string): Fault {

@@ -1,6 +1,6 @@
 /**
  * The binary format that carries live frames over one reliable stream and unreliable datagrams. Integers are
- * unsigned and big-endian. See docs/internals/formats/live-datagrams.md.
+ * unsigned and little-endian. See docs/internals/formats/live-datagrams.md.
  */
 import { Fault } from '@ringwatch/kernel';
 
@@ -68,9 +68,9 @@ export function encodeMessage(kind: number, words: readonly number[], tail?: Uin
   const tailOffset = 5 + 4 * words.length;
   const bytes = new Uint8Array(tailOffset + (tail?.length ?? 0));
   const view = viewOf(bytes);
-  view.setUint32(0, bytes.length - 4);
+  view.setUint32(0, bytes.length - 4, true);
   view.setUint8(4, kind);
-  for (const [index, word] of words.entries()) view.setUint32(5 + 4 * index, word);
+  for (const [index, word] of words.entries()) view.setUint32(5 + 4 * index, word, true);
   if (tail !== undefined) bytes.set(tail, tailOffset);
   return bytes;
 }
@@ -78,14 +78,14 @@ export function encodeMessage(kind: number, words: readonly number[], tail?: Uin
 /** Returns the 32-bit word number `index` of `body`. @throws {Fault} if `body` is too short. */
 export function wordAt(body: Uint8Array, index: number): number {
   if (body.length < 4 * index + 4) throw malformed(`a body of ${body.length} bytes is truncated`);
-  return viewOf(body).getUint32(4 * index);
+  return viewOf(body).getUint32(4 * index, true);
 }
 
 export function encodeDatagram({ sequence, follows, index, count, payload }: Datagram): Uint8Array {
   const bytes = new Uint8Array(DATAGRAM_HEADER_BYTES + payload.length);
   const view = viewOf(bytes);
-  view.setUint32(0, sequence);
-  view.setUint32(4, follows);
+  view.setUint32(0, sequence, true);
+  view.setUint32(4, follows, true);
   bytes.set([index, count], 8);
   bytes.set(payload, DATAGRAM_HEADER_BYTES);
   return bytes;
@@ -96,7 +96,7 @@ export function decodeDatagram(bytes: Uint8Array): Datagram {
   if (bytes.length > DATAGRAM_BYTES_MAX) throw oversized('a datagram', bytes.length, DATAGRAM_BYTES_MAX);
   if (bytes.length <= DATAGRAM_HEADER_BYTES) throw malformed(`a datagram has only ${bytes.length} bytes`);
   const view = viewOf(bytes);
-  const [sequence, follows] = [view.getUint32(0), view.getUint32(4)];
+  const [sequence, follows] = [view.getUint32(0, true), view.getUint32(4, true)];
   const [index, count] = [view.getUint8(8), view.getUint8(9)];
   if (index >= count || follows >= sequence - index)
     throw malformed(`datagram ${sequence} is fragment ${index} of ${count} and follows frame ${follows}`);
