@@ -2,7 +2,7 @@ import { status, type ServiceError } from '@grpc/grpc-js';
 import type { Connect } from '@ringwatch/broker-client';
 import type { Metrics } from '@ringwatch/service';
 import { publishConnection } from '@ringwatch/service/internal';
-import type { ReportFeed } from './report-feed.ts';
+import type { ReportFeed } from '@ringwatch/live/internal';
 
 /** Exports the state of the gateway's subscription, and the errors of its subscription and its queries. */
 export class BrokerConnectionMetrics {

@@ -1,6 +1,7 @@
 import { parsePrimaryUrl } from '@ringwatch/redis-client';
 import { commonFields, consulTokenFields, parsedField, urlsField } from '@ringwatch/service';
 import { hostPortField, selfReportFields } from '@ringwatch/service/internal';
+import { REPLAY_BYTES_MAX } from '@ringwatch/live/internal';
 import { z } from 'zod';
 import { alertsConfig } from './alerts/alerts-config.ts';
 
@@ -34,6 +35,12 @@ export const gatewayConfig = z.object({
     .max(64)
     .default([])
     .describe("Origins of the dashboard besides the gateway's own, for /live and for session cookies"),
+  replayBytes: z
+    .number()
+    .int()
+    .min(0)
+    .default(REPLAY_BYTES_MAX)
+    .describe('Memory limit for the last 60 s of reports, from which live subscriptions resume'),
   socketsMax: z.number().int().min(1).default(10_000).describe('Maximum number of concurrent viewers'),
   socketsPerAddressMax: z
     .number()

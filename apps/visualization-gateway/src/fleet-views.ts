@@ -10,7 +10,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { HostScope } from '@ringwatch/access';
 import { Fault, type Clock } from '@ringwatch/kernel';
 import type { Access } from '@ringwatch/service';
-import type { LiveCounts } from './live-hub.ts';
+import type { LiveCounts } from '@ringwatch/live/internal';
 import type { FleetView } from './fleet-view.ts';
 
 export interface FleetViewsOptions {

@@ -5,7 +5,7 @@
 import { Fault } from '@ringwatch/kernel';
 import type { LatestTable } from '@ringwatch/live';
 import type { z } from 'zod';
-import type { ReportFeed } from './report-feed.ts';
+import type { ReportFeed } from '@ringwatch/live/internal';
 import type { labelsResponse, metricNamesResponse } from './response-schemas.ts';
 import type { labelsQuery, metricNamesQuery } from './rest-schemas.ts';
 

@@ -6,7 +6,7 @@ import { RIGHTS_CHANGED } from '@ringwatch/service';
 import type { RawData, WebSocket } from 'ws';
 import { FleetViews } from './fleet-views.ts';
 import { Admission, LIVE_PATH } from './live-adapter.ts';
-import type { LiveHub, Viewer } from './live-hub.ts';
+import type { LiveHub, Viewer } from '@ringwatch/live/internal';
 
 /** A client's message normally has one fragment. */
 const FRAGMENTS_MAX = 16;

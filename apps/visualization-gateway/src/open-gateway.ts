@@ -44,6 +44,7 @@ import { GatewaySettings } from './gateway-settings.ts';
 import { GatewayStatus } from './gateway-status.ts';
 import { Admission, LiveAdapter } from './live-adapter.ts';
 import { connectNest, createSubscriptionClient } from './nest-connection.ts';
+import { openReplay } from './open-replay.ts';
 import { addPageRoutes, hasPage } from './page-routes.ts';
 import { PROMETHEUS_ROOT } from './prometheus/endpoints.ts';
 import { useErrorEnvelope } from './prometheus/error-envelope.ts';
@@ -68,11 +69,11 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
   const clock = systemClock;
   const { sessionKeys = join(folder, 'session-keys.json') } = config;
   access?.useSessions(await Sessions.open(sessionKeys, clock, logger));
+  const live = { clock, brokers, settings, backends, ...openReplay(config.replayBytes, metrics, clock) };
   const views = new FleetViews({
     clock,
     access,
-    open: (scope, signal) =>
-      new FleetView(scope, { clock, stream: { ...link, signal, logger }, brokers, settings, backends }),
+    open: (scope, signal) => new FleetView(scope, { ...live, stream: { ...link, signal, logger } }),
   });
   settings.onInterval((intervalMs) => {
     for (const { hub } of views) hub.broadcast({ type: 'settings', intervalMs });

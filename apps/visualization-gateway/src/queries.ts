@@ -22,7 +22,7 @@ import { Fault, toFault } from '@ringwatch/kernel';
 import type { LatestTable, LiveReport } from '@ringwatch/live';
 import { answeredReports, askedSeriesKey, MetricSelection, toPlain } from '@ringwatch/metrics';
 import type { z } from 'zod';
-import type { ReportFeed } from './report-feed.ts';
+import type { ReportFeed } from '@ringwatch/live/internal';
 import { brokerFault } from './broker-fault.ts';
 import { explainOf } from './cache/cache-parameters.ts';
 import { brokerExplanation } from './cache/query-cache.ts';

@@ -60,6 +60,8 @@ export type SubscriptionEvent =
       readonly partition: number;
       readonly index: number;
       readonly reports: readonly Report[];
+      /** Set if more parts of this index follow. */
+      readonly partial?: true;
     }
   /** A heartbeat: the broker has had no other event to send for a second. */
   | { readonly kind: 'idle' }
@@ -199,7 +201,7 @@ class Connection {
         const { partition, index, complete } = event.value;
         const reports = this.#reportsOf(event.value);
         this.#advanceCursor(partition, complete ? index + 1 : index);
-        return { kind: 'applied', partition, index, reports };
+        return { kind: 'applied', partition, index, reports, ...(!complete && { partial: true }) };
       }
       case 'idle':
         return { kind: 'idle' };

@@ -8,12 +8,12 @@
  *    snapshot that invalidates the old ids.
  * 3. Glob matching is slow, and thousands of hosts may appear at once. Filters with globs are therefore
  *    evaluated incrementally by {@link LiveChannel.match}. Until a host is matched, only its newest report is
- *    queued.
+ *    queued. A lossless channel queues no update: its caller waits for {@link LiveChannel.requestMatch}.
  * 4. The deletion of a host is delivered before any later report of that host.
  *
  * Hot path: the tables are mutated in place.
  */
-import type { HostLimit, WireHost, WireReport, WireSchema } from './frame.ts';
+import type { HostLimit, Position, WireHost, WireReport, WireSchema } from './frame.ts';
 import { encodeUpdateBody } from './frame.ts';
 import type { LiveFilter } from './filter.ts';
 import type { Labels, LiveReport } from './latest-table.ts';
@@ -38,10 +38,12 @@ export interface ChannelUpdate {
   readonly forgotten: readonly string[];
   readonly hosts: readonly WireHost[];
   readonly reports: readonly WireReport[];
+  /** The position after these reports, for resumable subscriptions. */
+  readonly position?: Position;
 }
 
 /** The initial state for a new viewer. `limited` is set if the server's host limit omits some hosts. */
-export interface ChannelSnapshot extends Pick<ChannelUpdate, 'hosts' | 'reports'> {
+export interface ChannelSnapshot extends Pick<ChannelUpdate, 'hosts' | 'reports' | 'position'> {
   readonly limited?: HostLimit;
 }
 
@@ -68,7 +70,11 @@ export class LiveChannel {
   #announced = 0;
   #generation = 0;
 
-  constructor(readonly filter: LiveFilter) {}
+  /** @param lossless makes {@link update} match unknown hosts and schemas inline (invariant 3). */
+  constructor(
+    readonly filter: LiveFilter,
+    readonly lossless = false,
+  ) {}
 
   /** Increases whenever all viewers need a new snapshot (invariant 2). */
   get generation(): number {
@@ -94,6 +100,24 @@ export class LiveChannel {
       this.#unmatched.set(report.hostId, { report, due: false });
     }
     return this.settled;
+  }
+
+  /** Returns true if the filter result for `report` is known, and otherwise queues it for {@link match}. */
+  requestMatch(report: LiveReport): boolean {
+    if (this.#isMatched(report)) return true;
+    if (!this.#unmatched.has(report.hostId)) this.#unmatched.set(report.hostId, { report, due: false });
+    return false;
+  }
+
+  /** Returns the selected values of a matched report, or undefined if the filter excludes its host. */
+  project(report: LiveReport): WireReport | undefined {
+    return this.#wantedHost(report) === undefined ? undefined : this.#project(report);
+  }
+
+  /** Builds an update that only carries a position. */
+  positionUpdate(position: Position, serverTimeMs: number): ChannelUpdate {
+    const body = encodeUpdateBody({ serverTimeMs, reports: [], position });
+    return { body, uses: new Set(), schemas: [], forgotten: [], hosts: [], reports: [], position };
   }
 
   /** @deprecated Use {@link LiveChannel.match}. */
@@ -133,6 +157,7 @@ export class LiveChannel {
     reports: readonly LiveReport[],
     serverTimeMs: number,
     forgotten: ReadonlySet<string> = NO_HOSTS,
+    position?: Position,
   ): ChannelUpdate | undefined {
     if (this.#schemas.length > CHANNEL_SCHEMAS_MAX || this.#hosts.size > CHANNEL_HOSTS_MAX)
       this.#startGeneration();
@@ -149,8 +174,9 @@ export class LiveChannel {
       ...(schemas.length > 0 && { schemas }),
       ...(hosts.length > 0 && { hosts }),
       reports: wanted,
+      ...(position && { position }),
     });
-    return { body, uses, schemas, forgotten: gone, hosts, reports: wanted };
+    return { body, uses, schemas, forgotten: gone, hosts, reports: wanted, ...(position && { position }) };
   }
 
   /** Returns the matching reports and any changed host metadata. Unmatched reports are queued. */
@@ -158,7 +184,9 @@ export class LiveChannel {
     const hosts: WireHost[] = [];
     const wanted: WireReport[] = [];
     for (const report of reports) {
-      if (!this.#isMatched(report) || (this.#unmatched.has(report.hostId) && report.older !== true)) {
+      if (this.lossless) {
+        if (!this.#isKnown(report)) Array.from(this.#evaluateFilter(report));
+      } else if (!this.#isMatched(report) || (this.#unmatched.has(report.hostId) && report.older !== true)) {
         this.#postpone(report);
         continue;
       }
@@ -178,7 +206,8 @@ export class LiveChannel {
 
   /** Drops a deleted host. Returns true if viewers may have received it. */
   #deleteHost(hostId: string): boolean {
-    const wasSent = this.#hosts.get(hostId)?.named === true;
+    // A resumed viewer may have received the host from another gateway.
+    const wasSent = this.#hosts.get(hostId)?.named ?? (this.lossless && this.filter.matchesId(hostId));
     this.#hosts.delete(hostId);
     this.#unmatched.delete(hostId);
     return wasSent;
@@ -242,14 +271,20 @@ export class LiveChannel {
 }
 
 /** Records the host metadata of `report`. Returns true if it differs from the metadata last sent. */
-function updateMetadata(host: KnownHost, { labels, intervalMs, clockWentBackFrom }: LiveReport): boolean {
-  const same = host.labels === labels && host.intervalMs === intervalMs;
-  if (same && host.clockWentBackFrom === clockWentBackFrom) return false;
+function updateMetadata(host: KnownHost, report: LiveReport): boolean {
+  if (sameMetadata(host, report)) return false;
+  const { labels, intervalMs, clockWentBackFrom } = report;
   Object.assign(host, { labels, intervalMs, clockWentBackFrom });
   return true;
 }
 
-function wireHost({ hostId, intervalMs, labels, clockWentBackFrom }: LiveReport): WireHost {
+/** Compares labels by reference, because the table keeps equal labels in one object. */
+export function sameMetadata(known: Omit<KnownHost, 'named'> | LiveReport, report: LiveReport): boolean {
+  const same = known.labels === report.labels && known.intervalMs === report.intervalMs;
+  return same && known.clockWentBackFrom === report.clockWentBackFrom;
+}
+
+export function wireHost({ hostId, intervalMs, labels, clockWentBackFrom }: LiveReport): WireHost {
   return { host: hostId, intervalMs, labels, ...(clockWentBackFrom !== undefined && { clockWentBackFrom }) };
 }
 

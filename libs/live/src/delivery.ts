@@ -10,11 +10,21 @@
  *    announced) receives its own frame.
  * 4. A deleted host is removed from `#pending` immediately. The deletion is sent before any later report of
  *    that host.
+ * 5. A position is sent only in the frame that leaves nothing pending.
+ * 6. With `everyMs`, every update is conflated, and the pending reports are released once per period.
+ * 7. After a resume, `#pendingHosts` holds the metadata of all hosts, each until the host's next report.
  *
  * Memory is bounded by the channel's host count. Hot path: state is mutated in place.
  */
 import type { ChannelSnapshot, ChannelUpdate, LiveChannel } from './channel.ts';
-import { encodeFrame, type HostLimit, type WireHost, type WireReport, type WireSchema } from './frame.ts';
+import {
+  encodeFrame,
+  type HostLimit,
+  type Position,
+  type WireHost,
+  type WireReport,
+  type WireSchema,
+} from './frame.ts';
 import { REPORTS_PER_FRAME_MAX, VALUES_PER_FRAME_MAX } from './limits.ts';
 
 export class Delivery {
@@ -25,16 +35,27 @@ export class Delivery {
   #limited: HostLimit | undefined;
   #stage: 'waiting' | 'first' | 'snapshot' | 'following' = 'waiting';
   #skipped = 0;
+  /** The position that the viewer reaches when nothing is pending, until it is sent. */
+  #position: Position | undefined;
+  /** The monotonic time from which the next update may be sent (invariant 6). */
+  #dueMs = -Infinity;
 
   /** @param id the subscription id that the viewer chose. */
   constructor(
     readonly id: string,
     readonly channel: LiveChannel,
+    private readonly everyMs = 0,
   ) {}
 
   /** True if the viewer is up to date and can receive shared frames. */
   get direct(): boolean {
-    return this.#stage === 'following' && this.#drained;
+    return this.#stage === 'following' && this.everyMs === 0 && this.idle;
+  }
+
+  /** True if no frame is pending. */
+  get idle(): boolean {
+    if (this.#stage !== 'following') return this.#stage === 'waiting';
+    return this.#drained && this.#position === undefined && this.#skipped === 0;
   }
 
   get #drained(): boolean {
@@ -42,44 +63,68 @@ export class Delivery {
   }
 
   /** Starts over with a snapshot. */
-  begin({ hosts, reports, limited }: ChannelSnapshot): void {
+  begin({ hosts, reports, limited, position }: ChannelSnapshot): void {
     this.#known.clear();
     this.#pending.clear();
     this.#pendingHosts.clear();
     this.#forgotten.clear();
     this.#skipped = 0;
     this.#limited = limited;
+    this.#position = position;
     this.#stage = 'first';
     this.#enqueue(hosts, reports);
   }
 
+  /** Starts without a snapshot (invariant 7). */
+  resume(hosts: readonly WireHost[], monotonicMs: number): void {
+    this.#stage = 'following';
+    this.#dueMs = monotonicMs + this.everyMs;
+    this.#enqueue(hosts, []);
+  }
+
   /**
    * For an up-to-date viewer, returns undefined if the shared frame of `update` can be forwarded. Otherwise
-   * returns a per-viewer frame that includes the schemas that the viewer lacks.
+   * returns a per-viewer frame that includes the schemas and hosts that the viewer lacks.
    */
   follow(update: ChannelUpdate, serverTimeMs: number): string | undefined {
     for (const schema of update.schemas) this.#known.add(schema.id);
     const schemas = this.#unsentSchemas(update.uses);
-    if (schemas.length === 0) return undefined;
-    const { forgotten, hosts, reports } = update;
+    const unsentHosts = this.#unsentHosts(update);
+    if (schemas.length === 0 && unsentHosts.length === 0) return undefined;
+    const { forgotten, reports, position } = update;
+    const hosts = [...unsentHosts, ...update.hosts];
     const all = [...update.schemas, ...schemas];
     const shared = { id: this.id, serverTimeMs, ...(forgotten.length > 0 && { forgotten }) };
-    return encodeFrame({ type: 'update', ...shared, schemas: all, hosts, reports });
+    return encodeFrame({
+      type: 'update',
+      ...shared,
+      schemas: all,
+      hosts,
+      reports,
+      ...(position && { position }),
+    });
   }
 
   /** Merges `update` into the pending reports, keeping the newest per host. */
   conflate(update: ChannelUpdate): void {
     if (this.#stage === 'waiting') return; // The snapshot will include this update.
     for (const host of update.forgotten) this.#deleteHost(host);
-    const following = this.#stage === 'following';
-    for (const { host } of update.reports) if (following && this.#pending.has(host)) this.#skipped++;
+    const offered = this.#pending.size + update.reports.length;
     this.#enqueue(update.hosts, update.reports);
+    // A snapshot promises only the latest reports, but a resumable viewer is told of every omission.
+    if (this.#stage === 'following' || this.channel.lossless) this.#skipped += offered - this.#pending.size;
+    this.#position = update.position ?? this.#position;
   }
 
   /** Returns the viewer's next frame, or undefined if nothing is pending. */
-  next(serverTimeMs: number): string | undefined {
-    if (this.#stage === 'waiting' || this.direct) return undefined;
+  next(serverTimeMs: number, monotonicMs = 0): string | undefined {
+    if (this.idle || (this.#stage === 'following' && monotonicMs < this.#dueMs)) return undefined;
     const { forgotten, hosts, reports } = this.#dequeue();
+    const position = this.#drained ? this.#position : undefined;
+    if (this.#drained) {
+      this.#position = undefined;
+      if (this.everyMs > 0) this.#dueMs = monotonicMs + this.everyMs;
+    }
     const schemas = this.#unsentSchemas(reports.map((report) => report.schema));
     const shared = {
       id: this.id,
@@ -88,6 +133,7 @@ export class Delivery {
       schemas,
       hosts,
       reports,
+      ...(position && { position }),
     };
     if (this.#stage === 'following') {
       const skipped = this.#skipped;
@@ -136,6 +182,21 @@ export class Delivery {
       this.#pendingHosts.delete(id);
     }
     return { forgotten, hosts, reports };
+  }
+
+  /** Returns the metadata that the reports of `update` need and that a resumed viewer may lack. */
+  #unsentHosts({ forgotten, hosts, reports }: ChannelUpdate): WireHost[] {
+    if (this.#pendingHosts.size === 0) return [];
+    for (const host of forgotten) this.#pendingHosts.delete(host);
+    for (const { host } of hosts) this.#pendingHosts.delete(host);
+    const unsent: WireHost[] = [];
+    for (const { host } of reports) {
+      const metadata = this.#pendingHosts.get(host);
+      if (metadata === undefined) continue;
+      unsent.push(metadata);
+      this.#pendingHosts.delete(host);
+    }
+    return unsent;
   }
 
   /** Returns the schemas in `uses` that the viewer lacks, and marks them as sent. */

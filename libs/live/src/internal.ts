@@ -2,3 +2,8 @@
 export { DatagramReceiver } from './datagram/receiver.ts';
 export { DatagramSender, type DatagramPort } from './datagram/sender.ts';
 export { DATAGRAM_BYTES_MAX, type SessionClose } from './datagram/wire.ts';
+export type { ResumeObserver } from './hub/channel-group.ts';
+export { HUB_FEATURES, LiveHub, TICK_MS, type LiveCounts, type Viewer } from './hub/live-hub.ts';
+export { LiveView, type LiveViewOptions } from './hub/live-view.ts';
+export { REPLAY_BYTES_MAX, REPLAY_WINDOW_MS, ReplayBuffer } from './hub/replay-buffer.ts';
+export type { FeedEvent, ReportFeed } from './hub/report-feed.ts';

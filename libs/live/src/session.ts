@@ -14,7 +14,7 @@
 import { Fault, toFault, TokenBucket } from '@ringwatch/kernel';
 import type { ChannelSnapshot, ChannelUpdate, LiveChannel } from './channel.ts';
 import { Delivery } from './delivery.ts';
-import { encodeFrame, type ClientFrame, type SubscribeFrame } from './frame.ts';
+import { encodeFrame, type ClientFrame, type SubscribeFrame, type WireHost } from './frame.ts';
 import {
   CLIENT_FRAMES_BURST,
   CLIENT_FRAMES_PER_SECOND,
@@ -69,6 +69,12 @@ export class LiveSession {
     for (const { id, channel } of this.#deliveries.values()) yield [id, channel];
   }
 
+  /** True if {@link drain} has nothing to send. */
+  get idle(): boolean {
+    for (const delivery of this.#deliveries.values()) if (!delivery.idle) return this.#closed;
+    return true;
+  }
+
   /** Handles a message from the client. */
   receive(text: string, at: SessionMoment): readonly SessionEffect[] {
     if (this.#closed) return [];
@@ -102,8 +108,15 @@ export class LiveSession {
   }
 
   /** Registers subscription `id` on `channel` while its snapshot is not ready yet. */
-  wait(id: string, channel: LiveChannel): void {
-    this.#deliveries.set(id, new Delivery(id, channel));
+  wait(id: string, channel: LiveChannel, everyMs = 0): void {
+    this.#deliveries.set(id, new Delivery(id, channel, everyMs));
+  }
+
+  /** Starts the waiting subscription `id` without a snapshot. Each of `hosts` is sent with its next report. */
+  resume(id: string, hosts: readonly WireHost[], at: SessionMoment): readonly SessionEffect[] {
+    if (this.#closed) return [];
+    this.#deliveries.get(id)?.resume(hosts, at.monotonicMs);
+    return [{ kind: 'send', text: encodeFrame({ type: 'resumed', id }) }];
   }
 
   /** Starts, or starts again, the subscription `id` to `channel` with a snapshot. */
@@ -145,7 +158,7 @@ export class LiveSession {
     let bufferedBytes = at.bufferedBytes;
     for (const delivery of this.#deliveries.values()) {
       while (bufferedBytes < CONFLATE_FROM_BYTES) {
-        const text = delivery.next(at.wallMs);
+        const text = delivery.next(at.wallMs, at.monotonicMs);
         if (text === undefined) break;
         effects.push({ kind: 'send', text });
         bufferedBytes += text.length;

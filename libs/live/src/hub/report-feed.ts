@@ -7,14 +7,39 @@
  * 3. A reset from another log clears the table immediately. A reset from the same log replaces the
  *    partition's hosts: its reports are the latest, and the hosts that it omits have been deleted.
  * 4. Hosts that exceed the table's limit are reported as missing.
+ * 5. An entry that arrives in several events is applied when its last part arrives, so the position is
+ *    always between entries. From the start of a reset until the table is complete, there is no position.
+ * 6. A scoped feed behaves as if no other hosts existed, except that their entries advance its position.
  */
-import type { SubscriptionEvent } from '@ringwatch/broker-client';
-import type { Clock } from '@ringwatch/kernel';
-import type { HostLimit, LatestTable, LiveReport, SourceState, SourceStatus } from '@ringwatch/live';
+import type { Clock, Fault } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
-import { brokerTrouble } from './broker-fault.ts';
+import type { HostLimit, Position, SourceState, SourceStatus } from '../frame.ts';
+import type { LatestTable, LiveReport } from '../latest-table.ts';
 import { liveReport } from './live-report.ts';
+import type { LogEntry, ReplayBuffer } from './replay-buffer.ts';
 
+interface LogEvent {
+  readonly partition: number;
+  readonly index: number;
+}
+
+/** An event of the subscription to the brokers; see `SubscriptionEvent` of `@ringwatch/broker-client`. */
+export type FeedEvent =
+  | (LogEvent & {
+      readonly kind: 'reset';
+      readonly partitions: number;
+      readonly logId: string;
+      readonly reports: readonly Report[];
+      readonly complete: boolean;
+      readonly httpAddress: string | undefined;
+    })
+  | (LogEvent & { readonly kind: 'applied'; readonly reports: readonly Report[]; readonly partial?: true })
+  | (LogEvent & { readonly kind: 'forgotten'; readonly hostIds: readonly string[] })
+  | { readonly kind: 'idle' }
+  | { readonly kind: 'disconnected'; readonly broker: string; readonly fault: Fault };
+
+/** The interval of a broker's heartbeats. */
+const IDLE_MS = 1_000;
 /** Brokers send an event every second. */
 const SILENT_MS = 3_000;
 /** Failover from a draining broker is faster than this, so viewers do not notice it. */
@@ -34,6 +59,12 @@ export interface FeedListener {
 export interface ReportFeedOptions {
   readonly latest: LatestTable;
   readonly clock: Clock;
+  /** Default: all hosts. */
+  readonly inScope?: ((hostId: string) => boolean) | undefined;
+  /** Records the entries for resuming subscriptions. */
+  readonly replay?: ReplayBuffer | undefined;
+  /** Describes a connection failure for viewers. Default: the fault's detail. */
+  readonly describeFault?: ((fault: Fault) => string) | undefined;
 }
 
 export class ReportFeed {
@@ -46,6 +77,11 @@ export class ReportFeed {
   readonly #hosts = new Map<number, Set<string>>();
   /** The hosts of each reset that is still arriving. */
   readonly #listed = new Map<number, Set<string>>();
+  /** The earlier parts of each partition's incomplete entry. */
+  readonly #parts = new Map<number, readonly Report[]>();
+  /** The last applied index of each partition; undefined until its reset is complete. */
+  #indexes: (number | undefined)[] = [];
+  #position: Position | undefined;
   #lastEventMs: number | undefined;
   /** The cause and start of the current outage; undefined while connected. */
   #down: { readonly why: string; readonly sinceMs: number } | undefined;
@@ -62,6 +98,16 @@ export class ReportFeed {
   /** True after the first complete snapshot, when the table lists all hosts. */
   get primed(): boolean {
     return this.#primed;
+  }
+
+  /** The position of the table (invariant 5). It is the same object until it changes. */
+  get position(): Position | undefined {
+    if (this.#position !== undefined || !this.#isLoaded) return this.#position;
+    return (this.#position = { logId: this.#logId, indexes: [...this.#indexes] as number[] });
+  }
+
+  get #isLoaded(): boolean {
+    return this.#indexes.length > 0 && !this.#indexes.includes(undefined);
   }
 
   /** The `host:port` of the connected broker's HTTP ingest API; undefined until the broker reports it. */
@@ -85,54 +131,75 @@ export class ReportFeed {
   }
 
   /** Consumes events until the stream ends, which happens when its signal aborts. */
-  async follow(events: AsyncIterable<SubscriptionEvent>, listener: FeedListener): Promise<void> {
+  async follow(events: AsyncIterable<FeedEvent>, listener: FeedListener): Promise<void> {
     this.#listener = listener;
     this.#scheduleCheck();
     for await (const event of events) this.#handle(event);
     this.#cancelCheck();
   }
 
-  #handle(event: SubscriptionEvent): void {
+  #handle(event: FeedEvent): void {
+    const { clock, describeFault, inScope } = this.#options;
     if (event.kind === 'disconnected') {
-      const why = `broker ${event.broker} does not answer: ${brokerTrouble(event.fault)}`;
+      const trouble = describeFault?.(event.fault) ?? event.fault.detail;
+      const why = `broker ${event.broker} does not answer: ${trouble}`;
       this.#disconnects++;
-      this.#listed.clear(); // An interrupted reset starts over.
-      this.#down = { why, sinceMs: this.#down?.sinceMs ?? this.#options.clock.monotonicMs() };
+      // An interrupted reset or entry starts over.
+      this.#listed.clear();
+      this.#parts.clear();
+      this.#down = { why, sinceMs: this.#down?.sinceMs ?? clock.monotonicMs() };
       return;
     }
     this.#down = undefined;
-    this.#lastEventMs = this.#options.clock.monotonicMs();
-    switch (event.kind) {
-      case 'applied': {
-        const hosts = this.#hosts.get(event.partition);
-        for (const { hostId } of event.reports) hosts?.add(hostId);
-        const fresh = this.#offer(event.reports);
-        if (fresh.length > 0) this.#listener?.onReports(fresh);
-        break;
-      }
-      case 'reset':
-        this.#reset(event);
-        break;
-      case 'forgotten': {
-        this.#deleteHosts(event.partition, event.hostIds);
-        break;
-      }
-      case 'idle':
-        break;
+    const own = inScope === undefined ? event : narrow(event, inScope);
+    // Other hosts' events count only as often as heartbeats, so that `ageMs` does not reveal their rate.
+    if (inScope === undefined || !isEmpty(own) || this.ageMs >= IDLE_MS)
+      this.#lastEventMs = clock.monotonicMs();
+    if (own.kind === 'applied') this.#apply(own);
+    else if (own.kind === 'reset') this.#reset(own);
+    else if (own.kind === 'forgotten') {
+      this.#deleteHosts(own.partition, own.hostIds);
+      this.#advance({ partition: own.partition, index: own.index, reports: [], deleted: own.hostIds });
     }
     this.#check();
   }
 
-  #reset(event: Extract<SubscriptionEvent, { kind: 'reset' }>): void {
-    const { partition, partitions, logId, reports, complete, httpAddress } = event;
-    const { latest } = this.#options;
+  #apply({ partition, index, reports: part, partial }: Extract<FeedEvent, { kind: 'applied' }>): void {
+    const reports = this.#parts.get(partition)?.concat(part) ?? part;
+    if (partial === true) return void this.#parts.set(partition, reports);
+    this.#parts.delete(partition);
+    const hosts = this.#hosts.get(partition);
+    for (const { hostId } of reports) hosts?.add(hostId);
+    const fresh = this.#offer(reports);
+    if (fresh.length > 0) this.#listener?.onReports(fresh);
+    this.#advance({ partition, index, reports: fresh, deleted: [] });
+  }
+
+  #advance(entry: LogEntry): void {
+    if (this.#indexes[entry.partition] === undefined) return;
+    this.#setIndex(entry.partition, entry.index);
+    this.#options.replay?.append(entry);
+  }
+
+  #setIndex(partition: number, index: number | undefined): void {
+    this.#indexes[partition] = index;
+    this.#position = undefined;
+  }
+
+  #reset(event: Extract<FeedEvent, { kind: 'reset' }>): void {
+    const { partition, partitions, logId, index, reports, complete, httpAddress } = event;
+    const { latest, replay } = this.#options;
     this.#httpAddress = httpAddress;
-    if (this.#logId !== logId) {
+    if (this.#logId !== logId || this.#indexes.length !== partitions) {
       if (this.#logId !== '') latest.clear();
       this.#hosts.clear();
       this.#listed.clear();
+      this.#indexes = Array.from({ length: partitions }, () => undefined);
+      replay?.open(logId, partitions);
     }
     this.#logId = logId;
+    this.#parts.delete(partition);
+    this.#setIndex(partition, undefined);
     const listed = this.#listed.get(partition) ?? new Set<string>();
     this.#listed.set(partition, listed);
     for (const report of reports) {
@@ -146,7 +213,9 @@ export class ReportFeed {
       [...(this.#hosts.get(partition) ?? [])].filter((hostId) => !listed.has(hostId)),
     );
     this.#hosts.set(partition, listed);
-    if (this.#hosts.size === partitions && this.#listed.size === 0) this.#complete();
+    this.#setIndex(partition, index);
+    replay?.reset(partition, index);
+    if (this.#isLoaded) this.#complete();
   }
 
   /** Waiting viewers get the feed's status first, and then the snapshot. */
@@ -170,6 +239,7 @@ export class ReportFeed {
 
   #scheduleCheck(): void {
     this.#cancelCheck = this.#options.clock.after(CHECK_EVERY_MS, () => {
+      this.#options.replay?.trim();
       this.#check();
       this.#scheduleCheck();
     });
@@ -204,6 +274,18 @@ export class ReportFeed {
     };
     this.#listener?.onStatus(this.#status);
   }
+}
+
+/** Removes the hosts outside the scope from an event. */
+function narrow(event: FeedEvent, inScope: (hostId: string) => boolean): FeedEvent {
+  if (event.kind === 'forgotten') return { ...event, hostIds: event.hostIds.filter((id) => inScope(id)) };
+  if (event.kind !== 'applied' && event.kind !== 'reset') return event;
+  return { ...event, reports: event.reports.filter(({ hostId }) => inScope(hostId)) };
+}
+
+function isEmpty(event: FeedEvent): boolean {
+  if (event.kind === 'forgotten') return event.hostIds.length === 0;
+  return event.kind === 'applied' ? event.reports.length === 0 : event.kind === 'idle';
 }
 
 function limitText({ hosts, total }: HostLimit): string {

@@ -1,4 +1,4 @@
-import type { IncomingReport } from '@ringwatch/live';
+import type { IncomingReport } from '../latest-table.ts';
 import { valueAt, type Report } from '@ringwatch/metrics';
 
 /** Converts a report to the form that the live protocol uses. */

@@ -1,7 +1,8 @@
 import { FakeClock } from '@ringwatch/kernel/fake';
-import { CLOSE_FROM_BYTES, CONFLATE_FROM_BYTES, LatestTable, parseServerFrame } from '@ringwatch/live';
+import { CLOSE_FROM_BYTES, CONFLATE_FROM_BYTES, LatestTable, parseServerFrame } from '../index.ts';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { LiveHub, TICK_MS, type Viewer } from './live-hub.ts';
+import { ReplayBuffer } from './replay-buffer.ts';
 
 class FakeViewer implements Viewer {
   bufferedBytes = 0;
@@ -31,6 +32,8 @@ beforeEach(() => {
     status: () => status,
     intervalMs: () => 1_000,
     backends: {},
+    replay: { buffer: new ReplayBuffer(clock), inScope: () => true },
+    position: () => undefined,
   });
   hub.start();
 });
@@ -291,6 +294,8 @@ test("the table's host limit is reported only to viewers that may be missing hos
     status: () => status,
     intervalMs: () => 1,
     backends: {},
+    replay: { buffer: new ReplayBuffer(clock), inScope: () => true },
+    position: () => undefined,
   });
   for (const host of ['a', 'b', 'c']) apply(host, 1);
   const last = (viewer: FakeViewer) => parseServerFrame(String(viewer.sent.at(-1)));

@@ -3,7 +3,7 @@
  * at a time, and the gateway's other work runs in the pauses.
  */
 import type { Clock } from '@ringwatch/kernel';
-import type { LiveChannel } from '@ringwatch/live';
+import type { LiveChannel } from '../channel.ts';
 
 /** How long a channel matches before it pauses. */
 const SLICE_MS = 5;

@@ -1,10 +1,9 @@
-import type { SubscriptionEvent } from '@ringwatch/broker-client';
 import { Fault } from '@ringwatch/kernel';
 import { FakeClock, settle } from '@ringwatch/kernel/fake';
-import { LatestTable, type SourceStatus } from '@ringwatch/live';
 import { packValues, schemaOf, type Report } from '@ringwatch/metrics';
 import { beforeEach, expect, test } from 'vitest';
-import { ReportFeed } from './report-feed.ts';
+import { LatestTable, type SourceStatus } from '../index.ts';
+import { ReportFeed, type FeedEvent } from './report-feed.ts';
 
 const schema = schemaOf(['load1']);
 
@@ -13,24 +12,24 @@ function report(hostId: string, timestamp: number): Report {
   return { hostId, timestamp, intervalMs: 0, labels: undefined, schema, values, late: false };
 }
 
-function reset(logId: string, reports: readonly Report[], complete = true): SubscriptionEvent {
+function reset(logId: string, reports: readonly Report[], complete = true): FeedEvent {
   const place = { partition: 0, partitions: 1, logId, index: 1 };
   return { kind: 'reset', ...place, reports, complete, httpAddress: undefined };
 }
 
-const idle: SubscriptionEvent = { kind: 'idle' };
+const idle: FeedEvent = { kind: 'idle' };
 const fault = new Fault('unavailable', 'connection refused');
-const disconnected: SubscriptionEvent = { kind: 'disconnected', broker: '127.0.0.1:7102', fault };
+const disconnected: FeedEvent = { kind: 'disconnected', broker: '127.0.0.1:7102', fault };
 
 /** Events as a test pushes them. */
-class Events implements AsyncIterable<SubscriptionEvent> {
-  #wake: (event: SubscriptionEvent) => void = () => undefined;
+class Events implements AsyncIterable<FeedEvent> {
+  #wake: (event: FeedEvent) => void = () => undefined;
 
-  async *[Symbol.asyncIterator](): AsyncGenerator<SubscriptionEvent> {
-    for (;;) yield await new Promise<SubscriptionEvent>((resolve) => (this.#wake = resolve));
+  async *[Symbol.asyncIterator](): AsyncGenerator<FeedEvent> {
+    for (;;) yield await new Promise<FeedEvent>((resolve) => (this.#wake = resolve));
   }
 
-  async push(event: SubscriptionEvent): Promise<void> {
+  async push(event: FeedEvent): Promise<void> {
     this.#wake(event);
     await settle();
   }
@@ -71,7 +70,7 @@ test('is primed by the last part of a snapshot, not by the first', async () => {
 });
 
 test('is primed when every partition has sent its hosts, and deletes hosts per partition', async () => {
-  const part = (partition: number, ...hosts: string[]): SubscriptionEvent => {
+  const part = (partition: number, ...hosts: string[]): FeedEvent => {
     return {
       ...reset(
         'log',
@@ -79,7 +78,7 @@ test('is primed when every partition has sent its hosts, and deletes hosts per p
       ),
       partition,
       partitions: 2,
-    } as SubscriptionEvent;
+    } as FeedEvent;
   };
   await events.push(part(1, 'b', 'c'));
   expect([feed.primed, snapshots]).toEqual([false, 0]);

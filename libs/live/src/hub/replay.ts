@@ -1,0 +1,153 @@
+/**
+ * The cursor of one resuming subscription in the {@link ReplayBuffer}.
+ *
+ * 1. A replay never passes the position of its channel, and ends exactly there. The channel's next shared
+ *    update therefore neither repeats nor omits a report.
+ * 2. In a partition where the viewer is ahead of the gateway, entries are skipped up to the viewer's index.
+ * 3. Reports and deletions pass the viewer's scope and the channel's filters. Reports of a host that a later
+ *    entry deletes are omitted.
+ */
+import { sameMetadata, wireHost, type ChannelUpdate, type LiveChannel } from '../channel.ts';
+import { encodeUpdateBody, type Position, type WireHost, type WireReport } from '../frame.ts';
+import type { LiveReport } from '../latest-table.ts';
+import { REPORTS_PER_FRAME_MAX, VALUES_PER_FRAME_MAX } from '../limits.ts';
+import type { LogEntry, ReplayBuffer } from './replay-buffer.ts';
+
+/** How long a gateway may skip entries for a viewer before the viewer's position counts as invalid. */
+export const AHEAD_MS_MAX = 10_000;
+/** Maximum reports and deletions that one {@link Replay.read} examines. */
+const SCANNED_MAX = 4 * REPORTS_PER_FRAME_MAX;
+
+/** The buffer, and the part of it that a hub's viewers may read. */
+export interface ReplaySource {
+  readonly buffer: ReplayBuffer;
+  readonly inScope: (hostId: string) => boolean;
+}
+
+interface Page {
+  readonly forgotten: string[];
+  readonly hosts: WireHost[];
+  readonly reports: WireReport[];
+  values: number;
+  scanned: number;
+}
+
+export class Replay {
+  readonly #logId: string;
+  readonly #indexes: number[];
+  /** The gateway's indexes when the replay began. */
+  readonly #initial: readonly number[];
+  /** The last replayed report of each host, whose metadata the viewer has. */
+  readonly #described = new Map<string, LiveReport>();
+  /** An entry that is partly read, and the number of its items that are done. */
+  #partial: { readonly entry: LogEntry; readonly offset: number } | undefined;
+  #skippingSinceMs: number | undefined;
+
+  constructor(
+    private readonly source: ReplaySource,
+    private readonly channel: LiveChannel,
+    from: Position,
+    current: Position,
+  ) {
+    this.#logId = from.logId;
+    this.#indexes = [...from.indexes];
+    this.#initial = current.indexes;
+  }
+
+  /** True if the buffer has evicted entries that the replay still needs. */
+  get expired(): boolean {
+    return !this.source.buffer.covers({ logId: this.#logId, indexes: this.#indexes });
+  }
+
+  /** True if the replay is exactly at `position` (invariant 1). */
+  isAt({ indexes }: Position): boolean {
+    return this.#indexes.every((index, partition) => index === indexes[partition]);
+  }
+
+  /**
+   * True if entries have been skipped for AHEAD_MS_MAX and the viewer is still ahead. A partition without new
+   * entries does not count: nothing is lost there, and its last indexes may hold no reports.
+   */
+  isTooFarAhead({ indexes }: Position, nowMs: number): boolean {
+    const skipping = indexes.some(
+      (index, partition) =>
+        index !== this.#initial[partition] && index < (this.#indexes[partition] as number),
+    );
+    this.#skippingSinceMs = skipping ? (this.#skippingSinceMs ?? nowMs) : undefined;
+    return nowMs - (this.#skippingSinceMs ?? nowMs) >= AHEAD_MS_MAX;
+  }
+
+  /**
+   * Reads at most one frame of entries up to `upTo`. The update may be empty. Returns undefined if the replay
+   * must wait for new entries or for the channel's matching.
+   */
+  read(upTo: Position, serverTimeMs: number): ChannelUpdate | undefined {
+    const page: Page = { forgotten: [], hosts: [], reports: [], values: 0, scanned: 0 };
+    while (!isFull(page)) {
+      const entry = this.#partial?.entry ?? this.source.buffer.next(this.#indexes, upTo.indexes);
+      if (entry === undefined) this.#skipEmptyEntries(upTo);
+      if (entry === undefined || !this.#readEntry(entry, page)) break;
+    }
+    if (page.scanned === 0) return undefined;
+    const { forgotten, hosts, reports } = page;
+    const position = { logId: this.#logId, indexes: [...this.#indexes] };
+    const lists = { ...(forgotten.length > 0 && { forgotten }), ...(hosts.length > 0 && { hosts }), reports };
+    const body = encodeUpdateBody({ serverTimeMs, ...lists, position });
+    const uses = new Set(reports.map(({ schema }) => schema));
+    return { body, uses, schemas: [], forgotten, hosts, reports, position };
+  }
+
+  /** Returns true if the entry was read to its end. */
+  #readEntry(entry: LogEntry, page: Page): boolean {
+    const { reports, deleted } = entry;
+    // A frame's deletions apply before its reports, so a deletion must not join earlier reports.
+    if (deleted.length > 0 && page.reports.length > 0) return false;
+    for (let offset = this.#partial?.offset ?? 0; offset < reports.length + deleted.length; offset++) {
+      const report = reports[offset];
+      if (isFull(page) || (report !== undefined && !this.#addReport(report, entry, page))) {
+        this.#partial = { entry, offset };
+        return false;
+      }
+      if (report === undefined) this.#addDeletion(deleted[offset - reports.length] as string, page);
+      page.scanned++;
+    }
+    this.#partial = undefined;
+    this.#indexes[entry.partition] = entry.index;
+    return true;
+  }
+
+  /** Returns false if the channel has yet to match the report. */
+  #addReport(report: LiveReport, entry: LogEntry, page: Page): boolean {
+    const { hostId } = report;
+    if (!this.source.inScope(hostId) || this.source.buffer.isDeletedAfter(hostId, entry)) return true;
+    if (!this.channel.requestMatch(report)) return false;
+    const projected = this.channel.project(report);
+    if (projected === undefined) return true;
+    const described = this.#described.get(hostId);
+    if (described === undefined || !sameMetadata(described, report)) {
+      page.hosts.push(wireHost(report));
+      this.#described.set(hostId, { ...report, values: [] });
+    }
+    page.reports.push(projected);
+    page.values += projected.values.length;
+    return true;
+  }
+
+  #addDeletion(hostId: string, page: Page): void {
+    if (!this.source.inScope(hostId) || !this.channel.filter.matchesId(hostId)) return;
+    this.#described.delete(hostId);
+    page.forgotten.push(hostId);
+  }
+
+  #skipEmptyEntries(upTo: Position): void {
+    for (const [partition, index] of upTo.indexes.entries()) {
+      const reached = Math.min(index, this.source.buffer.head(partition));
+      this.#indexes[partition] = Math.max(this.#indexes[partition] as number, reached);
+    }
+  }
+}
+
+function isFull({ reports, forgotten, values, scanned }: Page): boolean {
+  const items = reports.length + forgotten.length;
+  return items >= REPORTS_PER_FRAME_MAX || values >= VALUES_PER_FRAME_MAX || scanned >= SCANNED_MAX;
+}
