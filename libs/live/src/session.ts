@@ -112,7 +112,7 @@ export class LiveSession {
     this.#deliveries.set(id, new Delivery(id, channel, everyMs));
   }
 
-  /** Starts the waiting subscription `id` without a snapshot. Each of `hosts` is sent with its next report. */
+  /** Starts the waiting subscription `id` without a snapshot. Each host is sent with its next report. */
   resume(id: string, hosts: readonly WireHost[], at: SessionMoment): readonly SessionEffect[] {
     if (this.#closed) return [];
     this.#deliveries.get(id)?.resume(hosts, at.monotonicMs);
