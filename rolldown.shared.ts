@@ -32,7 +32,7 @@ export interface NestBundleOptions {
    * error.
    */
   readonly assets?: Readonly<Record<string, string>>;
-  /** Entry points of worker threads, by their name in the bundle. Paths are relative to `folder`. */
+  /** Entry points of worker threads and child processes, by their name in the bundle. Paths are relative to `folder`. */
   readonly workers?: Readonly<Record<string, string>>;
 }
 
@@ -57,6 +57,8 @@ const OPTIONAL_PACKAGES = [
 
 const NATIVE_PACKAGE = 'lmdb';
 const NATIVE_USER = '@ringwatch/metrics-store';
+/** A bundle with this library lists Deno's platform packages as optional dependencies. */
+const DENO_USER = '@ringwatch/webtransport';
 /** Build-time dependencies and optional accelerators, which are not needed at run time. */
 const SKIPPED_DEPENDENCIES = new Set(['node-addon-api', 'msgpackr-extract']);
 const SKIPPED_FOLDERS = new Set(['src', 'dependencies', 'test', 'tests', 'benchmark', 'node_modules']);
@@ -138,7 +140,7 @@ function inlineCreateRequire(): Plugin {
 /** Writes the bundle's files other than code. */
 function completeFolder(
   folder: string,
-  { name, version, description, license }: Manifest,
+  { name, version, description, license, dependencies = {} }: Manifest,
   assets: Readonly<Record<string, string>>,
   native: boolean,
 ): Plugin {
@@ -161,6 +163,9 @@ function completeFolder(
           dependencies: {
             [NATIVE_PACKAGE]: readManifest(import.meta.dirname).dependencies?.[NATIVE_PACKAGE],
           },
+        }),
+        ...(DENO_USER in dependencies && {
+          optionalDependencies: readManifest(import.meta.dirname).optionalDependencies,
         }),
       };
       cpSync(join(import.meta.dirname, 'LICENSE'), join(bundle, 'LICENSE'));

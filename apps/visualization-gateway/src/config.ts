@@ -4,6 +4,7 @@ import { hostPortField, selfReportFields } from '@ringwatch/service/internal';
 import { REPLAY_BYTES_MAX } from '@ringwatch/live/internal';
 import { z } from 'zod';
 import { alertsConfig } from './alerts/alerts-config.ts';
+import { quicConfig } from './quic/quic-config.ts';
 
 /** The gateway's configuration. Run-time settings are in the settings document instead. */
 export const gatewayConfig = z.object({
@@ -48,6 +49,7 @@ export const gatewayConfig = z.object({
     .min(1)
     .default(256)
     .describe('Maximum number of concurrent viewers from one address'),
+  ...quicConfig.shape,
   backends: z
     .array(z.string().regex(/^[a-z]+=[^\s=]{1,64}$/, 'expected part=back end'))
     .max(8)

@@ -1,6 +1,6 @@
 /**
  * Admission control for `/live` and its frames. Browsers do not apply CORS to WebSockets, so other origins
- * are rejected here. Sockets are limited in total and per address.
+ * are rejected here. Viewers are limited in total and per address; a QUIC session counts as a socket.
  */
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { INestApplicationContext } from '@nestjs/common';
@@ -36,6 +36,12 @@ export interface AdmissionOptions {
   readonly rights: RouteRights;
   /** If unset, authentication is off. */
   readonly access?: Access | undefined;
+}
+
+/** The HTTP request that opens a WebSocket, or that obtained the ticket of a QUIC session. */
+export interface ViewerRequest {
+  readonly headers: IncomingHttpHeaders;
+  readonly socket: { readonly remoteAddress?: string | undefined };
 }
 
 /** The HTTP response to a rejected upgrade. */
@@ -84,13 +90,13 @@ export class Admission {
   }
 
   /** Calls `decide` with the result of {@link refusal}, after the token has been verified. */
-  decide(request: IncomingMessage, decide: (refusal: Refusal | undefined) => void): void {
+  decide(request: ViewerRequest, decide: (refusal: Refusal | undefined) => void): void {
     const { access } = this.#options;
     if (access === undefined) decide(this.refusal(request));
     else access.prepare(request.headers, () => decide(this.refusal(request)));
   }
 
-  refusal(request: IncomingMessage): Refusal | undefined {
+  refusal(request: ViewerRequest): Refusal | undefined {
     const { listen, socketsMax, socketsPerAddressMax, readiness, access } = this.#options;
     if (readiness.draining) return { status: 503, why: 'the gateway is stopping', ...LATER };
     const foreign = hostRefusal(listen, request.headers.host);
@@ -106,7 +112,7 @@ export class Admission {
         ...LATER,
       };
     if (this.#sockets >= socketsMax) return { status: 503, why: 'too many viewers', ...LATER };
-    if ((this.#byAddress.get(this.#clientOf(request)) ?? 0) >= socketsPerAddressMax) {
+    if ((this.#byAddress.get(this.clientOf(request)) ?? 0) >= socketsPerAddressMax) {
       return { status: 429, why: 'too many viewers from this address', ...LATER };
     }
     return undefined;
@@ -116,10 +122,10 @@ export class Admission {
    * Counts an accepted socket until the returned function is called. Calls `onDenied` if the client loses
    * access.
    */
-  enter(request: IncomingMessage, onDenied = (_why: Fault): void => undefined): () => void {
+  enter(request: ViewerRequest, onDenied = (_why: Fault): void => undefined): () => void {
     const stopWatching = this.#options.access?.watch(request.headers, this.#need, onDenied);
     const identity = this.#options.access?.identify(request.headers);
-    const countOut = [countIn(this.#byAddress, this.#clientOf(request))];
+    const countOut = [countIn(this.#byAddress, this.clientOf(request))];
     if (identity !== undefined) countOut.push(this.viewing.enter(identity));
     this.#sockets++;
     return () => {
@@ -130,7 +136,7 @@ export class Admission {
   }
 
   /** The authorization check for the frames of an accepted socket. */
-  guardOf({ headers }: IncomingMessage): FrameGuard {
+  guardOf({ headers }: ViewerRequest): FrameGuard {
     return (type) => {
       const need = this.#routes.needOfSocket(FRAME, `${LIVE_PATH}/${type}`);
       // The socket's own right is checked continuously while it is open.
@@ -138,12 +144,13 @@ export class Admission {
     };
   }
 
-  #clientOf(request: IncomingMessage): string {
+  /** The address under which a viewer is counted. */
+  clientOf(request: ViewerRequest): string {
     return this.#options.trustedProxies.clientOf(request);
   }
 
   /** Programs send no Origin; browsers always do. */
-  #sameSite({ headers }: IncomingMessage): boolean {
+  #sameSite({ headers }: ViewerRequest): boolean {
     const { origin, host } = headers;
     if (origin === undefined) return true;
     if (this.#options.allowedOrigins.includes(origin)) return true;

@@ -1,12 +1,11 @@
 import type { IncomingMessage } from 'node:http';
 import { WebSocketGateway, type OnGatewayConnection } from '@nestjs/websockets';
-import { Fault, toFault } from '@ringwatch/kernel';
-import { CLOSE_GOING_AWAY, CLOSE_POLICY, CLOSE_TRY_AGAIN, FRAME_SIZE_MAX } from '@ringwatch/live';
-import { RIGHTS_CHANGED } from '@ringwatch/service';
+import { FRAME_SIZE_MAX } from '@ringwatch/live';
+import type { Viewer } from '@ringwatch/live/internal';
 import type { RawData, WebSocket } from 'ws';
 import { FleetViews } from './fleet-views.ts';
 import { Admission, LIVE_PATH } from './live-adapter.ts';
-import type { LiveHub, Viewer } from '@ringwatch/live/internal';
+import { enterViewer } from './viewer-entry.ts';
 
 /** A client's message normally has one fragment. */
 const FRAGMENTS_MAX = 16;
@@ -33,32 +32,17 @@ export class LiveGateway implements OnGatewayConnection<WebSocket> {
 
   handleConnection(socket: WebSocket, request: IncomingMessage): void {
     const viewer = new SocketViewer(socket);
-    const hub = this.#hubFor(request);
-    if (hub instanceof Fault) return viewer.close(CLOSE_TRY_AGAIN, hub.reason);
-    const countOut = this.admission.enter(request, ({ reason }) => {
-      // The client may reconnect immediately, and then gets the view for its new rights.
-      if (reason === RIGHTS_CHANGED) viewer.close(CLOSE_GOING_AWAY, 'rights have changed');
-      else viewer.close(CLOSE_POLICY, 'access was withdrawn');
-    });
+    const entry = enterViewer(this.views, this.admission, request, viewer);
+    if (entry === undefined) return;
     const stopPinging = keepAlive(socket);
     socket.on('message', (data: RawData, binary: boolean) => {
       if (binary) return viewer.close(1003, 'frames are text');
-      hub.receive(viewer, (data as Buffer).toString());
+      entry.receive((data as Buffer).toString());
     });
     socket.once('close', () => {
       stopPinging();
-      countOut();
-      hub.leave(viewer);
+      entry.leave();
     });
-    hub.enter(viewer, this.admission.guardOf(request));
-  }
-
-  #hubFor({ headers }: IncomingMessage): LiveHub | Fault {
-    try {
-      return this.views.of(headers).hub;
-    } catch (error) {
-      return toFault(error);
-    }
   }
 }
 

@@ -50,6 +50,7 @@ import { PROMETHEUS_ROOT } from './prometheus/endpoints.ts';
 import { useErrorEnvelope } from './prometheus/error-envelope.ts';
 import { useFormBodies } from './prometheus/form-bodies.ts';
 import { PrometheusApi } from './prometheus/prometheus-api.ts';
+import { QuicTransport } from './quic/quic-transport.ts';
 import { ROUTE_RIGHTS } from './route-rights.ts';
 import { Streaming } from './stream/streaming.ts';
 import { VisualizationGatewayModule } from './visualization-gateway.module.ts';
@@ -85,8 +86,8 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
   logger.debug({ routes: admission.routes }, 'routes');
   publishMetrics(service, { reader, connection, views, admission });
   const cache = openQueryCache(service);
-  const dashboardDir = resolve(config.dashboardDir ?? join(import.meta.dirname, 'dashboard'));
-  if (!hasPage(dashboardDir)) logger.warn({ dashboardDir }, 'no built page here: only the APIs are served');
+  const quic = new QuicTransport(service, views, admission);
+  await quic.start();
 
   lifecycle.on('stop-accepting', 'viewers', () => views.stop());
   lifecycle.on('close', 'brokers', async () => {
@@ -99,6 +100,7 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
     module: VisualizationGatewayModule.of({
       views,
       admission,
+      quic,
       clients: new Clients(access, trustedProxies),
       status,
       prometheus: new PrometheusApi(brokers, queryDeadlineMs, cache, startAlerts(service, brokers)),
@@ -121,7 +123,7 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
     access,
     rights: ROUTE_RIGHTS,
     https,
-    http: httpOptions(config, dashboardDir),
+    http: httpOptions(service, quic),
     configure: (app) => void app.useWebSocketAdapter(new LiveAdapter(app, admission)),
   });
   reportSelf(service, new SelfReportClient(link.brokers, link.credentials), certificates);
@@ -164,7 +166,12 @@ function openQueryCache({ config, metrics, lifecycle }: ServiceProcess<GatewayCo
   return cache;
 }
 
-function httpOptions(config: GatewayConfig, dashboardDir: string): NonNullable<BootstrapOptions['http']> {
+function httpOptions(
+  { config, logger }: ServiceProcess<GatewayConfig>,
+  quic: QuicTransport,
+): NonNullable<BootstrapOptions['http']> {
+  const dashboardDir = resolve(config.dashboardDir ?? join(import.meta.dirname, 'dashboard'));
+  if (!hasPage(dashboardDir)) logger.warn({ dashboardDir }, 'no built page here: only the APIs are served');
   return {
     bodyBytesMax: BODY_BYTES_MAX,
     connectionsMax: config.socketsMax + CONNECTIONS_MAX,
@@ -177,7 +184,7 @@ function httpOptions(config: GatewayConfig, dashboardDir: string): NonNullable<B
       useFormBodies(fastify);
       useBatchBodies(fastify);
       useErrorEnvelope(fastify);
-      return addPageRoutes(fastify, dashboardDir);
+      return addPageRoutes(fastify, dashboardDir, () => quic.policySource);
     },
   };
 }

@@ -3,6 +3,7 @@ import type { z } from 'zod';
 import { createDocument, type ZodOpenApiOperationObject, type ZodOpenApiPathsObject } from 'zod-openapi';
 import { BATCH_PATHS } from './batch/openapi-paths.ts';
 import { PROMETHEUS_PATHS } from './prometheus/openapi-paths.ts';
+import { capabilitiesResponse, ticketResponse } from './quic/quic-schemas.ts';
 import {
   aggregateResponse,
   clusterResponse,
@@ -131,6 +132,20 @@ const PATHS: ZodOpenApiPathsObject = {
       operationId: 'getLimits',
       summary: "Returns the caller's usage of its limits; an operator gets the usage of all clients",
       response: limitsResponse,
+    }),
+  },
+  '/api/v1/live/capabilities': {
+    get: operation({
+      operationId: 'getLiveCapabilities',
+      summary: 'Lists the transports for live updates, with the reason if one is unavailable',
+      response: capabilitiesResponse,
+    }),
+  },
+  '/api/v1/live/tickets': {
+    post: operation({
+      operationId: 'createLiveTicket',
+      summary: 'Issues a one-use ticket that opens a WebTransport session',
+      response: ticketResponse,
     }),
   },
   '/api/v1/session': {

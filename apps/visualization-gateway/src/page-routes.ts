@@ -16,11 +16,12 @@ const CONTENT_SECURITY_POLICY = [
   "default-src 'none'",
   "script-src 'self'",
   "style-src 'self'",
-  "connect-src 'self' ws: wss:",
   "img-src 'self' data:",
   "frame-ancestors 'none'",
   "base-uri 'none'",
   "form-action 'none'",
+  // Last, so that the QUIC endpoint can be appended.
+  "connect-src 'self' ws: wss:",
 ].join('; ');
 
 const HASHED_MAX_AGE = 'public, max-age=31536000, immutable';
@@ -36,11 +37,19 @@ export function hasPage(dashboardDir: string): boolean {
 }
 
 /** Adds the security headers of all responses, and the dashboard's routes if it is built. */
-export async function addPageRoutes(fastify: FastifyInstance, dashboardDir: string): Promise<void> {
+export async function addPageRoutes(
+  fastify: FastifyInstance,
+  dashboardDir: string,
+  quicSource: () => string | undefined = () => undefined,
+): Promise<void> {
   fastify.addHook('onSend', async (_request, reply) => {
     void reply.header('x-content-type-options', 'nosniff').header('referrer-policy', 'no-referrer');
     const type = String(reply.getHeader('content-type') ?? '');
-    if (type.startsWith('text/html')) void reply.header('content-security-policy', CONTENT_SECURITY_POLICY);
+    if (!type.startsWith('text/html')) return;
+    void reply.header(
+      'content-security-policy',
+      `${CONTENT_SECURITY_POLICY} ${quicSource() ?? ''}`.trimEnd(),
+    );
   });
   if (!hasPage(dashboardDir)) return;
   await fastify.register(fastifyStatic, {

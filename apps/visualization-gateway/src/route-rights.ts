@@ -19,6 +19,8 @@ export const ROUTE_RIGHTS: RouteRights = {
   'GET /api/v1/latest': 'read',
   // Only operators see the usage of other clients.
   'GET /api/v1/limits': 'read',
+  'GET /api/v1/live/capabilities': 'read',
+  'POST /api/v1/live/tickets': 'read',
   'GET /api/v1/metric-names': 'read',
   'GET /api/v1/metrics': 'read',
   'GET /api/v1/metrics/stream': 'read',

@@ -16,6 +16,8 @@ import { MetricsController } from './metrics.controller.ts';
 import { NamesController } from './names.controller.ts';
 import { PrometheusApi } from './prometheus/prometheus-api.ts';
 import { PrometheusController } from './prometheus/prometheus.controller.ts';
+import { QuicTransport } from './quic/quic-transport.ts';
+import { TransportsController } from './quic/transports.controller.ts';
 import { SessionController } from './session.controller.ts';
 import { StatusController } from './status.controller.ts';
 import { StreamController } from './stream/stream.controller.ts';
@@ -24,6 +26,7 @@ import { Streaming } from './stream/streaming.ts';
 export interface GatewayParts {
   readonly views: FleetViews;
   readonly admission: Admission;
+  readonly quic: QuicTransport;
   readonly clients: Clients;
   readonly status: GatewayStatus;
   readonly prometheus: PrometheusApi;
@@ -39,6 +42,7 @@ export class VisualizationGatewayModule {
   static of({
     views,
     admission,
+    quic,
     clients,
     status,
     prometheus,
@@ -60,6 +64,7 @@ export class VisualizationGatewayModule {
         SessionController,
         StatusController,
         StreamController,
+        TransportsController,
       ],
       providers: [
         LiveGateway,
@@ -69,6 +74,7 @@ export class VisualizationGatewayModule {
         { provide: QueryCache, useValue: cache },
         { provide: Clients, useValue: clients },
         { provide: Admission, useValue: admission },
+        { provide: QuicTransport, useValue: quic },
         { provide: GatewayStatus, useValue: status },
         { provide: PrometheusApi, useValue: prometheus },
         { provide: Streaming, useValue: streaming },

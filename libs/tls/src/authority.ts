@@ -10,7 +10,7 @@
  * Tested by authority.spec.ts.
  */
 import 'reflect-metadata';
-import { createPrivateKey, randomBytes, webcrypto, X509Certificate as NodeCertificate } from 'node:crypto';
+import { createPrivateKey, webcrypto, X509Certificate as NodeCertificate } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
@@ -30,6 +30,7 @@ import { Fault } from '@ringwatch/kernel';
 import { replaceFile } from '@ringwatch/kernel/system';
 import { readPem, type CertificateTexts } from './certificate-set.ts';
 import { CERTIFICATE_FILES } from './certificates.ts';
+import { ALGORITHM, pemOf, serialNumber } from './key-material.ts';
 import { uriOf, type TlsMember } from './tls-member.ts';
 
 export const DAYS_DEFAULT = 90;
@@ -37,7 +38,6 @@ const AUTHORITY_DAYS = 3_650;
 const DAY_MS = 86_400_000;
 /** Certificates are backdated by this much to tolerate clock skew. */
 const BACKDATE_MS = 3_600_000;
-const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 const KEY_NAME = 'ca-key.pem';
 /** The CA's next key, during a rotation. */
 const NEXT_KEY_NAME = 'next-key.pem';
@@ -206,19 +206,6 @@ function toAltName(value: string): { readonly type: 'dns' | 'ip'; readonly value
   throw new Fault('invalid_argument', `${JSON.stringify(value)} is not a host name or IP address`, {
     reason: 'bad_address',
   });
-}
-
-/** Returns a random serial number. X.509 requires it to be positive. */
-function serialNumber(): string {
-  const bytes = randomBytes(16);
-  bytes[0] = ((bytes[0] as number) & 0x7f) | 1;
-  return bytes.toString('hex');
-}
-
-async function pemOf(key: webcrypto.CryptoKey): Promise<string> {
-  const bytes = Buffer.from(await webcrypto.subtle.exportKey('pkcs8', key));
-  const lines = bytes.toString('base64').match(/.{1,64}/g) as string[];
-  return `-----BEGIN PRIVATE KEY-----\n${lines.join('\n')}\n-----END PRIVATE KEY-----\n`;
 }
 
 /** @deprecated Use {@link rotateCaKey}. */

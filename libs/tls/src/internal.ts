@@ -1,2 +1,3 @@
 /** For ringwatch's own packages. This entry point carries no compatibility promise. */
 export { certify, closeMembers, memberOf, newAuthority } from './certified-members.ts';
+export { createPinnedCertificate, type PinnedCertificate } from './pinned-certificate.ts';

@@ -1,10 +1,6 @@
 /** Reminds the user to finalise an upgrade. The launcher upgrades all its brokers at once, so it is due. */
-import { once } from 'node:events';
-import { get, type IncomingMessage } from 'node:http';
-import { json } from 'node:stream/consumers';
 import { CLUSTER_VERSION } from '@ringwatch/cluster';
-
-const TIMEOUT_MS = 3_000;
+import { getJson } from './local-json.ts';
 
 /** Resolves with undefined if the cluster is finalised, or if the broker does not report its version. */
 export async function finaliseHint(brokerUrl: string): Promise<string | undefined> {
@@ -18,11 +14,7 @@ export async function finaliseHint(brokerUrl: string): Promise<string | undefine
 `;
 }
 
-/** Avoids `fetch`, whose implementation would stay in the launcher's memory. */
 async function clusterVersionAt(brokerUrl: string): Promise<number | undefined> {
-  const options = { agent: false, signal: AbortSignal.timeout(TIMEOUT_MS) };
-  const request = get(`${brokerUrl}/api/v1/cluster?consistent=true`, options);
-  const [response] = (await once(request, 'response')) as [IncomingMessage];
-  request.on('error', () => undefined);
-  return ((await json(response)) as { readonly version?: number }).version;
+  const cluster = await getJson(`${brokerUrl}/api/v1/cluster?consistent=true`);
+  return (cluster as { readonly version?: number }).version;
 }

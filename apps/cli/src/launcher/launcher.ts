@@ -13,6 +13,7 @@ import { mainOf } from './app-bundles.ts';
 import { folderRefusal, migrationRefusal } from './data-folder.ts';
 import { finaliseHint } from './finalise-hint.ts';
 import { choosePorts } from './ports.ts';
+import { describeQuic } from './quic-summary.ts';
 import { serverRefusal } from './server-probe.ts';
 import { withoutSecrets } from './server-urls.ts';
 import { parseStartOptions, type StartOptions } from './start-options.ts';
@@ -56,7 +57,8 @@ export async function launch(invocation: Invocation): Promise<void> {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, stop);
   onNpmExit(stop);
   if (!(await supervisor.started())) return;
-  console.log(describeSystem(options, ports, (name) => supervisor.pidOf(name)));
+  const quic = await describeQuic(ports, process.env);
+  console.log(describeSystem(options, ports, (name) => supervisor.pidOf(name), quic));
   const hint = await finaliseHint(`http://127.0.0.1:${ports['broker']}`);
   if (hint !== undefined) console.log(hint);
 }

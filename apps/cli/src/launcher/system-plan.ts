@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import type { App } from './app-bundles.ts';
 import { brokerNames, type Ports } from './ports.ts';
+import { quicPortOf } from './quic-summary.ts';
 import { redisGroupOf, withoutSecrets } from './server-urls.ts';
 import type { StartOptions } from './start-options.ts';
 
@@ -72,7 +73,7 @@ export function planSystem(options: StartOptions, ports: Ports, env: NodeJS.Proc
     plan(
       'visualization-gateway',
       'visualization-gateway',
-      ['--http-port', port('gateway'), ...brokers, ...backends],
+      ['--http-port', port('gateway'), '--quic-port', quicPortOf(ports, env), ...brokers, ...backends],
       { RINGWATCH_CONSUL_URL: consulUrl, RINGWATCH_CONFIG_REDIS_URL: copy, ...notifications },
     ),
     plan('agent', 'agent', ['--http-port', port('agent'), ...brokers, '--demo', String(demo)]),
@@ -84,6 +85,7 @@ export function describeSystem(
   { brokers, redis, consul, data, demo }: StartOptions,
   ports: Ports,
   pidOf: (name: string) => number | undefined,
+  quic: string,
 ): string {
   const url = (listener: string): string => `http://127.0.0.1:${ports[listener]}`;
   const brokerLines = brokerNames(brokers).map((name) => {
@@ -101,6 +103,7 @@ export function describeSystem(
 ${brokerLines.join('\n')}
     config-sync    ${url('sync')}   gRPC 127.0.0.1:${ports['syncGrpc']}
     gateway        ${url('gateway')}   REST under /api/v1, live under /live
+    QUIC           ${quic}
     agent          ${url('agent')}   this machine${demo > 0 ? ` and ${demo} synthetic hosts` : ''}
 
   Open ${url('gateway')}/

@@ -1,0 +1,238 @@
+/**
+ * A WebTransport server whose QUIC endpoint runs in a supervised child process.
+ *
+ * 1. A session reaches `onSession` only with a valid ticket. Any other is closed before any data.
+ * 2. A failure of the child never fails the parent. It ends the open sessions, {@link unavailable} states the
+ *    reason, and the child is restarted on the same port with exponential backoff.
+ */
+import { backoffMs, Fault, sleep, toFault, type Clock, type Logger, type Random } from '@ringwatch/kernel';
+import { CertificateRotation } from './certificate-rotation.ts';
+import { ChildProcess, type ChildExit } from './child-process.ts';
+import { RUNTIME_PACKAGE } from './deno-runtime.ts';
+import { MESSAGE, textOf, type ChildStatus, type ListenRequest, type PipeMessage } from './pipe-protocol.ts';
+import { PipedSession, type WebTransportSession } from './session.ts';
+import { Tickets, type Ticket } from './tickets.ts';
+
+const CHECK_EVERY_MS = 1_000;
+const RESTART_BASE_MS = 250;
+const RESTART_MAX_MS = 30_000;
+/** The backoff starts over after a child has run this long. */
+const STABLE_AFTER_MS = 60_000;
+/** The longest time that {@link WebTransportServer.start} waits for the child. */
+const START_WAIT_MS = 10_000;
+/** The longest time that {@link WebTransportServer.close} waits for sessions to deliver their last data. */
+const DRAIN_WAIT_MS = 1_500;
+const DRAIN_POLL_MS = 25;
+
+export interface WebTransportServerOptions<Grant> {
+  /** The path of the Deno binary, from `findRuntime`. */
+  readonly runtime: string | undefined;
+  /** The path of the child's entry point: `child/main.ts` or a bundle of it. */
+  readonly script: string;
+  readonly hostname: string;
+  /** The UDP port; 0 picks a free port. */
+  readonly port: number;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  /** Must accept or close the session, and may do so later. */
+  readonly onSession: (session: WebTransportSession, grant: Grant) => void;
+}
+
+export interface IssuedTicket extends Ticket {
+  readonly certificateHashes: { readonly algorithm: 'sha-256'; readonly value: string }[];
+}
+
+export class WebTransportServer<Grant> {
+  readonly #options: WebTransportServerOptions<Grant>;
+  readonly #tickets: Tickets<Grant>;
+  readonly #sessions = new Map<number, PipedSession>();
+  readonly #stopping = new AbortController();
+  readonly #totals = { restarts: 0, invalidTickets: 0, droppedConnections: 0 };
+  #certificates: CertificateRotation | undefined;
+  #child: ChildProcess | undefined;
+  #running: Promise<unknown> | undefined;
+  #unavailable: string | undefined = 'the QUIC process is starting';
+  /** Aborted when the first child listens or exits. */
+  readonly #starting = new AbortController();
+  #port: number;
+  #residentBytes = 0;
+
+  constructor(options: WebTransportServerOptions<Grant>) {
+    this.#options = options;
+    this.#tickets = new Tickets(options.clock);
+    this.#port = options.port;
+  }
+
+  /** The reason why no session can be opened now, or undefined while the server listens. */
+  get unavailable(): string | undefined {
+    return this.#unavailable;
+  }
+
+  /** The UDP port. If 0 was configured, it is 0 until the first child listens. */
+  get port(): number {
+    return this.#port;
+  }
+
+  get pid(): number | undefined {
+    return this.#child?.pid;
+  }
+
+  /** The open sessions, the child's memory, and totals since the start. */
+  get counts(): Record<
+    'sessions' | 'residentBytes' | 'restarts' | 'invalidTickets' | 'droppedConnections',
+    number
+  > {
+    return { sessions: this.#sessions.size, residentBytes: this.#residentBytes, ...this.#totals };
+  }
+
+  /** Resolves when the server listens or {@link unavailable} states why it does not. */
+  async start(): Promise<void> {
+    const { runtime, clock } = this.#options;
+    if (runtime === undefined) {
+      const remedy = 'install optional dependencies, on macOS or on Linux with glibc (x64 or arm64)';
+      return this.#fail({
+        reason: `no Deno runtime: ${RUNTIME_PACKAGE} is not installed; ${remedy}`,
+        stderr: '',
+      });
+    }
+    this.#certificates = await CertificateRotation.create(clock);
+    this.#running = Promise.all([this.#supervise(runtime), this.#maintain(this.#certificates)]);
+    await sleep(clock, START_WAIT_MS, this.#starting.signal);
+  }
+
+  /**
+   * @param client the key under which unused tickets are limited.
+   * @throws {Fault} `unavailable` with the reason `quic_unavailable`, and as {@link Tickets.issue}.
+   */
+  issueTicket(client: string, grant: Grant): IssuedTicket {
+    if (this.#unavailable !== undefined || this.#certificates === undefined)
+      throw new Fault('unavailable', `cannot issue a ticket: ${this.#unavailable}`, {
+        reason: 'quic_unavailable',
+      });
+    const certificateHashes = this.#certificates.hashes.map((value) => ({
+      algorithm: 'sha-256' as const,
+      value,
+    }));
+    return { ...this.#tickets.issue(client, grant), certificateHashes };
+  }
+
+  /** Closes all sessions, and resolves when the child has exited. */
+  async close(): Promise<void> {
+    this.#stopping.abort();
+    this.#unavailable = 'the server is stopping';
+    for (const session of this.#sessions.values()) session.close();
+    for (let waitedMs = 0; this.#sessions.size > 0 && waitedMs < DRAIN_WAIT_MS; waitedMs += DRAIN_POLL_MS)
+      await sleep(this.#options.clock, DRAIN_POLL_MS);
+    this.#child?.kill(this.#unavailable);
+    await this.#running;
+  }
+
+  async #supervise(runtime: string): Promise<void> {
+    const { clock, random } = this.#options;
+    const { signal } = this.#stopping;
+    for (let attempt = 0; !signal.aborted; attempt++) {
+      const startedMs = clock.monotonicMs();
+      const exit = await this.#runChild(runtime);
+      if (!signal.aborted) this.#fail(exit);
+      this.#starting.abort();
+      this.#child = undefined;
+      this.#residentBytes = 0;
+      for (const id of this.#sessions.keys()) this.#endSession(id);
+      if (clock.monotonicMs() - startedMs >= STABLE_AFTER_MS) attempt = 0;
+      await sleep(
+        clock,
+        RESTART_BASE_MS + backoffMs(random, attempt, RESTART_BASE_MS, RESTART_MAX_MS),
+        signal,
+      );
+      if (!signal.aborted) this.#totals.restarts++;
+    }
+  }
+
+  async #runChild(runtime: string): Promise<ChildExit> {
+    const { script, hostname } = this.#options;
+    try {
+      const onMessage = (message: PipeMessage): void => this.#receive(child, message);
+      const child: ChildProcess = new ChildProcess({
+        runtime,
+        script,
+        hostname,
+        port: this.#port,
+        onMessage,
+      });
+      this.#child = child;
+      this.#sendCertificate();
+      return await child.exited;
+    } catch (error) {
+      return {
+        reason: "the Deno runtime cannot be started; see the gateway's log",
+        stderr: toFault(error).detail,
+      };
+    }
+  }
+
+  async #maintain(certificates: CertificateRotation): Promise<void> {
+    const { signal } = this.#stopping;
+    while (!signal.aborted) {
+      this.#tickets.removeExpired();
+      this.#child?.checkLiveness();
+      if (await certificates.rotateIfDue()) this.#sendCertificate();
+      await sleep(this.#options.clock, CHECK_EVERY_MS, signal);
+    }
+  }
+
+  #sendCertificate(): void {
+    if (this.#certificates === undefined) return;
+    const { certificate: cert, key } = this.#certificates.current;
+    const request: ListenRequest = { hostname: this.#options.hostname, port: this.#port, cert, key };
+    this.#child?.send(MESSAGE.listen, 0, JSON.stringify(request));
+  }
+
+  #receive(child: ChildProcess, message: PipeMessage): void {
+    switch (message.type) {
+      case MESSAGE.status:
+        return this.#recordStatus(JSON.parse(textOf(message)) as ChildStatus);
+      case MESSAGE.session:
+        return this.#openSession(child, message);
+      case MESSAGE.stream:
+        return this.#sessions.get(message.session)?.deliver(message.payload);
+      case MESSAGE.close:
+        return this.#endSession(message.session);
+    }
+  }
+
+  #recordStatus({ port, residentBytes, dropped }: ChildStatus): void {
+    this.#residentBytes = residentBytes;
+    this.#totals.droppedConnections += dropped;
+    if (this.#unavailable === undefined || this.#stopping.signal.aborted) return;
+    this.#port = port;
+    this.#unavailable = undefined;
+    this.#options.logger.info({ quicPort: port, childPid: this.pid }, 'QUIC is available');
+    this.#starting.abort();
+  }
+
+  #openSession(child: ChildProcess, message: PipeMessage): void {
+    const session = new PipedSession(child, message.session);
+    if (this.#stopping.signal.aborted) return session.close();
+    const grant = this.#tickets.redeem(textOf(message));
+    if (grant === undefined) {
+      this.#totals.invalidTickets++;
+      return session.close();
+    }
+    this.#sessions.set(message.session, session);
+    this.#options.onSession(session, grant);
+  }
+
+  #endSession(id: number): void {
+    const session = this.#sessions.get(id);
+    this.#sessions.delete(id);
+    session?.end();
+  }
+
+  /** A failure that repeats at every restart is logged once. */
+  #fail({ reason, stderr }: ChildExit): void {
+    if (reason !== this.#unavailable)
+      this.#options.logger.warn({ reason, ...(stderr !== '' && { stderr }) }, 'QUIC is unavailable');
+    this.#unavailable = reason;
+  }
+}
