@@ -8,7 +8,7 @@ import { SelfReportClient } from '@ringwatch/broker-client/internal';
 import { followAccess, openConfigReader, type ConfigReader } from '@ringwatch/config-store';
 import { ServiceAddresses } from '@ringwatch/consul-client';
 import { systemClock } from '@ringwatch/kernel/system';
-import { jsonText } from '@ringwatch/live';
+import { jsonText, type LiveFeature } from '@ringwatch/live';
 import {
   Clients,
   consulLoginOf,
@@ -71,10 +71,11 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
   const { sessionKeys = join(folder, 'session-keys.json') } = config;
   access?.useSessions(await Sessions.open(sessionKeys, clock, logger));
   const live = { clock, brokers, settings, backends, ...openReplay(config.replayBytes, metrics, clock) };
+  const features = (): readonly LiveFeature[] => quic.features;
   const views = new FleetViews({
     clock,
     access,
-    open: (scope, signal) => new FleetView(scope, { ...live, stream: { ...link, signal, logger } }),
+    open: (scope, signal) => new FleetView(scope, { ...live, features, stream: { ...link, signal, logger } }),
   });
   settings.onInterval((intervalMs) => {
     for (const { hub } of views) hub.broadcast({ type: 'settings', intervalMs });

@@ -3,6 +3,8 @@ import type { IncomingMessage } from 'node:http';
 import { join } from 'node:path';
 import { Fault, type FaultCode } from '@ringwatch/kernel';
 import { systemClock, systemRandom } from '@ringwatch/kernel/system';
+import type { LiveFeature } from '@ringwatch/live';
+import { HUB_FEATURES } from '@ringwatch/live/internal';
 import type { Metrics, ServiceProcess } from '@ringwatch/service';
 import { findRuntime, WebTransportServer } from '@ringwatch/webtransport';
 import type { z } from 'zod';
@@ -53,6 +55,11 @@ export class QuicTransport {
   /** The reason why QUIC is off, or undefined while it is on. */
   get unavailable(): string | undefined {
     return this.#server === undefined ? NOT_ENABLED : this.#server.unavailable;
+  }
+
+  /** The features that `welcome` lists. */
+  get features(): readonly LiveFeature[] {
+    return this.unavailable === undefined ? [...HUB_FEATURES, 'webtransport'] : HUB_FEATURES;
   }
 
   /** The endpoint as a source of a content security policy. The gateway does not know its host names. */
