@@ -175,8 +175,10 @@ export class ChannelGroup {
   #advance(subscriber: Subscriber, replay: Replay, position: Position, deadlineMs: number): void {
     const { link, id } = subscriber;
     let at = link.moment();
-    while (at.bufferedBytes < CONFLATE_FROM_BYTES && at.monotonicMs < deadlineMs) {
-      const update = replay.read(position, at.wallMs);
+    // A replay that filled the viewer's buffer would get the viewer's other subscriptions conflated.
+    const limitBytes = CONFLATE_FROM_BYTES / ([...link.session.channels()].length > 1 ? 2 : 1);
+    while (at.bufferedBytes < limitBytes && at.monotonicMs < deadlineMs) {
+      const update = replay.read(position, at.wallMs, limitBytes - at.bufferedBytes);
       if (update === undefined) break;
       if (update.reports.length + update.forgotten.length > 0) {
         link.perform(link.session.offer(id, this.channel, update, at), updateHead(id) + update.body);

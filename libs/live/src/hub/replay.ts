@@ -17,6 +17,9 @@ import type { LogEntry, ReplayBuffer } from './replay-buffer.ts';
 export const AHEAD_MS_MAX = 10_000;
 /** Maximum reports and deletions that one {@link Replay.read} examines. */
 const SCANNED_MAX = 4 * REPORTS_PER_FRAME_MAX;
+/** Generous estimates for the JSON text of a value, and of a report without its values. */
+const VALUE_BYTES = 20;
+const REPORT_BYTES = 100;
 
 /** The buffer, and the part of it that a hub's viewers may read. */
 export interface ReplaySource {
@@ -30,6 +33,7 @@ interface Page {
   readonly reports: WireReport[];
   values: number;
   scanned: number;
+  readonly bytesMax: number;
 }
 
 export class Replay {
@@ -79,10 +83,10 @@ export class Replay {
 
   /**
    * Reads at most one frame of entries up to `upTo`. The update may be empty. Returns undefined if the replay
-   * must wait for new entries or for the channel's matching.
+   * must wait for new entries or for the channel's matching. The frame ends at about `bytesMax`.
    */
-  read(upTo: Position, serverTimeMs: number): ChannelUpdate | undefined {
-    const page: Page = { forgotten: [], hosts: [], reports: [], values: 0, scanned: 0 };
+  read(upTo: Position, serverTimeMs: number, bytesMax: number): ChannelUpdate | undefined {
+    const page: Page = { forgotten: [], hosts: [], reports: [], values: 0, scanned: 0, bytesMax };
     while (!isFull(page)) {
       const entry = this.#partial?.entry ?? this.source.buffer.next(this.#indexes, upTo.indexes);
       if (entry === undefined) this.#skipEmptyEntries(upTo);
@@ -147,7 +151,8 @@ export class Replay {
   }
 }
 
-function isFull({ reports, forgotten, values, scanned }: Page): boolean {
+function isFull({ reports, forgotten, values, scanned, bytesMax }: Page): boolean {
+  if (values * VALUE_BYTES + reports.length * REPORT_BYTES >= bytesMax) return true;
   const items = reports.length + forgotten.length;
   return items >= REPORTS_PER_FRAME_MAX || values >= VALUES_PER_FRAME_MAX || scanned >= SCANNED_MAX;
 }

@@ -1,0 +1,45 @@
+import { FakeClock } from '@ringwatch/kernel/fake';
+import { packValues, schemaOf } from '@ringwatch/metrics';
+import { expect, test } from 'vitest';
+import { encodeFrame } from '../frame.ts';
+import { CONFLATE_FROM_BYTES } from '../limits.ts';
+import { TICK_MS } from './live-hub.ts';
+import { LiveView } from './live-view.ts';
+import { ReplayBuffer } from './replay-buffer.ts';
+import type { FeedEvent } from './report-feed.ts';
+
+async function* wideReports(): AsyncGenerator<FeedEvent> {
+  const log = { partition: 0, partitions: 1, logId: 'log', httpAddress: undefined };
+  yield { kind: 'reset', ...log, index: 0, reports: [], complete: true };
+  const schema = schemaOf(Array.from({ length: 200 }, (_, column) => `m${column}`));
+  const values = packValues(schema.keys.map(() => Math.PI));
+  for (let index = 1; index <= 200; index++) {
+    const report = { hostId: 'a', timestamp: index, intervalMs: 0, labels: undefined, late: false };
+    yield { kind: 'applied', partition: 0, index, reports: [{ ...report, schema, values }] };
+  }
+}
+
+test("a long replay leaves buffer capacity for the viewer's other subscriptions", async () => {
+  const clock = new FakeClock();
+  const view = new LiveView({
+    clock,
+    replay: new ReplayBuffer(clock),
+    intervalMs: () => 1_000,
+    backends: {},
+  });
+  await view.follow(wideReports());
+  const viewer = {
+    bufferedBytes: 0,
+    send: (data: string | Buffer): void => void (viewer.bufferedBytes += data.length),
+    close: (): void => undefined,
+  };
+  view.hub.enter(viewer);
+  view.hub.receive(viewer, encodeFrame({ type: 'subscribe', id: 'live' }));
+  view.hub.receive(
+    viewer,
+    encodeFrame({ type: 'subscribe', id: 'old', from: { logId: 'log', indexes: [0] } }),
+  );
+  await clock.advance(5 * TICK_MS);
+  expect(viewer.bufferedBytes).toBeGreaterThan(CONFLATE_FROM_BYTES / 4);
+  expect(viewer.bufferedBytes).toBeLessThan(CONFLATE_FROM_BYTES * 0.6);
+});
