@@ -24,13 +24,14 @@ export class EventQueue {
 
   push(event: LiveEvent): void {
     if (this.#ended) return;
-    const startsWhenFull = event.type === 'snapshot' && event.first && this.#size >= this.sizeMax;
+    // The size before this event counts, so that one large frame does not pause a consumer that keeps up.
+    const isFull = this.#size >= this.sizeMax;
     this.#events.push(event);
     this.#size += sizeOf(event);
     this.#wake();
     if (event.type === 'snapshot') this.#inSnapshot = !event.last;
     // A snapshot cannot be resumed, so a pause inside it could restart it forever.
-    if (this.#size >= this.sizeMax && (!this.#inSnapshot || startsWhenFull)) this.#pause(true);
+    if (isFull && (!this.#inSnapshot || (event.type === 'snapshot' && event.first))) this.#pause(true);
   }
 
   /** Ends the queue. After a fault, the consumer gets the queued events first. Otherwise they are dropped. */

@@ -114,6 +114,8 @@ export class LiveClient {
     if (signal?.aborted === true) queue.end();
     else {
       this.#add(subscription);
+      // After a permanent error, the iterator would otherwise wait forever instead of throwing.
+      if (!this.#connector.running) this.#connector.connect();
       signal?.addEventListener('abort', close);
     }
     const events: LiveEvents = {

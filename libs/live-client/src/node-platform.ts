@@ -7,8 +7,9 @@ const CLOSE_ABNORMAL = 1006;
 /** Only this much of the body of a rejected upgrade goes into the error. */
 const REJECTION_LENGTH_MAX = 300;
 
-const openSocket: OpenSocket = (url, events, { token, ca }) => {
+const openSocket: OpenSocket = (url, events, { token, ca, tls }) => {
   const socket = new WebSocket(url, {
+    ...tls,
     perMessageDeflate: false,
     ...(token !== undefined && { headers: { authorization: `Bearer ${token}` } }),
     ...(ca !== undefined && { ca }),
@@ -23,10 +24,16 @@ const openSocket: OpenSocket = (url, events, { token, ca }) => {
     response.setEncoding('utf8');
     response.on('data', (text: string) => void (body = (body + text).slice(0, REJECTION_LENGTH_MAX)));
     response.on('error', () => undefined); // 'close' follows.
-    response.on('close', () => events.closed(response.statusCode ?? CLOSE_ABNORMAL, body.trim()));
+    response.on('close', () => events.closed(response.statusCode ?? CLOSE_ABNORMAL, describeRejection(body)));
   });
   // A close handshake with an unresponsive gateway would keep the process alive for 30 s.
   return { send: (text) => socket.send(text), close: () => socket.terminate() };
 };
+
+/** The gateway responds with plain text or a problem document. A proxy's HTML page is left out. */
+function describeRejection(body: string): string {
+  const text = /"detail":"((?:[^"\\]|\\.)*)/.exec(body)?.[1] ?? body.trim();
+  return text.startsWith('<') ? '' : text;
+}
 
 export const platform: Platform = { openSocket, openSession: undefined };

@@ -39,14 +39,14 @@ const platformClock: Clock = {
 
 /** @throws {Fault} `invalid_argument` for an invalid address or token. */
 export function resolveOptions(options: LiveClientOptions): Settings {
-  const { gateways, token, ca } = options;
+  const { gateways, token, ca, tls } = options;
   if (!Array.isArray(gateways) || gateways.length === 0)
     throw new Fault('invalid_argument', 'gateways must be a list of at least one address');
   if (token !== undefined && !/^[!-~]+$/.test(token))
     throw new Fault('invalid_argument', 'the token must be printable ASCII without spaces or line breaks');
   return {
     gateways: gateways.map(baseUrlOf),
-    credentials: { token, ca },
+    credentials: { token, ca, tls },
     openSocket: options.openSocket ?? platform.openSocket,
     openSession: options.openSession ?? platform.openSession,
     fetch: options.fetch ?? ((url, init) => fetch(url, init)),

@@ -4,6 +4,8 @@ export interface Credentials {
   readonly token?: string | undefined;
   /** PEM certificates to trust instead of the system's. Node.js only. */
   readonly ca?: string | undefined;
+  /** Further options of `tls.connect`, such as a client certificate. Node.js only. */
+  readonly tls?: object | undefined;
 }
 
 /** Callbacks of a WebSocket. They must not be called before {@link OpenSocket} has returned. */
