@@ -21,6 +21,7 @@ export async function importSources(entrySource: string, inlined: readonly strin
     external: (id) =>
       !id.startsWith('.') &&
       !id.startsWith('/') &&
+      !id.startsWith('#') &&
       !id.startsWith('@ringwatch/') &&
       ![entry, ...inlined].includes(id),
     resolve: { conditionNames: ['@ringwatch/source', 'node'] },

@@ -141,6 +141,19 @@ export class BrokerApi {
     return new URL(this.#url).hostname;
   }
 
+  /** The address and credentials, for a client of another protocol on the same listener. */
+  get endpoint(): {
+    readonly url: string;
+    readonly token: string | undefined;
+    readonly tls: object | undefined;
+  } {
+    return {
+      url: this.#url,
+      token: this.#credentials.token,
+      tls: trustFor(new URL(this.#url), this.#credentials),
+    };
+  }
+
   /** The same server, for a request that must not reveal the token. */
   get withoutToken(): BrokerApi {
     return new BrokerApi(this.#url, { certificates: this.#credentials.certificates });
@@ -341,6 +354,11 @@ function certificatesIn({ certificates: folder }: Credentials): Certificates | u
     : Certificates.open(folder, { clock: systemClock, readsOnce: true });
 }
 
+function trustFor(url: URL, credentials: Credentials): ReturnType<typeof clientOptions> | undefined {
+  const certificates = url.protocol === 'https:' ? certificatesIn(credentials) : undefined;
+  return certificates && clientOptions(certificates, { roles: ROLES });
+}
+
 /** Sends a request through `node:http`, because `fetch` cannot wait longer than five minutes. */
 function send(
   url: URL,
@@ -353,8 +371,7 @@ function send(
   return new Promise((resolve, reject) => {
     const signal = AbortSignal.timeout(timeoutMs);
     const { token } = credentials;
-    const certificates = url.protocol === 'https:' ? certificatesIn(credentials) : undefined;
-    const trust = certificates && clientOptions(certificates, { roles: ROLES });
+    const trust = trustFor(url, credentials);
     const form = content?.value instanceof URLSearchParams ? content.value.toString() : undefined;
     const type = form === undefined ? 'application/json' : 'application/x-www-form-urlencoded';
     const headers = {

@@ -12,6 +12,7 @@ import { PROCESS_COMMANDS } from './process-commands.ts';
 import { addAlertsCommand } from './query/alerts-command.ts';
 import { addQueryCommand } from './query/query-command.ts';
 import { addTopCommand } from './query/top-command.ts';
+import { addWatchCommand } from './query/watch-command.ts';
 import { addRulesCommands } from './rules/rules-commands.ts';
 import { addStatusCommands } from './status-commands.ts';
 import { addStoreCommands } from './store-commands.ts';
@@ -48,6 +49,7 @@ export function createProgram(): Command {
   listProcessCommands(program);
   addQueryCommand(program, context);
   addTopCommand(program, context);
+  addWatchCommand(program, context);
   addAlertsCommand(program, context);
   addRulesCommands(program, context);
   addStatusCommands(program, context);

@@ -17,6 +17,11 @@ export function gatewayOption(): Option {
   return new Option('--gateway <url>', description).env('RINGWATCH_GATEWAY');
 }
 
+/** The parser of a repeatable flag. */
+export function appendTo(value: string, previous: readonly string[] = []): string[] {
+  return [...previous, value];
+}
+
 export function gatewayOf(flags: GatewayFlags, api: CommandContext['api']): BrokerApi {
   if (flags.gateway !== undefined) return BrokerApi.of({ ...flags, broker: flags.gateway }, '--gateway');
   const broker = api();

@@ -4,6 +4,7 @@ import { EXIT, Failure, type BrokerApi } from '../broker-api.ts';
 import { table } from '../cluster-view.ts';
 import type { CommandContext } from '../command-context.ts';
 import {
+  appendTo,
   gatewayFailure,
   gatewayOf,
   gatewayOption,
@@ -51,10 +52,6 @@ export function addTopCommand(program: Command, { api }: CommandContext): void {
       if (flags.json === true) process.stdout.write(`${JSON.stringify(response, undefined, 2)}\n`);
       else if (response.hosts.length > 0) process.stdout.write(tableOf(response));
     });
-}
-
-function appendTo(value: string, previous: readonly string[] = []): string[] {
-  return [...previous, value];
 }
 
 function parametersOf(metric: string | undefined, flags: Flags): URLSearchParams {

@@ -1,0 +1,117 @@
+/** `ringwatch watch`: prints new reports from the live feed of a gateway, one JSON line each. */
+import { once } from 'node:events';
+import { Fault } from '@ringwatch/kernel';
+import { LiveClient, type ConnectionState, type LiveEvent } from '@ringwatch/live-client';
+import { InvalidArgumentError, Option, type Command } from 'commander';
+import { EXIT, Failure, type GlobalFlags } from '../broker-api.ts';
+import type { CommandContext } from '../command-context.ts';
+import { appendTo, gatewayFailure, gatewayOf } from './gateway-flag.ts';
+import { tableCell } from './query-output.ts';
+import { filtersOf, ReportLines, type FilterFlags } from './watch-lines.ts';
+
+interface Flags extends GlobalFlags, FilterFlags {
+  readonly gateway?: readonly string[];
+  readonly everyMs?: number;
+  readonly count?: number;
+}
+
+/** After a signal, a reader of standard output gets this long to consume the remaining lines. */
+const FLUSH_MS = 1_000;
+
+export function addWatchCommand(program: Command, { api }: CommandContext): void {
+  const gateways = 'a gateway; repeatable, for failover; default: port 7301 on the host of --broker';
+  program
+    .command('watch')
+    .description('print the latest report of each host and then every new report, one JSON line each')
+    .addOption(new Option('--gateway <url>', gateways).env('RINGWATCH_GATEWAY').argParser(appendTo))
+    .option('--host <pattern>', 'only this host; * matches any text; repeatable', appendTo)
+    .option('--label <name=value>', 'only hosts with this label; repeatable', appendTo)
+    .option('--metric <pattern>', 'only this metric or series key; * matches any text; repeatable', appendTo)
+    .option('--every-ms <ms>', 'print only the latest report of each host per period', positiveInteger)
+    .option('--count <reports>', 'exit after this many reports', positiveInteger)
+    .action(async (_flags: unknown, command: Command) => {
+      const flags = command.optsWithGlobals<Flags>();
+      const addresses = flags.gateway?.flatMap((list) => list.split(',')) ?? [undefined];
+      const endpoints = addresses.map((gateway) => gatewayOf({ ...flags, gateway }, api).endpoint);
+      const client = new LiveClient({
+        gateways: endpoints.map(({ url }) => url),
+        token: endpoints[0]?.token,
+        tls: endpoints.find(({ tls }) => tls !== undefined)?.tls,
+      });
+      await watch(client, endpoints.length, flags).finally(() => client.close());
+    });
+}
+
+function positiveInteger(text: string): number {
+  if (!/^[1-9]\d{0,14}$/.test(text)) throw new InvalidArgumentError('Expected a positive integer.');
+  return Number(text);
+}
+
+function warn(message: string): void {
+  process.stderr.write(`warning: ${tableCell(message)}\n`);
+}
+
+async function watch(client: LiveClient, gatewayCount: number, flags: Flags): Promise<void> {
+  const stop = new AbortController();
+  const { signal } = stop;
+  for (const name of ['SIGINT', 'SIGTERM']) {
+    process.once(name, () => {
+      stop.abort();
+      setTimeout(() => process.exit(), FLUSH_MS).unref();
+    });
+  }
+  process.stdout.on('error', (error: NodeJS.ErrnoException) =>
+    stop.abort(error.code === 'EPIPE' ? undefined : new Failure(`cannot write the output: ${error.message}`)),
+  );
+  process.stderr.on('error', () => undefined); // Warnings have no other destination.
+  client.onState(connectionReporter(gatewayCount, flags, (failure) => stop.abort(failure)));
+  try {
+    const events = client.subscribe(filtersOf(flags), { signal, everyMs: flags.everyMs });
+    await print(events, flags, signal);
+  } catch (error) {
+    if (error instanceof Fault && error.code === 'unauthenticated') throw gatewayFailure(401, error.detail);
+    if (!signal.aborted) throw error;
+  }
+  if (signal.reason instanceof Failure) throw signal.reason;
+}
+
+async function print(events: AsyncIterable<LiveEvent>, flags: Flags, signal: AbortSignal): Promise<void> {
+  const format = new ReportLines(warn, flags.metric !== undefined);
+  let remaining = flags.count ?? Infinity;
+  for await (const event of events) {
+    const lines = format.of(event).slice(0, remaining);
+    if (lines.length === 0) continue;
+    if (!process.stdout.write(lines.join(''))) await once(process.stdout, 'drain', { signal });
+    remaining -= lines.length;
+    if (remaining === 0) return;
+  }
+}
+
+/** Reports each outage once. Calls `fail` if no gateway can be reached at the start. */
+function connectionReporter(
+  gatewayCount: number,
+  { everyMs }: Flags,
+  fail: (failure: Failure) => void,
+): (state: ConnectionState) => void {
+  let latest: ConnectionState | undefined;
+  let untried = gatewayCount;
+  return (state) => {
+    const previous = latest;
+    latest = state;
+    const { disconnect, transport, gateway, features, source } = state;
+    if (disconnect !== undefined && disconnect !== previous?.disconnect) {
+      if (--untried === 0)
+        fail(new Failure(`${disconnect.detail}; set the gateway's address with --gateway`, EXIT.unavailable));
+      else if (previous?.disconnect === undefined) warn(`${disconnect.detail}; reconnecting`);
+    }
+    if (transport !== undefined && previous?.transport === undefined) {
+      untried = Infinity;
+      if (previous?.disconnect !== undefined) process.stderr.write(`connected to ${gateway}\n`);
+      if (everyMs !== undefined && !features.includes('everyMs'))
+        warn(`gateway ${gateway} ignores --every-ms; upgrade it`);
+    }
+    const missing = source?.missing.join('; ') ?? '';
+    if (missing !== '' && missing !== previous?.source?.missing.join('; '))
+      warn(`reports are delayed: ${missing}`);
+  };
+}
