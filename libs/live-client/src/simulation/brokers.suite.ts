@@ -1,0 +1,132 @@
+/** A model of the brokers: a partitioned log, and subscriptions to it that lag, disconnect and reset. */
+import { Fault, sleep } from '@ringwatch/kernel';
+import type { FeedEvent } from '@ringwatch/live/internal';
+import { packValues, schemaOf, type Report } from '@ringwatch/metrics';
+import type { World } from './world.suite.ts';
+
+const PARTITIONS = [0, 1, 2];
+const HOSTS = ['web-0', 'web-1', 'web-2', 'web-3', 'web-4', 'db-0', 'db-1', 'db-2'];
+/** A report with the widest schema needs several datagrams. */
+const SCHEMAS = [1, 1, 2, 2, 3, 12, 64].map((size) =>
+  schemaOf(Array.from({ length: size }, (_, at) => `m${at}`)),
+);
+
+interface Entry {
+  readonly reports: readonly Report[];
+  readonly deleted?: string;
+}
+
+/** Every value is a function of its report and key, so that a viewer can verify it. */
+export function valueOf(timestamp: number, key: string): number {
+  return (timestamp % 1_000) + Number(key.slice(1));
+}
+
+export class Brokers {
+  logId = 'log';
+  /** The reports of each host since its last deletion. */
+  readonly hosts = new Map<string, Report[]>();
+  readonly entries: Entry[][] = PARTITIONS.map(() => []);
+
+  constructor(private readonly world: World) {}
+
+  /** Appends one entry: reports of some hosts of a partition, or rarely a deletion. */
+  write(): void {
+    const { world } = this;
+    const partition = world.pick(PARTITIONS);
+    const hosts = hostsOf(partition);
+    if (world.chance(0.03)) {
+      const deleted = world.pick(hosts);
+      this.hosts.delete(deleted);
+      this.entries[partition]?.push({ reports: [], deleted });
+      return;
+    }
+    const reports = hosts.filter(() => world.chance(0.7)).map((hostId) => this.#report(hostId));
+    this.entries[partition]?.push({ reports });
+  }
+
+  #report(hostId: string): Report {
+    const { world } = this;
+    const earlier = this.hosts.get(hostId) ?? [];
+    const schema = (world.chance(0.98) ? earlier.at(-1)?.schema : undefined) ?? world.pick(SCHEMAS);
+    const timestamp = world.nowMs() / 1_000;
+    const values = packValues(schema.keys.map((key) => valueOf(timestamp, key)));
+    const report = { hostId, timestamp, intervalMs: 1_000, labels: undefined, schema, values, late: false };
+    earlier.push(report);
+    this.hosts.set(hostId, earlier);
+    return report;
+  }
+}
+
+/** One gateway view's subscription. */
+export class Feed {
+  /** While true, the subscription receives nothing, so its gateway falls behind the others. */
+  stalled = false;
+  ended = false;
+  /** The last index of each partition; undefined if the partition must be reset. */
+  #indexes: (number | undefined)[] = [];
+  #logId = '';
+
+  constructor(
+    private readonly world: World,
+    private readonly brokers: Brokers,
+  ) {}
+
+  /** The brokers no longer retain the entries that this subscription needs from one partition. */
+  losePosition(): void {
+    this.#indexes[this.world.pick(PARTITIONS)] = undefined;
+  }
+
+  async *events(): AsyncGenerator<FeedEvent> {
+    const { world, brokers } = this;
+    while (!this.ended) {
+      await sleep(world, world.below(120));
+      if (this.stalled || this.ended) continue;
+      if (this.#logId !== brokers.logId) this.#indexes = [];
+      this.#logId = brokers.logId;
+      yield { kind: 'idle' };
+      for (const partition of PARTITIONS.filter(() => world.chance(0.6))) {
+        if (this.#indexes[partition] === undefined) yield* this.#reset(partition);
+        else yield* this.#catchUp(partition);
+      }
+    }
+  }
+
+  async *#reset(partition: number): AsyncGenerator<FeedEvent> {
+    const { entries, hosts } = this.brokers;
+    const index = entries[partition]?.length ?? 0;
+    const reports = hostsOf(partition).flatMap((hostId) => hosts.get(hostId)?.at(-1) ?? []);
+    const shared = {
+      partition,
+      partitions: PARTITIONS.length,
+      logId: this.#logId,
+      index,
+      httpAddress: undefined,
+    };
+    yield { kind: 'reset', ...shared, reports: reports.slice(0, 1), complete: false };
+    await sleep(this.world, this.world.below(150));
+    this.#indexes[partition] = index;
+    yield { kind: 'reset', ...shared, reports: reports.slice(1), complete: true };
+  }
+
+  *#catchUp(partition: number): Generator<FeedEvent> {
+    let index = this.#indexes[partition] ?? 0;
+    for (const { reports, deleted } of this.brokers.entries[partition]?.slice(index) ?? []) {
+      index++;
+      const split = reports.length > 1 && this.world.chance(0.1);
+      if (split) yield { kind: 'applied', partition, index, reports: reports.slice(0, 1), partial: true };
+      if (split && this.world.chance(0.2)) {
+        yield { kind: 'disconnected', broker: 'broker', fault: new Fault('unavailable', 'killed') };
+        return;
+      }
+      this.#indexes[partition] = index;
+      if (deleted !== undefined) yield { kind: 'forgotten', partition, index, hostIds: [deleted] };
+      // Brokers send no event for an entry without reports.
+      else if (reports.length > 0)
+        yield { kind: 'applied', partition, index, reports: reports.slice(+split) };
+    }
+  }
+}
+
+function hostsOf(partition: number): string[] {
+  return HOSTS.filter((_, index) => index % PARTITIONS.length === partition);
+}
