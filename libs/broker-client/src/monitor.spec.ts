@@ -264,6 +264,20 @@ describe('subscribe', () => {
     expect(events[1]).toMatchObject({ reports: [{ hostId: 'b', schema: { keys: ['load1'] } }] });
   });
 
+  test("resumes from a heartbeat's cursor", async () => {
+    const cursor = { partition: 3, logId: 'log-1', fromIndex: 20 };
+    const broker = await brokerThat({
+      subscribe: (call) => {
+        call.write(reset(5));
+        call.write({ event: { $case: 'idle', value: { cursor } } });
+        call.end();
+      },
+    });
+    const events = await collect(broker.address, () => broker.asked.cursors.length >= 2);
+    expect(events[1]).toEqual({ kind: 'idle', reached: { partition: 3, index: 19 } });
+    expect(broker.asked.cursors[1]).toEqual(cursor);
+  });
+
   test('requests a new reset after an interrupted reset', async () => {
     const broker = await brokerThat({
       subscribe: (call, connection) => {

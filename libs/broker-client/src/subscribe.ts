@@ -63,8 +63,8 @@ export type SubscriptionEvent =
       /** Set if more parts of this index follow. */
       readonly partial?: true;
     }
-  /** A heartbeat: the broker has had no other event to send for a second. */
-  | { readonly kind: 'idle' }
+  /** A heartbeat. With `reached`, a partition has advanced over log entries that cause no event. */
+  | { readonly kind: 'idle'; readonly reached?: { readonly partition: number; readonly index: number } }
   /** These hosts were deleted, with all their reports before this index. */
   | {
       readonly kind: 'forgotten';
@@ -203,8 +203,12 @@ class Connection {
         this.#advanceCursor(partition, complete ? index + 1 : index);
         return { kind: 'applied', partition, index, reports, ...(!complete && { partial: true }) };
       }
-      case 'idle':
-        return { kind: 'idle' };
+      case 'idle': {
+        if (event.value.cursor === undefined) return { kind: 'idle' };
+        const { partition, fromIndex } = event.value.cursor;
+        this.#advanceCursor(partition, fromIndex);
+        return { kind: 'idle', reached: { partition, index: fromIndex - 1 } };
+      }
       case 'forgotten': {
         const { partition, index, hostIds } = event.value;
         this.#advanceCursor(partition, index + 1);

@@ -3,6 +3,7 @@ import { ReportStatus } from '@ringwatch/partition';
 import { afterEach, describe, expect, test } from 'vitest';
 import { EntryCache } from './log/entry-cache.ts';
 import { loadReport as report, ReplicaBench } from './fake.ts';
+import { CATCH_UP_MS } from './read/feed.ts';
 import type { ReplicaOptions } from './replica.ts';
 
 const open: ReplicaBench[] = [];
@@ -207,14 +208,29 @@ describe('feed', () => {
     Reflect.deleteProperty(bench.log, 'read');
   });
 
-  test.each([
-    ['another log', 3, 'other'],
-    ['an index that is not there yet', 99, 'memory'],
-  ])('resets a cursor of %s', async (_title, fromIndex, logId) => {
+  test('resets a cursor of another log', async () => {
     const bench = newBench();
     for (let i = 0; i < 5; i++) await bench.submit(report('a', bench.now + i));
-    const [event] = await bench.collect(fromIndex, 1, logId);
+    const [event] = await bench.collect(3, 1, 'other');
     expect(event?.kind).toBe('reset');
+  });
+
+  test.each([
+    ['continues a cursor that is ahead once the replica has caught up', 2, 'applied'],
+    ['resets a cursor that the replica does not reach in time', 999, 'reset'],
+  ])('%s', async (_title, ahead, expected) => {
+    const bench = newBench();
+    await bench.submit(report('a', bench.now));
+    const cursor = { logId: 'memory', fromIndex: bench.reportsIndex + 1 + ahead };
+    const first = (async () => {
+      for await (const event of bench.replica.feed.read(cursor, new AbortController().signal))
+        if (event.kind !== 'idle') return event;
+      return undefined;
+    })();
+    await bench.clock.advance(2_000);
+    for (let i = 0; i < 5; i++) await bench.submit(report('a', bench.now + i));
+    await bench.clock.advance(CATCH_UP_MS);
+    expect(await first).toMatchObject({ kind: expected });
   });
 });
 

@@ -27,10 +27,12 @@ afterEach(async () => {
 /** A fake call whose reader decodes each message, as a gateway does. */
 class FakeCall extends EventEmitter {
   readonly hostIds: string[] = [];
+  readonly cursors: number[] = [];
   readonly #schemas = new SchemaTable();
   /** Returns the number of microtasks until the stream drains after a write; 0 for no backpressure. */
   drainsAfter = (): number => 0;
   write({ event }: SubscribeEvent): boolean {
+    if (event?.$case === 'idle' && event.value.cursor) this.cursors.push(event.value.cursor.fromIndex);
     if (event?.$case === 'applied' || event?.$case === 'reset') {
       const { block } = event.value;
       if (block !== undefined)
@@ -101,6 +103,20 @@ test('the subscriber receives a schema that first appeared in a duplicate', asyn
   call.emit('cancelled');
   await served;
   expect(call.hostIds).toEqual(['b', 'c']);
+});
+
+test('a heartbeat advances the cursor over an entry without events', async () => {
+  const [bench] = newBenches(1) as [ReplicaBench];
+  for (let i = 0; i < 2; i++) await bench.submit(reportOf('a', Math.floor(bench.now), 'load1'));
+  const duplicateIndex = bench.reportsIndex;
+  const call = new FakeCall();
+  const served = serve(call, [bench]);
+  await settle();
+  await bench.clock.advance(3_000);
+  call.emit('cancelled');
+  await served;
+  expect(call.hostIds).toEqual(['a']);
+  expect(call.cursors.at(-1)).toBeGreaterThan(duplicateIndex);
 });
 
 test('reports are delivered although another report of their entry has a lost schema', async () => {

@@ -4,7 +4,7 @@
  */
 import { once } from 'node:events';
 import type { ServerWritableStream } from '@grpc/grpc-js';
-import type { Applied, SubscribeEvent, SubscribeRequest } from '@ringwatch/contracts';
+import type { Applied, Cursor, SubscribeEvent, SubscribeRequest } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import {
   encodeBlock,
@@ -101,9 +101,11 @@ export async function serveSubscription(
       // A stopped partition sends the events that it has, and the other partitions continue.
       replica = partitions.replicas[partition] as Replica;
       for await (const event of replica.feed.read(cursor, signal)) {
+        const next = { partition, logId: partitions.clusterId, fromIndex: event.index + 1 };
         if (event.kind !== 'idle') await write(messagesOf(event, sent, resetFields, blocks));
+        else if (blocks && next.fromIndex > cursor.fromIndex) await write([idleAt(next)].values());
         else if (performance.now() - lastMs >= IDLE_MS) await write([IDLE].values());
-        cursor = { logId: partitions.clusterId, fromIndex: event.index + 1 };
+        cursor = next;
       }
     }
   };
@@ -123,6 +125,7 @@ export async function serveSubscription(
 }
 
 const IDLE: SubscribeEvent = { event: { $case: 'idle', value: {} } };
+const idleAt = (cursor: Cursor): SubscribeEvent => ({ event: { $case: 'idle', value: { cursor } } });
 const noop = (): void => undefined;
 
 /** The fields of a reset event other than its reports. */

@@ -6,6 +6,8 @@
  *    host, followed by all later entries. Without a reset there are no gaps and no duplicates.
  * 3. A host that has left the listings is omitted from resets, and is announced like a deleted host.
  * 4. No event mentions a system host.
+ * 5. A cursor that is ahead of the replica waits up to CATCH_UP_MS, and then gets a reset. After a failover,
+ *    a follower learns of the last committed entries only from the next leader.
  */
 import { Fault, isSystemHost, sleep, SYSTEM_HOST_PREFIX, type Clock } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
@@ -36,6 +38,8 @@ export interface FeedCursor {
 const RESET_REPORTS = 500;
 /** After this long without entries, an `idle` event serves as a heartbeat. */
 export const IDLE_MS = 1_000;
+/** How long a cursor that is ahead of the replica waits. It is longer than an election. */
+export const CATCH_UP_MS = 10_000;
 /** The delay before a failed log read is retried. */
 const RETRY_MS = 1_000;
 /** Interval between checks for hosts that have left the listings. */
@@ -73,6 +77,8 @@ export class Feed {
   /** Events from `cursor` on, until `signal` aborts or the replica stops. */
   async *read(cursor: FeedCursor, signal: AbortSignal): AsyncGenerator<FeedEvent> {
     const { logId, state, clock, retained, nowMs = () => clock.nowMs() } = this.options;
+    if (cursor.logId === logId && cursor.fromIndex > state.appliedIndex + 1)
+      yield* this.#catchUp(cursor.fromIndex - 1, signal);
     // A resumed reader was last connected after the first retained entry was logged.
     let unlistedAtMs = retained.ledger.firstMs ?? nowMs();
     let next = cursor.logId === logId && cursor.fromIndex <= state.appliedIndex + 1 ? cursor.fromIndex : 0;
@@ -87,13 +93,23 @@ export class Feed {
         unlistedAtMs = nowMs();
         yield* this.#unlisted(next - 1, fromMs, unlistedAtMs);
       } else if (next > state.appliedIndex) {
-        if (!(await this.#awaitApplied(signal))) yield { kind: 'idle', index: state.appliedIndex };
+        if (!(await this.#awaitApplied(signal))) yield { kind: 'idle', index: next - 1 };
       } else {
         for (const entry of await this.#entries(next, signal)) {
           yield* eventsOf(entry);
           next = entry.index + 1;
         }
       }
+    }
+  }
+
+  /** Yields heartbeats until the replica has applied `index`, or for at most CATCH_UP_MS. */
+  async *#catchUp(index: number, signal: AbortSignal): AsyncGenerator<FeedEvent> {
+    const { state, clock } = this.options;
+    const deadlineMs = clock.monotonicMs() + CATCH_UP_MS;
+    while (state.appliedIndex < index && clock.monotonicMs() < deadlineMs) {
+      if (signal.aborted || this.#isOver) return;
+      if (!(await this.#awaitApplied(signal))) yield { kind: 'idle', index };
     }
   }
 

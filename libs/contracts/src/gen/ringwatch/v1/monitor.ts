@@ -737,7 +737,14 @@ export interface Applied {
 
 export interface Idle {
   /** Set only in a merged stream: the index that the stream has reached. */
-  readonly index?: number | undefined;
+  readonly index?:
+    | number
+    | undefined;
+  /**
+   * Set if `blocks` was requested and a partition has advanced over entries without events. It replaces the
+   * partition's cursor, which would otherwise fall behind the retained log.
+   */
+  readonly cursor: Cursor | undefined;
 }
 
 /**
@@ -5440,13 +5447,16 @@ export const Applied: MessageFns<Applied> = {
 };
 
 function createBaseIdle(): Idle {
-  return { index: undefined };
+  return { index: undefined, cursor: undefined };
 }
 
 export const Idle: MessageFns<Idle> = {
   encode(message: Idle, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.index !== undefined) {
       writer.uint32(8).uint64(message.index);
+    }
+    if (message.cursor !== undefined) {
+      Cursor.encode(message.cursor, writer.uint32(18).fork()).join();
     }
     return writer;
   },
@@ -5470,6 +5480,14 @@ export const Idle: MessageFns<Idle> = {
             }
 
             message.index = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.cursor = Cursor.decode(reader, reader.uint32());
             continue;
           }
         }
