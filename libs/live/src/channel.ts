@@ -8,7 +8,7 @@
  *    snapshot that invalidates the old ids.
  * 3. Glob matching is slow, and thousands of hosts may appear at once. Filters with globs are therefore
  *    evaluated incrementally by {@link LiveChannel.match}. Until a host is matched, only its newest report is
- *    queued. A lossless channel queues no update: its caller waits for {@link LiveChannel.requestMatch}.
+ *    queued. A lossless channel queues no update: its caller waits for {@link requestMatches}.
  * 4. The deletion of a host is delivered before any later report of that host.
  *
  * Hot path: the tables are mutated in place.
@@ -102,11 +102,11 @@ export class LiveChannel {
     return this.settled;
   }
 
-  /** Returns true if the filter result for `report` is known, and otherwise queues it for {@link match}. */
-  requestMatch(report: LiveReport): boolean {
-    if (this.#isMatched(report)) return true;
-    if (!this.#unmatched.has(report.hostId)) this.#unmatched.set(report.hostId, { report, due: false });
-    return false;
+  /** Returns true if the filter results for all `reports` are known. Queues the others for {@link match}. */
+  requestMatches(reports: readonly LiveReport[]): boolean {
+    const unknown = reports.filter((report) => !this.#isMatched(report));
+    this.prepare(unknown);
+    return unknown.length === 0;
   }
 
   /** Returns the selected values of a matched report, or undefined if the filter excludes its host. */

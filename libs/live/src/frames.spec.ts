@@ -144,3 +144,25 @@ test('a schema book rejects an unknown schema id and a wrong number of values', 
   expect(reasonOf(decode(4, [0.5]))).toBe('unknown_schema');
   expect(reasonOf(decode(3, []))).toBe('unknown_schema');
 });
+
+test('a subscribe frame keeps its position and rate', () => {
+  const fields = { id: 's', resumable: true, from: { logId: 'log', indexes: [0, 7] }, everyMs: 500 };
+  const frame = { type: 'subscribe', ...fields };
+  expect(parseClientFrame(JSON.stringify({ v: 1, ...frame }))).toEqual(frame);
+});
+
+test.each([
+  { resumable: 'yes' },
+  { everyMs: -1 },
+  { everyMs: 0.5 },
+  { everyMs: 3_600_001 },
+  { from: null },
+  { from: { logId: '', indexes: [] } },
+  { from: { logId: 'log' } },
+  { from: { logId: 'log', indexes: [1.5] } },
+  { from: { logId: 'log', indexes: ['1'] } },
+  { from: { logId: 'log', indexes: [1], scope: '*' } },
+])('a subscribe frame with %j is rejected, and the error names the field', (fields) => {
+  const text = JSON.stringify({ v: 1, type: 'subscribe', id: 's', ...fields });
+  expect(() => parseClientFrame(text)).toThrow(Object.keys(fields)[0]);
+});

@@ -113,7 +113,7 @@ export class ChannelGroup {
     if (!this.channel.lossless) return this.#share(batch.reports, batch.deleted, undefined);
     if (batch.deleted.size > 0) this.#held = this.#held.map((held) => withoutHosts(held, batch.deleted));
     if (batch.reports.length + batch.deleted.size > 0) this.#held.push(batch);
-    while (this.#held[0] !== undefined && this.#requestMatches(this.#held[0])) {
+    while (this.#held[0] !== undefined && this.channel.requestMatches(this.#held[0].reports)) {
       const { reports, deleted, after } = this.#held.shift() as Batch;
       this.#share(reports, deleted, after);
     }
@@ -214,12 +214,6 @@ export class ChannelGroup {
     this.context.observer?.onReset(reason);
     const text = encodeFrame({ type: 'reset', id: subscriber.id, reason });
     subscriber.link.perform([{ kind: 'send', text }]);
-  }
-
-  #requestMatches({ reports }: Batch): boolean {
-    let matched = true;
-    for (const report of reports) if (!this.channel.requestMatch(report)) matched = false;
-    return matched;
   }
 
   #share(reports: Batch['reports'], deleted: Batch['deleted'], position: Position | undefined): void {

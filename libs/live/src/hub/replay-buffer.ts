@@ -5,6 +5,9 @@
  * 1. For each partition, the buffer holds every report and deletion after `floor`, up to `head`.
  * 2. The oldest entries are evicted after REPLAY_WINDOW_MS, or earlier if their estimated size exceeds the
  *    memory limit. Eviction raises the floor.
+ * 3. Deletions can follow other events of the same index, so a position at that index may or may not include
+ *    them. They are stored under a fractional index, and are replayed in case of doubt. Repeating a deletion
+ *    is harmless, because the host's later reports have higher indexes.
  */
 import type { Clock } from '@ringwatch/kernel';
 import type { Position } from '../frame.ts';
@@ -17,6 +20,8 @@ export const REPLAY_BYTES_MAX = 128 * 1024 * 1024;
 /** The estimated size of an entry or report without its values, and of a string without its characters. */
 const OBJECT_BYTES = 400;
 const STRING_BYTES = 32;
+/** The step between fractional indexes (invariant 3). It is exact for indexes below 2^40. */
+const INDEX_STEP = 2 ** -12;
 
 /** The effect of one log entry: new reports, or deleted hosts. */
 export interface LogEntry {
@@ -84,10 +89,12 @@ export class ReplayBuffer {
   /** Appends a complete entry. An entry without reports or deletions only advances the head. */
   append(entry: LogEntry): void {
     const log = this.#logs[entry.partition];
-    if (log === undefined || entry.index <= log.head) return;
-    log.head = entry.index;
+    if (log === undefined || (entry.index <= log.head && entry.deleted.length === 0)) return;
+    const last = Math.max(log.head, log.entries.at(-1)?.index ?? 0);
+    const index = entry.index > log.head ? entry.index : last + INDEX_STEP;
+    log.head = Math.max(log.head, entry.index);
     if (entry.reports.length + entry.deleted.length > 0) {
-      const stored = { ...entry, sequence: this.#sequence++, storedMs: this.clock.monotonicMs() };
+      const stored = { ...entry, index, sequence: this.#sequence++, storedMs: this.clock.monotonicMs() };
       log.entries.push(stored);
       for (const hostId of entry.deleted) this.#deletions.set(hostId, stored);
       this.#charge(stored, 1);
@@ -120,7 +127,7 @@ export class ReplayBuffer {
   next(after: readonly number[], upTo: readonly number[]): LogEntry | undefined {
     return this.#earliest((log, partition) => {
       const entry = firstAfter(log, after[partition] as number);
-      return entry !== undefined && entry.index <= (upTo[partition] as number) ? entry : undefined;
+      return entry !== undefined && entry.index < (upTo[partition] as number) + 1 ? entry : undefined;
     });
   }
 
@@ -147,7 +154,7 @@ export class ReplayBuffer {
   #evictFirst(log: PartitionLog): void {
     const entry = log.entries[log.start] as StoredEntry;
     log.entries[log.start++] = undefined;
-    log.floor = entry.index;
+    log.floor = Math.floor(entry.index);
     for (const hostId of entry.deleted) {
       if (this.#deletions.get(hostId) === entry) this.#deletions.delete(hostId);
     }

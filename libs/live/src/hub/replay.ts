@@ -6,6 +6,7 @@
  * 2. In a partition where the viewer is ahead of the gateway, entries are skipped up to the viewer's index.
  * 3. Reports and deletions pass the viewer's scope and the channel's filters. Reports of a host that a later
  *    entry deletes are omitted.
+ * 4. A frame ends inside an entry only if the entry alone exceeds a frame or the viewer's free buffer.
  */
 import { sameMetadata, wireHost, type ChannelUpdate, type LiveChannel } from '../channel.ts';
 import { encodeUpdateBody, type Position, type WireHost, type WireReport } from '../frame.ts';
@@ -15,7 +16,7 @@ import type { LogEntry, ReplayBuffer } from './replay-buffer.ts';
 
 /** How long a gateway may skip entries for a viewer before the viewer's position counts as invalid. */
 export const AHEAD_MS_MAX = 10_000;
-/** Maximum reports and deletions that one {@link Replay.read} examines. */
+/** One {@link Replay.read} starts no further entry after examining this many reports and deletions. */
 const SCANNED_MAX = 4 * REPORTS_PER_FRAME_MAX;
 /** Generous estimates for the JSON text of a value, and of a report without its values. */
 const VALUE_BYTES = 20;
@@ -38,6 +39,7 @@ interface Page {
 
 export class Replay {
   readonly #logId: string;
+  /** The last entry read in each partition. The buffer gives some deletions fractional indexes. */
   readonly #indexes: number[];
   /** The gateway's indexes when the replay began. */
   readonly #initial: readonly number[];
@@ -65,17 +67,18 @@ export class Replay {
 
   /** True if the replay is exactly at `position` (invariant 1). */
   isAt({ indexes }: Position): boolean {
-    return this.#indexes.every((index, partition) => index === indexes[partition]);
+    const reached = this.#indexes.every((index, partition) => Math.floor(index) === indexes[partition]);
+    return reached && this.source.buffer.next(this.#indexes, indexes) === undefined;
   }
 
   /**
    * True if entries have been skipped for AHEAD_MS_MAX and the viewer is still ahead. A partition without new
-   * entries does not count: nothing is lost there, and its last indexes may hold no reports.
+   * entries does not count: nothing is lost there.
    */
   isTooFarAhead({ indexes }: Position, nowMs: number): boolean {
     const skipping = indexes.some(
       (index, partition) =>
-        index !== this.#initial[partition] && index < (this.#indexes[partition] as number),
+        index !== this.#initial[partition] && index + 1 <= (this.#indexes[partition] as number),
     );
     this.#skippingSinceMs = skipping ? (this.#skippingSinceMs ?? nowMs) : undefined;
     return nowMs - (this.#skippingSinceMs ?? nowMs) >= AHEAD_MS_MAX;
@@ -87,14 +90,14 @@ export class Replay {
    */
   read(upTo: Position, serverTimeMs: number, bytesMax: number): ChannelUpdate | undefined {
     const page: Page = { forgotten: [], hosts: [], reports: [], values: 0, scanned: 0, bytesMax };
-    while (!isFull(page)) {
+    while (!isFull(page) && page.scanned < SCANNED_MAX) {
       const entry = this.#partial?.entry ?? this.source.buffer.next(this.#indexes, upTo.indexes);
       if (entry === undefined) this.#skipEmptyEntries(upTo);
       if (entry === undefined || !this.#readEntry(entry, page)) break;
     }
     if (page.scanned === 0) return undefined;
     const { forgotten, hosts, reports } = page;
-    const position = { logId: this.#logId, indexes: [...this.#indexes] };
+    const position = { logId: this.#logId, indexes: this.#indexes.map(Math.floor) };
     const lists = { ...(forgotten.length > 0 && { forgotten }), ...(hosts.length > 0 && { hosts }), reports };
     const body = encodeUpdateBody({ serverTimeMs, ...lists, position });
     const uses = new Set(reports.map(({ schema }) => schema));
@@ -104,8 +107,7 @@ export class Replay {
   /** Returns true if the entry was read to its end. */
   #readEntry(entry: LogEntry, page: Page): boolean {
     const { reports, deleted } = entry;
-    // A frame's deletions apply before its reports, so a deletion must not join earlier reports.
-    if (deleted.length > 0 && page.reports.length > 0) return false;
+    if (this.#partial === undefined && !(fits(entry, page) && this.#requestMatches(entry))) return false;
     for (let offset = this.#partial?.offset ?? 0; offset < reports.length + deleted.length; offset++) {
       const report = reports[offset];
       if (isFull(page) || (report !== undefined && !this.#addReport(report, entry, page))) {
@@ -120,11 +122,21 @@ export class Replay {
     return true;
   }
 
+  /** Returns true if the channel has matched all visible reports of the entry. */
+  #requestMatches(entry: LogEntry): boolean {
+    const visible = entry.reports.filter((report) => this.#isVisible(report, entry));
+    return this.channel.requestMatches(visible);
+  }
+
+  #isVisible({ hostId }: LiveReport, entry: LogEntry): boolean {
+    return this.source.inScope(hostId) && !this.source.buffer.isDeletedAfter(hostId, entry);
+  }
+
   /** Returns false if the channel has yet to match the report. */
   #addReport(report: LiveReport, entry: LogEntry, page: Page): boolean {
     const { hostId } = report;
-    if (!this.source.inScope(hostId) || this.source.buffer.isDeletedAfter(hostId, entry)) return true;
-    if (!this.channel.requestMatch(report)) return false;
+    if (!this.#isVisible(report, entry)) return true;
+    if (!this.channel.requestMatches([report])) return false;
     const projected = this.channel.project(report);
     if (projected === undefined) return true;
     const described = this.#described.get(hostId);
@@ -151,8 +163,19 @@ export class Replay {
   }
 }
 
-function isFull({ reports, forgotten, values, scanned, bytesMax }: Page): boolean {
-  if (values * VALUE_BYTES + reports.length * REPORT_BYTES >= bytesMax) return true;
-  const items = reports.length + forgotten.length;
-  return items >= REPORTS_PER_FRAME_MAX || values >= VALUES_PER_FRAME_MAX || scanned >= SCANNED_MAX;
+/** True if the page would be full with this many more items and values. */
+function isFull(page: Page, moreItems = 0, moreValues = 0): boolean {
+  const items = page.reports.length + page.forgotten.length + moreItems;
+  const values = page.values + moreValues;
+  if (values * VALUE_BYTES + items * REPORT_BYTES >= page.bytesMax) return true;
+  return items >= REPORTS_PER_FRAME_MAX || values >= VALUES_PER_FRAME_MAX;
+}
+
+/** True if the entry may start in this page (invariant 4). */
+function fits({ reports, deleted }: LogEntry, page: Page): boolean {
+  if (page.reports.length + page.forgotten.length === 0) return true;
+  // A frame's deletions apply before its reports, so a deletion must not join earlier reports.
+  if (deleted.length > 0 && page.reports.length > 0) return false;
+  const values = reports.reduce((sum, report) => sum + report.values.length, 0);
+  return !isFull(page, reports.length + deleted.length, values);
 }

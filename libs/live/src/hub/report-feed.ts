@@ -35,7 +35,7 @@ export type FeedEvent =
     })
   | (LogEvent & { readonly kind: 'applied'; readonly reports: readonly Report[]; readonly partial?: true })
   | (LogEvent & { readonly kind: 'forgotten'; readonly hostIds: readonly string[] })
-  | { readonly kind: 'idle' }
+  | { readonly kind: 'idle'; readonly reached?: LogEvent }
   | { readonly kind: 'disconnected'; readonly broker: string; readonly fault: Fault };
 
 /** The interval of a broker's heartbeats. */
@@ -160,7 +160,8 @@ export class ReportFeed {
     else if (own.kind === 'forgotten') {
       this.#deleteHosts(own.partition, own.hostIds);
       this.#advance({ partition: own.partition, index: own.index, reports: [], deleted: own.hostIds });
-    }
+    } else if (own.kind === 'idle' && own.reached)
+      this.#advance({ ...own.reached, reports: [], deleted: [] });
     this.#check();
   }
 
@@ -176,8 +177,9 @@ export class ReportFeed {
   }
 
   #advance(entry: LogEntry): void {
-    if (this.#indexes[entry.partition] === undefined) return;
-    this.#setIndex(entry.partition, entry.index);
+    const index = this.#indexes[entry.partition];
+    if (index === undefined) return;
+    if (entry.index > index) this.#setIndex(entry.partition, entry.index);
     this.#options.replay?.append(entry);
   }
 

@@ -1,0 +1,68 @@
+/** A gateway without sockets: the production views and buffer, driven by events that a spec pushes. */
+import { settle, type FakeClock } from '@ringwatch/kernel/fake';
+import { packValues, schemaOf, type Report } from '@ringwatch/metrics';
+import { encodeFrame, type ServerFrame, type SubscribeFrame } from '../frame.ts';
+import { parseServerFrame } from '../parse-server-frame.ts';
+import type { Viewer } from './live-hub.ts';
+import { LiveView, type LiveViewOptions } from './live-view.ts';
+import type { FeedEvent } from './report-feed.ts';
+
+export function report(hostId: string, timestamp: number, key = 'load1'): Report {
+  const values = packValues([timestamp]);
+  return {
+    hostId,
+    timestamp,
+    intervalMs: 0,
+    labels: undefined,
+    schema: schemaOf([key]),
+    values,
+    late: false,
+  };
+}
+
+export class TestViewer implements Viewer {
+  bufferedBytes = 0;
+  /** Makes every frame count as unsent data, until the spec lowers `bufferedBytes`. */
+  buffering = false;
+  readonly frames: ServerFrame[] = [];
+
+  send(data: string | Buffer): void {
+    this.frames.push(parseServerFrame(String(data)));
+    if (this.buffering) this.bufferedBytes += data.length;
+  }
+
+  close(code: number): void {
+    throw new Error(`the viewer was closed with code ${code}`);
+  }
+}
+
+export class TestView extends LiveView {
+  readonly #queue: FeedEvent[] = [];
+  #wake = (): void => undefined;
+
+  constructor(options: Pick<LiveViewOptions, 'replay' | 'inScope' | 'observer'> & { clock: FakeClock }) {
+    super({ ...options, intervalMs: () => 1_000, backends: {} });
+    void this.follow(this.#events());
+  }
+
+  async push(...events: FeedEvent[]): Promise<void> {
+    this.#queue.push(...events);
+    this.#wake();
+    do await settle();
+    while (this.#queue.length > 0);
+  }
+
+  subscribe(fields: Omit<SubscribeFrame, 'type' | 'id'>, viewer = new TestViewer()): TestViewer {
+    this.hub.enter(viewer);
+    this.hub.receive(viewer, encodeFrame({ type: 'subscribe', id: 's', ...fields }));
+    return viewer;
+  }
+
+  async *#events(): AsyncGenerator<FeedEvent> {
+    for (;;) {
+      const event = this.#queue.shift();
+      if (event === undefined) await new Promise<void>((resolve) => (this.#wake = resolve));
+      else yield event;
+    }
+  }
+}
