@@ -744,7 +744,7 @@ export interface Idle {
    * Set if `blocks` was requested and a partition has advanced over entries without events. It replaces the
    * partition's cursor, which would otherwise fall behind the retained log.
    */
-  readonly cursor: Cursor | undefined;
+  readonly cursor?: Cursor | undefined;
 }
 
 /**
