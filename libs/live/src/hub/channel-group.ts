@@ -123,7 +123,7 @@ export class ChannelGroup {
   /** Sends the current position to the following subscribers of a resumable group, if it has changed. */
   announcePosition(): void {
     const position = this.#position;
-    if (!this.channel.lossless || position === undefined || position === this.#announced) return;
+    if (position === undefined || position === this.#announced) return;
     this.#offerAll(this.channel.positionUpdate(position, this.context.clock.nowMs()));
   }
 
@@ -145,6 +145,7 @@ export class ChannelGroup {
     if (this.#waiting.size === 0 || this.#held.length > 0 || !ready()) return;
     if (this.channel.lossless && position === undefined) return;
     if (!this.channel.prepare(latest.values())) return;
+    if (this.#following.size === 0) this.#announced = position;
     const snapshot = { ...this.#snapshot(), ...(position && { position }) };
     // The copy is needed because a rejected resume adds its subscriber again.
     for (const [subscriber, from] of Array.from(this.#waiting)) {

@@ -94,7 +94,10 @@ export class LiveHub {
   #pending: LiveReport[] = [];
   #deleted = new Set<string>();
   #position: Position | undefined;
+  /** The groups whose next position is due on each tick of a period, which spreads the frames evenly. */
+  readonly #phases = Array.from({ length: POSITION_EVERY_MS / TICK_MS }, () => new Set<ChannelGroup>());
   #ticks = 0;
+  #resumableGroups = 0;
   #cancelTick = (): void => undefined;
 
   constructor(options: LiveHubOptions) {
@@ -210,14 +213,16 @@ export class LiveHub {
       this.#startWaiting(group);
       if (group.idle) this.#busyGroups.delete(group);
     }
-    if (++this.#ticks % (POSITION_EVERY_MS / TICK_MS) === 0) {
-      for (const group of this.#groups.values()) group.announcePosition();
-    }
+    this.#announcePositions();
     for (const state of this.#busyViewers) {
       state.perform(state.session.drain(state.moment()));
       if (state.session.idle && state.viewer.bufferedBytes < CONFLATE_FROM_BYTES)
         this.#busyViewers.delete(state);
     }
+  }
+
+  #announcePositions(): void {
+    for (const group of this.#phases[this.#ticks++ % this.#phases.length] ?? []) group.announcePosition();
   }
 
   #flush(after: Position | undefined): void {
@@ -274,6 +279,7 @@ export class LiveHub {
     if (group === undefined) {
       group = new ChannelGroup(key, new LiveChannel(filter, resumable), this.#context);
       this.#groups.add(group);
+      if (resumable) this.#phases[this.#resumableGroups++ % this.#phases.length]?.add(group);
     }
     const subscriber = { link: state, id, everyMs };
     state.subscriptions.set(id, { subscriber, group });
@@ -290,6 +296,7 @@ export class LiveHub {
     if (group.size > 0) return;
     this.#groups.delete(group);
     this.#busyGroups.delete(group);
+    for (const phase of this.#phases) phase.delete(group);
     this.#matching.remove(group.channel);
   }
 

@@ -104,7 +104,8 @@ describe('a resume', () => {
     await tick();
     await view.push(applied(12, report('a', 3)));
     await tick();
-    expect(updatesOf(viewer)).toMatchObject([{ hosts: [{ host: 'a' }], schemas: [{ keys: ['load1'] }] }]);
+    const first = updatesOf(viewer).find(({ reports }) => reports.length > 0);
+    expect(first).toMatchObject({ hosts: [{ host: 'a' }], schemas: [{ keys: ['load1'] }] });
   });
 
   test('at a gateway that is behind skips what the viewer has', async () => {
