@@ -149,7 +149,7 @@ test('ringwatch watch exits for a bad token, a bad filter and an unreachable gat
   ]);
 });
 
-test('10,000 reports arrive exactly once through 10 disconnects and a killed broker and gateway', async () => {
+test('10,000 reports arrive once each despite disconnects and a killed broker and gateway', async () => {
   const proxies = await Promise.all(gateways.map(proxyTo));
   const client = new LiveClient({ gateways: proxies.map(({ url }) => url), ...credentials });
   const numbers: number[] = [];
