@@ -9,7 +9,8 @@
  * 5. A gateway that has lost its brokers is left after SOURCE_DOWN_MAX_MS if there is another one.
  */
 import { backoffMs, Fault } from '@ringwatch/kernel';
-import { RECONNECT_BASE_MS, RECONNECT_MAX_MS, type ServerFrame, type SourceStatus } from '@ringwatch/live';
+import type { ServerFrame, SourceStatus } from '@ringwatch/live';
+import { RECONNECT_BASE_MS, RECONNECT_MAX_MS } from '@ringwatch/live/internal/client';
 import type { StateTracker } from './connection-state.ts';
 import type { Link, LinkEvents } from './link.ts';
 import type { Settings, TransportChoice } from './options.ts';

@@ -5,7 +5,8 @@
  * 2. Every snapshot but the first is preceded by a `reset` event, also if the gateway cannot resume.
  * 3. `position` is set only while a resume from it would cause neither a gap nor a duplicate.
  */
-import { SchemaBook, type Position, type ServerFrame, type WireHost, type WireReport } from '@ringwatch/live';
+import type { Position, ServerFrame, WireHost, WireReport } from '@ringwatch/live';
+import { SchemaBook } from '@ringwatch/live/internal/client';
 import { DeliveredReports, REMEMBERED_REPORTS } from './delivered-reports.ts';
 import type { LiveEvent, ReceivedReport } from './live-event.ts';
 

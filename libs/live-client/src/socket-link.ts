@@ -1,4 +1,5 @@
-import { encodeFrame, parseServerFrame, type ClientFrame } from '@ringwatch/live';
+import type { ClientFrame } from '@ringwatch/live';
+import { encodeFrame, parseServerFrame } from '@ringwatch/live/internal/client';
 import { Link, type LinkEvents } from './link.ts';
 import type { Settings } from './options.ts';
 import type { OpenSocket } from './ports.ts';

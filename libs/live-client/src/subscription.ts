@@ -1,11 +1,6 @@
 import { Fault, toFault } from '@ringwatch/kernel';
-import {
-  encodeFrame,
-  parseClientFrame,
-  type HostFilter,
-  type MetricFilter,
-  type SubscribeFrame,
-} from '@ringwatch/live';
+import type { HostFilter, MetricFilter, SubscribeFrame } from '@ringwatch/live';
+import { encodeFrame, parseClientFrame } from '@ringwatch/live/internal/client';
 import { EventDecoder } from './event-decoder.ts';
 import type { LiveEvent } from './live-event.ts';
 
