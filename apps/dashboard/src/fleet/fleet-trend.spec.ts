@@ -24,6 +24,19 @@ test('each available measure gets a chart with a line per host, from queried and
   ]);
 });
 
+test('a report that arrives out of order is charted at its own time, with the rate since its predecessor', () => {
+  const received = (timestamp: number, bytes: number, older = false) => {
+    return { ...seen('a', timestamp, bytes), keys: ['network_receive_bytes_total'], older };
+  };
+  const trend = new FleetTrend(() => undefined);
+  trend.receive(
+    [about('a')],
+    [received(10, 0), received(12, 400), received(11, 100, true), received(13, 900)],
+  );
+  expect(trend.window.times).toEqual([11, 12, 13]);
+  expect(trend.window.column('network a')).toEqual([100, 200, 500]);
+});
+
 test('the line of a slower host is interpolated between its points, but not across its gaps', () => {
   expect(bridged([0, 1, 2, 3, 9], [0, null, 4, null, 8], 3)).toEqual([0, 2, 4, null, 8]);
 });

@@ -13,9 +13,13 @@ import { FLEET_METRICS, type Reading } from './fleet-metrics.ts';
 /** Names of all metrics that the charts need. */
 export const TREND_NAMES: readonly string[] = FLEET_METRICS.flatMap(({ names }) => names);
 
+/** Readings kept per host, so that the rate of a late report can be computed from its predecessor. */
+const READINGS_KEPT = 16;
+
 export class FleetTrend implements SubscriptionSink {
   readonly window = new HostWindow();
-  readonly #before = new Map<string, Reading>();
+  /** The recent readings of each host, oldest first. */
+  readonly #recent = new Map<string, Reading[]>();
   readonly #intervals = new Map<string, number>();
   #awaitsSnapshot = false;
 
@@ -24,7 +28,7 @@ export class FleetTrend implements SubscriptionSink {
 
   reset(): void {
     this.#awaitsSnapshot = true;
-    this.#before.clear();
+    this.#recent.clear();
   }
 
   receive(hosts: readonly WireHost[], reports: readonly SeenReport[]): void {
@@ -34,10 +38,7 @@ export class FleetTrend implements SubscriptionSink {
       this.window.about.value = { host: '', labels: {}, intervalMs };
     }
     for (const report of reports) {
-      if (report.older) continue;
-      const before = this.#before.get(report.host);
-      this.#before.set(report.host, report);
-      this.#put(report.host, report, before);
+      this.#put(report.host, report, this.#insertReading(report));
       this.window.seenAtMs = report.seenAtMs;
     }
     const newest = reports.reduce((most, { timestamp }) => Math.max(most, timestamp), -Infinity);
@@ -63,7 +64,18 @@ export class FleetTrend implements SubscriptionSink {
   }
 
   forget(hostIds: readonly string[]): void {
-    for (const hostId of hostIds) this.#before.delete(hostId);
+    for (const hostId of hostIds) this.#recent.delete(hostId);
+  }
+
+  /** Adds a report to its host's recent readings, and returns the reading that precedes it. */
+  #insertReading(report: SeenReport): Reading | undefined {
+    const recent = this.#recent.get(report.host) ?? [];
+    this.#recent.set(report.host, recent);
+    const at = recent.findLastIndex(({ timestamp }) => !report.older || timestamp < report.timestamp) + 1;
+    const before = recent[at - 1];
+    recent.splice(at, 0, report);
+    if (recent.length > READINGS_KEPT) recent.shift();
+    return before;
   }
 
   /** Hosts report at different offsets within a second, so timestamps are truncated to the second. */
