@@ -3,6 +3,7 @@
  * alone defines the appearance.
  */
 import { computed, effect, signal } from '@preact/signals';
+import { readChoice, storeChoice } from './stored-choice.ts';
 
 export type ThemeChoice = 'system' | 'light' | 'dark';
 
@@ -44,7 +45,7 @@ export function followTheme(): void {
   const media = matchMedia('(prefers-color-scheme: dark)');
   systemDark.value = media.matches;
   media.addEventListener('change', (event) => void (systemDark.value = event.matches));
-  const stored = readStored();
+  const stored = readChoice(STORAGE_KEY);
   if (stored === 'light' || stored === 'dark') themeChoice.value = stored;
   effect(() => {
     document.documentElement.dataset['theme'] = theme.value;
@@ -55,19 +56,7 @@ export function followTheme(): void {
 /** Chooses a theme and remembers it where the browser allows. */
 export function chooseTheme(choice: ThemeChoice): void {
   themeChoice.value = choice;
-  try {
-    localStorage.setItem(STORAGE_KEY, choice);
-  } catch {
-    // Private windows may refuse storage; the choice then lasts as long as the page.
-  }
-}
-
-function readStored(): string | null {
-  try {
-    return localStorage.getItem(STORAGE_KEY);
-  } catch {
-    return null;
-  }
+  storeChoice(STORAGE_KEY, choice);
 }
 
 function readPalette(of: 'light' | 'dark'): Palette {

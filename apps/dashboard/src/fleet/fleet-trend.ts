@@ -23,7 +23,7 @@ export class FleetTrend implements SubscriptionSink {
   readonly #intervals = new Map<string, number>();
   #awaitsSnapshot = false;
 
-  /** @param onSnapshot called with the newest timestamp after a snapshot, so that the caller can backfill. */
+  /** @param onSnapshot called with the newest timestamp if earlier data may be missing, for a backfill. */
   constructor(private readonly onSnapshot: (newest: number) => void) {}
 
   reset(): void {
@@ -47,6 +47,11 @@ export class FleetTrend implements SubscriptionSink {
       this.onSnapshot(newest);
     }
     this.window.changed.value++;
+  }
+
+  refill(): void {
+    const { newest } = this.window;
+    if (newest !== undefined) this.onSnapshot(newest + 1); // The window's timestamps are truncated.
   }
 
   /** Adds a host's queried reports, oldest first. */

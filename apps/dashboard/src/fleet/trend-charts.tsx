@@ -54,10 +54,7 @@ function trendOf(hostIds: readonly string[]) {
   const trend = new FleetTrend((newest) => past.connected(newest));
   const past = new TrendPast(trend, hostIds, abort.signal);
   const start = (): (() => void) => {
-    const unsubscribe = live.subscribe(
-      { type: 'subscribe', id: 'trend', hosts: { ids: hostIds }, metrics: { names: TREND_NAMES } },
-      trend,
-    );
+    const unsubscribe = live.subscribe({ hosts: { ids: hostIds }, metrics: { names: TREND_NAMES } }, trend);
     const unfollow = trend.window.changed.subscribe(() => {
       view('update');
       if (viewing.peek().mode === 'following') {

@@ -1,5 +1,5 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { isCutOff, type ConnectionState } from '../live/live-connection.ts';
+import { isCutOff, type ConnectionState } from '@ringwatch/live-client';
 import { live, nowMs } from '../live/live-state.ts';
 import type { FleetMetric } from './fleet-metrics.ts';
 import { FleetStore, type FleetContext } from './fleet-store.ts';
@@ -36,8 +36,7 @@ export function useFleetStore(
         many ? FOLLOW_MANY_EVERY_MS : FOLLOW_EVERY_MS,
       );
     });
-    const frame = { type: 'subscribe', id: 'fleet', metrics: { names } } as const;
-    const unsubscribe = live.subscribe(frame, store);
+    const unsubscribe = live.subscribe({ metrics: { names } }, store);
     return () => {
       unsubscribe();
       unfollow();

@@ -1,7 +1,7 @@
 /** Provides the hosts of the fleet page, either live or as of a time in the past. */
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { isCutOff } from '@ringwatch/live-client';
 import { problemOf, type PastState } from '../host/chart-data.ts';
-import { isCutOff } from '../live/live-connection.ts';
 import { live } from '../live/live-state.ts';
 import { knownHosts, latestAt } from '../live/rest.ts';
 import type { FleetMetric } from './fleet-metrics.ts';

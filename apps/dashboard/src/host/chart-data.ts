@@ -1,6 +1,6 @@
 /**
  * The data source of a host's charts: its newest reports, or the range at which the viewer paused. Both are
- * backfilled by a query after every snapshot, which also covers reconnects.
+ * backfilled by a query after every snapshot, and when a hidden tab is shown again.
  */
 import { effect, signal, type ReadonlySignal } from '@preact/signals';
 import { live as connection, view } from '../live/live-state.ts';
@@ -41,7 +41,7 @@ export function newestData(hostId: string, seconds: number): ChartData {
   const data = dataOf(hostId, new ColumnReader(window), window, newest);
   const start = (): (() => void) => {
     const ends = [
-      connection.subscribe({ type: 'subscribe', id: 'host', hosts: { ids: [hostId] } }, window),
+      connection.subscribe({ hosts: { ids: [hostId] } }, window),
       window.changed.subscribe(() => {
         view('update');
         window.trim(newest().start - data.reader.gapSeconds);

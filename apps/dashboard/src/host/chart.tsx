@@ -1,11 +1,11 @@
 /** A chart of reports that the page holds in a host window. */
 import type { JSX } from 'preact';
 import { useMemo } from 'preact/hooks';
+import { isCutOff } from '@ringwatch/live-client';
 import { ChartCard } from '../chart/chart-card.tsx';
 import type { ChartPoints } from '../chart/chart-shape.ts';
 import { pointsWithin } from '../chart/columns.ts';
 import { formatValue } from '../format/units.ts';
-import { isCutOff } from '../live/live-connection.ts';
 import { live } from '../live/live-state.ts';
 import type { TimeSpan } from '../route.ts';
 import type { ColumnReader } from './column-reader.ts';

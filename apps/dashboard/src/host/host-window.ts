@@ -30,7 +30,7 @@ export class HostWindow implements SubscriptionSink {
   readonly #columns = new Map<string, Column>();
   /** Bumped when points were added. */
   readonly changed = signal(0);
-  /** Bumped when a snapshot arrives. Data before its reports may be missing. */
+  /** Bumped when data before the newest report may be missing: after a snapshot, or skipped reports. */
   readonly snapshots = signal(0);
   /** Bumped when a series key appeared for the first time. */
   readonly keysChanged = signal(0);
@@ -81,6 +81,10 @@ export class HostWindow implements SubscriptionSink {
 
   reset(): void {
     this.#awaitsSnapshot = true; // Existing points stay valid.
+  }
+
+  refill(): void {
+    this.snapshots.value++;
   }
 
   forget(): void {

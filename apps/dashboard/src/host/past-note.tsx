@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import { isCutOff } from '../live/live-connection.ts';
+import { isCutOff } from '@ringwatch/live-client';
 import { live } from '../live/live-state.ts';
 import type { PastState } from './chart-data.ts';
 

@@ -1,14 +1,35 @@
 /** The page's global state: its connection, viewing mode and clock. */
 import { signal } from '@preact/signals';
 import { nextViewing, type Viewing, type ViewingEvent } from '@ringwatch/live';
-import { browserClock, browserRandom, liveUrl } from './browser-ports.ts';
-import { LiveConnection, type Socket } from './live-connection.ts';
+import { LiveClient, type TransportChoice } from '@ringwatch/live-client';
+import { readChoice, storeChoice } from '../stored-choice.ts';
+import { withBase } from './base-path.ts';
+import { PageFeed } from './page-feed.ts';
 
-export const live = new LiveConnection({
-  openSocket: () => new WebSocket(liveUrl(location)) as Socket,
-  clock: browserClock,
-  random: browserRandom,
-});
+const TRANSPORT_KEY = 'ringwatch-transport';
+
+/** The viewer's choice, stored in this browser. `auto` prefers QUIC and falls back to WebSocket. */
+export const transportChoice = signal<TransportChoice>(
+  readChoice(TRANSPORT_KEY) === 'websocket' ? 'websocket' : 'auto',
+);
+
+/** Unit tests import this module without a document, and never connect. */
+const ORIGIN = typeof location === 'undefined' ? 'http://localhost' : location.origin;
+
+const client = new LiveClient({ gateways: [`${ORIGIN}${withBase('')}`], transport: transportChoice.peek() });
+
+export const live = new PageFeed(client, () => Date.now());
+
+/** Connects immediately, without waiting for the backoff. */
+export function reconnect(): void {
+  client.connect();
+}
+
+export function chooseTransport(choice: TransportChoice): void {
+  transportChoice.value = choice;
+  storeChoice(TRANSPORT_KEY, choice);
+  client.setTransport(choice);
+}
 
 /** Following the newest data, or paused with a count of what was missed. */
 export const viewing = signal<Viewing>({ mode: 'following' });
@@ -24,6 +45,8 @@ const NOW_EVERY_MS = 1_000;
 
 /** Opens the connection and starts the page's clock. Called once at the start. */
 export function startLive(): void {
-  live.connect();
+  live.setHidden(document.hidden);
+  document.addEventListener('visibilitychange', () => live.setHidden(document.hidden));
+  client.connect();
   setInterval(() => void (nowMs.value = Date.now()), NOW_EVERY_MS);
 }

@@ -51,6 +51,16 @@ export async function isKnownHost(hostId: string, signal: AbortSignal): Promise<
   }
 }
 
+interface Capabilities {
+  readonly transports: readonly { readonly name: string; readonly reason?: string }[];
+}
+
+/** Returns why the gateway has QUIC off, or undefined if it is on. @throws {Problem} */
+export async function quicOffReason(signal: AbortSignal): Promise<string | undefined> {
+  const { transports } = await getJson<Capabilities>('/api/v1/live/capabilities', signal);
+  return transports.find(({ name }) => name === 'webtransport')?.reason;
+}
+
 /** Selects a host's reports in [start, end), in Unix seconds. */
 export interface MetricsQuery {
   readonly start: number;

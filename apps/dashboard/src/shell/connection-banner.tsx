@@ -1,12 +1,20 @@
 /** The banner for connection problems: the cause, the age of the data and the next retry. */
 import type { JSX } from 'preact';
+import { isCutOff, type ConnectionState } from '@ringwatch/live-client';
 import { formatAge } from '../format/units.ts';
-import { isCutOff, type ConnectionState } from '../live/live-connection.ts';
-import { live, nowMs } from '../live/live-state.ts';
+import { live, nowMs, reconnect } from '../live/live-state.ts';
 import { route } from '../route.ts';
 
 export function ConnectionBanner(): JSX.Element | null {
   const state = live.state.value;
+  const { value: rejected } = live.rejected;
+  if (rejected !== undefined) {
+    return (
+      <Banner kind="error" title="This view cannot receive live updates.">
+        {rejected.detail}
+      </Banner>
+    );
+  }
   if (state.quietSinceMs !== undefined) {
     return (
       <Banner kind="warn" title="The gateway is not responding." retry>
@@ -31,7 +39,7 @@ export function ConnectionBanner(): JSX.Element | null {
       );
     case 'error':
       return (
-        <Banner kind="error" title={state.fault?.title ?? 'The gateway rejected the connection.'} retry>
+        <Banner kind="error" title={errorTitle(state)} retry>
           {state.fault?.detail}
         </Banner>
       );
@@ -56,7 +64,7 @@ function LiveNotes({ state }: { state: ConnectionState }): JSX.Element | null {
   const { source, skipped, skippedAtMs, fault } = state;
   if (fault) {
     return (
-      <Banner kind="error" title={fault.title}>
+      <Banner kind="error" title="The gateway rejected a subscription.">
         {fault.detail}
       </Banner>
     );
@@ -90,12 +98,18 @@ function Banner({ kind, title, retry = false, children }: BannerProps): JSX.Elem
         <b>{title}</b> {children as JSX.Element}
       </span>
       {retry && (
-        <button type="button" class="button" onClick={() => live.connect()}>
+        <button type="button" class="button" onClick={reconnect}>
           Try now
         </button>
       )}
     </div>
   );
+}
+
+function errorTitle({ fault }: ConnectionState): string {
+  if (fault?.reason === 'frame_version')
+    return 'The gateway uses a different protocol version: reload the page.';
+  return 'The gateway rejected the connection.';
 }
 
 function staleTitle({ source }: ConnectionState): string {

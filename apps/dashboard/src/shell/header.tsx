@@ -21,8 +21,9 @@ import { RingMark } from './ring-mark.tsx';
 import { openShortcuts } from './shortcuts-dialog.tsx';
 import { SignOut } from './sign-out.tsx';
 import { ThemeSwitch } from './theme-switch.tsx';
+import { TransportSwitch } from './transport-switch.tsx';
 
-/** The page header: navigation, connection status and the backends in use. */
+/** The page header: navigation, connection status, and the transport and backends in use. */
 export function Header(): JSX.Element {
   const here = route.value;
   const { client, rights } = viewer.value;
@@ -56,6 +57,7 @@ export function Header(): JSX.Element {
       </nav>
       <Backends />
       <ConnectionPill />
+      <TransportSwitch />
       <ThemeSwitch />
       {client?.hasSession && <SignOut name={client.name} />}
       <button type="button" class="icon-button" aria-label="Keyboard shortcuts" onClick={openShortcuts}>

@@ -9,6 +9,6 @@ export function useReports(): void {
     const { names } = fleetMetric(FLEET.metric);
     const ignore = (): void => undefined;
     const sink = { reset: ignore, receive: ignore, forget: ignore };
-    return live.subscribe({ type: 'subscribe', id: 'fleet', metrics: { names } }, sink);
+    return live.subscribe({ metrics: { names } }, sink);
   }, []);
 }
