@@ -1,7 +1,7 @@
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { chromium, type BrowserContext } from 'playwright-core';
+import { chromium, type BrowserContext, type Page } from 'playwright-core';
 import { ensureProgram } from './system.ts';
 
 /** Disables Chromium's background network traffic. The tests use only this machine. */
@@ -23,4 +23,9 @@ export async function openBrowser(): Promise<BrowserContext> {
     args: FLAGS,
     viewport: { width: 1280, height: 1400 },
   });
+}
+
+/** Removes WebTransport from a page, for tests that observe or disturb its WebSocket. */
+export async function withoutQuic(page: Page): Promise<void> {
+  await page.addInitScript(() => void Reflect.deleteProperty(globalThis, 'WebTransport'));
 }

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { BrowserContext, Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
-import { openBrowser } from '../browser.ts';
+import { openBrowser, withoutQuic } from '../browser.ts';
 import { launch, stopLaunchers, type Launched } from '../launcher.ts';
 import { openSilentProxy, type SilentProxy } from './silent-proxy.ts';
 
@@ -331,6 +331,7 @@ test.each(['?group=role&group=zone', '?view=table', '?find=web', 'cluster', 'hos
 );
 
 test('a silent network is shown as a connection fault, not as offline hosts, and recovers', async () => {
+  await withoutQuic(page); // QUIC would bypass the TCP proxy.
   await page.goto(`http://127.0.0.1:${proxy.port}/`);
   await page.getByRole('button', { name: /online/ }).waitFor(WAIT);
   proxy.hold();
