@@ -1,8 +1,15 @@
-import { defaultClientConditions, defineConfig } from 'vite';
+import { defaultClientConditions, defineConfig, type Plugin } from 'vite';
 import { initialJsGate } from './initial-js-gate.ts';
 
 /** Size limit for the gzipped JavaScript that a browser must load before the first paint. */
 const INITIAL_JS_BYTES_MAX = 100 * 1024;
+
+/** Vite adds debug data unless NODE_ENV is `production`. A bundle must not depend on the caller's shell. */
+const productionBuild: Plugin = {
+  name: 'production-build',
+  apply: 'build',
+  config: () => void (process.env['NODE_ENV'] = 'production'),
+};
 
 export default defineConfig({
   base: './', // Relative URLs work under any path prefix of a reverse proxy.
@@ -23,5 +30,5 @@ export default defineConfig({
       '/live': { target: 'ws://127.0.0.1:7301', ws: true },
     },
   },
-  plugins: [initialJsGate(INITIAL_JS_BYTES_MAX)],
+  plugins: [productionBuild, initialJsGate(INITIAL_JS_BYTES_MAX)],
 });
