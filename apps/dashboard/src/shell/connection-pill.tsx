@@ -10,7 +10,7 @@ const WORDS: Readonly<Record<Phase, string>> = {
   live: 'Live',
   stale: 'Stale',
   reconnecting: 'Reconnecting',
-  empty: 'Waiting for reports',
+  empty: 'Waiting',
   error: 'Disconnected',
 };
 
@@ -35,7 +35,10 @@ export function ConnectionPill(): JSX.Element {
   return (
     <span class={`pill phase-${shown}`} role="status">
       <span class="dot" aria-hidden="true" />
-      {quiet ? 'No answer' : shown === 'paused' ? 'Paused' : WORDS[phase]}
+      <span>
+        {quiet ? 'No answer' : shown === 'paused' ? 'Paused' : WORDS[phase]}
+        {shown === 'empty' && <span class="wide-only"> for reports</span>}
+      </span>
       {waitSeconds !== undefined && waitSeconds > 0 && <span aria-hidden="true"> in {waitSeconds} s</span>}
     </span>
   );
