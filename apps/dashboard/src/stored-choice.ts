@@ -1,4 +1,4 @@
-/** The viewer's preferences in `localStorage`. Private windows may refuse it: a choice then lasts one page. */
+/** The viewer's preferences in `localStorage`, which private windows may refuse. */
 
 export function readChoice(key: string): string | null {
   try {

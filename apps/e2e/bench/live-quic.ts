@@ -14,7 +14,8 @@ const LINK = { loss: 0.05, delayMs: 50 };
 /** Longer than the repair of a loss at the end of the run takes. */
 const DRAIN_MS = 3_000;
 const ACK_TICK_MS = 100;
-const CONNECTS_IN_FLIGHT = 8;
+/** Chromium delays concurrent handshakes of one page, so each of these pages connects in sequence. */
+const CONNECTING_PAGES = 4;
 const CHILD_TARGET_MB = 300;
 
 type Path = 'stream' | 'datagram';
@@ -151,25 +152,20 @@ export async function measureConnects(
   system: LiveSystem,
   connects: number,
 ): Promise<void> {
-  const page = await openPage(browser, system);
+  const pages = await Promise.all(Array.from({ length: CONNECTING_PAGES }, () => openPage(browser, system)));
   const childPid = quicChildOf(system.gateway.pid);
   const greeting: number[] = [];
   new DatagramReceiver((bytes) => greeting.push(...bytes)).tick(0);
-  await page.evaluate(
-    async ([count, inFlight, bytes]) => {
-      let started = 0;
-      const connectInTurn = async (): Promise<void> => {
-        while (started++ < count) {
-          const [session, stream] = await (globalThis as unknown as PageApi).dial();
-          await stream.writable.getWriter().write(Uint8Array.from(bytes));
-          if ((await stream.readable.getReader().read()).done) throw new Error('a session got no welcome');
-          session.close();
-        }
-      };
-      await Promise.all(Array.from({ length: inFlight }, connectInTurn));
-    },
-    [connects, CONNECTS_IN_FLIGHT, greeting] as const,
-  );
+  const connectInSequence = async ([count, bytes]: readonly [number, number[]]): Promise<void> => {
+    for (let done = 0; done < count; done++) {
+      const [session, stream] = await (globalThis as unknown as PageApi).dial();
+      await stream.writable.getWriter().write(Uint8Array.from(bytes));
+      if ((await stream.readable.getReader().read()).done) throw new Error('a session got no welcome');
+      session.close();
+    }
+  };
+  const share = [Math.ceil(connects / pages.length), greeting] as const;
+  await Promise.all(pages.map((page) => page.evaluate(connectInSequence, share)));
   // The read fails if the child was restarted, which would have reset its memory.
   const peakKib = Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${childPid}/status`, 'utf8'))?.[1]);
   print(
@@ -178,5 +174,4 @@ export async function measureConnects(
     'MB',
     CHILD_TARGET_MB,
   );
-  await page.close();
 }

@@ -1,4 +1,4 @@
-/** The WebSocket figures of the `live` benchmark: CPU per frame, and the memory of idle and stalled viewers. */
+/** The WebSocket figures of the `live` benchmark: CPU per frame, and memory per viewer. */
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
@@ -65,7 +65,7 @@ export async function measureViewers(system: LiveSystem, viewers: number, roundM
   for (const socket of [...active, ...idle]) socket.terminate();
 }
 
-/** Alternates between the gateway and the bare loop, which sends a frame of the gateway to as many sockets. */
+/** Alternates between the gateway and the bare loop, which sends the same frame to as many sockets. */
 async function measureCpu(system: LiveSystem, active: readonly WebSocket[], roundMs: number): Promise<void> {
   const bare = await ChildApp.start({ main: fileURLToPath(new URL('./bare-ws-loop.ts', import.meta.url)) });
   const bareSockets = await connect(bare, active.length);

@@ -41,7 +41,11 @@ async function withQuic(
   await once(probe.close(), 'close');
   const system = await startSystem('--quic-port', String(port));
   const browser = await openBrowser();
-  await measure(browser, system, port).finally(() => browser.close());
+  try {
+    await measure(browser, system, port);
+  } finally {
+    await browser.close();
+  }
 }
 
 const parts = process.argv[3]?.split(',') ?? Object.keys(PARTS);
@@ -50,5 +54,11 @@ if (!(scale > 0) || parts.some((part) => !Object.hasOwn(PARTS, part))) {
   process.exit(EXIT_USAGE);
 }
 turnOffSelfReports();
-for (const part of parts) await PARTS[part]?.().finally(stopAll);
+for (const part of parts) {
+  try {
+    await PARTS[part]?.();
+  } finally {
+    await stopAll();
+  }
+}
 process.exit(0);

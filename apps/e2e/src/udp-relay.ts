@@ -47,7 +47,7 @@ export class UdpRelay {
     return this.#front.address().port;
   }
 
-  /** Gives every client a new source port, as a NAT does when it rebinds. Packets to the old port are lost. */
+  /** Gives every client a new source port, like a NAT rebinding. Packets to the old port are lost. */
   changeClientPorts(): void {
     for (const socket of this.#upstreams.values()) socket.close();
     this.#upstreams.clear();

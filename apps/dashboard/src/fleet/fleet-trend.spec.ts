@@ -24,7 +24,7 @@ test('each available measure gets a chart with a line per host, from queried and
   ]);
 });
 
-test('a report that arrives out of order is charted at its own time, with the rate since its predecessor', () => {
+test('a late report is charted at its own time, with the rate since its predecessor', () => {
   const received = (timestamp: number, bytes: number, older = false) => {
     return { ...seen('a', timestamp, bytes), keys: ['network_receive_bytes_total'], older };
   };

@@ -64,7 +64,7 @@ test('a hidden tab limits its rate, and queries the skipped reports once when it
   expect(window.snapshots.value).toBe(2);
 });
 
-test('the time since the last rate-limited update is not held against hosts until the tab caught up', async () => {
+test('hosts are judged as of the last rate-limited update until the tab has caught up', async () => {
   const dataAtMs = clock.nowMs();
   feed.setHidden(true);
   await clock.advance(1_000);

@@ -19,14 +19,14 @@ let browser: BrowserContext;
 let relay: UdpRelay;
 let page: Page;
 let reporter: Promise<void> | undefined;
-let isReporting = true;
+const reporting = new AbortController();
 /** The number of the last acknowledged report. */
 let reported = 0;
 let errors: string[];
 
 /** Sends reports whose only value is their number, so that a chart shows which ones it lacks. */
 async function reportNumbers(): Promise<void> {
-  while (isReporting) {
+  while (!reporting.signal.aborted) {
     const report = { hostId: HOST, timestamp: Date.now() / 1_000, intervalMs: REPORT_EVERY_MS };
     const body = JSON.stringify({ ...report, metrics: { sequence: reported + 1 } });
     const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
@@ -102,8 +102,8 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  isReporting = false;
-  await reporter?.finally(() => Promise.all([browser.close(), relay.close()]));
+  reporting.abort();
+  await Promise.allSettled([reporter, browser?.close(), relay?.close()]);
   await stopLaunchers();
 });
 
@@ -134,9 +134,10 @@ test('npm start shows a moving chart over QUIC, and the choice of WebSocket is r
   await expectLiveOver('WebSocket');
   await choose('QUIC');
   await expectLiveOver('QUIC');
+  expect(errors).toEqual([]);
 });
 
-test("one session survives ten changes of the client's port, and falls back when UDP is blocked", async () => {
+test("a session survives ten changes of the client's port, and falls back when UDP is blocked", async () => {
   await useRelay();
   await openChart();
   await expectLiveOver('QUIC');
@@ -154,7 +155,8 @@ test('with UDP blocked from the start, the page is live over WebSocket and gives
   relay.conditions = BLOCKED;
   await expectFallback('UDP blocked at the start', openChart);
   await page.getByRole('button', { name: /^Transport/ }).click();
-  await page.getByText(/Live updates use WebSocket\. QUIC is unavailable: \w/).waitFor(WAIT);
+  const status = page.locator('.transport-panel').getByRole('status');
+  await expect.poll(() => status.textContent(), WAIT).toMatch(/use WebSocket\. QUIC is unavailable: \w/);
 });
 
 test('a hidden tab skips reports, and its chart has no gap after it is shown again', async () => {
@@ -164,14 +166,16 @@ test('a hidden tab skips reports, and its chart has no gap after it is shown aga
   await expect.poll(hasGap, WAIT).toBe(true);
   await setHidden(false);
   await expectLiveOver('QUIC');
-  expect(await page.locator('.banner').count()).toBe(0);
+  expect(await page.getByText('cannot keep up').count()).toBe(0);
 });
 
 test('the page falls back to WebSocket without a gap when the QUIC process is killed', async () => {
   const isGateway = (pid: number): boolean =>
     readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('visualization-gateway/bundle/main.js');
-  const child = quicChildOf((await system.children()).find(isGateway) as number);
+  const gateway = (await system.children()).find(isGateway) as number;
+  const child = quicChildOf(gateway);
   await openChart();
   await expectLiveOver('QUIC');
   await expectFallback('QUIC process killed', () => process.kill(child, 'SIGKILL'));
+  await expect.poll(() => quicChildOf(gateway), WAIT).not.toBe(child); // The gateway restarts it.
 });
