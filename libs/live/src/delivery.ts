@@ -82,6 +82,11 @@ export class Delivery {
     this.#enqueue(hosts, []);
   }
 
+  /** Replaces the metadata of invariant 7. */
+  refreshHosts(hosts: readonly WireHost[]): void {
+    this.#enqueue(hosts, []);
+  }
+
   /**
    * For an up-to-date viewer, returns undefined if the shared frame of `update` can be forwarded. Otherwise
    * returns a per-viewer frame that includes the schemas and hosts that the viewer lacks.

@@ -132,6 +132,11 @@ export class LiveSession {
     return this.drain(at);
   }
 
+  /** Replaces the host metadata that a resumed subscription gets with each host's next report. */
+  refreshHosts(id: string, hosts: ChannelSnapshot['hosts']): void {
+    this.#deliveries.get(id)?.refreshHosts(hosts);
+  }
+
   /** Offers an update of `channel` to subscription `id`. */
   offer(
     id: string,

@@ -11,7 +11,14 @@ const SCHEMAS = [1, 1, 2, 2, 3, 12, 64].map((size) =>
   schemaOf(Array.from({ length: size }, (_, at) => `m${at}`)),
 );
 
+export interface LoggedReport extends Report {
+  readonly writtenMs: number;
+  /** True if the host already had a report with a higher timestamp. */
+  readonly outOfOrder: boolean;
+}
+
 interface Entry {
+  readonly writtenMs: number;
   readonly reports: readonly Report[];
   readonly deleted?: string;
 }
@@ -24,34 +31,47 @@ export function valueOf(timestamp: number, key: string): number {
 export class Brokers {
   logId = 'log';
   /** The reports of each host since its last deletion. */
-  readonly hosts = new Map<string, Report[]>();
+  readonly hosts = new Map<string, LoggedReport[]>();
   readonly entries: Entry[][] = PARTITIONS.map(() => []);
+  readonly #deletionRate: number;
 
-  constructor(private readonly world: World) {}
+  constructor(private readonly world: World) {
+    this.#deletionRate = world.pick([0.01, 0.03, 0.15]);
+  }
+
+  latest(hostId: string): Report | undefined {
+    return this.hosts.get(hostId)?.findLast(({ outOfOrder }) => !outOfOrder);
+  }
 
   /** Appends one entry: reports of some hosts of a partition, or rarely a deletion. */
   write(): void {
     const { world } = this;
     const partition = world.pick(PARTITIONS);
     const hosts = hostsOf(partition);
-    if (world.chance(0.03)) {
+    const writtenMs = world.monotonicMs();
+    if (world.chance(this.#deletionRate)) {
       const deleted = world.pick(hosts);
       this.hosts.delete(deleted);
-      this.entries[partition]?.push({ reports: [], deleted });
+      this.entries[partition]?.push({ writtenMs, reports: [], deleted });
       return;
     }
     const reports = hosts.filter(() => world.chance(0.7)).map((hostId) => this.#report(hostId));
-    this.entries[partition]?.push({ reports });
+    this.entries[partition]?.push({ writtenMs, reports });
   }
 
   #report(hostId: string): Report {
     const { world } = this;
     const earlier = this.hosts.get(hostId) ?? [];
     const schema = (world.chance(0.98) ? earlier.at(-1)?.schema : undefined) ?? world.pick(SCHEMAS);
-    const timestamp = world.nowMs() / 1_000;
+    const last = earlier.at(-1);
+    const outOfOrder = last?.outOfOrder === false && world.chance(0.05);
+    const timestamp = outOfOrder ? last.timestamp - 0.01 : world.nowMs() / 1_000;
+    const labels = (outOfOrder || world.chance(0.97) ? last?.labels : undefined) ?? {
+      since: String(timestamp),
+    };
     const values = packValues(schema.keys.map((key) => valueOf(timestamp, key)));
-    const report = { hostId, timestamp, intervalMs: 1_000, labels: undefined, schema, values, late: false };
-    earlier.push(report);
+    const report = { hostId, timestamp, intervalMs: 1_000, labels, schema, values, late: false };
+    earlier.push({ ...report, writtenMs: world.monotonicMs(), outOfOrder });
     this.hosts.set(hostId, earlier);
     return report;
   }
@@ -61,6 +81,8 @@ export class Brokers {
 export class Feed {
   /** While true, the subscription receives nothing, so its gateway falls behind the others. */
   stalled = false;
+  /** The age from which entries are delivered. */
+  lagMs = 0;
   ended = false;
   /** The last index of each partition; undefined if the partition must be reset. */
   #indexes: (number | undefined)[] = [];
@@ -92,9 +114,8 @@ export class Feed {
   }
 
   async *#reset(partition: number): AsyncGenerator<FeedEvent> {
-    const { entries, hosts } = this.brokers;
-    const index = entries[partition]?.length ?? 0;
-    const reports = hostsOf(partition).flatMap((hostId) => hosts.get(hostId)?.at(-1) ?? []);
+    const index = this.brokers.entries[partition]?.length ?? 0;
+    const reports = hostsOf(partition).flatMap((hostId) => this.brokers.latest(hostId) ?? []);
     const shared = {
       partition,
       partitions: PARTITIONS.length,
@@ -110,7 +131,8 @@ export class Feed {
 
   *#catchUp(partition: number): Generator<FeedEvent> {
     let index = this.#indexes[partition] ?? 0;
-    for (const { reports, deleted } of this.brokers.entries[partition]?.slice(index) ?? []) {
+    for (const { writtenMs, reports, deleted } of this.brokers.entries[partition]?.slice(index) ?? []) {
+      if (writtenMs + this.lagMs > this.world.monotonicMs()) return;
       index++;
       const split = reports.length > 1 && this.world.chance(0.1);
       if (split) yield { kind: 'applied', partition, index, reports: reports.slice(0, 1), partial: true };

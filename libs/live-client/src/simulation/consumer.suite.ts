@@ -1,5 +1,6 @@
 /** Reads the events of one subscription as an application would, and checks them against the brokers' log. */
 import { sleep } from '@ringwatch/kernel';
+import type { Labels } from '@ringwatch/live';
 import type { LiveEvents } from '../live-client.ts';
 import type { LiveEvent, ReceivedReport } from '../live-event.ts';
 import { valueOf, type Brokers } from './brokers.suite.ts';
@@ -14,13 +15,20 @@ export class Consumer {
   announced: string | undefined;
   /** Every report ever delivered. */
   readonly #delivered = new Set<string>();
+  /** The delivered reports whose host was deleted afterwards. */
+  readonly #revoked: string[] = [];
   /** The application's state: the timestamps of each host since the last snapshot, and the latest one. */
   #hosts = new Map<string, { readonly timestamps: number[]; latest: number }>();
   /** Reports up to this timestamp need no delivery: they precede a snapshot, or passed an earlier check. */
   #baseline = new Map<string, number>();
+  /** Out-of-order reports that were written up to this time need no delivery either. */
+  #baselineMs = 0;
+  readonly #labels = new Map<string, Labels>();
   /** The number of reports that `gap` events have announced since the baseline. */
   #skipped = 0;
   #expectsSnapshot = true;
+  /** True from a `reset` event until the next checkpoint. */
+  #wasReset = false;
 
   constructor(
     private readonly world: World,
@@ -31,21 +39,24 @@ export class Consumer {
   }
 
   /** Describes how the state differs from the log, or returns undefined if it is complete. */
-  difference({ hosts }: Brokers): string | undefined {
+  difference(brokers: Brokers): string | undefined {
     for (const [host, { timestamps }] of this.#hosts) {
-      const firstAlive = hosts.get(host)?.[0]?.timestamp ?? Infinity;
-      if (timestamps.some((timestamp) => timestamp < firstAlive)) return `deleted reports of ${host} remain`;
+      const alive = new Set(brokers.hosts.get(host)?.map(({ timestamp }) => timestamp));
+      if (timestamps.some((timestamp) => !alive.has(timestamp))) return `deleted reports of ${host} remain`;
     }
     const missing: string[] = [];
-    for (const [host, reports] of hosts) {
+    for (const [host, reports] of brokers.hosts) {
       if (!this.wants(host)) continue;
-      const [latest, expected] = [this.#hosts.get(host)?.latest, reports.at(-1)?.timestamp];
-      if (latest !== expected)
-        return `unannounced gap: the latest report of ${host} is ${latest}, not ${expected}`;
-      const due = reports.filter(({ timestamp }) => timestamp > (this.#baseline.get(host) ?? 0));
-      missing.push(
-        ...due.map(({ timestamp }) => `${host}@${timestamp}`).filter((key) => !this.#delivered.has(key)),
-      );
+      const [latest, expected] = [this.#hosts.get(host)?.latest, brokers.latest(host)];
+      if (latest !== expected?.timestamp)
+        return `unannounced gap: the latest report of ${host} is ${latest}, not ${expected?.timestamp}`;
+      if (this.#labels.get(host)?.['since'] !== expected?.labels?.['since'])
+        return `${host} has wrong labels`;
+      for (const { timestamp, writtenMs, outOfOrder } of reports) {
+        const isDue = outOfOrder ? writtenMs > this.#baselineMs : timestamp > (this.#baseline.get(host) ?? 0);
+        if (isDue && !this.#hosts.get(host)?.timestamps.includes(timestamp))
+          missing.push(`${host}@${timestamp}`);
+      }
     }
     if (missing.length <= this.#skipped) return undefined;
     return `unannounced gap: ${missing.length} missing, ${this.#skipped} skipped; first ${missing[0]}`;
@@ -54,6 +65,8 @@ export class Consumer {
   /** Moves the baseline to the present, so that earlier announcements cannot excuse a later gap. */
   checkpoint(): void {
     for (const [host, { latest }] of this.#hosts) this.#baseline.set(host, latest);
+    this.#baselineMs = this.world.monotonicMs() - 1;
+    this.#wasReset = false;
     this.#skipped = 0;
   }
 
@@ -68,9 +81,9 @@ export class Consumer {
 
   #apply(event: LiveEvent): void {
     if (event.type === 'reset' || event.type === 'gap') this.announced ??= event.reason;
-    if (event.type === 'reset') this.#expectsSnapshot = true;
+    if (event.type === 'reset') this.#reset();
     else if (event.type === 'gap') this.#skipped += event.skipped;
-    else if (event.type === 'deleted') for (const host of event.hosts) this.#hosts.delete(host);
+    else if (event.type === 'deleted') for (const host of event.hosts) this.#delete(host);
     else if (event.type === 'reports') for (const report of event.reports) this.#admit(report, false);
     else {
       if (event.first) this.#startSnapshot();
@@ -79,13 +92,32 @@ export class Consumer {
         this.#baseline.set(report.host, report.timestamp);
       }
     }
+    if (event.type === 'reports' || event.type === 'snapshot')
+      for (const { host, labels } of event.hosts) this.#labels.set(host, labels);
+  }
+
+  /** The one allowed repetition: a lagging gateway's snapshot can bring back a host that was deleted. */
+  #reset(): void {
+    this.#expectsSnapshot = this.#wasReset = true;
+    for (const key of this.#revoked.splice(0)) this.#delivered.delete(key);
+  }
+
+  #delete(host: string): void {
+    const revoked = [...this.#delivered].filter((key) => key.startsWith(`${host}@`));
+    // After a reset, a lagging gateway repeats a deletion, and then the reports of the recreated host.
+    if (this.#wasReset) for (const key of revoked) this.#delivered.delete(key);
+    else this.#revoked.push(...revoked);
+    this.#hosts.delete(host);
+    this.#labels.delete(host);
   }
 
   #startSnapshot(): void {
     if (!this.#expectsSnapshot) throw new Error('unannounced gap: a snapshot came without a reset');
     this.#expectsSnapshot = false;
     this.#hosts = new Map();
+    this.#labels.clear();
     this.#baseline = new Map();
+    this.#baselineMs = this.world.monotonicMs();
     this.#skipped = 0;
   }
 

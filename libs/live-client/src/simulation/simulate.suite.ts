@@ -114,6 +114,12 @@ class Simulation {
         const { feeds } = this.#anyGateway();
         this.#during((on) => feeds.map((feed) => (feed.stalled = on)), 15_000);
       },
+      ({ network }) => {
+        const lagMs = world.pick([1_000, 3_000, 12_000]);
+        const { feeds } = this.#anyGateway();
+        this.#during((on) => feeds.map((feed) => (feed.lagMs = on ? lagMs : 0)), 60_000);
+        world.after(world.below(4_000), () => network.cut(false));
+      },
       () => {
         if (world.chance(0.2)) this.#brokers.logId += '+';
         else world.pick(this.#anyGateway().feeds).losePosition();

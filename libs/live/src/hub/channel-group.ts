@@ -188,6 +188,8 @@ export class ChannelGroup {
     }
     if (!replay.isAt(position) || at.bufferedBytes >= JOIN_BELOW_BYTES) return;
     if (this.#replaying.delete(subscriber)) this.#following.add(subscriber);
+    // The skipped entries may have changed the host metadata that was queued when the replay began.
+    if (replay.beganAhead) link.session.refreshHosts(id, this.#snapshot().hosts);
     this.#announced = undefined;
   }
 

@@ -38,6 +38,8 @@ interface Page {
 }
 
 export class Replay {
+  /** True if the viewer was ahead of the gateway in some partition (invariant 2). */
+  readonly beganAhead: boolean;
   readonly #logId: string;
   /** The last entry read in each partition. The buffer gives some deletions fractional indexes. */
   readonly #indexes: number[];
@@ -58,6 +60,7 @@ export class Replay {
     this.#logId = from.logId;
     this.#indexes = [...from.indexes];
     this.#initial = current.indexes;
+    this.beganAhead = from.indexes.some((index, partition) => index > (current.indexes[partition] ?? 0));
   }
 
   /** True if the buffer has evicted entries that the replay still needs. */
