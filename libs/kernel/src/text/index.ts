@@ -14,3 +14,4 @@ export {
   type QueryData,
   type QuerySeries,
 } from './query-table.ts';
+export { jsonDiff, type FieldChange } from './json-diff.ts';
