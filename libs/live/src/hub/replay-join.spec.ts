@@ -1,7 +1,8 @@
+import { sleep } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { packValues, schemaOf } from '@ringwatch/metrics';
 import { expect, test } from 'vitest';
-import { encodeFrame } from '../frame.ts';
+import { encodeFrame, type WireHost } from '../frame.ts';
 import { CONFLATE_FROM_BYTES } from '../limits.ts';
 import { TICK_MS } from './live-hub.ts';
 import { LiveView } from './live-view.ts';
@@ -42,4 +43,42 @@ test("a long replay leaves buffer capacity for the viewer's other subscriptions"
   await clock.advance(5 * TICK_MS);
   expect(viewer.bufferedBytes).toBeGreaterThan(CONFLATE_FROM_BYTES / 4);
   expect(viewer.bufferedBytes).toBeLessThan(CONFLATE_FROM_BYTES * 0.6);
+});
+
+test('a viewer that resumes ahead of the gateway gets no outdated labels', async () => {
+  const clock = new FakeClock();
+  const view = new LiveView({
+    clock,
+    replay: new ReplayBuffer(clock),
+    intervalMs: () => 1_000,
+    backends: {},
+  });
+  const shared = {
+    hostId: 'a',
+    intervalMs: 0,
+    schema: schemaOf(['up']),
+    values: packValues([1]),
+    late: false,
+  };
+  async function* events(): AsyncGenerator<FeedEvent> {
+    const reports = [{ ...shared, timestamp: 1, labels: { rack: 'old' } }];
+    const log = { partition: 0, partitions: 1, logId: 'log', httpAddress: undefined };
+    yield { kind: 'reset', ...log, index: 1, reports, complete: true };
+    for (const index of [2, 3]) {
+      await sleep(clock, 1_000);
+      const report = { ...shared, timestamp: index, labels: { rack: 'new' } };
+      yield { kind: 'applied', partition: 0, index, reports: [report] };
+    }
+  }
+  const ended = view.follow(events());
+  await clock.advance(TICK_MS);
+  const hosts: WireHost[] = [];
+  const send = (data: string | Buffer): void =>
+    void hosts.push(...((JSON.parse(String(data)) as { hosts?: WireHost[] }).hosts ?? []));
+  const viewer = { bufferedBytes: 0, send, close: (): void => undefined };
+  view.hub.enter(viewer);
+  view.hub.receive(viewer, encodeFrame({ type: 'subscribe', id: 's', from: { logId: 'log', indexes: [2] } }));
+  await clock.advance(3_000);
+  await ended;
+  expect(hosts.map(({ labels }) => labels)).toEqual([{ rack: 'new' }]);
 });
