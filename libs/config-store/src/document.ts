@@ -1,6 +1,6 @@
 /**
  * Configuration documents and their encoding in the source of truth. Each is stored in an envelope under
- * `ringwatch/config/{family}/{key}`. A deletion is an envelope too (a tombstone), so its ModifyIndex fences
+ * the key that layout.ts gives it. A deletion is an envelope too (a tombstone), so its ModifyIndex fences
  * the copies like any other change.
  *
  * 1. An envelope with an unknown format, a wrong hash or an invalid value is unreadable. Readers report it
@@ -14,12 +14,12 @@ import type { KvEntry, KvListing } from '@ringwatch/consul-client';
 import { CONFIG_EPOCH_MAX } from '@ringwatch/redis-keyspace';
 import { canonicalJson, hashOf } from './canonical-json.ts';
 import { checkFamily, checkKey, checkValue, type Family } from './families.ts';
+import { CONFIG_PREFIX, idOfKvKey, kvKeyOf } from './layout.ts';
 import type { ConfigVersion } from './version.ts';
 
 const FORMAT = 1;
 
-/** The prefix of all configuration keys in Consul. */
-export const CONFIG_PREFIX = 'ringwatch/config/';
+export { CONFIG_PREFIX, kvKeyOf };
 
 /** The key, outside the configuration prefix, of the JSON record of the cluster that brokers bootstrapped. */
 export const BOOTSTRAP_KEY = 'ringwatch/founding';
@@ -56,11 +56,6 @@ interface Envelope {
   readonly value?: unknown;
 }
 
-/** Key in Consul. */
-export function kvKeyOf(family: Family, key: string): string {
-  return `${CONFIG_PREFIX}${family}/${key}`;
-}
-
 /** The envelope of a document's content. */
 export function encodeEnvelope(text: string | undefined, { atMs, by }: Stamp): string {
   const hash = text === undefined ? '' : hashOf(text);
@@ -71,11 +66,11 @@ export function encodeEnvelope(text: string | undefined, { atMs, by }: Stamp): s
 /** @throws {Fault} `data_loss`, reason `document_unreadable`. */
 export function decodeEntry(entry: KvEntry, epoch: number): ConfigDocument {
   try {
-    const [familyName = '', key = ''] = entry.key.slice(CONFIG_PREFIX.length).split('/', 2);
+    const [familyName = '', key = ''] = idOfKvKey(entry.key).split('/', 2);
     const family = checkFamily(familyName);
     checkKey(family, key);
     if (entry.key !== kvKeyOf(family, key))
-      throw new Fault('invalid_argument', 'the key has extra path segments');
+      throw new Fault('invalid_argument', `expected the key ${kvKeyOf(family, key)}`);
     const { format, atMs, hash, value, by } = readEnvelope(entry.value.toString('utf8'));
     if (format !== FORMAT) throw new Fault('failed_precondition', `format ${format} is unknown`);
     const text = value === undefined ? undefined : checkValue(family, value);
@@ -116,7 +111,7 @@ export interface AuthorityState {
 
 /** An entry in the source of truth that is not a valid document, most likely after a manual edit. */
 export interface Unreadable {
-  /** The entry's key without {@link CONFIG_PREFIX}. For a document, that is `family/key`. */
+  /** The entry's key without its prefix. For a document, that is `family/key`. */
   readonly id: string;
   readonly fault: Fault;
 }
@@ -141,7 +136,7 @@ export function decodeListing({ entries }: KvListing): AuthorityState {
     try {
       documents.push(decodeEntry(entry, epoch));
     } catch (error) {
-      unreadable.push({ id: entry.key.slice(CONFIG_PREFIX.length), fault: toFault(error) });
+      unreadable.push({ id: idOfKvKey(entry.key), fault: toFault(error) });
     }
   }
   return { epoch, documents, unreadable };

@@ -7,6 +7,7 @@ import { Fault, toFault } from '@ringwatch/kernel';
 import { DIGITS_MAX, LIMITS_CEILING, type Limits } from '@ringwatch/metrics';
 import { z } from 'zod';
 import { canonicalJson } from './canonical-json.ts';
+import { credentialsName, queryRoute, queryStorage } from './query-schemas.ts';
 
 const SECOND_MS = 1_000;
 const HOUR_MS = 3_600_000;
@@ -25,6 +26,8 @@ const ACCESS_BYTES_MAX = 500 * 1024;
 const EXAMPLE_HASH = '9c56cc51b374c3ba189210d5b6d4bf57790d351c96c47c02190ecf1e430635ab';
 /** The maximum number of documents in a family, including those deleted within the last 24 h. */
 export const DOCUMENTS_MAX = 1_000;
+/** Replaces {@link DOCUMENTS_MAX} in the query families. */
+export const QUERY_DOCUMENTS_MAX = 10_000;
 
 const durationMs = (maxMs: number): z.ZodNumber => z.number().int().min(SECOND_MS).max(maxMs);
 const name = z.string().regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$/);
@@ -112,6 +115,7 @@ const storageCluster = z
       .regex(/^[A-Za-z0-9_.-]{1,64}$/)
       .optional()
       .describe('The prefix of every key'),
+    credentials: credentialsName.optional(),
     reads: z
       .enum(['primary', 'replica', 'nearest'])
       .optional()
@@ -264,6 +268,8 @@ const SCHEMAS = {
   'alert-rules': alertRule,
   'feature-flags': featureFlag,
   access: accessRules,
+  'query-storages': queryStorage,
+  'query-routes': queryRoute,
 } as const;
 
 /** The name of a document family. */
@@ -290,9 +296,21 @@ export const SETTINGS_KEY = 'settings';
 /** The one document of family `access`. */
 export const ACCESS_KEY = 'rules';
 
-export const FAMILIES = Object.keys(SCHEMAS) as readonly Family[];
+/** The families that other services read. They are large, so a reader follows them only on request. */
+export const QUERY_FAMILIES = ['query-storages', 'query-routes'] as const;
+export type QueryFamily = (typeof QUERY_FAMILIES)[number];
 
-/** The families in the Redis copy. Access rules are stored only in the source of truth. */
+export function isQueryFamily(family: string): family is QueryFamily {
+  return QUERY_FAMILIES.some((one) => one === family);
+}
+
+/** {@link FAMILIES} and {@link QUERY_FAMILIES}. A family comes after the families that it refers to. */
+export const ALL_FAMILIES = Object.keys(SCHEMAS) as readonly Family[];
+
+/** The families of ringwatch's own configuration, which a reader follows by default. */
+export const FAMILIES: readonly Family[] = ALL_FAMILIES.filter((family) => !isQueryFamily(family));
+
+/** The members of {@link FAMILIES} in the Redis copy. Access rules are stored only in the source of truth. */
 export const COPIED_FAMILIES: readonly Family[] = FAMILIES.filter((family) => family !== 'access');
 
 /** The schema of the documents of `family`, with descriptions and examples, for API documents. */
@@ -307,7 +325,7 @@ const ONLY_KEYS: ReadonlyMap<Family, string> = new Map([
 
 /** Validates a family name. @throws {Fault} `not_found`, reason `family_unknown`. */
 export function checkFamily(family: string): Family {
-  const known = FAMILIES.find((one) => one === family);
+  const known = ALL_FAMILIES.find((one) => one === family);
   if (known !== undefined) return known;
   throw new Fault('not_found', `no family ${family.slice(0, 128)}`, { reason: 'family_unknown' });
 }

@@ -20,19 +20,24 @@ export {
 export { RedisCopy, type RedisCopyOptions } from './redis-copy.ts';
 export {
   ACCESS_KEY,
+  ALL_FAMILIES,
   DOCUMENT_BYTES_MAX,
   DOCUMENTS_MAX,
   FAMILIES,
   familySchema,
+  QUERY_DOCUMENTS_MAX,
+  QUERY_FAMILIES,
   SETTINGS_KEY,
   type BrokerSettings,
   type Family,
   type FamilyValue,
+  type QueryFamily,
   type Route,
   type StorageCluster,
   MAIN_STORAGE_KEY,
 } from './families.ts';
 export { compareVersions, formatVersion, NO_VERSION, parseVersion, type ConfigVersion } from './version.ts';
+export { parseStorageAddress, type StorageEndpoint } from './query-schemas.ts';
 export { SourceOfTruth } from './source-of-truth.ts';
 export type { Drift } from './drift.ts';
 export { ConfigRelay, type ConfigRelayOptions, type RelayReport } from './config-relay.ts';
