@@ -87,6 +87,14 @@ export function readLatest({ gateway }: RunningSystem, hostId: string): Promise<
   });
 }
 
+/** Resolves when the gateway's QUIC process listens. @throws with the gateway's reason otherwise. */
+export function awaitQuic({ gateway }: RunningSystem): Promise<void> {
+  return retry(async () => {
+    const text = await (await fetch(`${gateway}/api/v1/live/capabilities`)).text();
+    if (!text.includes('{"name":"webtransport","available":true}')) throw new Error(text);
+  });
+}
+
 async function retry<T>(attempt: () => Promise<T>): Promise<T> {
   for (const untilMs = Date.now() + READ_BACK_MS; ; await delay(200)) {
     try {

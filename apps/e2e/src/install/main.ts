@@ -9,7 +9,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ROOT } from '../system.ts';
-import { readLatest, sendReport, userEnvironment, UserFolder } from './installed-package.ts';
+import { awaitQuic, readLatest, sendReport, userEnvironment, UserFolder } from './installed-package.ts';
 
 const NOBODY = 65_534;
 const isRoot = process.getuid?.() === 0;
@@ -44,6 +44,7 @@ try {
       metrics: { a: 17 },
     });
     deepStrictEqual(await readLatest(system, 'web-1'), { a: 17 });
+    await awaitQuic(system);
   } finally {
     await system.stop();
   }

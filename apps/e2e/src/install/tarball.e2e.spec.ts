@@ -3,7 +3,7 @@ import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ROOT } from '../system.ts';
-import { readLatest, sendReport, UserFolder, type RunningSystem } from './installed-package.ts';
+import { awaitQuic, readLatest, sendReport, UserFolder, type RunningSystem } from './installed-package.ts';
 
 const INSTALL_MS = 300_000;
 const VERSION = /^\S+ \d+\.\d+\.\d+ \(commit ([0-9a-f]{7,}(?:-dirty)?)\)\n$/;
@@ -39,6 +39,10 @@ describe("the ringwatch package, on the machine's own Node", () => {
   test("serves the page and this machine's metrics", async () => {
     expect(await (await fetch(system.gateway)).text()).toContain('<script type="module"');
     expect(await readLatest(system, hostname())).toHaveProperty('memory_total_bytes');
+  });
+
+  test('serves QUIC with the Deno runtime that was installed with it', async () => {
+    await expect(awaitQuic(system)).resolves.toBeUndefined();
   });
 
   test('logs no error', () => {

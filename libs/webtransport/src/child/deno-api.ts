@@ -34,6 +34,7 @@ export interface Transport {
 }
 
 interface DenoApi {
+  readonly args: readonly string[];
   readonly stdin: Pick<ByteStreams, 'readable'>;
   readonly stdout: Pick<ByteStreams, 'writable'>;
   readonly QuicEndpoint: new (address: { hostname: string; port: number }) => QuicEndpoint;
