@@ -7,6 +7,8 @@ FROM node:24.21.0-trixie-slim
 RUN install -d -o node -g node /var/lib/ringwatch
 WORKDIR /app
 COPY --chown=root:root apps/visualization-gateway/bundle/ ./
+# Adds Deno for the image's platform. To enable QUIC, set RINGWATCH_QUIC_PORT and publish that UDP port.
+RUN npm install --ignore-scripts --no-audit --no-fund --cache /tmp/npm && rm -r /tmp/npm
 
 ENV NODE_ENV=production \
     MALLOC_ARENA_MAX=2 \

@@ -58,7 +58,7 @@ export class GatewayStatus {
     const gauge = (name: string, help: string, read: () => number): void => {
       metrics.gauge(name, help, [], read);
     };
-    gauge('ringwatch_live_viewers', 'Open sockets', () => views.counts.viewers);
+    gauge('ringwatch_live_viewers', 'Open sockets and QUIC sessions', () => views.counts.viewers);
     gauge('ringwatch_live_channels', 'Distinct subscriptions', () => views.counts.channels);
     gauge('ringwatch_live_hosts', 'Hosts whose newest report is known', () => latest.size);
   }

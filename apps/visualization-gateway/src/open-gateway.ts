@@ -157,7 +157,7 @@ function publishMetrics(
   publishConfigCopy(metrics, parts.reader);
   parts.connection.publish(metrics, parts.views.all.feed);
   publishLimitUses(metrics, () => parts.admission.viewing.uses());
-  metrics.gauge('ringwatch_live_viewers_limit', 'Limit on open sockets').set(config.socketsMax);
+  metrics.gauge('ringwatch_live_viewers_limit', 'Limit on open viewers').set(config.socketsMax);
 }
 
 function openQueryCache({ config, metrics, lifecycle }: ServiceProcess<GatewayConfig>): QueryCache {
