@@ -170,7 +170,7 @@ test('a malformed or oversized frame ends only its own session', async () => {
   const open = async () => connect(await ticketFor('all'));
   const [malformed, oversized, other] = [await open(), await open(), await open()];
   await Promise.all([malformed, oversized, other].map((viewer) => viewer.received('welcome')));
-  malformed.probe.write(Uint8Array.of(0, 0, 0, 1, 0xee, 0xee));
+  malformed.probe.write(Uint8Array.of(1, 0, 0, 0, 0xee));
   oversized.receiver.send('x'.repeat(FRAME_SIZE_MAX + 1));
   await Promise.all([malformed.probe.closed, oversized.probe.closed]);
   expect(malformed.receiver.closed?.reason).toContain('kind');
@@ -188,6 +188,27 @@ test('a gateway whose UDP port is taken starts and states the reason', async () 
     .toEqual({ name: 'webtransport', available: false, reason });
   expect((await requestTicket(bearer('all'), second)).status).toBe(503);
   expect(await second.stop()).toBe(0);
+});
+
+test('QUIC needs --quic-port, and --quic-url sets the URL in tickets and in the page policy', async () => {
+  const advertising = ['--quic-port', '0', '--quic-url', 'https://quic.example:8443'];
+  const [off, on] = await Promise.all([
+    start('visualization-gateway', '--brokers', broker.grpc),
+    start('visualization-gateway', '--brokers', broker.grpc, ...advertising),
+  ]);
+  expect(await quicCapability(off)).toMatchObject({
+    available: false,
+    reason: expect.stringContaining('--quic-port'),
+  });
+  expect(await (await requestTicket(bearer('all'), off)).json()).toMatchObject({
+    reason: 'quic_not_enabled',
+  });
+  await expect.poll(() => quicCapability(on), WAIT).toMatchObject({ available: true });
+  expect(await (await requestTicket(bearer('all'), on)).json()).toMatchObject({
+    url: 'https://quic.example:8443/live',
+  });
+  expect((await fetch(on.http)).headers.get('content-security-policy')).toMatch(/ wss: https:\/\/\*:8443$/);
+  expect(await Promise.all([off.stop(), on.stop()])).toEqual([0, 0]);
 });
 
 test('a missing, used or expired ticket is closed before any data', async () => {
