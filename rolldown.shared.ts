@@ -32,7 +32,7 @@ export interface NestBundleOptions {
    * error.
    */
   readonly assets?: Readonly<Record<string, string>>;
-  /** Entry points of worker threads and child processes, by their name in the bundle. Paths are relative to `folder`. */
+  /** Entry points of threads and child processes, by name in the bundle. Paths are relative to `folder`. */
   readonly workers?: Readonly<Record<string, string>>;
 }
 

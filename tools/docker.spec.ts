@@ -85,7 +85,7 @@ function fieldsOf(app: string): readonly Field[] {
 function portsOf(app: string): string[] {
   return fieldsOf(app)
     .filter(({ name }) => name.endsWith('Port'))
-    .filter((field) => field.default !== undefined)
+    .filter((field) => /^\d+$/.test(String(field.default)))
     .map((field) => String(field.default))
     .sort();
 }

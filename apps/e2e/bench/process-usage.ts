@@ -39,6 +39,7 @@ export function cpuMsOf(pid: number): number {
 /** The app that a process of `npm start` runs. */
 export function appOf(pid: number): string {
   const command = readFileSync(`/proc/${pid}/cmdline`, 'utf8');
+  if (command.includes('quic-child.js')) return 'quic';
   return /apps\/([\w-]+)\/bundle\/main\.js/.exec(command)?.[1] ?? 'launcher';
 }
 

@@ -77,9 +77,7 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
     access,
     open: (scope, signal) => new FleetView(scope, { ...live, features, stream: { ...link, signal, logger } }),
   });
-  settings.onInterval((intervalMs) => {
-    for (const { hub } of views) hub.broadcast({ type: 'settings', intervalMs });
-  });
+  broadcastIntervalChanges(settings, views);
   const status = new GatewayStatus({ views, brokers, settings, backends });
   status.publish(metrics, readiness);
   const trustedProxies = new TrustedProxies(config.trustedProxies);
@@ -129,6 +127,12 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
   });
   reportSelf(service, new SelfReportClient(link.brokers, link.credentials), certificates);
   return running;
+}
+
+function broadcastIntervalChanges(settings: GatewaySettings, views: FleetViews): void {
+  settings.onInterval((intervalMs) => {
+    for (const { hub } of views) hub.broadcast({ type: 'settings', intervalMs });
+  });
 }
 
 function reportSelf(

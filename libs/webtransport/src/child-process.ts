@@ -41,7 +41,7 @@ export class ChildProcess {
     this.#process = child;
     let stderr = '';
     child.on('error', ({ code }: NodeJS.ErrnoException) => {
-      this.#failure ??= `the Deno runtime cannot be started (${code}); it needs macOS, or Linux with glibc 2.27`;
+      this.#failure ??= `the Deno runtime cannot be started (${code}); on Linux it needs glibc 2.27`;
     });
     this.exited = new Promise((resolve) => {
       child.once('close', (code, signal) => {

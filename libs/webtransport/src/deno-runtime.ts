@@ -3,8 +3,9 @@ import { createRequire } from 'node:module';
 import { isIPv6 } from 'node:net';
 import { devNull } from 'node:os';
 
+const LIBC = process.platform === 'linux' ? '-glibc' : '';
 /** The optional dependency that contains Deno for this platform. */
-export const RUNTIME_PACKAGE = `@deno/${process.platform}-${process.arch}${process.platform === 'linux' ? '-glibc' : ''}`;
+export const RUNTIME_PACKAGE = `@deno/${process.platform}-${process.arch}${LIBC}`;
 
 /** The child inherits no variables, which may hold secrets. With this DENO_DIR, Deno caches in memory. */
 export const RUNTIME_ENV = {

@@ -24,7 +24,7 @@ test('a ticket expires at the time that it states', async () => {
 test("a client's unused tickets are limited, and using one frees its slot", () => {
   const tickets = new Tickets<number>(new FakeClock());
   const issued = Array.from({ length: TICKETS_PER_CLIENT_MAX }, (_, i) => tickets.issue('a', i));
-  expect(() => tickets.issue('a', 0)).toThrow('this client has reached the limit of 256 unused tickets');
+  expect(() => tickets.issue('a', 0)).toThrow('this client is at the limit of 256 unused tickets');
   expect(tickets.redeem(tickets.issue('b', 7).ticket)).toBe(7);
   tickets.redeem(issued[0]?.ticket ?? '');
   expect(tickets.redeem(tickets.issue('a', 8).ticket)).toBe(8);
@@ -34,7 +34,7 @@ test('unused tickets are limited in total until they expire', async () => {
   const clock = new FakeClock();
   const tickets = new Tickets<number>(clock);
   for (let i = 0; i < TICKETS_MAX; i++) tickets.issue(`client-${i}`, i);
-  expect(() => tickets.issue('late', 0)).toThrow('the gateway has reached the limit of 4096 unused tickets');
+  expect(() => tickets.issue('late', 0)).toThrow('the gateway is at the limit of 4096 unused tickets');
   await clock.advance(TICKET_LIFETIME_MS);
   expect(tickets.redeem(tickets.issue('late', 9).ticket)).toBe(9);
 });

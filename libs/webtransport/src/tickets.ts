@@ -72,7 +72,7 @@ export class Tickets<Grant> {
 
 function limitFault(holder: string, limit: number): Fault {
   const remedy = `use them, or retry in ${TICKET_LIFETIME_MS / 1_000} s`;
-  const detail = `cannot issue a ticket: ${holder} has reached the limit of ${limit} unused tickets; ${remedy}`;
+  const detail = `cannot issue a ticket: ${holder} is at the limit of ${limit} unused tickets; ${remedy}`;
   return new Fault('resource_exhausted', detail, {
     reason: 'too_many_tickets',
     retryAfterMs: TICKET_LIFETIME_MS,

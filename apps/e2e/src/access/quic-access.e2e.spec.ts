@@ -109,7 +109,8 @@ async function report(...hostIds: string[]): Promise<void> {
       headers: { ...bearer('all'), 'content-type': 'application/json' },
       body: JSON.stringify({ hostId, timestamp: Date.now() / 1_000, metrics: { load: 1 } }),
     });
-    expect(response.ok, await response.text()).toBe(true);
+    const text = await response.text();
+    if (!response.ok) throw new Error(text);
   }
 }
 
@@ -213,7 +214,7 @@ test('QUIC needs --quic-port, and --quic-url sets the URL in tickets and in the 
 
 test('a missing, used or expired ticket is closed before any data', async () => {
   const used = await ticketFor('all');
-  await connect(used).received('welcome');
+  expect(await connect(used).received('welcome')).toHaveProperty('features');
   await expectRejected(used);
   await expectRejected({ ...used, ticket: '' });
   await delay(Math.max(0, expiring.expiresAtMs + 100 - Date.now()));
