@@ -61,7 +61,7 @@ export class EventDecoder {
         this.#startEpoch();
         return [];
       case 'reset':
-        this.position = undefined;
+        // The position stays valid until the snapshot begins. Another gateway may be able to resume from it.
         this.#resetReason &&= frame.reason;
         return [];
       case 'snapshot':

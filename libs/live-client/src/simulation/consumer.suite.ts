@@ -15,8 +15,6 @@ export class Consumer {
   announced: string | undefined;
   /** Every report ever delivered. */
   readonly #delivered = new Set<string>();
-  /** The delivered reports whose host was deleted afterwards. */
-  readonly #revoked: string[] = [];
   /** The application's state: the timestamps of each host since the last snapshot, and the latest one. */
   #hosts = new Map<string, { readonly timestamps: number[]; latest: number }>();
   /** Reports up to this timestamp need no delivery: they precede a snapshot, or passed an earlier check. */
@@ -27,8 +25,6 @@ export class Consumer {
   /** The number of reports that `gap` events have announced since the baseline. */
   #skipped = 0;
   #expectsSnapshot = true;
-  /** True from a `reset` event until the next checkpoint. */
-  #wasReset = false;
 
   constructor(
     private readonly world: World,
@@ -66,7 +62,6 @@ export class Consumer {
   checkpoint(): void {
     for (const [host, { latest }] of this.#hosts) this.#baseline.set(host, latest);
     this.#baselineMs = this.world.monotonicMs() - 1;
-    this.#wasReset = false;
     this.#skipped = 0;
   }
 
@@ -81,7 +76,7 @@ export class Consumer {
 
   #apply(event: LiveEvent): void {
     if (event.type === 'reset' || event.type === 'gap') this.announced ??= event.reason;
-    if (event.type === 'reset') this.#reset();
+    if (event.type === 'reset') this.#expectsSnapshot = true;
     else if (event.type === 'gap') this.#skipped += event.skipped;
     else if (event.type === 'deleted') for (const host of event.hosts) this.#delete(host);
     else if (event.type === 'reports') for (const report of event.reports) this.#admit(report, false);
@@ -96,17 +91,7 @@ export class Consumer {
       for (const { host, labels } of event.hosts) this.#labels.set(host, labels);
   }
 
-  /** The one allowed repetition: a lagging gateway's snapshot can bring back a host that was deleted. */
-  #reset(): void {
-    this.#expectsSnapshot = this.#wasReset = true;
-    for (const key of this.#revoked.splice(0)) this.#delivered.delete(key);
-  }
-
   #delete(host: string): void {
-    const revoked = [...this.#delivered].filter((key) => key.startsWith(`${host}@`));
-    // After a reset, a lagging gateway repeats a deletion, and then the reports of the recreated host.
-    if (this.#wasReset) for (const key of revoked) this.#delivered.delete(key);
-    else this.#revoked.push(...revoked);
     this.#hosts.delete(host);
     this.#labels.delete(host);
   }

@@ -6,6 +6,8 @@
  * 2. A resumable group holds a batch back until all of its reports are matched. Glob matching therefore
  *    drops no report, and a position never runs ahead of the reports.
  * 3. A resumable subscription that has started receives `reset` before any further snapshot.
+ * 4. That snapshot waits, for at most AHEAD_MS_MAX, until the gateway has reached the viewer's position. An
+ *    older snapshot would restore deleted hosts and repeat their reports.
  */
 import type { Clock } from '@ringwatch/kernel';
 import type { ChannelSnapshot, ChannelUpdate, LiveChannel } from '../channel.ts';
@@ -13,7 +15,7 @@ import { encodeFrame, updateHead, type Position, type ResetReason } from '../fra
 import type { LatestTable, LiveReport } from '../latest-table.ts';
 import { CONFLATE_FROM_BYTES } from '../limits.ts';
 import type { LiveSession, SessionEffect, SessionMoment } from '../session.ts';
-import { Replay, type ReplaySource } from './replay.ts';
+import { AHEAD_MS_MAX, Replay, type ReplaySource } from './replay.ts';
 
 /** Maximum reports that are held back for matching. Beyond it, the subscriptions are reset. */
 const HELD_REPORTS_MAX = 500_000;
@@ -67,6 +69,8 @@ export class ChannelGroup {
   readonly #waiting = new Map<Subscriber, Position | undefined>();
   readonly #replaying = new Map<Subscriber, Replay>();
   readonly #following = new Set<Subscriber>();
+  /** The position that a waiting subscriber had before its reset, and the end of its wait (invariant 4). */
+  readonly #floors = new Map<Subscriber, { readonly floor: Position; readonly untilMs: number }>();
   #held: Batch[] = [];
   #generation = 0;
   /** The last position that all following subscribers were offered. */
@@ -106,6 +110,7 @@ export class ChannelGroup {
     this.#waiting.delete(subscriber);
     this.#replaying.delete(subscriber);
     this.#following.delete(subscriber);
+    this.#floors.delete(subscriber);
   }
 
   /** Shares `batch` and any earlier reports whose matching has finished. */
@@ -144,6 +149,7 @@ export class ChannelGroup {
     const position = this.channel.lossless ? this.#position : undefined;
     if (this.#waiting.size === 0 || this.#held.length > 0 || !ready()) return;
     if (this.channel.lossless && position === undefined) return;
+    if ([...this.#waiting.keys()].every((subscriber) => this.#isAhead(subscriber))) return;
     if (!this.channel.prepare(latest.values())) return;
     if (this.#following.size === 0) this.#announced = position;
     const snapshot = { ...this.#snapshot(), ...(position && { position }) };
@@ -151,8 +157,9 @@ export class ChannelGroup {
     for (const [subscriber, from] of Array.from(this.#waiting)) {
       if (!this.#waiting.has(subscriber)) continue; // Its socket was closed meanwhile.
       if (from !== undefined && this.#resume(subscriber, from, snapshot)) continue;
+      if (this.#isAhead(subscriber)) continue;
       const { link, id } = subscriber;
-      this.#waiting.delete(subscriber);
+      this.remove(subscriber);
       this.#following.add(subscriber);
       link.perform(link.session.begin(id, this.channel, snapshot, link.moment()));
     }
@@ -210,10 +217,22 @@ export class ChannelGroup {
     return true;
   }
 
+  /** True while the subscriber's snapshot must wait for the gateway to catch up (invariant 4). */
+  #isAhead(subscriber: Subscriber): boolean {
+    const [wait, current] = [this.#floors.get(subscriber), this.#position];
+    if (wait === undefined || wait.floor.logId !== current?.logId) return false;
+    if (this.context.clock.monotonicMs() >= wait.untilMs) return false;
+    return current.indexes.some((index, partition) => index < (wait.floor.indexes[partition] ?? 0));
+  }
+
   #reset(subscriber: Subscriber, reason: ResetReason): void {
+    const floor =
+      this.#waiting.get(subscriber) ?? this.#replaying.get(subscriber)?.position ?? this.#announced;
     this.remove(subscriber);
     this.add(subscriber, undefined);
     if (!this.channel.lossless) return;
+    if (floor !== undefined && reason !== 'position_ahead')
+      this.#floors.set(subscriber, { floor, untilMs: this.context.clock.monotonicMs() + AHEAD_MS_MAX });
     this.context.observer?.onReset(reason);
     const text = encodeFrame({ type: 'reset', id: subscriber.id, reason });
     subscriber.link.perform([{ kind: 'send', text }]);

@@ -63,6 +63,11 @@ export class Replay {
     this.beganAhead = from.indexes.some((index, partition) => index > (current.indexes[partition] ?? 0));
   }
 
+  /** The position up to which the viewer has all entries. */
+  get position(): Position {
+    return { logId: this.#logId, indexes: this.#indexes.map(Math.floor) };
+  }
+
   /** True if the buffer has evicted entries that the replay still needs. */
   get expired(): boolean {
     return !this.source.buffer.covers({ logId: this.#logId, indexes: this.#indexes });
@@ -100,7 +105,7 @@ export class Replay {
     }
     if (page.scanned === 0) return undefined;
     const { forgotten, hosts, reports } = page;
-    const position = { logId: this.#logId, indexes: this.#indexes.map(Math.floor) };
+    const { position } = this;
     const lists = { ...(forgotten.length > 0 && { forgotten }), ...(hosts.length > 0 && { hosts }), reports };
     const body = encodeUpdateBody({ serverTimeMs, ...lists, position });
     const uses = new Set(reports.map(({ schema }) => schema));
