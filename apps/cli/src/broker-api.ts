@@ -160,8 +160,8 @@ export class BrokerApi {
   }
 
   /** A request to `/api/v1/PATH`. @returns the parsed response. @throws {Failure} */
-  request(method: string, path: string, content?: Content): Promise<unknown> {
-    return this.#request(method, path, TIMEOUT_MS, content);
+  request(method: string, path: string, content?: Content, timeoutMs = TIMEOUT_MS): Promise<unknown> {
+    return this.#request(method, path, timeoutMs, content);
   }
 
   /** @returns the status and the parsed body, also of an error. @throws {Failure} if nothing responds. */
@@ -376,7 +376,8 @@ function send(
     const type = form === undefined ? 'application/json' : 'application/x-www-form-urlencoded';
     const headers = {
       ...(token !== undefined && { authorization: `Bearer ${token}` }),
-      ...(content && { ...content.headers, 'content-type': type }),
+      ...content?.headers,
+      ...(content?.value !== undefined && { 'content-type': type }),
     };
     const call = request(url, { ...trust, ...target, signal, headers }, (response) => {
       text(response).then((body) => resolve({ status: response.statusCode ?? 0, text: body }), reject);

@@ -7,6 +7,7 @@ import { BrokerApi, Failure, type GlobalFlags } from './broker-api.ts';
 import { addCertificateCommands } from './certificate-commands.ts';
 import { addClusterCommands } from './cluster-commands.ts';
 import type { CommandContext } from './command-context.ts';
+import { addConfigCommands } from './config/config-commands.ts';
 import { EXIT } from './exit-codes.ts';
 import { PROCESS_COMMANDS } from './process-commands.ts';
 import { addAlertsCommand } from './query/alerts-command.ts';
@@ -52,6 +53,7 @@ export function createProgram(): Command {
   addWatchCommand(program, context);
   addAlertsCommand(program, context);
   addRulesCommands(program, context);
+  addConfigCommands(program, context);
   addStatusCommands(program, context);
   addClusterCommands(program, context);
   addStoreCommands(program, context);

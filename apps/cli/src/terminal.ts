@@ -28,3 +28,13 @@ export async function* dataForOutput(
 ): AsyncGenerator<string | Uint8Array> {
   for await (const part of parts) yield isTerminal ? Buffer.from(part).toString() : Buffer.from(part);
 }
+
+/** A tab or a line feed would break the table, or forge a row. */
+export function tableCell(text: string): string {
+  return escapeControls(text).replaceAll('\t', '\\t').replaceAll('\n', '\\n');
+}
+
+/** Joins untrusted text as lines, so that no item can forge another line. */
+export function asLines(lines: readonly string[]): string {
+  return lines.map((line) => `${tableCell(line)}\n`).join('');
+}

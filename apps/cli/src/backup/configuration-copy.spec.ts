@@ -8,7 +8,13 @@ const cluster = { family: 'storage-clusters', key: 'main', value: { addresses: [
 /** A config-sync that has `stored`, refuses the family `access`, and records its writes. */
 function configSyncWith(stored: readonly ConfigDocument[], fault: string | null = null) {
   const written: string[] = [];
-  const request = async (method: string, path: string): Promise<unknown> => {
+  const request = async (method: string, path: string, content?: { value: unknown }): Promise<unknown> => {
+    if (path === 'apply') {
+      const { changes } = (content?.value ?? {}) as { changes: ConfigDocument[] };
+      written.push(`${changes.length} ${changes[0]?.family}`);
+      return { applied: changes };
+    }
+    if (path === 'config/query-storages' && fault !== null) throw new Failure('old', 1, 'family_unknown');
     if (method === 'PUT') return written.push(path);
     if (path === 'status') return { authority: { fault } };
     if (path === 'config/access') throw new Failure('forbidden');
@@ -41,4 +47,17 @@ test("brokers on Redis are not pointed at the original's Redis", async () => {
   const result = await restoreConfiguration(prepared.api, [route, cluster], false);
   expect(result).toEqual({ restored: ['routes/web'], kept: ['storage-clusters/main'] });
   expect(prepared.written).toEqual(['config/routes/web']);
+});
+
+test('the query families are restored in batches, storages first', async () => {
+  const routes = Array.from({ length: 2_500 }, (_, i) => ({
+    family: 'query-routes',
+    key: `t${i}`,
+    value: {},
+  }));
+  const { api, written } = configSyncWith(routes.slice(0, 1));
+  const storage = { family: 'query-storages', key: '1', value: {} };
+  const { restored } = await restoreConfiguration(api, [...routes, storage], false);
+  expect(restored).toHaveLength(2_501);
+  expect(written).toEqual(['1 query-storages', '1000 query-routes', '1000 query-routes', '499 query-routes']);
 });

@@ -1,8 +1,8 @@
 /** Reads and writes the configuration documents of a backup through config-sync, their only writer. */
 import { isDeepStrictEqual } from 'node:util';
-import { FAMILIES } from '@ringwatch/config-store';
+import { ALL_FAMILIES, QUERY_FAMILIES } from '@ringwatch/config-store';
 import { EXIT, Failure, type BrokerApi } from '../broker-api.ts';
-import type { SystemDescription } from './backup-routes.ts';
+import { ConfigApi, idOf } from '../config/config-api.ts';
 
 /** A line of the part `configuration`. */
 export interface ConfigDocument {
@@ -30,30 +30,8 @@ interface Listing {
   readonly unreadable: readonly string[];
 }
 
-const LOCAL_HOST = /^(127\.0\.0\.1|localhost|\[::1\]|0\.0\.0\.0|\[::\]):/;
-const REMEDY = 'name config-sync with --config-sync, or pass --no-configuration';
-
-/** @throws {Failure} when the broker names no config-sync, or another kind of server answers there. */
-export async function findConfigSync(
-  broker: BrokerApi,
-  system: SystemDescription | undefined,
-  { configSync: given }: Pick<ConfigurationFlags, 'configSync'>,
-  remedy = REMEDY,
-): Promise<BrokerApi> {
-  if (given !== undefined) {
-    const url = given.includes('://') ? given : `http://${given}`;
-    if (!URL.canParse(url)) throw new Failure(`--config-sync ${given} is not host:port or a URL`, EXIT.usage);
-    return broker.at(given.replace(/^\w+:\/\//, ''));
-  }
-  if (system?.configSync === undefined) throw new Failure(`the broker knows no config-sync; ${remedy}`);
-  const address = system.configSync.replace(LOCAL_HOST, `${broker.hostname}:`);
-  const configSync = broker.at(address);
-  // The address may be that of a real Consul, which must not be given the operator's token.
-  await configSync.withoutToken.request('GET', 'status').catch((error: Failure) => {
-    if (error.reason !== 'token_missing') throw new Failure(`${error.message}; ${remedy}`, error.exitCode);
-  });
-  return configSync;
-}
+/** The documents per request. config-sync splits each request into transactions. */
+const BATCH_DOCUMENTS = 1_000;
 
 /** The documents of all families. `onGap` is called for each family or document that cannot be read. */
 export async function readConfiguration(
@@ -61,13 +39,15 @@ export async function readConfiguration(
   onGap: (gap: string) => void,
 ): Promise<ConfigDocument[]> {
   const all: ConfigDocument[] = [];
-  for (const family of FAMILIES) {
+  for (const family of ALL_FAMILIES) {
     try {
       const { documents, unreadable } = (await configSync.request('GET', `config/${family}`)) as Listing;
       all.push(...documents.map(({ key, value }) => ({ family, key, value })));
       for (const cause of unreadable) onGap(`the current value of a configuration document: ${cause}`);
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
+      // An older config-sync has no query families, so the backup lacks nothing.
+      if (error.reason === 'family_unknown') continue;
       onGap(`the configuration family ${family}: ${error.message}`);
     }
   }
@@ -102,8 +82,9 @@ export async function restoreConfiguration(
     const names = clusters.map(idOf).join(', ');
     throw new Failure(`restoring ${names} would send reports to the original's Redis; ${remedy}`, EXIT.usage);
   }
+  const singles = missing.filter(({ family }) => !QUERY_FAMILIES.some((name) => name === family));
   // A route needs its storage cluster.
-  for (const document of [...clusters, ...missing.filter((one) => !clusters.includes(one))]) {
+  for (const document of [...clusters, ...singles.filter((one) => !clusters.includes(one))]) {
     const path = `config/${encodeURIComponent(document.family)}/${encodeURIComponent(document.key)}`;
     const content = { headers: { 'if-none-match': '*' }, value: document.value };
     const written = configSync.request('PUT', path, content).catch((error: Failure) => {
@@ -114,8 +95,9 @@ export async function restoreConfiguration(
     await written.catch(({ message, exitCode }: Failure) => {
       throw new Failure(`restoring ${idOf(document)} failed: ${message}`, exitCode);
     });
-    existing.set(idOf(document), document.value);
   }
+  for (const family of QUERY_FAMILIES) await createInBatches(new ConfigApi(configSync), family, missing);
+  for (const document of missing) existing.set(idOf(document), document.value);
   const isEqual = (one: ConfigDocument): boolean => isDeepStrictEqual(existing.get(idOf(one)), one.value);
   return {
     restored: documents.filter(isEqual).map(idOf),
@@ -123,6 +105,17 @@ export async function restoreConfiguration(
   };
 }
 
-function idOf({ family, key }: ConfigDocument): string {
-  return `${family}/${key}`;
+/** Creates those of `documents` that belong to `family`. */
+async function createInBatches(
+  api: ConfigApi,
+  family: string,
+  documents: readonly ConfigDocument[],
+): Promise<void> {
+  const changes = documents.filter((one) => one.family === family).map((one) => ({ ...one, version: '0-0' }));
+  for (let start = 0; start < changes.length; start += BATCH_DOCUMENTS) {
+    const batch = changes.slice(start, start + BATCH_DOCUMENTS);
+    await api.apply(batch, 'restored from a backup').catch(({ message, exitCode }: Failure) => {
+      throw new Failure(`restoring ${family} failed: ${message}`, exitCode);
+    });
+  }
 }

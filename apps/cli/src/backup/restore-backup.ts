@@ -8,7 +8,6 @@ import type { Imported } from '../store-import.ts';
 import { openBackup, readPart, type Backup } from './backup-folder.ts';
 import { BackupRoutes, retentionOf, type HostRollups, type SystemDescription } from './backup-routes.ts';
 import {
-  findConfigSync,
   restoreConfiguration,
   type ConfigDocument,
   type ConfigurationFlags,
@@ -17,6 +16,7 @@ import {
 import { ReportReplay } from './report-replay.ts';
 import { RestoreSession } from './restore-session.ts';
 import { plural } from '../plural.ts';
+import { findConfigSync } from '../config/find-config-sync.ts';
 
 export interface RestoreOptions extends ConfigurationFlags {
   /** Restores storage clusters even though the brokers use Redis. */

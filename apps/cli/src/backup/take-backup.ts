@@ -7,8 +7,9 @@ import { Failure, type BrokerApi } from '../broker-api.ts';
 import { retryQuery, StoredReports } from '../stored-reports.ts';
 import { BACKUP_VERSION, createBackupFolder, writeIndex, writePart, type Backup } from './backup-folder.ts';
 import { BackupRoutes, type HostRollups, type SystemDescription } from './backup-routes.ts';
-import { findConfigSync, readConfiguration, type ConfigurationFlags } from './configuration-copy.ts';
+import { readConfiguration, type ConfigurationFlags } from './configuration-copy.ts';
 import { plural } from '../plural.ts';
+import { findConfigSync } from '../config/find-config-sync.ts';
 
 export interface BackupOptions extends ConfigurationFlags {
   /** Glob of host ids. */

@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { Failure, type BrokerApi } from '../broker-api.ts';
 import { table } from '../cluster-view.ts';
 import type { CommandContext } from '../command-context.ts';
+import { tableCell } from '../terminal.ts';
 import {
   gatewayFailure,
   gatewayOf,
@@ -12,7 +13,6 @@ import {
   UPGRADE_REMEDY,
   type GatewayFlags,
 } from './gateway-flag.ts';
-import { tableCell } from './query-output.ts';
 
 interface Alert {
   readonly labels: Readonly<Record<string, string>>;

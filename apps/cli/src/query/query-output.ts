@@ -7,7 +7,7 @@ import {
   type QueryData,
 } from '@ringwatch/kernel/internal/text';
 import { table } from '../cluster-view.ts';
-import { escapeControls } from '../terminal.ts';
+import { tableCell } from '../terminal.ts';
 
 export function tableText(data: QueryData): string {
   const series = seriesOfResult(data);
@@ -17,11 +17,6 @@ export function tableText(data: QueryData): string {
     return values.map(([seconds, value]) => [...cells, isoTime(seconds), tableCell(value)]);
   });
   return table([resultHeader(names).map(tableCell), ...rows]);
-}
-
-/** A tab or a line feed would break the table, or forge a row. */
-export function tableCell(text: string): string {
-  return escapeControls(text).replaceAll('\t', '\\t').replaceAll('\n', '\\n');
 }
 
 function isoTime(seconds: number): string {

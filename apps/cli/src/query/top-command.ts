@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { EXIT, Failure, type BrokerApi } from '../broker-api.ts';
 import { table } from '../cluster-view.ts';
 import type { CommandContext } from '../command-context.ts';
+import { tableCell } from '../terminal.ts';
 import {
   appendTo,
   gatewayFailure,
@@ -13,7 +14,6 @@ import {
   UPGRADE_REMEDY,
   type GatewayFlags,
 } from './gateway-flag.ts';
-import { tableCell } from './query-output.ts';
 
 const PARAMETERS = ['expr', 'k', 'order', 'function', 'together', 'start', 'end'] as const;
 const SIGNIFICANT_DIGITS = 6;

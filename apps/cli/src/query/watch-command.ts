@@ -5,8 +5,8 @@ import { LiveClient, type ConnectionState, type LiveEvent } from '@ringwatch/liv
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { EXIT, Failure, type GlobalFlags } from '../broker-api.ts';
 import type { CommandContext } from '../command-context.ts';
+import { tableCell } from '../terminal.ts';
 import { appendTo, gatewayFailure, gatewayOf } from './gateway-flag.ts';
-import { tableCell } from './query-output.ts';
 import { filtersOf, ReportLines, type FilterFlags } from './watch-lines.ts';
 
 interface Flags extends GlobalFlags, FilterFlags {

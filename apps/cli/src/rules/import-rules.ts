@@ -4,18 +4,16 @@ import { parse, selectorsOf } from '@ringwatch/promql';
 import { Failure } from '../broker-api.ts';
 import type { CommandContext } from '../command-context.ts';
 import { plural } from '../plural.ts';
-import { tableCell } from '../query/query-output.ts';
+import type { ConfigSyncFlags } from '../config/find-config-sync.ts';
+import { asLines } from '../terminal.ts';
 import { planImport, type PlannedRule } from './import-plan.ts';
 import { readRuleFiles, type RuleFiles } from './rule-file.ts';
-import { builtInRule, StoredRules, type ConfigSyncFlags } from './stored-rules.ts';
+import { builtInRule, StoredRules } from './stored-rules.ts';
 
 type Print = CommandContext['print'];
 
 /** Every process rereads the configuration after a write. Concurrent writes share one such read. */
 const WRITES_IN_FLIGHT = 32;
-
-export const asLines = (lines: readonly string[]): string =>
-  lines.map((line) => `${tableCell(line)}\n`).join('');
 
 /** @throws {Failure} after printing every error of the files. */
 export async function readValidFiles(

@@ -9,10 +9,11 @@ import type { CommandContext } from '../command-context.ts';
 import { plural } from '../plural.ts';
 import { gatewayOf, RESPONSE_MS_MAX, throwUnreachable, type GatewayFlags } from '../query/gateway-flag.ts';
 import { sendQuery } from '../query/query-command.ts';
-import { tableCell } from '../query/query-output.ts';
+import type { ConfigSyncFlags } from '../config/find-config-sync.ts';
 import { unixSeconds } from '../unix-seconds.ts';
-import { asLines, readValidFiles } from './import-rules.ts';
-import { StoredRules, type ConfigSyncFlags } from './stored-rules.ts';
+import { asLines, tableCell } from '../terminal.ts';
+import { readValidFiles } from './import-rules.ts';
+import { StoredRules } from './stored-rules.ts';
 
 export interface PreviewFlags extends ConfigSyncFlags, GatewayFlags {
   readonly file?: string;

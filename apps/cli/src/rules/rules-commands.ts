@@ -3,10 +3,11 @@ import { Option, type Command } from 'commander';
 import { table } from '../cluster-view.ts';
 import type { CommandContext } from '../command-context.ts';
 import { gatewayOption } from '../query/gateway-flag.ts';
-import { tableCell } from '../query/query-output.ts';
-import { asLines, checkRules, importRules } from './import-rules.ts';
+import type { ConfigSyncFlags } from '../config/find-config-sync.ts';
+import { asLines, tableCell } from '../terminal.ts';
+import { checkRules, importRules } from './import-rules.ts';
 import { previewRules, type PreviewFlags } from './preview-rules.ts';
-import { builtInRule, StoredRules, type ConfigSyncFlags } from './stored-rules.ts';
+import { builtInRule, StoredRules } from './stored-rules.ts';
 
 type Print = CommandContext['print'];
 

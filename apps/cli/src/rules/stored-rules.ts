@@ -1,13 +1,8 @@
 /** Reads and writes the family `alert-rules` through config-sync. */
 import { isDeepStrictEqual } from 'node:util';
 import { BUILT_IN_RULES, documentOf, ruleOf, type Rule, type RuleDocument } from '@ringwatch/alerting';
-import { findConfigSync } from '../backup/configuration-copy.ts';
-import { BackupRoutes } from '../backup/backup-routes.ts';
-import { BrokerApi, Failure, type GlobalFlags } from '../broker-api.ts';
-
-export interface ConfigSyncFlags extends GlobalFlags {
-  readonly configSync?: string;
-}
+import { Failure, type BrokerApi } from '../broker-api.ts';
+import { CONFIG_SYNC_REMEDY, configSyncOf, type ConfigSyncFlags } from '../config/find-config-sync.ts';
 
 export interface StoredRule {
   readonly key: string;
@@ -21,7 +16,6 @@ export interface ListedRule extends Omit<Rule, 'isBuiltIn'> {
 }
 
 const FAMILY = 'config/alert-rules';
-const REMEDY = 'name config-sync with --config-sync';
 
 export function builtInRule(key: string): Rule | undefined {
   return BUILT_IN_RULES.find((rule) => rule.key === key);
@@ -46,7 +40,8 @@ export class StoredRules {
   static async read(flags: ConfigSyncFlags): Promise<StoredRules> {
     const configSync = await configSyncOf(flags);
     const listing = (await configSync.request('GET', FAMILY)) as Partial<StoredRules> | undefined;
-    if (listing?.documents === undefined) throw new Failure(`the server is not config-sync; ${REMEDY}`);
+    if (listing?.documents === undefined)
+      throw new Failure(`the server is not config-sync; ${CONFIG_SYNC_REMEDY}`);
     return new StoredRules(configSync, listing.documents, listing.unreadable ?? []);
   }
 
@@ -109,17 +104,4 @@ export class StoredRules {
   #find(key: string): StoredRule | undefined {
     return this.documents.find((one) => one.key === key);
   }
-}
-
-async function configSyncOf(flags: ConfigSyncFlags): Promise<BrokerApi> {
-  if (flags.configSync !== undefined)
-    return BrokerApi.of({ ...flags, broker: flags.configSync }, '--config-sync');
-  const broker = BrokerApi.of(flags);
-  const system = await new BackupRoutes(broker).describe().catch(({ message, exitCode }: Failure) => {
-    throw new Failure(
-      `cannot get the address of config-sync from the broker: ${message}; ${REMEDY}`,
-      exitCode,
-    );
-  });
-  return findConfigSync(broker, system, {}, REMEDY);
 }

@@ -6,7 +6,7 @@
  *     sh server      starts a ringwatch process, which runs until the end of the page
  *     sh skip        is not run
  *     js file=NAME   is written to the file NAME
- *     json output    must be a subset of the last line that the preceding block prints
+ *     json output    must be a subset of the last line, or indented object, that the preceding block prints
  */
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -49,8 +49,9 @@ export async function runPage(page: string, { localise, env }: PageOptions): Pro
       if (info !== 'sh') continue;
       const expected = blocks[i + 1]?.info === 'json output' ? blocks[i + 1]?.code : undefined;
       const attempt = async (): Promise<void> => {
-        const lastLine = (await shell.run(code)).trim().split('\n').at(-1) ?? '';
-        if (expected !== undefined) expect(JSON.parse(lastLine)).toMatchObject(JSON.parse(expected));
+        const lines = (await shell.run(code)).trim().split('\n');
+        const last = lines.slice(lines.at(-1) === '}' ? lines.lastIndexOf('{') : -1).join('\n');
+        if (expected !== undefined) expect(JSON.parse(last)).toMatchObject(JSON.parse(expected));
       };
       await shell.serversListening();
       await (READ_ONLY.test(code) ? vi.waitFor(attempt, WAIT) : attempt());

@@ -1,0 +1,162 @@
+/** `ringwatch config`: declares the commands and their flags. */
+import { systemClock } from '@ringwatch/kernel/system';
+import { parseDuration } from '@ringwatch/promql';
+import { Argument, InvalidArgumentError, Option, type Command } from 'commander';
+import { EXIT, Failure } from '../broker-api.ts';
+import type { CommandContext } from '../command-context.ts';
+import { asLines } from '../terminal.ts';
+import { applyFolder, type ApplyFlags } from './apply-folder.ts';
+import { ConfigApi, isFamily, parseId, type WriteFlags } from './config-api.ts';
+import { formatStatus, type Outcome } from './config-output.ts';
+import {
+  describeWrite,
+  diffVersions,
+  getDocument,
+  listDocuments,
+  readValue,
+  rollBack,
+  showHistory,
+} from './document-commands.ts';
+import { isFolder } from './document-folder.ts';
+import { exportFolder, type ExportFlags } from './export-folder.ts';
+import type { ConfigSyncFlags } from './find-config-sync.ts';
+import { waitForConsumers } from './wait-for-consumers.ts';
+
+interface Flags extends ConfigSyncFlags, WriteFlags, ApplyFlags, ExportFlags {
+  readonly value?: string;
+  readonly wait?: boolean;
+  readonly json?: boolean;
+  /** Milliseconds. */
+  readonly timeout: number;
+}
+
+type Print = CommandContext['print'];
+/** `args` starts with the required argument. A handler that returns an outcome supports `--wait`. */
+type Handler = (
+  api: ConfigApi,
+  args: readonly [string, ...(string | undefined)[]],
+  flags: Flags,
+) => Promise<Outcome | void>;
+type AddCommand = (usage: string, description: string, handler: Handler) => Command;
+
+const WAIT_TIMEOUT_MS = 30_000;
+
+export function addConfigCommands(program: Command, { print }: CommandContext): void {
+  const config = program.command('config').description('read, change and roll back configuration documents');
+  const add: AddCommand = (usage, description, handler) => {
+    const command = config
+      .command(usage)
+      .description(description)
+      .option('--config-sync <address>', 'host:port of config-sync; default: as reported by the broker');
+    return command.action(async () => {
+      const flags = command.optsWithGlobals<Flags>();
+      const api = await ConfigApi.connect(flags);
+      const outcome = await handler(api, command.processedArgs as [string], flags);
+      if (outcome) await finish(api, outcome, flags, print);
+    });
+  };
+  addDocumentCommands(add, print);
+  addFolderCommands(add, print);
+  add('status', 'show the mode, drift, and the state of each consumer', async (api) => {
+    const [status, consumers] = await Promise.all([api.status(), api.consumers()]);
+    print({ ...status, consumers }, formatStatus(status, consumers));
+  });
+  add('mode', 'show or switch the source that readers prefer', async (api, args, { force = false }) => {
+    const mode = args.at(0);
+    const response = await api.mode(mode === undefined ? undefined : { mode, force });
+    print(response, asLines([response.mode]));
+  })
+    .addArgument(new Argument('[mode]').choices(['dual', 'redis-first']))
+    .option('--force', 'switch to redis-first despite a recent mismatch');
+}
+
+function addDocumentCommands(add: AddCommand, print: Print): void {
+  const addWrite: AddCommand = (...declaration) =>
+    withWriteOptions(add(...declaration)).option(
+      '--if-version <version>',
+      'fail unless the document has this version; 0-0 means absent',
+    );
+  add('get <family/key>', 'print the value of a document', (api, [id]) =>
+    getDocument(api, parseId(id), print),
+  );
+  add('list [family]', 'list the documents of a family, or of all families except access', (api, args) =>
+    listDocuments(api, args.at(0), print),
+  );
+  addWrite(
+    'put <family/key> [file]',
+    'create or replace a document from a JSON or YAML file; "-" is standard input',
+    async (api, [id, file], flags) => {
+      const document = { ...parseId(id), value: await readValue(file, flags.value) };
+      return describeWrite(api, await api.put(document, flags), flags);
+    },
+  ).option('--value <text>', 'the value as JSON or YAML, instead of a file');
+  addWrite('delete <family/key>', 'delete a document', async (api, [id], flags) =>
+    describeWrite(api, await api.delete(parseId(id), flags), flags),
+  );
+  add('history <family/key>', 'list the versions of a document, newest first', (api, [id]) =>
+    showHistory(api, parseId(id), print),
+  );
+  addWrite(
+    'rollback <family/key> [version]',
+    'write an earlier version as a new version; default: undo the last change',
+    async (api, [id, version], flags) =>
+      describeWrite(api, await rollBack(api, parseId(id), version, flags), flags),
+  );
+}
+
+function addFolderCommands(add: AddCommand, print: Print): void {
+  add(
+    'diff <target> [from] [to]',
+    'compare a folder with the stored documents, or two versions of family/key; default: its last change',
+    async (api, [target, ...versions], flags) => {
+      const isDocument = !isFolder(target) && isFamily(target.split('/')[0] ?? '');
+      if (isDocument) return diffVersions(api, parseId(target), versions, print);
+      if (versions[0] !== undefined)
+        throw new Failure(`"${target}" is not family/key, so it has no versions to compare`, EXIT.usage);
+      return applyFolder(api, target, { ...flags, dryRun: true, force: true }, print);
+    },
+  ).option('--prune', 'also show the documents that apply --prune would delete');
+  add('export <folder>', 'write every document to FAMILY/KEY.json in a folder', (api, [folder], flags) =>
+    exportFolder(api, folder, flags, print),
+  )
+    .option('--access', 'include the access rules, which hold token hashes')
+    .option('--dry-run', 'list the changes to the folder, but write nothing')
+    .option('--force', 'delete conflicting document files, and export despite unreadable documents');
+  withWriteOptions(
+    add(
+      'apply <folder>',
+      'validate the documents of a folder and store the changes',
+      (api, [folder], flags) => applyFolder(api, folder, flags, print),
+    ),
+  )
+    .option('--prune', 'delete documents without a file, in the families that have a folder')
+    .option('--force', 'let --prune delete more than 30% of a family');
+}
+
+function withWriteOptions(command: Command): Command {
+  return command
+    .option('--dry-run', 'validate and show the changes, but write nothing')
+    .option('--reason <text>', 'the reason to record in the history')
+    .option('--wait', 'wait until every live broker and gateway has applied the configuration')
+    .addOption(
+      new Option('--timeout <duration>', 'the limit of --wait')
+        .default(WAIT_TIMEOUT_MS, '30s')
+        .argParser(parseTimeout),
+    );
+}
+
+function parseTimeout(text: string): number {
+  const timeoutMs = parseDuration(text);
+  if (timeoutMs === undefined) throw new InvalidArgumentError('Expected a duration such as 30s or 2m.');
+  return timeoutMs;
+}
+
+/** Prints the outcome. As text it precedes the wait; `--json` prints one object at the end. */
+async function finish(api: ConfigApi, outcome: Outcome, flags: Flags, print: Print): Promise<void> {
+  const { response, lines } = outcome;
+  if (flags.wait !== true || flags.dryRun === true) return print(response, asLines(lines));
+  if (flags.json !== true) print(response, asLines(lines));
+  const { consumers, lines: verdict, failure } = await waitForConsumers(api, flags.timeout, systemClock);
+  print({ ...response, consumers }, asLines(verdict));
+  if (failure !== undefined) throw failure;
+}

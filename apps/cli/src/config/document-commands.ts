@@ -1,0 +1,131 @@
+/** The `ringwatch config` commands that read and write single documents. */
+import { createReadStream } from 'node:fs';
+import { buffer } from 'node:stream/consumers';
+import { ALL_FAMILIES } from '@ringwatch/config-store';
+import { EXIT, Failure } from '../broker-api.ts';
+import type { CommandContext } from '../command-context.ts';
+import { asLines } from '../terminal.ts';
+import {
+  describeUnknownFamily,
+  idOf,
+  isFamily,
+  type ConfigApi,
+  type DocumentId,
+  type HistoryRecord,
+  type WriteFlags,
+  type WriteResponse,
+} from './config-api.ts';
+import { diffLines, formatTable, formatTime, type Outcome } from './config-output.ts';
+import { FILE_BYTES_MAX, formatDocument, formatOf, parseDocument } from './document-file.ts';
+import { describeFileError } from './document-folder.ts';
+
+type Print = CommandContext['print'];
+
+/** Standard output has only the value, so that `put` accepts it again. */
+export async function getDocument(api: ConfigApi, id: DocumentId, print: Print): Promise<void> {
+  const document = await api.get(id);
+  const { source, unreadable } = document;
+  const cause = ['consul', 'embedded'].includes(source) ? undefined : 'the source of truth is unavailable';
+  if ((unreadable ?? cause) !== undefined)
+    process.stderr.write(asLines([`warning: this is the last known value: ${unreadable ?? cause}`]));
+  print(document, formatDocument(document.value));
+}
+
+/** Without `family`, lists every family except `access`. */
+export async function listDocuments(api: ConfigApi, family: string | undefined, print: Print): Promise<void> {
+  if (family !== undefined && !isFamily(family)) throw new Failure(describeUnknownFamily(family), EXIT.usage);
+  const families = family === undefined ? ALL_FAMILIES.filter((name) => name !== 'access') : [family];
+  const listings = await Promise.all(families.map((name) => api.list(name)));
+  const documents = listings.flatMap((listing) => listing.documents);
+  const unreadable = listings.flatMap((listing) => listing.unreadable);
+  const rows = documents.map((one) => [idOf(one), one.version, formatTime(one.atMs), one.by ?? '-']);
+  const text = formatTable(['DOCUMENT', 'VERSION', 'TIME', 'AUTHOR'], rows);
+  print({ documents, unreadable }, text + asLines(unreadable));
+}
+
+/** Reads the value for `put`: the text of `--value`, a file or pipe, or standard input for `-`. */
+export async function readValue(file: string | undefined, text: string | undefined): Promise<object> {
+  if ((file === undefined) === (text === undefined))
+    throw new Failure('put needs one value: a file, "-" for standard input, or --value', EXIT.usage);
+  try {
+    if (file === undefined) return parseDocument(Buffer.from(text ?? ''));
+    const bytes = await buffer(limitSize(file === '-' ? process.stdin : createReadStream(file)));
+    return parseDocument(bytes, formatOf(file));
+  } catch (error) {
+    const source = file === '-' ? 'standard input' : (file ?? '--value');
+    throw new Failure(`${source}: ${describeFileError(error)}; nothing was written`);
+  }
+}
+
+async function* limitSize(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  let bytes = 0;
+  for await (const chunk of chunks) {
+    bytes += chunk.length;
+    if (bytes > FILE_BYTES_MAX) throw new Failure(`the input exceeds the limit of ${FILE_BYTES_MAX} bytes`);
+    yield chunk;
+  }
+}
+
+/** A dry run also shows the changed fields. */
+export async function describeWrite(
+  api: ConfigApi,
+  response: WriteResponse,
+  { dryRun = false }: WriteFlags,
+): Promise<Outcome> {
+  const { version, changed, value, history } = response;
+  const id = idOf(response);
+  if (!changed) return { response, lines: [`${id} is unchanged`] };
+  if (!dryRun) {
+    const summary = `${value === undefined ? 'deleted' : 'wrote'} ${id}, version ${version}`;
+    return { response, lines: history === undefined ? [summary] : [summary, `warning: ${history}`] };
+  }
+  const before = await api.get(response).catch((error: Failure) => {
+    if (!['document_missing', 'document_unreadable'].includes(error.reason ?? '')) throw error;
+  });
+  return { response, lines: [...diffLines(before?.value, value), `dry run: ${id} was not changed`] };
+}
+
+export async function showHistory(api: ConfigApi, id: DocumentId, print: Print): Promise<void> {
+  const versions = await api.history(id);
+  const rows = versions.map(({ version, atMs, by = '-', value, reason = '' }) => {
+    return [version, formatTime(atMs), by, value === undefined ? 'delete' : 'put', reason];
+  });
+  print({ versions }, formatTable(['VERSION', 'TIME', 'AUTHOR', 'ACTION', 'REASON'], rows));
+}
+
+function findVersion(id: DocumentId, versions: readonly HistoryRecord[], version?: string): HistoryRecord {
+  const found = version === undefined ? versions[0] : versions.find((one) => one.version === version);
+  if (found !== undefined) return found;
+  const missing = version === undefined ? 'history' : `version ${version} in its history`;
+  throw new Failure(`${idOf(id)} has no ${missing}; see "ringwatch config history ${idOf(id)}"`);
+}
+
+/** `to` defaults to the newest version, and `from` to the version before that. */
+export async function diffVersions(
+  api: ConfigApi,
+  id: DocumentId,
+  [from, to]: readonly (string | undefined)[],
+  print: Print,
+): Promise<void> {
+  const versions = await api.history(id);
+  const after = findVersion(id, versions, to);
+  const before = from === undefined ? versions[1] : findVersion(id, versions, from);
+  const diff = diffLines(before?.value, after.value);
+  const header = [`--- ${idOf(id)} ${before?.version ?? '(absent)'}`, `+++ ${idOf(id)} ${after.version}`];
+  print({ ...id, from: before ?? null, to: after, diff }, asLines([...header, ...diff]));
+}
+
+/** Without `version`, undoes the last change, unless another write follows the lookup. */
+export async function rollBack(
+  api: ConfigApi,
+  id: DocumentId,
+  version: string | undefined,
+  flags: WriteFlags,
+): Promise<WriteResponse> {
+  if (version !== undefined) return api.rollback(id, version, flags);
+  const [newest, previous] = await api.history(id);
+  if (newest === undefined || previous === undefined)
+    throw new Failure(`${idOf(id)} has no earlier version; "ringwatch config delete" removes the document`);
+  const ifVersion = flags.ifVersion ?? (newest.value === undefined ? '0-0' : newest.version);
+  return api.rollback(id, previous.version, { ...flags, ifVersion });
+}

@@ -1,0 +1,168 @@
+/**
+ * `ringwatch config export`. Afterwards the folder describes exactly the stored documents. A file is deleted
+ * without `--force` only if it looks like an earlier export, so drafts and commented YAML are never lost.
+ */
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { ALL_FAMILIES, familySchema, type Family } from '@ringwatch/config-store';
+import { Failure } from '../broker-api.ts';
+import type { CommandContext } from '../command-context.ts';
+import { plural } from '../plural.ts';
+import { asLines } from '../terminal.ts';
+import { idOf, type ConfigApi, type Document } from './config-api.ts';
+import { formatDocument } from './document-file.ts';
+import {
+  describeFileError,
+  findCaseClashes,
+  isFolder,
+  readDocumentFile,
+  scanFamily,
+  type DocumentFile,
+} from './document-folder.ts';
+
+export interface ExportFlags {
+  readonly access?: boolean;
+  readonly dryRun?: boolean;
+  readonly force?: boolean;
+}
+
+export interface ExportResult {
+  readonly written: readonly string[];
+  readonly removed: readonly string[];
+  readonly unchanged: number;
+  readonly warnings: readonly string[];
+}
+
+export async function exportFolder(
+  api: ConfigApi,
+  folder: string,
+  flags: ExportFlags,
+  print: CommandContext['print'],
+): Promise<void> {
+  const { dryRun = false } = flags;
+  const families = ALL_FAMILIES.filter((family) => family !== 'access' || flags.access === true);
+  const listings = await Promise.all(families.map((family) => api.list(family)));
+  const { fault, held } = (await api.status()).authority;
+  const gaps = [
+    ...(fault === null ? [] : [`the source of truth is unavailable: ${fault}`]),
+    ...held.map((family) => `the family ${family} is held`),
+    ...listings.flatMap(({ unreadable }) => unreadable),
+  ];
+  if (gaps.length > 0 && flags.force !== true)
+    throw new Failure(`nothing was exported: ${gaps.join('; ')}; --force exports the readable documents`);
+  const documents = listings.flatMap((listing) => listing.documents);
+  const result = writeFolder(folder, families, documents, flags);
+  const warnings = [...gaps, ...result.warnings];
+  const counts = `${result.written.length} written, ${result.unchanged} unchanged`;
+  const lines = [
+    ...(dryRun ? result.written.map((file) => `write ${file}`) : []),
+    ...result.removed.map((file) => `remove ${file}`),
+    ...warnings.map((warning) => `warning: ${warning}`),
+    `${counts}, ${result.removed.length} removed${dryRun ? '; dry run: nothing was written' : ''}`,
+  ];
+  print({ dryRun, ...result, warnings }, asLines(lines));
+}
+
+/** Makes the folders of `families` hold `documents`. @throws {Failure} before any write for a conflict. */
+export function writeFolder(
+  folder: string,
+  families: readonly Family[],
+  documents: readonly Document[],
+  flags: ExportFlags,
+): ExportResult {
+  try {
+    const { pending, removed } = planExport(folder, families, documents, flags.force === true);
+    const warnings = findCaseClashes(documents);
+    const written = pending.map((document) => fileOf(folder, document));
+    const result = { written, removed, unchanged: documents.length - written.length, warnings };
+    if (flags.dryRun === true) return result;
+    mkdirSync(folder, { recursive: true });
+    if (warnings.length > 0 && ignoresCase(folder))
+      throw new Failure(`${warnings.join('; ')}; rename a document, or use a case-sensitive file system`);
+    // Removal is first, because a stale name may differ from a new one only in case.
+    for (const file of removed) rmSync(file);
+    for (const document of pending) writeDocument(folder, document);
+    for (const path of new Set(removed.map((file) => join(file, '..'))))
+      if (readdirSync(path).length === 0) rmdirSync(path);
+    return result;
+  } catch (error) {
+    throw new Failure(`cannot export to ${folder}: ${describeFileError(error)}`);
+  }
+}
+
+function planExport(
+  folder: string,
+  families: readonly Family[],
+  documents: readonly Document[],
+  isForced: boolean,
+): { pending: Document[]; removed: string[] } {
+  const pending = new Map(documents.map((document) => [idOf(document), document]));
+  const [removed, conflicts]: [string[], string[]] = [[], []];
+  for (const family of families.filter((name) => isFolder(join(folder, name)))) {
+    const { files } = scanFamily(folder, family);
+    const exported = new Set(files.filter((found) => found.file === fileOf(folder, found)).map(idOf));
+    for (const found of files) {
+      const [id, document] = [idOf(found), pending.get(idOf(found))];
+      const isExportName = found.file === fileOf(folder, found);
+      if (document !== undefined && isExportName) {
+        if (readFileSync(found.file, 'utf8') === formatDocument(document.value)) pending.delete(id);
+      } else if (document !== undefined && !exported.has(id) && holdsValue(found, document.value)) {
+        pending.delete(id);
+      } else if (isForced || (isExportName && isEarlierExport(found, family))) removed.push(found.file);
+      else conflicts.push(found.file);
+    }
+  }
+  if (conflicts.length === 0) return { pending: [...pending.values()], removed };
+  const cause = `it would delete ${plural(conflicts.length, 'file')} that no export wrote`;
+  throw new Failure(`${cause}: ${conflicts.join(', ')}; apply or move them first, or pass --force`);
+}
+
+function tryRead({ file }: DocumentFile): object | undefined {
+  try {
+    return readDocumentFile(file);
+  } catch (error) {
+    if (error instanceof Failure) return undefined;
+    throw error;
+  }
+}
+
+function holdsValue(found: DocumentFile, value: unknown): boolean {
+  return formatDocument(tryRead(found) ?? null) === formatDocument(value);
+}
+
+/** Git may have converted the line endings. */
+function isEarlierExport(found: DocumentFile, family: Family): boolean {
+  const value = tryRead(found);
+  if (!familySchema(family).safeParse(value).success) return false;
+  return readFileSync(found.file, 'utf8').replaceAll('\r\n', '\n') === formatDocument(value);
+}
+
+function fileOf(folder: string, { family, key }: Omit<Document, 'value'>): string {
+  return join(folder, family, `${key}.json`);
+}
+
+/** Replaces the file atomically. Only the owner may read access rules, which hold token hashes. */
+function writeDocument(folder: string, document: Document): void {
+  const temporary = join(folder, document.family, `.export-${process.pid}.tmp`);
+  mkdirSync(join(folder, document.family), { recursive: true });
+  const mode = document.family === 'access' ? 0o600 : 0o666;
+  writeFileSync(temporary, formatDocument(document.value), { mode });
+  renameSync(temporary, fileOf(folder, document));
+}
+
+function ignoresCase(folder: string): boolean {
+  const probe = `.case-${process.pid}.tmp`;
+  writeFileSync(join(folder, probe), '');
+  const isFound = existsSync(join(folder, probe.toUpperCase()));
+  rmSync(join(folder, probe));
+  return isFound;
+}

@@ -1,0 +1,57 @@
+import type { Clock } from '@ringwatch/kernel';
+import { expect, test } from 'vitest';
+import { EXIT, Failure } from '../broker-api.ts';
+import type { Consumer } from './config-api.ts';
+import { formatStatus } from './config-output.ts';
+import { waitForConsumers } from './wait-for-consumers.ts';
+
+function consumer(name: string, state: Consumer['state']): Consumer {
+  const rejected = state === 'rejecting' ? [{ id: 'routes/a', detail: 'bad\n\u001B[2J' }] : [];
+  return {
+    role: 'broker',
+    name,
+    state,
+    lastSeenMs: 0,
+    behind: state === 'behind' ? ['routes/b'] : [],
+    rejected,
+  };
+}
+
+/** Waits for at most 30 s on a clock that skips every sleep. */
+async function waitWith(consumersAt: (nowMs: number) => Consumer[]) {
+  let nowMs = 0;
+  const after: Clock['after'] = (delayMs, fire) => {
+    nowMs += delayMs;
+    queueMicrotask(fire);
+    return () => undefined;
+  };
+  const clock = { nowMs: () => nowMs, monotonicMs: () => nowMs, after };
+  return { ...(await waitForConsumers({ consumers: async () => consumersAt(nowMs) }, 30_000, clock)), nowMs };
+}
+
+test('the wait outlasts an outage and an old rejection, and does not await silent consumers', async () => {
+  const result = await waitWith((nowMs) => {
+    if (nowMs < 1_000) throw new Failure('down', EXIT.unavailable);
+    return [consumer('a', nowMs < 2_000 ? 'rejecting' : 'current'), consumer('b', 'silent')];
+  });
+  expect(result).toMatchObject({ failure: undefined, nowMs: 2_000 });
+  expect(result.lines).toEqual([expect.stringContaining('b is silent'), '1 of 1 live consumer current']);
+});
+
+test.each([
+  ['behind', 30_000, 'broker b is behind: waiting for routes/b'],
+  ['rejecting', 10_000, 'broker b is rejecting: rejects routes/a'],
+] as const)('a consumer that stays %s fails the wait after %i ms', async (state, elapsedMs, line) => {
+  const { failure, lines, nowMs } = await waitWith(() => [consumer('a', 'current'), consumer('b', state)]);
+  expect(failure?.message).toContain('not in force on b');
+  expect(lines[0]).toContain(line);
+  expect(nowMs).toBe(elapsedMs);
+});
+
+test('the status shows drift, and escapes the text of consumers', () => {
+  const authority = { store: 'consul', fault: null, held: [], unreadable: [] };
+  const drift = [{ id: 'routes/a', what: 'edited', atMs: 0 }];
+  const text = formatStatus({ authority, copy: null, drift, driftTotal: 1 }, [consumer('a', 'rejecting')]);
+  expect(text).toContain('1970-01-01T00:00:00Z  routes/a: edited');
+  expect(text).toContain(String.raw`rejects routes/a: bad\n\u001b[2J`);
+});
