@@ -10,7 +10,7 @@ import {
   portField,
   urlsField,
 } from '@ringwatch/service';
-import { hostPortField, selfReportFields } from '@ringwatch/service/internal';
+import { configSyncFields, hostPortField, selfReportFields } from '@ringwatch/service/internal';
 import { z } from 'zod';
 import { evaluationConfig } from './alerting/evaluation-config.ts';
 import { queryConfig } from './query/query-config.ts';
@@ -88,6 +88,7 @@ export const brokerConfig = z.object({
     'URL of Consul, or of a config-sync with embedded Consul; if unset, default settings apply',
   ),
   ...consulTokenFields(),
+  ...configSyncFields(),
   configRedisUrl: parsedField(
     parsePrimaryUrl,
     'URL of the Redis copy of the configuration; defaults to --redis-url unless that is a Redis Cluster',

@@ -47,6 +47,7 @@ import { ReadPath } from './query/read-path.ts';
 import { openRetentionHistory } from './query/retention-file.ts';
 import { Recovery } from './cluster/recovery.ts';
 import { Reporters } from './ingest/reporters.ts';
+import { startVersionReports } from './report-versions.ts';
 import { SettingsHolder } from './settings.ts';
 import { restoreSnapshot, Snapshots } from './backup/snapshots.ts';
 
@@ -80,7 +81,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   if (legacyFolder !== undefined) await legacyFolder.begin();
   else if (restore !== undefined) await restoreSnapshot(restore, dataDir, certificates?.current.member.name);
   const consul = observeConsul(metrics, consulLoginOf(config, certificates));
-  const reader = await followConfiguration(service, consul);
+  const reader = await followConfiguration(service, consul, certificates);
   const settings = new SettingsHolder(reader, redisUrl !== undefined);
   const onBroken = (fault: Fault): void => exitImmediately(logger, fault);
   const directory = openDirectory(service, consul);
@@ -171,6 +172,7 @@ async function openStorage(
 async function followConfiguration(
   service: ServiceProcess<BrokerConfig>,
   consul: ConsulLogin | undefined,
+  certificates: Certificates | undefined,
 ): Promise<ConfigReader> {
   const { config, logger, lifecycle, metrics } = service;
   const folder = foldersOf(config.dataDir).config;
@@ -178,6 +180,7 @@ async function followConfiguration(
   lifecycle.on('close', 'settings', () => reader.close());
   publishConfigCopy(metrics, reader);
   followAccess(service.access, reader);
+  startVersionReports(service, reader, consul, certificates);
   return reader;
 }
 

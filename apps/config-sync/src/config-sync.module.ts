@@ -1,9 +1,12 @@
 import { Module, type DynamicModule } from '@nestjs/common';
 import { ConfigStore } from '@ringwatch/config-store';
+import { ConsumerTable } from '@ringwatch/config-store/internal';
 import { ConsulModule, type ConsulModuleOptions } from '@ringwatch/consul-client/nest';
+import { systemClock } from '@ringwatch/kernel/system';
 import { Clients } from '@ringwatch/service';
 import { ConfigController } from './config.controller.ts';
 import { ConfigStatus } from './config-status.ts';
+import { ConsumersController } from './consumers.controller.ts';
 import { StoredAnswers, type AuthorityName } from './document-answer.ts';
 import { DocumentsController } from './documents.controller.ts';
 import { StatusController } from './status.controller.ts';
@@ -22,10 +25,11 @@ export class ConfigSyncModule {
     return {
       module: ConfigSyncModule,
       imports: consul === undefined ? [] : [ConsulModule.register(consul)],
-      controllers: [DocumentsController, StatusController, ConfigController],
+      controllers: [ConsumersController, DocumentsController, StatusController, ConfigController],
       providers: [
         { provide: ConfigStore, useValue: store },
         { provide: Clients, useValue: clients },
+        { provide: ConsumerTable, useValue: new ConsumerTable(systemClock) },
         { provide: ConfigStatus, useValue: status },
         { provide: StoredAnswers, useValue: new StoredAnswers(authority) },
       ],

@@ -1,5 +1,6 @@
 /** The OpenAPI 3.1 description of the HTTP API, generated from the family and response schemas. */
 import { FAMILIES, familySchema, type Family } from '@ringwatch/config-store';
+import { consumerSchema } from '@ringwatch/config-store/internal';
 import { z } from 'zod';
 import { createDocument, type ZodOpenApiOperationObject, type ZodOpenApiPathsObject } from 'zod-openapi';
 import {
@@ -51,6 +52,13 @@ export function openApiDocument(): object {
           {
             path: z.object({ family }),
           },
+        ),
+      },
+      '/api/v1/consumers': {
+        get: operation(
+          'listConsumers',
+          'The configuration state of each broker and gateway',
+          z.object({ consumers: z.array(consumerSchema) }),
         ),
       },
       '/api/v1/status': {

@@ -4,6 +4,7 @@ import type { RouteRights } from '@ringwatch/service/nest';
 export const ROUTE_RIGHTS: RouteRights = {
   'GET /api/v1/status': 'read',
   'GET /api/v1/openapi.json': 'read',
+  'GET /api/v1/consumers': 'configure',
   'GET /api/v1/config/*': 'configure',
   'PUT /api/v1/config/*': 'configure',
   'POST /api/v1/config/*': 'configure',
@@ -14,6 +15,7 @@ export const ROUTE_RIGHTS: RouteRights = {
   'PUT /v1/*': 'member or operate',
   'DELETE /v1/*': 'member or operate',
   'CALL /ringwatch.v1.ConfigService/*': 'configure',
+  'CALL /ringwatch.v1.ConsumerService/*': 'member',
 };
 
 /** The query parameters of mutating routes. Administrative routes refuse all others. */

@@ -1,3 +1,4 @@
+import { CONFIG_SYNC_SERVICE, configSyncMeta } from '@ringwatch/config-store/internal';
 import { PACKAGE, packageDefinition } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
@@ -11,7 +12,7 @@ import {
 } from '@ringwatch/service';
 import { observeConsul, publishConfigCopy } from '@ringwatch/service/internal';
 import { bootstrap, tokenInterceptor, type RunningApp } from '@ringwatch/service/nest';
-import { httpsOf, processCertificates } from '@ringwatch/tls';
+import { httpsOf, processCertificates, type Role } from '@ringwatch/tls';
 import { guardedGrpc } from '@ringwatch/tls/grpc';
 import type { ConfigSyncConfig } from './config.ts';
 import { ConfigStatus } from './config-status.ts';
@@ -20,6 +21,11 @@ import { mountKv } from './kv-routes.ts';
 import { openConfigStore } from './open-config-store.ts';
 import { reportSelf } from './report-self.ts';
 import { QUERY_PARAMETERS, ROUTE_RIGHTS } from './route-rights.ts';
+
+/** Returns the certificate roles that may call a gRPC method. */
+function rolesOf(path: string): readonly Role[] {
+  return path === `/${PACKAGE}.ConsumerService/ReportVersions` ? ['broker', 'gateway'] : ['operator'];
+}
 
 /** Opens the stores, then the listener. @throws {Fault} when the embedded store cannot be opened. */
 export async function startConfigSync(service: ServiceProcess<ConfigSyncConfig>): Promise<RunningApp> {
@@ -49,7 +55,13 @@ export async function startConfigSync(service: ServiceProcess<ConfigSyncConfig>)
       status,
       authority,
       new Clients(service.access, trustedProxies),
-      registrationOf('ringwatch-config-sync', consul, config, readiness),
+      registrationOf(
+        CONFIG_SYNC_SERVICE,
+        consul,
+        config,
+        readiness,
+        configSyncMeta(config.grpcPort, config.https),
+      ),
     ),
     config,
     logger,
@@ -71,7 +83,7 @@ export async function startConfigSync(service: ServiceProcess<ConfigSyncConfig>)
       package: PACKAGE,
       packageDefinition,
       ...guardedGrpc(certificates, {
-        rolesOf: () => ['operator'],
+        rolesOf,
         guests: tokenInterceptor(service.access, ROUTE_RIGHTS),
       }),
     },

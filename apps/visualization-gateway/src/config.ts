@@ -4,6 +4,7 @@ import { hostPortField, selfReportFields } from '@ringwatch/service/internal';
 import { REPLAY_BYTES_MAX } from '@ringwatch/live/internal';
 import { z } from 'zod';
 import { alertsConfig } from './alerts/alerts-config.ts';
+import { configurationConfig } from './configuration/configuration-config.ts';
 import { quicConfig } from './quic/quic-config.ts';
 
 /** The gateway's configuration. Run-time settings are in the settings document instead. */
@@ -71,6 +72,7 @@ export const gatewayConfig = z.object({
     'URL of Consul, or of a config-sync with embedded Consul; if unset, default settings apply',
   ),
   ...consulTokenFields(),
+  ...configurationConfig.shape,
   ...selfReportFields(),
   configRedisUrl: parsedField(parsePrimaryUrl, 'URL of the Redis copy of the configuration').meta({
     secret: true,

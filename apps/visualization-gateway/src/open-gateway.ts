@@ -38,6 +38,7 @@ import { useBatchBodies } from './batch/batch-schemas.ts';
 import { BrokerConnectionMetrics } from './broker-connection-metrics.ts';
 import { QueryCache } from './cache/query-cache.ts';
 import { backendsOf, type GatewayConfig } from './config.ts';
+import { startVersionReports } from './configuration/report-versions.ts';
 import { FleetView } from './fleet-view.ts';
 import { FleetViews } from './fleet-views.ts';
 import { GatewaySettings } from './gateway-settings.ts';
@@ -64,6 +65,7 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
   const { consul, addresses, link, connection, https, certificates } = await linksOf(service);
   const reader = await openConfigReader({ consul, redisUrl, folder, logger });
   followAccess(access, reader);
+  startVersionReports(service, reader, consul, certificates);
   const brokers = new BrokerQueries({ ...link, connect: connection.observe(connectNest), queryDeadlineMs });
   const backends = backendsOf(config);
   const settings = new GatewaySettings(reader, backends['config']);

@@ -175,6 +175,12 @@ export class ConfigStore {
     return released.sort();
   }
 
+  /** The documents of the families that brokers and gateways follow, including tombstones. */
+  async currentDocuments(): Promise<readonly ConfigDocument[]> {
+    const state = await this.#unlessUnavailable(() => this.#authority.list());
+    return state === 'unavailable' ? this.#reader.documents : state.documents;
+  }
+
   /** The status of each source. */
   get sources(): readonly SourceStatus[] {
     return this.#reader.sources;

@@ -75,6 +75,7 @@ export {
   ListDocumentsReply,
   ListDocumentsRequest,
   PutDocumentRequest,
+  ReportVersionsRequest,
   Version,
   type ConfigServiceServer,
 } from './gen/ringwatch/v1/config.ts';

@@ -1,5 +1,5 @@
 import type { ServiceDefinition, MethodDefinition } from '@grpc/grpc-js';
-import { ConfigServiceService } from './gen/ringwatch/v1/config.ts';
+import { ConfigServiceService, ConsumerServiceService } from './gen/ringwatch/v1/config.ts';
 import { IngestServiceService, SelfReportServiceService } from './gen/ringwatch/v1/ingest.ts';
 import { MonitorServiceService, protobufPackage } from './gen/ringwatch/v1/monitor.ts';
 import { PeerServiceService } from './gen/ringwatch/v1/peer.ts';
@@ -18,6 +18,7 @@ export const packageDefinition: Record<string, Record<string, AnyMethod>> = {
   [`${PACKAGE}.SelfReportService`]: definitionOf(SelfReportServiceService),
   [`${PACKAGE}.MonitorService`]: definitionOf(MonitorServiceService),
   [`${PACKAGE}.ConfigService`]: definitionOf(ConfigServiceService),
+  [`${PACKAGE}.ConsumerService`]: definitionOf(ConsumerServiceService),
   [`${PACKAGE}.PeerService`]: definitionOf(PeerServiceService),
 };
 

@@ -34,6 +34,12 @@ export class Clients {
     return this.#trustedProxies.clientOf(request);
   }
 
+  /** Whether the client may read a configuration family. Unlike {@link check}, it records no refusal. */
+  mayConfigure(headers: IncomingHttpHeaders, family: string): boolean {
+    const families = this.identify(headers)?.configures;
+    return families === undefined || families.has('*') || families.has(family);
+  }
+
   /** Checks a right beyond the route's own. @throws {Fault} `permission_denied` if the client lacks it. */
   check(headers: IncomingHttpHeaders, need: Need): void {
     const refusal = this.access?.refusal(headers, need);

@@ -11,6 +11,7 @@ export {
 } from './notifications.ts';
 export { hostPortField } from './config/common-fields.ts';
 export { selfReportFields } from './self-reports/self-report-fields.ts';
-export { startSelfReports } from './self-reports/self-reporter.ts';
+export { configSyncFields } from './config/config-sync-fields.ts';
+export { processNameOf, startSelfReports } from './self-reports/self-reporter.ts';
 export { observeConsul, publishConfigCopy, publishConnection } from './connection-metrics.ts';
 export { durationHistogram, publishDurations } from './duration-metrics.ts';

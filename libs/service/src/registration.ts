@@ -23,6 +23,7 @@ interface Registration extends ConsulLogin {
     readonly name: string;
     readonly address: string;
     readonly port: number;
+    readonly meta?: Readonly<Record<string, string>>;
     readonly checks: readonly [{ readonly kind: 'ttl'; readonly health: () => Health }];
   };
 }
@@ -33,8 +34,12 @@ export function registrationOf(
   consul: ConsulLogin | undefined,
   { listen, httpPort: port }: { readonly listen: string; readonly httpPort: number },
   readiness: Readiness,
+  meta?: Readonly<Record<string, string>>,
 ): Registration | undefined {
   if (consul === undefined) return undefined;
   const checks = [{ kind: 'ttl', health: () => healthOf(readiness) }] as const;
-  return { ...consul, service: { name, address: reachableAddress(listen), port, checks } };
+  return {
+    ...consul,
+    service: { name, address: reachableAddress(listen), port, checks, ...(meta && { meta }) },
+  };
 }

@@ -11,6 +11,7 @@
 import { BROKER_SERVICE } from '@ringwatch/broker-client';
 import type { Founding, MemberProfile } from '@ringwatch/cluster';
 import { BOOTSTRAP_KEY } from '@ringwatch/config-store';
+import { CONFIG_SYNC_SERVICE } from '@ringwatch/config-store/internal';
 import {
   Consul,
   type ConsulOptions,
@@ -23,7 +24,6 @@ import { Fault, sleep, toFault, type Logger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { formatHostPort, type Readiness } from '@ringwatch/service';
 
-const CONFIG_SYNC_SERVICE = 'ringwatch-config-sync';
 const RETRY_MS = 1_000;
 
 export interface DirectoryOptions {

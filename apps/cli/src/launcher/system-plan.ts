@@ -46,6 +46,7 @@ export function planSystem(options: StartOptions, ports: Ports, env: NodeJS.Proc
     ...(options.alertmanagers.length > 0 && { RINGWATCH_ALERTMANAGER_URL: options.alertmanagers.join(',') }),
     ...(options.webhooks.length > 0 && { RINGWATCH_WEBHOOK_URL: options.webhooks.join(',') }),
   };
+  const configSync = { RINGWATCH_CONFIG_SYNC_GRPC: local('syncGrpc') };
   const consulUrl = consul ?? `http://${local('sync')}`;
   // A Redis Cluster holds only reports, not the copy of the configuration.
   const copy = redisGroupOf(redis ?? '')?.kind === 'cluster' ? undefined : redis;
@@ -67,6 +68,7 @@ export function planSystem(options: StartOptions, ports: Ports, env: NodeJS.Proc
       plan('broker', name, brokerFlags(name), {
         RINGWATCH_CONSUL_URL: consulUrl,
         RINGWATCH_REDIS_URL: redis,
+        ...configSync,
         ...notifications,
       }),
     ),
@@ -74,7 +76,13 @@ export function planSystem(options: StartOptions, ports: Ports, env: NodeJS.Proc
       'visualization-gateway',
       'visualization-gateway',
       ['--http-port', port('gateway'), '--quic-port', quicPortOf(ports, env), ...brokers, ...backends],
-      { RINGWATCH_CONSUL_URL: consulUrl, RINGWATCH_CONFIG_REDIS_URL: copy, ...notifications },
+      {
+        RINGWATCH_CONSUL_URL: consulUrl,
+        RINGWATCH_CONFIG_REDIS_URL: copy,
+        RINGWATCH_CONFIG_SYNC_URL: `http://${local('sync')}`,
+        ...configSync,
+        ...notifications,
+      },
     ),
     plan('agent', 'agent', ['--http-port', port('agent'), ...brokers, '--demo', String(demo)]),
   ];

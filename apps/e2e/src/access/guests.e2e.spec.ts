@@ -50,6 +50,7 @@ const CALLERS: Readonly<Record<(typeof APPS)[number], Readonly<Record<string, re
     'ConfigService/GetDocument': ['operator'],
     'ConfigService/ListDocuments': ['operator'],
     'ConfigService/PutDocument': ['operator'],
+    'ConsumerService/ReportVersions': ['broker', 'gateway'],
   },
 };
 /** Statuses that a handler returns for an empty message. Server and connection failures are excluded. */

@@ -51,6 +51,14 @@ export function startSelfReports(process: ReportedProcess, options: SelfReporter
   if (process.config.selfReportIntervalMs > 0) void new SelfReporter(process, options).run();
 }
 
+/** Returns the name that identifies a process among those of its role. */
+export function processNameOf(
+  config: ReportedProcess['config'],
+  certificateName: string | undefined,
+): string {
+  return certificateName ?? config.processName ?? `${hostname()}-${config.httpPort}`;
+}
+
 class SelfReporter {
   readonly #hostId: string;
   readonly #sampler: RegistrySampler;
@@ -65,7 +73,7 @@ class SelfReporter {
     private readonly options: SelfReporterOptions,
   ) {
     const { config, metrics } = process;
-    const name = options.certificateName ?? config.processName ?? `${hostname()}-${config.httpPort}`;
+    const name = processNameOf(config, options.certificateName);
     this.#hostId = `${SYSTEM_HOST_PREFIX}${options.role}/${name}`;
     this.#sampler = new RegistrySampler(metrics.registry);
     const help = 'Self-reports that a broker rejected or that overflowed the buffer';

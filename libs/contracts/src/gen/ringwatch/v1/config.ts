@@ -74,6 +74,33 @@ export interface DeleteDocumentRequest {
   readonly ifVersion: Version | undefined;
 }
 
+export interface ReportVersionsRequest {
+  /** "broker" or "gateway". A client certificate overrides the role and the name. */
+  readonly role: string;
+  readonly name: string;
+  /** One entry per family that the process follows; at most 32. */
+  readonly families: readonly FamilyVersion[];
+  /** At most 20. */
+  readonly rejected: readonly RejectedDocument[];
+}
+
+export interface FamilyVersion {
+  readonly family: string;
+  /** The greatest version in the family, deletions included, as "epoch-index". */
+  readonly newest: string;
+  /** SHA-256, hex, of one line "{key} {hash}\n" per existing document, sorted by key. */
+  readonly digest: string;
+}
+
+export interface RejectedDocument {
+  /** "family/key", or a family whose whole listing was rejected. */
+  readonly id: string;
+  readonly detail: string;
+}
+
+export interface ReportVersionsReply {
+}
+
 function createBaseVersion(): Version {
   return { epoch: 0, index: 0 };
 }
@@ -550,6 +577,245 @@ export const DeleteDocumentRequest: MessageFns<DeleteDocumentRequest> = {
   },
 };
 
+function createBaseReportVersionsRequest(): ReportVersionsRequest {
+  return { role: "", name: "", families: [], rejected: [] };
+}
+
+export const ReportVersionsRequest: MessageFns<ReportVersionsRequest> = {
+  encode(message: ReportVersionsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.role !== "") {
+      writer.uint32(10).string(message.role);
+    }
+    if (message.name !== "") {
+      writer.uint32(18).string(message.name);
+    }
+    for (const v of message.families) {
+      FamilyVersion.encode(v!, writer.uint32(26).fork()).join();
+    }
+    for (const v of message.rejected) {
+      RejectedDocument.encode(v!, writer.uint32(34).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReportVersionsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReportVersionsRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.role = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.families.push(FamilyVersion.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.rejected.push(RejectedDocument.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseFamilyVersion(): FamilyVersion {
+  return { family: "", newest: "", digest: "" };
+}
+
+export const FamilyVersion: MessageFns<FamilyVersion> = {
+  encode(message: FamilyVersion, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.family !== "") {
+      writer.uint32(10).string(message.family);
+    }
+    if (message.newest !== "") {
+      writer.uint32(18).string(message.newest);
+    }
+    if (message.digest !== "") {
+      writer.uint32(26).string(message.digest);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FamilyVersion {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFamilyVersion() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.family = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.newest = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.digest = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseRejectedDocument(): RejectedDocument {
+  return { id: "", detail: "" };
+}
+
+export const RejectedDocument: MessageFns<RejectedDocument> = {
+  encode(message: RejectedDocument, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.id !== "") {
+      writer.uint32(10).string(message.id);
+    }
+    if (message.detail !== "") {
+      writer.uint32(18).string(message.detail);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RejectedDocument {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRejectedDocument() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.id = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.detail = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseReportVersionsReply(): ReportVersionsReply {
+  return {};
+}
+
+export const ReportVersionsReply: MessageFns<ReportVersionsReply> = {
+  encode(_: ReportVersionsReply, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReportVersionsReply {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReportVersionsReply() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
 /**
  * Manages configuration documents. A document has a family, a key, a JSON value and a version. Consul is the
  * source of truth, and Redis holds a copy for fast reads.
@@ -671,6 +937,52 @@ export const ConfigServiceClient = makeGenericClientConstructor(
 ) as unknown as {
   new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): ConfigServiceClient;
   service: typeof ConfigServiceService;
+  serviceName: string;
+};
+
+/** Receives the configuration versions that each process runs. Only brokers and gateways may call it. */
+export type ConsumerServiceService = typeof ConsumerServiceService;
+export const ConsumerServiceService = {
+  reportVersions: {
+    path: "/ringwatch.v1.ConsumerService/ReportVersions" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ReportVersionsRequest): Buffer =>
+      Buffer.from(ReportVersionsRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ReportVersionsRequest => ReportVersionsRequest.decode(value),
+    responseSerialize: (value: ReportVersionsReply): Buffer => Buffer.from(ReportVersionsReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ReportVersionsReply => ReportVersionsReply.decode(value),
+  },
+} as const;
+
+export interface ConsumerServiceServer extends UntypedServiceImplementation {
+  reportVersions: handleUnaryCall<ReportVersionsRequest, ReportVersionsReply>;
+}
+
+export interface ConsumerServiceClient extends Client {
+  reportVersions(
+    request: ReportVersionsRequest,
+    callback: (error: ServiceError | null, response: ReportVersionsReply) => void,
+  ): ClientUnaryCall;
+  reportVersions(
+    request: ReportVersionsRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ReportVersionsReply) => void,
+  ): ClientUnaryCall;
+  reportVersions(
+    request: ReportVersionsRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ReportVersionsReply) => void,
+  ): ClientUnaryCall;
+}
+
+export const ConsumerServiceClient = makeGenericClientConstructor(
+  ConsumerServiceService,
+  "ringwatch.v1.ConsumerService",
+) as unknown as {
+  new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): ConsumerServiceClient;
+  service: typeof ConsumerServiceService;
   serviceName: string;
 };
 

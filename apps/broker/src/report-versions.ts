@@ -1,0 +1,37 @@
+import type { ConfigReader } from '@ringwatch/config-store';
+import { ConfigSyncFinder, reportVersions } from '@ringwatch/config-store/internal';
+import { PACKAGE, packageDefinition } from '@ringwatch/contracts';
+import { systemClock } from '@ringwatch/kernel/system';
+import type { ConsulLogin, ServiceProcess } from '@ringwatch/service';
+import { processNameOf } from '@ringwatch/service/internal';
+import { UnaryClients } from '@ringwatch/service/nest';
+import type { Certificates } from '@ringwatch/tls';
+import { channelCredentials } from '@ringwatch/tls/grpc';
+import type { BrokerConfig } from './config.ts';
+
+/** Reports this broker's configuration versions to config-sync until the broker stops. */
+export function startVersionReports(
+  { config, lifecycle, logger }: ServiceProcess<BrokerConfig>,
+  reader: ConfigReader,
+  consul: ConsulLogin | undefined,
+  certificates: Certificates | undefined,
+): void {
+  const finder = new ConfigSyncFinder(consul);
+  const credentials = channelCredentials(certificates, ['config-sync']);
+  const service = { package: PACKAGE, packageDefinition, service: 'ConsumerService' };
+  const clients = new UnaryClients({ ...service, method: 'ReportVersions', credentials });
+  lifecycle.on('close', 'version reports', () => {
+    clients.close();
+    return finder.close();
+  });
+  void reportVersions({
+    role: 'broker',
+    name: processNameOf(config, certificates?.current.member.name),
+    reader,
+    addresses: () => finder.grpcAddresses(config.configSyncGrpc),
+    send: (address, report, signal) => clients.call(address, report, signal),
+    clock: systemClock,
+    logger,
+    signal: lifecycle.signal,
+  });
+}

@@ -1,0 +1,59 @@
+/** Calls one unary gRPC method through Nest's `ClientGrpc`, on servers whose addresses may change. */
+import { Metadata, type CallOptions, type ChannelCredentials } from '@grpc/grpc-js';
+import { ClientGrpcProxy } from '@nestjs/microservices';
+import { firstValueFrom, fromEvent, takeUntil, type Observable } from 'rxjs';
+import type { PackageDefinition } from './decode-strictly.ts';
+
+export interface UnaryClientsOptions {
+  /** The protobuf package, `ringwatch.v1`. */
+  readonly package: string;
+  readonly packageDefinition: PackageDefinition;
+  readonly service: string;
+  readonly method: string;
+  readonly credentials: ChannelCredentials;
+}
+
+type Method = (request: object, metadata: Metadata, options: CallOptions) => Observable<unknown>;
+
+const DEADLINE_MS = 5_000;
+/** Beyond this, the least recently used connection is closed. */
+const CONNECTIONS_MAX = 16;
+const CHANNEL_OPTIONS = { 'grpc.max_reconnect_backoff_ms': 3_000, 'grpc.enable_channelz': 0 };
+
+export class UnaryClients {
+  readonly #options: UnaryClientsOptions;
+  readonly #clients = new Map<string, ClientGrpcProxy>();
+
+  constructor(options: UnaryClientsOptions) {
+    this.#options = options;
+  }
+
+  /** Rejects with the gRPC error, after 5 s, or when the signal aborts. */
+  async call(address: string, request: object, signal: AbortSignal): Promise<unknown> {
+    signal.throwIfAborted();
+    const { service, method } = this.#options;
+    const call = this.#clientOf(address).getService<Record<string, Method>>(service)[method] as Method;
+    const response = call(request, new Metadata(), { deadline: Date.now() + DEADLINE_MS });
+    return firstValueFrom(response.pipe(takeUntil(fromEvent(signal, 'abort'))));
+  }
+
+  close(): void {
+    for (const client of this.#clients.values()) client.close();
+    this.#clients.clear();
+  }
+
+  #clientOf(url: string): ClientGrpcProxy {
+    const { package: name, packageDefinition, credentials } = this.#options;
+    const channelOptions = { ...CHANNEL_OPTIONS };
+    const client =
+      this.#clients.get(url) ??
+      new ClientGrpcProxy({ url, package: name, packageDefinition, credentials, channelOptions });
+    this.#clients.delete(url);
+    this.#clients.set(url, client);
+    for (const [address, unused] of [...this.#clients].slice(0, -CONNECTIONS_MAX)) {
+      unused.close();
+      this.#clients.delete(address);
+    }
+    return client;
+  }
+}
