@@ -18,6 +18,10 @@ import { TopView } from './top/top-view.tsx';
 
 const AlertsView = lazyView('Alerts', async () => (await import('./alerts/alerts-view.tsx')).AlertsView);
 const SystemView = lazyView('System', async () => (await import('./system/system-view.tsx')).SystemView);
+const ConfigurationView = lazyView(
+  'Configuration',
+  async () => (await import('./configuration/configuration-view.tsx')).ConfigurationView,
+);
 
 /** The root component: the header, the connection banner and the current view. */
 export function App(): JSX.Element {
@@ -54,6 +58,8 @@ function View({ route: here }: { readonly route: Route }): JSX.Element {
       return <AlertsView route={here} />;
     case 'system':
       return <SystemView route={here} />;
+    case 'configuration':
+      return <ConfigurationView route={here} />;
   }
 }
 
@@ -73,5 +79,7 @@ function titleOf(here: Route): string {
       return 'Alerts · ringwatch';
     case 'system':
       return 'System · ringwatch';
+    case 'configuration':
+      return 'Configuration · ringwatch';
   }
 }

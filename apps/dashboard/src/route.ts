@@ -5,6 +5,11 @@
  */
 import { signal } from '@preact/signals';
 import { timeUnitFault } from '@ringwatch/metrics';
+import {
+  configurationQueryOf,
+  parseConfigurationParams,
+  type ConfigurationParams,
+} from './configuration/configuration-params.ts';
 import { addExploreParams, parseExploreParams, type ExploreParams } from './explore/explore-params.ts';
 import { FLEET_ORDERS, type FleetOrder } from './fleet/fleet-orders.ts';
 import { HOST_STATUSES, type HostStatus } from './fleet/host-status.ts';
@@ -18,7 +23,8 @@ export type Route =
   | TopRoute
   | ExploreRoute
   | AlertsRoute
-  | SystemRoute;
+  | SystemRoute
+  | ConfigurationRoute;
 
 /** Unix seconds. */
 export interface TimeSpan {
@@ -95,6 +101,10 @@ export interface SystemRoute extends ChartsRoute {
   readonly range: Range;
 }
 
+export interface ConfigurationRoute extends ChartsRoute, ConfigurationParams {
+  readonly page: 'configuration';
+}
+
 /** How far back the charts reach. */
 export type Range = keyof typeof RANGES;
 
@@ -121,6 +131,7 @@ const TOP_PATH = '/top';
 const EXPLORE_PATH = '/explore';
 const ALERTS_PATH = '/alerts';
 const SYSTEM_PATH = '/system';
+const CONFIGURATION_PATH = '/configuration';
 const DEFAULT_RANGE: Range = '5m';
 /** The default range of Top and Explore. */
 const QUERY_RANGE: Range = '1h';
@@ -139,6 +150,8 @@ const GIVEN_SHOWN = 40;
 export function parseRoute(path: string, search: string): Route {
   if (path === CLUSTER_PATH) return CLUSTER;
   const query = new URLSearchParams(search);
+  if (path === CONFIGURATION_PATH)
+    return { ...CLUSTER, page: 'configuration', ...parseConfigurationParams(query) };
   if (path === TOP_PATH || path === EXPLORE_PATH) {
     const range = keyOf(RANGES, query.get('range')) ?? QUERY_RANGE;
     if (path === TOP_PATH) return { page: 'top', range, ...parseTopParams(query), ...chartsOf(query) };
@@ -183,6 +196,7 @@ export function formatRoute(route: Route): string {
 
 function pathOf(route: Route): string {
   if (route.page === 'cluster') return CLUSTER_PATH;
+  if (route.page === 'configuration') return withQuery(CONFIGURATION_PATH, configurationQueryOf(route));
   const query = new URLSearchParams();
   if (route.page === 'top' || route.page === 'explore') {
     if (route.page === 'top') addTopParams(query, route);
@@ -241,6 +255,9 @@ export const ALERTS = parseRoute(ALERTS_PATH, '') as AlertsRoute;
 
 /** The default route of the System view. */
 export const SYSTEM = parseRoute(SYSTEM_PATH, '') as SystemRoute;
+
+/** The default route of the Configuration view. */
+export const CONFIGURATION = parseRoute(CONFIGURATION_PATH, '');
 
 /** Returns the shortest preset range that covers `seconds`, or the longest. */
 export function rangeCovering(seconds: number): Range {

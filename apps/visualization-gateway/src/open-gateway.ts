@@ -38,7 +38,7 @@ import { useBatchBodies } from './batch/batch-schemas.ts';
 import { BrokerConnectionMetrics } from './broker-connection-metrics.ts';
 import { QueryCache } from './cache/query-cache.ts';
 import { backendsOf, type GatewayConfig } from './config.ts';
-import { startVersionReports } from './configuration/report-versions.ts';
+import { connectConfigSync } from './configuration/connect-config-sync.ts';
 import { FleetView } from './fleet-view.ts';
 import { FleetViews } from './fleet-views.ts';
 import { GatewaySettings } from './gateway-settings.ts';
@@ -65,11 +65,11 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
   const { consul, addresses, link, connection, https, certificates } = await linksOf(service);
   const reader = await openConfigReader({ consul, redisUrl, folder, logger });
   followAccess(access, reader);
-  startVersionReports(service, reader, consul, certificates);
   const brokers = new BrokerQueries({ ...link, connect: connection.observe(connectNest), queryDeadlineMs });
   const backends = backendsOf(config);
   const settings = new GatewaySettings(reader, backends['config']);
   const clock = systemClock;
+  const stopping = lifecycle.signal;
   const { sessionKeys = join(folder, 'session-keys.json') } = config;
   access?.useSessions(await Sessions.open(sessionKeys, clock, logger));
   const live = { clock, brokers, settings, backends, ...openReplay(config.replayBytes, metrics, clock) };
@@ -106,14 +106,8 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
       status,
       prometheus: new PrometheusApi(brokers, queryDeadlineMs, cache, startAlerts(service, brokers)),
       cache,
-      streaming: new Streaming({
-        brokers,
-        queryDeadlineMs,
-        clock,
-        logger,
-        metrics,
-        stopping: lifecycle.signal,
-      }),
+      configSync: connectConfigSync(service, reader, consul, certificates),
+      streaming: new Streaming({ brokers, queryDeadlineMs, clock, logger, metrics, stopping }),
       consul: registrationOf('ringwatch-gateway', consul, config, readiness),
     }),
     config,

@@ -2,6 +2,7 @@
 import type { z } from 'zod';
 import { createDocument, type ZodOpenApiOperationObject, type ZodOpenApiPathsObject } from 'zod-openapi';
 import { BATCH_PATHS } from './batch/openapi-paths.ts';
+import { CONFIGURATION_PATHS } from './configuration/openapi-paths.ts';
 import { PROMETHEUS_PATHS } from './prometheus/openapi-paths.ts';
 import { capabilitiesResponse, ticketResponse } from './quic/quic-schemas.ts';
 import {
@@ -176,7 +177,7 @@ export function openApiDocument(): object {
       version: '1',
       description: 'Queries over hosts and their reports. The WebSocket at /live provides live updates.',
     },
-    paths: { ...PATHS, ...BATCH_PATHS, ...STREAM_PATHS, ...PROMETHEUS_PATHS },
+    paths: { ...PATHS, ...BATCH_PATHS, ...CONFIGURATION_PATHS, ...STREAM_PATHS, ...PROMETHEUS_PATHS },
   });
   return document;
 }

@@ -29,7 +29,7 @@ const HASHED_MAX_AGE = 'public, max-age=31536000, immutable';
 const PATH_PREFIX = /^(\/[\w.~%-]+)+$/;
 
 /** The routes that the dashboard renders in the browser. */
-const VIEWS = ['/', '/hosts/*', '/cluster', '/top', '/explore', '/alerts', '/system'];
+const VIEWS = ['/', '/hosts/*', '/cluster', '/top', '/explore', '/alerts', '/system', '/configuration'];
 
 /** True when `dashboardDir` holds a built page. */
 export function hasPage(dashboardDir: string): boolean {

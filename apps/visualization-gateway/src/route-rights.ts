@@ -12,6 +12,8 @@ export const ROUTE_RIGHTS: RouteRights = {
   'POST /api/v1/batch': 'read',
   // The response counts all hosts.
   'GET /api/v1/cluster': 'read:*',
+  'GET /api/v1/configuration': 'configure',
+  'GET /api/v1/configuration/*': 'configure',
   'GET /api/v1/host': 'read',
   'GET /api/v1/hosts': 'read',
   'GET /api/v1/hosts/:hostId': 'read',

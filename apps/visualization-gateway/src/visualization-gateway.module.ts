@@ -5,6 +5,8 @@ import { BatchController } from './batch/batch.controller.ts';
 import { QueryCache } from './cache/query-cache.ts';
 import { TypedResults } from './cache/typed-results.ts';
 import { ClusterController } from './cluster.controller.ts';
+import { ConfigSyncApi } from './configuration/config-sync-api.ts';
+import { ConfigurationController } from './configuration/configuration.controller.ts';
 import { HostsController } from './hosts.controller.ts';
 import { QueryAdmission } from './query-admission.ts';
 import { FleetViews } from './fleet-views.ts';
@@ -32,6 +34,7 @@ export interface GatewayParts {
   readonly prometheus: PrometheusApi;
   readonly streaming: Streaming;
   readonly cache: QueryCache;
+  readonly configSync: ConfigSyncApi;
   /** The gateway's registration in Consul; undefined without Consul. */
   readonly consul: ConsulModuleOptions | undefined;
 }
@@ -48,6 +51,7 @@ export class VisualizationGatewayModule {
     prometheus,
     streaming,
     cache,
+    configSync,
     consul,
   }: GatewayParts): DynamicModule {
     return {
@@ -56,6 +60,7 @@ export class VisualizationGatewayModule {
       controllers: [
         BatchController,
         ClusterController,
+        ConfigurationController,
         HostsController,
         LimitsController,
         MetricsController,
@@ -72,6 +77,7 @@ export class VisualizationGatewayModule {
         QueryAdmission,
         TypedResults,
         { provide: QueryCache, useValue: cache },
+        { provide: ConfigSyncApi, useValue: configSync },
         { provide: Clients, useValue: clients },
         { provide: Admission, useValue: admission },
         { provide: QuicTransport, useValue: quic },

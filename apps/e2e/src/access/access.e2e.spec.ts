@@ -32,10 +32,9 @@ import { appMain } from '../system.ts';
  */
 const OPEN = ['GET /livez', 'GET /readyz', 'HEAD /livez', 'HEAD /readyz'];
 const OPEN_PAGE = [
-  ...['/', '/hosts/*', '/cluster', '/top', '/explore', '/alerts', '/system'].flatMap((view) => [
-    `GET ${view}`,
-    `HEAD ${view}`,
-  ]),
+  ...['/', '/hosts/*', '/cluster', '/top', '/explore', '/alerts', '/system', '/configuration'].flatMap(
+    (view) => [`GET ${view}`, `HEAD ${view}`],
+  ),
   'POST /api/v1/session',
   'DELETE /api/v1/session',
 ];

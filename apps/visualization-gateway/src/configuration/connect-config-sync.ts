@@ -8,14 +8,18 @@ import { UnaryClients } from '@ringwatch/service/nest';
 import type { Certificates } from '@ringwatch/tls';
 import { channelCredentials } from '@ringwatch/tls/grpc';
 import type { GatewayConfig } from '../config.ts';
+import { ConfigSyncApi } from './config-sync-api.ts';
 
-/** Reports this gateway's configuration versions to config-sync until the gateway stops. */
-export function startVersionReports(
+/**
+ * Reports this gateway's configuration versions to config-sync until the gateway stops.
+ * @returns the client that serves the dashboard's Configuration view.
+ */
+export function connectConfigSync(
   { config, lifecycle, logger }: ServiceProcess<GatewayConfig>,
   reader: ConfigReader,
   consul: ConsulLogin | undefined,
   certificates: Certificates | undefined,
-): void {
+): ConfigSyncApi {
   const finder = new ConfigSyncFinder(consul);
   const credentials = channelCredentials(certificates, ['config-sync']);
   const service = { package: PACKAGE, packageDefinition, service: 'ConsumerService' };
@@ -34,4 +38,5 @@ export function startVersionReports(
     logger,
     signal: lifecycle.signal,
   });
+  return new ConfigSyncApi(config, finder);
 }

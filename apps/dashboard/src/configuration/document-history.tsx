@@ -1,0 +1,96 @@
+/** A document's current value, and its versions with the fields that each one changed. */
+import { jsonDiff } from '@ringwatch/kernel/internal/text';
+import type { JSX } from 'preact';
+import { usePolled } from '../chart/use-polled.ts';
+import { formatInstant } from '../format/instant.ts';
+import { shownName } from '../shell/shown-name.ts';
+import { getHistory, type DocumentVersion } from './configuration-api.ts';
+import { LoadState, permittedValue } from './load-state.tsx';
+
+const CHANGES_MAX = 50;
+
+interface HistoryProps {
+  readonly family: string;
+  readonly documentKey: string;
+  /** Undefined if the document is deleted or is not on the current page. */
+  readonly current: DocumentVersion | undefined;
+}
+
+export function DocumentHistory({ family, documentKey, current }: HistoryProps): JSX.Element {
+  const polled = usePolled(
+    current?.version ?? '',
+    (signal) => getHistory(family, documentKey, signal),
+    undefined,
+  );
+  const versions = permittedValue(polled);
+  return (
+    <div class="config-history" role="region" aria-label="History">
+      {current && <pre tabIndex={0}>{JSON.stringify(current.value, undefined, 2)}</pre>}
+      <div>
+        <h3>
+          History of <bdi>{shownName(documentKey)}</bdi>
+        </h3>
+        <LoadState polled={polled} what="the history" />
+        {versions?.length === 0 && <p class="muted">No versions are recorded.</p>}
+        <ul>
+          {versions?.map((version, i) => (
+            <li key={version.version}>
+              <Written version={version} />
+              {version.value === undefined && <b class="status-text status-offline"> deleted</b>}
+              {i === versions.length - 1 && <span class="muted"> · oldest recorded version</span>}
+              {version.reason && (
+                <p>
+                  <bdi>{version.reason}</bdi>
+                </p>
+              )}
+              <Changes before={versions[i + 1]?.value} after={version.value} />
+            </li>
+          ))}
+        </ul>
+      </div>
+    </div>
+  );
+}
+
+/** The version, time and author of a write. */
+export function Written({
+  version: { version, atMs, by },
+}: {
+  readonly version: DocumentVersion;
+}): JSX.Element {
+  return (
+    <span class="muted">
+      {version}
+      {atMs !== undefined && ` · ${formatInstant(atMs / 1_000)}`}
+      {by !== undefined && (
+        <>
+          {' '}
+          · <bdi>{shownName(by)}</bdi>
+        </>
+      )}
+    </span>
+  );
+}
+
+function Changes(values: { readonly before: unknown; readonly after: unknown }): JSX.Element {
+  const changes = jsonDiff(values.before, values.after);
+  return (
+    <div class="config-diff">
+      {changes.slice(0, CHANGES_MAX).map(({ path, before, after }) => (
+        <div key={path}>
+          {before !== undefined && (
+            <del>
+              − {path}: {JSON.stringify(before)}
+            </del>
+          )}
+          {after !== undefined && (
+            <ins>
+              + {path}: {JSON.stringify(after)}
+            </ins>
+          )}
+        </div>
+      ))}
+      {changes.length > CHANGES_MAX && <p class="muted">and {changes.length - CHANGES_MAX} more fields</p>}
+    </div>
+  );
+}

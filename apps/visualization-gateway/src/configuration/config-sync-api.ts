@@ -1,0 +1,102 @@
+/**
+ * Reads from config-sync on behalf of a viewer whose rights the gateway has already checked.
+ *
+ * 1. A caller's own `Authorization` header is passed on. config-sync cannot open session cookies, so a
+ *    signed-in viewer is served with the token of `--config-sync-token-file`.
+ * 2. A gateway without access rules never uses that token, because all its viewers are anonymous.
+ * 3. A gateway with a certificate uses a discovered address only over HTTPS.
+ */
+import { readFile } from 'node:fs/promises';
+import type { IncomingHttpHeaders } from 'node:http';
+import type { ConfigSyncFinder } from '@ringwatch/config-store/internal';
+import { Fault } from '@ringwatch/kernel';
+import type { z } from 'zod';
+import type { GatewayConfig } from '../config.ts';
+
+const TIMEOUT_MS = 15_000;
+/** Each request may hold the listing of a whole family in memory. */
+const IN_FLIGHT_MAX = 16;
+
+type Config = Pick<GatewayConfig, 'configSyncUrl' | 'configSyncTokenFile' | 'access' | 'certificates'>;
+
+export interface Caller {
+  readonly headers: IncomingHttpHeaders;
+  readonly signal: AbortSignal;
+}
+
+export class ConfigSyncApi {
+  #inFlight = 0;
+
+  constructor(
+    private readonly config: Config,
+    private readonly finder: Pick<ConfigSyncFinder, 'find'>,
+  ) {}
+
+  /**
+   * @param path the part after `/api/v1/`, already escaped.
+   * @throws {Fault} `failed_precondition` without an address or usable credentials, `not_found`,
+   *   `resource_exhausted`, or `unavailable`.
+   */
+  async get<S extends z.ZodType>(path: string, schema: S, caller: Caller): Promise<z.output<S>> {
+    if (this.#inFlight >= IN_FLIGHT_MAX) {
+      const detail = `${IN_FLIGHT_MAX} configuration requests are in flight, which is the limit; retry`;
+      throw new Fault('resource_exhausted', detail, { reason: 'too_many_queries', retryAfterMs: 1_000 });
+    }
+    this.#inFlight++;
+    try {
+      const response = await this.#fetch(path, caller);
+      const body: unknown = await response.json().catch(() => undefined);
+      if (!response.ok) throw faultOfStatus(response.status);
+      const { data } = schema.safeParse(body);
+      if (data === undefined) throw unavailable('config-sync sent an incomplete or unexpected response');
+      return data;
+    } finally {
+      this.#inFlight--;
+    }
+  }
+
+  async #fetch(path: string, caller: Caller): Promise<Response> {
+    const url = `${(await this.#url()).replace(/\/+$/, '')}/api/v1/${path}`;
+    const authorization = caller.headers.authorization ?? (await this.#ownAuthorization());
+    const headers = authorization === undefined ? {} : { authorization };
+    const signal = AbortSignal.any([caller.signal, AbortSignal.timeout(TIMEOUT_MS)]);
+    return fetch(url, { headers, signal, redirect: 'error' }).catch((cause: unknown) => {
+      throw unavailable('config-sync is not responding', cause);
+    });
+  }
+
+  async #url(): Promise<string> {
+    const { configSyncUrl, certificates } = this.config;
+    if (configSyncUrl !== undefined) return configSyncUrl;
+    const instances = await this.finder.find().catch(() => []);
+    const found = instances.find(({ url }) => certificates === undefined || url.startsWith('https:'));
+    if (found !== undefined) return found.url;
+    const detail = 'the gateway cannot find config-sync in Consul; start the gateway with --config-sync-url';
+    throw new Fault('failed_precondition', detail, { reason: 'config_sync_unknown' });
+  }
+
+  async #ownAuthorization(): Promise<string | undefined> {
+    const { access, configSyncTokenFile } = this.config;
+    if (access === undefined || configSyncTokenFile === undefined) return undefined;
+    const token = await readFile(configSyncTokenFile, 'utf8').catch((cause: unknown) => {
+      const detail = 'the gateway cannot read its --config-sync-token-file';
+      throw new Fault('failed_precondition', detail, { reason: 'config_sync_refused', cause });
+    });
+    return `Bearer ${token.trim()}`;
+  }
+}
+
+/** A 401 is not passed on, because the dashboard would take it for the end of the viewer's session. */
+function faultOfStatus(status: number): Fault {
+  if (status === 401 || status === 403) {
+    const remedy = 'for signed-in viewers, give the gateway a --config-sync-token-file with "configure"';
+    const detail = `config-sync refused the credentials; ${remedy}`;
+    return new Fault('failed_precondition', detail, { reason: 'config_sync_refused' });
+  }
+  if (status !== 404) return unavailable(`config-sync responded with HTTP ${status}`);
+  return new Fault('not_found', 'config-sync has no such document, or is too old for this request');
+}
+
+function unavailable(detail: string, cause?: unknown): Fault {
+  return new Fault('unavailable', detail, { reason: 'config_sync_unavailable', cause });
+}

@@ -1,0 +1,87 @@
+import type { IncomingHttpHeaders } from 'node:http';
+import { Controller, Get, Header, Headers, Param, Query } from '@nestjs/common';
+import { ALL_FAMILIES } from '@ringwatch/config-store';
+import { checkKey, familyOfId, pageOfDocuments } from '@ringwatch/config-store/internal';
+import { Fault } from '@ringwatch/kernel';
+import { Clients } from '@ringwatch/service';
+import type { z } from 'zod';
+import { checkQuery } from '../check-query.ts';
+import { ClientSignal } from '../client-signal.ts';
+import { ConfigSyncApi } from './config-sync-api.ts';
+import * as schemas from './configuration-schemas.ts';
+
+/** Access rules hold token hashes, so the gateway serves them to nobody. */
+const SERVED_FAMILIES = ALL_FAMILIES.filter((family) => family !== 'access');
+
+/** Read-only configuration for the dashboard. A caller sees only the families that it may configure. */
+@Controller('api/v1/configuration')
+export class ConfigurationController {
+  constructor(
+    private readonly api: ConfigSyncApi,
+    private readonly clients: Clients,
+  ) {}
+
+  @Get()
+  @Header('cache-control', 'no-store')
+  async overview(
+    @Headers() headers: IncomingHttpHeaders,
+    @ClientSignal() signal: AbortSignal,
+  ): Promise<z.output<typeof schemas.overviewResponse>> {
+    const families: string[] = SERVED_FAMILIES.filter((one) => this.clients.mayConfigure(headers, one));
+    const isVisible = (id: string): boolean => families.includes(familyOfId(id));
+    const [stores, { consumers }] = await Promise.all([
+      this.api.get('status', schemas.storesResponse, { headers, signal }),
+      this.api.get('consumers', schemas.consumersResponse, { headers, signal }),
+    ]);
+    return {
+      ...stores,
+      families,
+      drift: stores.drift.filter(({ id }) => id === '.meta' || isVisible(id)),
+      consumers: consumers.map((consumer) => ({
+        ...consumer,
+        behind: consumer.behind.filter(isVisible),
+        rejected: consumer.rejected.filter(({ id }) => isVisible(id)),
+      })),
+    };
+  }
+
+  @Get(':family')
+  @Header('cache-control', 'no-store')
+  async documents(
+    @Param('family') name: string,
+    @Query() query: unknown,
+    @Headers() headers: IncomingHttpHeaders,
+    @ClientSignal() signal: AbortSignal,
+  ): Promise<z.output<typeof schemas.documentsResponse>> {
+    const family = this.#admit(name, headers);
+    const wanted = checkQuery(schemas.documentsQuery, query);
+    const listing = await this.api.get(`config/${family}`, schemas.listingResponse, { headers, signal });
+    const unreadable = listing.unreadable.slice(0, schemas.PAGE_DOCUMENTS);
+    return { ...pageOfDocuments(listing.documents, { ...wanted, size: schemas.PAGE_DOCUMENTS }), unreadable };
+  }
+
+  @Get(':family/:key/history')
+  @Header('cache-control', 'no-store')
+  history(
+    @Param('family') name: string,
+    @Param('key') key: string,
+    @Headers() headers: IncomingHttpHeaders,
+    @ClientSignal() signal: AbortSignal,
+  ): Promise<z.output<typeof schemas.historyResponse>> {
+    const family = this.#admit(name, headers);
+    // A valid key has no slash and is not a dot segment, so it cannot address another family.
+    checkKey(family, key);
+    const path = `config/${family}/${encodeURIComponent(key)}/history`;
+    return this.api.get(path, schemas.historyResponse, { headers, signal });
+  }
+
+  #admit(name: string, headers: IncomingHttpHeaders): (typeof SERVED_FAMILIES)[number] {
+    const family = SERVED_FAMILIES.find((one) => one === name);
+    if (family === undefined) {
+      const detail = `the gateway serves only the families ${SERVED_FAMILIES.join(', ')}`;
+      throw new Fault('not_found', detail, { reason: 'unknown_family' });
+    }
+    this.clients.check(headers, `configure:${family}`);
+    return family;
+  }
+}
