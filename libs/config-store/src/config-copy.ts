@@ -10,7 +10,7 @@
 import type { ConfigMessage, FenceOutcome } from '@ringwatch/redis-keyspace';
 import { hashOf } from './canonical-json.ts';
 import type { ConfigDocument } from './document.ts';
-import type { Family } from './families.ts';
+import { isQueryFamily, type Family } from './families.ts';
 import { compareVersions, NO_VERSION } from './version.ts';
 
 export interface CopyListener {
@@ -18,6 +18,16 @@ export interface CopyListener {
   readonly onMessage: (message: ConfigMessage) => void;
   /** The subscription was established or restored. Earlier messages may have been lost. */
   readonly onSubscribed: () => void;
+  /** The connection was lost. */
+  readonly onDisconnected?: () => void;
+}
+
+/** The data about the copy that is small enough to poll. */
+export interface CopyState {
+  /** The revision of each query family that was ever changed. It increases by one with each change. */
+  readonly revisions: Readonly<Record<string, number>>;
+  /** The text of the last {@link ConfigCopy.confirm}. */
+  readonly confirmation: string | undefined;
 }
 
 export interface ConfigCopy {
@@ -35,18 +45,35 @@ export interface ConfigCopy {
   forget(document: ConfigDocument): Promise<void>;
   /** Calls the listener until the returned function is called. */
   subscribe(listener: CopyListener): () => void;
+  /** Like `read`, for those of `keys` that exist. Without it, a notification reads the whole family. */
+  readDocuments?(family: Family, keys: readonly string[]): Promise<readonly ConfigDocument[]>;
+  /** Without it, every family is read every 5 s, and `redis-first` has no effect. */
+  readState?(): Promise<CopyState>;
+  /** Stores the relay's confirmation. */
+  confirm?(confirmation: string): Promise<void>;
 }
 
 /** The implementation in memory. `down` simulates an outage. */
 export class MemoryCopy implements ConfigCopy {
   readonly #documents = new Map<string, ConfigDocument>();
   readonly #listeners = new Set<CopyListener>();
+  #revisions: Record<string, number> = {};
+  #changes = 0;
+  #confirmation: string | undefined;
   #fault: Error | undefined;
+
+  /** Deletes everything without notifying the subscribers, as FLUSHALL does. */
+  clear(): void {
+    this.#documents.clear();
+    this.#revisions = {};
+    this.#confirmation = undefined;
+  }
 
   /** Makes every call fail with `fault`. Undefined ends the outage and notifies the subscribers. */
   down(fault: Error | undefined): void {
     this.#fault = fault;
     if (fault === undefined) for (const { onSubscribed } of this.#listeners) onSubscribed();
+    else for (const { onDisconnected } of this.#listeners) onDisconnected?.();
   }
 
   async apply(document: ConfigDocument): Promise<FenceOutcome> {
@@ -58,13 +85,32 @@ export class MemoryCopy implements ConfigCopy {
     if (order === 0 && stored?.text === document.text) return 'same';
     this.#documents.set(id, document);
     const { family, key, version, hash } = document;
-    for (const { onMessage } of this.#listeners) onMessage({ family, key, version, hash });
+    this.#changes += 1;
+    const revision = isQueryFamily(family) ? (this.#revisions[family] ?? this.#changes) + 1 : undefined;
+    if (revision !== undefined) this.#revisions[family] = revision;
+    const message = { family, key, version, hash, ...(revision !== undefined && { revision }) };
+    for (const { onMessage } of this.#listeners) onMessage(message);
     return 'applied';
   }
 
   async read(family: Family): Promise<readonly ConfigDocument[]> {
     if (this.#fault !== undefined) throw this.#fault;
     return [...this.#documents.values()].filter((document) => document.family === family);
+  }
+
+  async readDocuments(family: Family, keys: readonly string[]): Promise<readonly ConfigDocument[]> {
+    if (this.#fault !== undefined) throw this.#fault;
+    return keys.flatMap((key) => this.#documents.get(`${family}/${key}`) ?? []);
+  }
+
+  async readState(): Promise<CopyState> {
+    if (this.#fault !== undefined) throw this.#fault;
+    return { revisions: { ...this.#revisions }, confirmation: this.#confirmation };
+  }
+
+  async confirm(confirmation: string): Promise<void> {
+    if (this.#fault !== undefined) throw this.#fault;
+    this.#confirmation = confirmation;
   }
 
   async forget({ family, key, version }: ConfigDocument): Promise<void> {

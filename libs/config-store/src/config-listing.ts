@@ -13,13 +13,13 @@ import { ACCESS_KEY, FAMILIES, SETTINGS_KEY } from './families.ts';
 /** Limit of direct reads per listing for keys that the previous listing had. */
 const VANISHED_PROBES_MAX = 8;
 
-/** Returns a `list` for {@link CONFIG_PREFIX} that throws `permission_denied` when a key is hidden. */
+/** Returns a `list` for one prefix that throws `permission_denied` when a key is hidden. */
 export function verifiedListing(kv: KvStore): Pick<KvStore, 'list'> {
   let previous: readonly string[] = [];
   return {
     list: async (prefix, options) => {
       const listing = await kv.list(prefix, options);
-      const probes = keysToProbe(listing, previous);
+      const probes = keysToProbe(listing, previous).filter((key) => key.startsWith(prefix));
       await Promise.all(probes.map((key) => checkReadable(kv, key, options?.signal)));
       previous = listing.entries.map(({ key }) => key);
       return listing;

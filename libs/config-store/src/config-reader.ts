@@ -3,43 +3,43 @@
  * Consul, and backed by a snapshot on disk.
  *
  * 1. Every reading has its source, version and age. Versions never decrease.
- * 2. Each source is followed independently, so either can be down at startup or later. Consul is watched.
- * Redis is read on each pub/sub message (only a hint), on each reconnect, and every 5 s.
+ * 2. Each source is followed independently, so either can be down at startup or later.
  * 3. A document that is unreadable or fails this process's schemas is reported and ignored, and the last good
  * version stays. A failure of one family in Redis does not affect the others.
  * 4. A process that has ever loaded configuration starts from its snapshot when all sources are down.
+ * 5. In `redis-first`, only `access` is followed in Consul while the Redis copy is confirmed.
  */
-import { watchPrefix, type KvListing, type KvStore } from '@ringwatch/consul-client';
+import type { KvStore } from '@ringwatch/consul-client';
 import { silentLogger, sleep, toFault, type Clock, type Logger, type Random } from '@ringwatch/kernel';
 import { systemClock, systemRandom } from '@ringwatch/kernel/system';
-import { verifiedListing } from './config-listing.ts';
-import { CONFIG_PREFIX, decodeListing, idOf, type AuthorityState, type ConfigDocument } from './document.ts';
+import type { ConfigDocument } from './document.ts';
 import { DocumentTable, type Source } from './document-table.ts';
 import type { ConfigCopy } from './config-copy.ts';
-import {
-  checkValue,
-  COPIED_FAMILIES,
-  FAMILIES,
-  familyFaults,
-  valueOf,
-  type Family,
-  type FamilyValue,
-} from './families.ts';
-import { readSnapshot, writeSnapshot } from './snapshot-file.ts';
+import { checkFamily, FAMILIES, valueOf, type Family, type FamilyValue } from './families.ts';
+import type { ReadMode } from './mode/read-mode.ts';
+import { ConsulFollower } from './read/consul-follower.ts';
+import { CopyFollower } from './read/copy-follower.ts';
+import { whyUnreadable } from './read/copy-view.ts';
+import type { ViewListener } from './read/family-view.ts';
+import { SnapshotKeeper } from './read/snapshot-keeper.ts';
+import { SourceState } from './read/source-state.ts';
+import { readSnapshot, type Snapshot } from './snapshot-file.ts';
 import type { SourceStatus } from './source-status.ts';
-import { compareVersions, isNoVersion, NO_VERSION, type ConfigVersion } from './version.ts';
+import { NO_VERSION, type ConfigVersion } from './version.ts';
 import { Wakeup } from './wakeup.ts';
 
-const COPY_POLL_MS = 5_000;
-const SNAPSHOT_DELAY_MS = 200;
-const SNAPSHOT_REFRESH_MS = 60_000;
 const START_WAIT_MS = 5_000;
+const IDLE_MS = 60_000;
 
 export interface ConfigReaderOptions {
   /** The source of truth. If absent, it is not followed. */
   readonly kv?: KvStore;
   /** The Redis copy. If absent, it is not followed. */
   readonly copy?: ConfigCopy;
+  /** The families to follow. Default: {@link FAMILIES}, which excludes the query families. */
+  readonly families?: readonly Family[] | undefined;
+  /** Follows the source of truth in `redis-first` too. Default false. */
+  readonly alwaysDual?: boolean;
   /** The path of the snapshot. If absent, no snapshot is kept. */
   readonly snapshotPath?: string;
   /** Called after the reader has stopped, to close the sources' connections. */
@@ -67,56 +67,71 @@ export interface ConfigReading<F extends Family = Family> {
   readonly by?: string;
 }
 
-interface Contact {
-  fault: string | undefined;
-  errors: number;
-  atMs: number | undefined;
-  readonly held: Set<Family>;
-  /** The error of each unreadable document, by ID. */
-  unreadable: ReadonlyMap<string, string>;
-}
-
-/** Follows all families from {@link ConfigReader.start} to {@link ConfigReader.close}. */
+/** Follows its families from {@link ConfigReader.start} to {@link ConfigReader.close}. */
 export class ConfigReader {
   readonly #options: ConfigReaderOptions;
+  readonly #families: readonly Family[];
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #table = new DocumentTable();
-  readonly #contacts = new Map<Source, Contact>();
+  readonly #states = new Map<Source, SourceState>();
   readonly #listeners = new Set<(document: ConfigDocument) => void>();
   readonly #end = new AbortController();
-  readonly #copyWakeup: Wakeup;
-  readonly #snapshotWakeup: Wakeup;
+  readonly #standbyWakeup: Wakeup;
+  readonly #snapshots: SnapshotKeeper;
+  readonly #copyFollower: CopyFollower | undefined;
   #running: Promise<unknown> = Promise.resolve();
   #snapshotAtMs: number | undefined;
-  #learnt: () => void = () => undefined;
+  #onLoaded: () => void = () => undefined;
 
+  /** @throws {Fault} `not_found` for an unknown family. */
   constructor(options: ConfigReaderOptions) {
     this.#options = options;
+    this.#families = [...new Set((options.families ?? FAMILIES).map(checkFamily))];
     this.#clock = options.clock ?? systemClock;
     this.#logger = options.logger ?? silentLogger;
-    this.#copyWakeup = new Wakeup(this.#clock);
-    this.#snapshotWakeup = new Wakeup(this.#clock);
-    if (options.kv !== undefined) this.#contacts.set('authority', noContact());
-    if (options.copy !== undefined) this.#contacts.set('redis', noContact());
+    this.#standbyWakeup = new Wakeup(this.#clock);
+    this.#snapshots = new SnapshotKeeper(this.#clock, this.#logger);
+    if (options.kv !== undefined) this.#states.set('authority', new SourceState('authority', this.#logger));
+    const copied = this.#families.filter((family) => family !== 'access');
+    if (options.copy === undefined || copied.length === 0) return;
+    const state = new SourceState('redis', this.#logger);
+    this.#states.set('redis', state);
+    this.#copyFollower = new CopyFollower(copied, {
+      copy: options.copy,
+      state,
+      clock: this.#clock,
+      onView: this.#viewListener('redis', state),
+      onStandby: () => this.#standbyWakeup.wake(),
+      onLoaded: () => {
+        // An empty copy may have been emptied, so the reader waits for Consul too. A ringwatch process, which
+        // follows `access`, has defaults and must start without delay.
+        const isFinal = this.#families.includes('access') || options.kv === undefined;
+        if (isFinal || !this.#table.isEmpty || this.mode === 'redis-first') this.#onLoaded();
+      },
+    });
   }
 
   /** Starts following the sources. Resolves once any source has been read, or after 5 s. Never rejects. */
   async start(): Promise<void> {
-    const learnt = new Promise<void>((resolve) => (this.#learnt = resolve));
+    const loaded = new Promise<void>((resolve) => (this.#onLoaded = resolve));
     await this.#loadSnapshot();
-    const { kv, copy, snapshotPath } = this.#options;
+    const { kv, snapshotPath } = this.#options;
+    const { signal } = this.#end;
+    const state = this.#states.get('authority');
     this.#running = Promise.all([
-      kv === undefined ? undefined : this.#followConsul(kv),
-      copy === undefined ? undefined : this.#followCopy(copy),
-      snapshotPath === undefined ? undefined : this.#keepSnapshot(snapshotPath),
+      this.#copyFollower?.run(signal),
+      kv && state && this.#followConsul(kv, state),
+      snapshotPath === undefined
+        ? undefined
+        : this.#snapshots.run(snapshotPath, () => this.#snapshot(), signal),
     ]);
     const patience = new AbortController();
-    await Promise.race([learnt, sleep(this.#clock, START_WAIT_MS, patience.signal)]);
+    await Promise.race([loaded, sleep(this.#clock, START_WAIT_MS, patience.signal)]);
     patience.abort();
   }
 
-  /** Returns the current state of a document. */
+  /** Returns the current state of a document. A family that is not followed has no documents. */
   get<F extends Family>(family: F, key: string): ConfigReading<F> {
     const known = this.#table.get(family, key);
     if (known !== undefined) return this.#reading(family, known.document, known.source);
@@ -136,17 +151,20 @@ export class ConfigReader {
     return () => this.#listeners.delete(listener);
   }
 
+  /** The mode in effect: `redis-first` only while the Redis copy is confirmed. */
+  get mode(): ReadMode {
+    return this.#options.alwaysDual !== true && this.#copyFollower?.isConfirmed ? 'redis-first' : 'dual';
+  }
+
   /** The status of each configured source. */
   get sources(): readonly SourceStatus[] {
-    return [...this.#contacts].flatMap(([source, { fault, held, unreadable }]) =>
-      source === 'snapshot' ? [] : [{ source, fault, held: [...held], unreadable: [...unreadable.values()] }],
-    );
+    return [...this.#states.values()].map(({ status }) => status);
   }
 
   /** Whether the last read of the Redis copy succeeded, and how many failed. Undefined without a copy. */
   get copyConnection(): { readonly isUp: boolean; readonly errors: number } | undefined {
-    const contact = this.#contacts.get('redis');
-    return contact && { isUp: contact.fault === undefined, errors: contact.errors };
+    const state = this.#states.get('redis');
+    return state && { isUp: state.status.fault === undefined, errors: state.errors };
   }
 
   /** All known documents, including tombstones. */
@@ -161,125 +179,68 @@ export class ConfigReader {
     this.#options.onClosed?.();
   }
 
-  async #followConsul(kv: KvStore): Promise<void> {
-    const { random = systemRandom } = this.#options;
-    let state: AuthorityState | undefined;
-    const take = (): void => {
-      if (state === undefined) return;
-      const unreadable = new Map(state.unreadable.map(({ id, fault }) => [id, fault.detail]));
-      this.#recordUnreadable('authority', unreadable);
-      for (const family of FAMILIES) {
-        this.#merge(family, ofFamily(state.documents, family), 'authority', [...unreadable.keys()]);
-      }
+  /** Follows Consul for the families that currently need it (invariant 5). */
+  async #followConsul(kv: KvStore, state: SourceState): Promise<void> {
+    const { random = systemRandom, alwaysDual = false } = this.#options;
+    const onView = this.#viewListener('authority', state);
+    const options = { kv, state, onView, onLoaded: () => this.#onLoaded(), clock: this.#clock, random };
+    const uncopied = this.#families.filter((family) => family === 'access');
+    const standbyMs = (): number => {
+      // A reader of `access` needs Consul in any case, so it does not wait for a first confirmation.
+      const needsConsul = alwaysDual || (uncopied.length > 0 && this.mode === 'dual');
+      return needsConsul ? 0 : (this.#copyFollower?.standbyMs ?? 0);
     };
-    const listener = {
-      onContact: (): void => {
-        this.#contacted('authority');
-        take(); // A response without changes still confirms the known documents.
-      },
-      onListing: (listing: KvListing): void => {
-        state = decodeListing(listing);
-        take();
-        this.#learnt();
-      },
-      onFault: ({ detail }: { readonly detail: string }): void => this.#lost('authority', detail),
-    };
-    const options = { signal: this.#end.signal, clock: this.#clock, random };
-    await watchPrefix(verifiedListing(kv), CONFIG_PREFIX, listener, options);
-  }
-
-  async #followCopy(copy: ConfigCopy): Promise<void> {
     const { signal } = this.#end;
-    const unsubscribe = copy.subscribe({
-      onMessage: ({ family, key, version }) => {
-        const known = FAMILIES.find((one) => one === family);
-        const have =
-          known === undefined ? version : (this.#table.get(known, key)?.document.version ?? NO_VERSION);
-        if (compareVersions(version, have) > 0) this.#copyWakeup.wake();
-      },
-      onSubscribed: () => this.#copyWakeup.wake(),
-    });
     while (!signal.aborted) {
-      await this.#readCopy(copy);
-      await this.#copyWakeup.wait(COPY_POLL_MS, signal);
+      const isStandby = standbyMs() > 0;
+      const end = new AbortController();
+      const following = new ConsulFollower(isStandby ? uncopied : this.#families, options).run(end.signal);
+      while (!signal.aborted && isStandby === standbyMs() > 0) {
+        if (this.mode === 'redis-first') state.standBy(uncopied.length === 0 ? [] : ['', ...uncopied]);
+        await this.#standbyWakeup.wait(isStandby ? Math.ceil(standbyMs()) : IDLE_MS, signal);
+      }
+      end.abort();
+      await following;
+      if (isStandby && uncopied.length > 0) state.standBy(['']); // The shared watch replaces that of `access`.
     }
-    unsubscribe();
   }
 
-  async #readCopy(copy: ConfigCopy): Promise<void> {
-    const faults = new Map<Family, string>();
-    const unreadable = new Map<string, string>();
-    for (const family of COPIED_FAMILIES) {
-      try {
-        const documents = await copy.read(family);
-        for (const document of documents) {
-          const why = whyUnreadable(document);
-          if (why !== undefined) unreadable.set(idOf(document), `${idOf(document)} in the copy: ${why}`);
+  #viewListener(source: Source, state: SourceState): ViewListener {
+    return ({ family, documents, unreadable }, changes) => {
+      state.recordUnreadable(family, unreadable);
+      if (changes !== undefined && !state.held.has(family))
+        return this.#notify(this.#table.update(family, changes, source));
+      const { changed, held } = this.#table.merge(family, [...documents.values()], source, [
+        ...unreadable.keys(),
+      ]);
+      if (held && !state.held.has(family)) {
+        const message = 'ignoring a listing that lacks too many documents; keeping the last good copy';
+        this.#logger.warn({ family, source }, message);
+      }
+      if (held) state.held.add(family);
+      else state.held.delete(family);
+      if (source === 'redis' && this.mode === 'redis-first')
+        this.#table.dropExpired(family, documents, this.#clock.nowMs());
+      this.#notify(changed);
+    };
+  }
+
+  #notify(changed: readonly ConfigDocument[]): void {
+    if (changed.length > 0) this.#snapshots.markChanged();
+    for (const document of changed) {
+      for (const listener of this.#listeners) {
+        try {
+          listener(document);
+        } catch (error) {
+          this.#logger.warn({ detail: toFault(error).detail }, 'a configuration listener failed');
         }
-        const readable = documents.filter((document) => !unreadable.has(idOf(document)));
-        this.#merge(family, readable, 'redis', [...unreadable.keys()]);
-      } catch (error) {
-        const { code, detail } = toFault(error);
-        if (code === 'unavailable') return this.#lost('redis', detail);
-        faults.set(family, detail);
       }
     }
-    this.#recordUnreadable('redis', unreadable);
-    this.#contacted('redis');
-    if (faults.size > 0) this.#lost('redis', familyFaults(faults));
-    this.#learnt();
-  }
-
-  /** Records the unreadable documents, and logs each new error once. */
-  #recordUnreadable(source: Source, unreadable: ReadonlyMap<string, string>): void {
-    const contact = this.#contacts.get(source);
-    if (contact === undefined) return;
-    for (const [id, detail] of unreadable) {
-      if (contact.unreadable.get(id) !== detail)
-        this.#logger.warn({ source, document: id, detail }, 'unreadable document');
-    }
-    contact.unreadable = unreadable;
-  }
-
-  #merge(
-    family: Family,
-    listing: readonly ConfigDocument[],
-    source: Source,
-    unreadable: readonly string[] = [],
-  ): void {
-    const prefix = `${family}/`;
-    const keys = unreadable.flatMap((id) => (id.startsWith(prefix) ? [id.slice(prefix.length)] : []));
-    const { changed, held } = this.#table.merge(family, listing, source, keys);
-    const contact = this.#contacts.get(source);
-    if (held && contact?.held.has(family) === false) {
-      this.#logger.warn(
-        { family, source },
-        'ignoring a listing that lacks too many documents; keeping the last good copy',
-      );
-    }
-    if (held) contact?.held.add(family);
-    else contact?.held.delete(family);
-    for (const document of changed) for (const listener of this.#listeners) listener(document);
-    if (changed.length > 0) this.#snapshotWakeup.wake();
-  }
-
-  #contacted(source: Source): void {
-    const contact = this.#contacts.get(source);
-    if (contact === undefined) return;
-    contact.fault = undefined;
-    contact.atMs = this.#clock.nowMs();
-  }
-
-  #lost(source: Source, detail: string): void {
-    const contact = this.#contacts.get(source);
-    if (contact === undefined) return;
-    contact.fault = detail;
-    contact.errors++;
   }
 
   /** The time at which a live source last responded, in Unix ms. Falls back to the snapshot's time. */
   #confirmedAtMs(): number | undefined {
-    const times = [...this.#contacts.values()].map(({ atMs }) => atMs).filter((atMs) => atMs !== undefined);
+    const times = [...this.#states.values()].flatMap((state) => state.contactedAtMs() ?? []);
     return times.length > 0 ? Math.max(...times) : this.#snapshotAtMs;
   }
 
@@ -290,10 +251,17 @@ export class ConfigReader {
   #reading<F extends Family>(family: F, document: ConfigDocument, source: Source): ConfigReading<F> {
     const { key, version, hash, text, atMs, by } = document;
     const value = text === undefined ? undefined : valueOf(family, text);
-    const confirmedAtMs = source === 'snapshot' ? this.#snapshotAtMs : this.#contacts.get(source)?.atMs;
+    const confirmedAtMs =
+      source === 'snapshot' ? this.#snapshotAtMs : this.#states.get(source)?.contactedAtMs(family);
     // The Redis copy stores neither the time nor the author of a write.
     const written = { ...(atMs > 0 && { atMs }), ...(by !== undefined && { by }) };
     return { family, key, value, version, hash, source, ageMs: this.#ageMs(confirmedAtMs), ...written };
+  }
+
+  #snapshot(): Snapshot | undefined {
+    const confirmedAtMs = this.#confirmedAtMs();
+    if (confirmedAtMs === undefined || this.#table.isEmpty) return undefined;
+    return { confirmedAtMs, documents: this.#table.documents };
   }
 
   async #loadSnapshot(): Promise<void> {
@@ -302,55 +270,13 @@ export class ConfigReader {
       const snapshot = await readSnapshot(this.#options.snapshotPath);
       if (snapshot === undefined) return;
       this.#snapshotAtMs = snapshot.confirmedAtMs;
-      const documents = snapshot.documents.filter((document) => whyUnreadable(document) === undefined);
-      for (const family of FAMILIES) this.#merge(family, ofFamily(documents, family), 'snapshot');
-      if (documents.length > 0) this.#learnt();
+      for (const family of this.#families) {
+        const documents = snapshot.documents.filter((one) => one.family === family && !whyUnreadable(one));
+        this.#notify(this.#table.update(family, documents, 'snapshot'));
+      }
+      if (!this.#table.isEmpty) this.#onLoaded();
     } catch (error) {
       this.#logger.warn({ detail: toFault(error).detail }, 'cannot read the configuration snapshot');
     }
   }
-
-  /** Writes the snapshot soon after each change, and periodically so that its age stays accurate. */
-  async #keepSnapshot(path: string): Promise<void> {
-    const { signal } = this.#end;
-    let savedAtMs = this.#snapshotAtMs;
-    do {
-      await this.#snapshotWakeup.wait(SNAPSHOT_REFRESH_MS, signal);
-      await sleep(this.#clock, SNAPSHOT_DELAY_MS, signal); // Debounces bursts of changes.
-      const confirmedAtMs = this.#confirmedAtMs();
-      const { documents } = this.#table;
-      if (confirmedAtMs === undefined || confirmedAtMs === savedAtMs || documents.length === 0) continue;
-      try {
-        await writeSnapshot(path, { confirmedAtMs, documents });
-        savedAtMs = confirmedAtMs;
-      } catch (error) {
-        this.#logger.warn({ detail: toFault(error).detail }, 'cannot write the configuration snapshot');
-      }
-    } while (!signal.aborted);
-  }
-}
-
-function noContact(): Contact {
-  return {
-    fault: 'has not answered yet',
-    errors: 0,
-    atMs: undefined,
-    held: new Set(),
-    unreadable: new Map(),
-  };
-}
-
-/** Returns why a document from the copy or a snapshot is rejected, or undefined if it is valid. */
-function whyUnreadable({ family, version, text }: ConfigDocument): string | undefined {
-  if (isNoVersion(version)) return 'its version is not a valid epoch-index pair';
-  try {
-    if (text !== undefined) checkValue(family, JSON.parse(text));
-    return undefined;
-  } catch (error) {
-    return toFault(error).detail;
-  }
-}
-
-function ofFamily(documents: readonly ConfigDocument[], family: Family): readonly ConfigDocument[] {
-  return documents.filter((document) => document.family === family);
 }

@@ -22,7 +22,8 @@ import {
 import { idOf, type ConfigDocument } from './document.ts';
 import type { Source } from './document-table.ts';
 import { MemoryCopy, type ConfigCopy } from './config-copy.ts';
-import { checkFamily, checkKey, type Family, type FamilyValue } from './families.ts';
+import { ALL_FAMILIES, checkFamily, checkKey, type Family, type FamilyValue } from './families.ts';
+import { ModeSwitch } from './mode/mode-switch.ts';
 import type { SourceStatus } from './source-status.ts';
 import type { ConfigVersion } from './version.ts';
 
@@ -64,6 +65,8 @@ export interface FamilyListing {
 }
 
 export class ConfigStore {
+  /** Reads and switches the read mode. */
+  readonly mode: ModeSwitch;
   readonly #authority: SourceOfTruth;
   readonly #writer: ConfigWriter;
   readonly #reader: ConfigReader;
@@ -81,11 +84,12 @@ export class ConfigStore {
       alertRules: options.alertRules,
       ...(copy === undefined ? {} : { copy }),
     });
-    this.#reader = new ConfigReader(options);
+    this.#reader = new ConfigReader({ ...options, families: ALL_FAMILIES, alwaysDual: true });
     const seen = (): readonly ConfigDocument[] => this.#reader.documents;
     // Without a copy, the relay still detects a rollback by comparing with the reader's documents.
     this.#relay = new ConfigRelay({ ...options, copy: copy ?? new MemoryCopy(), seen });
     this.#copy = copy;
+    this.mode = new ModeSwitch(kv, copy && this.#relay, clock);
   }
 
   /** Starts the reader and the relay. Resolves once any source has been read, or after 5 s. Never rejects. */

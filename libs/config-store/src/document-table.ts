@@ -8,9 +8,12 @@
  * and unreadable documents do not count as missing.
  */
 import type { ConfigDocument } from './document.ts';
-import { FAMILIES, type Family } from './families.ts';
+import { ALL_FAMILIES, type Family } from './families.ts';
 import { shrinksTooMuch } from './shrink-guard.ts';
 import { compareVersions } from './version.ts';
+
+/** How long a tombstone is kept. */
+const TOMBSTONE_KEPT_MS = 24 * 3_600_000;
 
 /** The origin of a document. `authority` is the source of truth: Consul or the embedded store. */
 export type Source = 'authority' | 'redis' | 'snapshot';
@@ -34,7 +37,7 @@ export interface Merge {
 
 /** The documents of all families. */
 export class DocumentTable {
-  readonly #families = new Map<Family, Map<string, Known>>(FAMILIES.map((family) => [family, new Map()]));
+  readonly #families = new Map<Family, Map<string, Known>>(ALL_FAMILIES.map((family) => [family, new Map()]));
 
   get(family: Family, key: string): Known | undefined {
     return this.#of(family).get(key);
@@ -47,7 +50,11 @@ export class DocumentTable {
 
   /** Every document, deleted ones included. */
   get documents(): readonly ConfigDocument[] {
-    return FAMILIES.flatMap((family) => this.list(family)).map(({ document }) => document);
+    return ALL_FAMILIES.flatMap((family) => this.list(family)).map(({ document }) => document);
+  }
+
+  get isEmpty(): boolean {
+    return [...this.#families.values()].every(({ size }) => size === 0);
   }
 
   /** Merges a full listing of a family from `source`. `unreadable` lists its keys that failed to decode. */
@@ -62,8 +69,16 @@ export class DocumentTable {
     const live = [...table.values()].filter(({ document }) => document.text !== undefined);
     const lost = live.filter(({ document }) => !present.has(document.key)).length;
     if (shrinksTooMuch(live.length, lost)) return { changed: [], held: true };
+    const changed = this.update(family, listing, source);
+    if (source === 'authority') this.#dropPurged(table, present);
+    return { changed, held: false };
+  }
+
+  /** Merges single documents from `source`. Returns those whose content changed. */
+  update(family: Family, documents: readonly ConfigDocument[], source: Source): readonly ConfigDocument[] {
+    const table = this.#of(family);
     const changed: ConfigDocument[] = [];
-    for (const document of listing) {
+    for (const document of documents) {
       const known = table.get(document.key);
       if (known !== undefined && !counts(document, source, known)) continue;
       const isAuthoritative =
@@ -71,8 +86,15 @@ export class DocumentTable {
       table.set(document.key, { document, source, isAuthoritative });
       if (known?.document.text !== document.text) changed.push(document);
     }
-    if (source === 'authority') this.#dropPurged(table, present);
-    return { changed, held: false };
+    return changed;
+  }
+
+  /** Drops the expired tombstones that a confirmed copy lacks, for a reader that does not follow Consul. */
+  dropExpired(family: Family, copied: ReadonlyMap<string, unknown>, nowMs: number): void {
+    const table = this.#of(family);
+    for (const [key, { document }] of table) {
+      if (isExpired(document, nowMs) && !copied.has(key)) table.delete(key);
+    }
   }
 
   #dropPurged(table: Map<string, Known>, present: ReadonlySet<string>): void {
@@ -84,6 +106,11 @@ export class DocumentTable {
   #of(family: Family): Map<string, Known> {
     return this.#families.get(family) ?? new Map<string, Known>();
   }
+}
+
+/** True for a tombstone that may be purged. */
+export function isExpired({ text, atMs }: ConfigDocument, nowMs: number): boolean {
+  return text === undefined && atMs <= nowMs - TOMBSTONE_KEPT_MS;
 }
 
 function isSame(document: ConfigDocument, known: Known): boolean {

@@ -39,9 +39,11 @@ export {
 export { compareVersions, formatVersion, NO_VERSION, parseVersion, type ConfigVersion } from './version.ts';
 export { parseStorageAddress, type StorageEndpoint } from './query-schemas.ts';
 export { SourceOfTruth } from './source-of-truth.ts';
+export { READ_MODES, type ModeRecord, type ReadMode } from './mode/read-mode.ts';
+export type { ModeOptions, ModeSwitch } from './mode/mode-switch.ts';
 export type { Drift } from './drift.ts';
 export { ConfigRelay, type ConfigRelayOptions, type RelayReport } from './config-relay.ts';
-export { MemoryCopy, type CopyListener, type ConfigCopy } from './config-copy.ts';
+export { MemoryCopy, type CopyListener, type CopyState, type ConfigCopy } from './config-copy.ts';
 export { CONFIG_PREFIX, BOOTSTRAP_KEY, META_KEY, type ConfigDocument } from './document.ts';
 export { canonicalJson, hashOf, type JsonValue } from './canonical-json.ts';
 export type { Source } from './document-table.ts';

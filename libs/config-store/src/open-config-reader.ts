@@ -1,8 +1,9 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ConsulKv, type ConsulOptions } from '@ringwatch/consul-client';
-import type { Logger } from '@ringwatch/kernel';
+import { silentLogger, type Logger } from '@ringwatch/kernel';
 import { ConfigReader } from './config-reader.ts';
+import { checkFamily, type Family } from './families.ts';
 import { RedisCopy } from './redis-copy.ts';
 
 export interface OpenConfigReaderOptions {
@@ -12,9 +13,11 @@ export interface OpenConfigReaderOptions {
   readonly consulUrl?: string | undefined;
   /** The Redis that holds the copy. If absent, it is not followed. */
   readonly redisUrl?: string | undefined;
+  /** The families to follow. Default: ringwatch's own, which excludes the query families. */
+  readonly families?: readonly Family[] | undefined;
   /** Folder of the snapshot; created when missing. */
   readonly folder: string;
-  readonly logger: Logger;
+  readonly logger?: Logger;
 }
 
 /**
@@ -22,14 +25,16 @@ export interface OpenConfigReaderOptions {
  * once any source has been read, or after 5 s. An unavailable source never causes a rejection.
  */
 export async function openConfigReader(options: OpenConfigReaderOptions): Promise<ConfigReader> {
-  const { consulUrl, redisUrl, folder, logger } = options;
+  const { consulUrl, redisUrl, folder, families, logger = silentLogger } = options;
   const consul = options.consul ?? (consulUrl === undefined ? undefined : { url: consulUrl });
+  for (const family of families ?? []) checkFamily(family); // Before any connection is opened.
   await mkdir(folder, { recursive: true });
   const kv = consul === undefined ? undefined : new ConsulKv(consul);
   const copy = redisUrl === undefined ? undefined : new RedisCopy({ url: redisUrl, logger });
   const reader = new ConfigReader({
     ...(kv !== undefined && { kv }),
     ...(copy !== undefined && { copy }),
+    families,
     snapshotPath: join(folder, 'config.json'),
     onClosed: () => {
       kv?.close();

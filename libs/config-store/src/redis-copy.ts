@@ -22,6 +22,7 @@ import {
 } from '@ringwatch/redis-client';
 import {
   decodeName,
+  encodeName,
   FENCE_CONFIG,
   fenceConfigCall,
   FORGET_CONFIG,
@@ -33,10 +34,12 @@ import {
 } from '@ringwatch/redis-keyspace';
 import { hashOf } from './canonical-json.ts';
 import type { ConfigDocument } from './document.ts';
-import type { CopyListener, ConfigCopy } from './config-copy.ts';
-import type { Family } from './families.ts';
+import type { CopyListener, ConfigCopy, CopyState } from './config-copy.ts';
+import { isQueryFamily, type Family } from './families.ts';
 import { subscribeChannel } from './subscribe-channel.ts';
 import { NO_VERSION, parseVersion } from './version.ts';
+
+const FIRST_ATTEMPT_MS = 1_500;
 
 export interface RedisCopyOptions {
   /** For example `redis://127.0.0.1:6379`. */
@@ -54,6 +57,7 @@ export class RedisCopy implements ConfigCopy {
   readonly #commands: Redis;
   readonly #reasonOf: RedisConnection['reasonOf'];
   readonly #check: RedisCheck;
+  readonly #firstAttempt: Promise<void>;
   readonly #unsubscribes = new Set<() => void>();
 
   constructor({ url, prefix, logger = silentLogger, clock = systemClock }: RedisCopyOptions) {
@@ -64,12 +68,22 @@ export class RedisCopy implements ConfigCopy {
     this.#reasonOf = reasonOf;
     this.#check = new RedisCheck({ url, commands: commandsOf(this.#keys), clock, logger });
     this.#commands.on('close', () => this.#check.forget());
+    this.#firstAttempt = new Promise((resolve) => {
+      const cancel = clock.after(FIRST_ATTEMPT_MS, resolve);
+      const onSettled = (): void => {
+        cancel();
+        resolve();
+      };
+      for (const event of ['ready', 'close', 'end', 'error']) redis.once(event, onSettled);
+    });
   }
 
   async apply(document: ConfigDocument): Promise<FenceOutcome> {
     const { family, key, version, text, hash, atMs } = document;
     const change = { family, key, version, hash, atMs, ...(text === undefined ? {} : { value: text }) };
-    const { keys, args } = fenceConfigCall(this.#keys, change);
+    // Revisions start at the current time, so that an emptied Redis does not repeat earlier ones.
+    const numbered = isQueryFamily(family) && { firstRevision: Math.floor(this.#connection.clock.nowMs()) };
+    const { keys, args } = fenceConfigCall(this.#keys, { ...change, ...numbered });
     return this.#ask(async (redis) =>
       readFenceConfig(await redis.eval(FENCE_CONFIG.lua, keys.length, ...keys, ...args)),
     );
@@ -84,19 +98,47 @@ export class RedisCopy implements ConfigCopy {
         .hgetall(this.#keys.configTombstones(family))
         .exec(),
     );
-    const [values, versions, tombstones] = (replies ?? []).map(([error, reply]) => {
-      if (error !== null) throw redisFault(error);
-      return reply as Readonly<Record<string, string>>;
-    });
+    const [values, versions, tombstones] = resultsOf(replies) as Readonly<Record<string, string>>[];
     const fields = new Set([values, versions, tombstones].flatMap((hash) => Object.keys(hash ?? {})));
-    return [...fields].map((field) => {
-      const key = decodeName(field);
-      const version = key === undefined ? undefined : parseVersion(versions?.[field] ?? '');
-      const text = values?.[field];
-      const hash = text === undefined ? '' : hashOf(text);
-      const atMs = Number(tombstones?.[field] ?? 0);
-      return { family, key: key ?? field, version: version ?? NO_VERSION, text, hash, atMs };
+    const hashes = [values, versions, tombstones].map((hash) => new Map(Object.entries(hash ?? {})));
+    return [...fields].map((field) =>
+      documentOf(
+        family,
+        field,
+        hashes.map((hash) => hash.get(field)),
+      ),
+    );
+  }
+
+  async readDocuments(family: Family, keys: readonly string[]): Promise<readonly ConfigDocument[]> {
+    const hashes = [
+      this.#keys.config(family),
+      this.#keys.configVersions(family),
+      this.#keys.configTombstones(family),
+    ];
+    const fields = keys.map(encodeName);
+    const commands = fields.flatMap((field) => hashes.map((hash) => ['hget', hash, field]));
+    const results = resultsOf(await this.#ask((redis) => redis.multi(commands).exec())) as (string | null)[];
+    return fields.flatMap((field, at) => {
+      const parts = results
+        .slice(at * hashes.length, (at + 1) * hashes.length)
+        .map((part) => part ?? undefined);
+      return parts.every((part) => part === undefined) ? [] : [documentOf(family, field, parts)];
     });
+  }
+
+  /** Waits for the first connection attempt, so that a starting reader learns the mode. */
+  async readState(): Promise<CopyState> {
+    await this.#firstAttempt;
+    const { confirmation, ...revisions } = await this.#ask((redis) =>
+      redis.hgetall(this.#keys.configState()),
+    );
+    const numbers = Object.entries(revisions).map(([family, text]) => [family, Number(text) || 0] as const);
+    return { confirmation, revisions: Object.fromEntries(numbers) };
+  }
+
+  async confirm(confirmation: string): Promise<void> {
+    await this.#ask((redis) => redis.hset(this.#keys.configState(), 'confirmation', confirmation));
   }
 
   async forget({ family, key, version }: ConfigDocument): Promise<void> {
@@ -104,11 +146,12 @@ export class RedisCopy implements ConfigCopy {
     await this.#ask((redis) => redis.eval(FORGET_CONFIG.lua, keys.length, ...keys, ...args));
   }
 
-  subscribe({ onMessage, onSubscribed }: CopyListener): () => void {
+  subscribe({ onMessage, onSubscribed, onDisconnected }: CopyListener): () => void {
     const unsubscribe = subscribeChannel({
       ...this.#connection,
       channel: this.#keys.configChannel(),
       onSubscribed,
+      onDisconnected,
       onMessage: (text) => {
         const message = parseMessage(text);
         if (message !== undefined) onMessage(message);
@@ -154,11 +197,33 @@ function commandsOf(keys: Keyspace): readonly RedisCommand[] {
   ];
 }
 
+function resultsOf(replies: readonly [Error | null, unknown][] | null): unknown[] {
+  return (replies ?? []).map(([error, reply]) => {
+    if (error !== null) throw redisFault(error);
+    return reply;
+  });
+}
+
+/** Builds a document from its fields in the hashes of values, versions and tombstones. */
+function documentOf(
+  family: Family,
+  field: string,
+  [text, versionText = '', deletedAtMs]: readonly (string | undefined)[],
+): ConfigDocument {
+  const key = decodeName(field);
+  // A version with neither a value nor a tombstone means that the value was lost, not that it was deleted.
+  const isWhole = key !== undefined && (text !== undefined || deletedAtMs !== undefined);
+  const version = (isWhole ? parseVersion(versionText) : undefined) ?? NO_VERSION;
+  const hash = text === undefined ? '' : hashOf(text);
+  return { family, key: key ?? field, version, text, hash, atMs: Number(deletedAtMs ?? 0) };
+}
+
 function parseMessage(text: string): ConfigMessage | undefined {
   try {
     const message = JSON.parse(text) as ConfigMessage;
     const { family, key, version } = message;
     const hasVersion = typeof version.epoch === 'number' && typeof version.index === 'number';
+    encodeName(key); // Throws for a key that no document can have.
     return typeof family === 'string' && typeof key === 'string' && hasVersion ? message : undefined;
   } catch {
     return undefined; // Another program published on our channel. Ignore it.

@@ -10,6 +10,8 @@ export interface SourceStatus {
   readonly held: readonly Family[];
   /** One message per unreadable document, most likely the result of a manual edit. */
   readonly unreadable: readonly string[];
+  /** One message per query family that Consul's ACLs deny to a reader of all of ringwatch's own families. */
+  readonly denied?: readonly string[];
 }
 
 /** The maximum number of names in a message. The rest are counted. */

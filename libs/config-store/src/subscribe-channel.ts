@@ -9,6 +9,7 @@ export interface ChannelOptions {
   readonly onMessage: (text: string) => void;
   /** Called each time the subscription is established; earlier messages may have been lost. */
   readonly onSubscribed: () => void;
+  readonly onDisconnected?: (() => void) | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -39,7 +40,10 @@ export function subscribeChannel(options: ChannelOptions): () => void {
     }, onRefused);
   };
   redis.on('message', (_channel, text: string) => onMessage(text));
-  redis.on('ready', subscribe);
+  redis.on('ready', () => {
+    redis.once('close', () => options.onDisconnected?.());
+    subscribe();
+  });
   return () => {
     isClosed = true;
     cancelRetry();

@@ -10,6 +10,8 @@
  * 5. An invalid stored version (edited by hand) is treated as missing and is overwritten.
  * 6. All reads precede the first write, so a WRONGTYPE error on the values, versions or tombstones key leaves
  *    everything unchanged. The change stream is only an audit trail, so an error on it is ignored.
+ * 7. A numbered change increments its family's revision and publishes it, so that a subscriber can detect a
+ *    lost notification. An error on the revision is ignored too.
  *
  * Tested by libs/redis-keyspace/src/redis-keyspace.contract.spec.ts.
  */
@@ -39,6 +41,8 @@ export interface ConfigChange {
   readonly value?: string;
   /** Time of the deletion, in Unix milliseconds. */
   readonly atMs: number;
+  /** If set, the change is numbered. It gets this revision if the family has none yet. */
+  readonly firstRevision?: number;
 }
 
 /** `same`: the copy already has this version. `stale`: the copy has a higher version. */
@@ -50,10 +54,13 @@ export interface ConfigMessage {
   readonly key: string;
   readonly version: { readonly epoch: number; readonly index: number };
   readonly hash: string;
+  /** The family's revision after a numbered change. */
+  readonly revision?: number;
 }
 
-// KEYS: family, versions, tombstones, stream.
-// ARGV: field, epoch, index, 'put' or 'delete', value, hash, time, stream length, channel, message.
+// KEYS: family, versions, tombstones, stream; for a numbered change also the state.
+// ARGV: field, epoch, index, 'put' or 'delete', value, hash, time, stream length, channel, message; for a
+// numbered change also the family's field in the state, and the first revision.
 export const FENCE_CONFIG: Script = {
   name: 'ringwatchFenceConfig',
   lua: `
@@ -83,14 +90,24 @@ redis.call('HSET', KEYS[2], field, ARGV[2] .. '-' .. ARGV[3])
 -- The stream is only an audit trail, so a failed XADD (WRONGTYPE) must not fail the change.
 redis.pcall('XADD', KEYS[4], 'MAXLEN', ARGV[8], '*', 'key', field, 'version', ARGV[2] .. '-' .. ARGV[3],
   'hash', ARGV[6], 'op', ARGV[4])
-redis.call('PUBLISH', ARGV[9], ARGV[10])
+local message = ARGV[10]
+if KEYS[5] then
+  local last = redis.pcall('HGET', KEYS[5], ARGV[11])
+  local revision = ARGV[12]
+  if type(last) == 'string' and #last <= 15 and string.find(last, '^%d+$') then
+    revision = string.format('%.0f', tonumber(last) + 1)
+  end
+  redis.pcall('HSET', KEYS[5], ARGV[11], revision)
+  message = string.sub(message, 1, -2) .. ',"revision":' .. revision .. '}'
+end
+redis.call('PUBLISH', ARGV[9], message)
 return 1
 `,
 };
 
 /** Keys and arguments of a {@link FENCE_CONFIG} call. */
 export function fenceConfigCall(keyspace: Keyspace, change: ConfigChange): ScriptCall {
-  const { family, key, version, hash, value } = change;
+  const { family, key, version, hash, value, firstRevision } = change;
   const text = `${version.epoch}-${version.index}`;
   assert(readConfigVersion(text) !== undefined, `invalid configuration version: ${text}`);
   const message: ConfigMessage = {
@@ -105,6 +122,7 @@ export function fenceConfigCall(keyspace: Keyspace, change: ConfigChange): Scrip
       keyspace.configVersions(family),
       keyspace.configTombstones(family),
       keyspace.configStream(family),
+      ...(firstRevision === undefined ? [] : [keyspace.configState()]),
     ],
     args: [
       encodeName(key),
@@ -117,6 +135,7 @@ export function fenceConfigCall(keyspace: Keyspace, change: ConfigChange): Scrip
       String(CONFIG_STREAM_LENGTH_MAX),
       keyspace.configChannel(),
       JSON.stringify(message),
+      ...(firstRevision === undefined ? [] : [encodeName(family), String(firstRevision)]),
     ],
   };
 }

@@ -134,6 +134,11 @@ export class Keyspace {
     return `${this.config(family)}:stream`;
   }
 
+  /** `ringwatch:config:.state`, the revisions and the confirmation of the copy. No family has this name. */
+  configState(): string {
+    return this.config('.state');
+  }
+
   /** The publish/subscribe channel `ringwatch:config:changes`; channels and keys are separate name spaces. */
   configChannel(): string {
     return `${this.#prefix}ringwatch:config:changes`;

@@ -1,0 +1,71 @@
+/** The health of one source of a reader. A scope is a watch or a family that fails independently. */
+import type { Logger } from '@ringwatch/kernel';
+import type { Family } from '../families.ts';
+import type { SourceStatus } from '../source-status.ts';
+
+export class SourceState {
+  readonly held = new Set<Family>();
+  /** The number of failed reads. */
+  errors = 0;
+  readonly #faults = new Map<string, string>();
+  readonly #denied = new Map<string, string>();
+  readonly #unreadable = new Map<string, ReadonlyMap<string, string>>();
+  readonly #contactedAtMs = new Map<Family, number>();
+  #isAwaited = true;
+
+  constructor(
+    private readonly source: SourceStatus['source'],
+    private readonly logger: Logger,
+  ) {}
+
+  get status(): SourceStatus {
+    const [fault = this.#isAwaited ? 'has not answered yet' : undefined] = this.#faults.values();
+    const unreadable = [...this.#unreadable.values()].flatMap((errors) => [...errors.values()]);
+    const denied = this.#denied.size > 0 && { denied: [...this.#denied.values()] };
+    return { source: this.source, fault, held: [...this.held], unreadable, ...denied };
+  }
+
+  /** The Unix time in milliseconds at which the source last confirmed `family`, or else any family. */
+  contactedAtMs(family?: Family): number | undefined {
+    if (family !== undefined) return this.#contactedAtMs.get(family);
+    return this.#contactedAtMs.size === 0 ? undefined : Math.max(...this.#contactedAtMs.values());
+  }
+
+  recordContact(scope: string, families: readonly Family[], atMs: number): void {
+    this.#faults.delete(scope);
+    this.#denied.delete(scope);
+    if (families.length > 0) this.#isAwaited = false;
+    for (const family of families) this.#contactedAtMs.set(family, atMs);
+  }
+
+  recordFault(scope: string, detail: string): void {
+    this.#faults.set(scope, detail);
+    this.errors++;
+  }
+
+  /** Records that ACLs deny an optional family. That is not a fault of the source. */
+  recordDenial(family: Family, detail: string): void {
+    if (!this.#denied.has(family)) this.logger.warn({ family, detail }, 'cannot follow a family');
+    this.#faults.delete(family);
+    this.#denied.set(family, `${family}: ${detail}`);
+  }
+
+  /** Records the errors of unreadable documents by key, and logs each new error once. */
+  recordUnreadable(scope: string, errors: ReadonlyMap<string, string>): void {
+    const before = this.#unreadable.get(scope);
+    for (const [key, detail] of errors) {
+      if (before?.get(key) === detail) continue;
+      const document = scope === '' ? key : `${scope}/${key}`;
+      this.logger.warn({ source: this.source, document, detail }, 'unreadable document');
+    }
+    this.#unreadable.set(scope, new Map(errors));
+  }
+
+  /** Clears the problems of a source that the reader has stopped following, except those of `kept`. */
+  standBy(kept: readonly string[]): void {
+    if (kept.length === 0) this.#isAwaited = false;
+    for (const problems of [this.#faults, this.#denied, this.#unreadable, this.held]) {
+      for (const scope of problems.keys()) if (!kept.includes(scope)) problems.delete(scope as Family);
+    }
+  }
+}
