@@ -91,7 +91,7 @@ describe('ConsumerTable', () => {
 });
 
 describe('reportVersions', () => {
-  test('a real reader is reported as current after a change, and as rejecting after a manual edit', async () => {
+  test('a real reader is current after a change, and rejecting after a manual edit', async () => {
     const kv = await EmbeddedConsul.open({});
     const [store, reader] = [new ConfigStore({ kv }), new ConfigReader({ kv })];
     const clock = new FakeClock();
@@ -118,7 +118,7 @@ describe('reportVersions', () => {
     await kv.close();
   });
 
-  test('an unreachable config-sync is retried and logged once, and the others still get reports', async () => {
+  test('an unreachable config-sync is retried and logged once, and others get reports', async () => {
     const clock = new FakeClock();
     const end = new AbortController();
     const info = vi.fn<() => void>();
