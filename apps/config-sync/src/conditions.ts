@@ -41,3 +41,10 @@ export function isSet(name: string, parameter: unknown = 'false'): boolean {
   const detail = `${name} must be given once, as true or false; nothing was changed`;
   throw new Fault('invalid_argument', detail, { reason: 'parameter_invalid' });
 }
+
+/** Reads a text parameter. @throws {Fault} `invalid_argument`, reason `parameter_invalid`, if repeated. */
+export function textOf(name: string, parameter: unknown): string | undefined {
+  if (parameter === undefined || typeof parameter === 'string') return parameter;
+  const detail = `${name} must be given once; nothing was changed`;
+  throw new Fault('invalid_argument', detail, { reason: 'parameter_invalid' });
+}

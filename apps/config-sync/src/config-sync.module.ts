@@ -9,6 +9,7 @@ import { ConfigStatus } from './config-status.ts';
 import { ConsumersController } from './consumers.controller.ts';
 import { StoredAnswers, type AuthorityName } from './document-answer.ts';
 import { DocumentsController } from './documents.controller.ts';
+import { PlanController } from './plan.controller.ts';
 import { StatusController } from './status.controller.ts';
 
 /** Wires the handlers of config-sync. The embedded store's routes are in `kv-routes.ts`, outside Nest. */
@@ -25,7 +26,13 @@ export class ConfigSyncModule {
     return {
       module: ConfigSyncModule,
       imports: consul === undefined ? [] : [ConsulModule.register(consul)],
-      controllers: [ConsumersController, DocumentsController, StatusController, ConfigController],
+      controllers: [
+        ConsumersController,
+        DocumentsController,
+        PlanController,
+        StatusController,
+        ConfigController,
+      ],
       providers: [
         { provide: ConfigStore, useValue: store },
         { provide: Clients, useValue: clients },

@@ -59,11 +59,11 @@ export class ConfigController {
     return fromWrite(await this.store.delete(request.family, request.key, this.#optionsOf(request, call)));
   }
 
-  #optionsOf({ family, ifVersion }: wire.DeleteDocumentRequest, call: Call): WriteOptions {
+  #optionsOf({ family, ifVersion, reason }: wire.DeleteDocumentRequest, call: Call): WriteOptions {
     // Without certificates, gRPC accepts any local client.
     if (family === 'access' && this.clients.access !== undefined)
       throw new Fault('permission_denied', 'access rules are written over HTTP', { reason: 'http_only' });
-    return { by: this.#admit(family, call), ...(ifVersion !== undefined && { ifVersion }) };
+    return { by: this.#admit(family, call), reason, ...(ifVersion !== undefined && { ifVersion }) };
   }
 
   /** @returns the caller's name, if known. @throws {Fault} if its token does not cover the family. */

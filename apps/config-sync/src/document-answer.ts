@@ -1,6 +1,7 @@
 /** Encodes documents as JSON responses, with versions as text and the source of truth by its actual name. */
 import {
   formatVersion,
+  type ConfigVersion,
   type StoredDocument,
   type WriteOptions,
   type WriteResult,
@@ -20,8 +21,16 @@ export class StoredAnswers {
   }
 }
 
+/** Returns `item` with its version as `epoch-index`. */
+export function withVersionText(item: { readonly version: ConfigVersion }): object {
+  return { ...item, version: formatVersion(item.version) };
+}
+
 /** A document that was written or deleted. */
-export function writeAnswer({ document, changed, copy }: WriteResult, { dryRun }: WriteOptions): object {
+export function writeAnswer(
+  { document, changed, copy, history }: WriteResult,
+  { dryRun }: WriteOptions,
+): object {
   const { family, key, version, hash, text } = document;
   const content = text === undefined ? { deleted: true } : { value: JSON.parse(text) as unknown, hash };
   return {
@@ -31,6 +40,7 @@ export function writeAnswer({ document, changed, copy }: WriteResult, { dryRun }
     ...content,
     changed,
     copy,
+    ...(history !== undefined && { history }),
     ...(dryRun === true && { dryRun }),
   };
 }

@@ -15,7 +15,17 @@ export function fromStored({ family, key, value, version, hash }: StoredDocument
 }
 
 /** A document that was written or deleted. */
-export function fromWrite({ document, changed, copy }: WriteResult): Document {
+export function fromWrite({ document, changed, copy, history }: WriteResult): Document {
   const { family, key, version, hash, text } = document;
-  return { family, key, valueJson: text ?? '', version, hash, deleted: text === undefined, changed, copy };
+  return {
+    family,
+    key,
+    valueJson: text ?? '',
+    version,
+    hash,
+    deleted: text === undefined,
+    changed,
+    copy,
+    ...(history !== undefined && { history }),
+  };
 }

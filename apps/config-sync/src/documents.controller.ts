@@ -15,8 +15,13 @@ import {
 import { ConfigStore, type WriteOptions } from '@ringwatch/config-store';
 import { Clients } from '@ringwatch/service';
 import type { FastifyReply } from 'fastify';
-import { conditionOf, etagOf, isSet } from './conditions.ts';
-import { StoredAnswers, writeAnswer } from './document-answer.ts';
+import { readRequest, readVersion, rollbackRequest } from './change-requests.ts';
+import { conditionOf, etagOf, isSet, textOf } from './conditions.ts';
+import { StoredAnswers, withVersionText, writeAnswer } from './document-answer.ts';
+import { checkWriteRight } from './write-rights.ts';
+
+/** `QUERY_PARAMETERS` defines which of these each route accepts. */
+type WriteQuery = Partial<Record<'dryRun' | 'allowBroken' | 'reason', unknown>>;
 
 /** The HTTP handlers for documents. */
 @Controller('api/v1/config')
@@ -51,16 +56,10 @@ export class DocumentsController {
     @Param('family') family: string,
     @Param('key') key: string,
     @Body() value: unknown,
-    @Headers() headers: IncomingHttpHeaders,
+    @Query() query: WriteQuery,
     @Res({ passthrough: true }) reply: FastifyReply,
-    @Query('dryRun') dryRun: unknown,
-    @Query('allowBroken') allowBroken: unknown,
   ): Promise<object> {
-    const options = {
-      ...this.#optionsOf(family, headers),
-      dryRun: isSet('dryRun', dryRun),
-      allowBroken: isSet('allowBroken', allowBroken),
-    };
+    const options = this.#optionsOf(family, reply.request.headers, query);
     const result = await this.store.putJson(family, key, value, options);
     void reply.header('etag', etagOf(result.document.version));
     return writeAnswer(result, options);
@@ -71,18 +70,48 @@ export class DocumentsController {
     @Param('family') family: string,
     @Param('key') key: string,
     @Headers() headers: IncomingHttpHeaders,
-    @Query('dryRun') dryRun: unknown,
+    @Query() query: WriteQuery,
   ): Promise<object> {
-    const options = { ...this.#optionsOf(family, headers), dryRun: isSet('dryRun', dryRun) };
+    const options = this.#optionsOf(family, headers, query);
     return writeAnswer(await this.store.delete(family, key, options), options);
   }
 
-  #optionsOf(family: string, headers: IncomingHttpHeaders): WriteOptions {
+  @Get(':family/:key/history')
+  async history(
+    @Param('family') family: string,
+    @Param('key') key: string,
+    @Headers() headers: IncomingHttpHeaders,
+  ): Promise<object> {
     this.clients.check(headers, `configure:${family}`);
-    // Writing access rules can grant any right, so it requires `operate`.
-    if (family === 'access') this.clients.check(headers, 'operate');
+    return { versions: (await this.store.history(family, key)).map(withVersionText) };
+  }
+
+  @Post(':family/:key/rollback')
+  @HttpCode(200)
+  async rollback(
+    @Param('family') family: string,
+    @Param('key') key: string,
+    @Body() body: unknown,
+    @Query() query: WriteQuery,
+    @Res({ passthrough: true }) reply: FastifyReply,
+  ): Promise<object> {
+    const options = this.#optionsOf(family, reply.request.headers, query);
+    const { version, reason } = readRequest(rollbackRequest, body);
+    const result = await this.store.rollback(family, key, readVersion(version), { ...options, reason });
+    if (result.document.text !== undefined) void reply.header('etag', etagOf(result.document.version));
+    return writeAnswer(result, options);
+  }
+
+  #optionsOf(family: string, headers: IncomingHttpHeaders, query: WriteQuery = {}): WriteOptions {
+    checkWriteRight(this.clients, headers, family);
     const { 'if-match': ifMatch, 'if-none-match': ifNoneMatch } = headers;
-    return { ...conditionOf(ifMatch, ifNoneMatch), by: this.clients.nameOf(headers) };
+    return {
+      ...conditionOf(ifMatch, ifNoneMatch),
+      by: this.clients.nameOf(headers),
+      reason: textOf('reason', query.reason),
+      dryRun: isSet('dryRun', query.dryRun),
+      allowBroken: isSet('allowBroken', query.allowBroken),
+    };
   }
 
   /** Lets an operator confirm that the missing documents were deleted on purpose. */

@@ -1,12 +1,16 @@
 /** The OpenAPI 3.1 description of the HTTP API, generated from the family and response schemas. */
-import { FAMILIES, familySchema, type Family } from '@ringwatch/config-store';
+import { ALL_FAMILIES, familySchema, type Family } from '@ringwatch/config-store';
 import { consumerSchema } from '@ringwatch/config-store/internal';
 import { z } from 'zod';
 import { createDocument, type ZodOpenApiOperationObject, type ZodOpenApiPathsObject } from 'zod-openapi';
+import { applyRequest, planRequest, rollbackRequest } from './change-requests.ts';
 import {
+  applyAnswer,
   deletedDocument,
   family,
+  historyAnswer,
   key,
+  planAnswer,
   problem,
   releaseAnswer,
   statusAnswer,
@@ -23,6 +27,7 @@ const ifNoneMatch = z
 const conditions = z.object({ 'if-match': ifMatch, 'if-none-match': ifNoneMatch });
 const query = z.object({
   dryRun: z.boolean().optional().meta({ description: 'Validate the request without writing anything' }),
+  reason: z.string().optional().meta({ description: 'Recorded in the history; at most 1,000 characters' }),
 });
 const ruleQuery = query.extend({
   allowBroken: z
@@ -43,7 +48,8 @@ export function openApiDocument(): object {
       description: 'Reads, writes and deletes configuration documents, with optional preconditions.',
     },
     paths: {
-      ...Object.assign({}, ...FAMILIES.map(pathsOf)),
+      ...Object.assign({}, ...ALL_FAMILIES.map(pathsOf)),
+      ...changePaths(),
       '/api/v1/config/{family}/release': {
         post: operation(
           'release',
@@ -67,6 +73,30 @@ export function openApiDocument(): object {
     },
   });
   return made;
+}
+
+/** History, rollback, plan and apply, which are the same for all families. */
+function changePaths(): ZodOpenApiPathsObject {
+  const path = z.object({ family, key });
+  const post = (schema: z.ZodType, described: ZodOpenApiOperationObject): ZodOpenApiPathsObject[string] => ({
+    post: { ...described, requestBody: { required: true, content: { 'application/json': { schema } } } },
+  });
+  const restored = z.union([writtenDocument(z.unknown()), deletedDocument]);
+  const parameters = { path, query: ruleQuery.omit({ reason: true }), header: conditions };
+  return {
+    '/api/v1/config/{family}/{key}/history': {
+      get: operation('getHistory', 'The last versions of a document', historyAnswer, { path }),
+    },
+    '/api/v1/config/{family}/{key}/rollback': post(
+      rollbackRequest,
+      operation('rollback', 'Writes an earlier version as a new one', restored, parameters),
+    ),
+    '/api/v1/plan': post(
+      planRequest,
+      operation('plan', 'Compares documents with the stored ones', planAnswer),
+    ),
+    '/api/v1/apply': post(applyRequest, operation('apply', 'Writes the changes of a plan', applyAnswer)),
+  };
 }
 
 /** Each family has its own paths, because its values have their own schema. */

@@ -1,9 +1,9 @@
 /** The response schemas of the HTTP handlers, from which the OpenAPI document is generated. */
-import { FAMILIES } from '@ringwatch/config-store';
+import { ALL_FAMILIES } from '@ringwatch/config-store';
 import { FAULT_CODES } from '@ringwatch/kernel';
 import { z } from 'zod';
 
-export const family = z.enum(FAMILIES as [string, ...string[]]).meta({ id: 'Family' });
+export const family = z.enum(ALL_FAMILIES as [string, ...string[]]).meta({ id: 'Family' });
 export const key = z
   .string()
   .regex(/^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$/)
@@ -34,10 +34,15 @@ export const storedDocument = <T extends z.ZodType>(value: T) =>
     }),
   });
 
+const history = z
+  .string()
+  .optional()
+  .meta({ description: 'Why the history lacks the new version, if it does' });
 const writeResult = {
   ...named,
   changed: z.boolean().meta({ description: 'False when the content was equal: nothing was written' }),
   copy: z.string().meta({ description: 'applied, or why the copy in Redis does not have it yet' }),
+  history,
   dryRun: z.literal(true).optional().meta({
     description: 'Nothing was written. version is the current one; changed is what a write would report',
   }),
@@ -50,6 +55,47 @@ export const deletedDocument = z
 export const releaseAnswer = z
   .object({ family, deleted: z.array(key).meta({ description: 'The missing documents that were deleted' }) })
   .meta({ id: 'Release' });
+
+export const historyAnswer = z
+  .object({
+    versions: z
+      .array(
+        z.object({
+          version,
+          value: z.unknown().optional(),
+          deleted: z.literal(true).optional(),
+          atMs: milliseconds.meta({ description: 'When it was written, Unix milliseconds' }),
+          by: z.string().optional(),
+          reason: z.string().optional(),
+        }),
+      )
+      .meta({ description: 'The last 50 versions, newest first' }),
+  })
+  .meta({ id: 'History' });
+export const planAnswer = z
+  .object({
+    changes: z.array(
+      z.object({
+        ...named,
+        action: z.enum(['create', 'update', 'delete']),
+        before: z.unknown().optional(),
+        value: z.unknown().optional(),
+      }),
+    ),
+    unchanged: z.number().int().min(0),
+    warnings: sentences,
+    errors: z.array(
+      z.object({
+        family: z.string(),
+        key: z.string().meta({ description: '* for an error of the whole family' }),
+        field: z.string().optional(),
+        detail: z.string(),
+        reason: z.string(),
+      }),
+    ),
+  })
+  .meta({ id: 'Plan' });
+export const applyAnswer = z.object({ applied: z.array(z.object(named)), history }).meta({ id: 'Applied' });
 
 const source = {
   fault: z.string().nullable().meta({ description: 'null while the store responds' }),

@@ -9,6 +9,8 @@ export const ROUTE_RIGHTS: RouteRights = {
   'PUT /api/v1/config/*': 'configure',
   'POST /api/v1/config/*': 'configure',
   'DELETE /api/v1/config/*': 'configure',
+  'POST /api/v1/plan': 'configure',
+  'POST /api/v1/apply': 'configure',
   // The embedded Consul. kv-rights.ts defines what each member may do there.
   'GET /v1/health/*': 'member or report',
   'GET /v1/*': 'member or operate',
@@ -20,6 +22,7 @@ export const ROUTE_RIGHTS: RouteRights = {
 
 /** The query parameters of mutating routes. Administrative routes refuse all others. */
 export const QUERY_PARAMETERS = {
-  'PUT /api/v1/config/:family/:key': ['dryRun', 'allowBroken'],
-  'DELETE /api/v1/config/:family/:key': ['dryRun'],
+  'PUT /api/v1/config/:family/:key': ['dryRun', 'allowBroken', 'reason'],
+  'DELETE /api/v1/config/:family/:key': ['dryRun', 'reason'],
+  'POST /api/v1/config/:family/:key/rollback': ['dryRun', 'allowBroken'],
 };

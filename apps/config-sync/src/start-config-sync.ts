@@ -14,6 +14,7 @@ import { observeConsul, publishConfigCopy } from '@ringwatch/service/internal';
 import { bootstrap, tokenInterceptor, type RunningApp } from '@ringwatch/service/nest';
 import { httpsOf, processCertificates, type Role } from '@ringwatch/tls';
 import { guardedGrpc } from '@ringwatch/tls/grpc';
+import { allowBulkBodies } from './change-requests.ts';
 import type { ConfigSyncConfig } from './config.ts';
 import { ConfigStatus } from './config-status.ts';
 import { ConfigSyncModule } from './config-sync.module.ts';
@@ -74,6 +75,7 @@ export async function startConfigSync(service: ServiceProcess<ConfigSyncConfig>)
     http: {
       queryParameters: QUERY_PARAMETERS,
       configure: async (fastify) => {
+        allowBulkBodies(fastify);
         if (embedded === undefined) return;
         const { access } = service;
         await mountKv(fastify, { kv: embedded, trustedProxies, access, https, stopping: lifecycle.signal });

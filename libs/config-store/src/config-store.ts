@@ -23,7 +23,10 @@ import { idOf, type ConfigDocument } from './document.ts';
 import type { Source } from './document-table.ts';
 import { MemoryCopy, type ConfigCopy } from './config-copy.ts';
 import { ALL_FAMILIES, checkFamily, checkKey, type Family, type FamilyValue } from './families.ts';
+import type { HistoryVersion } from './history/history.ts';
 import { ModeSwitch } from './mode/mode-switch.ts';
+import type { ApplyRequest, ApplyResult } from './plan/apply.ts';
+import type { Plan, PlanRequest } from './plan/plan.ts';
 import type { SourceStatus } from './source-status.ts';
 import type { ConfigVersion } from './version.ts';
 
@@ -118,6 +121,31 @@ export class ConfigStore {
     return this.#writer.delete(family, key, options);
   }
 
+  /** As {@link ConfigWriter.history}. */
+  history(family: string, key: string): Promise<readonly HistoryVersion[]> {
+    return this.#writer.history(family, key);
+  }
+
+  /** As {@link ConfigWriter.rollback}. */
+  rollback(
+    family: string,
+    key: string,
+    version: ConfigVersion,
+    options: WriteOptions = {},
+  ): Promise<WriteResult> {
+    return this.#writer.rollback(family, key, version, options);
+  }
+
+  /** As {@link ConfigWriter.plan}. */
+  plan(request: PlanRequest): Promise<Plan> {
+    return this.#writer.plan(request);
+  }
+
+  /** As {@link ConfigWriter.apply}. */
+  apply(request: ApplyRequest): Promise<ApplyResult> {
+    return this.#writer.apply(request);
+  }
+
   /**
    * @throws {Fault} `not_found` for an unknown family or document; `invalid_argument` for an invalid key;
    * `failed_precondition` (`document_unreadable`) if the document is unreadable and has no known good
@@ -143,7 +171,7 @@ export class ConfigStore {
   /** @throws {Fault} `not_found` when there is no such family. */
   async list(family: string): Promise<FamilyListing> {
     const known = checkFamily(family);
-    const state = await this.#unlessUnavailable(() => this.#authority.list());
+    const state = await this.#unlessUnavailable(() => this.#authority.list(known));
     if (state === 'unavailable') return { documents: this.#remembered(known), unreadable: [] };
     const live = state.documents
       .filter((document) => document.family === known)
@@ -166,7 +194,7 @@ export class ConfigStore {
    */
   async release(family: string): Promise<readonly string[]> {
     const known = checkFamily(family);
-    const state = await this.#authority.list();
+    const state = await this.#authority.list(known);
     const present = new Set([...state.documents.map(idOf), ...state.unreadable.map(({ id }) => id)]);
     const copied = this.#copy === undefined ? [] : await this.#copy.read(known);
     const live = [...copied, ...this.#reader.list(known).map((one) => ({ ...one, text: '' }))].filter(

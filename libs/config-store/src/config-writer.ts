@@ -8,28 +8,25 @@
  * 4. A precondition is checked against the same read that the compare-and-set uses, so it cannot race.
  * 5. A route must name an existing storage cluster. Deleting that cluster later is not prevented; brokers
  * then report that its reports are waiting.
- * 6. An alerting rule gets fields of cluster version 7 only once the cluster is known to have that version.
+ * 6. A query route must name an existing query storage, and a storage that a route uses cannot be deleted.
+ * 7. A document gets fields of cluster version 7 only once the cluster is known to have that version.
  */
-import { readAccess } from '@ringwatch/access';
-import { checkNewDates, normalizeAccess } from '@ringwatch/access/internal';
 import { Fault, toFault, type Clock } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { SourceOfTruth, type Read } from './source-of-truth.ts';
-import { hashOf } from './canonical-json.ts';
 import type { ConfigDocument } from './document.ts';
 import type { ConfigCopy } from './config-copy.ts';
-import {
-  checkFamily,
-  checkKey,
-  checkValue,
-  COPIED_FAMILIES,
-  extendedFieldsOf,
-  MAIN_STORAGE_KEY,
-  valueOf,
-  type Family,
-  type FamilyValue,
-} from './families.ts';
+import { checkFamily, checkKey, checkValue, type Family, type FamilyValue } from './families.ts';
+import { checkReason, HISTORY_VERSIONS_MAX, type HistoryVersion } from './history/history.ts';
+import { apply, type ApplyRequest, type ApplyResult } from './plan/apply.ts';
+import { plan, type Plan, type PlanRequest } from './plan/plan.ts';
 import { compareVersions, formatVersion, NO_VERSION, type ConfigVersion } from './version.ts';
+import { exists, type Change } from './write/change.ts';
+import { targetMissing, targetOf } from './write/references.ts';
+import { contended, documentOf } from './write/transaction.ts';
+import { checkChange, normalize, type AlertRuleChecks } from './write/write-checks.ts';
+
+export type { AlertRuleChecks };
 
 const RACES_MAX = 5;
 
@@ -47,6 +44,8 @@ export interface WriteOptions {
   readonly ifVersion?: ConfigVersion;
   /** The author to record in the document. */
   readonly by?: string | undefined;
+  /** The reason to record in the history, at most 1,000 characters. */
+  readonly reason?: string | undefined;
   /** Runs every check and writes nothing. The result has the document's current version. */
   readonly dryRun?: boolean;
   /** Skips {@link AlertRuleChecks.check}, so that a broken rule can be restored or disabled. */
@@ -59,14 +58,8 @@ export interface WriteResult {
   readonly changed: boolean;
   /** {@link COPY_APPLIED}, or the reason why the Redis copy does not have the document yet. */
   readonly copy: string;
-}
-
-/** The checks of a write to `alert-rules` that go beyond the schema. Readers never apply them. */
-export interface AlertRuleChecks {
-  /** @throws {Fault} for an invalid expression or template. */
-  check(rule: FamilyValue<'alert-rules'>): void;
-  /** Returns true if the cluster has version 7 or later. @throws {Fault} if its version is unknown. */
-  isFinalised(): Promise<boolean>;
+  /** Why the history lacks this version. Absent if it was recorded. */
+  readonly history?: string;
 }
 
 export interface ConfigWriterOptions {
@@ -94,7 +87,7 @@ export class ConfigWriter {
 
   /**
    * Writes a document. Use {@link putJson} for untyped input.
-   * @throws {Fault} `invalid_argument` (value, key, `storage_cluster_missing`); `not_found` (family);
+   * @throws {Fault} `invalid_argument` (value, key, a missing storage); `not_found` (family);
    * `failed_precondition` (`version_mismatch`, `old_cluster_version`); `aborted` (contention);
    * `unavailable` (source of truth down); `resource_exhausted` (family full).
    */
@@ -116,27 +109,7 @@ export class ConfigWriter {
   ): Promise<WriteResult> {
     const known = checkFamily(family);
     checkKey(known, key);
-    const canonical = known === 'access' ? normalizeAccess(value) : value;
-    return this.#write(known, key, checkValue(known, canonical), options);
-  }
-
-  /** Reports routed to an unknown cluster would wait forever. The main cluster needs no document. */
-  async #checkCluster(cluster: string): Promise<void> {
-    if (cluster === MAIN_STORAGE_KEY) return;
-    const { document, unreadable } = await this.#authority.read('storage-clusters', cluster);
-    if (document?.text !== undefined || unreadable !== undefined) return;
-    const detail = `there is no storage cluster ${cluster}: write storage-clusters/${cluster} first`;
-    throw new Fault('invalid_argument', detail, { reason: 'storage_cluster_missing' });
-  }
-
-  async #checkRule(rule: FamilyValue<'alert-rules'>, allowBroken: boolean): Promise<void> {
-    if (!allowBroken) this.#alertRules?.check(rule);
-    const fields = extendedFieldsOf(rule);
-    if (fields.length === 0 || (await this.#alertRules?.isFinalised()) === true) return;
-    const detail =
-      `a rule with ${fields.join(', ')} requires cluster version 7, because older brokers cannot read it; ` +
-      'upgrade every process and run "ringwatch finalise"';
-    throw new Fault('failed_precondition', detail, { reason: 'old_cluster_version' });
+    return this.#write(known, key, checkValue(known, normalize(known, value)), options);
   }
 
   /** Deletes a document. @throws {Fault} as {@link put}, and `not_found` if it does not exist. */
@@ -156,52 +129,111 @@ export class ConfigWriter {
     return (await this.#authority.write(family, key, undefined, stamp, nothing)) !== undefined;
   }
 
+  /**
+   * The last versions of a document, newest first.
+   * @throws {Fault} `not_found` if it has none; `permission_denied` if Consul denies the history.
+   */
+  async history(family: string, key: string): Promise<readonly HistoryVersion[]> {
+    const known = checkFamily(family);
+    checkKey(known, key);
+    const versions = await this.#authority.history(known, key);
+    if (versions.length === 0) throw missing(known, key);
+    return versions;
+  }
+
+  /**
+   * Writes the content of an earlier version as a new version, with every check of {@link put}. A rollback to
+   * a deletion deletes the document.
+   * @throws {Fault} as {@link put}, and `not_found` (`version_unknown`) if the history lacks the version.
+   */
+  async rollback(
+    family: string,
+    key: string,
+    version: ConfigVersion,
+    options: WriteOptions = {},
+  ): Promise<WriteResult> {
+    const found = (await this.history(family, key)).find(
+      (one) => compareVersions(one.version, version) === 0,
+    );
+    if (found === undefined) {
+      const detail =
+        `the history of ${family}/${key} has no version ${formatVersion(version)} ` +
+        `(the last ${HISTORY_VERSIONS_MAX} are kept); choose a version from its history`;
+      throw new Fault('not_found', detail, { reason: 'version_unknown' });
+    }
+    const reason = checkReason(options.reason) ?? `rollback to ${formatVersion(version)}`;
+    if (found.deleted === true) return this.delete(family, key, { ...options, reason });
+    return this.putJson(family, key, found.value, { ...options, reason });
+  }
+
+  /** Computes the changes that lead to the given documents, or all their errors. Writes nothing. */
+  plan(request: PlanRequest): Promise<Plan> {
+    return plan(this.#authority, this.#alertRules, request);
+  }
+
+  /**
+   * Writes planned changes in batches, after validating all of them.
+   * @throws {Fault} `failed_precondition` (`version_mismatch`); `invalid_argument` (`changes_invalid`); as
+   * {@link put}. The detail states how many changes were written.
+   */
+  async apply(request: ApplyRequest): Promise<ApplyResult> {
+    const stamp = { atMs: this.#clock.nowMs(), by: request.by, reason: checkReason(request.reason) };
+    // The relay repairs the copy, so one failure ends the attempts instead of delaying every batch.
+    let isCopying = true;
+    const onCommit = async (documents: readonly ConfigDocument[]): Promise<void> => {
+      const copied = documents.filter(({ family }) => isCopying && family !== 'access');
+      const results = await Promise.all(copied.map((document) => this.#copied(document)));
+      isCopying &&= results.every((result) => result === COPY_APPLIED || result === COPY_LATER);
+    };
+    return apply({ authority: this.#authority, checks: this.#alertRules, stamp, onCommit }, request);
+  }
+
   async #write(
     family: Family,
     key: string,
     text: string | undefined,
-    { ifVersion, by, dryRun = false, allowBroken = false }: WriteOptions,
+    { ifVersion, by, reason, dryRun = false, allowBroken = false }: WriteOptions,
   ): Promise<WriteResult> {
+    const author = { by, reason: checkReason(reason) };
     for (let race = 0; race < RACES_MAX; race++) {
       const read = await this.#authority.read(family, key);
       const current = read.document?.text === undefined ? undefined : read.document;
       checkVersion(read, current, ifVersion);
-      if (text === undefined && current === undefined && read.unreadable === undefined)
-        throw missing(family, key);
-      if (text !== undefined && current?.hash === hashOf(text)) {
+      if (text === undefined && !exists(read)) throw missing(family, key);
+      if (current !== undefined && current.text === text) {
         return {
           document: current,
           changed: false,
           copy: dryRun ? COPY_DRY_RUN : await this.#copied(current),
         };
       }
-      if (family === 'routes' && text !== undefined)
-        await this.#checkCluster(valueOf(family, text).storageCluster);
-      if (family === 'alert-rules' && text !== undefined)
-        await this.#checkRule(valueOf(family, text), allowBroken);
-      if (family === 'access' && text !== undefined)
-        checkNewDates(readAccess(text), current?.text === undefined ? undefined : readAccess(current.text));
-      const stamp = { atMs: this.#clock.nowMs(), by };
+      const change = { family, key, text, read };
+      await this.#checkCluster(change);
+      await checkChange(change, this.#alertRules, allowBroken);
+      const stamp = { atMs: this.#clock.nowMs(), ...author };
       if (dryRun) {
-        await this.#authority.checkCapacity(family, read);
-        const [version, hash] = [current?.version ?? NO_VERSION, text === undefined ? '' : hashOf(text)];
-        return {
-          document: { family, key, version, text, hash, ...stamp },
-          changed: true,
-          copy: COPY_DRY_RUN,
-        };
+        await this.#authority.check([change]);
+        const document = documentOf(change, stamp, current?.version ?? NO_VERSION);
+        return { document, changed: true, copy: COPY_DRY_RUN };
       }
-      const document = await this.#authority.write(family, key, text, stamp, read);
-      if (document !== undefined) return { document, changed: true, copy: await this.#copied(document) };
+      const { documents: [document] = [], ...history } =
+        (await this.#authority.commit([change], stamp)) ?? {};
+      if (document !== undefined)
+        return { document, changed: true, copy: await this.#copied(document), ...history };
     }
-    throw new Fault('aborted', `the write conflicted with other writers ${RACES_MAX} times; retry`, {
-      reason: 'write_contended',
-    });
+    throw contended(RACES_MAX);
+  }
+
+  /** Reports routed to an unknown cluster would wait forever. */
+  async #checkCluster({ family, text }: Change): Promise<void> {
+    const cluster = family === 'routes' ? targetOf(family, text) : undefined;
+    if (cluster !== undefined && !exists(await this.#authority.read('storage-clusters', cluster)))
+      throw targetMissing('routes', cluster);
   }
 
   async #copied(document: ConfigDocument): Promise<string> {
     if (this.#copy === undefined) return 'there is no fast copy';
-    if (!COPIED_FAMILIES.includes(document.family)) return 'this family is not copied';
+    if (document.family === 'access') return 'this family is not copied';
     try {
       return (await this.#copy.apply(document)) === 'stale' ? COPY_LATER : COPY_APPLIED;
     } catch (error) {

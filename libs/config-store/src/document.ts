@@ -41,8 +41,11 @@ export interface ConfigDocument {
   readonly by?: string;
 }
 
-/** The time and author of a write. */
-export type Stamp = Pick<ConfigDocument, 'atMs'> & { readonly by?: string | undefined };
+/** The time, author and reason of a write. Only the history keeps the reason. */
+export type Stamp = Pick<ConfigDocument, 'atMs'> & {
+  readonly by?: string | undefined;
+  readonly reason?: string | undefined;
+};
 
 /** The fault reason for an invalid epoch record. */
 export const EPOCH_UNREADABLE = 'epoch_unreadable';
@@ -56,10 +59,16 @@ interface Envelope {
   readonly value?: unknown;
 }
 
-/** The envelope of a document's content. */
-export function encodeEnvelope(text: string | undefined, { atMs, by }: Stamp): string {
+/** The envelope of a document's content. `revision` numbers its history record, if it has one. */
+export function encodeEnvelope(text: string | undefined, { atMs, by }: Stamp, revision?: number): string {
   const hash = text === undefined ? '' : hashOf(text);
-  const envelope = { format: FORMAT, atMs, hash, ...(by !== undefined && { by }) };
+  const envelope = {
+    format: FORMAT,
+    atMs,
+    hash,
+    ...(by !== undefined && { by }),
+    ...(revision !== undefined && { revision }),
+  };
   return canonicalJson(text === undefined ? envelope : { ...envelope, value: JSON.parse(text) as unknown });
 }
 
@@ -117,7 +126,7 @@ export interface Unreadable {
 }
 
 /** Returns the name of a document in status reports. */
-export function idOf({ family, key }: Pick<ConfigDocument, 'family' | 'key'>): string {
+export function idOf({ family, key }: { readonly family: string; readonly key: string }): string {
   return `${family}/${key}`;
 }
 

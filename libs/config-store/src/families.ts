@@ -354,9 +354,8 @@ export function checkValue(family: Family, value: unknown): string {
     const detail = `a document of ${family} has at most ${bytesMax} bytes`;
     throw new Fault('invalid_argument', detail, { reason: 'document_too_large' });
   }
-  const result = SCHEMAS[family].safeParse(value);
-  if (result.success) return text;
-  const issues = result.error.issues.slice(0, 10);
+  const issues = SCHEMAS[family].safeParse(value).error?.issues.slice(0, 10);
+  if (issues === undefined) return text;
   const detail = issues.map(({ path, message }) => `${path.join('.') || 'document'}: ${message}`).join('; ');
   throw new Fault('invalid_argument', detail, { reason: 'document_invalid' });
 }

@@ -17,6 +17,10 @@ export {
   type WriteOptions,
   type WriteResult,
 } from './config-writer.ts';
+export type { HistoryVersion } from './history/history.ts';
+export type { ApplyRequest, ApplyResult } from './plan/apply.ts';
+export type { PlanError } from './plan/draft.ts';
+export type { Plan, PlannedChange, PlanRequest } from './plan/plan.ts';
 export { RedisCopy, type RedisCopyOptions } from './redis-copy.ts';
 export {
   ACCESS_KEY,

@@ -13,10 +13,8 @@ import { Fault, toFault } from '@ringwatch/kernel';
 import { verifiedListing } from './config-listing.ts';
 import {
   CONFIG_PREFIX,
-  decodeEntry,
   decodeEpoch,
   decodeListing,
-  encodeEnvelope,
   type Stamp,
   encodeEpoch,
   EPOCH_UNREADABLE,
@@ -25,47 +23,73 @@ import {
   type AuthorityState,
   type ConfigDocument,
 } from './document.ts';
-import { DOCUMENTS_MAX, type Family } from './families.ts';
+import { isQueryFamily, type Family } from './families.ts';
+import { HISTORY_REMEDY, listRecords, versionsOf, type HistoryVersion } from './history/history.ts';
+import { ABSENT, type Change, type Read } from './write/change.ts';
+import { checkCount, guard } from './write/guards.ts';
+import { ensureEpoch, readDocuments, readFamily } from './write/read-documents.ts';
+import { Transactions, type Commit } from './write/transaction.ts';
 
-/** A document as read, with the index for a compare-and-set. */
-export interface Read {
-  /** Undefined if the key is missing or unreadable. A tombstone counts as a document. */
-  readonly document: ConfigDocument | undefined;
-  /** The reason why the stored value is unreadable. A write replaces such a value. */
-  readonly unreadable?: Fault;
-  readonly cas: number;
-}
+export type { Read };
 
 /** Reads and writes documents in the source of truth. */
 export class SourceOfTruth {
   readonly #kv: KvStore;
+  readonly #transactions: Transactions;
 
   constructor(kv: KvStore) {
     this.#kv = kv;
+    this.#transactions = new Transactions(kv);
   }
 
   /** @throws {Fault} `unavailable` while the store cannot be reached. */
   async read(family: Family, key: string): Promise<Read> {
-    const [meta, entry] = await Promise.all([this.#kv.get(META_KEY), this.#kv.get(kvKeyOf(family, key))]);
-    if (entry === undefined) return { document: undefined, cas: 0 };
-    const epoch = meta === undefined ? await this.raiseEpoch(1) : decodeEpoch(meta);
-    try {
-      return { document: decodeEntry(entry, epoch), cas: entry.modifyIndex };
-    } catch (error) {
-      return { document: undefined, unreadable: toFault(error), cas: entry.modifyIndex };
-    }
+    return (await this.readAll([{ family, key }]))[0]?.read ?? ABSENT;
   }
 
-  /** Lists all documents. @throws {Fault} `unavailable` while the store cannot be reached. */
-  async list(): Promise<AuthorityState> {
-    return decodeListing(await verifiedListing(this.#kv).list(CONFIG_PREFIX));
+  /** Like {@link read}, for several documents in parallel. */
+  readAll<T extends Pick<Change, 'family' | 'key'>>(
+    names: readonly T[],
+  ): Promise<readonly (T & { readonly read: Read })[]> {
+    return readDocuments(this.#kv, names);
+  }
+
+  /** Like {@link read}, for every stored key of a family. */
+  readFamily(family: Family): Promise<ReadonlyMap<string, Read>> {
+    return readFamily(this.#kv, family);
+  }
+
+  /**
+   * Lists the documents of `FAMILIES`, or only those of `family` if that is a query family.
+   * @throws {Fault} `unavailable` while the store cannot be reached.
+   */
+  async list(family?: Family): Promise<AuthorityState> {
+    if (family === undefined || !isQueryFamily(family))
+      return decodeListing(await verifiedListing(this.#kv).list(CONFIG_PREFIX));
+    const { entries, index } = await this.#kv.list(kvKeyOf(family, ''));
+    const meta = await this.#kv.get(META_KEY);
+    return decodeListing({ entries: meta === undefined ? entries : [meta, ...entries], index });
+  }
+
+  /**
+   * The last versions of a document, newest first, numbered in the current epoch.
+   * @throws {Fault} `unavailable` while the store cannot be reached; `permission_denied`.
+   */
+  async history(family: Family, key: string): Promise<readonly HistoryVersion[]> {
+    // The document is read first, so that it is never newer than the records.
+    const { document } = await this.read(family, key);
+    const records = await listRecords(this.#kv, { family, key }).catch((cause: unknown) => {
+      if (toFault(cause).code !== 'permission_denied') throw cause;
+      const detail = `Consul denies the history of ${family}/${key}; ${HISTORY_REMEDY}`;
+      throw new Fault('permission_denied', detail, { reason: 'history_denied', cause });
+    });
+    if (document === undefined && records.length === 0) return [];
+    return versionsOf(records, document, document?.version.epoch ?? (await ensureEpoch(this.#kv)));
   }
 
   /**
    * Replaces the document of `read`. Returns undefined if another process has written it since.
-   * @throws {Fault} `unavailable` while the store cannot be reached (the write may have happened); `aborted`
-   * if another writer replaced the document before its version could be read; `resource_exhausted` if the
-   * family is full.
+   * @throws {Fault} as {@link commit}.
    */
   async write(
     family: Family,
@@ -74,27 +98,34 @@ export class SourceOfTruth {
     stamp: Stamp,
     read: Read,
   ): Promise<ConfigDocument | undefined> {
-    await this.checkCapacity(family, read);
-    const epoch = await this.raiseEpoch(1);
-    if (!(await this.#kv.put(kvKeyOf(family, key), encodeEnvelope(text, stamp), { cas: read.cas })))
-      return undefined;
-    const entry = await this.#kv.get(kvKeyOf(family, key));
-    const written = entry === undefined ? undefined : decodeEntry(entry, epoch);
-    if (written !== undefined && written.text === text) return written;
-    throw new Fault('aborted', 'another writer replaced the document', { reason: 'document_superseded' });
+    return (await this.commit([{ family, key, text, read }], stamp))?.documents[0];
+  }
+
+  /**
+   * Writes changes and their history atomically. Returns undefined if a document has changed since its read.
+   * @throws {Fault} `unavailable` while the store cannot be reached (the write may have happened); `aborted`
+   * if another writer replaced the document before its version could be read; as {@link check}.
+   */
+  commit(changes: readonly Change[], stamp: Stamp): Promise<Commit | undefined> {
+    return this.#transactions.commit(changes, stamp);
+  }
+
+  /** @throws {Fault} if `changes` would overfill a family or leave a query route without its storage. */
+  async check(changes: readonly Change[]): Promise<void> {
+    await guard(this.#kv, changes);
   }
 
   /** @throws {Fault} `resource_exhausted` if writing the document of `read` would overfill its family. */
   async checkCapacity(family: Family, read: Read): Promise<void> {
-    if (read.cas === 0) await this.#checkRoom(family);
+    if (read.cas === 0) checkCount(family, (await this.readFamily(family)).size + 1);
   }
 
   /**
-   * Purges a tombstone, unless it has changed.
+   * Purges a tombstone and the document's history, unless the document has changed.
    * @throws {Fault} `unavailable` while the store cannot be reached.
    */
-  async forget({ family, key, version }: ConfigDocument): Promise<void> {
-    await this.#kv.delete(kvKeyOf(family, key), { cas: version.index });
+  forget(tombstone: ConfigDocument): Promise<void> {
+    return this.#transactions.purge(tombstone);
   }
 
   /**
@@ -126,12 +157,5 @@ export class SourceOfTruth {
       // ends.
       if (await this.#kv.put(META_KEY, encodeEpoch(epoch), { cas: meta?.modifyIndex ?? 0 })) return epoch;
     }
-  }
-
-  async #checkRoom(family: Family): Promise<void> {
-    const { entries } = await this.#kv.list(kvKeyOf(family, ''));
-    if (entries.length < DOCUMENTS_MAX) return;
-    const detail = `family ${family} is full (limit ${DOCUMENTS_MAX} documents, deleted ones included)`;
-    throw new Fault('resource_exhausted', detail, { reason: 'family_full' });
   }
 }

@@ -23,6 +23,7 @@ export {
   type MemberStatus,
 } from './consul-agent.ts';
 export { EmbeddedConsul, type EmbeddedConsulOptions } from './embedded/embedded-consul.ts';
+export { EVICTABLE_FLAGS } from './embedded/eviction.ts';
 export { serveConsul } from './embedded/serve-consul.ts';
 export { watchPrefix, type KvListener, type WatchOptions } from './kv/watch-prefix.ts';
 export {

@@ -48,6 +48,7 @@ const REASON_STATUS: Readonly<Record<string, number>> = {
   method_not_allowed: 405,
   version_mismatch: 412,
   document_unreadable: 409,
+  query_storage_in_use: 409,
   headers_too_large: 431,
   request_timeout: 408,
 };

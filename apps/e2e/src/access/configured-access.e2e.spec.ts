@@ -134,6 +134,14 @@ test('a token for one family cannot read or write another, over HTTP and gRPC', 
   for (const line of ['GET /api/v1/config/access', 'GET /api/v1/config/access/rules', 'GET /v1/kv/?recurse'])
     expect([line, await ask(line)]).toEqual([line, 403]);
   expect(await ask('PUT /api/v1/config/routes/all', '{}')).toBe(403);
+  expect(await ask('GET /api/v1/config/access/rules/history')).toBe(403);
+  expect(await ask('POST /api/v1/config/routes/all/rollback', '{"version":"1-1"}')).toBe(403);
+  expect(await ask('POST /api/v1/plan', '{"documents":[],"prune":["access"]}')).toBe(403);
+  const deletion = { family: 'routes', key: 'all', version: '1-1' };
+  expect(await ask('POST /api/v1/apply', JSON.stringify({ changes: [deletion] }))).toBe(403);
+  expect(await ask('POST /api/v1/plan', '{"documents":[],"prune":["brokers"]}')).toMatchObject({
+    errors: [],
+  });
   const ca = join(folder, 'certificate-operator', 'ca.pem');
   const guest = guestCredentials({ tokenFile, authority: ca, clock: systemClock, readsOnce: true });
   const client = new ConfigServiceClient(configSync.grpc, guest);

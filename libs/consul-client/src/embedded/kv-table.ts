@@ -7,10 +7,12 @@
  * 3. A deleted key leaves a tombstone with its index, so that blocking queries on its prefix see the
  * deletion.
  *    Tombstones are bounded; a listing without any entry or tombstone has the index of the whole store.
+ * 4. A write that would exceed a limit first evicts the oldest entries that are marked as evictable.
  *
  * Tested by libs/consul-client/src/kv/kv-store-differential.contract.spec.ts.
  */
 import { Fault } from '@ringwatch/kernel';
+import { chooseEvictions } from './eviction.ts';
 import { SessionTable, type Session } from './session-table.ts';
 import { VALUE_BYTES_MAX, type KvEntry, type KvListing, type KvRefusal } from '../kv/kv-store.ts';
 
@@ -71,6 +73,8 @@ export class KvTable {
   #bytes = 0;
   readonly #entries = new Map<string, KvEntry>();
   readonly #tombstones = new Map<string, number>();
+  /** The keys that the current transaction has changed, if one is running. */
+  #touched: Map<string, Touched> | undefined;
 
   /** @param sessions the sessions that may lock keys. */
   constructor(
@@ -168,11 +172,13 @@ export class KvTable {
   transact(steps: readonly KvStep[]): KvOutcome {
     const before = this.#index;
     const touched = new Map<string, Touched>();
+    this.#touched = touched;
     let outcome: KvOutcome | undefined;
     try {
-      outcome = this.#take(steps, touched);
+      outcome = this.#take(steps);
       return outcome;
     } finally {
+      this.#touched = undefined;
       if (outcome === undefined || outcome.refusals.length > 0) {
         for (const [key, was] of touched) this.#restore(key, was);
         this.#index = before;
@@ -180,7 +186,7 @@ export class KvTable {
     }
   }
 
-  #take(steps: readonly KvStep[], touched: Map<string, Touched>): KvOutcome {
+  #take(steps: readonly KvStep[]): KvOutcome {
     const refusals: KvRefusal[] = [];
     const entries: { step: KvStep; entry: KvEntry }[] = [];
     const before = this.#index;
@@ -188,9 +194,7 @@ export class KvTable {
     for (const [operation, step] of steps.entries()) {
       const keys =
         step.kind === 'delete-tree' ? this.list(step.prefix).entries.map(({ key }) => key) : [step.key];
-      for (const key of keys)
-        if (!touched.has(key))
-          touched.set(key, { entry: this.#entries.get(key), tombstone: this.#tombstones.get(key) });
+      for (const key of keys) this.#touch(key);
       this.#index = before;
       const detail = this.#refusalOf(step);
       if (detail !== undefined) refusals.push({ operation, detail });
@@ -200,6 +204,11 @@ export class KvTable {
     }
     this.#index = after;
     return { refusals, entries };
+  }
+
+  #touch(key: string): void {
+    if (this.#touched?.has(key) === false)
+      this.#touched.set(key, { entry: this.#entries.get(key), tombstone: this.#tombstones.get(key) });
   }
 
   #restore(key: string, { entry, tombstone }: Touched): void {
@@ -249,17 +258,21 @@ export class KvTable {
     if (isSame) return true;
     const growth =
       existing === undefined ? Buffer.byteLength(key) + value.length : value.length - existing.value.length;
-    if (
-      (existing === undefined && this.#entries.size >= ENTRIES_MAX) ||
-      this.#bytes + growth > TOTAL_BYTES_MAX
-    ) {
+    const evicted = chooseEvictions(this.#entries.values(), key, {
+      entries: existing === undefined ? this.#entries.size + 1 - ENTRIES_MAX : 0,
+      bytes: this.#bytes + growth - TOTAL_BYTES_MAX,
+    });
+    if (evicted === undefined) {
       throw new Fault(
         'resource_exhausted',
         `KV store is full (limit ${ENTRIES_MAX} entries, ${TOTAL_BYTES_MAX} bytes); delete unused keys`,
         { reason: 'kv_store_full' },
       );
     }
-    this.#index += 1;
+    for (const entry of evicted) this.#touch(entry.key);
+    // The eviction and the write are one change, with one index.
+    if (evicted.length > 0) this.#remove(evicted);
+    else this.#index += 1;
     this.#tombstones.delete(key);
     const createIndex = existing?.createIndex ?? this.#index;
     const held = session === undefined ? {} : { session };

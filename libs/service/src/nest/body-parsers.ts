@@ -2,7 +2,7 @@
 import type { FastifyAdapter, NestFastifyApplication } from '@nestjs/platform-fastify';
 import type { FastifyError, FastifyRequest } from 'fastify';
 import { Fault } from '@ringwatch/kernel';
-import { decodeText, parseJson } from '@ringwatch/kernel/internal/text';
+import { decodeText, parseJson, type JsonLimits } from '@ringwatch/kernel/internal/text';
 
 const JSON_TYPE = 'application/json';
 const FORM_TYPE = 'application/x-www-form-urlencoded';
@@ -27,15 +27,17 @@ export function refuseForms(app: NestFastifyApplication, formPrefix?: string): v
 
 /**
  * Replaces Fastify's JSON parser, which accepts invalid UTF-8 and does not limit depth or item count. A
- * parser that the app has already registered stays.
+ * parser that the app has already registered stays. A route's `config.jsonLimits` replaces the default
+ * limits.
  */
 export function useJsonParser(app: NestFastifyApplication): void {
   // Not `app.useBodyParser`: Nest logs every exception of an application method as an error.
   const adapter = app.getHttpAdapter() as unknown as FastifyAdapter;
   try {
-    adapter.useBodyParser(JSON_TYPE, false, {}, async (_request: FastifyRequest, body: Buffer) => {
+    adapter.useBodyParser(JSON_TYPE, false, {}, async (request: FastifyRequest, body: Buffer) => {
+      const { jsonLimits } = request.routeOptions.config as { readonly jsonLimits?: JsonLimits };
       const text = decodeText(body, { source, remedy: 'send uncompressed UTF-8' });
-      return parseJson(text, { source, reason: 'malformed_json' });
+      return parseJson(text, { source, reason: 'malformed_json', ...(jsonLimits && { limits: jsonLimits }) });
     });
   } catch (error) {
     // `hasContentTypeParser` does not distinguish an app's parser from Fastify's default.

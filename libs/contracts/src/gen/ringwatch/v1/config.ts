@@ -42,6 +42,8 @@ export interface Document {
   readonly changed: boolean;
   /** The state of the Redis copy: "applied", or the reason why it does not have this version yet. */
   readonly copy: string;
+  /** Why the history lacks this version. Absent if it was recorded. */
+  readonly history?: string | undefined;
 }
 
 export interface PutDocumentRequest {
@@ -52,7 +54,11 @@ export interface PutDocumentRequest {
    * Compare-and-set: write only if this is the current version. {0, 0} requires that the document does not
    * exist. If absent, the write is unconditional.
    */
-  readonly ifVersion: Version | undefined;
+  readonly ifVersion:
+    | Version
+    | undefined;
+  /** Recorded in the history; at most 1,000 characters. */
+  readonly reason?: string | undefined;
 }
 
 export interface GetDocumentRequest {
@@ -71,7 +77,11 @@ export interface ListDocumentsReply {
 export interface DeleteDocumentRequest {
   readonly family: string;
   readonly key: string;
-  readonly ifVersion: Version | undefined;
+  readonly ifVersion:
+    | Version
+    | undefined;
+  /** Recorded in the history; at most 1,000 characters. */
+  readonly reason?: string | undefined;
 }
 
 export interface ReportVersionsRequest {
@@ -159,7 +169,17 @@ export const Version: MessageFns<Version> = {
 };
 
 function createBaseDocument(): Document {
-  return { family: "", key: "", valueJson: "", version: undefined, hash: "", deleted: false, changed: false, copy: "" };
+  return {
+    family: "",
+    key: "",
+    valueJson: "",
+    version: undefined,
+    hash: "",
+    deleted: false,
+    changed: false,
+    copy: "",
+    history: undefined,
+  };
 }
 
 export const Document: MessageFns<Document> = {
@@ -187,6 +207,9 @@ export const Document: MessageFns<Document> = {
     }
     if (message.copy !== "") {
       writer.uint32(66).string(message.copy);
+    }
+    if (message.history !== undefined) {
+      writer.uint32(74).string(message.history);
     }
     return writer;
   },
@@ -268,6 +291,14 @@ export const Document: MessageFns<Document> = {
             message.copy = reader.string();
             continue;
           }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.history = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -282,7 +313,7 @@ export const Document: MessageFns<Document> = {
 };
 
 function createBasePutDocumentRequest(): PutDocumentRequest {
-  return { family: "", key: "", valueJson: "", ifVersion: undefined };
+  return { family: "", key: "", valueJson: "", ifVersion: undefined, reason: undefined };
 }
 
 export const PutDocumentRequest: MessageFns<PutDocumentRequest> = {
@@ -298,6 +329,9 @@ export const PutDocumentRequest: MessageFns<PutDocumentRequest> = {
     }
     if (message.ifVersion !== undefined) {
       Version.encode(message.ifVersion, writer.uint32(34).fork()).join();
+    }
+    if (message.reason !== undefined) {
+      writer.uint32(42).string(message.reason);
     }
     return writer;
   },
@@ -345,6 +379,14 @@ export const PutDocumentRequest: MessageFns<PutDocumentRequest> = {
             }
 
             message.ifVersion = Version.decode(reader, reader.uint32());
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.reason = reader.string();
             continue;
           }
         }
@@ -510,7 +552,7 @@ export const ListDocumentsReply: MessageFns<ListDocumentsReply> = {
 };
 
 function createBaseDeleteDocumentRequest(): DeleteDocumentRequest {
-  return { family: "", key: "", ifVersion: undefined };
+  return { family: "", key: "", ifVersion: undefined, reason: undefined };
 }
 
 export const DeleteDocumentRequest: MessageFns<DeleteDocumentRequest> = {
@@ -523,6 +565,9 @@ export const DeleteDocumentRequest: MessageFns<DeleteDocumentRequest> = {
     }
     if (message.ifVersion !== undefined) {
       Version.encode(message.ifVersion, writer.uint32(26).fork()).join();
+    }
+    if (message.reason !== undefined) {
+      writer.uint32(34).string(message.reason);
     }
     return writer;
   },
@@ -562,6 +607,14 @@ export const DeleteDocumentRequest: MessageFns<DeleteDocumentRequest> = {
             }
 
             message.ifVersion = Version.decode(reader, reader.uint32());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.reason = reader.string();
             continue;
           }
         }

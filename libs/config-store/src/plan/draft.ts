@@ -1,0 +1,196 @@
+/**
+ * A set of proposed changes, checked together against the stored documents. Plan and apply share it, so an
+ * apply refuses exactly the errors that a plan reports. It collects every error and writes nothing.
+ *
+ * Tested by plan.suite.ts.
+ */
+import { Fault, toFault } from '@ringwatch/kernel';
+import { idOf } from '../document.ts';
+import { ALL_FAMILIES, checkFamily, checkKey, checkValue, familySchema, type Family } from '../families.ts';
+import type { SourceOfTruth } from '../source-of-truth.ts';
+import { abbreviateList } from '../source-status.ts';
+import { NO_VERSION, type ConfigVersion } from '../version.ts';
+import { ABSENT, exists, type Change, type Read } from '../write/change.ts';
+import { checkCount, createdBy } from '../write/guards.ts';
+import { REFERENCES, storageInUse, targetMissing, targetOf, type RouteFamily } from '../write/references.ts';
+import { checkChange, normalize, type AlertRuleChecks } from '../write/write-checks.ts';
+
+const ISSUES_PER_DOCUMENT_MAX = 20;
+
+/** The key of an error that concerns a whole family. */
+export const WHOLE_FAMILY = '*';
+
+export interface PlanError {
+  readonly family: string;
+  readonly key: string;
+  /** The path of the invalid field, such as `addresses.0`. */
+  readonly field?: string;
+  readonly detail: string;
+  /** The fault reason, as for a single write. */
+  readonly reason: string;
+}
+
+interface Named {
+  readonly family: string;
+  readonly key: string;
+}
+
+/** The version against which a change is planned. Unlike a conditional PUT, it can name an unreadable one. */
+export function plannedVersion({ document, epoch, cas }: Read): ConfigVersion {
+  if (epoch !== undefined) return { epoch, index: cas };
+  return document?.text === undefined ? NO_VERSION : document.version;
+}
+
+export class Draft {
+  readonly errors: PlanError[] = [];
+  readonly warnings: string[] = [];
+  unchanged = 0;
+  readonly #changes: Change[] = [];
+  /** The ids of all proposed documents, valid or not, and whether each is to exist. */
+  readonly #proposed = new Map<string, boolean>();
+  readonly #stored = new Map<Family, ReadonlyMap<string, Read>>();
+
+  constructor(private readonly authority: SourceOfTruth) {}
+
+  /** The changes in the order of writing. No route precedes its storage or outlives it. */
+  get changes(): readonly Change[] {
+    const rank = ({ family, text }: Change): number => {
+      const isStorage = family === 'storage-clusters' || family === 'query-storages';
+      const phase = text === undefined ? (isStorage ? 3 : 2) : isStorage ? 0 : 1;
+      return phase * ALL_FAMILIES.length + ALL_FAMILIES.indexOf(family);
+    };
+    return this.#changes.toSorted((a, b) => rank(a) - rank(b) || (a.key < b.key ? -1 : 1));
+  }
+
+  /** The stored keys of a family. Each family is listed once. */
+  async stored(family: Family): Promise<ReadonlyMap<string, Read>> {
+    const stored = this.#stored.get(family) ?? (await this.authority.readFamily(family));
+    this.#stored.set(family, stored);
+    return stored;
+  }
+
+  has(named: Named): boolean {
+    return this.#proposed.has(`${named.family}/${named.key}`);
+  }
+
+  /** Proposes a value, or a deletion if it is undefined. Returns the stored state if the name is valid. */
+  async propose(named: Named, value: unknown): Promise<Read | undefined> {
+    const family = this.attempt(named, () => this.#checkName(named));
+    if (family === undefined) return undefined;
+    const { key } = named;
+    this.#proposed.set(idOf({ family, key }), value !== undefined);
+    const read = (await this.stored(family)).get(key) ?? ABSENT;
+    const text = value === undefined ? undefined : this.#textOf(family, key, value);
+    if (value !== undefined && text === undefined) return read;
+    if (read.unreadable === undefined && read.document?.text === text) this.unchanged += 1;
+    else this.#changes.push({ family, key, text, read });
+    return read;
+  }
+
+  /** Runs the checks that need the complete set. @throws {Fault} if the cluster version is unknown. */
+  async check(checks: AlertRuleChecks | undefined, allowBroken: boolean): Promise<void> {
+    let isFinalised: Promise<boolean> | undefined;
+    const cached: AlertRuleChecks | undefined = checks && {
+      check: (rule) => checks.check(rule),
+      isFinalised: () => (isFinalised ??= checks.isFinalised()),
+    };
+    let unavailable: Fault | undefined;
+    for (const change of this.#changes) {
+      await checkChange(change, cached, allowBroken).catch((error: unknown) => {
+        if (toFault(error).code === 'unavailable') unavailable = toFault(error);
+        else this.refuse(change, error);
+      });
+    }
+    await this.#checkReferences('routes');
+    await this.#checkReferences('query-routes');
+    for (const [family, stored] of this.#stored) {
+      const created = createdBy(this.#changes.filter((change) => change.family === family));
+      const whole = { family, key: WHOLE_FAMILY };
+      if (created > 0) this.attempt(whole, () => checkCount(family, stored.size + created));
+    }
+    if (unavailable !== undefined && this.errors.length === 0) throw unavailable;
+  }
+
+  /** Returns the result of `check`, or records its fault as an error of `named`. */
+  attempt<T>(named: Named, check: () => T): T | undefined {
+    try {
+      return check();
+    } catch (error) {
+      this.refuse(named, error);
+      return undefined;
+    }
+  }
+
+  refuse({ family, key }: Named, error: unknown, field?: string): void {
+    if (!(error instanceof Fault)) throw error;
+    const { detail, reason } = error;
+    this.errors.push({ family, key, ...(field !== undefined && { field }), detail, reason });
+  }
+
+  #checkName(named: Named): Family {
+    const family = checkFamily(named.family);
+    checkKey(family, named.key);
+    if (!this.has(named)) return family;
+    const detail = 'the request names this document more than once';
+    throw new Fault('invalid_argument', detail, { reason: 'document_repeated' });
+  }
+
+  #textOf(family: Family, key: string, value: unknown): string | undefined {
+    try {
+      return checkValue(family, normalize(family, value));
+    } catch (error) {
+      const { reason } = toFault(error);
+      const issues = reason === 'document_invalid' ? issuesOf(family, normalize(family, value)) : [];
+      for (const issue of issues) this.errors.push({ family, key, ...issue, reason });
+      if (issues.length === 0) this.refuse({ family, key }, error);
+      return undefined;
+    }
+  }
+
+  async #checkReferences(family: RouteFamily): Promise<void> {
+    const { target, field } = REFERENCES[family];
+    for (const change of this.#changes.filter((one) => one.family === family)) {
+      const key = targetOf(family, change.text);
+      if (key === undefined) continue;
+      const stored = (await this.stored(target)).get(key) ?? ABSENT;
+      if (!(this.#proposed.get(idOf({ family: target, key })) ?? exists(stored)))
+        this.refuse(change, targetMissing(family, key), field);
+    }
+    const deletions = this.#changes.filter((one) => one.family === target && one.text === undefined);
+    if (deletions.length === 0) return;
+    const users = await this.#unchangedRoutesByTarget(family);
+    for (const deletion of deletions) {
+      const routes = users.get(deletion.key);
+      if (routes === undefined) continue;
+      if (family === 'query-routes') this.refuse(deletion, storageInUse(deletion.key, routes));
+      else
+        this.warnings.push(
+          `${idOf(deletion)} is deleted but still used by routes ${abbreviateList(routes)}; ` +
+            'their reports will wait until it exists again',
+        );
+    }
+  }
+
+  async #unchangedRoutesByTarget(family: RouteFamily): Promise<ReadonlyMap<string, readonly string[]>> {
+    const changed = new Set(this.#changes.map(idOf));
+    const users = new Map<string, string[]>();
+    for (const [key, { document }] of await this.stored(family)) {
+      const target = targetOf(family, document?.text);
+      if (target === undefined || changed.has(idOf({ family, key }))) continue;
+      const routes = users.get(target) ?? [];
+      routes.push(key);
+      users.set(target, routes);
+    }
+    return users;
+  }
+}
+
+/** Lists the fields of `value` that its schema rejects. */
+function issuesOf(family: Family, value: unknown): readonly Pick<PlanError, 'field' | 'detail'>[] {
+  const issues = (familySchema(family).safeParse(value).error?.issues ?? []).flatMap((issue) => {
+    if (issue.code === 'unrecognized_keys')
+      return issue.keys.map((key) => ({ field: [...issue.path, key].join('.'), detail: 'unknown field' }));
+    return { ...(issue.path.length > 0 && { field: issue.path.join('.') }), detail: issue.message };
+  });
+  return issues.slice(0, ISSUES_PER_DOCUMENT_MAX);
+}

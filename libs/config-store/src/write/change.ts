@@ -1,0 +1,81 @@
+/** A change to one document, and the division of changes into Consul transactions. */
+import { OPERATIONS_MAX } from '@ringwatch/consul-client';
+import type { Fault } from '@ringwatch/kernel';
+import type { ConfigDocument, Stamp } from '../document.ts';
+import { QUERY_FAMILIES, type Family } from '../families.ts';
+
+const BATCH_DOCUMENTS_MAX = 30;
+/** Consul's limit of 512 KiB, less the space for two heads. */
+const BATCH_BYTES_MAX = (512 - 16) * 1024;
+const BATCH_OPERATIONS_MAX = OPERATIONS_MAX - QUERY_FAMILIES.length;
+/** An upper bound for an operation's key and verb, and the fixed fields of an envelope or record. */
+const OPERATION_OVERHEAD_BYTES = 600;
+
+/** A document as read, with the index for a compare-and-set. */
+export interface Read {
+  /** Undefined if the key is missing or unreadable. A tombstone counts as a document. */
+  readonly document: ConfigDocument | undefined;
+  /** The reason why the stored value is unreadable. A write replaces such a value. */
+  readonly unreadable?: Fault;
+  readonly cas: number;
+  /** The current epoch, if the stored value is unreadable. */
+  readonly epoch?: number;
+  /** The revision of the document's history record, if it was written with one. */
+  readonly revision?: number | undefined;
+}
+
+export const ABSENT: Read = { document: undefined, cas: 0 };
+
+/** True if the document is stored and not deleted. An unreadable document exists. */
+export function exists({ document, unreadable }: Read): boolean {
+  return document?.text !== undefined || unreadable !== undefined;
+}
+
+export interface Change {
+  readonly family: Family;
+  readonly key: string;
+  /** Validated canonical JSON, or undefined for a deletion. */
+  readonly text: string | undefined;
+  /** The version to replace. */
+  readonly read: Read;
+}
+
+/** True if the change and its history records do not fit in one transaction. */
+export function isOversized(change: Change, stamp: Stamp): boolean {
+  return costOf(change, stamp).bytes > BATCH_BYTES_MAX;
+}
+
+/** Splits `changes` into transactions, in order. An oversized change is a batch of its own. */
+export function batchesOf(changes: readonly Change[], stamp: Stamp): readonly (readonly Change[])[] {
+  const batches: Change[][] = [];
+  let [batch, operations, bytes]: [Change[], number, number] = [[], Infinity, 0];
+  for (const change of changes) {
+    const cost = costOf(change, stamp);
+    const fits =
+      batch.length < BATCH_DOCUMENTS_MAX &&
+      operations + cost.operations <= BATCH_OPERATIONS_MAX &&
+      bytes + cost.bytes <= BATCH_BYTES_MAX;
+    if (!fits) {
+      [batch, operations, bytes] = [[], 0, 0];
+      batches.push(batch);
+    }
+    batch.push(change);
+    operations += cost.operations;
+    bytes += cost.bytes;
+  }
+  return batches;
+}
+
+/** Counts the document, its record, and the record of a previous version that has none. */
+function costOf({ text, read }: Change, stamp: Stamp): { operations: number; bytes: number } {
+  const sizes = [encodedBytes(text, stamp), encodedBytes(text, stamp)];
+  if (read.document !== undefined && read.revision === undefined)
+    sizes.push(encodedBytes(read.document.text, read.document));
+  return { operations: sizes.length, bytes: sizes.reduce((sum, size) => sum + size) };
+}
+
+/** Values are base64 in a transaction. */
+function encodedBytes(text: string | undefined, { by, reason }: Stamp): number {
+  const bytes = Buffer.byteLength(text ?? '') + Buffer.byteLength(JSON.stringify([by, reason]));
+  return Math.ceil((bytes * 4) / 3) + OPERATION_OVERHEAD_BYTES;
+}

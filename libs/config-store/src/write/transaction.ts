@@ -1,0 +1,182 @@
+/**
+ * Writes documents, their history records and the heads of their families in one Consul transaction.
+ *
+ * 1. Every document is a compare-and-set against the version that was read.
+ * 2. History never prevents a write. If Consul denies the records or has no space for them, the documents are
+ * written without them, and the result gives the reason.
+ * 3. A document that is too large for a transaction is written first, and its record afterwards.
+ *
+ * Tested by history.suite.ts and query-writes.suite.ts.
+ */
+import type { KvOperation, KvStore } from '@ringwatch/consul-client';
+import { Fault, Semaphore, toFault } from '@ringwatch/kernel';
+import { hashOf } from '../canonical-json.ts';
+import { encodeEnvelope, type ConfigDocument, type Stamp } from '../document.ts';
+import { HISTORY_REMEDY, listRecords, putRecord, recordOf, type HistoryRecord } from '../history/history.ts';
+import { historyPrefixOf, isQueryFamily, kvKeyOf } from '../layout.ts';
+import type { ConfigVersion } from '../version.ts';
+import { isOversized, type Change } from './change.ts';
+import { guard, shrinkHead } from './guards.ts';
+import { ensureEpoch, withRemedy } from './read-documents.ts';
+
+/** Attempts while other processes change a head. Each conflict means that another write succeeded. */
+const ATTEMPTS_MAX = 50;
+const QUEUED_WRITES_MAX = 10_000;
+
+type Put = KvOperation & { readonly kind: 'put' };
+
+export interface Commit {
+  readonly documents: readonly ConfigDocument[];
+  /** Why the history lacks these versions. Absent if they were recorded. */
+  readonly history?: string;
+}
+
+/** A change with its history records, oldest first. The last record is that of the change. */
+interface Recorded extends Change {
+  readonly records: readonly HistoryRecord[];
+  /** True if the history was assumed to be empty without being listed. */
+  readonly isAssumedNew?: boolean;
+}
+
+export class Transactions {
+  /** Writes to the query families would conflict on a head, so this process sends one at a time. */
+  readonly #heads = new Semaphore(1);
+
+  constructor(private readonly kv: KvStore) {}
+
+  /**
+   * Commits one batch of `batchesOf`. Returns undefined if a document has changed since it was read.
+   * @throws {Fault} as {@link guard}; `aborted` for contention; `unavailable` (the write may have happened).
+   */
+  async commit(changes: readonly Change[], stamp: Stamp): Promise<Commit | undefined> {
+    if (!changes.some(({ family }) => isQueryFamily(family))) return this.#commit(changes, stamp);
+    if (this.#heads.waiting >= QUEUED_WRITES_MAX) {
+      const detail = `the write queue is full (limit ${QUEUED_WRITES_MAX}); retry later, or use apply`;
+      throw new Fault('resource_exhausted', detail, { reason: 'writes_queued', retryAfterMs: 1_000 });
+    }
+    return this.#heads
+      .run(() => this.#commit(changes, stamp))
+      .catch((error: unknown) => {
+        throw withRemedy(error, changes);
+      });
+  }
+
+  /** Removes a tombstone and its history, unless the document or its family's head has changed. */
+  async purge({ family, key, version }: ConfigDocument): Promise<void> {
+    const operations: KvOperation[] = [
+      // Unlike a conditional delete, the check fails for an absent key, so the count is reduced only once.
+      { kind: 'check', key: kvKeyOf(family, key), index: version.index },
+      { kind: 'delete', key: kvKeyOf(family, key) },
+      ...(isQueryFamily(family) ? await shrinkHead(this.kv, family) : []),
+    ];
+    try {
+      await this.kv.transact([...operations, { kind: 'delete-tree', prefix: historyPrefixOf(family, key) }]);
+    } catch (error) {
+      if (toFault(error).code !== 'permission_denied') throw error;
+      await this.kv.transact(operations);
+    }
+  }
+
+  async #commit(changes: readonly Change[], stamp: Stamp): Promise<Commit | undefined> {
+    try {
+      return await this.#attempt(await this.#record(changes, stamp, false), stamp);
+    } catch (error) {
+      const { code, reason } = toFault(error);
+      if (code !== 'permission_denied' && reason !== 'kv_store_full') throw error;
+      // Neither fault has written anything. If it was not caused by the history, it recurs.
+      const unrecorded = changes.map((change) => ({ ...change, records: [] }));
+      const commit = await this.#attempt(unrecorded, stamp);
+      return commit && { ...commit, history: notRecorded(error) };
+    }
+  }
+
+  async #attempt(given: readonly Recorded[], stamp: Stamp): Promise<Commit | undefined> {
+    let changes = given;
+    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+      const heads = await guard(this.kv, changes);
+      const epoch = await ensureEpoch(this.kv);
+      const oversized = changes.find((change) => isOversized(change, stamp));
+      if (oversized !== undefined && heads.length === 0) return this.#writeApart(oversized, stamp, epoch);
+      const documents = changes.map((change) => putDocument(change, stamp));
+      const records = changes.flatMap(putRecords);
+      const refusals = await this.kv.transact([...documents, ...heads, ...records]);
+      if (refusals.length === 0) {
+        const proofs = [...documents, ...records.slice(-1), ...heads.filter((head) => head.kind === 'put')];
+        const version = { epoch, index: await this.#indexOf(proofs) };
+        return { documents: changes.map((change) => documentOf(change, stamp, version)) };
+      }
+      if (refusals.some(({ operation }) => operation < documents.length)) return undefined;
+      // A document that was deleted directly in Consul has left its history behind.
+      if (refusals.some(({ operation }) => operation >= documents.length + heads.length))
+        changes = await this.#record(changes, stamp, true);
+    }
+    throw contended(ATTEMPTS_MAX);
+  }
+
+  /** Numbers the records. Only a version without a revision requires a listing of its history. */
+  #record(changes: readonly Change[], stamp: Stamp, listsNew: boolean): Promise<readonly Recorded[]> {
+    const recorded = changes.map(async ({ family, key, text, read }): Promise<Recorded> => {
+      const change = { family, key, text, read };
+      const next = (last: number): HistoryRecord => ({ ...stamp, text, revision: last + 1 });
+      if (read.revision !== undefined) return { ...change, records: [next(read.revision)] };
+      if (read.cas === 0 && !listsNew && !isOversized(change, stamp))
+        return { ...change, records: [next(0)], isAssumedNew: true };
+      const last = (await listRecords(this.kv, change))[0]?.revision ?? 0;
+      if (read.document === undefined) return { ...change, records: [next(last)] };
+      return { ...change, records: [recordOf(read.document, last + 1), next(last + 1)] };
+    });
+    return Promise.all(recorded);
+  }
+
+  async #writeApart(change: Recorded, stamp: Stamp, epoch: number): Promise<Commit | undefined> {
+    const put = putDocument(change, stamp);
+    if (!(await this.kv.put(put.key, put.value, { cas: change.read.cas }))) return undefined;
+    const index = await this.#indexOf([put]);
+    const documents = [documentOf(change, stamp, { epoch, index })];
+    try {
+      for (const record of change.records) {
+        const { key, value, flags = 0 } = putRecord(change, { index, ...record });
+        await this.kv.put(key, value, { flags });
+      }
+      return { documents };
+    } catch (error) {
+      return { documents, history: notRecorded(error) };
+    }
+  }
+
+  /** All keys of a transaction have one ModifyIndex. Any key that still has its value reveals it. */
+  async #indexOf(written: readonly Put[]): Promise<number> {
+    for (const { key, value } of written) {
+      const entry = await this.kv.get(key);
+      if (entry?.value.equals(Buffer.from(value)) === true) return entry.modifyIndex;
+    }
+    throw new Fault('aborted', 'another writer replaced the document', { reason: 'document_superseded' });
+  }
+}
+
+export function contended(attempts: number): Fault {
+  const detail = `the write conflicted with other writers ${attempts} times; retry`;
+  return new Fault('aborted', detail, { reason: 'write_contended' });
+}
+
+/** The document that results from a change. */
+export function documentOf(change: Change, { atMs, by }: Stamp, version: ConfigVersion): ConfigDocument {
+  const { family, key, text } = change;
+  const hash = text === undefined ? '' : hashOf(text);
+  return { family, key, version, text, hash, atMs, ...(by !== undefined && { by }) };
+}
+
+function putDocument({ family, key, text, read, records }: Recorded, stamp: Stamp): Put {
+  const value = encodeEnvelope(text, stamp, records.at(-1)?.revision);
+  return { kind: 'put', key: kvKeyOf(family, key), value, cas: read.cas };
+}
+
+function putRecords(change: Recorded): readonly Put[] {
+  const condition = change.isAssumedNew === true ? { cas: 0 } : {};
+  return change.records.map((record) => ({ ...putRecord(change, record), ...condition }));
+}
+
+function notRecorded(error: unknown): string {
+  const { code, detail } = toFault(error);
+  return `not recorded: ${code === 'permission_denied' ? HISTORY_REMEDY : detail}`;
+}

@@ -1,0 +1,51 @@
+/** The checks of a changed value that go beyond its schema. Readers never apply them. */
+import { readAccess } from '@ringwatch/access';
+import { checkNewDates, normalizeAccess } from '@ringwatch/access/internal';
+import { Fault } from '@ringwatch/kernel';
+import { extendedFieldsOf, valueOf, type Family, type FamilyValue } from '../families.ts';
+import type { Change } from './change.ts';
+
+/** The checks of a write to `alert-rules` that go beyond the schema. Readers never apply them. */
+export interface AlertRuleChecks {
+  /** @throws {Fault} for an invalid expression or template. */
+  check(rule: FamilyValue<'alert-rules'>): void;
+  /**
+   * Returns true if the cluster has version 7 or later. Also decides on `credentials` in `storage-clusters`.
+   * @throws {Fault} if its version is unknown.
+   */
+  isFinalised(): Promise<boolean>;
+}
+
+/** Returns the form of `value` that is validated and stored. */
+export function normalize(family: Family, value: unknown): unknown {
+  return family === 'access' ? normalizeAccess(value) : value;
+}
+
+/** @throws {Fault} `invalid_argument`; `failed_precondition`, reason `old_cluster_version`. */
+export async function checkChange(
+  { family, text, read }: Change,
+  checks: AlertRuleChecks | undefined,
+  allowBroken: boolean,
+): Promise<void> {
+  if (text === undefined) return;
+  if (family === 'access') {
+    const previous = read.document?.text;
+    checkNewDates(readAccess(text), previous === undefined ? undefined : readAccess(previous));
+  }
+  if (family === 'alert-rules') {
+    const rule = valueOf(family, text);
+    if (!allowBroken) checks?.check(rule);
+    const fields = extendedFieldsOf(rule);
+    if (fields.length > 0) await requireFinalised(`a rule with ${fields.join(', ')}`, checks);
+  }
+  if (family === 'storage-clusters' && valueOf(family, text).credentials !== undefined)
+    await requireFinalised('a storage cluster with credentials', checks);
+}
+
+async function requireFinalised(subject: string, checks: AlertRuleChecks | undefined): Promise<void> {
+  if ((await checks?.isFinalised()) === true) return;
+  const detail =
+    `${subject} requires cluster version 7, because older brokers cannot read it; ` +
+    'upgrade every process and run "ringwatch finalise"';
+  throw new Fault('failed_precondition', detail, { reason: 'old_cluster_version' });
+}
