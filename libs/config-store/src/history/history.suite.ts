@@ -19,8 +19,12 @@ export function historyContract(open: OpenKv): void {
       observed = observedWriter(kv);
       ({ writer } = observed);
     });
-    describe('records', records);
-    describe('rollback', rollback);
+    describe('records', () => {
+      records();
+    });
+    describe('rollback', () => {
+      rollback();
+    });
   });
 }
 

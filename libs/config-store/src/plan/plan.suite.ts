@@ -25,8 +25,12 @@ export function planContract(open: OpenKv): void {
       observed = observedWriter(kv);
       ({ writer } = observed);
     });
-    describe('writing', writing);
-    describe('refusals', refusals);
+    describe('writing', () => {
+      writing();
+    });
+    describe('refusals', () => {
+      refusals();
+    });
   });
 }
 

@@ -15,8 +15,12 @@ export function queryWritesContract(open: OpenKv): void {
       [one, other] = [observedWriter(kv), observedWriter(kv)];
       await one.writer.put('query-storages', 's', STORAGE);
     });
-    describe('references', references);
-    describe('heads', heads);
+    describe('references', () => {
+      references();
+    });
+    describe('heads', () => {
+      heads();
+    });
   });
 }
 
