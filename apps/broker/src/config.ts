@@ -82,6 +82,11 @@ export const brokerConfig = z.object({
   ).meta({
     secret: true,
   }),
+  credentialsDir: z
+    .string()
+    .min(1)
+    .optional()
+    .describe('Directory of the files that storage-clusters documents name in credentials'),
   redisCodec: z.enum(['json', 'columns']).default('json').describe('Encoding of raw reports in Redis'),
   consulUrl: urlsField(
     ['http', 'https'],

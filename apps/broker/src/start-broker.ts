@@ -5,6 +5,7 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { followAccess, openConfigReader, type ConfigReader } from '@ringwatch/config-store';
+import { credentialsCheck } from '@ringwatch/config-store/internal';
 import { PACKAGE, packageDefinition } from '@ringwatch/contracts';
 import { SystemIngest } from '@ringwatch/ingest';
 import { Fault, sleep } from '@ringwatch/kernel';
@@ -83,6 +84,8 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const consul = observeConsul(metrics, consulLoginOf(config, certificates));
   const reader = await followConfiguration(service, consul, certificates);
   const settings = new SettingsHolder(reader, redisUrl !== undefined);
+  if (redisUrl !== undefined)
+    readiness.watchProblem('credentials', credentialsCheck(reader, ['storage-clusters'], config.credentialsDir, clock));
   const onBroken = (fault: Fault): void => exitImmediately(logger, fault);
   const directory = openDirectory(service, consul);
   if (directory !== undefined) lifecycle.on('close', 'directory', () => directory.close());

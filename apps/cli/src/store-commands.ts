@@ -6,6 +6,7 @@ import { table } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
 import { EXIT } from './exit-codes.ts';
 import { addBackupCommands } from './backup/backup-commands.ts';
+import { credentialsDirOption, loginUrl } from './redis-login.ts';
 import { addReportCommands } from './report-commands.ts';
 import type { MoveOptions } from './store-move.ts';
 import { plural } from './plural.ts';
@@ -13,7 +14,17 @@ import { plural } from './plural.ts';
 type MoveFlags = Omit<MoveOptions, 'broker' | 'onProgress' | 'rate' | 'windowSeconds'> & {
   readonly rate: string;
   readonly window: string;
+  readonly credentialsDir?: string;
+  readonly fromCredentials?: string;
+  readonly toCredentials?: string;
 };
+
+interface AuditFlags {
+  readonly redis: string;
+  readonly prefix?: string;
+  readonly credentialsDir?: string;
+  readonly credentials?: string;
+}
 
 const redisUrl = (): Option =>
   new Option('-r, --redis <url>', 'the Redis that stores the reports')
@@ -57,9 +68,10 @@ function addAuditCommands(store: Command, { print }: CommandContext): void {
     .description('show the number and size of Redis keys by kind')
     .addOption(redisUrl())
     .option('--prefix <prefix>', 'the key prefix of the deployment')
-    .action(async ({ redis, prefix }: { readonly redis: string; readonly prefix?: string }) => {
+.option('--credentials <name>', 'the credentials of the storage cluster').addOption(credentialsDirOption())
+    .action(async ({ redis, prefix, credentialsDir, credentials }: AuditFlags) => {
       const { scanRedis, statsText } = await import('./redis-commands.ts');
-      const audit = await scanRedis(redis, false, prefix);
+      const audit = await scanRedis(await loginUrl(redis, credentialsDir, credentials), false, prefix);
       print(audit, statsText(audit));
     });
 
@@ -72,9 +84,10 @@ function addAuditCommands(store: Command, { print }: CommandContext): void {
       .description(description)
       .addOption(redisUrl())
       .option('--prefix <prefix>', 'the key prefix of the deployment')
-      .action(async ({ redis, prefix }: { readonly redis: string; readonly prefix?: string }) => {
+.option('--credentials <name>', 'the credentials of the storage cluster').addOption(credentialsDirOption())
+      .action(async ({ redis, prefix, credentialsDir, credentials }: AuditFlags) => {
         const { findingsText, scanRedis } = await import('./redis-commands.ts');
-        const audit = await scanRedis(redis, isRepairing, prefix);
+        const audit = await scanRedis(await loginUrl(redis, credentialsDir, credentials), isRepairing, prefix);
         print(audit, findingsText(audit));
         const left = Object.values(audit.found).reduce((sum, count) => sum + count, 0) - audit.mended;
         if (left > 0) process.exitCode = EXIT.failed;
@@ -91,6 +104,9 @@ function addMoveAndPlanCommands(store: Command, { api, print }: CommandContext):
     .requiredOption('--cluster <name>', 'the name of the destination storage cluster in the configuration')
     .option('--from-prefix <prefix>', 'the key prefix in the source')
     .option('--to-prefix <prefix>', 'the key prefix in the destination')
+    .option('--from-credentials <name>', 'the credentials of the source')
+    .option('--to-credentials <name>', 'the credentials of the destination')
+    .addOption(credentialsDirOption())
     .option('--hosts <glob>', 'include only hosts that match', '*')
     .option('--rate <reports>', 'maximum reports per second', '10000')
     .option('--window <seconds>', 'the --history-window-seconds value of the brokers', '600')
@@ -98,9 +114,11 @@ function addMoveAndPlanCommands(store: Command, { api, print }: CommandContext):
       const [rate, windowSeconds] = [Number(given.rate), Number(given.window)];
       if (!(rate > 0 && windowSeconds > 0))
         throw new Failure('--rate and --window must be positive numbers', EXIT.usage);
+      const from = await loginUrl(given.from, given.credentialsDir, given.fromCredentials);
+      const to = await loginUrl(given.to, given.credentialsDir, given.toCredentials);
       const { moveHosts } = await import('./store-move.ts');
       const onProgress = (line: string): unknown => process.stderr.write(`${line}\n`);
-      const moved = await moveHosts({ ...given, rate, windowSeconds, broker: api(), onProgress }).catch(
+      const moved = await moveHosts({ ...given, from, to, rate, windowSeconds, broker: api(), onProgress }).catch(
         (error: unknown) => {
           throw error instanceof Failure ? error : new Failure(toFault(error).detail);
         },

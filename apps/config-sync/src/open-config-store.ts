@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { checkRuleDocument } from '@ringwatch/alerting';
 import { ALERTING_VERSION } from '@ringwatch/cluster';
 import { ConfigStore, RedisCopy } from '@ringwatch/config-store';
-import { ConsulKv, EmbeddedConsul } from '@ringwatch/consul-client';
+import { ConsulKv, EmbeddedConsul, type KvStore } from '@ringwatch/consul-client';
 import type { Logger } from '@ringwatch/kernel';
 import type { ConsulLogin } from '@ringwatch/service';
 import type { Certificates } from '@ringwatch/tls';
@@ -12,6 +12,8 @@ import type { ConfigSyncConfig } from './config.ts';
 /** The store and its underlying resources. */
 export interface OpenConfigStore {
   readonly store: ConfigStore;
+  /** The source of truth. */
+  readonly kv: KvStore;
   /** The embedded source of truth, if Consul is not used. */
   readonly embedded: EmbeddedConsul | undefined;
   close(): Promise<void>;
@@ -44,6 +46,7 @@ export async function openConfigStore(
   });
   return {
     store,
+    kv,
     embedded,
     close: async () => {
       await store.close();

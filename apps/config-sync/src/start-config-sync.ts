@@ -20,6 +20,7 @@ import { ConfigStatus } from './config-status.ts';
 import { ConfigSyncModule } from './config-sync.module.ts';
 import { mountKv } from './kv-routes.ts';
 import { openConfigStore } from './open-config-store.ts';
+import { publishStorages } from './publish-storages.ts';
 import { reportSelf } from './report-self.ts';
 import { QUERY_PARAMETERS, ROUTE_RIGHTS } from './route-rights.ts';
 
@@ -42,13 +43,15 @@ export async function startConfigSync(service: ServiceProcess<ConfigSyncConfig>)
   const certificates = processCertificates(config.certificates, 'config-sync', service, systemClock);
   const https = httpsOf(config.https, certificates, { asksForCertificates: true });
   const consul = observeConsul(metrics, consulLoginOf(config, certificates));
-  const { store, embedded, close } = await openConfigStore(config, consul, logger, certificates);
+  const opened = await openConfigStore(config, consul, logger, certificates);
+  const { store, embedded, close } = opened;
   lifecycle.on('close', 'configuration', close);
   await store.start();
   const authority = embedded === undefined ? 'consul' : 'embedded';
   const status = new ConfigStatus(store, authority);
   status.publish(metrics, readiness);
   publishConfigCopy(metrics, store);
+  publishStorages(service, opened, consul);
   const trustedProxies = new TrustedProxies(config.trustedProxies);
   const running = await bootstrap({
     module: ConfigSyncModule.of(

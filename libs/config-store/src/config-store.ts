@@ -213,6 +213,11 @@ export class ConfigStore {
     return state === 'unavailable' ? this.#reader.documents : state.documents;
   }
 
+  /** The documents in memory, for tasks that follow changes. */
+  get reader(): Pick<ConfigReader, 'get' | 'list' | 'onChange'> {
+    return this.#reader;
+  }
+
   /** The status of each source. */
   get sources(): readonly SourceStatus[] {
     return this.#reader.sources;

@@ -42,6 +42,8 @@ export {
 } from './families.ts';
 export { compareVersions, formatVersion, NO_VERSION, parseVersion, type ConfigVersion } from './version.ts';
 export { parseStorageAddress, type StorageEndpoint } from './query-schemas.ts';
+export { readCredentials, type Credentials } from '@ringwatch/redis-client';
+export { storageDnsLabel } from './storages/storage-services.ts';
 export { SourceOfTruth } from './source-of-truth.ts';
 export { READ_MODES, type ModeRecord, type ReadMode } from './mode/read-mode.ts';
 export type { ModeOptions, ModeSwitch } from './mode/mode-switch.ts';

@@ -4,8 +4,10 @@ export {
   parsePrimaryUrl,
   PROBE_OPTIONS,
   SUBSCRIBER_OPTIONS,
+  withCredentials,
   type RedisConnection,
 } from './open-redis.ts';
+export { readCredentials, type Credentials } from './credentials-file.ts';
 export { readCanaries } from './canaries.ts';
 export {
   RedisClient,

@@ -5,13 +5,15 @@
  * primary loses no data and costs 4.5 s, compared with 15 s).
  */
 import { readFileSync } from 'node:fs';
+import { basename, dirname, resolve } from 'node:path';
 import { Fault, silentLogger, type Logger } from '@ringwatch/kernel';
 import { decodeText } from '@ringwatch/kernel/internal/text';
 import { Cluster, type Redis, type RedisOptions } from 'ioredis';
+import { readCredentials } from './credentials-file.ts';
 import { createRedis } from './guard-connection.ts';
 import { isClosed, isReconnectReply, isReply } from './redis-fault.ts';
 import { tlsOptionsOf } from './redis-tls.ts';
-import { parseRedisUrl, type RedisAddress } from './redis-url.ts';
+import { formatRedisUrl, parseRedisUrl, type RedisAddress } from './redis-url.ts';
 import { isCluster } from './server-info.ts';
 
 // ioredis 6 defines a class that extends String. V8 then puts `String.prototype` in slow mode and stops
@@ -144,30 +146,48 @@ export function revive(redis: Redis): void {
   });
 }
 
-/** Reloads the password file for each new connection of a client. */
+/** Reloads the password or credentials file for each new connection of a client. */
 export function renewPassword(client: Redis | Cluster, address: RedisAddress): void {
-  if (address.passwordFile === undefined) return;
+  if (address.passwordFile === undefined && address.credentialsFile === undefined) return;
   const renew = (redis: Redis): void => {
-    // The file can be missing briefly while it is replaced. Keep the previous password in that case.
-    redis.options.password = readPassword(address) ?? redis.options.password;
+    // The file can be missing briefly while it is replaced. Keep the previous login in that case.
+    const { user, password } = readLogin(address);
+    if (password !== undefined) Object.assign(redis.options, { username: user, password });
   };
   if (client instanceof Cluster) client.on('+node', renew);
   else client.on('close', () => renew(client));
 }
 
-function readPassword({ password, passwordFile }: RedisAddress): string | undefined {
-  if (passwordFile === undefined) return password;
+/** The result has no password if the file is unreadable. */
+function readLogin(address: RedisAddress): Record<'user' | 'password', string | undefined> {
+  const { user, password, passwordFile, credentialsFile } = address;
   try {
-    return decodeText(readFileSync(passwordFile), { source: passwordFile }).trim();
+    if (credentialsFile !== undefined) {
+      const credentials = readCredentials(dirname(credentialsFile), basename(credentialsFile));
+      return { user: credentials.username, password: credentials.password };
+    }
+    if (passwordFile === undefined) return { user, password };
+    return { user, password: decodeText(readFileSync(passwordFile), { source: passwordFile }).trim() };
   } catch {
-    return undefined;
+    return { user, password: undefined };
   }
+}
+
+/**
+ * Returns `url` with its login replaced by the credentials `name` in `directory`. The result names the file
+ * and does not contain the password.
+ * @throws {Fault} like {@link readCredentials}, if the file is not usable now.
+ */
+export function withCredentials(url: string, directory: string | undefined, name: string): string {
+  readCredentials(directory, name);
+  const { user: _user, password: _password, passwordFile: _file, ...address } = parseRedisUrl(url);
+  return formatRedisUrl({ ...address, credentialsFile: resolve(directory ?? '', name) });
 }
 
 /** Converts an address to ioredis options. For a cluster, the result does not include the nodes. */
 export function optionsOf(address: RedisAddress, options: RedisOptions = {}): RedisOptions {
-  const { mode, nodes, user, database: db, isTls, sentinel, primary } = address;
-  const password = readPassword(address);
+  const { mode, nodes, database: db, isTls, sentinel, primary } = address;
+  const { user, password } = readLogin(address);
   const login = { ...(user && { username: user }), ...(password && { password }) };
   const tls = isTls ? tlsOptionsOf(address.tls) : undefined;
   const common = { ...login, ...(tls && { tls }) };

@@ -9,6 +9,8 @@
  *
  * - `password-file`: a file that holds the password. It is read for each connection, so a password change
  *   needs no restart.
+ * - `credentials-file`: a file in the format of `readCredentials`, also read for each connection. It replaces
+ *   the user and the password.
  * - `sentinel-user`, `sentinel-password`: credentials for the Sentinels, if they require any.
  * - `ca-file`: with TLS, the only trusted CA. Default: the CAs that the process trusts.
  * - `cert-file` and `key-file`: with TLS, the client certificate and its key. All three files are PEM and
@@ -44,6 +46,7 @@ export interface RedisAddress extends RedisCredentials {
   readonly nodes: readonly RedisNode[];
   readonly database: number;
   readonly passwordFile?: string;
+  readonly credentialsFile?: string;
   /** The name of the primary in the Sentinel configuration. Sentinel mode only. */
   readonly primary?: string;
   readonly sentinel: RedisCredentials;
@@ -91,6 +94,7 @@ export function formatRedisUrl(address: RedisAddress): string {
   const hosts = nodes.map(({ host, port }) => `${host.includes(':') ? `[${host}]` : host}:${port}`);
   const parameters = Object.entries({
     'password-file': passwordFile,
+    'credentials-file': address.credentialsFile,
     'sentinel-user': sentinel.user,
     'sentinel-password': sentinel.password,
     'ca-file': tls?.caFile,
@@ -116,7 +120,7 @@ function nodeOf(text: string, defaultPort: number): RedisNode {
 function parametersOf(
   query: string,
   isTls: boolean,
-): Pick<RedisAddress, 'sentinel' | 'passwordFile' | 'tls'> {
+): Pick<RedisAddress, 'sentinel' | 'passwordFile' | 'credentialsFile' | 'tls'> {
   const pairs = query === '' ? [] : query.split('&');
   const parameters = new Map(
     pairs.map((pair): [string, string] => {
@@ -130,12 +134,13 @@ function parametersOf(
     return value;
   };
   const [file, user, password] = ['password-file', 'sentinel-user', 'sentinel-password'].map(take);
+  const credentialsFile = take('credentials-file');
   const tls = tlsOf(['ca-file', 'cert-file', 'key-file', 'tls-min-version'].map(take));
   if (tls !== undefined && !isTls) throw invalid('TLS parameters require the rediss scheme instead of redis');
   const [unknown] = parameters.keys();
   if (unknown !== undefined) throw invalid(`unknown parameter "${unknown}" in the Redis URL`);
   const sentinel = { ...(user && { user }), ...(password && { password }) };
-  return { sentinel, ...(file && { passwordFile: file }), ...(tls && { tls }) };
+  return { sentinel, ...(file && { passwordFile: file }), ...(credentialsFile && { credentialsFile }), ...(tls && { tls }) };
 }
 
 function tlsOf(parameters: readonly (string | undefined)[]): RedisTls | undefined {

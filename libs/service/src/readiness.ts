@@ -17,12 +17,20 @@ export interface ReadinessReport {
 }
 
 export class Readiness {
-  readonly #checks = new Map<string, () => Check>();
+  readonly #checks = new Map<string, () => Check | undefined>();
   #draining = false;
 
   /** Adds or replaces a check that is evaluated for each request. `read` must be cheap and must not throw. */
   watch(name: string, read: () => Check): void {
     this.#checks.set(name, read);
+  }
+
+  /** Like {@link watch}, for a check that is degraded while `read` returns a problem, and otherwise omitted. */
+  watchProblem(name: string, read: () => string | undefined): void {
+    this.#checks.set(name, () => {
+      const detail = read();
+      return detail === undefined ? undefined : { state: 'degraded', detail };
+    });
   }
 
   /** Adds or replaces a check with a fixed state, for owners that know when it changes. */
@@ -46,7 +54,11 @@ export class Readiness {
   }
 
   report(): ReadinessReport {
-    const checks = Object.fromEntries([...this.#checks].map(([name, read]) => [name, read()]));
+    const checks: Record<string, Check> = {};
+    for (const [name, read] of this.#checks) {
+      const check = read();
+      if (check !== undefined) checks[name] = check;
+    }
     return { status: this.#draining ? 'draining' : worst(Object.values(checks)), checks };
   }
 }

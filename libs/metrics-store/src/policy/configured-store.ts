@@ -6,7 +6,7 @@
 import { Fault, toFault, type Logger } from '@ringwatch/kernel';
 import type { Report } from '@ringwatch/metrics';
 import { MAIN_CLUSTER, packedPlaceOf } from '@ringwatch/partition';
-import { formatRedisUrl, parseRedisUrl, type ServerInfo } from '@ringwatch/redis-client';
+import { formatRedisUrl, parseRedisUrl, withCredentials, type ServerInfo } from '@ringwatch/redis-client';
 import {
   RedisHistory,
   RedisStore,
@@ -24,8 +24,10 @@ import type { ClusterSettings, StorageCluster } from './ports.ts';
 export interface ConfiguredStoreOptions {
   /** Key of the cluster's document in the family `storage-clusters`. */
   readonly cluster: string;
-  /** Address of the main cluster unless a document overrides it. Its credentials apply to all clusters. */
+  /** Address of the main cluster, unless a document overrides it, and the default login of all clusters. */
   readonly url: string;
+  /** The directory of the files that documents name in `credentials`. */
+  readonly credentialsDir?: string | undefined;
   /** True for the packed tier, false for the raw tier. */
   readonly isPacked: boolean;
   /** Width of a window of the packed tier, in seconds. */
@@ -36,7 +38,8 @@ export interface ConfiguredStoreOptions {
   readonly logger: Logger;
 }
 
-const TLS_FILES = 'redis_tls_files';
+/** Reasons of the faults that end when a file appears. */
+const FILE_REASONS: readonly unknown[] = ['redis_tls_files', 'credentials_unavailable'];
 
 export class ConfiguredStore implements MetricsStore {
   readonly kind = 'redis';
@@ -144,8 +147,8 @@ export class ConfiguredStore implements MetricsStore {
   /** @throws {Fault} if the store cannot be opened. */
   get #open(): RedisStore | RedisHistory {
     const { cluster, settings } = this.#options;
-    // Missing TLS files may have appeared since the last attempt.
-    if (this.#store instanceof Fault && this.#store.reason === TLS_FILES && !this.#isClosed)
+    // Missing TLS or credentials files may have appeared since the last attempt.
+    if (this.#store instanceof Fault && FILE_REASONS.includes(this.#store.reason) && !this.#isClosed)
       this.#store = this.#openAt(settings.storageCluster(cluster));
     if (this.#store instanceof Fault) throw this.#store;
     return this.#store;
@@ -177,17 +180,18 @@ export class ConfiguredStore implements MetricsStore {
       const detail = `storage cluster "${cluster}" is not configured: add its storage-clusters document`;
       return new Fault('unavailable', detail, { reason: 'storage_cluster_unknown' });
     }
-    const { prefix, reads } = configured ?? {};
+    const { prefix, reads, credentials } = configured ?? {};
     const codecOf = (hostId: string): CodecName => settings.codecOf(hostId) ?? codec;
     try {
       const at = redisUrlOf(cluster === MAIN_CLUSTER ? url : withoutDatabase(url), configured);
-      const options = { url: at, prefix, reads, logger };
+      const login = credentials === undefined ? at : withCredentials(at, this.#options.credentialsDir, credentials);
+      const options = { url: login, prefix, reads, logger };
       return isPacked
         ? RedisHistory.open({ ...options, windowSeconds })
         : new RedisStore({ ...options, codec: codecOf });
     } catch (error) {
-      if (error instanceof Fault && error.reason === TLS_FILES)
-        return new Fault('unavailable', error.detail, { reason: TLS_FILES, cause: error });
+      if (error instanceof Fault && FILE_REASONS.includes(error.reason))
+        return new Fault('unavailable', error.detail, { reason: error.reason as string, cause: error });
       const detail = `storage cluster "${cluster}" has an invalid address`;
       const options = { reason: 'storage_cluster_invalid', cause: error };
       return new Fault('unavailable', `${detail}: ${toFault(error).detail}`, options);

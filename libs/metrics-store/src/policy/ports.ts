@@ -12,6 +12,8 @@ export interface RedisServers {
 
 /** A document of the configuration family `storage-clusters`. */
 export interface StorageCluster extends RedisServers {
+  /** The name of a file in the credentials directory. */
+  readonly credentials?: string | undefined;
   readonly prefix?: string | undefined;
   readonly reads?: 'primary' | 'replica' | 'nearest' | undefined;
   readonly standby?: RedisServers | undefined;

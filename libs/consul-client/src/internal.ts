@@ -1,0 +1,2 @@
+/** For ringwatch's own packages. This entry point carries no compatibility promise. */
+export { ServiceRegistry, type RegisteredService } from './service/service-registry.ts';
