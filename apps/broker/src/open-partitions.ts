@@ -242,7 +242,14 @@ function startReconciliation(
 function openClusters({ config, settings, logger }: OpenPartitionsOptions): StorageClusters | undefined {
   const { redisUrl: url, redisCodec: codec, historyWindowSeconds: windowSeconds } = config;
   if (url === undefined) return undefined;
-  return new StorageClusters({ url, credentialsDir: config.credentialsDir, codec, windowSeconds, settings, logger });
+  return new StorageClusters({
+    url,
+    credentialsDir: config.credentialsDir,
+    codec,
+    windowSeconds,
+    settings,
+    logger,
+  });
 }
 
 async function openEmbedded({ config, logger, onBroken }: OpenPartitionsOptions): Promise<EmbeddedStore> {

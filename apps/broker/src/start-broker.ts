@@ -85,7 +85,10 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const reader = await followConfiguration(service, consul, certificates);
   const settings = new SettingsHolder(reader, redisUrl !== undefined);
   if (redisUrl !== undefined)
-    readiness.watchProblem('credentials', credentialsCheck(reader, ['storage-clusters'], config.credentialsDir, clock));
+    readiness.watchProblem(
+      'credentials',
+      credentialsCheck(reader, ['storage-clusters'], config.credentialsDir, clock),
+    );
   const onBroken = (fault: Fault): void => exitImmediately(logger, fault);
   const directory = openDirectory(service, consul);
   if (directory !== undefined) lifecycle.on('close', 'directory', () => directory.close());

@@ -5,7 +5,9 @@ import { Failure } from './broker-api.ts';
 import { EXIT } from './exit-codes.ts';
 
 export const credentialsDirOption = (): Option =>
-  new Option('--credentials-dir <dir>', 'the directory of the credentials files').env('RINGWATCH_CREDENTIALS_DIR');
+  new Option('--credentials-dir <dir>', 'the directory of the credentials files').env(
+    'RINGWATCH_CREDENTIALS_DIR',
+  );
 
 /** Returns `url` with the login of the credentials `name`, or unchanged without a name. */
 export async function loginUrl(url: string, directory?: string, name?: string): Promise<string> {

@@ -68,7 +68,8 @@ function addAuditCommands(store: Command, { print }: CommandContext): void {
     .description('show the number and size of Redis keys by kind')
     .addOption(redisUrl())
     .option('--prefix <prefix>', 'the key prefix of the deployment')
-.option('--credentials <name>', 'the credentials of the storage cluster').addOption(credentialsDirOption())
+    .option('--credentials <name>', 'the credentials of the storage cluster')
+    .addOption(credentialsDirOption())
     .action(async ({ redis, prefix, credentialsDir, credentials }: AuditFlags) => {
       const { scanRedis, statsText } = await import('./redis-commands.ts');
       const audit = await scanRedis(await loginUrl(redis, credentialsDir, credentials), false, prefix);
@@ -84,10 +85,15 @@ function addAuditCommands(store: Command, { print }: CommandContext): void {
       .description(description)
       .addOption(redisUrl())
       .option('--prefix <prefix>', 'the key prefix of the deployment')
-.option('--credentials <name>', 'the credentials of the storage cluster').addOption(credentialsDirOption())
+      .option('--credentials <name>', 'the credentials of the storage cluster')
+      .addOption(credentialsDirOption())
       .action(async ({ redis, prefix, credentialsDir, credentials }: AuditFlags) => {
         const { findingsText, scanRedis } = await import('./redis-commands.ts');
-        const audit = await scanRedis(await loginUrl(redis, credentialsDir, credentials), isRepairing, prefix);
+        const audit = await scanRedis(
+          await loginUrl(redis, credentialsDir, credentials),
+          isRepairing,
+          prefix,
+        );
         print(audit, findingsText(audit));
         const left = Object.values(audit.found).reduce((sum, count) => sum + count, 0) - audit.mended;
         if (left > 0) process.exitCode = EXIT.failed;
@@ -118,11 +124,17 @@ function addMoveAndPlanCommands(store: Command, { api, print }: CommandContext):
       const to = await loginUrl(given.to, given.credentialsDir, given.toCredentials);
       const { moveHosts } = await import('./store-move.ts');
       const onProgress = (line: string): unknown => process.stderr.write(`${line}\n`);
-      const moved = await moveHosts({ ...given, from, to, rate, windowSeconds, broker: api(), onProgress }).catch(
-        (error: unknown) => {
-          throw error instanceof Failure ? error : new Failure(toFault(error).detail);
-        },
-      );
+      const moved = await moveHosts({
+        ...given,
+        from,
+        to,
+        rate,
+        windowSeconds,
+        broker: api(),
+        onProgress,
+      }).catch((error: unknown) => {
+        throw error instanceof Failure ? error : new Failure(toFault(error).detail);
+      });
       const { hosts, reports, staying, passedOver } = moved;
       const stay =
         staying.length === 0

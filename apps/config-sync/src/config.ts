@@ -21,14 +21,27 @@ export const configSyncConfig = z.object({
   redisUrl: parsedField(parsePrimaryUrl, 'Redis that receives a copy of the configuration; optional').meta({
     secret: true,
   }),
-  credentialsDir: z.string().min(1).optional().describe('Directory of the files that documents name in credentials'),
-  storageDiscovery: z.boolean().default(true).describe('Probe each storage address, and register it as a Consul service'),
-  bkmonitorRoot: parsedField(parseBkmonitorRoot, "bk-monitor's metadata path in Consul; if unset, the bk-monitor output is off"),
+  credentialsDir: z
+    .string()
+    .min(1)
+    .optional()
+    .describe('Directory of the files that documents name in credentials'),
+  storageDiscovery: z
+    .boolean()
+    .default(true)
+    .describe('Probe each storage address, and register it as a Consul service'),
+  bkmonitorRoot: parsedField(
+    parseBkmonitorRoot,
+    "bk-monitor's metadata path in Consul; if unset, the bk-monitor output is off",
+  ),
   bkmonitorRedisUrl: parsedField(parsePrimaryUrl, 'Redis that receives the routes for bk-monitor').meta({
     secret: true,
     defaultText: '--redis-url',
   }),
-  bkmonitorPasswords: z.boolean().default(false).describe("Write the storages' user names and passwords to bk-monitor's Consul paths, in clear text"),
+  bkmonitorPasswords: z
+    .boolean()
+    .default(false)
+    .describe("Write the storages' user names and passwords to bk-monitor's Consul paths, in clear text"),
   ...selfReportFields(),
   brokers: z.array(hostPortField()).min(1).max(64).optional().meta({
     description: 'gRPC addresses of the brokers, for self-reports and the cluster version, host:port',

@@ -24,7 +24,9 @@ interface Task {
   run(signal: AbortSignal): Promise<void>;
 }
 
-/** Limits on storage services. The embedded Consul rewrites its file for each change, and holds brokers too. */
+/**
+ * Limits on storage services. The embedded Consul rewrites its file for each change, and holds brokers too.
+ */
 const SERVICES_MAX = { consul: 25_000, embedded: 2_000 };
 
 export function publishStorages(
@@ -35,7 +37,10 @@ export function publishStorages(
   const { credentialsDir, storageDiscovery } = service.config;
   const documents = followDocuments(store.reader, kv);
   if (credentialsDir !== undefined)
-    service.readiness.watchProblem('credentials', credentialsCheck(documents, STORAGE_FAMILIES, credentialsDir, clock));
+    service.readiness.watchProblem(
+      'credentials',
+      credentialsCheck(documents, STORAGE_FAMILIES, credentialsDir, clock),
+    );
   if (storageDiscovery) {
     const registry = new ServiceRegistry(consul ?? (embedded as EmbeddedConsul));
     const servicesMax = SERVICES_MAX[embedded === undefined ? 'consul' : 'embedded'];

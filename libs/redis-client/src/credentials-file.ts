@@ -82,12 +82,16 @@ function parseLines(text: string): Credentials | undefined {
   if (lines.length === 1 && !FIELD.test(first))
     return /^\{\s*".*\}$/.test(first) ? undefined : { password: first };
   const fields = lines.filter((line) => !line.startsWith('#')).map((line) => FIELD.exec(line) ?? []);
-  return fromFields(fields.map(([, field = '', value = '']) => [field, value.replace(/^(["'])(.*)\1$/, '$2')]));
+  return fromFields(
+    fields.map(([, field = '', value = '']) => [field, value.replace(/^(["'])(.*)\1$/, '$2')]),
+  );
 }
 
 /** Returns undefined for an unknown or repeated field, or without a password. */
 function fromFields(fields: readonly (readonly [string, unknown])[]): Credentials | undefined {
-  const byName = new Map(fields.map(([name, value]) => [name.toLowerCase().replace(/^user$/, 'username'), value]));
+  const byName = new Map(
+    fields.map(([name, value]) => [name.toLowerCase().replace(/^user$/, 'username'), value]),
+  );
   const [username = '', password] = [byName.get('username'), byName.get('password')];
   const isExact = fields.length === (byName.has('username') ? 2 : 1);
   if (!isExact || typeof username !== 'string' || typeof password !== 'string' || password === '')

@@ -140,7 +140,12 @@ function parametersOf(
   const [unknown] = parameters.keys();
   if (unknown !== undefined) throw invalid(`unknown parameter "${unknown}" in the Redis URL`);
   const sentinel = { ...(user && { user }), ...(password && { password }) };
-  return { sentinel, ...(file && { passwordFile: file }), ...(credentialsFile && { credentialsFile }), ...(tls && { tls }) };
+  return {
+    sentinel,
+    ...(file && { passwordFile: file }),
+    ...(credentialsFile && { credentialsFile }),
+    ...(tls && { tls }),
+  };
 }
 
 function tlsOf(parameters: readonly (string | undefined)[]): RedisTls | undefined {

@@ -25,7 +25,9 @@ export class Readiness {
     this.#checks.set(name, read);
   }
 
-  /** Like {@link watch}, for a check that is degraded while `read` returns a problem, and otherwise omitted. */
+  /**
+   * Like {@link watch}, for a check that is degraded while `read` returns a problem, and otherwise omitted.
+   */
   watchProblem(name: string, read: () => string | undefined): void {
     this.#checks.set(name, () => {
       const detail = read();

@@ -7,7 +7,13 @@ import { ChildApp, stopAll } from '@ringwatch/testing';
 import Consul from 'consul';
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { freePort, startConsul, startRedis, type Missing, type Server } from '../../../../tools/services/index.mjs';
+import {
+  freePort,
+  startConsul,
+  startRedis,
+  type Missing,
+  type Server,
+} from '../../../../tools/services/index.mjs';
 import { addressesOf, configure } from '../chaos/configuration.ts';
 import { ringwatch } from '../chaos/storage-routes.ts';
 import { appMain } from '../system.ts';
@@ -59,7 +65,16 @@ describe.each(['real', 'embedded'])('with the %s Consul', (kind) => {
     if (kind === 'real') consulServer = started(await startConsul({ args: [`-dns-port=${dnsPort}`] }));
     const grpcPort = String(await freePort());
     const source = consulServer === undefined ? [] : ['--consul-url', consulServer.url];
-    sync = await start('config-sync', '--grpc-port', '0', ...source, '--bkmonitor-root', ROOT, '--brokers', `127.0.0.1:${grpcPort}`);
+    sync = await start(
+      'config-sync',
+      '--grpc-port',
+      '0',
+      ...source,
+      '--bkmonitor-root',
+      ROOT,
+      '--brokers',
+      `127.0.0.1:${grpcPort}`,
+    );
     broker = await start('broker', '--consul-url', consulUrl(), '--grpc-port', grpcPort);
   });
 
@@ -74,12 +89,18 @@ describe.each(['real', 'embedded'])('with the %s Consul', (kind) => {
     await expect.poll(() => configure(sync, 'storage-clusters/east', cluster), SOON).toBeUndefined();
     await configure(sync, 'routes/east', { hosts: 'east-*', storageCluster: 'east' });
     for (const { http } of [broker, sync])
-      await expect.poll(() => get(`${http}/readyz`), SOON).toMatch(/storage-clusters\/east.*east does not exist/);
+      await expect
+        .poll(() => get(`${http}/readyz`), SOON)
+        .toMatch(/storage-clusters\/east.*east does not exist/);
     let round = 0;
     /** Sends new hosts each time, because the route may not be in force yet. */
     const hostsIn = (redis: Redis) => async (): Promise<string> => {
       for (const hostId of [`east-${++round}`, `main-${round}`]) {
-        const body = JSON.stringify({ hostId, timestamp: Math.floor(Date.now() / 1_000), metrics: { load1: 1 } });
+        const body = JSON.stringify({
+          hostId,
+          timestamp: Math.floor(Date.now() / 1_000),
+          metrics: { load1: 1 },
+        });
         const headers = { 'content-type': 'application/json' };
         await (await fetch(`${broker.http}/api/v1/reports`, { method: 'POST', headers, body })).text();
       }
@@ -115,19 +136,35 @@ describe.each(['real', 'embedded'])('with the %s Consul', (kind) => {
     await subscriber.on('message', (_, payload: string) => messages.push(payload)).subscribe(CHANNEL);
 
     const storage = { type: 'influxdb', address: sync.http };
-    const route = { storageID: '7', db: 'system', measurement: 'cpu', clusterName: 'default', tagsKey: ['biz'] };
+    const route = {
+      storageID: '7',
+      db: 'system',
+      measurement: 'cpu',
+      clusterName: 'default',
+      tagsKey: ['biz'],
+    };
     await configure(sync, 'query-storages/7', { ...storage, credentials: 'east' });
     await configure(sync, 'query-routes/system.cpu', route);
     await expect.poll(() => messages, SOON).toEqual(['influxdb_proxy', 'query_vm_router']);
-    const proxy = { ...route, vm_rt: '', retention_policies: { autogen: { is_default: true, resolution: 0 } } };
+    const proxy = {
+      ...route,
+      vm_rt: '',
+      retention_policies: { autogen: { is_default: true, resolution: 0 } },
+    };
     expect(await field('influxdb_proxy')).toEqual(proxy);
-    expect(await field('query_vm_router')).toEqual({ ...proxy, table_id: 'system.cpu', clusterName: '', tagsKey: [] });
+    expect(await field('query_vm_router')).toEqual({
+      ...proxy,
+      table_id: 'system.cpu',
+      clusterName: '',
+      tagsKey: [],
+    });
     await expect.poll(() => kv('data/storage/7'), SOON).toEqual({ ...storage, username: '', password: '' });
     expect(await kv('version/storage')).toEqual({ time: expect.any(Number) });
     await expect.poll(() => passing('storage-7'), SOON).toHaveLength(1);
 
     for (const path of ['query-routes/system.cpu', 'query-storages/7']) await configure(sync, path);
-    const entries = () => Promise.all([field('influxdb_proxy'), field('query_vm_router'), kv('data/storage/7')]);
+    const entries = () =>
+      Promise.all([field('influxdb_proxy'), field('query_vm_router'), kv('data/storage/7')]);
     await expect.poll(entries, SOON).toEqual([null, null, null]);
     await expect.poll(() => get(`${consulUrl()}/v1/agent/services`), SOON).not.toContain('storage-7');
   });
@@ -137,7 +174,9 @@ describe.each(['real', 'embedded'])('with the %s Consul', (kind) => {
     resolver.setServers([`127.0.0.1:${dnsPort}`]);
     const ports = async (): Promise<number[]> => {
       if (kind === 'embedded')
-        return ((await passing('storage-east')) as { Service: { Port: number } }[]).map((one) => one.Service.Port);
+        return ((await passing('storage-east')) as { Service: { Port: number } }[]).map(
+          (one) => one.Service.Port,
+        );
       const records = await resolver.resolveSrv('storage-east.service.consul').catch((error: unknown) => {
         if ((error as { code?: string }).code !== 'ENOTFOUND') throw error;
         return [];

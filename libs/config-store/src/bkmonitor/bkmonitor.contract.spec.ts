@@ -100,14 +100,24 @@ test.for(['embedded', 'real'])('storages in the %s Consul', async (kind, { skip 
   if (kind === 'real' && !consul.available) skip(consul.reason);
   const kv = kind === 'real' && consul.available ? new ConsulKv(consul) : await EmbeddedConsul.open({});
   onTestFinished(() => kv.close());
-  const [root, documents, { signal }] = [`bk-${process.pid}/metadata`, new MemoryDocuments(), new AbortController()];
+  const [root, documents, { signal }] = [
+    `bk-${process.pid}/metadata`,
+    new MemoryDocuments(),
+    new AbortController(),
+  ];
   const prefix = `${root}/unify-query/data/storage/`;
-  const read = async (key: string): Promise<unknown> => JSON.parse(String((await kv.get(prefix + key))?.value));
+  const read = async (key: string): Promise<unknown> =>
+    JSON.parse(String((await kv.get(prefix + key))?.value));
   const storage = { type: 'influxdb', address: 'db:8086' };
   const target = new StorageTarget({ documents, kv, root, clock });
   for (let i = 0; i < 70; i++) documents.set('query-storages', `${i}`, { ...storage, credentials: `c${i}` });
   await target.compare(signal);
-  expect(await read('1')).toEqual({ address: 'http://db:8086', username: '', password: '', type: 'influxdb' });
+  expect(await read('1')).toEqual({
+    address: 'http://db:8086',
+    username: '',
+    password: '',
+    type: 'influxdb',
+  });
   const before = (await kv.list(root)).entries;
   await target.compare(signal);
   expect((await kv.list(root)).entries).toEqual(before);
@@ -115,7 +125,10 @@ test.for(['embedded', 'real'])('storages in the %s Consul', async (kind, { skip 
   const credentialsDir = mkdtempSync(join(tmpdir(), 'ringwatch-credentials-'));
   writeFileSync(join(credentialsDir, 'c1'), 'username=app\npassword=secret');
   await new StorageTarget({ documents, kv, root, clock, credentialsDir }).compare(signal);
-  expect([await read('1'), await read('2')]).toMatchObject([{ username: 'app', password: 'secret' }, { password: '' }]);
+  expect([await read('1'), await read('2')]).toMatchObject([
+    { username: 'app', password: 'secret' },
+    { password: '' },
+  ]);
 
   for (const key of ['3', 'theirs']) await kv.put(prefix + key, '{}');
   for (let i = 0; i < 70; i++) documents.set('query-storages', `${i}`);

@@ -8,7 +8,13 @@
  */
 import { createHash } from 'node:crypto';
 import type { Logger } from '@ringwatch/kernel';
-import { COMMAND_OPTIONS, openRedis, redisFault, type Redis, type RedisConnection } from '@ringwatch/redis-client';
+import {
+  COMMAND_OPTIONS,
+  openRedis,
+  redisFault,
+  type Redis,
+  type RedisConnection,
+} from '@ringwatch/redis-client';
 import { abbreviateList } from '../source-status.ts';
 import type { FollowedDocuments } from '../storages/followed-documents.ts';
 import { CHANNEL, encodeRoute, fieldOf, ROUTE_HASHES, tableIdsOf, type RouteHash } from './formats.ts';
@@ -75,7 +81,9 @@ export class RouteTarget implements OutputTarget {
     const fields = keys.flatMap((key) => fieldOf(key) ?? []);
     this.#canary = undefined;
     for (const hash of ROUTE_HASHES) {
-      const ledger = new Map(Object.entries(await this.#send((redis) => redis.hgetall(LEDGER_PREFIX + hash))));
+      const ledger = new Map(
+        Object.entries(await this.#send((redis) => redis.hgetall(LEDGER_PREFIX + hash))),
+      );
       const differing: Change[] = [];
       for (const batch of batchesOf([...new Set([...fields, ...ledger.keys()])], BATCH_FIELDS)) {
         const values = await this.#send((redis) => redis.hmget(`${CHANNEL}:${hash}`, ...batch));
@@ -91,7 +99,9 @@ export class RouteTarget implements OutputTarget {
   async hasLostEntries(): Promise<boolean> {
     const canary = this.#canary;
     if (canary === undefined) return false;
-    const found = ROUTE_HASHES.map((hash) => this.#send((redis) => redis.hexists(`${CHANNEL}:${hash}`, canary)));
+    const found = ROUTE_HASHES.map((hash) =>
+      this.#send((redis) => redis.hexists(`${CHANNEL}:${hash}`, canary)),
+    );
     return (await Promise.all(found)).includes(0);
   }
 

@@ -77,11 +77,15 @@ export class StorageTarget implements OutputTarget {
     const isOurs = entry?.flags === OWNER_FLAG;
     const storage = documents.get(this.family, documentKey).value;
     if (storage === undefined)
-      return isOurs && (await documents.isAbsent(this.family, documentKey)) ? [{ kind: 'delete', key, cas }] : [];
+      return isOurs && (await documents.isAbsent(this.family, documentKey))
+        ? [{ kind: 'delete', key, cas }]
+        : [];
     const value = this.#encode(storage);
     if (value === undefined) return [];
     this.#canary ??= key;
-    return isOurs && entry.value.toString() === value ? [] : [{ kind: 'put', key, value, cas, flags: OWNER_FLAG }];
+    return isOurs && entry.value.toString() === value
+      ? []
+      : [{ kind: 'put', key, value, cas, flags: OWNER_FLAG }];
   }
 
   /** Returns undefined while the credentials file is unusable, which the credentials check reports. */

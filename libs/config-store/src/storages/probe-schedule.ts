@@ -40,7 +40,8 @@ export class ProbeSchedule {
     this.#endpoints = new Map();
     return endpoints.map((endpoint) => {
       const id = JSON.stringify(endpoint);
-      const state = this.#endpoints.get(id) ?? previous.get(id) ?? { endpoint, health: undefined, dueAtMs: -Infinity };
+      const state = this.#endpoints.get(id) ??
+        previous.get(id) ?? { endpoint, health: undefined, dueAtMs: -Infinity };
       this.#endpoints.set(id, state);
       return state;
     });

@@ -71,7 +71,8 @@ function requestOf({ scheme, host, port, path }: Endpoint): string | undefined {
 
 function judge(scheme: string, response: string): Health {
   const status = /^HTTP\/\d\.\d (\d{3})/.exec(response)?.[1];
-  if (scheme.startsWith('http') && status !== undefined) return healthOf(Number(status) < 500, `HTTP ${status}`);
+  if (scheme.startsWith('http') && status !== undefined)
+    return healthOf(Number(status) < 500, `HTTP ${status}`);
   const reply = /^[+-]([A-Z]{2,16})\b/.exec(response)?.[1];
   if (scheme.startsWith('redis') && reply !== undefined)
     return healthOf(['PONG', 'NOAUTH', 'NOPERM'].includes(reply), `PING: ${reply}`);

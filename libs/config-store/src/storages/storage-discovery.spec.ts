@@ -44,18 +44,31 @@ class World {
     this.#end = new AbortController();
     onTestFinished(() => this.#end.abort());
     const { documents, registry, clock, probe } = this;
-    const discovery = new StorageDiscovery({ documents, registry, clock, probe, servicesMax: 1e4, ...options });
+    const discovery = new StorageDiscovery({
+      documents,
+      registry,
+      clock,
+      probe,
+      servicesMax: 1e4,
+      ...options,
+    });
     void discovery.run(this.#end.signal);
     return discovery;
   }
 
   put(key: string, host?: string): void {
-    this.documents.set('query-storages', key, host === undefined ? host : { type: 'x', address: `${host}:1` });
+    this.documents.set(
+      'query-storages',
+      key,
+      host === undefined ? host : { type: 'x', address: `${host}:1` },
+    );
   }
 
   get passing(): string[] {
     const isFresh = (atMs = 0): boolean => this.clock.monotonicMs() - atMs < CHECK_TTL_MS;
-    const passing = [...this.services.values()].filter((one) => one.health?.status === 'passing' && isFresh(one.atMs));
+    const passing = [...this.services.values()].filter(
+      (one) => one.health?.status === 'passing' && isFresh(one.atMs),
+    );
     return passing.map(({ name, address }) => `${name} ${address}`).sort();
   }
 
@@ -131,7 +144,9 @@ test('a key in both families has instances of each, and a key that is no DNS lab
   world.start();
   await world.clock.advance(2_000);
   const names = ['storage-A.b', storageDnsLabel('A.b')];
-  expect(world.passing).toEqual(names.flatMap((name) => ['::1', 'one', 'query'].map((host) => `${name} ${host}`)));
+  expect(world.passing).toEqual(
+    names.flatMap((name) => ['::1', 'one', 'query'].map((host) => `${name} ${host}`)),
+  );
   world.documents.set('storage-clusters', 'A.b');
   await world.clock.advance(2_000);
   expect(world.passing).toEqual(names.map((name) => `${name} query`));

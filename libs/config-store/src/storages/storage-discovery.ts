@@ -15,7 +15,14 @@ import { Wakeup } from '../wakeup.ts';
 import type { FollowedDocuments } from './followed-documents.ts';
 import { probeEndpoint, type Probe } from './probe.ts';
 import { ProbeSchedule, type ProbedEndpoint } from './probe-schedule.ts';
-import { CHECK_TTL_MS, FAMILY_META, KEY_META, STORAGE_FAMILIES, storageServices, type StorageService } from './storage-services.ts';
+import {
+  CHECK_TTL_MS,
+  FAMILY_META,
+  KEY_META,
+  STORAGE_FAMILIES,
+  storageServices,
+  type StorageService,
+} from './storage-services.ts';
 
 const TICK_MS = 1_000;
 /** The minimum pause between passes, which batches bursts of changes. */
@@ -61,7 +68,9 @@ export class StorageDiscovery {
   constructor(options: StorageDiscoveryOptions) {
     this.#options = options;
     this.#wakeup = new Wakeup(options.clock);
-    this.#probes = new ProbeSchedule(options.probe ?? probeEndpoint, options.clock, () => this.#wakeup.wake());
+    this.#probes = new ProbeSchedule(options.probe ?? probeEndpoint, options.clock, () =>
+      this.#wakeup.wake(),
+    );
   }
 
   /** Why some storages are not registered as they should be. An unhealthy storage is not a problem. */
@@ -109,7 +118,11 @@ export class StorageDiscovery {
     if (Math.max(due.length, obsolete.length) > PASS_UPDATES_MAX) this.#wakeup.wake();
     await this.#runAll([
       ...due.slice(0, PASS_UPDATES_MAX).map((instance) => () => this.#update(instance, signal)),
-      ...obsolete.slice(0, PASS_UPDATES_MAX).map(([id, meta]) => () => this.#remove(id, meta, signal)),
+      ...obsolete.slice(0, PASS_UPDATES_MAX).map(
+        ([id, meta]) =>
+          () =>
+            this.#remove(id, meta, signal),
+      ),
     ]);
   }
 

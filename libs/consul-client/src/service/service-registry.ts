@@ -55,7 +55,8 @@ export class ServiceRegistry {
   async #send(method: 'GET' | 'PUT', path: string, body: unknown, signal: AbortSignal): Promise<unknown> {
     const consul = this.#consul;
     // These calls are idempotent, so they are retried like reads.
-    if (consul instanceof ConsulLink) return (await consul.ask(byPath({ method, path, body }), { signal })).body;
+    if (consul instanceof ConsulLink)
+      return (await consul.ask(byPath({ method, path, body }), { signal })).body;
     const response = await handleConsulRequest(consul, {
       method,
       path: `/v1${path}`,

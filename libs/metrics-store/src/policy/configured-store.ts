@@ -184,7 +184,8 @@ export class ConfiguredStore implements MetricsStore {
     const codecOf = (hostId: string): CodecName => settings.codecOf(hostId) ?? codec;
     try {
       const at = redisUrlOf(cluster === MAIN_CLUSTER ? url : withoutDatabase(url), configured);
-      const login = credentials === undefined ? at : withCredentials(at, this.#options.credentialsDir, credentials);
+      const login =
+        credentials === undefined ? at : withCredentials(at, this.#options.credentialsDir, credentials);
       const options = { url: login, prefix, reads, logger };
       return isPacked
         ? RedisHistory.open({ ...options, windowSeconds })
