@@ -84,11 +84,6 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const consul = observeConsul(metrics, consulLoginOf(config, certificates));
   const reader = await followConfiguration(service, consul, certificates);
   const settings = new SettingsHolder(reader, redisUrl !== undefined);
-  if (redisUrl !== undefined)
-    readiness.watchProblem(
-      'credentials',
-      credentialsCheck(reader, ['storage-clusters'], config.credentialsDir, clock),
-    );
   const onBroken = (fault: Fault): void => exitImmediately(logger, fault);
   const directory = openDirectory(service, consul);
   if (directory !== undefined) lifecycle.on('close', 'directory', () => directory.close());
@@ -187,6 +182,8 @@ async function followConfiguration(
   publishConfigCopy(metrics, reader);
   followAccess(service.access, reader);
   startVersionReports(service, reader, consul, certificates);
+  const credentials = credentialsCheck(reader, ['storage-clusters'], config.credentialsDir, systemClock);
+  if (config.redisUrl !== undefined) service.readiness.watchProblem('credentials', credentials);
   return reader;
 }
 

@@ -24,7 +24,12 @@ beforeAll(async () => {
   const logger = createLogger({ name: 'spec', level: 'silent' });
   const readiness = new Readiness();
   lifecycle = new Lifecycle({ logger, readiness, exit: (code) => (exitCode = code) });
-  const config = configSyncConfig.parse({ httpPort: 0, grpcPort: 0, dataDir: folder });
+  const config = configSyncConfig.parse({
+    httpPort: 0,
+    grpcPort: 0,
+    storageDiscovery: false,
+    dataDir: folder,
+  });
   const metrics = new Metrics('config-sync');
   app = await startConfigSync({ name: 'config-sync', config, logger, metrics, readiness, lifecycle });
 });
@@ -340,7 +345,12 @@ test('readyz names the source of truth', async () => {
 test('a second process on the same folder is refused', async () => {
   const logger = createLogger({ name: 'spec', level: 'silent' });
   const readiness = new Readiness();
-  const config = configSyncConfig.parse({ httpPort: 0, grpcPort: 0, dataDir: folder });
+  const config = configSyncConfig.parse({
+    httpPort: 0,
+    grpcPort: 0,
+    storageDiscovery: false,
+    dataDir: folder,
+  });
   const second = { logger, readiness, config, name: 'second', metrics: new Metrics('second') };
   const start = startConfigSync({
     ...second,

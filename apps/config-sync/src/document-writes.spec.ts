@@ -13,7 +13,7 @@ let [dataDir, origin] = ['', ''];
 
 beforeAll(async () => {
   dataDir = await mkdtemp(join(tmpdir(), 'ringwatch-document-writes-'));
-  const config = configSyncConfig.parse({ httpPort: 0, grpcPort: 0, dataDir });
+  const config = configSyncConfig.parse({ httpPort: 0, grpcPort: 0, storageDiscovery: false, dataDir });
   const service = { name: 'config-sync', config, logger, readiness, lifecycle };
   origin = (await startConfigSync({ ...service, metrics: new Metrics('config-sync') })).http;
   await send('PUT', 'feature-flags/kept', { enabled: true });

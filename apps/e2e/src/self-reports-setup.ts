@@ -6,3 +6,5 @@ if (expect.getState().testPath?.includes('/src/alerts/') !== true) turnOffSelfRe
 // These subjects count or time queries and reads of the store, to which the built-in rules would add.
 if (/\/src\/(prometheus|query|storage|timed)\//.test(expect.getState().testPath ?? ''))
   process.env['RINGWATCH_EVALUATE_RULES'] = 'false';
+// Specs write documents with example addresses, which config-sync must not probe. A flag overrides this.
+process.env['RINGWATCH_STORAGE_DISCOVERY'] = 'false';

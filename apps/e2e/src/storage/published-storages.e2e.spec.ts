@@ -69,6 +69,7 @@ describe.each(['real', 'embedded'])('with the %s Consul', (kind) => {
       'config-sync',
       '--grpc-port',
       '0',
+      '--storage-discovery',
       ...source,
       '--bkmonitor-root',
       ROOT,

@@ -38,7 +38,7 @@ export function tableIdsOf(field: string): readonly string[] {
 export function encodeRoute(hash: RouteHash, field: string, route: FamilyValue<'query-routes'>): string {
   const { storageID, clusterName = '', tagsKey = [], db, vm_rt = '', measurement = '' } = route;
   return JSON.stringify({
-    storageID: String(storageID),
+    storageID,
     clusterName,
     tagsKey,
     db,

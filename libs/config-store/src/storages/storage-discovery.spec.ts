@@ -137,7 +137,7 @@ test('thousands of unreachable storages neither exceed the probe limit nor delay
   expect(world.probes.peak).toBeLessThanOrEqual(3 * PROBES_MAX);
 });
 
-test('a key in both families has instances of each, and a key that is no DNS label has an alias', async () => {
+test('a key may be in both families, and gets an alias if it is not a DNS label', async () => {
   const world = new World();
   world.put('A.b', 'query');
   world.documents.set('storage-clusters', 'A.b', { mode: 'cluster', addresses: ['one:1', '[::1]:2'] });

@@ -192,7 +192,7 @@ export class ConfiguredStore implements MetricsStore {
         : new RedisStore({ ...options, codec: codecOf });
     } catch (error) {
       if (error instanceof Fault && FILE_REASONS.includes(error.reason))
-        return new Fault('unavailable', error.detail, { reason: error.reason as string, cause: error });
+        return new Fault('unavailable', error.detail, { reason: error.reason, cause: error });
       const detail = `storage cluster "${cluster}" has an invalid address`;
       const options = { reason: 'storage_cluster_invalid', cause: error };
       return new Fault('unavailable', `${detail}: ${toFault(error).detail}`, options);
