@@ -17,7 +17,7 @@ let [dataDir, origin, grpc] = ['', '', ''];
 
 beforeAll(async () => {
   dataDir = await mkdtemp(join(tmpdir(), 'ringwatch-history-'));
-  const config = configSyncConfig.parse({ httpPort: 0, grpcPort: 0, dataDir });
+  const config = configSyncConfig.parse({ storageDiscovery: false, httpPort: 0, grpcPort: 0, dataDir });
   const service = { name: 'config-sync', config, logger, readiness, lifecycle };
   ({ http: origin, grpc = '' } = await startConfigSync({ ...service, metrics: new Metrics('config-sync') }));
 });
