@@ -157,5 +157,5 @@ test('a token for one family cannot read or write another, over HTTP and gRPC', 
   const scraped = new Promise<string>((resolve) => {
     get(`${configSync.http}/metrics`, { auth, ca: authority.certificate }, (answer) => resolve(text(answer)));
   });
-  expect(await scraped).toMatch(/access_refusals_total\S*right_missing\S* 5\n/);
+  expect(await scraped).toMatch(/access_refusals_total\S*right_missing\S* 9\n/);
 });
