@@ -29,6 +29,9 @@ export function ConsumersTable({ consumers }: { readonly consumers: readonly Con
               <b class={`status-text ${STATE_CLASSES[state]}`}>{state}</b>
               <span class="muted">reported {formatTime(lastSeenMs / 1_000)}</span>
               {behind.length > 0 && <p>Lacks the latest version of {behind.join(', ')}</p>}
+              {state === 'rejecting' && rejected.length === 0 && (
+                <p>Rejects a document outside the families that this page shows you.</p>
+              )}
               {rejected.map(({ id, detail }) => (
                 <p key={id}>
                   Rejects <code>{id}</code>: <bdi>{detail}</bdi>

@@ -5,6 +5,7 @@ import { viewer } from '../live/viewer.ts';
 import {
   ALERTS,
   CLUSTER,
+  CONFIGURATION,
   EXPLORE,
   FLEET,
   formatRoute,
@@ -54,6 +55,7 @@ export function Header(): JSX.Element {
         </ViewLink>
         {rights.includes('read:*') && <ViewLink to={SYSTEM} title="System" />}
         {rights.includes('read:*') && <ViewLink to={CLUSTER} title="Brokers" />}
+        {rights.includes('configure') && <ViewLink to={CONFIGURATION} title="Config" />}
       </nav>
       <Backends />
       <ConnectionPill />
