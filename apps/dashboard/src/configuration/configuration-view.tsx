@@ -28,7 +28,7 @@ export function ConfigurationView({ route }: { readonly route: ConfigurationRout
           <Stores overview={overview} />
           <ConsumersTable consumers={overview.consumers} />
           <Documents families={overview.families} route={route} />
-          <Drift drift={overview.drift} />
+          <Drift drift={overview.drift} copy={overview.copy} />
         </>
       )}
     </main>
@@ -79,12 +79,14 @@ function Store({
   );
 }
 
-function Drift({ drift }: Pick<Overview, 'drift'>): JSX.Element {
+function Drift({ drift, copy }: Pick<Overview, 'drift' | 'copy'>): JSX.Element {
   return (
     <section aria-label="Drift">
       <h2>Drift</h2>
       {drift.length === 0 ? (
-        <p class="card config-empty">config-sync has found no change that bypassed it.</p>
+        <p class="card config-empty">
+          {copy ? 'No drift since config-sync started.' : 'Drift is tracked only with a Redis copy.'}
+        </p>
       ) : (
         <ul class="card config-rows">
           {drift.toReversed().map(({ id, what, atMs }, i) => (
