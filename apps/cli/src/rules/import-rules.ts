@@ -1,5 +1,4 @@
 /** `ringwatch rules check` and `ringwatch rules import`. */
-import { DOCUMENTS_MAX } from '@ringwatch/config-store';
 import { parse, selectorsOf } from '@ringwatch/promql';
 import { Failure } from '../broker-api.ts';
 import type { CommandContext } from '../command-context.ts';
@@ -11,9 +10,6 @@ import { readRuleFiles, type RuleFiles } from './rule-file.ts';
 import { builtInRule, StoredRules } from './stored-rules.ts';
 
 type Print = CommandContext['print'];
-
-/** Every process rereads the configuration after a write. Concurrent writes share one such read. */
-const WRITES_IN_FLIGHT = 32;
 
 /** @throws {Failure} after printing every error of the files. */
 export async function readValidFiles(
@@ -57,40 +53,24 @@ export async function checkRules(files: readonly string[], print: Print): Promis
   );
 }
 
-/** config-sync has no transactions, so every write is tried as a dry run before the first real one. */
+/** Plans first, so that an error names the rule's file and line. */
 async function writeAll(
   stored: StoredRules,
   changes: readonly PlannedRule[],
   isDryRun: boolean,
 ): Promise<void> {
-  const total = stored.documents.length + changes.filter(({ action }) => action === 'created').length;
-  if (total > DOCUMENTS_MAX) {
-    const remedy = 'delete or leave out some rules; nothing was imported';
-    throw new Failure(`the import would store ${total} rules, and the limit is ${DOCUMENTS_MAX}; ${remedy}`);
+  if (changes.length === 0) return;
+  const [error] = await stored.validate(changes);
+  if (error !== undefined) {
+    const source = changes.find(({ key }) => key === error.key)?.source;
+    const location = source && `${source.file}:${source.line}: alert ${source.name}`;
+    const detail = [location, error.field, error.detail].filter(Boolean).join(': ');
+    throw new Failure(`${detail}; nothing was imported`);
   }
-  await putAll(stored, changes, 'dryRun');
-  if (!isDryRun) await putAll(stored, changes);
-}
-
-/** Starts no more writes after the first failure. */
-async function putAll(
-  stored: StoredRules,
-  changes: readonly PlannedRule[],
-  option?: 'dryRun',
-): Promise<void> {
-  const [queue, failures] = [changes.values(), new Map<PlannedRule, Failure>()];
-  const drain = async (): Promise<void> => {
-    for (const rule of queue) {
-      if (failures.size > 0) return;
-      await stored.put(rule.key, rule.value, option).catch((error: Failure) => failures.set(rule, error));
-    }
-  };
-  await Promise.all(Array.from({ length: WRITES_IN_FLIGHT }, drain));
-  const failed = changes.find((rule) => failures.has(rule));
-  if (failed === undefined) return;
-  const [{ file, line, name }, { message, exitCode }] = [failed.source, failures.get(failed) as Failure];
-  const outcome = option === 'dryRun' ? 'nothing was imported' : 'the import is incomplete, so repeat it';
-  throw new Failure(`${file}:${line}: alert ${name}: ${message}; ${outcome}`, exitCode);
+  if (isDryRun) return;
+  await stored.putAll(changes, 'rules import').catch(({ message, exitCode }: Failure) => {
+    throw new Failure(`${message}; repeat the import`, exitCode);
+  });
 }
 
 export async function importRules(

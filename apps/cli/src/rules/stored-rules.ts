@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { BUILT_IN_RULES, documentOf, ruleOf, type Rule, type RuleDocument } from '@ringwatch/alerting';
 import { Failure, type BrokerApi } from '../broker-api.ts';
+import { ConfigApi, type Change, type Document, type Plan } from '../config/config-api.ts';
 import { CONFIG_SYNC_REMEDY, configSyncOf, type ConfigSyncFlags } from '../config/find-config-sync.ts';
 
 export interface StoredRule {
@@ -9,6 +10,8 @@ export interface StoredRule {
   readonly value: RuleDocument;
   readonly version: string;
 }
+
+type RuleWrite = Omit<StoredRule, 'version'>;
 
 export interface ListedRule extends Omit<Rule, 'isBuiltIn'> {
   readonly state: 'enabled' | 'disabled' | 'broken';
@@ -71,12 +74,21 @@ export class StoredRules {
     return rule;
   }
 
-  async put(key: string, value: RuleDocument, option?: 'dryRun' | 'allowBroken'): Promise<void> {
+  async put(key: string, value: RuleDocument, option?: 'allowBroken'): Promise<void> {
     const version = this.#find(key)?.version;
     const headers: Record<string, string> =
       version === undefined ? { 'if-none-match': '*' } : { 'if-match': `"${version}"` };
     const query = option === undefined ? '' : `?${option}=true`;
     await this.configSync.request('PUT', `${FAMILY}/${key}${query}`, { headers, value });
+  }
+
+  /** Returns the errors that {@link putAll} would meet. */
+  async validate(rules: readonly RuleWrite[]): Promise<Plan['errors']> {
+    return (await new ConfigApi(this.configSync).plan(this.#changesOf(rules))).errors;
+  }
+
+  async putAll(rules: readonly RuleWrite[], reason: string): Promise<void> {
+    await new ConfigApi(this.configSync).apply(this.#changesOf(rules), reason);
   }
 
   /** @throws {Failure} unless a document has the key. */
@@ -99,6 +111,12 @@ export class StoredRules {
     else if (rule.origin === 'built-in') await this.delete(key);
     else await this.put(key, value);
     return true;
+  }
+
+  #changesOf(rules: readonly RuleWrite[]): (Change & Document)[] {
+    return rules.map(({ key, value }) => {
+      return { family: 'alert-rules', key, value, version: this.#find(key)?.version ?? '0-0' };
+    });
   }
 
   #find(key: string): StoredRule | undefined {
