@@ -43,7 +43,7 @@ describe('on a system that the launcher started', () => {
     ['guides/promql.md', 1],
     ['guides/agent.md', 1],
     ['guides/live-updates.md', 0],
-    ['guides/configuration.md', 4],
+    ['guides/configuration.md', 5],
     ['guides/alerts.md', 0],
     ['operations/backup-and-restore.md', 0],
     ['getting-started.md', 3],
