@@ -32,6 +32,8 @@ const REPORT_INTERVAL_MS = CHECK_TTL_MS / 3;
 const REQUESTS_MAX = 8;
 /** Limit on the updates of one pass, so that a status change never waits behind thousands of them. */
 const PASS_UPDATES_MAX = 256;
+/** The same limit for registrations and for removals, which take an agent much longer. */
+const PASS_REGISTRATIONS_MAX = 16;
 
 export interface StorageDiscoveryOptions {
   readonly documents: FollowedDocuments;
@@ -113,12 +115,14 @@ export class StorageDiscovery {
     if (this.#hasChanged) this.#readDocuments();
     this.#probes.startDue();
     await this.#listIfDue(signal);
-    const due = this.#dueInstances();
+    const { updates, missing } = this.#dueInstances();
+    const due = [...updates.slice(0, PASS_UPDATES_MAX), ...missing.slice(0, PASS_REGISTRATIONS_MAX)];
     const obsolete = [...this.#registered].filter(([id]) => !this.#instances.has(id));
-    if (Math.max(due.length, obsolete.length) > PASS_UPDATES_MAX) this.#wakeup.wake();
+    if (due.length < updates.length + missing.length || obsolete.length > PASS_REGISTRATIONS_MAX)
+      this.#wakeup.wake();
     await this.#runAll([
-      ...due.slice(0, PASS_UPDATES_MAX).map((instance) => () => this.#update(instance, signal)),
-      ...obsolete.slice(0, PASS_UPDATES_MAX).map(
+      ...due.map((instance) => () => this.#update(instance, signal)),
+      ...obsolete.slice(0, PASS_REGISTRATIONS_MAX).map(
         ([id, meta]) =>
           () =>
             this.#remove(id, meta, signal),
@@ -157,8 +161,8 @@ export class StorageDiscovery {
     this.#listedAtMs = nowMs;
   }
 
-  /** Returns the instances that need a request: status changes, then TTL refreshes, then registrations. */
-  #dueInstances(): Instance[] {
+  /** Returns the instances that need a request. In `updates`, status changes precede TTL refreshes. */
+  #dueInstances(): Record<'updates' | 'missing', Instance[]> {
     const nowMs = this.#options.clock.monotonicMs();
     const [changed, expiring, missing]: [Instance[], Instance[], Instance[]] = [[], [], []];
     for (const [id, instance] of this.#instances) {
@@ -168,7 +172,7 @@ export class StorageDiscovery {
       else if (probed.health.status !== reported) changed.push(instance);
       else if (dueAtMs <= nowMs) expiring.push(instance);
     }
-    return [...changed, ...expiring.sort((a, b) => a.dueAtMs - b.dueAtMs), ...missing];
+    return { updates: [...changed, ...expiring.sort((a, b) => a.dueAtMs - b.dueAtMs)], missing };
   }
 
   /** Runs the requests with bounded concurrency. The first failure skips the queued requests. */
