@@ -36,13 +36,32 @@ export class ConfigStatus {
     );
     const drift = 'Changes made outside config-sync that were detected since startup';
     metrics.counter('ringwatch_config_drift_total', drift, [], () => report().driftTotal);
+    const counter = (name: string, help: string, read: () => number) =>
+      metrics.counter(`ringwatch_config_${name}_total`, help, [], read);
+    counter('comparisons', 'Full comparisons of the stores', () => this.#figures().comparisons);
+    counter('mismatches', 'Documents that differed between the stores', () => this.#figures().mismatches);
+    gauge(
+      'lag_seconds',
+      'Age of the oldest change that is not in the copy',
+      () => this.#figures().lagMs / 1_000,
+    );
+    gauge('redis_first', '1 in the read mode redis-first', () =>
+      Number(this.#figures().mode === 'redis-first'),
+    );
   }
 
   /** The status document. */
   answer(): StatusAnswer {
-    const { fault = null, held, unreadable } = this.#source('authority');
-    const authority = { store: this.authority, fault, held: [...held], unreadable: [...unreadable] };
-    if (this.store.relayReport === undefined) return { authority, copy: null, drift: [], driftTotal: 0 };
+    const { fault = null, held, unreadable, denied } = this.#source('authority');
+    const authority = {
+      store: this.authority,
+      fault,
+      held: [...held],
+      unreadable: [...unreadable],
+      ...(denied && { denied: [...denied] }),
+    };
+    if (this.store.relayReport === undefined)
+      return { authority, copy: null, drift: [], driftTotal: 0, ...this.#figures() };
     const { orphans, repaired, drift, driftTotal, ...report } = this.#report();
     const copied = this.#source('redis');
     const copy = {
@@ -53,7 +72,12 @@ export class ConfigStatus {
       orphans: [...orphans],
       repaired,
     };
-    return { authority, copy, drift: [...drift], driftTotal };
+    return { authority, copy, drift: [...drift], driftTotal, ...this.#figures() };
+  }
+
+  #figures(): Pick<StatusAnswer, 'mode' | 'comparisons' | 'mismatches' | 'lagMs'> {
+    const { mode = 'dual', comparisons = 0, mismatches = 0, lagMs = 0 } = this.#report();
+    return { mode, comparisons, mismatches, lagMs };
   }
 
   #copyCheck(): Check {

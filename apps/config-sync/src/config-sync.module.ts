@@ -10,6 +10,7 @@ import { ConsumersController } from './consumers.controller.ts';
 import { StoredAnswers, type AuthorityName } from './document-answer.ts';
 import { DocumentsController } from './documents.controller.ts';
 import { PlanController } from './plan.controller.ts';
+import { ModeController } from './mode.controller.ts';
 import { StatusController } from './status.controller.ts';
 
 /** Wires the handlers of config-sync. The embedded store's routes are in `kv-routes.ts`, outside Nest. */
@@ -30,6 +31,7 @@ export class ConfigSyncModule {
         ConsumersController,
         DocumentsController,
         PlanController,
+        ModeController,
         StatusController,
         ConfigController,
       ],

@@ -335,6 +335,25 @@ test('the API is described in OpenAPI, with the schema and an example of each fa
   expect(Object.keys(paths)).toContain('/api/v1/status');
 });
 
+test('the mode is dual, and redis-first needs a Redis copy and a valid body', async () => {
+  const put = async (body: unknown) => (await send('PUT', '/api/v1/mode', body)).value;
+  expect((await send('GET', '/api/v1/mode')).value).toEqual({ mode: 'dual' });
+  expect((await send('GET', '/api/v1/status')).value).toMatchObject({
+    mode: 'dual',
+    mismatches: 0,
+    lagMs: 0,
+  });
+  expect(await put({ mode: 'dual' })).toEqual({ mode: 'dual' });
+  expect(await put({ mode: 'redis-first', force: true })).toMatchObject({ reason: 'copy_missing' });
+  for (const body of [
+    undefined,
+    { mode: 'redis' },
+    { mode: 'dual', force: 'yes' },
+    { mode: 'dual', forse: true },
+  ])
+    expect(await put(body)).toMatchObject({ status: 400, reason: 'mode_invalid' });
+});
+
 test('readyz names the source of truth', async () => {
   expect((await send('GET', '/readyz')).value).toEqual({
     status: 'ready',

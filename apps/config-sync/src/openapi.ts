@@ -11,6 +11,8 @@ import {
   historyAnswer,
   key,
   planAnswer,
+  modeAnswer,
+  modeRequest,
   problem,
   releaseAnswer,
   statusAnswer,
@@ -66,6 +68,13 @@ export function openApiDocument(): object {
           'The configuration state of each broker and gateway',
           z.object({ consumers: z.array(consumerSchema) }),
         ),
+      },
+      '/api/v1/mode': {
+        get: operation('getMode', 'The read mode', modeAnswer),
+        put: {
+          ...operation('putMode', 'Switches the read mode', modeAnswer),
+          requestBody: { required: true, content: { 'application/json': { schema: modeRequest } } },
+        },
       },
       '/api/v1/status': {
         get: operation('getStatus', 'The status of the source of truth and the Redis copy', statusAnswer),

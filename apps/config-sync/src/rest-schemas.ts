@@ -1,5 +1,5 @@
 /** The response schemas of the HTTP handlers, from which the OpenAPI document is generated. */
-import { ALL_FAMILIES } from '@ringwatch/config-store';
+import { ALL_FAMILIES, READ_MODES } from '@ringwatch/config-store';
 import { FAULT_CODES } from '@ringwatch/kernel';
 import { z } from 'zod';
 
@@ -96,6 +96,16 @@ export const planAnswer = z
   })
   .meta({ id: 'Plan' });
 export const applyAnswer = z.object({ applied: z.array(z.object(named)), history }).meta({ id: 'Applied' });
+const mode = z.enum(READ_MODES).meta({ id: 'ReadMode' });
+export const modeRequest = z.strictObject({
+  mode,
+  force: z.boolean().optional().meta({ description: 'Switch even after a recent mismatch' }),
+});
+export const modeAnswer = z.object({
+  mode,
+  atMs: milliseconds.optional().meta({ description: 'The time of the last switch, Unix milliseconds' }),
+  by: z.string().optional().meta({ description: 'The name of the client that switched, if known' }),
+});
 
 const source = {
   fault: z.string().nullable().meta({ description: 'null while the store responds' }),
@@ -104,7 +114,11 @@ const source = {
 };
 export const statusAnswer = z
   .object({
-    authority: z.object({ store: z.enum(['consul', 'embedded']), ...source }),
+    authority: z.object({
+      store: z.enum(['consul', 'embedded']),
+      ...source,
+      denied: sentences.optional().meta({ description: 'Query families that Consul ACLs deny' }),
+    }),
     copy: z
       .object({
         store: z.literal('redis'),
@@ -123,6 +137,14 @@ export const statusAnswer = z
       )
       .meta({ description: 'The last 100 changes made outside config-sync, oldest first' }),
     driftTotal: z.number().int().min(0),
+    mode,
+    comparisons: z
+      .number()
+      .int()
+      .min(0)
+      .meta({ description: 'Full comparisons of the stores since startup' }),
+    mismatches: z.number().int().min(0).meta({ description: 'Documents that differed between the stores' }),
+    lagMs: milliseconds.meta({ description: 'The age of the oldest change that is not in the copy, or 0' }),
   })
   .meta({ id: 'Status' });
 export type StatusAnswer = z.output<typeof statusAnswer>;

@@ -5,6 +5,8 @@ export const ROUTE_RIGHTS: RouteRights = {
   'GET /api/v1/status': 'read',
   'GET /api/v1/openapi.json': 'read',
   'GET /api/v1/consumers': 'configure',
+  'GET /api/v1/mode': 'configure',
+  'PUT /api/v1/mode': 'configure:*',
   'GET /api/v1/config/*': 'configure',
   'PUT /api/v1/config/*': 'configure',
   'POST /api/v1/config/*': 'configure',

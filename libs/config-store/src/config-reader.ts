@@ -201,7 +201,8 @@ export class ConfigReader {
       }
       end.abort();
       await following;
-      if (isStandby && uncopied.length > 0) state.standBy(['']); // The shared watch replaces that of `access`.
+      // The shared watch replaces that of `access`.
+      if (isStandby && uncopied.length > 0) state.standBy(['']);
     }
   }
 

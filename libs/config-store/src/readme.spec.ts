@@ -12,6 +12,12 @@ test('the compiled example equals the one in the README', () => {
   expect(/```ts\n([\s\S]*?)```/.exec(readme)?.[1]).toBe(example);
 });
 
+test("the README's consumer is the compiled one, and has at most 20 lines", () => {
+  const consumer = readFileSync(join(ROOM, 'testdata/readme-consumer.ts'), 'utf8');
+  expect(readFileSync(join(ROOM, 'README.md'), 'utf8')).toContain(`\`\`\`ts\n${consumer}\`\`\``);
+  expect(consumer.trimEnd().split('\n').length).toBeLessThanOrEqual(20);
+});
+
 test('the example runs as printed and exits', async () => {
   mkdirSync(join(ROOM, 'test-results'), { recursive: true });
   const folder = mkdtempSync(join(ROOM, 'test-results', 'readme-'));

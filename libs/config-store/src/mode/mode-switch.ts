@@ -56,7 +56,7 @@ export class ModeSwitch {
     if (fault !== undefined)
       throw refusal('copy_unconfirmed', `the comparison failed (${fault}); retry later or set "force"`);
     if (lastMismatch === undefined || lastMismatch.ageMs >= MISMATCH_RECENT_MS) return;
-    const found = `${lastMismatch.id} differed between the stores ${Math.floor(lastMismatch.ageMs / 1_000)} s ago`;
+    const found = `${lastMismatch.id} differed ${Math.floor(lastMismatch.ageMs / 1_000)} s ago`;
     const waitSeconds = Math.ceil((MISMATCH_RECENT_MS - lastMismatch.ageMs) / 1_000);
     throw refusal(
       'recent_mismatch',
