@@ -80,8 +80,9 @@ async function openSystem(kind: string) {
     onTestFinished(close);
     return { ...consumer, close };
   };
-  const switchToRedisFirst = () =>
-    expect.poll(() => store.mode.set('redis-first'), SOON).toMatchObject({ mode: 'redis-first' });
+  const switchToRedisFirst = async (): Promise<void> => {
+    await expect.poll(() => store.mode.set('redis-first'), SOON).toMatchObject({ mode: 'redis-first' });
+  };
   return { redis, consul, proxy, store, startConsumer, switchToRedisFirst };
 }
 

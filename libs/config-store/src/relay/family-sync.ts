@@ -80,6 +80,8 @@ export class FamilySync {
   /** Copies changed documents without reading the copy. @throws {Fault} `unavailable`. */
   async copyChanges(documents: readonly ConfigDocument[]): Promise<void> {
     await this.#isolate(() => this.#write(documents));
+    const written = new Set(documents.map(idOf));
+    this.orphans = this.orphans.filter((id) => !written.has(id));
   }
 
   async #write(

@@ -63,7 +63,7 @@ export class QueryFamilyRelay {
     if (!isFull && !isNewEpoch && !this.#hasChanged && !this.isBehind) return;
     this.#hasChanged = false;
     const head = this.#head;
-    const isSound = this.isCurrent && !this.isBehind && !this.sync.isHeld && this.sync.orphans.length === 0;
+    const isSound = this.isCurrent && !this.isBehind && !this.sync.isHeld;
     const isListed = head?.modifyIndex === this.#listedIndex;
     const keys = isFull || isNewEpoch || !isSound ? undefined : isListed ? [] : mirror.changedKeys(head);
     if (keys?.length === 0) return;
