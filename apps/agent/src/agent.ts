@@ -61,7 +61,7 @@ export class Agent {
       labelsOfStored: (report) => labelsOfStored(link, report),
       keysOfLatest: (hostId) => keysOfLatest(link, hostId),
     });
-    this.#collector = new HostCollector(logger, '/', {
+    this.#collector = new HostCollector(logger, config.hostRoot, {
       clock,
       interfaces: config.interface,
       networkFilesystems: config.networkFilesystems,

@@ -56,6 +56,16 @@ export const agentConfig = z.object({
     .boolean()
     .default(false)
     .describe('Also measure the space of network and FUSE file systems (nfs, cifs, ceph, fuse)'),
+  hostRoot: z
+    .string()
+    .min(1)
+    .default('/')
+    .describe("Folder at which the machine's root file system is mounted, for an agent in a container"),
+  textfileDir: z
+    .string()
+    .min(1)
+    .optional()
+    .describe('Folder of *.prom files (Prometheus text format) whose series are added to the reports'),
   intervalMs: durationMsField(1_000, 'Interval between measurements', { minMs: 100, maxMs: 3_600_000 }),
   demo: z
     .number()
