@@ -211,9 +211,8 @@ export class ConfigReader {
       state.recordUnreadable(family, unreadable);
       if (changes !== undefined && !state.held.has(family))
         return this.#notify(this.#table.update(family, changes, source));
-      const { changed, held } = this.#table.merge(family, [...documents.values()], source, [
-        ...unreadable.keys(),
-      ]);
+      const [listing, nowMs] = [[...documents.values()], this.#clock.nowMs()];
+      const { changed, held } = this.#table.merge(family, listing, source, [...unreadable.keys()], nowMs);
       if (held && !state.held.has(family)) {
         const message = 'ignoring a listing that lacks too many documents; keeping the last good copy';
         this.#logger.warn({ family, source }, message);
@@ -221,7 +220,7 @@ export class ConfigReader {
       if (held) state.held.add(family);
       else state.held.delete(family);
       if (source === 'redis' && this.mode === 'redis-first')
-        this.#table.dropExpired(family, documents, this.#clock.nowMs());
+        this.#table.dropExpired(family, documents, nowMs);
       this.#notify(changed);
     };
   }

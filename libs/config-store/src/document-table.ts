@@ -3,7 +3,8 @@
  *
  * 1. Versions never decrease. At equal versions the source of truth wins, because a copy may be corrupt.
  * 2. A document that is missing from a listing stays. Only a tombstone with a later version removes it. A
- * tombstone is dropped once the source of truth has purged it.
+ * tombstone is dropped once it has expired and the source of truth lacks it. A restored or stale listing also
+ * lacks tombstones, which must still fence earlier versions.
  * 3. A listing that lacks too much of a family is held, which means that it is ignored entirely. Tombstones
  * and unreadable documents do not count as missing.
  */
@@ -63,6 +64,7 @@ export class DocumentTable {
     listing: readonly ConfigDocument[],
     source: Source,
     unreadable: readonly string[] = [],
+    nowMs = Infinity,
   ): Merge {
     const table = this.#of(family);
     const present = new Set([...listing.map(({ key }) => key), ...unreadable]);
@@ -70,7 +72,7 @@ export class DocumentTable {
     const lost = live.filter(({ document }) => !present.has(document.key)).length;
     if (shrinksTooMuch(live.length, lost)) return { changed: [], held: true };
     const changed = this.update(family, listing, source);
-    if (source === 'authority') this.#dropPurged(table, present);
+    if (source === 'authority') this.dropExpired(family, present, nowMs);
     return { changed, held: false };
   }
 
@@ -89,17 +91,11 @@ export class DocumentTable {
     return changed;
   }
 
-  /** Drops the expired tombstones that a confirmed copy lacks, for a reader that does not follow Consul. */
-  dropExpired(family: Family, copied: ReadonlyMap<string, unknown>, nowMs: number): void {
+  /** Drops the expired tombstones that the source of truth, or a confirmed copy, lacks. */
+  dropExpired(family: Family, present: Pick<ReadonlySet<string>, 'has'>, nowMs: number): void {
     const table = this.#of(family);
     for (const [key, { document }] of table) {
-      if (isExpired(document, nowMs) && !copied.has(key)) table.delete(key);
-    }
-  }
-
-  #dropPurged(table: Map<string, Known>, present: ReadonlySet<string>): void {
-    for (const [key, { document }] of table) {
-      if (document.text === undefined && !present.has(key)) table.delete(key);
+      if (isExpired(document, nowMs) && !present.has(key)) table.delete(key);
     }
   }
 

@@ -54,10 +54,10 @@ export class OwnFamiliesRelay {
     const hasNewOrphans = [...copies].some(
       ([sync, read]) => sync.findOrphans(read).length > sync.orphans.length,
     );
-    if (hasNewOrphans || isAhead(seen, this.#mirrors, this.epoch)) {
+    if (hasNewOrphans || isAhead(seen, this.#mirrors, this.epoch, this.context.clock.nowMs())) {
       // A fresh listing includes everything seen before it, unless there was a rollback.
       if (!(await this.#load(await verifiedListing(this.context.kv).list(CONFIG_PREFIX), seen))) return false;
-      if (isAhead(seen, this.#mirrors, this.epoch)) {
+      if (isAhead(seen, this.#mirrors, this.epoch, this.context.clock.nowMs())) {
         await beginEpoch(this.context, nextEpoch(seen, this.epoch));
         return false;
       }

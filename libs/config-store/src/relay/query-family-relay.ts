@@ -83,7 +83,7 @@ export class QueryFamilyRelay {
     if (copied === undefined) return;
     const seen = [...copied, ...this.context.seen().filter(({ family }) => family === this.family)];
     this.isCurrent = (await this.#fromConsul(() => this.#list())) ?? false;
-    if (this.isCurrent && isAhead(seen, [mirror], mirror.epoch)) {
+    if (this.isCurrent && isAhead(seen, [mirror], mirror.epoch, this.context.clock.nowMs())) {
       this.isCurrent = false;
       this.isBehind = true;
       return beginEpoch(this.context, nextEpoch(seen, mirror.epoch));
