@@ -159,14 +159,14 @@ function requestOf(method: string, body: unknown): RequestInit {
   return { method, body: JSON.stringify(body), headers: { 'content-type': 'application/json' } };
 }
 
-async function request(url: string, method = 'GET', body?: unknown): Promise<unknown> {
+export async function request(url: string, method = 'GET', body?: unknown): Promise<unknown> {
   const response = await fetch(url, requestOf(method, body));
   const text = await response.text();
   if (!response.ok) throw new Error(`${method} ${url} failed with ${response.status}: ${text}`);
   return text === '' ? undefined : JSON.parse(text);
 }
 
-async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
+export async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
   const deadlineMs = performance.now() + WAIT_MS_MAX;
   while (!(await holds())) {
     if (performance.now() > deadlineMs)
