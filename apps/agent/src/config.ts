@@ -1,6 +1,7 @@
 import { hostname } from 'node:os';
 import { checkHostId, checkLabels, DEFAULT_LIMITS } from '@ringwatch/metrics';
 import { commonFields, consulTokenFields, durationMsField, urlsField } from '@ringwatch/service';
+import { configFileFields } from '@ringwatch/service/internal';
 import { z } from 'zod';
 
 const MIB = 1024 * 1024;
@@ -14,6 +15,7 @@ const labelPair = z.string().superRefine((pair, { addIssue }) => {
 
 /** The agent's configuration. */
 export const agentConfig = z.object({
+  ...configFileFields(),
   ...commonFields({ httpPort: 7401 }),
   brokers: z.array(address).min(1).max(64).optional().meta({
     description: 'gRPC addresses of the brokers, host:port',
@@ -46,7 +48,7 @@ export const agentConfig = z.object({
       'duplicate label name',
     )
     .default([])
-    .describe('Label of this machine, name=value'),
+    .meta({ description: 'Label of this machine, name=value', fileForm: 'mapping' }),
   interface: z
     .array(z.string().min(1).max(64))
     .max(64)

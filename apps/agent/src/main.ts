@@ -14,7 +14,7 @@ import {
   runService,
   startProcess,
 } from '@ringwatch/service';
-import { observeConsul } from '@ringwatch/service/internal';
+import { readConfigFile, observeConsul } from '@ringwatch/service/internal';
 import { httpsOf, processCertificates } from '@ringwatch/tls';
 import { channelCredentials, tokenCredentials } from '@ringwatch/tls/grpc';
 import { Agent } from './agent.ts';
@@ -24,8 +24,15 @@ import { endProcess } from './end-process.ts';
 const NO_BROKERS = 'Consul is unreachable or lists no broker; using the fallback address meanwhile';
 let agent: Agent | undefined;
 const exit = (code: number): void => endProcess(code, agent?.stuck === true);
+const file = await readConfigFile(agentConfig);
 // The agent runs on every host, so it minimizes memory and does not wake between reports.
-const service = startProcess({ name: 'agent', schema: agentConfig, exit, metrics: { sampleLoop: false } });
+const service = startProcess({
+  name: 'agent',
+  schema: agentConfig,
+  file,
+  exit,
+  metrics: { sampleLoop: false },
+});
 const { config, logger, lifecycle, metrics, readiness } = service;
 if (config.demo === 0) preferMemory();
 

@@ -10,7 +10,12 @@ import {
   portField,
   urlsField,
 } from '@ringwatch/service';
-import { configSyncFields, hostPortField, selfReportFields } from '@ringwatch/service/internal';
+import {
+  configFileFields,
+  configSyncFields,
+  hostPortField,
+  selfReportFields,
+} from '@ringwatch/service/internal';
 import { z } from 'zod';
 import { evaluationConfig } from './alerting/evaluation-config.ts';
 import { queryConfig } from './query/query-config.ts';
@@ -25,6 +30,7 @@ const HISTORY_WINDOW =
 
 /** The broker's startup configuration. Settings that change at run time are in the settings document. */
 export const brokerConfig = z.object({
+  ...configFileFields(),
   ...commonFields({ httpPort: 7101 }),
   grpcPort: portField(7102, 'gRPC port: ingest, queries, subscriptions'),
   peers: z

@@ -1,7 +1,9 @@
 import { preferSpeed, runService, startProcess } from '@ringwatch/service';
+import { readConfigFile } from '@ringwatch/service/internal';
 import { brokerConfig } from './config.ts';
 import { startBroker } from './start-broker.ts';
 
 preferSpeed();
-const service = startProcess({ name: 'broker', schema: brokerConfig });
+const file = await readConfigFile(brokerConfig);
+const service = startProcess({ name: 'broker', schema: brokerConfig, file });
 await runService(service, () => startBroker(service));

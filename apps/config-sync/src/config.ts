@@ -1,11 +1,12 @@
 import { parseBkmonitorRoot } from '@ringwatch/config-store/internal';
 import { parsePrimaryUrl } from '@ringwatch/redis-client';
 import { commonFields, consulTokenFields, parsedField, portField, urlsField } from '@ringwatch/service';
-import { hostPortField, selfReportFields } from '@ringwatch/service/internal';
+import { configFileFields, hostPortField, selfReportFields } from '@ringwatch/service/internal';
 import { z } from 'zod';
 
 /** The configuration of config-sync itself. */
 export const configSyncConfig = z.object({
+  ...configFileFields(),
   ...commonFields({ httpPort: 7201 }),
   grpcPort: portField(7202, 'gRPC port: documents'),
   dataDir: z

@@ -1,8 +1,10 @@
 import { preferMemory, runService, startProcess } from '@ringwatch/service';
+import { readConfigFile } from '@ringwatch/service/internal';
 import { configSyncConfig } from './config.ts';
 import { startConfigSync } from './start-config-sync.ts';
 
 // config-sync handles few requests, so low memory use matters more than speed.
 preferMemory();
-const service = startProcess({ name: 'config-sync', schema: configSyncConfig });
+const file = await readConfigFile(configSyncConfig);
+const service = startProcess({ name: 'config-sync', schema: configSyncConfig, file });
 await runService(service, () => startConfigSync(service));

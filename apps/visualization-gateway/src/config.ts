@@ -1,6 +1,6 @@
 import { parsePrimaryUrl } from '@ringwatch/redis-client';
 import { commonFields, consulTokenFields, parsedField, urlsField } from '@ringwatch/service';
-import { hostPortField, selfReportFields } from '@ringwatch/service/internal';
+import { configFileFields, hostPortField, selfReportFields } from '@ringwatch/service/internal';
 import { REPLAY_BYTES_MAX } from '@ringwatch/live/internal';
 import { z } from 'zod';
 import { alertsConfig } from './alerts/alerts-config.ts';
@@ -9,6 +9,7 @@ import { quicConfig } from './quic/quic-config.ts';
 
 /** The gateway's configuration. Run-time settings are in the settings document instead. */
 export const gatewayConfig = z.object({
+  ...configFileFields(),
   ...commonFields({ httpPort: 7301 }),
   brokers: z.array(hostPortField()).min(1).max(64).optional().meta({
     description: 'gRPC addresses of the brokers, host:port',

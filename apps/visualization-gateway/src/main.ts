@@ -1,6 +1,8 @@
 import { runService, startProcess } from '@ringwatch/service';
+import { readConfigFile } from '@ringwatch/service/internal';
 import { gatewayConfig } from './config.ts';
 import { openGateway } from './open-gateway.ts';
 
-const service = startProcess({ name: 'visualization-gateway', schema: gatewayConfig });
+const file = await readConfigFile(gatewayConfig);
+const service = startProcess({ name: 'visualization-gateway', schema: gatewayConfig, file });
 await runService(service, () => openGateway(service));

@@ -1,5 +1,6 @@
 /** For ringwatch's own packages. This entry point carries no compatibility promise. */
 export { BUILD, describeBuild, type Build } from './build.ts';
+export { configFileFields, readConfigFile } from './config/config-file.ts';
 export { unknownVariableWarnings } from './config/unknown-variables.ts';
 export { publishCacheUsage } from './cache-metrics.ts';
 export {

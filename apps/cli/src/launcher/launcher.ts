@@ -37,6 +37,8 @@ export async function launch(invocation: Invocation): Promise<void> {
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
   const { node, bundle } = invocation;
   const options = readOptions(invocation);
+  if (process.env['RINGWATCH_CONFIG'])
+    console.error('ringwatch: start ignores RINGWATCH_CONFIG, because a file configures a single process');
   for (const warning of unknownVariableWarnings(process.env)) console.error(`ringwatch: ${warning}`);
   const refusal = folderRefusal(options.data);
   if (refusal !== undefined)

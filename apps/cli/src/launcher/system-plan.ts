@@ -25,7 +25,9 @@ export function planSystem(options: StartOptions, ports: Ports, env: NodeJS.Proc
   const { brokers: count, demo, redis, consul, data } = options;
   const port = (listener: string): string => String(ports[listener]);
   const local = (listener: string): string => `127.0.0.1:${port(listener)}`;
-  const inherited = Object.entries(env).filter(([name]) => !URL_VARIABLES.includes(name));
+  // A configuration file belongs to one process: the others would reject its keys.
+  const withheld = new Set([...URL_VARIABLES, 'RINGWATCH_CONFIG']);
+  const inherited = Object.entries(env).filter(([name]) => !withheld.has(name));
   const plan = (app: App, name: string, args: string[], urls: NodeJS.ProcessEnv = {}): PlannedApp => ({
     app,
     name,

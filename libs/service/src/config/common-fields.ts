@@ -32,7 +32,7 @@ export function urlsField(schemes: readonly string[], description: string) {
     .string()
     .refine((text) => text.split(',').every(isValid), `expected a URL with ${wanted.join(' or ')}`)
     .optional()
-    .describe(`${description}; separate several addresses with commas`);
+    .meta({ description: `${description}; separate several addresses with commas`, fileForm: 'list' });
 }
 
 /** An optional string that `parse` validates. A fault that `parse` throws becomes the error message. */

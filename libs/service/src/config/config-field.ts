@@ -26,6 +26,11 @@ export interface ConfigField {
   readonly required: boolean;
   /** Marked by `.meta({ secret: true })`: never printed. */
   readonly secret: boolean;
+  /**
+   * An additional form in a configuration file, set by `.meta({ fileForm })`: a `list` for comma-separated
+   * text, or a `mapping` for a list of `name=value`.
+   */
+  readonly fileForm?: 'list' | 'mapping' | undefined;
 }
 
 const ENV_PREFIX = 'RINGWATCH_';
@@ -54,6 +59,7 @@ function describeField(name: string, type: z.ZodType): ConfigField {
       defaultText(absent.data),
     required: !absent.success,
     secret: metas.some((meta) => meta['secret'] === true),
+    fileForm: (['list', 'mapping'] as const).find((form) => metas.some((meta) => meta['fileForm'] === form)),
   };
 }
 

@@ -1,16 +1,25 @@
 /**
- * Reads raw field values from flags and the environment. A flag overrides a variable. Errors are collected
- * rather than thrown, so that the user sees all of them at once.
+ * Reads raw field values from flags, the environment and a file, in that order of precedence. Errors are
+ * collected rather than thrown, so that the user sees all of them at once.
  */
 import type { ConfigField } from './config-field.ts';
 
 /** The values from the command line and the environment, before validation. */
 export interface RawConfig {
   readonly values: Readonly<Record<string, unknown>>;
+  /** The file, line and key of each value that came from a file, by field name. */
+  readonly origins: ReadonlyMap<string, string>;
   /** One sentence per unknown flag, missing value or stray argument. */
   readonly faults: readonly string[];
   /** True when `--help` or `-h` was given. */
   readonly help: boolean;
+}
+
+/** The contents of a configuration file. */
+export interface ConfigFile {
+  /** Values by field name. `origin` names the file, line and key. */
+  readonly entries: ReadonlyMap<string, { readonly texts: readonly string[]; readonly origin: string }>;
+  readonly faults: readonly string[];
 }
 
 const NUMBER = /^[+-]?\d+(\.\d+)?(e[+-]?\d+)?$/i;
@@ -23,14 +32,21 @@ export function readSources(
   fields: readonly ConfigField[],
   argv: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
+  file?: ConfigFile,
 ): RawConfig {
   const flags = readFlags(fields, argv);
   const values: Record<string, unknown> = {};
+  const origins = new Map<string, string>();
   for (const field of fields) {
     const texts = flags.texts.get(field.name) ?? textsOfEnv(field, env[field.env]);
+    const entry = file?.entries.get(field.name);
     if (texts !== undefined) values[field.name] = valueOf(field, texts);
+    else if (entry !== undefined) {
+      values[field.name] = valueOf(field, entry.texts);
+      origins.set(field.name, entry.origin);
+    }
   }
-  return { values, faults: flags.faults, help: flags.help };
+  return { values, origins, faults: [...flags.faults, ...(file?.faults ?? [])], help: flags.help };
 }
 
 interface Flags {
@@ -71,7 +87,11 @@ function readFlags(fields: readonly ConfigField[], argv: readonly string[]): Fla
 /** An empty variable counts as unset, because compose files and systemd units disable variables that way. */
 function textsOfEnv(field: ConfigField, text: string | undefined): readonly string[] | undefined {
   if (text === undefined || text === '') return undefined;
-  return field.kind === 'list' ? text.split(',').map((part) => part.trim()) : [text];
+  return field.kind === 'list' ? splitList(text) : [text];
+}
+
+export function splitList(text: string): string[] {
+  return text.split(',').map((part) => part.trim());
 }
 
 /** Text that does not parse as the field's kind stays a string, so that validation reports it. */

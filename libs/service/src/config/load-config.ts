@@ -8,7 +8,7 @@
 import { z } from 'zod';
 import { describeBuild } from '../build.ts';
 import { describeConfig, type ConfigField, type ConfigSchema } from './config-field.ts';
-import { readSources } from './config-source.ts';
+import { readSources, type ConfigFile, type RawConfig } from './config-source.ts';
 import { unknownVariableWarnings } from './unknown-variables.ts';
 
 /** `sysexits.h` EX_CONFIG. */
@@ -24,6 +24,8 @@ export interface LoadConfigOptions<S extends ConfigSchema> {
   readonly argv?: readonly string[];
   /** Default: `process.env`. */
   readonly env?: Readonly<Record<string, string | undefined>>;
+  /** Values that apply where neither a flag nor a variable is set. */
+  readonly file?: ConfigFile | undefined;
 }
 
 /** Either a valid configuration, or a text to print and the code to exit with. */
@@ -40,12 +42,12 @@ export function parseConfig<S extends ConfigSchema>(
   // A program's own `--version` flag takes precedence.
   if (argv.includes('--version') && !fields.some(({ flag }) => flag === '--version'))
     return { kind: 'exit', code: 0, text: describeBuild(options.name) };
-  const raw = readSources(fields, argv, env);
+  const raw = readSources(fields, argv, env, options.file);
   if (raw.help) return { kind: 'exit', code: 0, text: helpText(options.name, fields) };
   const parsed = options.schema.safeParse(raw.values);
   const faults = [
     ...raw.faults,
-    ...(parsed.success ? [] : parsed.error.issues.map((issue) => faultText(issue, fields, raw.values))),
+    ...(parsed.success ? [] : parsed.error.issues.map((issue) => faultText(issue, fields, raw))),
   ];
   if (parsed.success && faults.length === 0) return { kind: 'config', config: Object.freeze(parsed.data) };
   const own = fields.map((field) => field.env);
@@ -93,10 +95,12 @@ function redactUrls(value: unknown): unknown {
 function faultText(
   issue: z.core.$ZodIssue,
   fields: readonly ConfigField[],
-  values: Readonly<Record<string, unknown>>,
+  { values, origins }: RawConfig,
 ): string {
   const field = fields.find((each) => each.name === issue.path[0]);
   if (field === undefined) return issue.message;
+  // A value from a file is never shown: a mistyped line can put a secret under any key.
+  if (origins.has(field.name)) return `${origins.get(field.name)}: ${issue.message}`;
   const given = values[field.name];
   if (given === undefined && field.required)
     return `${field.flag} (${field.env}) is required: ${field.description}`;
