@@ -225,7 +225,7 @@ const INTRODUCTION = [
   '```',
   '',
   '- The file is read once, at start. It is UTF-8, or UTF-16 with a byte order mark, and at most 256 KiB.',
-  '- Relative paths are relative to the working directory, as they are for flags. Variables are not expanded.',
+  '- Relative paths are relative to the working directory, as they are for flags. Nothing is expanded.',
   '- `label` is a mapping or a list of `name=value`. `null` selects the default of any key.',
   '- An unknown key is an error that suggests the nearest key. A repeated key is an error, and so is a key',
   '  without a value, unless it takes a list. Errors name the file, line and key, and never print a value.',
