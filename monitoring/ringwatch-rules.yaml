@@ -218,7 +218,8 @@ groups:
     limit: 1000
     rules:
       - alert: RingwatchCertificateExpiring
-        expr: last_over_time(certificate_expiry_timestamp_seconds[1m]) - time() < 14 * 86400
+        expr: last_over_time(certificate_expiry_timestamp_seconds[1m]) - time() < 14 * 86400 unless
+          last_over_time(certificate_renewal_due_timestamp_seconds[1m]) > time()
         for: 1m
         labels:
           severity: warning

@@ -59,6 +59,10 @@ function rolesOf(path: string): readonly Role[] {
   return /\/(DeleteHost|GetClientUses)$/.test(path) ? ['gateway', 'operator'] : ROLES;
 }
 
+/** The methods that an agent needs. They apply a certificate's host limit through `Reporters`. */
+const enforcesHostLimit = (path: string): boolean =>
+  /\.(IngestService\/(Push|Upload)|MonitorService\/(GetMetrics|GetLatest))$/.test(path);
+
 /** The readiness check that fails until the broker accepts reports. */
 const STARTING = 'start';
 /** How long the listeners wait for a migration. A longer one continues in the background. */
@@ -224,7 +228,11 @@ async function watchMigration(
 
 function grpcOf({ access }: ServiceProcess, certificates: Certificates | undefined) {
   const guests = tokenInterceptor(access, ROUTE_RIGHTS);
-  return { package: PACKAGE, packageDefinition, ...guardedGrpc(certificates, { rolesOf, guests }) };
+  return {
+    package: PACKAGE,
+    packageDefinition,
+    ...guardedGrpc(certificates, { rolesOf, enforcesHostLimit, guests }),
+  };
 }
 
 function openDirectory(

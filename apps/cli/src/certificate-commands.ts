@@ -2,7 +2,15 @@
 import { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { addressesIn, CERTIFICATE_FILES, memberIn, ROLES, uriOf, type Role } from '@ringwatch/tls';
+import {
+  addressesIn,
+  CERTIFICATE_FILES,
+  hostLimitIn,
+  memberIn,
+  ROLES,
+  uriOf,
+  type Role,
+} from '@ringwatch/tls';
 import type { CertificateSubject, RotationStep } from '@ringwatch/tls/authority';
 import { Option, type Command } from 'commander';
 import { EXIT, Failure } from './broker-api.ts';
@@ -13,6 +21,7 @@ interface Flags {
   readonly days?: string;
   readonly to?: string;
   readonly address?: readonly string[];
+  readonly hosts?: readonly string[];
 }
 
 const authorityOption = (): Option =>
@@ -21,6 +30,8 @@ const authorityOption = (): Option =>
   );
 const addressOption = (): Option =>
   new Option('--address <name...>', 'host names and IP addresses that HTTPS clients use');
+const hostsOption = (): Option =>
+  new Option('--hosts <glob...>', 'limit an agent to these hosts; * matches any text');
 const daysOption = (): Option =>
   new Option('--days <number>', 'days until the certificate expires; default: 90');
 
@@ -53,10 +64,11 @@ export function addCertificateCommands(program: Command): void {
     .addOption(daysOption())
     .option('--to <folder>', 'output folder, for --certificates; default: certificates/ROLE-NAME')
     .addOption(addressOption())
-    .action(async (role: string, name: string, { authority, days, to, address = [] }: Flags) => {
+    .addOption(hostsOption())
+    .action(async (role: string, name: string, { authority, days, to, address = [], hosts }: Flags) => {
       if (!ROLES.includes(role as Role))
         throw new Failure(`unknown role ${role}: expected one of ${ROLES.join(', ')}`, EXIT.usage);
-      const applicant = { role: role as Role, name, addresses: address };
+      const applicant = { role: role as Role, name, addresses: address, hosts };
       await issue(authority, applicant, to ?? join('certificates', `${role}-${name}`), days);
     });
 
@@ -84,7 +96,7 @@ export function addCertificateCommands(program: Command): void {
       for (const folder of folders) {
         const { applicant, cluster, validTo } = read(folder);
         const names = [uriOf({ ...applicant, cluster }), ...applicant.addresses].join(', ');
-        printLine(`${folder}: ${names} until ${new Date(validTo).toISOString()}`);
+        printLine(`${folder}: ${names} until ${new Date(validTo).toISOString()}${limitText(applicant)}`);
       }
     });
 
@@ -107,8 +119,12 @@ async function issue(folder: string, applicant: CertificateSubject, to: string, 
   const { CertificateAuthority, writeCertificates } = await loadCaModule();
   const authority = await CertificateAuthority.open(folder);
   await writeCertificates(to, await authority.issue(applicant, Number(days)));
-  const validity = `valid for ${plural(Number(days), 'day')}`;
+  const validity = `valid for ${plural(Number(days), 'day')}${limitText(applicant)}`;
   printLine(`issued ${to} for ${applicant.role} ${applicant.name} of ${authority.cluster}, ${validity}`);
+}
+
+function limitText({ hosts }: CertificateSubject): string {
+  return hosts === undefined ? '' : `, only for the hosts ${hosts.join(', ')}`;
 }
 
 function read(folder: string) {
@@ -118,7 +134,8 @@ function read(folder: string) {
   const member = memberIn(subjectAltName);
   if (member === undefined) throw new Failure(`${path} has no single ringwatch:// member URI`);
   const { cluster, ...named } = member;
-  return { applicant: { ...named, addresses: addressesIn(subjectAltName) }, cluster, validTo };
+  const applicant = { ...named, addresses: addressesIn(subjectAltName), hosts: hostLimitIn(subjectAltName) };
+  return { applicant, cluster, validTo };
 }
 
 function parse(path: string): X509Certificate {

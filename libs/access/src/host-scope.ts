@@ -9,8 +9,11 @@ export class HostScope {
   /** Sorted, distinct patterns such as `web-*`. A single `*` covers all hosts. */
   readonly patterns: readonly string[];
   readonly #matchers: readonly ((hostId: string) => boolean)[];
+  readonly #credential: string;
 
-  constructor(patterns: readonly string[]) {
+  /** @param credential the source of the scope, which faults name. */
+  constructor(patterns: readonly string[], credential: 'token' | 'certificate' = 'token') {
+    this.#credential = credential;
     this.patterns = patterns.includes('*') ? ['*'] : [...new Set(patterns)].sort();
     this.#matchers = this.patterns.map(compileGlob);
   }
@@ -33,7 +36,7 @@ export class HostScope {
   /** Returns `permission_denied` (`host_not_permitted`) for a host outside the scope, existing or not. */
   faultOf(hostId: string): Fault | undefined {
     if (this.has(hostId)) return undefined;
-    const detail = `your token is for the hosts ${this.patterns.join(', ')} only`;
+    const detail = `your ${this.#credential} is for the hosts ${this.patterns.join(', ')} only`;
     return new Fault('permission_denied', detail, { reason: 'host_not_permitted' });
   }
 

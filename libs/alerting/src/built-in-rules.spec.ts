@@ -75,6 +75,11 @@ const HEALTHY: Scenario = {
   ringwatch_config_orphans: flat(0),
 };
 
+const shortCertificate = (dueSeconds: number): Scenario => ({
+  certificate_expiry_timestamp_seconds: flat(dueSeconds + 12 * 3_600),
+  certificate_renewal_due_timestamp_seconds: flat(dueSeconds),
+});
+
 const FAULTS: readonly (readonly [rule: string, change: Scenario])[] = [
   ['HostOffline', { [UP]: step(1, 0) }],
   ['HostDiskNearlyFull', { [DISK]: step(11 * GIB, 9 * GIB) }],
@@ -99,6 +104,7 @@ const FAULTS: readonly (readonly [rule: string, change: Scenario])[] = [
   ['RingwatchDiskNearlyFull', { ringwatch_disk_available_bytes: step(50 * GIB, 9 * GIB) }],
   ['RingwatchLogUnflushed', { ringwatch_log_unflushed_bytes: step(0, GIB / 4) }],
   ['RingwatchCertificateExpiring', { certificate_expiry_timestamp_seconds: flat(14 * 86_400 + FAULT) }],
+  ['RingwatchCertificateExpiring', shortCertificate(FAULT)],
   ['RingwatchConfigurationDrift', { ringwatch_config_drift_total: step(0, 1) }],
   ['RingwatchConfigurationInconsistent', { ringwatch_config_unreadable: step(0, 1) }],
   ['RingwatchConfigurationInconsistent', { ringwatch_config_held: step(0, 1) }],
@@ -110,6 +116,7 @@ const idle = (histogram: string, bound: number): Scenario =>
 
 const NORMAL: readonly (readonly [event: string, change: Scenario])[] = [
   ['steady load', {}],
+  ['a fresh certificate for 72 hours', shortCertificate(60 * 3_600)],
   ['no traffic', { [ACCEPTED]: flat(0), ...idle(ACKNOWLEDGEMENTS, 1), ...idle(QUERIES, 10) }],
   ['an import at startup', { [ACCEPTED]: (t) => 100 * t + 10_000 * Math.min(t, 4 * MINUTE) }],
   ['agents that catch up', { [ACCEPTED]: (t) => 100 * t + step(0, 1e6)(t) }],

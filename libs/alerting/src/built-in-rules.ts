@@ -280,7 +280,10 @@ const STORAGE: readonly Definition[] = [
 const CONFIGURATION: readonly Definition[] = [
   {
     name: 'RingwatchCertificateExpiring',
-    expression: `${latest('certificate_expiry_timestamp_seconds')} - time() < 14 * 86400`,
+    // Processes of earlier releases lack the second metric.
+    expression:
+      `${latest('certificate_expiry_timestamp_seconds')} - time() < 14 * 86400 ` +
+      `unless ${latest('certificate_renewal_due_timestamp_seconds')} > time()`,
     forMs: MINUTE,
     severity: 'warning',
     summary: `The certificate of ${INSTANCE} expires in {{ $value | humanizeDuration }}`,

@@ -30,6 +30,7 @@ import { Fault } from '@ringwatch/kernel';
 import { replaceFile } from '@ringwatch/kernel/system';
 import { readPem, type CertificateTexts } from './certificate-set.ts';
 import { CERTIFICATE_FILES } from './certificates.ts';
+import { hostLimitUris } from './host-limit.ts';
 import { ALGORITHM, pemOf, serialNumber } from './key-material.ts';
 import { uriOf, type TlsMember } from './tls-member.ts';
 
@@ -47,6 +48,8 @@ const SUBJECT = 'CN=';
 export interface CertificateSubject extends Omit<TlsMember, 'cluster'> {
   /** Host names and IP addresses that HTTPS clients use to reach the process. */
   readonly addresses?: readonly string[];
+  /** Glob patterns of the hosts that an agent may report for. Default: all hosts. */
+  readonly hosts?: readonly string[] | undefined;
 }
 
 interface Lifetime {
@@ -113,10 +116,14 @@ export class CertificateAuthority {
 
   /** Issues a certificate with a new key. @throws {Fault} `invalid_argument` for an invalid name. */
   async issue(
-    { addresses = [], ...member }: CertificateSubject,
+    { addresses = [], hosts, ...member }: CertificateSubject,
     days = DAYS_DEFAULT,
   ): Promise<CertificateTexts> {
-    const uri = uriOf({ ...member, cluster: this.cluster });
+    if (hosts !== undefined && member.role !== 'agent') {
+      const detail = `cannot limit ${member.role} ${member.name} to hosts: only the role agent has a limit`;
+      throw new Fault('invalid_argument', detail, { reason: 'bad_host_limit' });
+    }
+    const uris = [uriOf({ ...member, cluster: this.cluster }), ...(hosts ? hostLimitUris(hosts) : [])];
     const { notAfter } = lifetime(days);
     if (notAfter > this.issuer.notAfter) {
       const detail = `the CA expires on ${this.issuer.notAfter.toISOString()}: request a shorter lifetime`;
@@ -135,7 +142,10 @@ export class CertificateAuthority {
         new BasicConstraintsExtension(false),
         new KeyUsagesExtension(KeyUsageFlags.digitalSignature, true),
         new ExtendedKeyUsageExtension([ExtendedKeyUsage.serverAuth, ExtendedKeyUsage.clientAuth]),
-        new SubjectAlternativeNameExtension([{ type: 'url', value: uri }, ...addresses.map(toAltName)]),
+        new SubjectAlternativeNameExtension([
+          ...uris.map((value) => ({ type: 'url', value }) as const),
+          ...addresses.map(toAltName),
+        ]),
         await AuthorityKeyIdentifierExtension.create(this.issuer.publicKey),
       ],
     });

@@ -29,6 +29,8 @@ export interface CertificateSet {
   readonly addresses: readonly string[];
   /** The earliest expiry in the chain, root included: Unix milliseconds. */
   readonly expiresAtMs: number;
+  /** The earliest time at which a certificate in the chain is due for renewal: Unix milliseconds. */
+  readonly renewalDueMs: number;
   /** For `tls.createSecureContext`. */
   readonly context: {
     readonly ca: string;
@@ -43,6 +45,9 @@ export interface CertificateSet {
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 const CURVES = new Set(['prime256v1', 'secp384r1', 'secp521r1']);
 const RSA_BITS_MIN = 2_048;
+/** Automatic issuers commonly renew with a third of the lifetime left, so the warning comes later. */
+const RENEWAL_FRACTION = 1 / 6;
+const RENEWAL_MS_MAX = 14 * 86_400_000;
 
 /** @throws {Fault} `failed_precondition`, reason `certificate_unusable`, naming the problem. */
 export function checkCertificates({ ca, certificate, key }: CertificateTexts, nowMs: number): CertificateSet {
@@ -68,8 +73,14 @@ export function checkCertificates({ ca, certificate, key }: CertificateTexts, no
     member,
     addresses,
     expiresAtMs: Math.min(...chain.map(({ validTo }) => Date.parse(validTo))),
+    renewalDueMs: Math.min(...chain.map(renewalDueMs)),
     context,
   };
+}
+
+function renewalDueMs({ validFrom, validTo }: X509Certificate): number {
+  const [fromMs, toMs] = [Date.parse(validFrom), Date.parse(validTo)];
+  return toMs - Math.min(RENEWAL_MS_MAX, Math.round((toMs - fromMs) * RENEWAL_FRACTION));
 }
 
 /** Peers would reject an unsupported key without giving a reason. */

@@ -18,6 +18,7 @@ import {
 import { TIMER_MAX_MS, type Clock, type Logger } from '@ringwatch/kernel';
 import { FollowedFiles } from '@ringwatch/kernel/system';
 import type { Certificates } from './certificates.ts';
+import { hostLimitIn } from './host-limit.ts';
 import {
   certifiedUntil,
   clientOptions,
@@ -31,11 +32,15 @@ import { PendingConnections } from './pending-connections.ts';
 /** Returns the roles that may call a method, such as `/ringwatch.v1.PeerService/Forward`. */
 export type RolesOf = (path: string) => readonly Role[];
 
+const LIMITED_REFUSAL = 'a certificate with a host limit may not call this method; use a token';
+
 type Connector = ReturnType<ChannelCredentials['_createSecureConnector']>;
 
 export interface GrpcCallers {
   /** The roles allowed for each method. Default: every member may call every method. */
   readonly rolesOf?: RolesOf;
+  /** True for a method that enforces a certificate's host limit. Others refuse limited certificates. */
+  readonly enforcesHostLimit?: (path: string) => boolean;
   /** Authorizes calls from clients without a certificate. Default: such clients are refused. */
   readonly guests?: ServerInterceptor | undefined;
   /** Notified, by peer address, when a token client's call is accepted or refused. */
@@ -212,7 +217,7 @@ class ReloadingChannelCredentials extends ChannelCredentials {
 /** Rejects calls from unauthorized peers and from members with the wrong role, before reading a message. */
 function authorizeCalls(
   certificates: Certificates,
-  { rolesOf = () => ROLES, guests, waiting, observer = observerOf(waiting) }: GrpcCallers,
+  { rolesOf = () => ROLES, enforcesHostLimit, guests, waiting, observer = observerOf(waiting) }: GrpcCallers,
 ): ServerInterceptor {
   const { member: own } = certificates.current;
   return (method, call) => {
@@ -222,7 +227,10 @@ function authorizeCalls(
     if (peerCertificate === undefined && guests !== undefined)
       return authorizeTokenClient(method, call, guests, observer);
     const caller = memberIn(peerCertificate?.subjectaltname);
-    const details = certificateRefusal(peerCertificate ?? {}, certificates, { roles: rolesOf(path) });
+    const isLimited = hostLimitIn(peerCertificate?.subjectaltname) !== undefined;
+    const details =
+      certificateRefusal(peerCertificate ?? {}, certificates, { roles: rolesOf(path) }) ??
+      (isLimited && enforcesHostLimit?.(path) !== true ? LIMITED_REFUSAL : undefined);
     if (details === undefined) return new ServerInterceptingCall(call);
     certificates.refused(details, { path, address: call.getPeer() });
     const code = caller?.cluster === own.cluster ? status.PERMISSION_DENIED : status.UNAUTHENTICATED;

@@ -1,5 +1,6 @@
 export { CERTIFICATE_FILES, Certificates, type CertificatesOptions } from './certificates.ts';
 export { checkCertificates, type CertificateSet, type CertificateTexts } from './certificate-set.ts';
+export { hostLimitIn } from './host-limit.ts';
 export {
   certifiedUntil,
   clientOptions,

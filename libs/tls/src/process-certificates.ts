@@ -30,10 +30,9 @@ export interface HttpsOptions {
 
 /** The default CAs. A named import of this function would fail to link before Node 22.15. */
 const DEFAULT_CAS = tls.getCACertificates?.('default') ?? [];
-const EXPIRY_WARNING_MS = 14 * 86_400_000;
 
 /**
- * Opens a process's certificates and reports their expiry as a metric and, from 14 days before, in `/readyz`.
+ * Opens a process's certificates and reports their expiry as metrics and, once renewal is due, in `/readyz`.
  * @returns undefined without a folder.
  * @throws {Fault} `failed_precondition` if they are unusable, `invalid_argument` if they are for another
  *   role.
@@ -66,6 +65,12 @@ export function processCertificates(
     [],
     () => certificates.current.expiresAtMs / 1_000,
   );
+  metrics.gauge(
+    'certificate_renewal_due_timestamp_seconds',
+    'Time at which the certificate chain of this process is due for renewal, in Unix seconds',
+    [],
+    () => certificates.current.renewalDueMs / 1_000,
+  );
   metrics.counter(
     'certificate_refusals_total',
     'Connections and calls refused because of the peer certificate',
@@ -76,7 +81,7 @@ export function processCertificates(
     const { problem, current } = certificates;
     if (problem !== undefined)
       return { state: 'degraded', detail: `the renewed certificate was refused: ${problem}` };
-    if (current.expiresAtMs - clock.nowMs() > EXPIRY_WARNING_MS) return { state: 'ok' };
+    if (clock.nowMs() < current.renewalDueMs) return { state: 'ok' };
     return {
       state: 'degraded',
       detail: `the certificate expires on ${new Date(current.expiresAtMs).toISOString()}`,

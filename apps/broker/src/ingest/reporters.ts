@@ -1,10 +1,11 @@
 import type { IncomingMessage } from 'node:http';
 import type { ServerUnaryCall } from '@grpc/grpc-js';
-import type { Identity } from '@ringwatch/access';
+import { HostScope, type Identity } from '@ringwatch/access';
 import { unrestrictedReporter, type Reporter } from '@ringwatch/ingest';
+import { Fault } from '@ringwatch/kernel';
 import type { Clients } from '@ringwatch/service';
 import { headersOf } from '@ringwatch/service/nest';
-import { memberIn } from '@ringwatch/tls';
+import { hostLimitIn, memberIn } from '@ringwatch/tls';
 
 type Call = Pick<ServerUnaryCall<unknown, unknown>, 'metadata' | 'getAuthContext' | 'getPeer'>;
 
@@ -22,13 +23,28 @@ export class Reporters {
     return identity === undefined ? unrestrictedReporter(this.clients.keyOf(request)) : reporterOf(identity);
   }
 
-  /** Identifies the client of a gRPC call. A client with a certificate may report for all hosts. */
+  /** Identifies the client of a gRPC call. A certificate without a host limit covers all hosts. */
   ofCall(call: Call): Reporter {
     const identity = this.#tokenIdentityOf(call);
     if (identity !== undefined) return reporterOf(identity);
     const member = memberIn(call.getAuthContext().sslPeerCertificate?.subjectaltname);
     const address = call.getPeer().replace(/:\d+$/, '');
-    return unrestrictedReporter(member === undefined ? address : `${member.role}/${member.name}`);
+    const reporter = unrestrictedReporter(member === undefined ? address : `${member.role}/${member.name}`);
+    return { ...reporter, scope: certificateScopeOf(call) };
+  }
+
+  /**
+   * Applies the host limit of the caller's certificate to a query. An empty list means all hosts.
+   * @throws {Fault} `permission_denied`, reason `host_not_permitted`.
+   */
+  checkQuery(call: Call, hostIds: readonly string[]): void {
+    const scope = certificateScopeOf(call);
+    if (scope.isAll) return;
+    if (hostIds.length === 0) {
+      const detail = 'a query with a host-limited certificate must name its hosts: set host_ids';
+      throw new Fault('permission_denied', detail, { reason: 'host_not_permitted' });
+    }
+    for (const hostId of hostIds) scope.check(hostId);
   }
 
   /** Returns the name to record for a change. A gateway passes its own client's name as `clientName`. */
@@ -41,6 +57,11 @@ export class Reporters {
     const lacksCertificate = this.isCertified && call.getAuthContext().sslPeerCertificate === undefined;
     return lacksCertificate ? this.clients.identify(headersOf(call.metadata)) : undefined;
   }
+}
+
+function certificateScopeOf(call: Call): HostScope {
+  const hosts = hostLimitIn(call.getAuthContext().sslPeerCertificate?.subjectaltname);
+  return hosts === undefined ? HostScope.ALL : new HostScope(hosts, 'certificate');
 }
 
 function reporterOf({ id, name, reports, limits }: Identity): Reporter {

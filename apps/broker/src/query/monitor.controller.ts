@@ -42,6 +42,7 @@ export class MonitorController {
     _metadata: Metadata,
     call: UnaryCall,
   ): Promise<wire.GetMetricsReply> {
+    this.reporters.checkQuery(call, [request.hostId]);
     return this.monitor.getMetrics(request, cancellationOf(call));
   }
 
@@ -79,6 +80,7 @@ export class MonitorController {
     _metadata: Metadata,
     call: UnaryCall,
   ): Promise<wire.GetLatestReply> {
+    this.reporters.checkQuery(call, request.hostIds);
     return this.monitor.getLatest(request, cancellationOf(call));
   }
 

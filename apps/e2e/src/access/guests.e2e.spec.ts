@@ -1,17 +1,21 @@
 /** Calls every gRPC method with every kind of token and certificate, and checks the other listeners. */
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { Client, credentials, Metadata, status, type ChannelCredentials } from '@grpc/grpc-js';
 import { hashOf, partsOf, RIGHTS, tokenOf, TOKEN_BYTES, type TokenRule } from '@ringwatch/access';
+import { BrokerQueries } from '@ringwatch/broker-client';
+import { IngestServiceClient, type Batch, type BatchAck, type UploadReply } from '@ringwatch/contracts';
 import { systemClock } from '@ringwatch/kernel/system';
+import { reportOf, toWire } from '@ringwatch/metrics';
 import { ChildApp, newAuthority, stopAll } from '@ringwatch/testing';
 import { ROLES, type CertificateTexts, type Role } from '@ringwatch/tls';
 import { writeCertificates, type CertificateAuthority } from '@ringwatch/tls/authority';
 import { guestCredentials } from '@ringwatch/tls/grpc';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { routesOf, type Route } from '../declared-routes.ts';
 import { getSecurely, scrapeAsPrometheus } from '../documented-clients.ts';
 import { listenersOf } from '../listeners.ts';
@@ -235,6 +239,41 @@ test("an agent's token allows reports only for its own hosts, until it is revoke
   rules[id] = { ...(rules[id] as TokenRule), revoked: new Date().toISOString() };
   addToken('later', 'read');
   await expect.poll(() => own.lines.join('\n'), { timeout: 10_000 }).toContain('the token was revoked');
+});
+
+test('a certificate with a host limit reports and reads only its own hosts', async () => {
+  const limited = showing(await authority.issue({ role: 'agent', name: 'edge', hosts: ['edge-*'] }));
+  const address = appOf('broker').grpc.replace('127.0.0.1', 'localhost');
+  const client = new IngestServiceClient(address, limited);
+  const queries = new BrokerQueries({ brokers: [address], credentials: limited });
+  onTestFinished(() => client.close());
+  onTestFinished(() => queries.close());
+  for (const method of Object.keys(CALLERS.broker)) {
+    const wanted = method.startsWith('IngestService/') ? 'let in' : 'PERMISSION_DENIED';
+    expect([method, await call(client, `/ringwatch.v1.${method}`)]).toEqual([method, wanted]);
+  }
+  const timestamp = Date.now() / 1_000;
+  const reports = ['edge-1', 'db-9'].map((hostId) => reportOf({ hostId, timestamp, metrics: { load1: 1 } }));
+  const batch = { sequence: 1, ...toWire(reports) } as Batch;
+  const pushed = client.push().on('error', () => undefined);
+  const [ack] = (await once(pushed.end(batch), 'data')) as [BatchAck];
+  const uploaded = await new Promise<UploadReply>((resolve, reject) => {
+    client.upload((error, reply) => (error === null ? resolve(reply) : reject(error))).end(batch);
+  });
+  const refused = [{ index: 1, reason: 'host_not_permitted' }];
+  expect([ack, ...uploaded.acks]).toMatchObject([
+    { accepted: 1, faults: refused },
+    { duplicates: 1, faults: refused },
+  ]);
+  const page = { metrics: [], after: '', limit: 10 };
+  const when = { $case: 'at', value: timestamp } as const;
+  for (const read of [
+    (hostId: string) => queries.getLatest({ ...page, hostIds: ['edge-1', hostId] }),
+    (hostId: string) => queries.getMetrics({ ...page, hostId, when }),
+  ]) {
+    expect((await read('edge-1')).reports[0]).toMatchObject({ hostId: 'edge-1' });
+    await expect(read('web-1')).rejects.toMatchObject({ reason: 'host_not_permitted' });
+  }
 });
 
 test("an agent's metrics require a token with that right, and only its probes are open", async () => {
