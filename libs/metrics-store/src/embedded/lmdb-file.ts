@@ -8,12 +8,14 @@
  *             | 8 B boot
  *     tree    u32 pad | u16 flags | u16 depth | 4 × 8 B counts | 8 B root
  *
- * 1. Both meta pages must be valid, and the file must reach the last page of the one that lmdb will use: the
- *    newer one, or the older one if the machine rebooted before the newer one was synced.
- * 2. Every page of its trees is checked (lmdb-tree.ts).
+ * 1. Both meta pages must be valid. lmdb uses the newer one, or the older one if the machine rebooted before
+ *    the newer one was synced.
+ * 2. Every page of its trees must be in the file, and is checked (lmdb-tree.ts).
+ * 3. The file may end before the meta page's last page, because lmdb never writes a page that was allocated
+ *    and freed in the same transaction.
  */
 import { closeSync, fstatSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { extname, join } from 'node:path';
 import { Fault } from '@ringwatch/kernel';
 import { treeAt, TreeWalk, type Tree } from './lmdb-tree.ts';
 
@@ -32,9 +34,18 @@ interface Meta {
   readonly pageBytes: number;
   readonly trees: readonly Tree[];
   readonly lastPage: bigint;
+  readonly mapBytes: bigint;
   readonly transaction: bigint;
   readonly isSynced: boolean;
   readonly boot: bigint;
+}
+
+/**
+ * True if `folder` is the database file itself. lmdb creates such a file by default when the name has an
+ * extension, and earlier releases used that default.
+ */
+export function isSingleFile(folder: string): boolean {
+  return extname(folder) !== '' && statSync(folder, { throwIfNoEntry: false })?.isFile() === true;
 }
 
 /**
@@ -42,9 +53,11 @@ interface Meta {
  * @throws {Fault} `data_loss` / `store_damaged`, naming the file; `unavailable` if it cannot be read.
  */
 export function checkLmdbFile(folder: string): void {
-  const path = join(folder, 'data.mdb');
+  const [path, lock] = isSingleFile(folder)
+    ? [folder, `${folder}-lock`]
+    : [join(folder, 'data.mdb'), join(folder, 'lock.mdb')];
   // lmdb crashes if one of its paths is not a regular file.
-  for (const each of [join(folder, 'lock.mdb'), path])
+  for (const each of [lock, path])
     if (statSync(each, { throwIfNoEntry: false })?.isFile() === false)
       throw new Fault('unavailable', `${each} is not a regular file`);
   let file: number | undefined;
@@ -70,12 +83,15 @@ function flawOf(file: number): string | undefined {
   const first = readMeta(file, 0);
   const second = first && readMeta(file, first.pageBytes);
   if (first === undefined || second === undefined) return 'a meta page is invalid';
-  const { pageBytes, lastPage, trees } = activeMeta(first, second);
+  const { pageBytes, lastPage, mapBytes, trees } = activeMeta(first, second);
   const neededBytes = (lastPage + 1n) * BigInt(pageBytes);
-  if (neededBytes > BigInt(sizeBytes))
-    return `the file has ${sizeBytes} bytes, expected at least ${neededBytes}`;
   const readPage = (number: number): Buffer | undefined => read(file, number * pageBytes, pageBytes);
-  return new TreeWalk(pageBytes, Number(lastPage), readPage).flawOf(trees);
+  if (neededBytes <= BigInt(sizeBytes))
+    return new TreeWalk(pageBytes, Number(lastPage), readPage).flawOf(trees);
+  // Only a complete walk can tell unwritten free pages from a truncation.
+  const walk = new TreeWalk(pageBytes, Math.floor(sizeBytes / pageBytes) - 1, readPage);
+  if (neededBytes <= mapBytes && walk.flawOf(trees, Infinity) === undefined) return undefined;
+  return `the file has ${sizeBytes} bytes, expected at least ${neededBytes}`;
 }
 
 /** Returns the meta page that lmdb will use. */
@@ -106,6 +122,7 @@ function readMeta(file: number, at: number): Meta | undefined {
     pageBytes,
     trees: [{ ...treeAt(page, 48), keyBytes: TRANSACTION_BYTES }, treeAt(page, 96)],
     lastPage,
+    mapBytes: page.readBigUInt64LE(40),
     transaction: page.readBigUInt64LE(152),
     isSynced: (page.readUInt16LE(52) & FLAG_UNSYNCED) === 0,
     boot: page.readBigUInt64LE(160),

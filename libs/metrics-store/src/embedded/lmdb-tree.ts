@@ -1,12 +1,12 @@
 /**
  * Walks the trees of an lmdb file. lmdb has no checksums, so the walk finds only structural corruption: a
  * page with the wrong number, type or level, a page referenced twice, or a node outside its page.
- * them.
  *
  *     node    u16 × 2 data bytes, or child with the next | u16 flags | u16 key bytes | key | data
  *     data    inline; a tree, 48 B; or 8 B page | 8 B transaction | 8 B pages of an overflow run
  *
- * Each page is read once. Pages beyond {@link PAGES_MAX} are trusted, which bounds the startup time.
+ * Each page is read once. By default, pages beyond {@link PAGES_MAX} are trusted, which bounds the startup
+ * time.
  */
 
 /** 4 GiB of 4 KiB pages, which takes a few seconds to check. */
@@ -52,9 +52,9 @@ export class TreeWalk {
   }
 
   /** Describes the first corruption found, or returns undefined. */
-  flawOf(trees: readonly Tree[]): string | undefined {
+  flawOf(trees: readonly Tree[], pagesMax = PAGES_MAX): string | undefined {
     for (const tree of trees) this.#add(tree);
-    for (let pages = 0; pages < PAGES_MAX; pages++) {
+    for (let pages = 0; pages < pagesMax; pages++) {
       const due = this.#due.pop();
       if (due === undefined) return undefined;
       if (!this.#claim(due.number, 1n)) return `page ${due.number} is outside the file or referenced twice`;

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { CHUNK_WINDOW_SECONDS } from '@ringwatch/redis-keyspace';
 import { open, type RootDatabase } from 'lmdb';
 import type { EmbeddedStoreOptions } from './embedded-store-options.ts';
+import { isSingleFile } from './lmdb-file.ts';
 
 /** Opens the lmdb database of an embedded store. A new database gets its identity and window width. */
 export async function openDatabase(
@@ -10,6 +11,7 @@ export async function openDatabase(
   // lmdb's automatic batches create promises that no caller could await, so we use only transactions.
   const root = open<string, string>({
     path: options.folder,
+    noSubdir: isSingleFile(options.folder),
     maxDbs: 10,
     encoding: 'string',
     eventTurnBatching: false,
