@@ -44,6 +44,12 @@ function connectionOf(...args: Parameters<typeof openRedis>): Redis {
   return redis;
 }
 
+async function revokeChannels(port: number): Promise<void> {
+  await askRedis(port, 'acl', 'setuser', 'default', 'resetchannels');
+  // Redis 6.2 keeps the subscribers of a user who had all channels connected.
+  await askRedis(port, 'client', 'kill', 'type', 'pubsub');
+}
+
 const set = (key: string, value: string): KeyedCommand => ({ key, name: 'set', args: [key, value] });
 const errorsOf = (port: number) => (): Promise<string> => askRedis(port, 'info', 'errorstats');
 
@@ -54,7 +60,7 @@ describe.skipIf(!testServer('redis').available)('commands that ioredis sends by 
       const { url, port } = started(await startRedis());
       const redis = connectionOf(url, SUBSCRIBER_OPTIONS);
       await redis[command]('news');
-      await askRedis(port, 'acl', 'setuser', 'default', 'resetchannels');
+      await revokeChannels(port);
       await expect.poll(errorsOf(port), SOON).toContain('NOPERM');
       expect(await redis.ping()).toBe('PONG');
       await expect(redis[command]('news')).rejects.toThrow('NOPERM');
@@ -81,7 +87,7 @@ describe.skipIf(!testServer('redis').available)('commands that ioredis sends by 
     const url = `redis-sentinel://127.0.0.1:${sentinel.port}#main`;
     const redis = connectionOf(url, { ...COMMAND_OPTIONS, sentinelReconnectStrategy: () => 50 });
     await once(redis, 'failoverSubscribed');
-    await askRedis(sentinel.port, 'acl', 'setuser', 'default', 'resetchannels');
+    await revokeChannels(sentinel.port);
     await expect.poll(() => askRedis(sentinel.port, 'acl', 'log'), SOON).toContain('+switch-master');
     expect(await redis.ping()).toBe('PONG');
   });

@@ -23,6 +23,7 @@
 import type { Socket } from 'node:net';
 import { Fault } from '@ringwatch/kernel';
 import { Redis, type RedisOptions } from 'ioredis';
+import { applyConnectionDefaults } from './connection-defaults.ts';
 
 const UNHANDLED_COMMANDS = new Set(['select', 'subscribe', 'psubscribe', 'ssubscribe', 'asking']);
 
@@ -50,6 +51,7 @@ export function guardConnection(redis: Redis): Redis {
   handleSocketErrors(redis);
   handleRejections(redis);
   requireDatabase(redis);
+  applyConnectionDefaults(redis);
   const internals = redis as unknown as Internals;
   const duplicate = internals.duplicate.bind(redis);
   internals.duplicate = (...args) => guardConnection(duplicate(...args));

@@ -4,6 +4,7 @@ import { cpSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { createServer as createTlsServer } from 'node:tls';
 import { openRedis, PROBE_OPTIONS, RedisClient } from './index.ts';
 import { CERTIFICATE_FILES } from '@ringwatch/tls';
 import { writeCertificates, type CertificateAuthority } from '@ringwatch/tls/authority';
@@ -128,7 +129,7 @@ describe.skipIf(!testServer('redis').available)('redis over TLS', () => {
     const { port, tlsPort } = await start(
       ...'--cluster-enabled yes --tls-cluster yes --cluster-announce-ip 127.0.0.1'.split(' '),
     );
-    await askRedis(port, 'cluster', 'addslotsrange', '0', '16383');
+    await askRedis(port, 'cluster', 'addslots', ...Array.from({ length: 16_384 }, (_, slot) => String(slot)));
     const url = `rediss-cluster://127.0.0.1:${tlsPort}?${filesIn(await certify(authority, 'broker', 'b'))}`;
     await expect.poll(pinging(url), WAIT).toBe('PONG');
   });
@@ -141,4 +142,25 @@ describe.skipIf(!testServer('redis').available)('redis over TLS', () => {
     const files = filesIn(await certify(authority, 'broker', 'b'));
     await expect.poll(pinging(`rediss-sentinel://127.0.0.1:${tlsPort}?${files}#main`), WAIT).toBe('PONG');
   });
+});
+
+test.each([
+  'rediss://localhost:PORT',
+  'rediss-cluster://localhost:PORT',
+  'rediss-sentinel://localhost:PORT#main',
+])('%s sends the host name as SNI', async (form) => {
+  const names: string[] = [];
+  const server = createTlsServer({
+    SNICallback: (name, done) => {
+      names.push(name);
+      done(new Error('the test needs only the name'));
+    },
+  }).listen(0, 'localhost');
+  await once(server, 'listening');
+  const client = new RedisClient({
+    url: form.replace('PORT', String((server.address() as AddressInfo).port)),
+  });
+  await expect.poll(() => names, WAIT).toContain('localhost');
+  await client.close();
+  await new Promise((resolve) => server.close(resolve));
 });

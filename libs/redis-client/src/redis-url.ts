@@ -11,7 +11,8 @@
  *   needs no restart.
  * - `credentials-file`: a file in the format of `readCredentials`, also read for each connection. It replaces
  *   the user and the password.
- * - `sentinel-user`, `sentinel-password`: credentials for the Sentinels, if they require any.
+ * - `sentinel-user`, `sentinel-password`: credentials for the Sentinels. Default: those of the data servers,
+ *   if a Sentinel requires a login.
  * - `ca-file`: with TLS, the only trusted CA. Default: the CAs that the process trusts.
  * - `cert-file` and `key-file`: with TLS, the client certificate and its key. All three files are PEM and
  *   are read for each connection.
