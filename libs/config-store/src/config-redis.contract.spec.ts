@@ -43,7 +43,17 @@ describe.skipIf(!server.available)(
       const name = `spec-${process.pid}-user-${users++}`;
       const prefix = name;
       const allowed = commands.map((command) => `+${command}`);
-      await admin.call('acl', 'setuser', name, 'on', '>secret', `~${prefix}:*`, `&${prefix}:*`, ...allowed);
+      await admin.call(
+        'acl',
+        'setuser',
+        name,
+        'on',
+        '>secret',
+        `~${prefix}:*`,
+        'resetchannels',
+        `&${prefix}:*`,
+        ...allowed,
+      );
       const withUser = new URL(url);
       Object.assign(withUser, { username: name, password: 'secret' });
       const copy = new RedisCopy({ url: withUser.href, prefix });

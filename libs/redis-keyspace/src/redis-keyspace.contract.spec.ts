@@ -185,7 +185,9 @@ describe.skipIf(!server.available)(`scripts on Redis ${server.available ? '' : s
     expect(await redis.exists(keys.report('a', 99))).toBe(1);
   });
 
-  test('a server that rejects writes returns its error and changes nothing', async () => {
+  test('a server that rejects writes returns its error and changes nothing', async ({ skip }) => {
+    const isRedis6 = (await redis.info('server')).includes('redis_version:6.');
+    skip(isRedis6, 'Redis 6 does not apply min-replicas-to-write to scripts');
     await write({ reports: [report(98)] });
     await redis.config('SET', 'min-replicas-to-write', '1');
     try {

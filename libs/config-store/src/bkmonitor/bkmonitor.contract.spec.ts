@@ -1,4 +1,4 @@
-import { mkdtempSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ConsulKv, EmbeddedConsul } from '@ringwatch/consul-client';
@@ -18,6 +18,10 @@ const PROXY = `${CHANNEL}:influxdb_proxy`;
 const BOTH = ['influxdb_proxy', 'query_vm_router'];
 const ROUTE = { storageID: '1', db: 'system' };
 const consul = testServer('consul');
+/** The documented ACL lines of config-sync's user, as arguments of ACL. */
+const ACL = ['operations/redis.md', 'guides/table-routes.md']
+  .map((page) => readFileSync(new URL(`../../../../docs/${page}`, import.meta.url), 'utf8'))
+  .flatMap((text) => text.match(/(?<=^ACL )SETUSER ringwatch-config .*/gm) ?? []);
 
 /** Starts its own Redis, because bk-monitor's keys have no configurable prefix. */
 async function openRoutes() {
@@ -25,8 +29,12 @@ async function openRoutes() {
   if (server.reason !== undefined) throw new Error(server.reason);
   const [redis, subscriber] = [new Redis(server.url), new Redis(server.url)];
   const documents = new MemoryDocuments();
-  await redis.call('acl', 'setuser', 'sync', 'on', '>x', '~*', '&*', '+@all');
-  const target = new RouteTarget(documents, server.url.replace('//', '//sync:x@'), silentLogger);
+  for (const line of ACL) await redis.call('acl', ...line.split(' '));
+  const target = new RouteTarget(
+    documents,
+    server.url.replace('//', '//ringwatch-config:PASSWORD@'),
+    silentLogger,
+  );
   onTestFinished(async () => {
     for (const client of [redis, subscriber]) client.disconnect();
     target.close();
@@ -71,10 +79,10 @@ describe.skipIf(!testServer('redis').available)('routes in Redis', () => {
     await redis.set(PROXY, 'not a hash');
     await expect(target.update(['a.b'])).rejects.toThrow('WRONGTYPE');
     await redis.del(PROXY);
-    await redis.call('acl', 'setuser', 'sync', '-publish');
+    await redis.call('acl', 'setuser', 'ringwatch-config', '-publish');
     await expect(target.compare()).rejects.toThrow('Redis refused');
     expect([await redis.hlen(PROXY), await received()]).toEqual([1, []]);
-    await redis.call('acl', 'setuser', 'sync', '+publish');
+    await redis.call('acl', 'setuser', 'ringwatch-config', '+publish');
     await target.compare();
     expect(await received()).toEqual(BOTH);
   });
