@@ -77,13 +77,8 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
   const { store } = main;
   const closeStores = (): Promise<void> => clusters?.close() ?? store.close();
   if (before !== undefined && store instanceof EmbeddedStore) adoptMarks(store, before, founding.clusterId);
-  const scope = {
-    partitions: founding.partitions,
-    clusterId: founding.clusterId,
-    logBytesMax,
-    settings,
-    before,
-  };
+  const { clusterId } = founding;
+  const scope = { partitions: founding.partitions, clusterId, logBytesMax, settings, before };
   const targetAt = (tier: Parameters<typeof targetOf>[0], partition: number): StorageTarget =>
     options.storageMetrics.observe(targetOf(tier, { ...scope, partition }));
   const credentials = channelCredentials(options.certificates);
@@ -111,6 +106,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
           control.state.members.values(),
         ),
       clusterGap,
+      onFailed: membership.guard.checkFault,
     });
     await recordLogExists();
     const migration = legacyFolder && (await startMigration(legacyFolder, { ...options, partitions, store }));
@@ -205,9 +201,10 @@ function startReconciliation(
   migration: Migration | undefined,
   { config, membership, clock, logger }: OpenPartitionsOptions,
 ): () => void {
-  const { member, others } = membership;
+  const { others } = membership;
   const work = new ClusterWork({
     get member() {
+      const { member } = membership;
       return migration?.isFinished === true ? { ...member, isMigrating: undefined } : member;
     },
     control,

@@ -37,11 +37,11 @@ import { StorageMetrics } from './status/storage-metrics.ts';
 import { publishCluster } from './cluster/cluster-metrics.ts';
 import { QUERY_PARAMETERS } from './cluster/cluster.module.ts';
 import { ClusterView } from './cluster/cluster-view.ts';
-import { foldersOf, type BrokerConfig } from './config.ts';
+import { foldersOf, hasOthers, type BrokerConfig } from './config.ts';
 import { ConsulDirectory } from './cluster/consul-directory.ts';
 import type { ControlGroup } from './cluster/control-group.ts';
 import { useReportBodyParsers } from './ingest/json-body.ts';
-import { openMembership } from './cluster/membership.ts';
+import { openMembership, type Membership } from './cluster/membership.ts';
 import { openPartitions, type OpenedPartitions, type OpenPartitionsOptions } from './open-partitions.ts';
 import { withProgress } from './progress-log.ts';
 import { ReadPath } from './query/read-path.ts';
@@ -94,6 +94,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const membership = await openMembership({ config, certificates, clock, logger, directory, legacyFolder });
   lifecycle.on('close', 'membership', membership.close);
   readiness.set(STARTING, 'failed', 'reading the log');
+  if (hasOthers(config)) exitOnRollback(membership, onBroken);
   const opening = { config, certificates, membership, legacyFolder, settings, clock, logger, onBroken };
   const opened = await openStorage(service, opening);
   const { partitions, control, store, raft, peers, migration } = opened;
@@ -139,8 +140,14 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
     },
   });
   port = Number(new URL(running.http).port);
+  membership.advertise(running);
   reportSelf(service, running.app.get(SystemIngest), certificates);
   return running;
+}
+
+/** Reports a rollback to the other brokers before the exit, so that `ringwatch members` can name it. */
+function exitOnRollback({ guard, others }: Membership, exit: (fault: Fault) => void): void {
+  guard.start(() => void others.greetAll().finally(() => exit(guard.fault)));
 }
 
 function reportSelf(

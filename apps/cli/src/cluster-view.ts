@@ -47,7 +47,7 @@ export function memberRows(
   nowMs: number,
   builds?: ReadonlyMap<string, Build | undefined>,
 ): readonly string[][] {
-  const rows = members.map(({ id, state, sinceMs, zone, weight, inMaintenance, addresses }) => [
+  const rows = members.map(({ id, state, sinceMs, zone, weight, inMaintenance, addresses, problem }) => [
     shortId(id),
     addresses['http'] ?? '-',
     state,
@@ -57,7 +57,7 @@ export function memberRows(
     String(partitions.filter(({ replicas }) => replicas.includes(id)).length),
     String(partitions.filter((partition) => partition.leader === id).length),
     ...(builds === undefined ? [] : [builds.get(id)?.version ?? '-', builds.get(id)?.commit ?? '-']),
-    [...(id === leader ? ['control leader'] : []), ...(inMaintenance ? ['maintenance'] : [])].join(', '),
+    [id === leader && 'control leader', inMaintenance && 'maintenance', problem].filter(Boolean).join(', '),
   ]);
   const head = ['broker', 'address', 'state', 'since', 'zone', 'weight', 'votes', 'leads'];
   return [[...head, ...(builds === undefined ? [] : ['version', 'commit']), ''], ...rows];
@@ -133,8 +133,10 @@ export function listProblems(
     return voting.has(member.id) || !isExpected;
   });
   return [
-    ...missed.map(({ addresses, id, silentMs }) => {
-      return `${addresses['http']} (${shortId(id)}) has been silent for ${Math.round(silentMs / 1_000)} s`;
+    ...missed.map(({ addresses, id, silentMs, problem }) => {
+      const cause = problem === undefined ? '' : `: ${problem}`;
+      const seconds = Math.round(silentMs / 1_000);
+      return `${addresses['http']} (${shortId(id)}) has been silent for ${seconds} s${cause}`;
     }),
     ...(leaderless === '' ? [] : [`partitions without a leader: ${leaderless}`]),
     ...(lacksQuorum(voters) ? [`the control group ${verdict}`] : []),

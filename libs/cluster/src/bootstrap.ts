@@ -26,6 +26,8 @@ export interface Greeting {
   readonly nodeId?: number;
   /** The requester's node id: 0 if it was removed, undefined if it is new. */
   readonly yours?: number | undefined;
+  /** The highest generation of its data directory that the requester has reported to the responder. */
+  readonly yourGeneration?: number | undefined;
   /** The responder's time, Unix milliseconds. */
   readonly timeMs?: number;
 }

@@ -4,6 +4,7 @@ import type { NodeId } from '@ringwatch/raft';
 import type { ControlGroup } from './control-group.ts';
 import type { Membership } from './membership.ts';
 import type { OtherBrokers } from './other-brokers.ts';
+import { ROLLBACK_PROBLEM } from './rollback-guard.ts';
 import type { Partitions } from '../storage/partitions.ts';
 
 /** This broker's view of the cluster. */
@@ -42,7 +43,10 @@ export class ClusterView {
       voters: (this.control.group.members?.voters ?? []).flatMap((node) => idOf(node) ?? []),
       members: Array.from(members.values(), (member) => ({
         ...memberOf(member, silentMs[member.id]),
+        // The control log records this broker's ephemeral ports only some time after they are bound.
+        ...(member.id === this.self && { addresses: { ...this.others.asker.member.addresses } }),
         lacksUntil: lacksUntil[member.id],
+        problem: this.others.isRolledBack(member.id) ? ROLLBACK_PROBLEM : undefined,
       })),
       partitions: this.partitions.hosted.map(({ leader, replica }, partition) => ({
         leader: idOf(leader),

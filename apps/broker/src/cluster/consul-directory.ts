@@ -8,6 +8,7 @@
  *
  * Tested by consul-directory.spec.ts and apps/e2e/src/chaos/short.e2e.spec.ts.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { BROKER_SERVICE } from '@ringwatch/broker-client';
 import type { Founding, MemberProfile } from '@ringwatch/cluster';
 import { BOOTSTRAP_KEY } from '@ringwatch/config-store';
@@ -39,7 +40,7 @@ export class ConsulDirectory {
   readonly #end = new AbortController();
   /** The cluster port address of each other broker, by id. */
   #others: ReadonlyMap<string, string> = new Map();
-  #register = (): void => undefined;
+  #member: MemberProfile | undefined;
   #registered: Promise<ServiceRegistration> | undefined;
 
   constructor(private readonly options: DirectoryOptions) {
@@ -56,7 +57,28 @@ export class ConsulDirectory {
    * so that others can find it for the bootstrap. Otherwise it registers once it has a cluster
    * ({@link keep}).
    */
-  enter({ id, addresses, zone }: MemberProfile, isSought: boolean): void {
+  enter(member: MemberProfile, isSought: boolean): void {
+    this.#member = member;
+    if (isSought) this.#register();
+    void this.#follow(member.id);
+  }
+
+  /** Registers this broker again if its addresses have changed. */
+  update(member: MemberProfile): void {
+    if (isDeepStrictEqual(member.addresses, this.#member?.addresses)) return;
+    this.#member = member;
+    if (this.#registered === undefined) return;
+    // The service id stays the same, so the previous registration must end first.
+    const ended = this.#registered.then((previous) => previous.deregister()).catch(() => undefined);
+    this.#registered = ended.then(() => this.#registerService(member));
+    this.#registered.catch(() => undefined); // `#registerService` has logged the cause.
+  }
+
+  #register(): void {
+    if (this.#member !== undefined) this.#registered ??= this.#registerService(this.#member);
+  }
+
+  #registerService({ id, addresses, zone }: MemberProfile): Promise<ServiceRegistration> {
     const { logger, health } = this.options;
     const { signal } = this.#end;
     const grpc = new URL(`grpc://${addresses.grpc}`);
@@ -68,17 +90,12 @@ export class ConsulDirectory {
       meta: { broker: id, zone, ...addresses },
       checks: [{ kind: 'ttl', health }],
     } as const;
-    this.#register = (): void => {
-      if (this.#registered !== undefined) return;
-      const registered = this.#consul.services.register(service, { signal });
-      this.#registered = registered;
-      registered.catch((error: unknown) => {
-        const fault = toFault(error).message;
-        if (!signal.aborted) logger.warn({ fault }, 'cannot register this broker in Consul');
-      });
-    };
-    if (isSought) this.#register();
-    void this.#follow(id);
+    const registered = this.#consul.services.register(service, { signal });
+    registered.catch((error: unknown) => {
+      const fault = toFault(error).message;
+      if (!signal.aborted) logger.warn({ fault }, 'cannot register this broker in Consul');
+    });
+    return registered;
   }
 
   /**

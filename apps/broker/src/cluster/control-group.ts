@@ -164,6 +164,7 @@ export class ControlGroup implements ControlPort {
 
   readonly #fail = (fault: Fault): void => {
     this.#failed = fault;
+    this.#options.membership.guard.checkFault(fault);
     this.#options.logger.error({ fault: fault.message }, 'the control group has stopped on this broker');
   };
 }

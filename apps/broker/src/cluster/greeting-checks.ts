@@ -31,6 +31,8 @@ const asker = z.looseObject({
   nodeId: count.optional(),
   silentMs: z.record(z.string(), z.number().nullable()).optional(),
   lacksUntil: z.number().nullish(),
+  generation: count.optional(),
+  isRolledBack: z.boolean().optional(),
 });
 
 const entry = z.discriminatedUnion('kind', [
@@ -66,6 +68,7 @@ const greeting = z.looseObject({
   founding: founding.optional(),
   nodeId: count.optional(),
   yours: count.nullish(),
+  yourGeneration: count.optional(),
 });
 
 /** @throws {Fault} `invalid_argument` with the first validation error. */

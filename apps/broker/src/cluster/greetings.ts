@@ -56,6 +56,10 @@ export interface GreetingRequest {
   readonly silentMs?: Readonly<Record<string, number>>;
   /** The sender's embedded store has a gap up to this time, in Unix seconds. */
   readonly lacksUntil?: number | undefined;
+  /** The generation of the sender's data directory: see rollback-guard.ts. */
+  readonly generation?: number;
+  /** True if the sender's data directory was rolled back. The sender is about to exit. */
+  readonly isRolledBack?: boolean;
 }
 
 /** A cluster change that is sent to the leader of the control group. */

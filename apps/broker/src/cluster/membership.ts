@@ -4,12 +4,12 @@
  * 1. A broker without peers forms its own cluster. Brokers with peers bootstrap one once all see each other,
  *    or by a write to Consul. A broker that finds an existing cluster joins it.
  * 2. The cluster id and node id are saved before the log is opened, and never change. The broker does not
- *    start if its peers belong to another cluster, or if its cluster has removed it.
+ *    start if its peers belong to another cluster, if its cluster has removed it, or if its data
+ *    directory was rolled back.
  *
  * Tested by membership.spec.ts.
  */
 import {
-  CLUSTER_VERSION,
   Founder,
   proposedFounding,
   type Founding,
@@ -21,13 +21,14 @@ import { Fault, sleep, toFault, type Clock, type Logger } from '@ringwatch/kerne
 import type { FormerCluster } from '@ringwatch/metrics-store/internal';
 import type { LegacyFolder } from '@ringwatch/migration';
 import type { NodeId } from '@ringwatch/raft';
-import { formatHostPort, reachableAddress } from '@ringwatch/service';
 import type { Certificates } from '@ringwatch/tls';
 import { openClusterFile, saveClusterFile, type ClusterFile } from './cluster-file.ts';
 import { hasOthers, type BrokerConfig } from '../config.ts';
 import type { ConsulDirectory } from './consul-directory.ts';
 import { Greeter, listenForGreetings, type GreetingRequest, type Proposal } from './greetings.ts';
-import { OtherBrokers } from './other-brokers.ts';
+import { OtherBrokers, type OtherBrokersOptions } from './other-brokers.ts';
+import { RollbackGuard } from './rollback-guard.ts';
+import { profileOf, withBoundPorts, type BoundAddresses } from './member-profile.ts';
 
 /** The control group's part in responding to other brokers. */
 export interface Control {
@@ -48,7 +49,10 @@ export interface Membership {
   readonly member: MemberProfile;
   readonly greeter: Greeter;
   readonly others: OtherBrokers;
+  readonly guard: RollbackGuard;
   readonly foundBy: FoundBy;
+  /** Advertises the ports that the listeners have bound, which differ from a configured port 0. */
+  readonly advertise: (bound: BoundAddresses) => void;
   /** Connects the control group, which then handles greetings and proposals. */
   readonly attach: (control: Control) => void;
   /** Records that a log exists. If the log later disappears, the directory gets a new broker id. */
@@ -80,24 +84,25 @@ const OTHER_OPTIONS = 'cannot bootstrap: brokers disagree on the cluster size or
 /**
  * Resolves when this broker is a member. A single broker or an existing member does not wait.
  * @throws {Fault} as {@link openClusterFile}; `failed_precondition` if `--peers` names another cluster than
- *   the directory's, or if the cluster has removed this broker.
+ *   the directory's, or if the cluster has removed this broker; `data_loss` if the directory was rolled back.
  */
 export async function openMembership(options: MembershipOptions): Promise<Membership> {
   const { config, certificates, clock, directory } = options;
   const { dataDir, peers, partitions = PARTITIONS, listen, clusterPort, bootstrapExpect } = config;
   const file = await openClusterFile(dataDir, certificates?.current.member.name);
-  const member = profileOf(options, file.brokerId);
+  const member = profileOf(config, file.brokerId, options.legacyFolder !== undefined);
   directory?.enter(member, bootstrapExpect !== undefined);
   const size = bootstrapExpect ?? peers.length + 1;
   const addresses = addressesFor(options, file);
   const founder = new Founder(member, { expect: size, partitions, replicas: size });
   const greeter = new Greeter(certificates);
-  const own: { founded?: Greeting; others?: OtherBrokers; control?: Control } = {};
+  const own: { founded?: Greeting; others?: OtherBrokers; control?: Control; guard?: RollbackGuard } = {};
   const greet = (asker: GreetingRequest): Greeting => {
     if (own.founded === undefined) return founder.greeting;
     const yours = own.control?.numberOf(asker);
     if (asker.clusterId === own.founded.founding?.clusterId && yours !== 0) own.others?.asked(asker);
-    return { ...own.founded, yours, timeMs: clock.nowMs() };
+    const yourGeneration = own.others?.generationOf(asker.member.id);
+    return { ...own.founded, yours, yourGeneration, timeMs: clock.nowMs() };
   };
   const propose = async (proposal: Proposal): Promise<void> => {
     if (own.control === undefined) throw new Fault('unavailable', 'this broker is starting');
@@ -108,42 +113,70 @@ export async function openMembership(options: MembershipOptions): Promise<Member
   const close = async (): Promise<void> => {
     own.others?.close();
     greeter.close();
+    await own.guard?.close();
     await stopListening?.();
   };
   try {
     const entering = { ...options, founder, greeter, member, addresses };
     const { founding, nodeId } = await enter(entering, file);
     const self = { nodeId, member };
-    const { clusterId } = founding;
-    const others = new OtherBrokers({
-      clusterId,
-      self,
-      greeter,
-      peers: addresses,
-      areCertified: certificates !== undefined,
-      clock,
-    });
-    const answers = await greeter.ask(others.asker, addresses());
-    if (file.founding !== undefined) checkOthers(answers.values(), founding);
-    others.answered(answers.values());
-    own.founded = { member, sees: [], founding, nodeId };
-    own.others = others;
-    const saved: ClusterFile = { ...file, founding, nodeId };
-    if (file.founding === undefined) await saveClusterFile(dataDir, saved);
-    void directory?.keep(founding);
-    const recordLogExists = async (): Promise<void> => {
-      if (file.hasLog !== true) await saveClusterFile(dataDir, { ...saved, hasLog: true });
+    const { others, guard } = await greetMembers(entering, file, founding, self);
+    const founded = { member, sees: [], founding, nodeId };
+    Object.assign(own, { founded, others, guard });
+    const advertise = (bound: BoundAddresses): void => {
+      self.member = founded.member = withBoundPorts(member, bound);
+      directory?.update(self.member);
     };
+    const saved = await saveIdentity(dataDir, file, founding, nodeId);
+    void directory?.keep(founding);
     const attach = (control: Control): void => void (own.control = control);
-    const { before, ...settled } = saved;
-    const clearFormerCluster = (): Promise<void> => saveClusterFile(dataDir, settled);
     const foundBy: FoundBy = bootstrapExpect !== undefined ? 'consul' : peers.length > 0 ? 'peers' : '';
-    const identity = { founding, nodeId, member, greeter, others, foundBy };
-    return { ...identity, attach, recordLogExists, before, clearFormerCluster, close };
+    const parts = { founding, nodeId, greeter, others, guard, foundBy, advertise, attach, close, ...saved };
+    return {
+      ...parts,
+      get member() {
+        return self.member;
+      },
+    };
   } catch (error) {
     await close();
     throw error;
   }
+}
+
+/** Saves a new member's identity, and returns the operations that change its file later. */
+async function saveIdentity(
+  dataDir: string,
+  file: ClusterFile,
+  founding: Founding,
+  nodeId: NodeId,
+): Promise<Pick<Membership, 'recordLogExists' | 'before' | 'clearFormerCluster'>> {
+  const saved: ClusterFile = { ...file, founding, nodeId };
+  if (file.founding === undefined) await saveClusterFile(dataDir, saved);
+  const recordLogExists = async (): Promise<void> => {
+    if (file.hasLog !== true) await saveClusterFile(dataDir, { ...saved, hasLog: true });
+  };
+  const { before, ...settled } = saved;
+  return { recordLogExists, before, clearFormerCluster: () => saveClusterFile(dataDir, settled) };
+}
+
+/** Sends the first heartbeat, whose responses decide whether this broker may open its log. */
+async function greetMembers(
+  { config: { dataDir }, certificates, clock, logger, greeter, addresses: peers }: Entering,
+  file: ClusterFile,
+  founding: Founding,
+  self: OtherBrokersOptions['self'],
+): Promise<Pick<Membership, 'others' | 'guard'>> {
+  const { clusterId } = founding;
+  const guard = await RollbackGuard.open({ dataDir, owner: `${clusterId}/${file.brokerId}`, clock, logger });
+  const areCertified = certificates !== undefined;
+  const others = new OtherBrokers({ clusterId, self, greeter, peers, areCertified, guard, clock });
+  const answers = await greeter.ask(others.asker, peers());
+  if (file.founding !== undefined) checkOthers(answers.values(), founding);
+  others.answered(answers.values());
+  if (!guard.isRolledBack) return { others, guard };
+  await Promise.all([guard.close(), others.greetAll()]);
+  throw guard.fault;
 }
 
 /** Returns a function that lists the currently known cluster port addresses of other brokers. */
@@ -322,28 +355,6 @@ function checkOthers(answers: Iterable<Greeting | undefined>, { clusterId }: Fou
 function otherCluster(clusterId: string, named: string): Fault {
   const detail = `the data directory belongs to cluster ${clusterId}, but ${named}`;
   return new Fault('failed_precondition', detail, { reason: 'other_cluster' });
-}
-
-function profileOf({ config, legacyFolder }: MembershipOptions, id: string): MemberProfile {
-  const {
-    listen,
-    advertise = reachableAddress(listen),
-    clusterPort,
-    raftPort,
-    grpcPort,
-    httpPort,
-    zone,
-  } = config;
-  const at = (port: number): string => formatHostPort(advertise, port);
-  const addresses = { cluster: at(clusterPort), raft: at(raftPort), grpc: at(grpcPort), http: at(httpPort) };
-  return {
-    id,
-    addresses,
-    zone,
-    weight: 1,
-    version: CLUSTER_VERSION,
-    ...(legacyFolder && { isMigrating: true }),
-  };
 }
 
 function ownPeer(): Fault {

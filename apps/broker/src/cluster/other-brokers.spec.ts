@@ -9,11 +9,12 @@ const memberOf = (id: string, nodeId: number): ClusterMember => {
   return { id, addresses, zone: '', weight: 1, version: 3, nodeId, state: 'active', sinceMs: 0 };
 };
 const [self, other] = [memberOf('a', 1), memberOf('b', 2)];
+const guard = { generation: 0, isRolledBack: false, checkGeneration: () => undefined };
 
 test('a broker is assumed to lack all history until it reports its gap', () => {
   const clock = new FakeClock();
   const now = clock.nowMs() / 1_000;
-  const options = { clusterId: 'c', peers: () => [], greeter: {} as Greeter, clock };
+  const options = { clusterId: 'c', peers: () => [], greeter: {} as Greeter, guard, clock };
   const others = new OtherBrokers({ ...options, self: { nodeId: 1, member: self } });
   others.know(new Map([self, other].map((member) => [member.id, member])), 3);
   expect(others.lacksUntil).toEqual({ a: now, b: now });
@@ -31,7 +32,7 @@ test('a broker is assumed to lack all history until it reports its gap', () => {
 });
 
 test('a member cannot claim a node id that the control log assigned to another', () => {
-  const options = { clusterId: 'c', peers: () => [], greeter: {} as Greeter, clock: new FakeClock() };
+  const options = { clusterId: 'c', peers: () => [], greeter: {} as Greeter, guard, clock: new FakeClock() };
   const others = new OtherBrokers({ ...options, self: { nodeId: 1, member: self } });
   // Until the control log is read, claims are trusted, because reading it requires the peers.
   others.asked({ member: memberOf('forged', 2), nodeId: 2 });

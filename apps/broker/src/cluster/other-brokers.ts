@@ -11,6 +11,7 @@ import type { Clock } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
 import { nameIn } from './cluster-file.ts';
 import type { Answer, GreetingRequest, Greeter } from './greetings.ts';
+import type { RollbackGuard } from './rollback-guard.ts';
 
 export interface OtherBrokersOptions {
   readonly clusterId: string;
@@ -20,6 +21,7 @@ export interface OtherBrokersOptions {
   readonly peers: () => readonly string[];
   /** True if brokers have certificates. Raft addresses then include the certificate name. */
   readonly areCertified?: boolean;
+  readonly guard: Pick<RollbackGuard, 'generation' | 'isRolledBack' | 'checkGeneration'>;
   readonly clock: Clock;
 }
 
@@ -39,6 +41,9 @@ const HEARTBEAT_EVERY_MS = 1_000;
 export class OtherBrokers {
   readonly #others = new Map<NodeId, OtherBroker>();
   readonly #sights = new Map<string, Sight>();
+  /** The highest generation that each member has reported, by id. */
+  readonly #generations = new Map<string, number>();
+  readonly #rolledBack = new Set<string>();
   readonly #forgotten = new AbortController();
   /** The node ids in the control log; undefined until that log is read. */
   #numbers: ReadonlySet<NodeId> | undefined;
@@ -63,8 +68,26 @@ export class OtherBrokers {
 
   /** This broker's heartbeat. */
   get asker(): GreetingRequest {
-    const { clusterId, self } = this.options;
-    return { clusterId, ...self, silentMs: this.silentMs, lacksUntil: this.#ownGap() };
+    const { clusterId, self, guard } = this.options;
+    const { generation, isRolledBack } = guard;
+    return {
+      clusterId,
+      ...self,
+      silentMs: this.silentMs,
+      lacksUntil: this.#ownGap(),
+      generation,
+      isRolledBack,
+    };
+  }
+
+  /** Returns the highest generation that a member has reported since this broker started. */
+  generationOf(id: string): number | undefined {
+    return this.#generations.get(id);
+  }
+
+  /** True if the latest request of a member reported that its data directory was rolled back. */
+  isRolledBack(id: string): boolean {
+    return this.#rolledBack.has(id);
   }
 
   /** Sets the source of the end of this broker's gap (Unix seconds), which heartbeats carry. */
@@ -110,6 +133,8 @@ export class OtherBrokers {
       if (node >= nextNodeId || nodes.has(node)) continue;
       this.#others.delete(node);
       this.#sights.delete(profile.id);
+      this.#generations.delete(profile.id);
+      this.#rolledBack.delete(profile.id);
       hasChanged = true;
     }
     for (const { nodeId, state: _state, sinceMs: _since, ...profile } of members.values()) {
@@ -127,8 +152,15 @@ export class OtherBrokers {
   }
 
   /** Records a heartbeat request from a member. */
-  asked({ member, nodeId, silentMs = {}, lacksUntil }: GreetingRequest): void {
+  asked({ member, nodeId, silentMs = {}, lacksUntil, generation = 0, isRolledBack }: GreetingRequest): void {
     if (nodeId === undefined) return;
+    // Not a heartbeat: a supervisor that keeps restarting the broker must not keep it active.
+    if (isRolledBack === true) return void this.#rolledBack.add(member.id);
+    const highest = this.generationOf(member.id) ?? 0;
+    if (generation >= highest) {
+      this.#generations.set(member.id, generation);
+      this.#rolledBack.delete(member.id);
+    }
     this.#sights.set(member.id, {
       atMs: this.options.clock.monotonicMs(),
       silentMs: new Map(Object.entries(silentMs)),
@@ -139,9 +171,10 @@ export class OtherBrokers {
   /** Records heartbeat responses. It ignores other clusters, which may have taken over an address. */
   answered(answers: Iterable<Answer | undefined>): void {
     for (const answer of answers) {
-      const { founding, nodeId, member, offsetMs, yours } = answer ?? {};
+      const { founding, nodeId, member, offsetMs, yours, yourGeneration } = answer ?? {};
       if (founding?.clusterId !== this.options.clusterId || nodeId === undefined) continue;
       if (yours === 0) this.#forgotten.abort();
+      this.options.guard.checkGeneration(yourGeneration);
       this.#recordHeartbeat(nodeId, member as MemberProfile, { offsetMs });
     }
   }
@@ -184,10 +217,16 @@ export class OtherBrokers {
     return Math.abs(low as number) < Math.abs(high as number) ? (low as number) : (high as number);
   }
 
-  async #sendHeartbeats(): Promise<void> {
-    const { greeter, peers, clock } = this.options;
+  /** Sends one heartbeat to every known address, and records the responses. */
+  async greetAll(): Promise<void> {
+    const { greeter, peers } = this.options;
     const known = Array.from(this.#others.values(), ({ profile }) => profile.addresses.cluster);
     this.answered((await greeter.ask(this.asker, [...peers(), ...known])).values());
+  }
+
+  async #sendHeartbeats(): Promise<void> {
+    const { clock } = this.options;
+    await this.greetAll();
     if (!this.#isClosed) this.#cancel = clock.after(HEARTBEAT_EVERY_MS, () => void this.#sendHeartbeats());
   }
 }

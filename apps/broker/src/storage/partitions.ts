@@ -39,6 +39,8 @@ export interface PartitionsOptions {
   readonly settings: () => PartitionSettings;
   /** Returns a temporary gap that affects every partition, if there is one. */
   readonly clusterGap?: () => Missing | undefined;
+  /** Called when a partition stops permanently on this broker. */
+  readonly onFailed?: (fault: Fault) => void;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -260,6 +262,7 @@ export class Partitions {
         if (this.#isClosing) return;
         this.#failed.set(partition, fault);
         logger.error({ partition, fault: fault.message }, 'a partition has stopped');
+        this.#options.onFailed?.(fault);
       },
       replicaOf: (state, log) =>
         new Replica({

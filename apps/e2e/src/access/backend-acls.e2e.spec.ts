@@ -6,7 +6,6 @@ import { ChildApp, stopAll } from '@ringwatch/testing';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import {
   askRedis,
-  freePort,
   startConsulWithAcls,
   startRedis,
   type ConsulWithAcls,
@@ -58,9 +57,7 @@ beforeAll(async () => {
   for (const line of page('redis.md').match(/^ACL SETUSER \S+ on .*/gm) ?? [])
     expect(await askRedis(redis.port, ...line.split(' '))).toBe('OK\n');
   sync = await startWithPolicy('config-sync', '--grpc-port', '0', '--redis-url', redisAs('config'));
-  // The broker registers this port in Consul.
-  const grpcPort = String(await freePort());
-  broker = await startWithPolicy('broker', '--grpc-port', grpcPort, '--redis-url', redisAs('broker'));
+  broker = await startWithPolicy('broker', '--grpc-port', '0', '--redis-url', redisAs('broker'));
   gateway = await startWithPolicy('visualization-gateway', '--config-redis-url', redisAs('config'));
   agent = await startWithPolicy('agent', '--host-id', 'web-1');
 });
@@ -78,6 +75,15 @@ test('the documented ACL lines and policies suffice', async () => {
   for (const name of ['broker', 'gateway', 'config-sync'])
     await expect.poll(services, SOON).toContain(`ringwatch-${name}`);
   expect((await askRedis(redis.port, 'acl', 'log')).trim()).toBe('');
+});
+
+test('a broker started with port 0 advertises its bound ports in Consul and to clients', async () => {
+  const addresses = { grpc: broker.grpc, http: new URL(broker.http).host };
+  expect(JSON.parse(await get(`${broker.http}/api/v1/cluster`))).toMatchObject({ members: [{ addresses }] });
+  const url = `${consul.url}/v1/catalog/service/ringwatch-broker?token=${consul.token}`;
+  await expect
+    .poll(async () => JSON.parse(await get(url)) as unknown, SOON)
+    .toMatchObject([{ ServicePort: Number(broker.grpc?.split(':')[1]), ServiceMeta: addresses }]);
 });
 
 test('processes that lose their Redis channels report it, and recover', async () => {

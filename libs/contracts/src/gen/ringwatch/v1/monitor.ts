@@ -554,7 +554,11 @@ export interface ClusterMember {
   /** True if the broker is in maintenance and should not lead any partition. */
   readonly inMaintenance: boolean;
   /** The broker's own store has gaps up to this time (Unix seconds), which it is copying from other brokers. */
-  readonly lacksUntil?: number | undefined;
+  readonly lacksUntil?:
+    | number
+    | undefined;
+  /** Why the broker cannot take part in the cluster, and the remedy. Absent if no problem is known. */
+  readonly problem?: string | undefined;
 }
 
 export interface ClusterMember_AddressesEntry {
@@ -3938,6 +3942,7 @@ function createBaseClusterMember(): ClusterMember {
     version: 0,
     inMaintenance: false,
     lacksUntil: undefined,
+    problem: undefined,
   };
 }
 
@@ -3972,6 +3977,9 @@ export const ClusterMember: MessageFns<ClusterMember> = {
     }
     if (message.lacksUntil !== undefined) {
       writer.uint32(81).double(message.lacksUntil);
+    }
+    if (message.problem !== undefined) {
+      writer.uint32(90).string(message.problem);
     }
     return writer;
   },
@@ -4070,6 +4078,14 @@ export const ClusterMember: MessageFns<ClusterMember> = {
             }
 
             message.lacksUntil = reader.double();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.problem = reader.string();
             continue;
           }
         }
