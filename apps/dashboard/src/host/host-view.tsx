@@ -11,9 +11,10 @@ import { Chart } from './chart.tsx';
 import { ClockNote } from './clock-note.tsx';
 import { statedInterval } from './column-reader.ts';
 import { HostHeader } from './host-header.tsx';
+import { HostSections } from './host-sections.tsx';
 import type { HostWindow } from './host-window.ts';
 import { MissingHost } from './missing-host.tsx';
-import { metricPanels } from './metric-panels.ts';
+import { metricPanels, takeSectionKeys } from './metric-panels.ts';
 import type { Panel } from './panel.ts';
 import { panelQueries } from './panel-queries.ts';
 import { PastNote } from './past-note.tsx';
@@ -64,6 +65,9 @@ export function HostView({ route }: { route: HostRoute }): JSX.Element {
           <div class="charts">{panels.custom.map(chart)}</div>
         </>
       )}
+      {panels.sectionKeys.length > 0 && (
+        <HostSections keys={panels.sectionKeys} reader={reader} chart={chart} />
+      )}
       {panels.details.length > 0 && <Details route={route} panels={panels.details} chart={chart} />}
       <PausedBar />
     </main>
@@ -73,6 +77,7 @@ export function HostView({ route }: { route: HostRoute }): JSX.Element {
 interface Panels {
   readonly system: readonly Panel[];
   readonly custom: readonly Panel[];
+  readonly sectionKeys: readonly string[];
   /** Charts for the remaining system metrics of the agent. */
   readonly details: readonly Panel[];
 }
@@ -83,8 +88,9 @@ function usePanels(live: HostWindow, shown: HostWindow): Panels {
   return useMemo(() => {
     const index = new SeriesIndex([...new Set([...live.keys(), ...shown.keys()])]);
     const system = systemPanels(index);
+    const sectionKeys = takeSectionKeys(index);
     const { custom, system: details } = metricPanels(index);
-    return { system, custom, details };
+    return { system, custom, sectionKeys, details };
   }, [live, shown, version]);
 }
 

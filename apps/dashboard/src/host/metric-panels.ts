@@ -15,10 +15,35 @@ const SYSTEM_PREFIXES = [
   'load',
   'memory_',
   'network_',
+  'open_files_limit',
   'processes_',
   'swap_',
+  'tcp_sent_segments_',
+  'textfile_',
   'uptime_',
 ];
+
+/** The metrics that section-panels.ts draws, each with a label that the agent's series have, if any. */
+const SECTION_METRICS: Readonly<Record<string, string>> = {
+  cgroup_cpu_ratio: 'name',
+  cgroup_memory_bytes: 'name',
+  filesystem_inodes: 'mountpoint',
+  filesystem_inodes_free: 'mountpoint',
+  open_files: '',
+  pressure_stall_seconds_total: 'resource',
+  process_group_cpu_ratio: 'name',
+  process_group_resident_bytes: 'name',
+  tcp_retransmitted_segments_total: '',
+  tcp_sockets: 'state',
+  temperature_celsius: 'chip',
+};
+
+/** Removes the series of the titled sections from `index`, and returns their keys. */
+export function takeSectionKeys(index: SeriesIndex): string[] {
+  return Object.entries(SECTION_METRICS).flatMap(([name, label]) =>
+    index.take(name, ({ labels }) => label === '' || label in labels).map(({ key }) => key),
+  );
+}
 
 export interface MetricPanels {
   readonly custom: readonly Panel[];

@@ -21,6 +21,7 @@ const STANDARD: Readonly<Record<string, (value: Select, rate: Select) => readonl
     ['receive', 'transmit'].map((way) => rate(`network_${way}_bytes_total`, NOT_LOOPBACK)),
   disk: (_value, rate) => ['read', 'written'].map((way) => rate(`disk_${way}_bytes_total`)),
   filesystems: (value) => [usedSpace(value)],
+  inodes: (value) => [`1 - ${value('filesystem_inodes_free')} / ${value('filesystem_inodes')}`],
 };
 
 /** @param window the range of `rate`, such as `60s`. */
