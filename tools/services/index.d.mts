@@ -115,6 +115,9 @@ export function startConsulDataCenters(): Promise<ServerGroup | Missing>;
 export function startEtcd(options?: EtcdOptions): Promise<EtcdCluster | Missing>;
 /** The server accepts samples at `/api/v1/write`. */
 export function startVictoriaMetrics(options?: Pick<ServerOptions, 'args'>): Promise<Server | Missing>;
+export function startNodeExporter(
+  options?: Pick<ServerOptions, 'args'>,
+): Promise<(Server & { readonly version: string }) | Missing>;
 /** The server accepts samples at `/api/v1/write`. */
 export function startPrometheus(options?: { readonly configuration?: string }): Promise<Server | Missing>;
 export function startVmalert(options: {

@@ -16,6 +16,7 @@ export {
   ensureStrace,
   ensureWasmCompiler,
 } from './programs.mjs';
+export { startNodeExporter } from './node-exporter.mjs';
 export { startPrometheus } from './prometheus.mjs';
 export { ask as askRedis, startRedisCluster, startRedisSentinel, startSentinel } from './redis-groups.mjs';
 export { redisTlsSettings, startRedis } from './redis.mjs';

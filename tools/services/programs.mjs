@@ -128,6 +128,18 @@ export async function ensurePrometheusProgram(name) {
   return found.reason === undefined ? { ...found, version: versionOf(found.path) } : found;
 }
 
+/** `{ path, version }` of node exporter, or `{ reason }`. Its package would start a service. */
+export async function ensureNodeExporter() {
+  const name = 'prometheus-node-exporter';
+  const folder = join(cache, `node-exporter-${UNSTABLE_SUITE}`);
+  const path = join(folder, 'usr', 'bin', name);
+  const found = await ensure(['node_exporter', name, path], `install ${name}`, async () => {
+    await unpackFrom(UNSTABLE_SUITE, [name], folder);
+    return path;
+  });
+  return found.reason === undefined ? { ...found, version: versionOf(found.path) } : found;
+}
+
 /** `{ path }` of Alertmanager, or `{ reason }`. Its package would start a service, so it is unpacked. */
 export function ensureAlertmanager() {
   const folder = join(cache, `alertmanager-${UNSTABLE_SUITE}`);

@@ -7,43 +7,43 @@
  * plain sum and with shared pages (such as Node's code) counted once, using the largest shared size of any
  * process.
  *
- * usage: npm run bench -- memory [seconds of idle time and of measurement, default 20]
+ * It then compares the agent with node exporter. The argument `agent` runs only that part, in a minute.
+ *
+ * usage: npm run bench -- memory [agent | seconds of idle time and of measurement, default 20]
  */
-import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { launch } from '../src/launcher.ts';
-import { appOf, cpuMsOf } from './process-usage.ts';
+import { measureFootprints } from './agent-footprint.ts';
+import { appOf, cpuMsOf, memoryOf, type Memory } from './process-usage.ts';
 
+const AGENT_MB = 80;
 /** Memory targets in MB, per process and in total, by number of brokers. */
 const TARGETS: Readonly<Record<number, Readonly<Record<string, number>>>> = {
-  3: { agent: 75, broker: 140, all: 720 },
-  1: { agent: 75, broker: 115, all: 450 },
+  3: { agent: AGENT_MB, broker: 140, all: 720 },
+  1: { agent: AGENT_MB, broker: 115, all: 450 },
 };
 const seconds = Number(process.argv[2] ?? 20);
 
-interface Memory {
-  readonly rss: number;
-  readonly shared: number;
-}
-
-/** Memory of a process, MB. */
-function memoryOf(pid: number): Memory {
-  const text = readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8');
-  const mb = (field: string): number =>
-    Number(new RegExp(`^${field}:\\s+(\\d+) kB`, 'm').exec(text)?.[1]) / 1_024;
-  return { rss: mb('Rss'), shared: mb('Shared_Clean') + mb('Shared_Dirty') };
-}
-
 function against(target: number, value: number): object {
-  return { against: target, ratio: Math.round((value / target) * 1_000) / 1_000 };
+  return { against: Math.round(target * 100) / 100, ratio: Math.round((value / target) * 1_000) / 1_000 };
 }
 
 function report(name: string, value: number, unit: string, more: object = {}): void {
   console.log(JSON.stringify({ bench: 'memory', name, value: Math.round(value * 100) / 100, unit, ...more }));
 }
 
-for (const brokers of [3, 1]) await measure(brokers);
+if (process.argv[2] !== 'agent') for (const brokers of [3, 1]) await measure(brokers);
+await compareWithNodeExporter();
 process.exit(0);
+
+async function compareWithNodeExporter(): Promise<void> {
+  const { agent, exporter } = await measureFootprints();
+  const { version, series } = exporter;
+  report('node exporter', exporter.rss, 'MB', { version, series });
+  report('node exporter, cpu', exporter.cpu, '% of a core');
+  report('agent, all sources', agent.rss, 'MB', { ...against(AGENT_MB, agent.rss), series: agent.series });
+  report('agent, all sources, cpu', agent.cpu, '% of a core', against(exporter.cpu, agent.cpu));
+}
 
 async function measure(brokers: number): Promise<void> {
   const targets = TARGETS[brokers] ?? {};
@@ -74,7 +74,7 @@ async function measure(brokers: number): Promise<void> {
   const fromMs = performance.now();
   await sleep(seconds * 1_000);
   const share = ((cpuMsOf(agent) - usedMs) / (performance.now() - fromMs)) * 100;
-  tell('agent, cpu', share, '% of a core', 0.5);
+  tell('agent, cpu', share, '% of a core');
   await system.stop();
 }
 

@@ -36,6 +36,19 @@ export function cpuMsOf(pid: number): number {
   return readdirSync(`/proc/${pid}/task`).reduce((sum, thread) => sum + nsOf(thread), 0) / 1e6;
 }
 
+export interface Memory {
+  readonly rss: number;
+  readonly shared: number;
+}
+
+/** Memory of a process, MB. */
+export function memoryOf(pid: number): Memory {
+  const text = readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8');
+  const mb = (field: string): number =>
+    Number(new RegExp(`^${field}:\\s+(\\d+) kB`, 'm').exec(text)?.[1]) / 1_024;
+  return { rss: mb('Rss'), shared: mb('Shared_Clean') + mb('Shared_Dirty') };
+}
+
 /** The app that a process of `npm start` runs. */
 export function appOf(pid: number): string {
   const command = readFileSync(`/proc/${pid}/cmdline`, 'utf8');
