@@ -65,6 +65,8 @@ export class Agent {
       clock,
       interfaces: config.interface,
       networkFilesystems: config.networkFilesystems,
+      disabledSources: config.disableSource,
+      textfileDir: config.textfileDir,
     });
     const labels = labelsOf(config.label, { os: platform(), arch: arch() });
     this.#own = new ReportBuilder({ hostId, labels, intervalMs });
@@ -96,7 +98,8 @@ export class Agent {
 
   /** Waits briefly for batches in flight, and leaves the remaining reports on disk. */
   async close(): Promise<void> {
-    await Promise.race([this.#shipper.settled(), sleep(this.#options.clock, DRAIN_MS)]);
+    const drained = Promise.all([this.#shipper.settled(), this.#collector.drain()]);
+    await Promise.race([drained, sleep(this.#options.clock, DRAIN_MS)]);
     this.#shipper.close();
     this.#stream.close();
     await this.#shipper.settled();

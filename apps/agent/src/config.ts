@@ -3,6 +3,7 @@ import { checkHostId, checkLabels, DEFAULT_LIMITS } from '@ringwatch/metrics';
 import { commonFields, consulTokenFields, durationMsField, urlsField } from '@ringwatch/service';
 import { configFileFields } from '@ringwatch/service/internal';
 import { z } from 'zod';
+import { OPTIONAL_SOURCES } from './extra/slow-sources.ts';
 
 const MIB = 1024 * 1024;
 const address = z.string().regex(/^[^\s:]+:\d{1,5}$|^\[[0-9a-f:]+\]:\d{1,5}$/i, 'expected host:port');
@@ -68,6 +69,10 @@ export const agentConfig = z.object({
     .min(1)
     .optional()
     .describe('Folder of *.prom files (Prometheus text format) whose series are added to the reports'),
+  disableSource: z
+    .array(z.enum(OPTIONAL_SOURCES))
+    .default([])
+    .describe(`Source of metrics to turn off: ${OPTIONAL_SOURCES.join(', ')}`),
   intervalMs: durationMsField(1_000, 'Interval between measurements', { minMs: 100, maxMs: 3_600_000 }),
   demo: z
     .number()

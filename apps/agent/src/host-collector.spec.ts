@@ -12,7 +12,7 @@ import { queryInSubprocess } from './space/query-space.ts';
 let root: string;
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'ringwatch-proc-'));
-  mkdirSync(join(root, 'proc/net'), { recursive: true });
+  mkdirSync(join(root, 'proc/1/net'), { recursive: true });
 });
 afterEach(() => rmSync(root, { recursive: true }));
 
@@ -38,9 +38,9 @@ test('a missing file loses only its own metrics, and is logged once per outage',
 });
 
 test('when one of nine mounts fails, the others are measured and the failure is logged once', async () => {
-  const mounts = Array.from({ length: 9 }, (_, i) => join(root, `m${i}`));
-  for (const [i, path] of mounts.entries()) if (i !== 3) mkdirSync(path);
-  writeFileSync(join(root, 'proc/mounts'), mounts.map((path, i) => `d${i} ${path} ext4 rw 0 0\n`).join(''));
+  const mounts = Array.from({ length: 9 }, (_, i) => `/m${i}`);
+  for (const [i, path] of mounts.entries()) if (i !== 3) mkdirSync(join(root, path));
+  writeFileSync(join(root, 'proc/1/mounts'), mounts.map((path, i) => `d${i} ${path} ext4 rw 0 0\n`).join(''));
   const logger = new MemoryLogger();
   const collector = new HostCollector(logger, root);
   const sets = new Set<string>();
@@ -56,7 +56,7 @@ test('when one of nine mounts fails, the others are measured and the failure is 
 
 test('mounts beyond the limit are reported in the readiness check', async () => {
   const lines = Array.from({ length: 70 }, (_, i) => `d${i} /m${i} ext4 rw 0 0\n`);
-  writeFileSync(join(root, 'proc/mounts'), lines.join(''));
+  writeFileSync(join(root, 'proc/1/mounts'), lines.join(''));
   const space = { bsize: 1, blocks: 3, bfree: 2, bavail: 1 };
   const collector = new HostCollector(new MemoryLogger(), root, { onThread: async () => space });
   const keys = [...(await collector.collect()).keys()];
@@ -65,14 +65,14 @@ test('mounts beyond the limit are reported in the readiness check', async () => 
 });
 
 test('five hung mounts, and pipes in place of files, do not affect other metrics', async () => {
-  for (const name of ['stat', 'meminfo', 'net-dev']) place(name, name === 'net-dev' ? 'net/dev' : name);
+  for (const name of ['stat', 'meminfo', 'net-dev']) place(name, name === 'net-dev' ? '1/net/dev' : name);
   for (const name of ['loadavg', 'diskstats']) execFileSync('mkfifo', [join(root, 'proc', name)]);
   const lines = [1, 2, 3, 4, 5].map((i) => `d${i} /stuck${i} ext4 rw 0 0\n`);
-  writeFileSync(join(root, 'proc/mounts'), `${lines.join('')}d0 / ext4 rw 0 0\n`);
+  writeFileSync(join(root, 'proc/1/mounts'), `${lines.join('')}d0 / ext4 rw 0 0\n`);
   const never = new Promise<never>(() => undefined);
   const collector = new HostCollector(new MemoryLogger(), root, {
     onThread: () => never,
-    inSubprocess: (path) => (path === '/' ? queryInSubprocess('/') : { answer: never }),
+    inSubprocess: (path) => (path === `${root}/` ? queryInSubprocess('/') : { answer: never }),
   });
   const told = (): boolean => collector.check().detail?.includes('/stuck5 does not answer') === true;
   let values: ReadonlyMap<string, number> = new Map();
@@ -88,9 +88,9 @@ test('a report stays within the broker limits despite 300 cores and long paths',
   const cores = Array.from({ length: 300 }, (_, i) => `cpu${i} 1 2 3 4 5 6 7 8 0 0\n`);
   writeFileSync(join(root, 'proc/stat'), cores.join(''));
   place('meminfo', 'meminfo');
-  const long = join(root, 'x'.repeat(240), 'y'.repeat(240));
-  mkdirSync(long, { recursive: true });
-  writeFileSync(join(root, 'proc/mounts'), `d0 ${long} ext4 rw 0 0\nd1 / ext4 rw 0 0\n`);
+  const long = join('/', 'x'.repeat(250), 'y'.repeat(250));
+  mkdirSync(join(root, long), { recursive: true });
+  writeFileSync(join(root, 'proc/1/mounts'), `d0 ${long} ext4 rw 0 0\nd1 / ext4 rw 0 0\n`);
   const collector = new HostCollector(new MemoryLogger(), root);
   const values = await collector.collect();
   const { schema } = new ReportBuilder({ hostId: 'here', labels: {}, intervalMs: 1_000 }).build(1, values);

@@ -1,30 +1,40 @@
 /**
- * Collects this machine's metrics from about a dozen small files, which the parsers in `proc/` decode.
+ * Collects this machine's metrics from `/proc`, `/sys` and text files.
  *
  * 1. A missing file, or a file system that fails or hangs (space/space-meter.ts), loses only its own metrics.
  *    Each failure is logged once, and {@link HostCollector.check} reports it until it clears.
- * 2. Counters are read first and synchronously. Only file system space is awaited.
- * 3. A report never exceeds the brokers' default limits. Per-core CPU time is dropped first.
+ * 2. Counters are read first and synchronously. Only file system space is awaited, and expensive sources are
+ *    read in the background (extra/source-poller.ts).
+ * 3. A report never exceeds the brokers' default limits. Extra series are dropped first
+ *    (extra/series-gate.ts), and then per-core CPU time.
  */
 import { readdirSync } from 'node:fs';
 import { type Clock, type Logger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { DEFAULT_LIMITS } from '@ringwatch/metrics';
 import type { Check } from '@ringwatch/service';
+import { SeriesGate } from './extra/series-gate.ts';
+import { slowSources, type SlowSourceOptions } from './extra/slow-sources.ts';
+import { SourcePoller } from './extra/source-poller.ts';
+import { hostPaths, type HostPaths } from './host-paths.ts';
 import { addDiskstats } from './proc/diskstats.ts';
+import { addFileNr } from './proc/file-nr.ts';
 import { addLoadavg, addUptime } from './proc/loadavg.ts';
 import { addMeminfo } from './proc/meminfo.ts';
-import { addSpace, parseMounts } from './proc/mounts.ts';
+import { addInodes, addSpace, parseMounts, type Mount, type Space } from './proc/mounts.ts';
 import { addNetDev } from './proc/net-dev.ts';
+import { addPressure, PRESSURE_RESOURCES } from './proc/pressure.ts';
 import { Samples } from './proc/samples.ts';
 import { addStat } from './proc/stat.ts';
-import { readText } from './read-text.ts';
+import { addSnmp } from './proc/tcp.ts';
+import { ifPresent, readText } from './read-text.ts';
 import { queryInSubprocess, queryOnThread } from './space/query-space.ts';
 import { SpaceMeter, type SpaceMeterOptions } from './space/space-meter.ts';
 import { countedDevices } from './sys/block-devices.ts';
 import { reportedInterfaces } from './sys/net-interfaces.ts';
 
-export interface HostCollectorOptions extends Partial<Pick<SpaceMeterOptions, 'onThread' | 'inSubprocess'>> {
+export interface HostCollectorOptions
+  extends SlowSourceOptions, Partial<Pick<SpaceMeterOptions, 'onThread' | 'inSubprocess'>> {
   readonly clock?: Clock;
   /** Additional interfaces to report, by name. `wg*` matches a prefix. */
   readonly interfaces?: readonly string[];
@@ -40,7 +50,12 @@ const MOUNTS_MAX = 64;
 export class HostCollector {
   /** Ordered by decreasing importance. */
   readonly #sources: ReadonlyMap<string, Source>;
-  readonly #mounts: string;
+  /** Cheap sources of extra series, which are read for every report. */
+  readonly #extraSources: ReadonlyMap<string, Source>;
+  readonly #poller: SourcePoller;
+  readonly #gate = new SeriesGate();
+  readonly #paths: HostPaths;
+  readonly #clock: Clock;
   readonly #served: boolean;
   readonly #space: SpaceMeter;
   readonly #logger: Logger;
@@ -50,60 +65,88 @@ export class HostCollector {
   /** The number of mounts that are skipped because they exceed {@link MOUNTS_MAX}. */
   #beyond = 0;
 
-  /** @param root prefix of `/proc` and `/sys`: `/` on a host, another for tests or a mounted host. */
+  /** @param root where the machine's root file system is mounted. */
   constructor(logger: Logger, root = '/', options: HostCollectorOptions = {}) {
     const { clock = systemClock, onThread = queryOnThread, inSubprocess = queryInSubprocess } = options;
     const { interfaces = [], networkFilesystems = false } = options;
-    const prefix = root.replace(/\/$/, '');
-    const disks = countedDevices(`${prefix}/sys`);
-    const reported = reportedInterfaces(`${prefix}/sys`, interfaces);
+    const paths = hostPaths(root);
+    const disks = countedDevices(paths.sys);
+    const reported = reportedInterfaces(paths.sys, interfaces);
     const file =
-      (name: string, add: (text: string, samples: Samples) => void): Source =>
+      (path: string, add: (text: string, samples: Samples) => void): Source =>
       (samples) =>
-        add(readText(`${prefix}/proc/${name}`), samples);
+        add(readText(path), samples);
     this.#logger = logger;
-    this.#mounts = `${prefix}/proc/mounts`;
+    this.#paths = paths;
+    this.#clock = clock;
     this.#served = networkFilesystems;
     this.#space = new SpaceMeter({ clock, logger, onThread, inSubprocess });
     this.#sources = new Map<string, Source>([
-      ['meminfo', file('meminfo', addMeminfo)],
-      ['loadavg', file('loadavg', addLoadavg)],
-      ['uptime', file('uptime', addUptime)],
+      ['meminfo', file(`${paths.proc}/meminfo`, addMeminfo)],
+      ['loadavg', file(`${paths.proc}/loadavg`, addLoadavg)],
+      ['uptime', file(`${paths.proc}/uptime`, addUptime)],
       ['agent', addOwnProcess],
-      ['diskstats', file('diskstats', (text, samples) => addDiskstats(text, samples, disks))],
-      ['network', file('net/dev', (text, samples) => addNetDev(text, samples, reported))],
-      ['stat', file('stat', addStat)],
+      ['diskstats', file(`${paths.proc}/diskstats`, (text, samples) => addDiskstats(text, samples, disks))],
+      ['network', file(`${paths.net}/dev`, (text, samples) => addNetDev(text, samples, reported))],
+      ['stat', file(`${paths.proc}/stat`, addStat)],
     ]);
+    this.#extraSources = cheapExtraSources(paths);
+    this.#poller = new SourcePoller(slowSources(paths, options, clock, logger), clock, logger);
   }
 
-  /** Returns the values by series key. It never rejects, and waits only briefly. */
+  /** Returns the values by series key, NaN if absent. It never rejects, and waits only briefly. */
   async collect(): Promise<ReadonlyMap<string, number>> {
     const read = new Samples();
     for (const [name, source] of this.#sources) this.#run(name, () => source(read));
+    const extra = new Samples();
+    for (const [name, source] of this.#extraSources) this.#run(name, () => source(extra));
     const space = new Samples();
-    const mounts = this.#run('filesystems', () => parseMounts(readText(this.#mounts), this.#served)) ?? [];
-    this.#beyond = Math.max(0, mounts.length - MOUNTS_MAX);
-    for (const [mount, each] of await this.#space.measure(mounts.slice(0, MOUNTS_MAX)))
+    for (const [mount, each] of await this.#measureMounts()) {
       addSpace(mount, each, space);
-    return this.#withinLimits(space, read);
+      addInodes(mount, each, extra);
+    }
+    const values = this.#withinLimits(space, read);
+    const readings = this.#poller.poll(this.#space.busyThreads);
+    if (readings !== undefined) this.#gate.addTo(values, [extra, ...readings], this.#clock.monotonicMs());
+    return values;
   }
 
   /** The readiness check, which names each source that is not measured and the cause. */
   check(): Check {
-    const problems = this.#space.problems();
+    const problems = [...this.#space.problems(), ...this.#poller.problems()];
     if (this.#failing.size > 0) problems.unshift(`cannot read ${[...this.#failing].join(', ')}`);
     if (this.#beyond > 0) problems.push(`${this.#beyond} file systems beyond ${MOUNTS_MAX} are not measured`);
-    if (this.#leftOut > 0) problems.push(`${this.#leftOut} series exceed the count or key length limit`);
+    const omitted = this.#leftOut + this.#gate.omitted;
+    if (omitted > 0) problems.push(`${omitted} series exceed the count or key length limit`);
     return problems.length === 0 ? { state: 'ok' } : { state: 'degraded', detail: problems.join('; ') };
   }
 
   /** True while pool threads are blocked in the kernel, which prevents Node from exiting. */
   get stuck(): boolean {
-    return this.#space.stuck;
+    return this.#space.stuck || this.#poller.inFlight > 0;
+  }
+
+  /** Stops the background reads. It never resolves if one of them hangs. */
+  drain(): Promise<void> {
+    return this.#poller.stop();
   }
 
   close(): void {
     this.#space.close();
+  }
+
+  /** Queries each mount below the host root, and returns it with the mount point that the machine uses. */
+  async #measureMounts(): Promise<readonly (readonly [Mount, Space])[]> {
+    const { prefix, mounts: path } = this.#paths;
+    const mounts = this.#run('filesystems', () => parseMounts(readText(path), this.#served)) ?? [];
+    this.#beyond = Math.max(0, mounts.length - MOUNTS_MAX);
+    const measured = await this.#space.measure(
+      mounts.slice(0, MOUNTS_MAX).map((mount) => ({ ...mount, mountpoint: prefix + mount.mountpoint })),
+    );
+    return measured.map(([mount, space]) => [
+      { ...mount, mountpoint: mount.mountpoint.slice(prefix.length) },
+      space,
+    ]);
   }
 
   #run<T>(name: string, read: () => T): T | undefined {
@@ -119,7 +162,7 @@ export class HostCollector {
     }
   }
 
-  #withinLimits(...parts: readonly Samples[]): ReadonlyMap<string, number> {
+  #withinLimits(...parts: readonly Samples[]): Map<string, number> {
     const { seriesKeyBytesMax, metricsPerReportMax } = DEFAULT_LIMITS;
     const values = new Map<string, number>();
     this.#leftOut = 0;
@@ -131,6 +174,22 @@ export class HostCollector {
       }
     return values;
   }
+}
+
+/** A kernel may lack any of these files, which is not a failure. */
+function cheapExtraSources({ proc, net }: HostPaths): ReadonlyMap<string, Source> {
+  const optional =
+    (path: string, add: (text: string, samples: Samples) => void): Source =>
+    (samples) =>
+      add(ifPresent(() => readText(path)) ?? '', samples);
+  return new Map([
+    ...PRESSURE_RESOURCES.map((resource): [string, Source] => [
+      `pressure/${resource}`,
+      optional(`${proc}/pressure/${resource}`, (text, samples) => addPressure(resource, text, samples)),
+    ]),
+    ['file-nr', optional(`${proc}/sys/fs/file-nr`, addFileNr)],
+    ['snmp', optional(`${net}/snmp`, addSnmp)],
+  ]);
 }
 
 function addOwnProcess(samples: Samples): void {

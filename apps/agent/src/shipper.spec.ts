@@ -196,3 +196,34 @@ test('a host over a quota blocks no other host, is retried, and is finally refus
   expect([buffer.waiting, shipper.counts.refused]).toEqual([0, { new_hosts_quota: 20 }]);
   expect(stored).toHaveLength(20);
 });
+
+test.each([
+  ['series_key_too_long', (keys: readonly string[]) => !keys.includes('rejected'), 'load1,load5,open_files'],
+  ['too_many_metrics', (keys: readonly string[]) => keys.length <= 2, 'load1,load5'],
+])('an extra series that brokers reject with %s never costs base metrics', async (reason, fits, kept) => {
+  const clock = new FakeClock();
+  const fault = new Fault('invalid_argument', 'over the limit', { reason });
+  const stored: string[] = [];
+  let sends = 0;
+  const sink = {
+    async send(reports: readonly Report[]): Promise<BatchResult> {
+      sends++;
+      const refusals = reports
+        .filter(({ schema }) => !fits(schema.keys))
+        .map((report) => ({ report, fault }));
+      for (const { schema } of reports) if (fits(schema.keys)) stored.push(schema.keys.join());
+      return { accepted: reports.length - refusals.length, late: 0, duplicates: 0, refusals };
+    },
+  };
+  const shipper = new Shipper(buffer, sink, new MemoryLogger(), { clock });
+  const own = new ReportBuilder({ hostId: 'web-1', labels: {}, intervalMs: 1_000 });
+  for (let i = 0; i <= 100; i++) {
+    const keys = ['load1', 'open_files', ...(i === 0 ? [] : ['load5', 'rejected'])];
+    buffer.append([own.build(i, new Map(keys.map((key) => [key, i])))]);
+    shipper.pump();
+    await clock.advance(1_000);
+  }
+  expect(stored).toEqual(['load1,open_files', ...Array.from({ length: 100 }, () => kept)]);
+  expect(sends).toBeLessThanOrEqual(101 + 4);
+  expect(shipper.quota.check()).toMatchObject({ state: 'degraded' });
+});

@@ -11,7 +11,7 @@ import { toFault, type Clock, type Fault, type Logger } from '@ringwatch/kernel'
 import { systemClock } from '@ringwatch/kernel/system';
 import { schemaOf, type Report } from '@ringwatch/metrics';
 import type { DiskBuffer } from './buffer/disk-buffer.ts';
-import { NameQuota } from './name-quota.ts';
+import { isInvalidSchema, NameQuota, REDUCTIONS_MAX } from './name-quota.ts';
 import { RefusalLog, type LabelsOfStored } from './refusal-log.ts';
 
 /** The destination of reports, such as an `IngestStream`. */
@@ -121,8 +121,9 @@ export class Shipper {
       const fitted = reports.map((each) => this.quota.fitted(each));
       const result = await this.#sink.send(fitted);
       await this.#fetchAcceptedSchemas(result);
-      const reduced = this.#settle(fitted, result, later, true);
-      if (reduced.length > 0) this.#settle(reduced, await this.#sink.send(reduced), later, false);
+      let reduced = this.#settle(fitted, result, later, true);
+      for (let round = 1; reduced.length > 0; round++)
+        reduced = this.#settle(reduced, await this.#sink.send(reduced), later, round < REDUCTIONS_MAX);
       if (later.length === 0) done();
       else this.#park(later, attempt, done);
     } catch (error) {
@@ -164,7 +165,7 @@ export class Shipper {
     const final: { report: Report; fault: Fault }[] = [];
     for (const { report, fault } of refusals) {
       const limited = NAME_QUOTAS.has(fault.reason);
-      const reduced = limited ? this.quota.refuse(report, fault) : undefined;
+      const reduced = limited || isInvalidSchema(fault) ? this.quota.refuse(report, fault) : undefined;
       if (mayReduce && reduced !== undefined) instead.push(reduced);
       else (limited ? later : final).push({ report, fault });
     }

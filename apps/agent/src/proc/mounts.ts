@@ -46,6 +46,9 @@ export interface Space {
   readonly blocks: number;
   readonly bfree: number;
   readonly bavail: number;
+  /** Total inodes. It is 0 on file systems without an inode limit, such as btrfs and vfat. */
+  readonly files?: number;
+  readonly ffree?: number;
 }
 
 /** @param withServed whether to include network and FUSE file systems. */
@@ -94,6 +97,13 @@ export function addSpace(
   samples.add('filesystem_size_bytes', blocks * bsize, labels);
   samples.add('filesystem_free_bytes', within(bfree) * bsize, labels);
   samples.add('filesystem_available_bytes', within(bavail) * bsize, labels);
+}
+
+export function addInodes({ mountpoint, fstype }: Mount, space: Space, samples: Samples): void {
+  const { files = 0, ffree = 0 } = space;
+  if (files === 0) return;
+  samples.add('filesystem_inodes', files, { mountpoint, fstype });
+  samples.add('filesystem_inodes_free', Math.min(ffree, files), { mountpoint, fstype });
 }
 
 /** Decodes the three-digit octal escapes that the kernel uses for whitespace and backslashes in paths. */

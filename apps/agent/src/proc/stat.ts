@@ -7,7 +7,7 @@ import { fieldsOf, type Samples } from './samples.ts';
 /** Modes in the order of the columns. `guest` is part of `user` already and would be counted twice. */
 const MODES = ['user', 'nice', 'system', 'idle', 'iowait', 'irq', 'softirq', 'steal'] as const;
 /** USER_HZ is 100 on every Linux that Node runs on. */
-const TICKS_PER_SECOND = 100;
+export const TICKS_PER_SECOND = 100;
 
 const COUNTS: Readonly<Record<string, string>> = {
   ctxt: 'context_switches_total',

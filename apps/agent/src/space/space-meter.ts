@@ -77,7 +77,7 @@ export class SpaceMeter {
     const startMs = this.#options.clock.monotonicMs();
     this.#pruneUnmounted(mounts);
     const due = mounts.map((mount) => mount.mountpoint).filter((path) => !this.#pending.has(path));
-    const threads = THREADS_MAX - this.#count((query) => query.onThread);
+    const threads = THREADS_MAX - this.busyThreads;
     const served = new Set(mounts.filter((mount) => mount.served).map((mount) => mount.mountpoint));
     const isForThread = (path: string): boolean =>
       threads > 0 && !served.has(path) && (this.#results.get(path)?.tookMs ?? 0) <= QUICK_MS;
@@ -103,9 +103,14 @@ export class SpaceMeter {
     return problems;
   }
 
+  /** The number of pool threads that queries hold. */
+  get busyThreads(): number {
+    return this.#count((query) => query.onThread);
+  }
+
   /** True while pool threads are blocked in the kernel, which prevents Node from exiting. */
   get stuck(): boolean {
-    return this.#count((query) => query.onThread) > 0;
+    return this.busyThreads > 0;
   }
 
   /** Kills the running subprocesses. */

@@ -1,0 +1,47 @@
+/**
+ * Decides which extra series a report contains. Each new set of series is a new schema, and brokers accept
+ * 100 new schemas per host and hour by default.
+ *
+ * 1. The set changes at most once per {@link CHANGE_INTERVAL_MS}, for all sources together, and only to add a
+ *    series. A series that disappears has no value until the next change removes it.
+ * 2. Extra series get only the capacity that the base metrics leave, in the order of the readings.
+ */
+import { DEFAULT_LIMITS } from '@ringwatch/metrics';
+import type { Reading } from './extra-source.ts';
+
+export const CHANGE_INTERVAL_MS = 60_000;
+
+export class SeriesGate {
+  #admitted = new Set<string>();
+  #changedMs = Number.NEGATIVE_INFINITY;
+  #omitted = 0;
+
+  /** The number of series that exceed the count or key length limit of a report. */
+  get omitted(): number {
+    return this.#omitted;
+  }
+
+  /** Adds the admitted series to `report`, which holds the base metrics. */
+  addTo(report: Map<string, number>, readings: readonly Reading[], nowMs: number): void {
+    const capacity = DEFAULT_LIMITS.metricsPerReportMax - report.size;
+    if (nowMs - this.#changedMs >= CHANGE_INTERVAL_MS) this.#admit(readings, capacity, nowMs);
+    // New base series change the schema anyway, so evicting extra series for them costs no further schema.
+    if (this.#admitted.size > capacity) this.#admitted = new Set([...this.#admitted].slice(0, capacity));
+    for (const key of this.#admitted) {
+      let value: number | undefined;
+      for (let i = 0; value === undefined && i < readings.length; i++) value = readings[i]?.values.get(key);
+      report.set(key, value ?? Number.NaN);
+    }
+  }
+
+  #admit(readings: readonly Reading[], capacity: number, nowMs: number): void {
+    const wanted = readings.flatMap((reading) => reading.select?.() ?? [...reading.values.keys()]);
+    const fitting = wanted
+      .filter((key) => this.#admitted.has(key) || Buffer.byteLength(key) <= DEFAULT_LIMITS.seriesKeyBytesMax)
+      .slice(0, capacity);
+    this.#omitted = wanted.length - fitting.length;
+    if (fitting.every((key) => this.#admitted.has(key))) return;
+    this.#admitted = new Set(fitting);
+    this.#changedMs = nowMs;
+  }
+}

@@ -1,0 +1,134 @@
+/**
+ * Compares the agent's values with those of a real node exporter on this machine.
+ *
+ * The agent is read between two scrapes. A counter must lie between the two scraped values, whatever the
+ * load. A gauge can move both ways meanwhile, so it gets a tolerance and must agree in one of many rounds.
+ */
+import { afterAll, expect, test, vi } from 'vitest';
+import { FakeClock, MemoryLogger } from '@ringwatch/kernel/fake';
+import { formatSeriesKey, isCounter, parseSeriesKey, type Labels } from '@ringwatch/metrics';
+import { startNodeExporter } from '../../../tools/services/index.mjs';
+import { writeTree } from './fixture-tree.suite.ts';
+import { HostCollector } from './host-collector.ts';
+import { parseTextfile } from './textfile/parse-textfile.ts';
+
+type Values = ReadonlyMap<string, number>;
+
+/** Node exporter's names, without `node_`. Other metrics of the agent have the same name there. */
+const NAMES: Readonly<Record<string, string>> = {
+  disk_reads_total: 'disk_reads_completed_total',
+  disk_writes_total: 'disk_writes_completed_total',
+  disk_io_seconds_total: 'disk_io_time_seconds_total',
+  filesystem_available_bytes: 'filesystem_avail_bytes',
+  filesystem_inodes: 'filesystem_files',
+  filesystem_inodes_free: 'filesystem_files_free',
+  memory_total_bytes: 'memory_MemTotal_bytes',
+  memory_free_bytes: 'memory_MemFree_bytes',
+  memory_available_bytes: 'memory_MemAvailable_bytes',
+  memory_cached_bytes: 'memory_Cached_bytes',
+  memory_buffers_bytes: 'memory_Buffers_bytes',
+  swap_total_bytes: 'memory_SwapTotal_bytes',
+  swap_free_bytes: 'memory_SwapFree_bytes',
+  network_receive_errors_total: 'network_receive_errs_total',
+  network_transmit_errors_total: 'network_transmit_errs_total',
+  network_receive_drops_total: 'network_receive_drop_total',
+  network_transmit_drops_total: 'network_transmit_drop_total',
+  open_files: 'filefd_allocated',
+  open_files_limit: 'filefd_maximum',
+  processes_running: 'procs_running',
+  processes_blocked: 'procs_blocked',
+  tcp_sent_segments_total: 'netstat_Tcp_OutSegs',
+  tcp_retransmitted_segments_total: 'netstat_Tcp_RetransSegs',
+  tcp_sockets: 'tcp_connection_states',
+};
+const AGENT_ONLY = /^(agent_|cgroup_|process_group_|temperature_|uptime_|textfile_|memory_available_est)/;
+const TCPSTAT_SUCCESS = 'node_scrape_collector_success{collector="tcpstat"}';
+/** Gauges of a few units, which the two programs change by running. */
+const SMALL_COUNTS = /^(processes_|tcp_sockets)/;
+
+const textfileDir = writeTree({ 'a.prom': '# TYPE node_jobs gauge\nnode_jobs{b="x\\"y",a="1"} 1.5e3\n' });
+const exporter = await startNodeExporter({
+  args: [
+    '--collector.tcpstat',
+    '--no-collector.netdev.netlink',
+    '--collector.filesystem.mount-points-exclude=^$',
+    '--collector.diskstats.device-exclude=^$',
+    `--collector.textfile.directory=${textfileDir}`,
+  ],
+});
+afterAll(() => (exporter.reason === undefined ? exporter.stop() : undefined));
+
+async function scrape(url: string): Promise<Values> {
+  const text = await (await fetch(`${url}/metrics`)).text();
+  const lines = text.split('\n').filter((line) => line.startsWith('node_') && line.length < 500);
+  const values = new Map<string, number>();
+  for (const [key, value] of parseTextfile(Buffer.from(`${lines.join('\n')}\n`), Infinity)) {
+    const { name, labels } = parseSeriesKey(key);
+    const shared = labels.filter(([label]) => !name.startsWith('node_filesystem') || label !== 'device');
+    values.set(formatSeriesKey(name, Object.fromEntries(shared)), value);
+  }
+  return values;
+}
+
+function exporterKeyOf(key: string): string {
+  const { name, labels: pairs } = parseSeriesKey(key);
+  const labels: Labels = Object.fromEntries(pairs);
+  if (name === 'node_jobs') return key;
+  if (name !== 'pressure_stall_seconds_total') return formatSeriesKey(`node_${NAMES[name] ?? name}`, labels);
+  const kind = labels['kind'] === 'some' ? 'waiting' : 'stalled';
+  return `node_pressure_${labels['resource']}_${kind}_seconds_total`;
+}
+
+/** Uses a new collector, so that the slow sources are read now. Its stopped clock never times them out. */
+async function collect(): Promise<Values> {
+  const collector = new HostCollector(new MemoryLogger(), '/', { textfileDir, clock: new FakeClock() });
+  const complete = async (): Promise<Values | false> => {
+    const values = await collector.collect();
+    return values.has('node_jobs{a="1",b="x\\"y"}') && values;
+  };
+  try {
+    return await vi.waitUntil(complete, { timeout: 90_000 });
+  } finally {
+    await collector.drain();
+    collector.close();
+  }
+}
+
+function toleranceOf(key: string, value: number): number {
+  if (isCounter(key)) return value * 1e-12;
+  return SMALL_COUNTS.test(key) ? Math.max(2, value * 0.1) : value * 0.01;
+}
+
+test("every series that both programs have agrees with node exporter's value", async ({ skip }) => {
+  if (exporter.reason !== undefined) return skip(exporter.reason);
+  const agreed = new Set<string>();
+  const round = async (): Promise<string[]> => {
+    const [before, own, after] = [await scrape(exporter.url), await collect(), await scrape(exporter.url)];
+    const differences: string[] = [];
+    for (const [key, value] of own) {
+      if (AGENT_ONLY.test(key) || agreed.has(key)) continue;
+      // Node exporter needs the kernel's inet_diag module for TCP states.
+      if (key.startsWith('tcp_sockets') && after.get(TCPSTAT_SUCCESS) === 0) continue;
+      // Node exporter omits a TCP state that no socket has.
+      const absent = key.startsWith('tcp_sockets') ? 0 : Number.NaN;
+      const bounds = [before, after].map((values) => values.get(exporterKeyOf(key)) ?? absent);
+      const tolerance = toleranceOf(key, value);
+      if (value >= Math.min(...bounds) - tolerance && value <= Math.max(...bounds) + tolerance)
+        agreed.add(key);
+      else differences.push(`${key} is ${value}, node exporter has ${bounds.join(' and ')}`);
+    }
+    return differences;
+  };
+  await expect.poll(round, { timeout: 150_000, interval: 200 }).toEqual([]);
+  const names = new Set([...agreed].map((key) => parseSeriesKey(key).name));
+  const always = [
+    'cpu_seconds_total',
+    'load1',
+    'memory_total_bytes',
+    'open_files',
+    'tcp_sent_segments_total',
+    'node_jobs',
+  ];
+  expect([...names]).toEqual(expect.arrayContaining(always));
+  console.info(`${agreed.size} series of ${names.size} metrics agree`);
+});
