@@ -20,7 +20,7 @@ interface ChartSpec {
   readonly legend: readonly string[];
 }
 
-const ONE_CORE = '100 % is one core';
+const ONE_CORE = 'of a core';
 const INODES = 'filesystem_inodes';
 const SECTIONS: Readonly<Record<string, readonly ChartSpec[]>> = {
   'Busiest processes': [
@@ -95,10 +95,7 @@ function panelOf(chart: ChartSpec, found: readonly IndexedSeries[], ranked: Colu
   const series = lines
     .filter((line) => highest.has(line))
     .map((line, colour): PanelSeries => ({ ...line, colour }));
-  const notes = [
-    chart.note ?? [],
-    lines.length > SERIES_MAX ? `highest ${SERIES_MAX} of ${lines.length}` : [],
-  ];
+  const notes = [chart.note ?? [], lines.length > SERIES_MAX ? `top ${SERIES_MAX}` : []];
   const shape = { title, unit, kind: 'lines', note: notes.flat().join(', ') || undefined, series } as const;
   if (metric === INODES) return { id: 'inodes', full: 1, ...shape };
   return { id: `metric-${metric}`, metric, rates: metric.endsWith('_total'), ...shape };
