@@ -145,6 +145,7 @@ const summedIndex = logIndex.meta({
 export const statusAnswer = z
   .object({
     store: z.enum(['redis', 'embedded', 'memory']),
+    name: z.string().meta({ description: 'Process name of the broker' }),
     build: z
       .object({ version: z.string(), commit: z.string() })
       .meta({ description: 'Version of the broker, and the commit that it was built from' }),

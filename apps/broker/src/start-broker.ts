@@ -25,7 +25,12 @@ import {
   type ConsulLogin,
   type ServiceProcess,
 } from '@ringwatch/service';
-import { observeConsul, publishConfigCopy, startSelfReports } from '@ringwatch/service/internal';
+import {
+  observeConsul,
+  processNameOf,
+  publishConfigCopy,
+  startSelfReports,
+} from '@ringwatch/service/internal';
 import { bootstrap, tokenInterceptor, type RunningApp } from '@ringwatch/service/nest';
 import { httpsOf, processCertificates, ROLES, type Certificates, type Role } from '@ringwatch/tls';
 import { channelCredentials, guardedGrpc } from '@ringwatch/tls/grpc';
@@ -98,7 +103,8 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const opening = { config, certificates, membership, legacyFolder, settings, clock, logger, onBroken };
   const opened = await openStorage(service, opening);
   const { partitions, control, store, raft, peers, migration } = opened;
-  const status = new BrokerStatus(partitions, store, settings);
+  const name = processNameOf(config, certificates?.current.member.name);
+  const status = new BrokerStatus(name, partitions, store, settings);
   status.publish(metrics, readiness);
   const { member, others, foundBy, nodeId, before, clearFormerCluster } = membership;
   const view = new ClusterView(member.id, control, partitions, others, foundBy);

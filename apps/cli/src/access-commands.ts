@@ -19,6 +19,7 @@ import { decodeText } from '@ringwatch/kernel/internal/text';
 import { Option, type Command } from 'commander';
 import { EXIT, Failure, type GlobalFlags } from './broker-api.ts';
 import { table } from './cluster-view.ts';
+import type { CommandContext } from './command-context.ts';
 import { withFileLock, replace, withRules, type RulesStore } from './rules-store.ts';
 
 const OWNER_ONLY = 0o600;
@@ -37,12 +38,17 @@ interface Flags {
   readonly out: string;
 }
 
+type Print = CommandContext['print'];
+/** A token's rule without its hash. */
+type TokenSummary = Pick<TokenRule, 'name' | 'role' | 'expires' | 'revoked'> & { readonly id: string };
+type NewToken = TokenSummary & { readonly token: string };
+
 const fileOption = (): Option =>
   new Option('-f, --file <file>', 'the rules file given to --access, or the URL of config-sync').default(
     'access.json',
   );
 
-export function addAccessCommands(program: Command): void {
+export function addAccessCommands(program: Command, { print }: CommandContext): void {
   const access = program.command('access').description('manage tokens and roles');
   const onRules = (file: string, work: (rules: RulesStore) => Promise<void>): Promise<void> =>
     withRules(file, program.opts<GlobalFlags>(), work);
@@ -56,7 +62,7 @@ export function addAccessCommands(program: Command): void {
       'file for the admin token, readable only by you; - prints the token',
       'operator.token',
     )
-    .action(({ file, out }: Flags) => onRules(file, (rules) => init(rules, file, out)));
+    .action(({ file, out }: Flags) => onRules(file, (rules) => init(rules, file, out, print)));
 
   access
     .command('token <name>')
@@ -66,24 +72,25 @@ export function addAccessCommands(program: Command): void {
     .option('--days <number>', 'days until the token expires; default: never')
     .action((name: string, flags: Flags) =>
       onRules(flags.file, async (rules) => {
-        process.stdout.write(await addToken(rules, await read(rules), name, flags));
+        const created = await addToken(rules, await read(rules), name, flags);
+        print(created, `${created.token}\n`);
       }),
     );
 
   access
-    .command('revoke <id>')
+    .command('revoke <id|name>')
     .description('revoke a token; it stays in the rules, marked as revoked')
     .addOption(fileOption())
-    .action((id: string, { file }: Flags) => onRules(file, (rules) => revoke(rules, id)));
+    .action((id: string, { file }: Flags) =>
+      onRules(file, async (rules) => print(await change(rules, id, revoke), '')),
+    );
 
   access
-    .command('sign-out <id>')
+    .command('sign-out <id|name>')
     .description('end all browser sessions that were started with a token')
     .addOption(fileOption())
     .action((id: string, { file }: Flags) =>
-      onRules(file, (rules) =>
-        change(rules, id, (rule) => ({ ...rule, generation: (rule.generation ?? 0) + 1 })),
-      ),
+      onRules(file, async (rules) => print(await change(rules, id, signOut), '')),
     );
 
   access
@@ -92,64 +99,95 @@ export function addAccessCommands(program: Command): void {
     .addOption(
       new Option('-f, --file <file>', 'the file given to --session-keys').default('session-keys.json'),
     )
-    .action(({ file }: Flags) => withFileLock(file, () => renewSessionKeys(file)));
+    .action(async ({ file }: Flags) => {
+      await withFileLock(file, () => renewSessionKeys(file));
+      print({ file }, '');
+    });
 
   access
     .command('list')
     .description('list the tokens, without their secrets')
     .addOption(fileOption())
-    .action(({ file }: Flags) =>
-      onRules(file, async (rules) => {
-        const rows = Object.entries((await read(rules)).tokens).map(
-          ([id, { name, role, expires = '', revoked = '' }]) => {
-            return [id, name, role, revoked === '' ? expires && `until ${expires}` : `revoked ${revoked}`];
-          },
-        );
-        process.stdout.write(table([['id', 'name', 'role', 'validity'], ...rows]));
-      }),
-    );
+    .action(({ file }: Flags) => onRules(file, async (rules) => listTokens(await read(rules), print)));
 }
 
-async function init(rules: RulesStore, location: string, out: string): Promise<void> {
+function summaryOf(id: string, { name, role, expires, revoked }: TokenRule): TokenSummary {
+  return {
+    id,
+    name,
+    role,
+    ...(expires !== undefined && { expires }),
+    ...(revoked !== undefined && { revoked }),
+  };
+}
+
+function listTokens(document: AccessDocument, print: Print): void {
+  const tokens = Object.entries(document.tokens).map(([id, rule]) => summaryOf(id, rule));
+  const rows = tokens.map(({ id, name, role, expires = '', revoked = '' }) => {
+    return [id, name, role, revoked === '' ? expires && `until ${expires}` : `revoked ${revoked}`];
+  });
+  print({ tokens }, table([['id', 'name', 'role', 'validity'], ...rows]));
+}
+
+async function init(rules: RulesStore, location: string, out: string, print: Print): Promise<void> {
   if ((await rules.read()) !== undefined) throw new Failure(`${location} already has access rules`);
-  const begin = (): Promise<string> =>
+  const begin = (): Promise<NewToken> =>
     addToken(rules, { version: 1, roles: ROLES, tokens: {} }, 'first operator', { role: 'admin' });
-  if (out === '-') return void process.stdout.write(await begin());
+  if (out === '-') return begin().then((created) => print(created, `${created.token}\n`));
   if (resolve(out) === resolve(location))
     throw new Failure('--out must differ from the rules file', EXIT.usage);
   if (existsSync(out)) throw new Failure(`${out} already exists: name another file with --out`);
   // Create the token file first: rules whose admin token cannot be saved would be useless.
   writeFileSync(out, '', { flag: 'wx', mode: OWNER_ONLY });
   try {
-    writeFileSync(out, await begin());
+    const { token, ...summary } = await begin();
+    writeFileSync(out, `${token}\n`);
+    print({ ...summary, tokenFile: out }, `your token is in ${out}\n`);
   } catch (error) {
     rmSync(out);
     throw error;
   }
-  process.stdout.write(`your token is in ${out}\n`);
 }
 
-function revoke(rules: RulesStore, id: string): Promise<void> {
-  return change(rules, id, (rule) => {
-    if (rule.revoked !== undefined) throw new Failure(`${id} was revoked on ${rule.revoked}`);
-    return { ...rule, revoked: new Date().toISOString() };
-  });
+function revoke(rule: TokenRule, id: string): TokenRule {
+  if (rule.revoked !== undefined) throw new Failure(`${id} was revoked on ${rule.revoked}`);
+  return { ...rule, revoked: new Date().toISOString() };
 }
 
-async function change(rules: RulesStore, id: string, changed: (rule: TokenRule) => TokenRule): Promise<void> {
+function signOut(rule: TokenRule): TokenRule {
+  return { ...rule, generation: (rule.generation ?? 0) + 1 };
+}
+
+async function change(
+  rules: RulesStore,
+  given: string,
+  changed: (rule: TokenRule, id: string) => TokenRule,
+): Promise<TokenSummary> {
   const { tokens, ...rest } = await read(rules);
-  const rule = Object.hasOwn(tokens, id) ? tokens[id] : undefined;
-  if (rule === undefined) throw new Failure(`unknown token id ${id}; see ringwatch access list`);
-  await rules.write({ ...rest, tokens: { ...tokens, [id]: changed(rule) } });
+  const id = findTokenId(tokens, given);
+  const rule = changed(tokens[id] as TokenRule, id);
+  await rules.write({ ...rest, tokens: { ...tokens, [id]: rule } });
+  return summaryOf(id, rule);
 }
 
-/** @returns the new token, followed by a newline. */
+/** An id takes precedence over a name. A revoked token matches by name only if no other token does. */
+function findTokenId(tokens: AccessDocument['tokens'], given: string): string {
+  if (Object.hasOwn(tokens, given)) return given;
+  const named = Object.keys(tokens).filter((id) => tokens[id]?.name === given);
+  const active = named.filter((id) => tokens[id]?.revoked === undefined);
+  if (active.length > 1)
+    throw new Failure(`${active.length} tokens are named ${given}; use one of the ids ${active.join(', ')}`);
+  const id = active[0] ?? named.at(-1);
+  if (id === undefined) throw new Failure(`unknown token id or name ${given}; see ringwatch access list`);
+  return id;
+}
+
 async function addToken(
   rules: RulesStore,
   { tokens, ...rest }: AccessDocument,
   name: string,
   { role, days }: Pick<Flags, 'role' | 'days'>,
-): Promise<string> {
+): Promise<NewToken> {
   if (days !== undefined && !/^[1-9]\d{0,4}$/.test(days))
     throw new Failure(`--days must be an integer from 1 to 99999, got "${days}"`, EXIT.usage);
   const token = formatToken(randomBytes(TOKEN_BYTES));
@@ -158,7 +196,7 @@ async function addToken(
     days === undefined ? {} : { expires: new Date(Date.now() + Number(days) * DAY_MS).toISOString() };
   const rule = { name, role, hash: hashSecret(secret).toString('hex'), ...expires };
   await rules.write({ ...rest, tokens: { ...tokens, [id]: rule } });
-  return `${token}\n`;
+  return { ...summaryOf(id, rule), token };
 }
 
 async function read(rules: RulesStore): Promise<AccessDocument> {

@@ -1,31 +1,22 @@
 /** A client of the brokers' HTTP API, which `/api/v1/openapi.json` describes. */
 import { existsSync, readFileSync } from 'node:fs';
-import http from 'node:http';
-import https from 'node:https';
-import { text } from 'node:stream/consumers';
 import type { AccessDocument } from '@ringwatch/access';
 import type { BrokerQueriesOptions } from '@ringwatch/broker-client';
 import type { ClusterPlan } from '@ringwatch/cluster';
 import type { Cluster } from '@ringwatch/contracts';
-import { systemClock } from '@ringwatch/kernel/system';
 import type { Build } from '@ringwatch/service/internal';
-import { Certificates, clientOptions, ROLES } from '@ringwatch/tls';
 import { channelCredentials } from '@ringwatch/tls/grpc';
+import { BrokerAddresses } from './broker-addresses.ts';
 import { EXIT } from './exit-codes.ts';
+import { certificatesIn, send, trustFor, tryParseJson } from './http-request.ts';
+import type { Content, Credentials, HttpResponse } from './http-request.ts';
 import { decodeText } from '@ringwatch/kernel/internal/text';
 
 export interface GlobalFlags {
+  /** One address, or several separated by commas. */
   readonly broker: string;
   readonly certificates?: string;
   readonly tokenFile?: string;
-}
-
-/** The CLI's credentials. */
-export interface Credentials {
-  /** The folder of an operator certificate, for gRPC and for verifying HTTPS. */
-  readonly certificates?: string | undefined;
-  /** The token for HTTP requests. */
-  readonly token?: string | undefined;
 }
 
 type Link = Pick<BrokerQueriesOptions, 'brokers' | 'credentials'>;
@@ -63,6 +54,7 @@ interface Readiness {
 }
 
 interface Status {
+  readonly name?: string;
   readonly build?: Build;
   readonly settings: { readonly rawRetentionMs: number; readonly historyRetentionMs: number };
 }
@@ -98,38 +90,46 @@ export interface RulesDocument {
 
 const RULES = 'config/access/rules';
 const TIMEOUT_MS = 15_000;
-/** A stopped broker must not delay the list of members for long. */
-const BUILD_MS = 3_000;
+/** A stopped broker must not delay a command for long. */
+const PROBE_MS = 3_000;
 /** A recovery waits for leader elections. */
 const RECOVERY_MS = 60_000;
 /** The duration of a snapshot depends on the disk. */
 const SNAPSHOT_MS = 3_600_000;
 
 export class BrokerApi {
-  readonly #url: string;
-
+  readonly #addresses: BrokerAddresses;
   readonly #credentials: Credentials;
 
-  constructor(url: string, credentials: Credentials = {}) {
-    this.#url = url;
+  constructor(urls: string | readonly string[], credentials: Credentials = {}) {
+    const anonymous = { certificates: credentials.certificates };
+    this.#addresses = new BrokerAddresses([urls].flat(), (url) =>
+      send(new URL('/healthz', url), { method: 'GET' }, PROBE_MS, anonymous),
+    );
     this.#credentials = credentials;
   }
 
   /** @throws {Failure} for an invalid broker address or a missing token file. */
   static of({ broker, certificates, tokenFile }: GlobalFlags, flag = '--broker'): BrokerApi {
     const scheme = certificates === undefined ? 'http' : 'https';
-    const url = broker.includes('://') ? broker : `${scheme}://${broker}`;
-    if (!URL.canParse(url)) throw new Failure(`${flag} ${broker} is not host:port or a URL`, EXIT.usage);
+    const urls = broker
+      .trim()
+      .split(/\s*,\s*/)
+      .map((address) => {
+        const url = address.includes('://') ? address : `${scheme}://${address}`;
+        if (URL.canParse(url)) return url;
+        throw new Failure(`${flag} ${address || `"${broker}"`} is not host:port or a URL`, EXIT.usage);
+      });
     if (tokenFile !== undefined && !existsSync(tokenFile))
       throw new Failure(`the token file ${tokenFile} does not exist`, EXIT.usage);
     const token =
       tokenFile === undefined ? undefined : decodeText(readFileSync(tokenFile), { source: tokenFile }).trim();
-    return new BrokerApi(url, { certificates, token });
+    return new BrokerApi([...new Set(urls)], { certificates, token });
   }
 
   /** Returns a client for another server at `host:port`, with the same credentials. */
   at(address: string | undefined): BrokerApi {
-    return new BrokerApi(`${new URL(this.#url).protocol}//${address}`, this.#credentials);
+    return new BrokerApi(`${new URL(this.#addresses.current).protocol}//${address}`, this.#credentials);
   }
 
   /** A member of the cluster. One that listens on all addresses is reached at this broker's host name. */
@@ -138,7 +138,7 @@ export class BrokerApi {
   }
 
   get hostname(): string {
-    return new URL(this.#url).hostname;
+    return new URL(this.#addresses.current).hostname;
   }
 
   /** The address and credentials, for a client of another protocol on the same listener. */
@@ -148,15 +148,15 @@ export class BrokerApi {
     readonly tls: object | undefined;
   } {
     return {
-      url: this.#url,
+      url: this.#addresses.current,
       token: this.#credentials.token,
-      tls: trustFor(new URL(this.#url), this.#credentials),
+      tls: trustFor(new URL(this.#addresses.current), this.#credentials),
     };
   }
 
   /** The same server, for a request that must not reveal the token. */
   get withoutToken(): BrokerApi {
-    return new BrokerApi(this.#url, { certificates: this.#credentials.certificates });
+    return new BrokerApi(this.#addresses.current, { certificates: this.#credentials.certificates });
   }
 
   /** A request to `/api/v1/PATH`. @returns the parsed response. @throws {Failure} */
@@ -186,10 +186,10 @@ export class BrokerApi {
 
   /** Returns the gRPC addresses of the active brokers, and credentials for them. */
   async link(): Promise<Link> {
-    if (this.#url.startsWith('https:') && this.#credentials.certificates === undefined)
+    if (this.#addresses.current.startsWith('https:') && this.#credentials.certificates === undefined)
       throw new Failure('the brokers use TLS: pass an operator certificate with --certificates', EXIT.usage);
     const { members } = await this.cluster();
-    const { hostname } = new URL(this.#url);
+    const { hostname } = new URL(this.#addresses.current);
     const brokers = members
       .filter(({ state }) => state === 'active')
       .map(({ addresses }) => addresses['grpc'] ?? '')
@@ -218,10 +218,11 @@ export class BrokerApi {
     return ((await this.#request('GET', 'status')) as Status).settings;
   }
 
-  /** The broker's version and commit; undefined if it is unreachable or too old to report them. */
-  async build(): Promise<Build | undefined> {
-    const status = await this.#request('GET', 'status', BUILD_MS).catch(() => undefined);
-    return (status as Status | undefined)?.build;
+  /** The broker's process name and build; undefined if it is unreachable or too old to report them. */
+  async identity(): Promise<{ name: string | undefined; build: Build | undefined }> {
+    const status = await this.#request('GET', 'status', PROBE_MS).catch(() => undefined);
+    const { name, build } = (status ?? {}) as Partial<Status>;
+    return { name, build };
   }
 
   async planRecovery(): Promise<Recovery> {
@@ -262,7 +263,7 @@ export class BrokerApi {
   /** Returns the broker's status, readiness and metrics, as text. */
   async report(): Promise<object> {
     const read = (path: string): Promise<string> =>
-      send(new URL(path, this.#url), { method: 'GET' }, TIMEOUT_MS, this.#credentials).then(
+      send(new URL(path, this.#addresses.current), { method: 'GET' }, TIMEOUT_MS, this.#credentials).then(
         ({ text }) => text,
         String,
       );
@@ -275,7 +276,7 @@ export class BrokerApi {
   /** Returns the details of the broker's degraded and failed readiness checks. */
   async failedChecks(): Promise<readonly string[]> {
     const { text: body } = await send(
-      new URL('/readyz', this.#url),
+      new URL('/readyz', this.#addresses.current),
       { method: 'GET' },
       TIMEOUT_MS,
       this.#credentials,
@@ -307,7 +308,7 @@ export class BrokerApi {
 
   /** Returns a remedy for a connection error that suggests a TLS mismatch. */
   #hint(message: string): string {
-    if (this.#url.startsWith('http:'))
+    if (this.#addresses.current.startsWith('http:'))
       return message.includes('hang up') ? '; if the server uses TLS, use https://' : '';
     const isUnknown = this.#credentials.certificates === undefined && message.includes('certificate');
     return isUnknown ? '; pass an operator certificate with --certificates' : '';
@@ -322,77 +323,22 @@ export class BrokerApi {
     const body = tryParseJson(response.text);
     if (status < 300) return body;
     const problem = (body ?? {}) as { readonly detail?: string; readonly reason?: string };
-    const { detail: message = `${this.#url} returned HTTP ${status}`, reason } = problem;
+    const { detail: message = `${this.#addresses.current} returned HTTP ${status}`, reason } = problem;
     const detail = reason === 'token_missing' ? `${message}: pass --token-file` : message;
     throw new Failure(detail, status === 503 ? EXIT.unavailable : EXIT.failed, reason);
   }
 
   #send(path: string, method: string, timeoutMs: number, content?: Content): Promise<HttpResponse> {
-    const url = new URL(path, this.#url);
-    // URL parsing removes dot segments, but `.` and `..` are valid host ids.
-    const target = { method, path: /\/\.\.?(\/|$)/.test(path) ? path : `${url.pathname}${url.search}` };
-    return send(url, target, timeoutMs, this.#credentials, content).catch(({ message }: Error) => {
-      throw new Failure(`cannot reach ${this.#url}: ${message}${this.#hint(message)}`, EXIT.unavailable);
-    });
-  }
-}
-
-/** A request body. `URLSearchParams` are sent as a form, and any other value as JSON. */
-interface Content {
-  readonly headers: Readonly<Record<string, string>>;
-  readonly value: unknown;
-}
-
-interface HttpResponse {
-  readonly status: number;
-  readonly text: string;
-}
-
-function certificatesIn({ certificates: folder }: Credentials): Certificates | undefined {
-  return folder === undefined
-    ? undefined
-    : Certificates.open(folder, { clock: systemClock, readsOnce: true });
-}
-
-function trustFor(url: URL, credentials: Credentials): ReturnType<typeof clientOptions> | undefined {
-  const certificates = url.protocol === 'https:' ? certificatesIn(credentials) : undefined;
-  return certificates && clientOptions(certificates, { roles: ROLES });
-}
-
-/** Sends a request through `node:http`, because `fetch` cannot wait longer than five minutes. */
-function send(
-  url: URL,
-  target: { readonly method: string; readonly path?: string },
-  timeoutMs: number,
-  credentials: Credentials,
-  content?: Content,
-): Promise<HttpResponse> {
-  const { request } = url.protocol === 'https:' ? https : http;
-  return new Promise((resolve, reject) => {
-    const signal = AbortSignal.timeout(timeoutMs);
-    const { token } = credentials;
-    const trust = trustFor(url, credentials);
-    const form = content?.value instanceof URLSearchParams ? content.value.toString() : undefined;
-    const type = form === undefined ? 'application/json' : 'application/x-www-form-urlencoded';
-    const headers = {
-      ...(token !== undefined && { authorization: `Bearer ${token}` }),
-      ...content?.headers,
-      ...(content?.value !== undefined && { 'content-type': type }),
+    const sendTo = (base: string): Promise<HttpResponse> => {
+      const url = new URL(path, base);
+      // URL parsing removes dot segments, but `.` and `..` are valid host ids.
+      const target = { method, path: /\/\.\.?(\/|$)/.test(path) ? path : `${url.pathname}${url.search}` };
+      return send(url, target, timeoutMs, this.#credentials, content).catch(({ message }: Error) => {
+        throw new Error(`cannot reach ${base}: ${message}${this.#hint(message)}`);
+      });
     };
-    const call = request(url, { ...trust, ...target, signal, headers }, (response) => {
-      text(response).then((body) => resolve({ status: response.statusCode ?? 0, text: body }), reject);
+    return this.#addresses.request(method === 'GET', sendTo).catch(({ message }: Error) => {
+      throw new Failure(message, EXIT.unavailable);
     });
-    call.on('error', (error) =>
-      reject(signal.aborted ? new Error(`timed out after ${timeoutMs / 1_000} s`) : error),
-    );
-    call.end(form ?? (content && JSON.stringify(content.value)));
-  });
-}
-
-function tryParseJson(body: string): unknown {
-  try {
-    return JSON.parse(body);
-  } catch {
-    return undefined;
   }
 }

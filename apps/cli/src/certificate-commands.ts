@@ -14,6 +14,7 @@ import {
 import type { CertificateSubject, RotationStep } from '@ringwatch/tls/authority';
 import { Option, type Command } from 'commander';
 import { EXIT, Failure } from './broker-api.ts';
+import type { CommandContext } from './command-context.ts';
 import { plural } from './plural.ts';
 
 interface Flags {
@@ -44,7 +45,7 @@ const ROTATION_STEPS: Readonly<Record<RotationStep, string>> = {
   'the old one is forgotten': 'step 3 of 3, the old CA is removed',
 };
 
-export function addCertificateCommands(program: Command): void {
+export function addCertificateCommands(program: Command, { print }: CommandContext): void {
   const certs = program.command('certs').description('manage the CA and the certificates of a cluster');
 
   certs
@@ -54,7 +55,7 @@ export function addCertificateCommands(program: Command): void {
     .action(async (cluster: string, { authority }: Flags) => {
       const { CertificateAuthority } = await loadCaModule();
       await CertificateAuthority.create(authority, cluster);
-      printLine(`created the CA of the cluster ${cluster} in ${authority}`);
+      print({ cluster, authority }, `created the CA of the cluster ${cluster} in ${authority}\n`);
     });
 
   certs
@@ -69,7 +70,8 @@ export function addCertificateCommands(program: Command): void {
       if (!ROLES.includes(role as Role))
         throw new Failure(`unknown role ${role}: expected one of ${ROLES.join(', ')}`, EXIT.usage);
       const applicant = { role: role as Role, name, addresses: address, hosts };
-      await issue(authority, applicant, to ?? join('certificates', `${role}-${name}`), days);
+      const target = to ?? join('certificates', `${role}-${name}`);
+      await printCertificates([target], print, (folder) => issue(authority, applicant, folder, days));
     });
 
   certs
@@ -85,20 +87,16 @@ export function addCertificateCommands(program: Command): void {
       const foreign = found.find((one) => one.cluster !== cluster);
       if (foreign !== undefined)
         throw new Failure(`${foreign.folder} is for the cluster ${foreign.cluster}, not ${cluster}`);
-      for (const { folder, applicant } of found)
-        await issue(authority, { ...applicant, addresses: address ?? applicant.addresses }, folder, days);
+      await printCertificates(folders, print, (folder) => {
+        const { applicant } = read(folder);
+        return issue(authority, { ...applicant, addresses: address ?? applicant.addresses }, folder, days);
+      });
     });
 
   certs
     .command('show <folder...>')
     .description('print the identity and expiry of certificates')
-    .action((folders: readonly string[]) => {
-      for (const folder of folders) {
-        const { applicant, cluster, validTo } = read(folder);
-        const names = [uriOf({ ...applicant, cluster }), ...applicant.addresses].join(', ');
-        printLine(`${folder}: ${names} until ${new Date(validTo).toISOString()}${limitText(applicant)}`);
-      }
-    });
+    .action((folders: readonly string[]) => printCertificates(folders, print, describe));
 
   certs
     .command('replace-ca')
@@ -107,20 +105,53 @@ export function addCertificateCommands(program: Command): void {
     .action(async ({ authority }: Flags) => {
       const step = await (await loadCaModule()).rotateCaKey(authority);
       const isLastStep = step === 'the old one is forgotten';
-      printLine(
-        `${ROTATION_STEPS[step]}: renew all certificates now${isLastStep ? '' : ', then run this again'}`,
+      const steps = Object.keys(ROTATION_STEPS);
+      print(
+        { step: steps.indexOf(step) + 1, steps: steps.length },
+        `${ROTATION_STEPS[step]}: renew all certificates now${isLastStep ? '' : ', then run this again'}\n`,
       );
     });
 }
 
-async function issue(folder: string, applicant: CertificateSubject, to: string, days = '90'): Promise<void> {
+/** Runs `work` for each folder and prints the lines that it returns, also those that precede a failure. */
+async function printCertificates(
+  folders: readonly string[],
+  print: CommandContext['print'],
+  work: (folder: string) => Promise<string> | string,
+): Promise<void> {
+  const certificates: object[] = [];
+  let text = '';
+  try {
+    for (const folder of folders) {
+      text += `${await work(folder)}\n`;
+      const { applicant, cluster, validTo } = read(folder);
+      certificates.push({ folder, cluster, ...applicant, expires: new Date(validTo).toISOString() });
+    }
+  } finally {
+    if (text !== '') print({ certificates }, text);
+  }
+}
+
+function describe(folder: string): string {
+  const { applicant, cluster, validTo } = read(folder);
+  const names = [uriOf({ ...applicant, cluster }), ...applicant.addresses].join(', ');
+  return `${folder}: ${names} until ${new Date(validTo).toISOString()}${limitText(applicant)}`;
+}
+
+/** @returns a line that describes the new certificate. */
+async function issue(
+  folder: string,
+  applicant: CertificateSubject,
+  to: string,
+  days = '90',
+): Promise<string> {
   if (!/^[1-9]\d{0,3}$/.test(days))
     throw new Failure(`--days must be an integer from 1 to 9999, got "${days}"`, EXIT.usage);
   const { CertificateAuthority, writeCertificates } = await loadCaModule();
   const authority = await CertificateAuthority.open(folder);
   await writeCertificates(to, await authority.issue(applicant, Number(days)));
   const validity = `valid for ${plural(Number(days), 'day')}${limitText(applicant)}`;
-  printLine(`issued ${to} for ${applicant.role} ${applicant.name} of ${authority.cluster}, ${validity}`);
+  return `issued ${to} for ${applicant.role} ${applicant.name} of ${authority.cluster}, ${validity}`;
 }
 
 function limitText({ hosts }: CertificateSubject): string {
@@ -144,8 +175,4 @@ function parse(path: string): X509Certificate {
   } catch {
     throw new Failure(`${path} is not a valid certificate`);
   }
-}
-
-function printLine(line: string): void {
-  process.stdout.write(`${line}\n`);
 }

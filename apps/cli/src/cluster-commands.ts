@@ -3,15 +3,18 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Cluster, ClusterPartition } from '@ringwatch/contracts';
 import type { Command } from 'commander';
 import { Failure, type BrokerApi } from './broker-api.ts';
-import { memberOf, planText, recoveryText } from './cluster-view.ts';
+import { planText, recoveryText } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
 import { EXIT } from './exit-codes.ts';
+import { findMember } from './find-member.ts';
 import { plural } from './plural.ts';
+import { logProgress } from './progress.ts';
 
 const POLL_INTERVAL_MS = 1_000;
 
 export function addClusterCommands(program: Command, context: CommandContext): void {
   addPlacementCommands(program, context);
+  addMovesCommand(program, context);
   addLifecycleCommands(program, context);
 }
 
@@ -22,7 +25,7 @@ function addPlacementCommands(program: Command, { api, print }: CommandContext):
     .action(async (given: string, change: string, weight?: string) => {
       if (change !== (weight === undefined ? 'leave' : 'weight'))
         throw new Failure('usage: "plan BROKER leave" or "plan BROKER weight NUMBER"', EXIT.usage);
-      const { id } = memberOf(await api().cluster(), given);
+      const { id } = await findMember(api(), await api().cluster(), given);
       const plan = await api().plan(id, weight === undefined ? change : `${change}/${weight}`);
       print(plan, planText(plan));
     });
@@ -31,8 +34,9 @@ function addPlacementCommands(program: Command, { api, print }: CommandContext):
     .command('weight <broker> <weight>')
     .description("set a broker's share of partitions; with 0 it replicates all but votes in none")
     .action(async (given: string, weight: string) => {
-      const { id } = memberOf(await api().cluster(), given);
+      const { id } = await findMember(api(), await api().cluster(), given);
       await api().change(id, `weight/${weight}`);
+      print({ id, weight: Number(weight) }, '');
     });
 
   program
@@ -41,33 +45,41 @@ function addPlacementCommands(program: Command, { api, print }: CommandContext):
     .action(async (given: string, state: string) => {
       if (state !== 'on' && state !== 'off')
         throw new Failure(`expected "on" or "off", got "${state}"`, EXIT.usage);
-      const { id } = memberOf(await api().cluster(), given);
+      const { id } = await findMember(api(), await api().cluster(), given);
       await api().change(id, 'maintenance', state === 'off');
-      if (state === 'off') return;
+      if (state === 'off') return print({ id, inMaintenance: false }, '');
       await untilMoved(api(), ({ leader, partitions }) => {
         const led = partitions.filter((partition) => partition.leader === id);
         return led.length > 0 || leader === id ? led : undefined;
       });
+      print({ id, inMaintenance: true }, '');
     });
 
   program
     .command('lead <partition> <broker>')
     .description("make one of a partition's voters its leader; it may give up another partition in exchange")
     .action(async (partition: string, given: string) => {
-      const { id } = memberOf(await api().cluster(), given);
+      const { id } = await findMember(api(), await api().cluster(), given);
       await api().lead(partition, id);
+      print({ partition: Number(partition), leader: id }, '');
     });
+}
 
+function addMovesCommand(program: Command, { api, print }: CommandContext): void {
   program
     .command('moves <action> [bytes]')
     .description(
       '"pause" or "resume" partition moves, or limit the "rate" of history copying in bytes per second',
     )
     .action(async (action: string, bytes?: string) => {
-      if (action === 'rate' && bytes !== undefined) return api().limitCopying(bytes);
+      if (action === 'rate' && bytes !== undefined) {
+        await api().limitCopying(bytes);
+        return print({ bytesPerSecond: Number(bytes) }, '');
+      }
       if ((action !== 'pause' && action !== 'resume') || bytes !== undefined)
         throw new Failure('usage: "moves pause", "moves resume" or "moves rate BYTES"', EXIT.usage);
-      return api().pauseMoves(action === 'pause');
+      await api().pauseMoves(action === 'pause');
+      print({ movesPaused: action === 'pause' }, '');
     });
 }
 
@@ -78,7 +90,7 @@ function addLifecycleCommands(program: Command, { api, print }: CommandContext):
     .option('--force', 'do not wait for brokers that are still copying history, which may then be lost')
     .action(async (given: string, { force = false }: { readonly force?: boolean }) => {
       const cluster = await api().cluster();
-      const { id, addresses } = memberOf(cluster, given);
+      const { id, addresses } = await findMember(api(), cluster, given);
       await leave(api(), id, force);
       // Poll another broker, because the leaving broker stops receiving cluster updates.
       const other = cluster.members.find((member) => member.id !== id && member.state === 'active');
@@ -87,7 +99,7 @@ function addLifecycleCommands(program: Command, { api, print }: CommandContext):
         const isThere = members.some((member) => member.id === id);
         return isThere ? partitions.filter(({ replicas }) => replicas.includes(id)) : undefined;
       });
-      process.stdout.write(`${addresses['http']} has left and can be stopped\n`);
+      print({ id, addresses }, `${addresses['http']} has left and can be stopped\n`);
     });
 
   program
@@ -100,7 +112,7 @@ function addLifecycleCommands(program: Command, { api, print }: CommandContext):
       if (version === before && old.length < members.length)
         throw new Failure(`not upgraded: ${old.map(({ addresses }) => addresses['http']).join(', ')}`);
       await api().raiseVersion(version);
-      process.stdout.write(`the cluster has version ${version}\n`);
+      print({ version }, `the cluster has version ${version}\n`);
     });
 
   program
@@ -139,8 +151,8 @@ async function untilMoved(
     const partitions = left(cluster);
     if (partitions === undefined) return;
     if (cluster.movesPaused) throw new Failure('partition moves are paused: run ringwatch moves resume');
-    const now = `${plural(partitions.length, 'partition')} to move\n`;
-    if (now !== lastMessage) process.stderr.write(now);
+    const now = `${plural(partitions.length, 'partition')} to move`;
+    if (now !== lastMessage) logProgress(now);
     lastMessage = now;
   }
 }
@@ -153,7 +165,7 @@ async function leave(broker: BrokerApi, id: string, isForced: boolean): Promise<
       return await broker.change(id, 'leave');
     } catch (error) {
       if (!(error instanceof Failure) || error.reason !== 'history_incomplete') throw error;
-      if (error.message !== lastMessage) process.stderr.write(`${error.message}\n`);
+      if (error.message !== lastMessage) logProgress(error.message);
       lastMessage = error.message;
     }
   }

@@ -35,12 +35,6 @@ export function isReplaced(member: ClusterMember, members: readonly ClusterMembe
   );
 }
 
-/** All members of the zone that `given` names, or the one that {@link memberOf} finds. */
-export function membersOf(cluster: Cluster, given: string): readonly ClusterMember[] {
-  const zone = cluster.members.filter((member) => member.zone === given);
-  return given !== '' && zone.length > 0 ? zone : [memberOf(cluster, given)];
-}
-
 /** @param builds by member id; adds the columns `version` and `commit`. */
 export function memberRows(
   { members, partitions, leader }: Cluster,

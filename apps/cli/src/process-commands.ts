@@ -27,7 +27,8 @@ async function runSystem(args: readonly string[], bundle: URL): Promise<void> {
 function runnerOf(app: App): ProcessCommand['run'] {
   return async (args, bundle) => {
     const main = mainOf(fileURLToPath(bundle), app);
-    process.argv.splice(1, Infinity, main, ...args);
+    // An app always logs JSON lines, so `--json` changes nothing.
+    process.argv.splice(1, Infinity, main, ...args.filter((argument) => argument !== '--json'));
     await import(pathToFileURL(main).href);
   };
 }

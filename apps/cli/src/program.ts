@@ -1,15 +1,19 @@
 /** The command line of `ringwatch`: global flags, commands and the mapping of errors to exit codes. */
 import { Fault } from '@ringwatch/kernel';
 import { describeBuild, unknownVariableWarnings } from '@ringwatch/service/internal';
-import { Command, CommanderError, Option } from 'commander';
+import { CommanderError, Option, type Command } from 'commander';
 import { addAccessCommands } from './access-commands.ts';
+import { LOCAL_BROKERS, prependBrokers } from './broker-addresses.ts';
 import { BrokerApi, Failure, type GlobalFlags } from './broker-api.ts';
 import { addCertificateCommands } from './certificate-commands.ts';
 import { addClusterCommands } from './cluster-commands.ts';
 import type { CommandContext } from './command-context.ts';
 import { addConfigCommands } from './config/config-commands.ts';
 import { EXIT } from './exit-codes.ts';
+import { addHostsCommands } from './hosts/hosts-commands.ts';
+import { ListAwareCommand } from './list-aware-command.ts';
 import { PROCESS_COMMANDS } from './process-commands.ts';
+import { pauseProgress, startProgress } from './progress.ts';
 import { addAlertsCommand } from './query/alerts-command.ts';
 import { addQueryCommand } from './query/query-command.ts';
 import { addTopCommand } from './query/top-command.ts';
@@ -20,12 +24,16 @@ import { addStoreCommands } from './store-commands.ts';
 import { escapeWrites } from './terminal.ts';
 
 export function createProgram(): Command {
-  const program = new Command('ringwatch')
+  const program = new ListAwareCommand('ringwatch')
     .description('Runs ringwatch, and operates a cluster through any of its brokers.')
     .version(describeBuild('ringwatch'), '--version', 'print the version and the commit')
     .addOption(
-      new Option('-b, --broker <url>', 'the HTTP address of any broker')
-        .default('http://127.0.0.1:7101')
+      new Option(
+        '-b, --broker <url>',
+        'HTTP addresses of brokers, separated by commas; the first that responds is used',
+      )
+        .default(LOCAL_BROKERS, 'the brokers of "ringwatch start"')
+        .argParser(prependBrokers)
         .env('RINGWATCH_BROKER'),
     )
     .addOption(
@@ -40,8 +48,9 @@ export function createProgram(): Command {
     )
     .option('--json', 'print the response as JSON')
     .exitOverride();
+  let api: BrokerApi | undefined;
   const context: CommandContext = {
-    api: () => BrokerApi.of(program.opts<GlobalFlags>()),
+    api: () => (api ??= BrokerApi.of(program.opts<GlobalFlags>())),
     print: (response, text) => {
       const { json = false } = program.opts<{ readonly json?: boolean }>();
       process.stdout.write(json ? `${JSON.stringify(response, undefined, 2)}\n` : text);
@@ -51,20 +60,22 @@ export function createProgram(): Command {
   addQueryCommand(program, context);
   addTopCommand(program, context);
   addWatchCommand(program, context);
+  addHostsCommands(program, context);
   addAlertsCommand(program, context);
   addRulesCommands(program, context);
   addConfigCommands(program, context);
   addStatusCommands(program, context);
   addClusterCommands(program, context);
   addStoreCommands(program, context);
-  addCertificateCommands(program);
-  addAccessCommands(program);
+  addCertificateCommands(program, context);
+  addAccessCommands(program, context);
   program
     .command('completion')
     .description('print a bash completion script: source <(ringwatch completion)')
     .action(() => {
       const names = program.commands.map((command) => command.name());
-      process.stdout.write(`complete -W '${names.join(' ')}' ringwatch\n`);
+      const script = `complete -W '${names.join(' ')}' ringwatch\n`;
+      context.print({ commands: names, script }, script);
     });
 
   return program;
@@ -84,11 +95,18 @@ function listProcessCommands(program: Command): void {
   }
 }
 
+function startCommandProgress(program: Command, command: Command): void {
+  // The progress line would overwrite input that the user types.
+  if (command.args.includes('-') && process.stdin.isTTY && command.name() !== 'export') return;
+  const group = command.parent === program ? '' : `${command.parent?.name()} `;
+  startProgress(group + command.name());
+}
+
 export async function runProgram(): Promise<void> {
   for (const warning of unknownVariableWarnings(process.env)) console.error(`ringwatch: ${warning}`);
   for (const stream of [process.stdout, process.stderr]) escapeWrites(stream);
   try {
-    await createProgram().parseAsync();
+    await createProgram().hook('preAction', startCommandProgress).parseAsync().finally(pauseProgress);
   } catch (error) {
     // Commander has already printed its error.
     if (error instanceof CommanderError) process.exitCode = error.exitCode === 0 ? 0 : EXIT.usage;

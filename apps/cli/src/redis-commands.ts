@@ -13,6 +13,7 @@ import { toFault } from '@ringwatch/kernel';
 import { Failure } from './broker-api.ts';
 import { table } from './cluster-view.ts';
 import { plural } from './plural.ts';
+import { showProgress } from './progress.ts';
 
 const PROFILES: readonly KeyProfile[] = ['bare', 'tagged', 'tagged-day'];
 /** Approximate Redis memory for a raw report with its index entry, and for each of its metrics. */
@@ -54,9 +55,7 @@ export async function scanRedis(url: string, isRepairing: boolean, prefix?: stri
       keyspace,
       isRepairing,
       ...(prefix !== undefined && { prefix: `${prefix}:` }),
-      onProgress: process.stderr.isTTY
-        ? (keys) => process.stderr.write(Buffer.from(`\r${keys} keys `))
-        : undefined,
+      onProgress: (keys) => showProgress(plural(keys, 'key')),
     });
   } catch (error) {
     throw new Failure(toFault(error).detail);
@@ -79,15 +78,29 @@ export function findingsText({ found, examples, mended }: RedisAudit): string {
   return lines.length === 0 ? 'all is well\n' : `${[...lines, ...shown, ...repaired].join('\n')}\n`;
 }
 
-/** Estimates the Redis memory for a workload, as text. */
-export function needsText(hosts: number, metrics: number, everySeconds: number): string {
+interface Needs {
+  readonly rawReports: number;
+  readonly rawBytes: number;
+  readonly packedBytes: number;
+}
+
+/** Estimates the Redis memory for a workload. */
+export function estimateNeeds(hosts: number, metrics: number, everySeconds: number): Needs {
   const reports = (hosts * DEFAULT_RETENTION.rawMs) / 1_000 / everySeconds;
   const bytes = (reports + hosts) * (REPORT_BYTES + METRIC_BYTES * metrics);
   const values = (hosts * metrics * DEFAULT_RETENTION.historyMs) / 1_000 / everySeconds;
-  const recent = plural(Math.round(reports), 'report');
+  return {
+    rawReports: Math.round(reports),
+    rawBytes: Math.ceil(bytes),
+    packedBytes: Math.ceil(values * PACKED_BYTES),
+  };
+}
+
+export function needsText({ rawReports, rawBytes, packedBytes }: Needs): string {
+  const recent = plural(rawReports, 'report');
   const lines = [
-    `about ${Math.ceil(bytes / MIB)} MiB in Redis for ${recent} of the last 15 minutes`,
-    `about ${Math.ceil((values * PACKED_BYTES) / MIB)} MiB for 15 days of packed history`,
+    `about ${Math.ceil(rawBytes / MIB)} MiB in Redis for ${recent} of the last 15 minutes`,
+    `about ${Math.ceil(packedBytes / MIB)} MiB for 15 days of packed history`,
   ];
   return `${lines.join('\n')}\n`;
 }

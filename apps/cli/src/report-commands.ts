@@ -32,6 +32,8 @@ export function addReportCommands(store: Command, { api, print }: CommandContext
       const { exportReports } = await import('./report-transfer.ts');
       const { hosts, reports, lacking } = await withFailures(exportReports(api(), file, options));
       process.stderr.write(`${plural(reports, 'report')} of ${plural(hosts, 'host')}\n`);
+      // With `-`, standard output carries the reports themselves.
+      if (file !== '-') print({ file, hosts, reports, gaps: lacking }, '');
       if (lacking > 0) process.exitCode = EXIT.failed;
     });
 

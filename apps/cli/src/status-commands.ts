@@ -3,15 +3,21 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Cluster } from '@ringwatch/contracts';
 import type { Command } from 'commander';
 import type { BrokerApi } from './broker-api.ts';
-import { memberRows, membersOf, partitionRows, table, listProblems } from './cluster-view.ts';
+import { memberRows, partitionRows, table, listProblems } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
 import { EXIT } from './exit-codes.ts';
+import { findZoneOrMember } from './find-member.ts';
 
 const WATCH_EVERY_MS = 1_000;
 /** Moves a terminal's cursor home and clears the screen. */
 const CLEAR = Buffer.from('\u001B[H\u001B[J');
 
-export function addStatusCommands(program: Command, { api, print }: CommandContext): void {
+export function addStatusCommands(program: Command, context: CommandContext): void {
+  addListingCommands(program, context);
+  addDiagnosticCommands(program, context);
+}
+
+function addListingCommands(program: Command, { api, print }: CommandContext): void {
   program
     .command('status')
     .description('show the brokers and any problems')
@@ -38,7 +44,7 @@ export function addStatusCommands(program: Command, { api, print }: CommandConte
       const members = await Promise.all(
         cluster.members.map(async (member) => ({
           ...member,
-          build: await api().at(member.addresses['http']).build(),
+          ...(await api().at(member.addresses['http']).identity()),
         })),
       );
       const builds = new Map(members.map(({ id, build }) => [id, build]));
@@ -52,18 +58,22 @@ export function addStatusCommands(program: Command, { api, print }: CommandConte
       const cluster = await api().cluster();
       print(cluster, table(partitionRows(cluster)));
     });
+}
 
+function addDiagnosticCommands(program: Command, { api, print }: CommandContext): void {
   program
     .command('health')
     .description(`list problems, and exit with ${EXIT.failed} if there are any`)
     .option('--without <broker|zone>', 'check whether this broker or zone can be stopped safely')
     .action(async ({ without }: { readonly without?: string }) => {
       const cluster = await api().cluster();
-      const found = [...listProblems(cluster, without === undefined ? [] : membersOf(cluster, without))];
+      const stopped = without === undefined ? [] : await findZoneOrMember(api(), cluster, without);
+      const found = [...listProblems(cluster, stopped)];
       // Readiness checks do not affect whether a broker can be stopped.
       if (without === undefined) found.push(...(await failedChecks(api(), cluster)));
-      process.stdout.write(found.length === 0 ? 'all is well\n' : `${found.join('\n')}\n`);
-      if (found.length > 0) process.exitCode = EXIT.failed;
+      const healthy = found.length === 0;
+      print({ healthy, problems: found }, healthy ? 'all is well\n' : `${found.join('\n')}\n`);
+      if (!healthy) process.exitCode = EXIT.failed;
     });
 
   program

@@ -10,6 +10,7 @@ import { credentialsDirOption, loginUrl } from './redis-login.ts';
 import { addReportCommands } from './report-commands.ts';
 import type { MoveOptions } from './store-move.ts';
 import { plural } from './plural.ts';
+import { logProgress } from './progress.ts';
 
 type MoveFlags = Omit<MoveOptions, 'broker' | 'onProgress' | 'rate' | 'windowSeconds'> & {
   readonly rate: string;
@@ -38,6 +39,7 @@ export function addStoreCommands(program: Command, context: CommandContext): voi
     .description('delete a host and all its reports')
     .action(async (host: string) => {
       await api().deleteHost(host);
+      print({ deleted: [host] }, '');
     });
 
   program
@@ -123,7 +125,6 @@ function addMoveAndPlanCommands(store: Command, { api, print }: CommandContext):
       const from = await loginUrl(given.from, given.credentialsDir, given.fromCredentials);
       const to = await loginUrl(given.to, given.credentialsDir, given.toCredentials);
       const { moveHosts } = await import('./store-move.ts');
-      const onProgress = (line: string): unknown => process.stderr.write(`${line}\n`);
       const moved = await moveHosts({
         ...given,
         from,
@@ -131,7 +132,7 @@ function addMoveAndPlanCommands(store: Command, { api, print }: CommandContext):
         rate,
         windowSeconds,
         broker: api(),
-        onProgress,
+        onProgress: logProgress,
       }).catch((error: unknown) => {
         throw error instanceof Failure ? error : new Failure(toFault(error).detail);
       });
@@ -152,7 +153,8 @@ function addMoveAndPlanCommands(store: Command, { api, print }: CommandContext):
       const [hosts = 0, metrics = 0, seconds = 0] = given.slice(0, 3).map(Number);
       if (!(hosts > 0 && metrics > 0 && seconds > 0))
         throw new Failure('hosts, metrics and seconds must be positive numbers', EXIT.usage);
-      const { needsText } = await import('./redis-commands.ts');
-      process.stdout.write(needsText(hosts, metrics, seconds));
+      const { estimateNeeds, needsText } = await import('./redis-commands.ts');
+      const needs = estimateNeeds(hosts, metrics, seconds);
+      print(needs, needsText(needs));
     });
 }

@@ -8,7 +8,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { BATCH_REPORTS_MAX, type IngestStream } from '@ringwatch/broker-client';
 import { Fault } from '@ringwatch/kernel';
 import { JsonReportDecoder, LIMITS_CEILING, SchemaTable, type Report } from '@ringwatch/metrics';
-import { throttleProgress } from './throttle-progress.ts';
+import { throttleProgress } from './progress.ts';
 import type { FilePage } from './report-files/text-file.ts';
 import { plural } from './plural.ts';
 

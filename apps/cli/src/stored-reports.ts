@@ -18,7 +18,7 @@ import {
 import { backoffMs, compileGlob, toFault } from '@ringwatch/kernel';
 import { systemRandom } from '@ringwatch/kernel/system';
 import { unpackAnswer, type Report } from '@ringwatch/metrics';
-import { throttleProgress } from './throttle-progress.ts';
+import { throttleProgress } from './progress.ts';
 import { plural } from './plural.ts';
 
 export interface ReportSelection {

@@ -12,6 +12,7 @@ const PACKED = packedPlaceOf(MAIN_CLUSTER);
 /** Exposes the broker's state as a status document, metrics and readiness checks. */
 export class BrokerStatus {
   constructor(
+    private readonly name: string,
     private readonly partitions: Partitions,
     private readonly store: MetricsStore,
     private readonly settings: SettingsHolder,
@@ -38,6 +39,7 @@ export class BrokerStatus {
       },
     );
     return {
+      name: this.name,
       build: BUILD,
       store: this.store.kind,
       storeState: this.#failing.size === 0 ? 'ok' : 'failing',

@@ -9,6 +9,7 @@ import { BACKUP_VERSION, createBackupFolder, writeIndex, writePart, type Backup 
 import { BackupRoutes, type HostRollups, type SystemDescription } from './backup-routes.ts';
 import { readConfiguration, type ConfigurationFlags } from './configuration-copy.ts';
 import { plural } from '../plural.ts';
+import { showProgress } from '../progress.ts';
 import { findConfigSync } from '../config/find-config-sync.ts';
 
 export interface BackupOptions extends ConfigurationFlags {
@@ -119,7 +120,8 @@ class BackupSource {
     let corrupt = 0;
     try {
       const routes = new BackupRoutes(isShared ? this.#broker : await this.#completeBroker());
-      for (const hostId of this.#hostIds) {
+      for (const [done, hostId] of this.#hostIds.entries()) {
+        showProgress(`rollups of ${done} of ${plural(this.#hostIds.length, 'host')}`);
         for (let start: number | undefined = 0; start !== undefined;) {
           const { records, corruptDays, next } = await routes.readRollups(hostId, start);
           for (const day of corruptDays) {

@@ -2,6 +2,7 @@
 import { sleep, type Clock } from '@ringwatch/kernel';
 import { EXIT, Failure } from '../broker-api.ts';
 import { plural } from '../plural.ts';
+import { showProgress } from '../progress.ts';
 import type { ConfigApi, Consumer } from './config-api.ts';
 import { describeConsumer } from './config-output.ts';
 
@@ -33,6 +34,7 @@ export async function waitForConsumers(
     }
     const live = consumers.filter(({ state }) => state !== 'silent');
     const pending = live.filter(({ state }) => state !== 'current');
+    showProgress(`waiting for ${plural(pending.length, 'consumer')}`);
     const isRejected = pending.every(({ state }) => state === 'rejecting') && elapsedMs >= REJECTION_GRACE_MS;
     if (pending.length > 0 && !isRejected && elapsedMs < timeoutMs) continue;
     const lines = [

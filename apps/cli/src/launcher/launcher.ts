@@ -18,7 +18,7 @@ import { serverRefusal } from './server-probe.ts';
 import { withoutSecrets } from './server-urls.ts';
 import { parseStartOptions, type StartOptions } from './start-options.ts';
 import { Supervisor } from './supervisor.ts';
-import { describeSystem, planSystem } from './system-plan.ts';
+import { describeSystem, planSystem, summarizeSystem } from './system-plan.ts';
 
 export interface Invocation {
   /** How the user started the launcher, for the usage text. */
@@ -59,10 +59,11 @@ export async function launch(invocation: Invocation): Promise<void> {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, stop);
   onNpmExit(stop);
   if (!(await supervisor.started())) return;
-  const quic = await describeQuic(ports, process.env);
-  console.log(describeSystem(options, ports, (name) => supervisor.pidOf(name), quic));
+  const pidOf = (name: string): number | undefined => supervisor.pidOf(name);
+  if (options.json === true) console.log(JSON.stringify(summarizeSystem(options, ports, pidOf)));
+  else console.log(describeSystem(options, ports, pidOf, await describeQuic(ports, process.env)));
   const hint = await finaliseHint(`http://127.0.0.1:${ports['broker']}`);
-  if (hint !== undefined) console.log(hint);
+  if (hint !== undefined) console[options.json === true ? 'error' : 'log'](hint);
 }
 
 function fail(code: number, message: string): never {

@@ -18,6 +18,14 @@ export function brokerNames(count: number): string[] {
   return Array.from({ length: count }, (_, i) => (i === 0 ? 'broker' : `broker-${i + 1}`));
 }
 
+export const BROKERS_MAX = 5;
+
+/** The HTTP ports of the largest local cluster. */
+export function standardBrokerPorts(): number[] {
+  const ports = standardPorts(BROKERS_MAX);
+  return brokerNames(BROKERS_MAX).map((name) => ports[name] as number);
+}
+
 function standardPorts(brokers: number): Ports {
   if (brokers === 1) return { ...SINGLE_BROKER_PORTS, ...OTHER_PORTS };
   const brokerPorts = brokerNames(brokers).flatMap((name, i) =>

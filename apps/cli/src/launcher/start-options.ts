@@ -2,6 +2,7 @@
 import { join, resolve, sep } from 'node:path';
 import { parseArgs } from 'node:util';
 import { brokersIn } from './data-folder.ts';
+import { BROKERS_MAX } from './ports.ts';
 import { urlRefusal, type ServerKind } from './server-urls.ts';
 
 export interface StartOptions {
@@ -15,11 +16,11 @@ export interface StartOptions {
   /** The receivers of alerts that flags name. The processes inherit receivers from variables. */
   readonly alertmanagers: readonly string[];
   readonly webhooks: readonly string[];
+  readonly json?: boolean;
 }
 
 const BROKER_COUNTS = [1, 3, 5];
 const BROKERS_DEFAULT = 3;
-const BROKERS_MAX = 5;
 
 /**
  * @param cwd the folder that holds the default data folder, and against which `--data` is resolved.
@@ -41,6 +42,7 @@ export function parseStartOptions(
       data: { type: 'string' },
       'alertmanager-url': { type: 'string', multiple: true },
       'webhook-url': { type: 'string', multiple: true },
+      json: { type: 'boolean' },
       help: { type: 'boolean', short: 'h' },
       version: { type: 'boolean' },
     },
@@ -55,6 +57,7 @@ export function parseStartOptions(
     redis: serverUrl('Redis', values.redis, env),
     consul: serverUrl('Consul', values.consul, env),
     data,
+    ...(values.json === true && { json: true }),
     alertmanagers: receiverUrls('--alertmanager-url', values['alertmanager-url']),
     webhooks: receiverUrls('--webhook-url', values['webhook-url']),
   };

@@ -90,6 +90,27 @@ export function planSystem(options: StartOptions, ports: Ports, env: NodeJS.Proc
   ];
 }
 
+/** The output of `--json` when the system is up. */
+export function summarizeSystem(
+  { brokers, data }: StartOptions,
+  ports: Ports,
+  pidOf: (name: string) => number | undefined,
+): object {
+  const entry = (name: string, listener = name): object => ({
+    name,
+    url: `http://127.0.0.1:${ports[listener]}`,
+    ...(`${listener}Grpc` in ports && { grpc: `127.0.0.1:${ports[`${listener}Grpc`]}` }),
+    pid: pidOf(name),
+  });
+  return {
+    data,
+    brokers: brokerNames(brokers).map((name) => entry(name)),
+    configSync: entry('config-sync', 'sync'),
+    gateway: entry('visualization-gateway', 'gateway'),
+    agent: entry('agent'),
+  };
+}
+
 /** The text that the launcher prints when the system is up. */
 export function describeSystem(
   { brokers, redis, consul, data, demo }: StartOptions,

@@ -19,7 +19,8 @@ interface Flags extends GlobalFlags, FilterFlags {
 const FLUSH_MS = 1_000;
 
 export function addWatchCommand(program: Command, { api }: CommandContext): void {
-  const gateways = 'a gateway; repeatable, for failover; default: port 7301 on the host of --broker';
+  const gateways =
+    'a gateway; repeatable, for failover; default: port 7301 on the host of the first --broker';
   program
     .command('watch')
     .description('print the latest report of each host and then every new report, one JSON line each')

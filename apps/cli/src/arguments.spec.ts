@@ -1,0 +1,100 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { clusterAt, ringwatch, serve } from './command-line.suite.ts';
+import { exportReports } from './report-transfer.ts';
+
+vi.mock('./report-transfer.ts', () => ({
+  exportReports: vi.fn<() => Promise<object>>(async () => ({ hosts: 0, reports: 0, lacking: 0 })),
+}));
+
+function scratchFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'ringwatch-arguments-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  return folder;
+}
+
+describe('a broker argument', () => {
+  async function startBrokers(...names: string[]) {
+    const addresses: string[] = [];
+    const servers = await Promise.all(names.map((name) => serve(() => ({ name, ...clusterAt(addresses) }))));
+    addresses.push(...servers.map(({ address }) => address));
+    return { servers, addresses, run: (...words: string[]) => ringwatch('-b', `${addresses[0]}`, ...words) };
+  }
+
+  test('is a process name, a URL, an address or an id prefix', async () => {
+    const { addresses, run } = await startBrokers('broker', 'broker-2', 'broker-3');
+    const [, second = ''] = addresses;
+    for (const given of [
+      'broker-2',
+      second,
+      `http://${second}/`,
+      second.replace('127.0.0.1', 'localhost'),
+      'bb',
+    ])
+      expect(JSON.parse((await run('weight', given, '2', '--json')).stdout)).toMatchObject({
+        id: 'bbbbbbbb-1',
+      });
+    const { stdout } = await run('health', '--without', 'broker-2', '--json');
+    expect(JSON.parse(stdout)).toEqual({ healthy: true, problems: [] });
+  });
+
+  test("is rejected if it is one broker's name and another's id prefix", async () => {
+    const { run } = await startBrokers('bb', 'other');
+    expect((await run('leave', 'bb')).error?.message).toContain('bb matches 2 brokers');
+  });
+
+  test('that names a stopped broker is an error that lists the address to use', async () => {
+    const { servers, addresses, run } = await startBrokers('broker', 'broker-2');
+    await servers[1]?.close();
+    const { error } = await run('leave', 'broker-2');
+    expect(error?.message).toContain(`name unavailable (${addresses[1]}, bbbbbbbb)`);
+  });
+});
+
+test('a token is revoked or signed out by name, also after its name was reused', async () => {
+  const file = join(scratchFolder(), 'access.json');
+  const access = async (...words: string[]): Promise<{ id: string }> => {
+    const { stdout, error } = await ringwatch('access', ...words, '--file', file, '--json');
+    if (error !== undefined) throw error;
+    return JSON.parse(stdout) as { id: string };
+  };
+  await access('init', '--out', '-');
+  for (let round = 0; round < 2; round++) {
+    const { id } = await access('token', 'grafana', '--role', 'viewer');
+    expect(await access('sign-out', 'grafana')).toEqual({ id, name: 'grafana', role: 'viewer' });
+    expect(await access('revoke', 'grafana')).toMatchObject({ id, revoked: expect.any(String) as string });
+  }
+  await expect(access('revoke', 'grafana')).rejects.toThrow('was revoked on');
+  await expect(access('revoke', 'graphana')).rejects.toThrow('unknown token id or name graphana');
+});
+
+describe('a list option leaves the arguments of its command', () => {
+  test.each([
+    ['--metrics load1 out.csv', ['load1']],
+    ['--metrics load1 load5 out.csv --hosts web', ['load1', 'load5']],
+    ['--metrics load1 --metrics load5 out.csv', ['load1', 'load5']],
+    ['out.csv --metrics load1 load5', ['load1', 'load5']],
+    ['--json out.csv --metrics load1 load5', ['load1', 'load5']],
+    ['--metrics load1 load5 -- out.csv', ['load1', 'load5']],
+  ])('in store export %s', async (line, metrics) => {
+    vi.mocked(exportReports).mockClear();
+    await ringwatch('store', 'export', ...line.split(' '));
+    expect(vi.mocked(exportReports).mock.lastCall?.slice(1)).toMatchObject(['out.csv', { metrics }]);
+  });
+
+  test('but keeps its only value', async () => {
+    expect((await ringwatch('store', 'export', '--metrics', 'load1')).stderr).toContain('missing required');
+  });
+
+  test('in certs issue, with two lists', async () => {
+    const folder = scratchFolder();
+    await ringwatch('certs', 'init', 'test', '-a', join(folder, 'ca'));
+    const flags = ['-a', join(folder, 'ca'), '--to', join(folder, 'out'), '--json'];
+    const words = '--address a.example --hosts web-1 web-2 agent web'.split(' ');
+    expect(JSON.parse((await ringwatch('certs', 'issue', ...flags, ...words)).stdout)).toMatchObject({
+      certificates: [{ role: 'agent', name: 'web', addresses: ['a.example'], hosts: ['web-1', 'web-2'] }],
+    });
+  }, 60_000);
+});

@@ -1,0 +1,43 @@
+/** Resolves a broker argument: an id prefix, an address, or a process name such as `broker-2`. */
+import type { Cluster, ClusterMember } from '@ringwatch/contracts';
+import { Failure, type BrokerApi } from './broker-api.ts';
+import { isReplaced, memberOf, shortId } from './cluster-view.ts';
+
+/** @throws {Failure} unless exactly one member matches. */
+export async function findMember(api: BrokerApi, cluster: Cluster, given: string): Promise<ClusterMember> {
+  const address = given.replace(/^https?:\/\/|\/$/g, '').replace(/^localhost:/, '127.0.0.1:');
+  const isPrinted = ({ id, addresses }: ClusterMember): boolean =>
+    [id, shortId(id), addresses['http']].includes(given);
+  if (cluster.members.some(isPrinted)) return memberOf(cluster, given);
+  // The cluster state has no process names, so each broker is asked for its own.
+  const members = await Promise.all(
+    cluster.members.map(async (member) => {
+      if (isReplaced(member, cluster.members)) return { member, name: undefined, addresses: [] };
+      const { name } = await api.member(member).identity();
+      return { member, name, addresses: Object.values(member.addresses) };
+    }),
+  );
+  const matches = members.filter(
+    ({ member, name, addresses }) =>
+      name === given ||
+      (given !== '' && member.id.startsWith(given)) ||
+      addresses.some((own) => own === address || own.replace(/:\d+$/, '') === address),
+  );
+  if (matches.length === 1) return (matches[0] as (typeof matches)[number]).member;
+  const candidates = (matches.length === 0 ? members : matches).map(
+    ({ member, name }) =>
+      `${name ?? 'name unavailable'} (${member.addresses['http']}, ${shortId(member.id)})`,
+  );
+  const problem = matches.length === 0 ? `no broker ${given}` : `${given} matches ${matches.length} brokers`;
+  throw new Failure(`${problem}; use a name, address or id of: ${candidates.join(', ')}`);
+}
+
+/** All members of the zone that `given` names, or the one that {@link findMember} finds. */
+export async function findZoneOrMember(
+  api: BrokerApi,
+  cluster: Cluster,
+  given: string,
+): Promise<readonly ClusterMember[]> {
+  const zone = cluster.members.filter((member) => member.zone === given);
+  return given !== '' && zone.length > 0 ? zone : [await findMember(api, cluster, given)];
+}

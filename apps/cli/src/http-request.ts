@@ -1,0 +1,74 @@
+/** Sends one HTTP or HTTPS request with the CLI's credentials. */
+import http from 'node:http';
+import https from 'node:https';
+import { text } from 'node:stream/consumers';
+import { systemClock } from '@ringwatch/kernel/system';
+import { Certificates, clientOptions, ROLES } from '@ringwatch/tls';
+
+/** The CLI's credentials. */
+export interface Credentials {
+  /** The folder of an operator certificate, for gRPC and for verifying HTTPS. */
+  readonly certificates?: string | undefined;
+  /** The token for HTTP requests. */
+  readonly token?: string | undefined;
+}
+
+/** A request body. `URLSearchParams` are sent as a form, and any other value as JSON. */
+export interface Content {
+  readonly headers: Readonly<Record<string, string>>;
+  readonly value: unknown;
+}
+
+export interface HttpResponse {
+  readonly status: number;
+  readonly text: string;
+}
+
+export function certificatesIn({ certificates: folder }: Credentials): Certificates | undefined {
+  return folder === undefined
+    ? undefined
+    : Certificates.open(folder, { clock: systemClock, readsOnce: true });
+}
+
+export function trustFor(url: URL, credentials: Credentials): ReturnType<typeof clientOptions> | undefined {
+  const certificates = url.protocol === 'https:' ? certificatesIn(credentials) : undefined;
+  return certificates && clientOptions(certificates, { roles: ROLES });
+}
+
+/** Sends a request through `node:http`, because `fetch` cannot wait longer than five minutes. */
+export function send(
+  url: URL,
+  target: { readonly method: string; readonly path?: string },
+  timeoutMs: number,
+  credentials: Credentials,
+  content?: Content,
+): Promise<HttpResponse> {
+  const { request } = url.protocol === 'https:' ? https : http;
+  return new Promise((resolve, reject) => {
+    const signal = AbortSignal.timeout(timeoutMs);
+    const { token } = credentials;
+    const trust = trustFor(url, credentials);
+    const form = content?.value instanceof URLSearchParams ? content.value.toString() : undefined;
+    const type = form === undefined ? 'application/json' : 'application/x-www-form-urlencoded';
+    const headers = {
+      ...(token !== undefined && { authorization: `Bearer ${token}` }),
+      ...content?.headers,
+      ...(content?.value !== undefined && { 'content-type': type }),
+    };
+    const call = request(url, { ...trust, ...target, signal, headers }, (response) => {
+      text(response).then((body) => resolve({ status: response.statusCode ?? 0, text: body }), reject);
+    });
+    call.on('error', (error) =>
+      reject(signal.aborted ? new Error(`timed out after ${timeoutMs / 1_000} s`) : error),
+    );
+    call.end(form ?? (content && JSON.stringify(content.value)));
+  });
+}
+
+export function tryParseJson(body: string): unknown {
+  try {
+    return JSON.parse(body);
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,147 @@
+/** Runs every command of the command tree with `--json`. Clients of Redis, gRPC and WebSocket are replaced. */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Command } from 'commander';
+import { afterAll, expect, test, vi } from 'vitest';
+import { clusterAt, ringwatch, serve } from './command-line.suite.ts';
+import { PROCESS_COMMANDS } from './process-commands.ts';
+import { createProgram } from './program.ts';
+
+const { totals } = vi.hoisted(() => {
+  const counts = { hosts: 0, reports: 0, accepted: 0, refused: 0, found: {} };
+  const lists = { reasons: [], lacks: [], files: [], staying: [], stats: [], examples: [] };
+  return { totals: async () => ({ ...counts, ...lists, configuration: { restored: [], kept: [] } }) };
+});
+vi.mock('./report-transfer.ts', () => ({
+  exportReports: totals,
+  importFile: totals,
+  send: totals,
+  log: totals,
+}));
+vi.mock('./backup/take-backup.ts', () => ({ takeBackup: totals }));
+vi.mock('./backup/restore-backup.ts', () => ({ restoreBackup: totals }));
+vi.mock('./store-move.ts', () => ({ moveHosts: totals }));
+vi.mock('./redis-commands.ts', async (original) => ({ ...(await original<object>()), scanRedis: totals }));
+
+/** These run until they are stopped and print JSON lines. The system tests cover them. */
+const STREAMING = ['watch', ...PROCESS_COMMANDS.keys()];
+
+/** The arguments of each command. `@` is a scratch folder, which later commands share with earlier ones. */
+const ARGUMENTS: Readonly<Record<string, string>> = {
+  query: 'up',
+  top: 'load1',
+  'hosts list': '',
+  'hosts delete': 'web-1',
+  alerts: '',
+  'rules check': '@/rules.yaml',
+  'rules import': '@/rules.yaml',
+  'rules preview': '--expr up --start now-1m',
+  'rules list': '',
+  'rules delete': 'mine',
+  'rules disable': 'mine',
+  'rules enable': 'mine',
+  'config get': 'brokers/settings',
+  'config list': '',
+  'config put': 'brokers/settings --value {}',
+  'config delete': 'brokers/settings',
+  'config history': 'brokers/settings',
+  'config rollback': 'brokers/settings 1-1',
+  'config diff': 'brokers/settings',
+  'config export': '@/exported',
+  'config apply': '@/documents --wait',
+  'config status': '',
+  'config mode': '',
+  status: '',
+  members: '',
+  partitions: '',
+  health: '',
+  debug: '',
+  plan: 'bb leave',
+  weight: 'bb 2',
+  maintenance: 'bb on',
+  lead: '0 bb',
+  moves: 'pause',
+  leave: 'bb',
+  finalise: '',
+  recover: '',
+  snapshot: 'save',
+  'forget-host': 'web-1',
+  'keys explain': 'metrics:web-1:1700000000',
+  'store export': '@/out.csv',
+  'store import': '@/out.csv',
+  'store backup': '@/backup',
+  'store restore': '@/backup',
+  'store stats': '--redis redis://unused',
+  'store verify': '--redis redis://unused',
+  'store repair': '--redis redis://unused',
+  'store move': '--from redis://unused --to redis://unused --cluster b',
+  'store plan': '10 10 10',
+  'certs init': 'test -a @/ca',
+  'certs issue': 'agent a -a @/ca --to @/a',
+  'certs renew': '@/a @/a -a @/ca',
+  'certs show': '@/a @/a',
+  'certs replace-ca': '-a @/ca',
+  'access init': '-f @/access.json --out @/token',
+  'access token': 'grafana --role viewer -f @/access.json',
+  'access sign-out': 'grafana -f @/access.json',
+  'access revoke': 'grafana -f @/access.json',
+  'access session-keys': '-f @/keys.json',
+  'access list': '-f @/access.json',
+  completion: '',
+};
+
+const folder = mkdtempSync(join(tmpdir(), 'ringwatch-json-'));
+writeFileSync(join(folder, 'rules.yaml'), 'groups: [{ name: g, rules: [{ alert: A, expr: up }] }]');
+mkdirSync(join(folder, 'documents/brokers'), { recursive: true });
+writeFileSync(join(folder, 'documents/brokers/settings.json'), '{}');
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const RULE = { family: 'alert-rules', key: 'mine', version: '1-1', value: { expression: 'up' } };
+const EMPTY_LISTS =
+  'hosts missing unreadable changes limits errors warnings applied consumers drift held gone partitions';
+
+/** One body with the fields of every response that the commands read. */
+function anyResponse({ pathname }: URL, address: string): object {
+  const lists = Object.fromEntries(EMPTY_LISTS.split(' ').map((name) => [name, []]));
+  const data = { resultType: 'matrix', result: [], groups: [] };
+  return {
+    ...lists,
+    ...RULE,
+    documents: pathname.endsWith('alert-rules') ? [RULE] : [],
+    versions: [RULE],
+    ...{ status: 'success', data, hostId: 'web-1', configSync: address, mode: 'dual' },
+    ...{ authority: { ...lists, fault: null }, copy: null },
+  };
+}
+
+function leavesOf(command: Command): string[] {
+  return command.commands.flatMap((child) =>
+    child.commands.length === 0 ? [child.name()] : leavesOf(child).map((name) => `${child.name()} ${name}`),
+  );
+}
+
+test('every command of the tree has a case here', () => {
+  expect([...Object.keys(ARGUMENTS), ...STREAMING].sort()).toEqual(leavesOf(createProgram()).sort());
+});
+
+test.each(Object.entries(ARGUMENTS))(
+  '%s --json prints one JSON object',
+  { timeout: 60_000 },
+  async (name, line) => {
+    let members = 2;
+    const server = await serve((url): object => {
+      if (url.pathname.endsWith('/leave')) members = 1;
+      if (url.pathname !== '/api/v1/cluster') return anyResponse(url, server.address);
+      return clusterAt(Array<string>(members).fill(server.address));
+    });
+    vi.stubEnv('RINGWATCH_GATEWAY', server.address);
+    const words = `${name} ${line}`
+      .trim()
+      .split(' ')
+      .map((word) => word.replace('@', folder));
+    const { stdout, error } = await ringwatch('--broker', server.address, ...words, '--json');
+    expect(error).toBeUndefined();
+    expect(JSON.parse(stdout)).toBeTypeOf('object');
+  },
+);
