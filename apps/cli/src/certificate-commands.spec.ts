@@ -3,16 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { X509Certificate } from 'node:crypto';
 import { hostLimitIn } from '@ringwatch/tls';
-import { Command } from 'commander';
 import { expect, test } from 'vitest';
-import { addCertificateCommands } from './certificate-commands.ts';
+import { ringwatch } from './command-line.suite.ts';
 
 test('renewal keeps the host limit of each certificate, and adds none', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'ringwatch-certs-'));
   const certs = async (...args: readonly string[]): Promise<void> => {
-    const program = new Command().exitOverride();
-    addCertificateCommands(program);
-    await program.parseAsync(['certs', ...args, '--authority', join(folder, 'ca')], { from: 'user' });
+    expect((await ringwatch('certs', ...args, '--authority', join(folder, 'ca'))).error).toBeUndefined();
   };
   const [limited, unlimited] = [join(folder, 'limited'), join(folder, 'unlimited')];
   const read = (from: string) => new X509Certificate(readFileSync(join(from, 'certificate.pem')));

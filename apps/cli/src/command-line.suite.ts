@@ -38,7 +38,7 @@ export interface TestServer {
   readonly close: () => Promise<void>;
 }
 
-/** Serves the JSON that `respond` returns until the test ends. A numeric `status` field is the HTTP status. */
+/** Serves the JSON that `respond` returns until the test ends. A numeric `status` is the HTTP status. */
 export async function serve(respond: (url: URL, request: IncomingMessage) => object): Promise<TestServer> {
   const requests: string[] = [];
   const server = createServer((request, response) => {

@@ -1,4 +1,4 @@
-/** Runs every command of the command tree with `--json`. Clients of Redis, gRPC and WebSocket are replaced. */
+/** Runs every command of the command tree with `--json`. Clients of Redis and gRPC are replaced. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -24,7 +24,7 @@ vi.mock('./backup/restore-backup.ts', () => ({ restoreBackup: totals }));
 vi.mock('./store-move.ts', () => ({ moveHosts: totals }));
 vi.mock('./redis-commands.ts', async (original) => ({ ...(await original<object>()), scanRedis: totals }));
 
-/** These run until they are stopped and print JSON lines. The system tests cover them. */
+/** These run until they are stopped and print JSON lines; see command-line.e2e.spec.ts. */
 const STREAMING = ['watch', ...PROCESS_COMMANDS.keys()];
 
 /** The arguments of each command. `@` is a scratch folder, which later commands share with earlier ones. */
@@ -67,7 +67,7 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   recover: '',
   snapshot: 'save',
   'forget-host': 'web-1',
-  'keys explain': 'metrics:web-1:1700000000',
+  'keys explain': 'monitor:metrics:web-1:1700000000',
   'store export': '@/out.csv',
   'store import': '@/out.csv',
   'store backup': '@/backup',
