@@ -110,8 +110,13 @@ function anyResponse({ pathname }: URL, address: string): object {
     ...RULE,
     documents: pathname.endsWith('alert-rules') ? [RULE] : [],
     versions: [RULE],
-    ...{ status: 'success', data, hostId: 'web-1', configSync: address, mode: 'dual' },
-    ...{ authority: { ...lists, fault: null }, copy: null },
+    status: 'success',
+    data,
+    hostId: 'web-1',
+    configSync: address,
+    mode: 'dual',
+    authority: { ...lists, fault: null },
+    copy: null,
   };
 }
 

@@ -86,7 +86,8 @@ test.each(['ndjson', 'csv', 'parquet'])(
   async (format) => {
     const file = join(folder, `all.${format}`);
     const range = ['--from', `${NOW - DAY}`, '--to', new Date((NOW + 1) * 1_000).toISOString()];
-    expect(await store(source, 'export', file, ...range)).toMatchObject({ code: 0, stdout: '' });
+    const exported = await store(source, 'export', file, ...range);
+    expect([exported.code, JSON.parse(exported.stdout)]).toMatchObject([0, { file, gaps: 0 }]);
     const target = await startBroker();
     const { code, stdout } = await store(target, 'import', file);
     const counts = { accepted: sent.length, duplicates: 0, late: 0, refused: 0, reasons: [] };

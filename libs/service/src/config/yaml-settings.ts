@@ -23,7 +23,7 @@ export interface YamlSettings {
   readonly errors: readonly { readonly line: number; readonly message: string }[];
 }
 
-const KEY_VALUE = 'write one "key: value" per line, with a space after the colon';
+const KEY_VALUE = 'write one "key: value" per line, with an ordinary space after the colon';
 const QUOTE = 'put the value in single quotes';
 const SYNTAX_REMEDIES: Partial<Record<ErrorCode, string>> = {
   TAB_AS_INDENT: 'indent with spaces, not tabs',
