@@ -21,6 +21,7 @@ import { ConfigSyncModule } from './config-sync.module.ts';
 import { mountKv } from './kv-routes.ts';
 import { openConfigStore } from './open-config-store.ts';
 import { publishStorages } from './publish-storages.ts';
+import { registerEmbedded } from './register-embedded.ts';
 import { reportSelf } from './report-self.ts';
 import { QUERY_PARAMETERS, ROUTE_RIGHTS } from './route-rights.ts';
 
@@ -93,6 +94,7 @@ export async function startConfigSync(service: ServiceProcess<ConfigSyncConfig>)
       }),
     },
   });
+  if (embedded !== undefined) await registerEmbedded(service, embedded, running);
   void reportSelf(service, certificates, consul);
   return running;
 }

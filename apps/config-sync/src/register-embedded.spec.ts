@@ -1,0 +1,28 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { ConfigSyncFinder } from '@ringwatch/config-store/internal';
+import { createLogger, Lifecycle, Metrics, Readiness } from '@ringwatch/service';
+import { expect, onTestFinished, test } from 'vitest';
+import { configSyncConfig } from './config.ts';
+import { startConfigSync } from './start-config-sync.ts';
+
+test('the embedded store lists config-sync once, at the ports of its latest start', async () => {
+  const dataDir = await mkdtemp(join(tmpdir(), 'ringwatch-register-embedded-'));
+  onTestFinished(() => rm(dataDir, { recursive: true }));
+  const config = configSyncConfig.parse({ httpPort: 0, grpcPort: 0, dataDir });
+  const logger = createLogger({ name: 'spec', level: 'silent' });
+  for (let start = 0; start < 2; start++) {
+    const readiness = new Readiness();
+    const lifecycle = new Lifecycle({ logger, readiness, exit: () => undefined });
+    const service = { name: 'config-sync', config, logger, readiness, lifecycle };
+    const { http, grpc } = await startConfigSync({ ...service, metrics: new Metrics('config-sync') });
+    const finder = new ConfigSyncFinder({ url: http });
+    try {
+      expect(await finder.find()).toEqual([{ url: http, grpc }]);
+    } finally {
+      await finder.close();
+      await lifecycle.shutdown('the test is over');
+    }
+  }
+}, 60_000);
