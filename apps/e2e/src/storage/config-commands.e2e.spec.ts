@@ -1,18 +1,41 @@
 /** `ringwatch config` against config-sync, on real Consul and on the embedded Consul. */
 import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer, request } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { execPath } from 'node:process';
 import { promisify } from 'node:util';
 import { ChildApp, stopAll } from '@ringwatch/testing';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { startConsul, type Server } from '../../../../tools/services/index.mjs';
 import { appMain } from '../system.ts';
 
 /** More than one transaction holds. */
 const TABLES = 40;
 const START_TIMEOUT_MS = 120_000;
+
+type Sync = Pick<ChildApp, 'http'>;
+
+/** Starts a proxy to `sync` that runs `interfere` before it forwards an apply request. */
+async function beforeApply(sync: Sync | undefined, interfere: () => Promise<unknown>): Promise<Sync> {
+  const proxy = createServer((incoming, outgoing) => {
+    const { url, method, headers } = incoming;
+    const forward = (): void => {
+      const upstream = request(`${sync?.http}${url}`, { method, headers }, (response) =>
+        response.pipe(outgoing.writeHead(response.statusCode ?? 502, response.headers)),
+      );
+      incoming.pipe(upstream.on('error', () => outgoing.destroy()));
+    };
+    if (url === '/api/v1/apply') interfere().then(forward, () => outgoing.destroy());
+    else forward();
+  });
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => proxy[Symbol.asyncDispose]());
+  return { http: `http://127.0.0.1:${(proxy.address() as AddressInfo).port}` };
+}
 
 describe.each(['real', 'embedded'])('on the %s Consul', (kind) => {
   const root = mkdtempSync(join(tmpdir(), 'ringwatch-config-'));
@@ -30,7 +53,7 @@ describe.each(['real', 'embedded'])('on the %s Consul', (kind) => {
     return ChildApp.start({ main: appMain('config-sync'), args });
   }
 
-  async function config(sync: ChildApp | undefined, ...words: readonly string[]): Promise<string> {
+  async function config(sync: Sync | undefined, ...words: readonly string[]): Promise<string> {
     const args = [appMain('cli'), 'config', ...words, '--config-sync', sync?.http ?? ''];
     return promisify(execFile)(execPath, args, { cwd: root }).then(
       ({ stdout }) => stdout,
@@ -87,6 +110,16 @@ describe.each(['real', 'embedded'])('on the %s Consul', (kind) => {
       /exit 1: .*syntax.json: .*trailing comma\n.*type.json: enabled: .*\n.*lost.json: .*nowhere/,
     );
     await expect(config(source, 'get', 'feature-flags/good')).rejects.toThrow('exit 1');
+  });
+
+  test('apply fails and keeps a document that another client wrote after the plan', async () => {
+    const id = 'feature-flags/raced';
+    write(`raced/${id}.json`, { enabled: true });
+    const proxy = await beforeApply(source, () => config(source, 'put', id, '--value', 'enabled: false'));
+    await expect(config(proxy, 'apply', 'raced')).rejects.toThrow(
+      /exit 1: .*apply failed: .*feature-flags\/raced.*ringwatch config diff/,
+    );
+    expect(JSON.parse(await config(source, 'get', id))).toEqual({ enabled: false });
   });
 
   test('a large prune needs --force, and a rollback undoes a deletion', async () => {
