@@ -19,6 +19,11 @@ test('an error shared by several families is reported once', () => {
   expect(familyFaults(faults)).toBe('routes, alert-rules: no access; brokers: damaged');
 });
 
+test('a missing field is reported as missing, and a field of the wrong type is not', () => {
+  expect(() => checkValue('routes', { storageCluster: 'main' })).toThrow('hosts: required field is missing');
+  expect(() => checkValue('routes', { hosts: null, storageCluster: 'main' })).toThrow('expected string');
+});
+
 describe('family schemas', () => {
   test.each<[Family, unknown]>([
     ['brokers', {}],

@@ -354,10 +354,17 @@ export function checkValue(family: Family, value: unknown): string {
     const detail = `a document of ${family} has at most ${bytesMax} bytes`;
     throw new Fault('invalid_argument', detail, { reason: 'document_too_large' });
   }
-  const issues = SCHEMAS[family].safeParse(value).error?.issues.slice(0, 10);
-  if (issues === undefined) return text;
+  const issues = schemaIssues(family, value).slice(0, 10);
+  if (issues.length === 0) return text;
   const detail = issues.map(({ path, message }) => `${path.join('.') || 'document'}: ${message}`).join('; ');
   throw new Fault('invalid_argument', detail, { reason: 'document_invalid' });
+}
+
+/** Returns the violations of the schema of `family`. */
+export function schemaIssues(family: Family, value: unknown): readonly z.core.$ZodIssue[] {
+  const error: z.core.$ZodErrorMap = ({ input }) =>
+    input === undefined ? 'required field is missing' : undefined;
+  return SCHEMAS[family].safeParse(value, { error }).error?.issues ?? [];
 }
 
 /** Formats the errors of several families as one message. */

@@ -1,7 +1,7 @@
 /** The `ringwatch config` commands that read and write single documents. */
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
-import { ALL_FAMILIES } from '@ringwatch/config-store';
+import { ALL_FAMILIES, parseVersion } from '@ringwatch/config-store';
 import { EXIT, Failure } from '../broker-api.ts';
 import type { CommandContext } from '../command-context.ts';
 import { asLines } from '../terminal.ts';
@@ -122,6 +122,10 @@ export async function rollBack(
   version: string | undefined,
   flags: WriteFlags,
 ): Promise<WriteResponse> {
+  if (version !== undefined && parseVersion(version) === undefined) {
+    const remedy = `use a version such as 1-42 from "ringwatch config history ${idOf(id)}"`;
+    throw new Failure(`cannot roll back to "${version}"; ${remedy}`, EXIT.usage);
+  }
   if (version !== undefined) return api.rollback(id, version, flags);
   const [newest, previous] = await api.history(id);
   if (newest === undefined || previous === undefined)

@@ -32,7 +32,7 @@ test.each([
   ['yaml', 'a: 1\na: 2', 'line 2: invalid YAML'],
   ['yaml', 'a: 1\n---\na: 2', '2 YAML documents'],
   ['yaml', 'a: !secret b', 'Unresolved tag'],
-  ['yaml', 'hosts: *-web', 'invalid YAML'],
+  ['yaml', 'hosts: *-web', 'put quotes around a value that starts with *'],
   ['yaml', 'a: &x [*x]', 'nested deeper'],
   ['yaml', 'a:\u00A01\nb: 2', 'non-breaking'],
   ['yaml', '```yaml\na: 1\n```', 'Markdown fence'],

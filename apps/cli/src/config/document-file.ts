@@ -100,7 +100,11 @@ function parseYaml(text: string): unknown {
   try {
     values = documents.map((document): unknown => document.toJS()).filter((value) => value !== null);
   } catch (error) {
-    throw new Failure(`invalid YAML: ${(error as Error).message}`);
+    const { message } = error as Error;
+    const hint = message.startsWith('Unresolved alias')
+      ? '; put quotes around a value that starts with *'
+      : '';
+    throw new Failure(`invalid YAML: ${message}${hint}`);
   }
   if (values.length > 1)
     throw new Failure(`the file has ${values.length} YAML documents; put each in a file of its own`);

@@ -2,7 +2,7 @@
  * Reads a folder of documents, `{family}/{key}.json` or `.yaml`. A file that may be a misnamed document is an
  * error rather than ignored, because `--prune` would delete its document.
  */
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { extname, join } from 'node:path';
 import { ALL_FAMILIES } from '@ringwatch/config-store';
 import { EXIT, Failure } from '../broker-api.ts';
@@ -84,6 +84,8 @@ export function findCaseClashes(documents: readonly DocumentId[]): string[] {
 
 /** Reads every document, and collects all errors. @throws {Failure} if the folder has nothing to read. */
 export function readFolder(folder: string): FolderContent {
+  if (!existsSync(folder))
+    throw new Failure(`the folder ${folder} does not exist; "ringwatch config export" creates one`);
   const [families, errors, warnings]: [string[], FileError[], string[]] = [[], [], []];
   const documents = new Map<string, Document & DocumentFile>();
   const attempt = (file: string, work: () => void): void => {

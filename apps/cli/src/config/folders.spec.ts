@@ -49,6 +49,10 @@ test('misplaced and repeated documents are errors', () => {
   expect(() => readFolder(folderWith({ 'a.json': '{}' }))).toThrow('has no family folder');
 });
 
+test('a missing folder is refused with a remedy', () => {
+  expect(() => readFolder(join(folderWith({}), 'typo'))).toThrow(/typo does not exist; .*config export/);
+});
+
 test('an export removes its stale files, and keeps foreign files and equal YAML', () => {
   const folder = folderWith({
     'feature-flags/notes.txt': 'x',

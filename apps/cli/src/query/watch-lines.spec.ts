@@ -41,3 +41,20 @@ test('each report is printed once with its labels, and gaps become warnings', ()
     expect.stringContaining('position_expired'),
   ]);
 });
+
+test.each([
+  ['no host', [[]], 1],
+  ['no value of the metric', [[[null]]], 1],
+  ['a match in its first part', [[[1]], []], 0],
+  ['a match in its last part', [[], [[1]]], 0],
+])('a snapshot with %s warns only if nothing matches', (_, parts, count) => {
+  const warnings: string[] = [];
+  const lines = new ReportLines((message) => warnings.push(message), true);
+  const report = { host: 'a', timestamp: 1, keys: ['x'], seenAtMs: 0, older: false, repeated: false };
+  for (const [i, part] of parts.entries()) {
+    const [first, last] = [i === 0, i === parts.length - 1];
+    const reports = part.map((values) => ({ ...report, values }));
+    lines.of({ type: 'snapshot', first, last, limited: undefined, hosts: [], reports });
+  }
+  expect(warnings).toEqual(Array(count).fill('no report matches yet; waiting for new reports'));
+});

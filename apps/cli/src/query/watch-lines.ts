@@ -58,6 +58,8 @@ function nonEmpty(field: string, patterns: readonly string[]): Record<string, re
 /** Formats each report once, in the JSON format of the ingest API. */
 export class ReportLines {
   readonly #labels = new Map<string, Readonly<Record<string, string>>>();
+  /** True once the current snapshot has a report that passes the filters. */
+  #hasMatch = false;
 
   /** @param omitsEmpty omits reports without values, which a metric filter leaves behind. */
   constructor(
@@ -73,10 +75,7 @@ export class ReportLines {
         if (event.type === 'snapshot') this.#noteSnapshot(event);
         for (const { host, labels } of event.hosts) this.#labels.set(host, labels);
         return event.reports
-          .filter(
-            ({ repeated, values }) =>
-              !repeated && (!this.omitsEmpty || values.some((value) => value !== null)),
-          )
+          .filter((report) => !report.repeated && this.#matches(report))
           .map((report) => this.#line(report));
       case 'deleted':
         for (const host of event.hosts) {
@@ -96,8 +95,14 @@ export class ReportLines {
     }
   }
 
-  #noteSnapshot({ first, limited }: Extract<LiveEvent, { type: 'snapshot' }>): void {
+  #matches({ values }: ReceivedReport): boolean {
+    return !this.omitsEmpty || values.some((value) => value !== null);
+  }
+
+  #noteSnapshot({ first, last, limited, reports }: Extract<LiveEvent, { type: 'snapshot' }>): void {
     if (first) this.#labels.clear();
+    this.#hasMatch = (!first && this.#hasMatch) || reports.some((report) => this.#matches(report));
+    if (last && !this.#hasMatch) this.warn('no report matches yet; waiting for new reports');
     if (limited !== undefined)
       this.warn(`the gateway tracks only ${limited.hosts} of ${limited.total} hosts`);
   }

@@ -6,7 +6,7 @@
  */
 import { Fault, toFault } from '@ringwatch/kernel';
 import { idOf } from '../document.ts';
-import { ALL_FAMILIES, checkFamily, checkKey, checkValue, familySchema, type Family } from '../families.ts';
+import { ALL_FAMILIES, checkFamily, checkKey, checkValue, schemaIssues, type Family } from '../families.ts';
 import type { SourceOfTruth } from '../source-of-truth.ts';
 import { abbreviateList } from '../source-status.ts';
 import { NO_VERSION, type ConfigVersion } from '../version.ts';
@@ -187,7 +187,7 @@ export class Draft {
 
 /** Lists the fields of `value` that its schema rejects. */
 function issuesOf(family: Family, value: unknown): readonly Pick<PlanError, 'field' | 'detail'>[] {
-  const issues = (familySchema(family).safeParse(value).error?.issues ?? []).flatMap((issue) => {
+  const issues = schemaIssues(family, value).flatMap((issue) => {
     if (issue.code === 'unrecognized_keys')
       return issue.keys.map((key) => ({ field: [...issue.path, key].join('.'), detail: 'unknown field' }));
     return { ...(issue.path.length > 0 && { field: issue.path.join('.') }), detail: issue.message };
