@@ -10,6 +10,7 @@ import { INGEST_RIGHTS, IngestModule, type IngestParts } from './ingest/ingest.m
 import { Reporters } from './ingest/reporters.ts';
 import { QUERY_RIGHTS, QueryModule, type QueryParts } from './query/query.module.ts';
 import { SettingsHolder } from './settings.ts';
+import { SIGN_OUT_RIGHTS, SignOutsModule, type SignOutParts } from './sign-outs.module.ts';
 import { STATUS_RIGHTS, StatusModule, type StatusParts } from './status/status.module.ts';
 import { Partitions } from './storage/partitions.ts';
 
@@ -20,10 +21,11 @@ export const ROUTE_RIGHTS: RouteRights = {
   ...CLUSTER_RIGHTS,
   ...STATUS_RIGHTS,
   ...BACKUP_RIGHTS,
+  ...SIGN_OUT_RIGHTS,
 };
 
 export interface BrokerParts
-  extends IngestParts, QueryParts, ClusterModuleParts, StatusParts, BackupParts, AlertingParts {
+  extends IngestParts, QueryParts, ClusterModuleParts, StatusParts, BackupParts, AlertingParts, SignOutParts {
   readonly process: Pick<ServiceProcess, 'lifecycle' | 'metrics' | 'readiness' | 'logger'>;
   readonly view: ClusterView;
   readonly clients: Clients;
@@ -55,6 +57,7 @@ export class BrokerModule {
         StatusModule.of(parts),
         BackupModule.of(parts),
         AlertingModule.of(parts),
+        SignOutsModule.of(parts),
       ],
       providers: shared,
       exports: shared,

@@ -60,6 +60,7 @@ import { restoreSnapshot, Snapshots } from './backup/snapshots.ts';
 /** Returns the certificate roles that may call a gRPC method. */
 function rolesOf(path: string): readonly Role[] {
   if (path.startsWith(`/${PACKAGE}.PeerService/`)) return ['broker'];
+  if (path.startsWith(`/${PACKAGE}.SignOutService/`)) return ['broker', 'gateway'];
   if (path.startsWith(`/${PACKAGE}.SelfReportService/`)) return ['gateway', 'config-sync'];
   return /\/(DeleteHost|GetClientUses)$/.test(path) ? ['gateway', 'operator'] : ROLES;
 }
@@ -128,7 +129,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const shared = { process: service, ...parts, readPath };
   const ruleListing = startEvaluation({ ...shared, ...identity, reader });
   const running = await bootstrap({
-    module: BrokerModule.of({ ...shared, ruleListing, settings, status, clock, httpPort }),
+    module: BrokerModule.of({ ...shared, ...identity, ruleListing, settings, status, clock, httpPort }),
     config,
     logger,
     lifecycle,

@@ -6,6 +6,7 @@ import { z } from 'zod';
 import { alertsConfig } from './alerts/alerts-config.ts';
 import { configurationConfig } from './configuration/configuration-config.ts';
 import { quicConfig } from './quic/quic-config.ts';
+import { signInConfig } from './sign-in/sign-in-config.ts';
 
 /** The gateway's configuration. Run-time settings are in the settings document instead. */
 export const gatewayConfig = z.object({
@@ -67,6 +68,7 @@ export const gatewayConfig = z.object({
       'File with the session keys, which all gateways must share; see ringwatch access session-keys',
     defaultText: 'a file in the data directory, created at the first start',
   }),
+  ...signInConfig.shape,
   ...alertsConfig.shape,
   consulUrl: urlsField(
     ['http', 'https'],

@@ -14,7 +14,6 @@ import {
   consulLoginOf,
   registrationOf,
   publishLimitUses,
-  Sessions,
   TrustedProxies,
   type ServiceProcess,
 } from '@ringwatch/service';
@@ -53,6 +52,7 @@ import { useFormBodies } from './prometheus/form-bodies.ts';
 import { PrometheusApi } from './prometheus/prometheus-api.ts';
 import { QuicTransport } from './quic/quic-transport.ts';
 import { ROUTE_RIGHTS } from './route-rights.ts';
+import { allowedOriginsOf, BrowserSessions } from './sign-in/browser-sessions.ts';
 import { Streaming } from './stream/streaming.ts';
 import { VisualizationGatewayModule } from './visualization-gateway.module.ts';
 
@@ -70,8 +70,7 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
   const settings = new GatewaySettings(reader, backends['config']);
   const clock = systemClock;
   const stopping = lifecycle.signal;
-  const { sessionKeys = join(folder, 'session-keys.json') } = config;
-  access?.useSessions(await Sessions.open(sessionKeys, clock, logger));
+  const sessions = await BrowserSessions.open(service, link);
   const live = { clock, brokers, settings, backends, ...openReplay(config.replayBytes, metrics, clock) };
   const features = (): readonly LiveFeature[] => quic.features;
   const views = new FleetViews({
@@ -83,7 +82,8 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
   const status = new GatewayStatus({ views, brokers, settings, backends });
   status.publish(metrics, readiness);
   const trustedProxies = new TrustedProxies(config.trustedProxies);
-  const admission = new Admission({ ...config, trustedProxies, readiness, access, rights: ROUTE_RIGHTS });
+  const guards = { trustedProxies, allowedOrigins: allowedOriginsOf(config), access, rights: ROUTE_RIGHTS };
+  const admission = new Admission({ ...config, ...guards, readiness });
   logger.debug({ routes: admission.routes }, 'routes');
   publishMetrics(service, { reader, connection, views, admission });
   const cache = openQueryCache(service);
@@ -103,6 +103,7 @@ export async function openGateway(service: ServiceProcess<GatewayConfig>): Promi
       admission,
       quic,
       clients: new Clients(access, trustedProxies),
+      sessions,
       status,
       prometheus: new PrometheusApi(brokers, queryDeadlineMs, cache, startAlerts(service, brokers)),
       cache,
@@ -178,7 +179,7 @@ function httpOptions(
     connectionsMax: config.socketsMax + CONNECTIONS_MAX,
     connectionsPerAddressMax: config.socketsPerAddressMax + CONNECTIONS_PER_ADDRESS_MAX,
     formPrefix: PROMETHEUS_ROOT,
-    allowedOrigins: config.allowedOrigins,
+    allowedOrigins: allowedOriginsOf(config),
     queryParameters: { 'DELETE /api/v1/host': ['id'] },
     configure: (fastify) => {
       fastify.setReplySerializer(jsonText);

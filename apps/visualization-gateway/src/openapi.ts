@@ -31,6 +31,7 @@ import {
   signInBody,
   topQuery,
 } from './rest-schemas.ts';
+import { OIDC_PATHS } from './sign-in/openapi-paths.ts';
 import { STREAM_PATHS } from './stream/openapi-paths.ts';
 
 interface Operation {
@@ -155,7 +156,10 @@ const PATHS: ZodOpenApiPathsObject = {
       summary: 'Starts a session, and sets a cookie that replaces the token',
       body: signInBody,
     }),
-    delete: operation({ operationId: 'signOut', summary: 'Ends the session and closes its WebSockets' }),
+    delete: operation({
+      operationId: 'signOut',
+      summary: 'Ends the session and its live connections at every gateway',
+    }),
   },
   '/api/v1/status': {
     get: operation({
@@ -177,7 +181,14 @@ export function openApiDocument(): object {
       version: '1',
       description: 'Queries over hosts and their reports. The WebSocket at /live provides live updates.',
     },
-    paths: { ...PATHS, ...BATCH_PATHS, ...CONFIGURATION_PATHS, ...STREAM_PATHS, ...PROMETHEUS_PATHS },
+    paths: {
+      ...PATHS,
+      ...OIDC_PATHS,
+      ...BATCH_PATHS,
+      ...CONFIGURATION_PATHS,
+      ...STREAM_PATHS,
+      ...PROMETHEUS_PATHS,
+    },
   });
   return document;
 }

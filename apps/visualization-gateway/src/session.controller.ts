@@ -1,15 +1,20 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { Body, Controller, Delete, Headers, HttpCode, Post, Res } from '@nestjs/common';
 import { Fault } from '@ringwatch/kernel';
-import { Clients, isLoopback, type Access } from '@ringwatch/service';
+import { Clients, type Access } from '@ringwatch/service';
 import type { FastifyReply } from 'fastify';
 import { checkQuery } from './check-query.ts';
 import { signInBody } from './rest-schemas.ts';
+import { BrowserSessions } from './sign-in/browser-sessions.ts';
+import { isSecureUrl } from './sign-in/sign-in-config.ts';
 
 /** Sign-in and sign-out. A session cookie replaces the token. */
 @Controller('api/v1/session')
 export class SessionController {
-  constructor(private readonly clients: Clients) {}
+  constructor(
+    private readonly clients: Clients,
+    private readonly sessions: BrowserSessions,
+  ) {}
 
   @Post()
   @HttpCode(204)
@@ -24,8 +29,13 @@ export class SessionController {
 
   @Delete()
   @HttpCode(204)
-  signOut(@Headers() headers: IncomingHttpHeaders, @Res({ passthrough: true }) reply: FastifyReply): void {
+  async signOut(
+    @Headers() headers: IncomingHttpHeaders,
+    @Res({ passthrough: true }) reply: FastifyReply,
+  ): Promise<void> {
+    const hadSession = this.#access.hasSession(headers);
     void reply.header('set-cookie', this.#access.signOut(headers));
+    if (hadSession) await this.sessions.publishSignOuts();
   }
 
   get #access(): Access {
@@ -37,7 +47,5 @@ export class SessionController {
 
 /** False if a browser at `origin` would drop the session cookie. Programs send no origin. */
 function keepsCookies(origin: string | undefined): boolean {
-  if (origin === undefined || !URL.canParse(origin)) return true;
-  const { protocol, hostname } = new URL(origin);
-  return protocol === 'https:' || isLoopback(hostname.replace(/^\[|\]$/g, ''));
+  return origin === undefined || !URL.canParse(origin) || isSecureUrl(origin);
 }

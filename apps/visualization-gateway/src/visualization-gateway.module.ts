@@ -21,6 +21,8 @@ import { PrometheusController } from './prometheus/prometheus.controller.ts';
 import { QuicTransport } from './quic/quic-transport.ts';
 import { TransportsController } from './quic/transports.controller.ts';
 import { SessionController } from './session.controller.ts';
+import { BrowserSessions } from './sign-in/browser-sessions.ts';
+import { OidcController } from './sign-in/oidc.controller.ts';
 import { StatusController } from './status.controller.ts';
 import { StreamController } from './stream/stream.controller.ts';
 import { Streaming } from './stream/streaming.ts';
@@ -30,6 +32,7 @@ export interface GatewayParts {
   readonly admission: Admission;
   readonly quic: QuicTransport;
   readonly clients: Clients;
+  readonly sessions: BrowserSessions;
   readonly status: GatewayStatus;
   readonly prometheus: PrometheusApi;
   readonly streaming: Streaming;
@@ -47,6 +50,7 @@ export class VisualizationGatewayModule {
     admission,
     quic,
     clients,
+    sessions,
     status,
     prometheus,
     streaming,
@@ -65,6 +69,7 @@ export class VisualizationGatewayModule {
         LimitsController,
         MetricsController,
         NamesController,
+        OidcController,
         PrometheusController,
         SessionController,
         StatusController,
@@ -79,6 +84,7 @@ export class VisualizationGatewayModule {
         { provide: QueryCache, useValue: cache },
         { provide: ConfigSyncApi, useValue: configSync },
         { provide: Clients, useValue: clients },
+        { provide: BrowserSessions, useValue: sessions },
         { provide: Admission, useValue: admission },
         { provide: QuicTransport, useValue: quic },
         { provide: GatewayStatus, useValue: status },

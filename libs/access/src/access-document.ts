@@ -11,6 +11,7 @@ import { dateWarnings } from './access-dates.ts';
 import { isRecord, normalizeAccess } from './normalize-access.ts';
 import { PATTERNS_MAX } from './host-scope.ts';
 import { isRight, RIGHTS } from './rights.ts';
+import { withOrderedRoles } from './role-order.ts';
 import type { AccessDocument, IssuerRule, RoleLimits, TokenRule } from './rule-format.ts';
 
 export interface ParsedAccess {
@@ -81,7 +82,7 @@ export function parseAccess(text: string): ParsedAccess {
     version,
     roles,
     tokens: keepValid(tokens, (id, rule) => checkToken(id, rule, roles)),
-    issuers: keepValid(issuers, (name, rule) => checkIssuer(name, rule, roles)),
+    issuers: keepValid(withOrderedRoles(issuers, text), (name, rule) => checkIssuer(name, rule, roles)),
     limits: keepValid(limits, (role, roleLimits) => checkLimits(role, roleLimits, roles)),
   };
   const ignored = unknownField(given as object, SECTIONS);

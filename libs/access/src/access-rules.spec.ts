@@ -105,15 +105,22 @@ test('a token is read from a Bearer header or from the Basic password', () => {
   const basic = (pair: string): string => `Basic ${Buffer.from(pair).toString('base64')}`;
   for (const header of [`Bearer ${token}`, `bearer  ${token}`, basic(`any:${token}`), basic(`:${token}`)])
     expect(extractToken(header)).toBe(token);
-  for (const header of [undefined, '', token, `Digest ${token}`, basic(token), `Bearer ${'a'.repeat(9_000)}`])
+  for (const header of [
+    undefined,
+    '',
+    token,
+    `Digest ${token}`,
+    basic(token),
+    `Bearer ${'a'.repeat(17_000)}`,
+  ])
     expect(extractToken(header)).toBeUndefined();
 });
 
 test('no Authorization header causes an exception or slow parsing', () => {
   const schemes = fc.constantFrom('Bearer ', 'Basic ', 'basic', '');
-  const headers = fc.sample(fc.tuple(schemes, fc.string({ maxLength: 12_000 })), 1_000);
+  const headers = fc.sample(fc.tuple(schemes, fc.string({ maxLength: 20_000 })), 1_000);
   const longest = headers.map((parts) => extractToken(parts.join(''))?.length ?? 0);
-  expect(Math.max(...longest)).toBeLessThanOrEqual(8_192);
+  expect(Math.max(...longest)).toBeLessThanOrEqual(16_384);
 });
 
 const bad: readonly [string, unknown][] = [

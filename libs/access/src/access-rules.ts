@@ -9,10 +9,11 @@
 import { timingSafeEqual } from 'node:crypto';
 import { Fault } from '@ringwatch/kernel';
 import { parseAccess } from './access-document.ts';
+import { claimValues, DEFAULT_CLAIM, findIssuer } from './claims.ts';
 import { HostScope } from './host-scope.ts';
 import { splitRight, type Need, type Right, type ScopedRight } from './rights.ts';
 import type { AccessDocument, IssuerRule, RoleLimits } from './rule-format.ts';
-import type { Session } from './session-keys.ts';
+import type { Account, Session } from './session-keys.ts';
 import { hashSecret, parseToken } from './token.ts';
 
 /** The claims of a signed token whose signature has been verified. */
@@ -108,35 +109,60 @@ export class AccessRules {
   }
 
   /** Identifies a session's client. @throws {Fault} `unauthenticated` if the session or token has ended. */
-  identifySession({ tokenId, generation, expiresAtMs }: Session, nowMs: number): Identity {
+  identifySession({ tokenId, generation, expiresAtMs, account }: Session, nowMs: number): Identity {
+    if (nowMs >= expiresAtMs) throw sessionEnded();
+    if (account !== undefined) return this.#identifyAccountSession(account);
     const known = this.#tokens.get(tokenId);
-    if (known === undefined || known.generation !== generation || nowMs >= expiresAtMs)
-      throw unauthenticated('the session has ended', 'session_ended');
+    if (known === undefined || known.generation !== generation) throw sessionEnded();
     return validNow(known, nowMs);
   }
 
   /** Identifies a client by its claims. @throws {Fault} `unauthenticated`, `permission_denied`. */
   identifyClaims(claims: Claims, nowMs: number): Identity {
-    const { iss, sub, iat, exp } = claims;
-    const issuer = this.issuers.get(iss);
-    if (issuer === undefined) throw unauthenticated('the issuer of the token is not known', 'token_unknown');
-    const { claim = 'roles', roles, after } = issuer;
+    const { sub, iat, exp } = claims;
+    const [iss, { claim = DEFAULT_CLAIM }] = this.#issuer(claims.iss);
     if (nowMs >= (exp + SKEW_SECONDS) * 1_000)
       throw unauthenticated('the token has expired', 'token_expired');
+    const values = claimValues(claims, claim);
+    // Entra ID replaces more than 200 groups with a reference to its directory.
+    if (values.length === 0 && claimValues(claims, `_claim_names.${claim}`).length > 0)
+      throw roleMissing(`the issuer omitted the claim ${JSON.stringify(claim)} as too large; use app roles`);
+    return this.identifyAccount({ iss, sub, iat, claim, values, name: sub });
+  }
+
+  /** Identifies an account of an issuer. @throws {Fault} `unauthenticated`, `permission_denied`. */
+  identifyAccount({ iss, sub, iat, claim, values, name }: Account): Identity {
+    const [, { claim: roleClaim = DEFAULT_CLAIM, roles, after }] = this.#issuer(iss);
     if (after !== undefined && iat * 1_000 < Date.parse(after))
       throw unauthenticated('the token was revoked', 'token_revoked');
-    const claimValues = [claims[claim]].flat();
-    const [, role] = Object.entries(roles).find(([value]) => claimValues.includes(value)) ?? [];
-    const rights = this.#roles.get(role ?? '');
-    if (rights !== undefined) return { id: `${sub} of ${iss}`, name: sub, ...rights };
-    throw new Fault(
-      'permission_denied',
-      `the claim ${JSON.stringify(claim)} has no value that maps to a role`,
-      {
-        reason: 'role_missing',
-      },
-    );
+    const [, role] = Object.entries(roles).find(([value]) => values.includes(value)) ?? [];
+    const rights = role === undefined || claim !== roleClaim ? undefined : this.#roles.get(role);
+    if (rights !== undefined) return { id: `${sub} of ${iss}`, name, ...rights };
+    throw roleMissing(`the claim ${JSON.stringify(roleClaim)} has no value that maps to a role`);
   }
+
+  #issuer(iss: string): readonly [string, IssuerRule] {
+    const issuer = findIssuer(this.issuers, iss);
+    if (issuer === undefined) throw unauthenticated('the issuer of the token is not known', 'token_unknown');
+    return issuer;
+  }
+
+  /** A session whose account has lost its role ends, so that the dashboard offers to sign in again. */
+  #identifyAccountSession(account: Account): Identity {
+    try {
+      return this.identifyAccount(account);
+    } catch {
+      throw sessionEnded();
+    }
+  }
+}
+
+function sessionEnded(): Fault {
+  return unauthenticated('the session has ended', 'session_ended');
+}
+
+function roleMissing(detail: string): Fault {
+  return new Fault('permission_denied', detail, { reason: 'role_missing' });
 }
 
 function validNow({ identity, expiresAtMs, isRevoked }: KnownToken, nowMs: number): Identity {

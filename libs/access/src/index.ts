@@ -9,6 +9,7 @@ export {
   SESSION_KEY_BYTES,
   SessionKeys,
   formatSessionKeys,
+  type Account,
   type Session,
 } from './session-keys.ts';
 export {

@@ -1,3 +1,6 @@
-/** Shared by the ringwatch packages that write access rules. This subpath has no compatibility promise. */
+/** For ringwatch's own packages. This subpath has no compatibility promise. */
 export { checkNewDates } from './access-dates.ts';
 export { normalizeAccess } from './normalize-access.ts';
+export { claimValues, DEFAULT_CLAIM, findIssuer, isSameIssuer } from './claims.ts';
+export { hasRoleList } from './role-order.ts';
+export { SESSION_LIFETIME_MS, SignOuts, type SignOut } from './sign-outs.ts';

@@ -33,7 +33,7 @@ export interface IssuerRule {
   readonly audience: string;
   /** URL of the issuer's JWK set. */
   readonly keys: string;
-  /** The claim that holds the roles, as a string or a list. Default: `roles`. */
+  /** The name or dotted path of the claim that holds the roles. Default: `roles`. */
   readonly claim?: string;
   /** Maps claim values to ringwatch roles. The first entry that the token has wins. */
   readonly roles: Readonly<Record<string, string>>;

@@ -13,6 +13,19 @@ import { createCipheriv, createDecipheriv } from 'node:crypto';
 import { assert, Fault } from '@ringwatch/kernel';
 import { parseJson } from '@ringwatch/kernel/internal/text';
 
+/** A user of an OIDC issuer. The current rules map it to a role on every request. */
+export interface Account {
+  /** The issuer's name in the access rules. */
+  readonly iss: string;
+  readonly sub: string;
+  /** The time of sign-in, Unix seconds. */
+  readonly iat: number;
+  readonly name: string;
+  /** The role claim, and its values that mapped to a role at sign-in. */
+  readonly claim: string;
+  readonly values: readonly string[];
+}
+
 export interface Session {
   /** Unique to this session. */
   readonly id: string;
@@ -21,6 +34,8 @@ export interface Session {
   readonly generation: number;
   /** Unix milliseconds. */
   readonly expiresAtMs: number;
+  /** Present after OIDC sign-in. `tokenId` is then derived from the account and names no token. */
+  readonly account?: Account;
 }
 
 interface SessionKey {
@@ -33,7 +48,7 @@ export const SESSION_KEY_BYTES = 32;
 export const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 const CIPHER = 'aes-256-gcm';
-const SEALED = /^([0-9a-f]{12})\.([\w-]{40,400})$/;
+const SEALED = /^([0-9a-f]{12})\.([\w-]{40,4000})$/;
 const KEYS_MAX = 8;
 
 export class SessionKeys {
@@ -50,17 +65,31 @@ export class SessionKeys {
     return new SessionKeys(readSessionKeys(text));
   }
 
-  seal({ id, tokenId, generation, expiresAtMs }: Session, nonce: Uint8Array): string {
-    assert(nonce.length === NONCE_BYTES, `a nonce has ${NONCE_BYTES} bytes`);
-    const { id: keyId, key } = this.#keys[0] as SessionKey;
-    const cipher = createCipheriv(CIPHER, key, nonce).setAAD(Buffer.from(keyId));
-    const text = JSON.stringify([id, tokenId, generation, expiresAtMs]);
-    const sealed = [nonce, cipher.update(text, 'utf8'), cipher.final(), cipher.getAuthTag()];
-    return `${keyId}.${Buffer.concat(sealed).toString('base64url')}`;
+  seal({ id, tokenId, generation, expiresAtMs, account }: Session, nonce: Uint8Array): string {
+    const fields = [id, tokenId, generation, expiresAtMs, ...(account === undefined ? [] : [account])];
+    return this.sealText('', JSON.stringify(fields), nonce);
   }
 
   /** Decrypts a session. Returns undefined if none of the keys sealed it. */
   open(sealed: string): Session | undefined {
+    const text = this.openText('', sealed);
+    if (text === undefined) return undefined;
+    const fields = JSON.parse(text) as [string, string, number, number, Account?];
+    const [id, tokenId, generation, expiresAtMs, account] = fields;
+    return { id, tokenId, generation, expiresAtMs, ...(account && { account }) };
+  }
+
+  /** Seals up to 2,900 bytes. The text opens only for the same purpose; that of sessions is empty. */
+  sealText(purpose: string, text: string, nonce: Uint8Array): string {
+    assert(nonce.length === NONCE_BYTES, `a nonce has ${NONCE_BYTES} bytes`);
+    const { id: keyId, key } = this.#keys[0] as SessionKey;
+    const cipher = createCipheriv(CIPHER, key, nonce).setAAD(Buffer.from(`${keyId}${purpose}`));
+    const sealed = [nonce, cipher.update(text, 'utf8'), cipher.final(), cipher.getAuthTag()];
+    return `${keyId}.${Buffer.concat(sealed).toString('base64url')}`;
+  }
+
+  /** Returns undefined unless one of the keys sealed the text for this purpose. */
+  openText(purpose: string, sealed: string): string | undefined {
     const [, keyId, text = ''] = SEALED.exec(sealed) ?? [];
     const known = this.#keys.find(({ id }) => id === keyId);
     const bytes = Buffer.from(text, 'base64url');
@@ -69,20 +98,14 @@ export class SessionKeys {
     const decipher = createDecipheriv(CIPHER, known.key, bytes.subarray(0, NONCE_BYTES), {
       authTagLength: TAG_BYTES,
     });
-    decipher.setAAD(Buffer.from(known.id)).setAuthTag(bytes.subarray(-TAG_BYTES));
+    decipher.setAAD(Buffer.from(`${known.id}${purpose}`)).setAuthTag(bytes.subarray(-TAG_BYTES));
     const opened = decipher.update(bytes.subarray(NONCE_BYTES, -TAG_BYTES));
     try {
       decipher.final();
     } catch {
       return undefined;
     }
-    const [id, tokenId, generation, expiresAtMs] = JSON.parse(opened.toString()) as [
-      string,
-      string,
-      number,
-      number,
-    ];
-    return { id, tokenId, generation, expiresAtMs };
+    return opened.toString();
   }
 }
 

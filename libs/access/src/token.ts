@@ -15,8 +15,8 @@ const SECRET_BYTES = 32;
 /** Number of random bytes that {@link formatToken} needs. */
 export const TOKEN_BYTES = ID_BYTES + SECRET_BYTES;
 const TOKEN = /^rw_([0-9a-f]{12})_([\w-]{43})$/;
-/** Longer `Authorization` headers are ignored. */
-const HEADER_CHARS_MAX = 8_192;
+/** Longer headers are ignored. An Entra ID token with 200 groups has about 13,000 characters. */
+const HEADER_CHARS_MAX = 16_384;
 
 export function formatToken(random: Uint8Array): string {
   assert(random.length === TOKEN_BYTES, `a token is made of ${TOKEN_BYTES} random bytes`);

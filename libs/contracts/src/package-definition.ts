@@ -3,6 +3,7 @@ import { ConfigServiceService, ConsumerServiceService } from './gen/ringwatch/v1
 import { IngestServiceService, SelfReportServiceService } from './gen/ringwatch/v1/ingest.ts';
 import { MonitorServiceService, protobufPackage } from './gen/ringwatch/v1/monitor.ts';
 import { PeerServiceService } from './gen/ringwatch/v1/peer.ts';
+import { SignOutServiceService } from './gen/ringwatch/v1/sign_out.ts';
 
 /** The protobuf package of every service here. */
 export const PACKAGE = protobufPackage;
@@ -20,6 +21,7 @@ export const packageDefinition: Record<string, Record<string, AnyMethod>> = {
   [`${PACKAGE}.ConfigService`]: definitionOf(ConfigServiceService),
   [`${PACKAGE}.ConsumerService`]: definitionOf(ConsumerServiceService),
   [`${PACKAGE}.PeerService`]: definitionOf(PeerServiceService),
+  [`${PACKAGE}.SignOutService`]: definitionOf(SignOutServiceService),
 };
 
 function definitionOf(service: ServiceDefinition): Record<string, AnyMethod> {

@@ -11,6 +11,7 @@
  *
  * Tested by access.spec.ts.
  */
+import { hash } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import {
   AccessRules,
@@ -19,11 +20,14 @@ import {
   parseToken,
   extractToken,
   type Identity,
+  type IssuerRule,
   type Need,
 } from '@ringwatch/access';
+import { findIssuer } from '@ringwatch/access/internal';
 import { assert, Fault, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import { FollowedFiles } from '@ringwatch/kernel/system';
 import { AccessLog, type LoggedClient } from './access-log.ts';
+import { readAccount, type OidcGrant } from './account-sign-in.ts';
 import { ConfiguredRules, type RulesSource } from './configured-rules.ts';
 import type { Lifecycle } from './lifecycle.ts';
 import type { Metrics } from './metrics.ts';
@@ -63,6 +67,8 @@ export const IN_CONFIGURATION = 'config';
 export const RIGHTS_CHANGED = 'rights_changed';
 /** The interval for rechecking streams, because a token can expire without a rule change. */
 const RECHECK_INTERVAL_MS = 2_000;
+/** Longer than a token id, so that an account never collides with a token. */
+const ACCOUNT_ID_CHARS = 22;
 
 export class Access {
   readonly #rules: RulesSource;
@@ -81,7 +87,7 @@ export class Access {
   constructor(path: string, options: AccessOptions) {
     const { clock, logger, metrics, readiness, lifecycle } = options;
     this.#options = options;
-    this.#signed = new SignedTokens(clock);
+    this.#signed = new SignedTokens(clock, logger);
     this.#log = new AccessLog(clock, logger);
     try {
       const parse = ([text = '']: readonly string[]): AccessRules => AccessRules.parse(text);
@@ -117,6 +123,9 @@ export class Access {
       const { problem, current } = this.#rules;
       if (problem !== undefined)
         return { state: 'degraded', detail: `the updated rules were refused: ${problem}` };
+      const issuers = this.#signed.unavailableIssuers.join(', ');
+      if (current.unreadable === undefined && issuers !== '')
+        return { state: 'degraded', detail: `cannot fetch the key set of ${issuers}; the log has the cause` };
       if (current.unreadable === undefined) return { state: 'ok' };
       return {
         state: 'degraded',
@@ -198,6 +207,38 @@ export class Access {
     }
     this.#log.signedIn({ tokenId: identity.id, name: identity.name, address });
     return this.#sessions.begin({ tokenId: identity.id, generation: rules.generationOf(identity) });
+  }
+
+  /** Returns the name and rule of an issuer. @throws {Fault} `failed_precondition` if there is none. */
+  issuer(name: string): readonly [string, IssuerRule] {
+    const issuer = findIssuer(this.#rules.current.issuers, name);
+    if (issuer !== undefined) return issuer;
+    const detail = `the access rules have no issuer ${name}; add it under "issuers"`;
+    throw new Fault('failed_precondition', detail, { reason: 'sign_in_failed' });
+  }
+
+  /** Starts a session for an OIDC sign-in and returns the `Set-Cookie` value. @throws as {@link identify}. */
+  async signInAccount(issuerName: string, grant: OidcGrant, address?: string): Promise<string> {
+    assert(this.#sessions !== undefined, 'sessions are enabled');
+    const issuer = this.issuer(issuerName);
+    const account = await readAccount(grant, issuer, (token, audience) =>
+      this.#signed.verifyOnce(token, issuer, audience),
+    );
+    let identity: Identity | undefined;
+    try {
+      identity = this.#rules.current.identifyAccount(account);
+      checkRight(identity, 'read');
+    } catch (error) {
+      throw this.#refuse(error, { identity, token: undefined, address });
+    }
+    this.#log.signedIn({ tokenId: identity.id, name: identity.name, address });
+    const tokenId = hash('sha256', identity.id, 'base64url').slice(0, ACCOUNT_ID_CHARS);
+    return this.#sessions.begin({ tokenId, generation: 0, account });
+  }
+
+  /** Whether the request has a session cookie that was not signed out. */
+  hasSession({ cookie }: IncomingHttpHeaders): boolean {
+    return this.#sessions?.in(cookie) !== undefined;
   }
 
   /** Ends the request's session and its streams, and returns the `Set-Cookie` value. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { hostRefusal, originRefusal, siteRefusal } from './host-guard.ts';
+import { foreignOriginRefusal, hostRefusal, originRefusal, siteRefusal } from './host-guard.ts';
 
 test.each(['localhost:7301', 'LOCALHOST', '127.0.0.1:7301', '127.9.9.9', '[::1]:7301', '[::1]', undefined])(
   'a listener on loopback answers %s',
@@ -52,4 +52,20 @@ test('a write with a cookie is accepted from an allowed origin when a proxy has 
   const headers = { cookie: 'a=b', host: '127.0.0.1', origin: 'https://ops.example' };
   expect(originRefusal('DELETE', headers, ['https://ops.example'])).toBeUndefined();
   expect(originRefusal('DELETE', headers, ['https://other.example'])?.reason).toBe('other_site');
+});
+
+test.each([
+  [{ origin: 'http://evil.example' }, 'other_site'],
+  [{ origin: 'http://monitor.lan:8080' }, 'other_site'],
+  [{ origin: 'null' }, 'other_site'],
+  [{ origin: 'http://evil.example', authorization: 'Basic eDp5' }, 'other_site'],
+  [{ origin: 'http://evil.example', authorization: 'Bearer x' }, undefined],
+  [{ origin: 'http://monitor.lan:7101' }, undefined],
+  [{ origin: 'http://proxy.lan' }, undefined],
+  [{ origin: 'https://other-proxy.lan', 'sec-fetch-site': 'same-origin' }, undefined],
+  [{}, undefined],
+])('without Sec-Fetch-Site, a write is judged by its Origin: %j', (given, reason) => {
+  const headers = { host: 'monitor.lan:7101', ...given };
+  expect(foreignOriginRefusal('POST', headers, ['http://proxy.lan'])?.reason).toBe(reason);
+  expect(foreignOriginRefusal('GET', headers)).toBeUndefined();
 });

@@ -39,9 +39,26 @@ export function originRefusal(
   const { authorization, cookie, origin, host } = headers;
   if (method === 'GET' || method === 'HEAD' || cookie === undefined || authorization !== undefined)
     return undefined;
-  if (origin !== undefined && allowedOrigins.includes(origin)) return undefined;
-  const isOurs = origin !== undefined && URL.canParse(origin) && new URL(origin).host === host;
+  const isOurs = origin !== undefined && isAllowedOrigin(origin, host, allowedOrigins);
   return isOurs ? undefined : siteRefusal(method, 'cross-site');
+}
+
+/**
+ * Returns `permission_denied` (`other_site`) for a write with a foreign `Origin` and no `Sec-Fetch-Site`.
+ * Browsers send no `Sec-Fetch-*` headers to a plain-HTTP host other than loopback. A page cannot send a
+ * Bearer token to another origin without a preflight, but a browser adds cached Basic credentials itself.
+ */
+export function foreignOriginRefusal(
+  method: string,
+  { origin, host, authorization = '', 'sec-fetch-site': site }: IncomingHttpHeaders,
+  allowedOrigins: readonly string[] = [],
+): Fault | undefined {
+  if (origin === undefined || site !== undefined || /^bearer /i.test(authorization)) return undefined;
+  return isAllowedOrigin(origin, host, allowedOrigins) ? undefined : siteRefusal(method, 'cross-site');
+}
+
+function isAllowedOrigin(origin: string, host: string | undefined, allowed: readonly string[]): boolean {
+  return allowed.includes(origin) || (URL.canParse(origin) && new URL(origin).host === host);
 }
 
 /** Returns the host name without port and brackets, or an empty string if it is invalid. */

@@ -16,3 +16,5 @@ export { configSyncFields } from './config/config-sync-fields.ts';
 export { processNameOf, startSelfReports } from './self-reports/self-reporter.ts';
 export { observeConsul, publishConfigCopy, publishConnection } from './connection-metrics.ts';
 export { durationHistogram, publishDurations } from './duration-metrics.ts';
+export type { OidcGrant } from './account-sign-in.ts';
+export { respondToExchange, SignOutExchange, type SignOutMessage } from './sign-out-exchange.ts';

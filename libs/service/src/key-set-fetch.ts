@@ -8,8 +8,14 @@ export const KEY_SET_BYTES_MAX = 1024 * 1024;
 /** A `fetch` for jose, which would otherwise read and parse a response of any size. */
 export async function fetchKeySet(url: string, init: RequestInit): Promise<Response> {
   const response = await fetch(url, init);
-  if (response.status !== 200 || response.body === null) return response;
   const source = `the key set at ${url}`;
+  if (response.status !== 200 || response.body === null) {
+    await response.body?.cancel();
+    const location = response.headers.get('location');
+    // A redirect is not followed, because the rules name the only URL that is trusted with the keys.
+    const remedy = location === null ? '' : ` and redirects to ${location}; set "keys" to the final URL`;
+    throw unusable(`${source} responds with HTTP ${response.status}${remedy}`);
+  }
   const chunks: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of response.body as AsyncIterable<Uint8Array>) {

@@ -3,8 +3,7 @@
  * other sites cannot use it.
  *
  * 1. The cookie is sealed ({@link SessionKeys}), and every process with the same keys accepts it.
- * 2. Signing out revokes a session in this process until it restarts. Other processes accept the session
- *    until it expires or its token's generation is incremented.
+ * 2. Signing out adds the session to a list, which sign-out-exchange.ts replicates to other processes.
  *
  * Tested by sessions.spec.ts.
  */
@@ -17,21 +16,18 @@ import {
   formatSessionKeys,
   type Session,
 } from '@ringwatch/access';
+import { SESSION_LIFETIME_MS, SignOuts } from '@ringwatch/access/internal';
 import type { Clock, Logger } from '@ringwatch/kernel';
 import { FollowedFiles, replaceFile } from '@ringwatch/kernel/system';
 
 const COOKIE = '__Host-ringwatch';
-const LIFETIME_SECONDS = 12 * 3_600;
-/** Maximum revoked, unexpired sessions per token. Beyond it, all sessions of that token are revoked. */
-const ENDED_MAX = 100;
+const SIGN_IN_COOKIE = '__Host-ringwatch-sign-in';
 
 export class Sessions {
   readonly #keys: FollowedFiles<SessionKeys>;
   readonly #clock: Clock;
-  /** Revoked sessions: token id → session id → expiry, Unix milliseconds. */
-  readonly #ended = new Map<string, Map<string, number>>();
-  /** By token id: sessions that expire at or before this time are revoked, Unix milliseconds. */
-  readonly #allEnded = new Map<string, number>();
+  /** The revoked sessions. */
+  readonly signOuts = new SignOuts();
 
   private constructor(path: string, clock: Clock, logger: Logger) {
     const parse = ([text = '']: readonly string[]): SessionKeys => SessionKeys.parse(text);
@@ -46,39 +42,45 @@ export class Sessions {
     return new Sessions(path, clock, logger);
   }
 
-  /** Starts a session for an authenticated token and returns the `Set-Cookie` value. */
-  begin({ tokenId, generation }: Pick<Session, 'tokenId' | 'generation'>): string {
-    const expiresAtMs = this.#clock.nowMs() + LIFETIME_SECONDS * 1_000;
-    const session = { id: randomBytes(9).toString('base64url'), tokenId, generation, expiresAtMs };
-    return cookie(this.#keys.current.seal(session, randomBytes(NONCE_BYTES)), LIFETIME_SECONDS);
+  /** Starts a session for an authenticated token or account and returns the `Set-Cookie` value. */
+  begin(client: Pick<Session, 'tokenId' | 'generation' | 'account'>): string {
+    const expiresAtMs = this.#clock.nowMs() + SESSION_LIFETIME_MS;
+    const session = { ...client, id: randomBytes(9).toString('base64url'), expiresAtMs };
+    const sealed = this.#keys.current.seal(session, randomBytes(NONCE_BYTES));
+    return cookie(COOKIE, sealed, SESSION_LIFETIME_MS / 1_000);
   }
 
   /** Returns the session in a `Cookie` header, unless it has been revoked. */
   in(cookies: string | undefined): Session | undefined {
-    const sealed = sealedIn(cookies);
+    const sealed = sealedIn(COOKIE, cookies);
     const session = sealed === undefined ? undefined : this.#keys.current.open(sealed);
-    return session === undefined || this.#hasEnded(session) ? undefined : session;
+    return session === undefined || this.signOuts.has(session) ? undefined : session;
   }
 
   /** Revokes the session and returns the `Set-Cookie` value that clears it. */
   end(cookies: string | undefined): string {
     const session = this.in(cookies);
-    if (session !== undefined) this.#end(session);
-    return cookie('', 0);
+    if (session !== undefined) {
+      const { tokenId, id: sessionId, expiresAtMs } = session;
+      this.signOuts.merge([{ tokenId, sessionId, expiresAtMs }], this.#clock.nowMs());
+    }
+    return cookie(COOKIE, '', 0);
   }
 
-  #hasEnded({ id, tokenId, expiresAtMs }: Session): boolean {
-    return this.#ended.get(tokenId)?.has(id) === true || expiresAtMs <= (this.#allEnded.get(tokenId) ?? 0);
+  /** Returns a `Set-Cookie` value that holds the state of an OIDC sign-in. Zero seconds clear it. */
+  signInCookie(state: object, seconds: number): string {
+    const text = JSON.stringify([this.#clock.nowMs() + seconds * 1_000, state]);
+    const sealed = this.#keys.current.sealText(SIGN_IN_COOKIE, text, randomBytes(NONCE_BYTES));
+    // Browsers do not send a Strict cookie with the redirect from the issuer's site.
+    return cookie(SIGN_IN_COOKIE, sealed, seconds, 'Lax');
   }
 
-  #end({ id, tokenId, expiresAtMs }: Session): void {
-    const nowMs = this.#clock.nowMs();
-    const ended = this.#ended.get(tokenId) ?? new Map<string, number>();
-    this.#ended.set(tokenId, ended.set(id, expiresAtMs));
-    for (const [other, untilMs] of ended) if (untilMs <= nowMs) ended.delete(other);
-    if (ended.size <= ENDED_MAX) return;
-    this.#ended.delete(tokenId);
-    this.#allEnded.set(tokenId, nowMs + LIFETIME_SECONDS * 1_000);
+  /** Returns the unexpired state of {@link signInCookie} in a `Cookie` header. */
+  signInState(cookies: string | undefined): object | undefined {
+    const text = this.#keys.current.openText(SIGN_IN_COOKIE, sealedIn(SIGN_IN_COOKIE, cookies) ?? '');
+    if (text === undefined) return undefined;
+    const [expiresAtMs, state] = JSON.parse(text) as [number, object];
+    return this.#clock.nowMs() < expiresAtMs ? state : undefined;
   }
 
   close(): void {
@@ -86,14 +88,14 @@ export class Sessions {
   }
 }
 
-function cookie(value: string, seconds: number): string {
-  return `${COOKIE}=${value}; Path=/; Secure; HttpOnly; SameSite=Strict; Max-Age=${seconds}`;
+function cookie(name: string, value: string, seconds: number, sameSite = 'Strict'): string {
+  return `${name}=${value}; Path=/; Secure; HttpOnly; SameSite=${sameSite}; Max-Age=${seconds}`;
 }
 
-function sealedIn(cookies = ''): string | undefined {
+function sealedIn(wanted: string, cookies = ''): string | undefined {
   for (const part of cookies.split(';')) {
     const [name, value] = part.trim().split('=', 2);
-    if (name === COOKIE) return value;
+    if (name === wanted) return value;
   }
   return undefined;
 }

@@ -247,8 +247,8 @@ test('huge and deeply nested tokens are refused, with one request for keys and b
   expect(asked).toBe(1);
 });
 
-test('a header of more than 8,192 characters is ignored, even with a valid token', async () => {
-  const [fits, huge] = [await signed({ pad: 'a'.repeat(5_000) }), await signed({ pad: 'a'.repeat(7_000) })];
+test('a header of more than 16,384 characters is ignored, even with a valid token', async () => {
+  const [fits, huge] = [await signed({ pad: 'a'.repeat(11_000) }), await signed({ pad: 'a'.repeat(13_000) })];
   expect([extractToken(`Bearer ${fits}`), extractToken(`Bearer ${huge}`)]).toEqual([fits, undefined]);
 });
 

@@ -6,13 +6,15 @@
  *    for verification, so STALE_MS bounds the age of a cached result.
  * 3. While the key set is unreachable, a previously valid token stays valid until it expires.
  * 4. Valid and refused tokens have separate caches of CACHED_MAX entries, so refusals evict no valid token.
- * 5. The key set is fetched at most every 30 s for unknown key ids, and every second while it is unreachable.
+ * 5. The key set is fetched at most every 5 s for unknown key ids, and every second while it is unreachable.
+ * 6. A failure to fetch a key set is logged once per cause, and listed until a fetch succeeds.
  *
  * Tested by signed-tokens.spec.ts.
  */
 import type { Claims, IssuerRule } from '@ringwatch/access';
 import { hashSecret, SKEW_SECONDS } from '@ringwatch/access';
-import { Fault, type Clock } from '@ringwatch/kernel';
+import { findIssuer } from '@ringwatch/access/internal';
+import { Fault, silentLogger, type Clock, type Logger } from '@ringwatch/kernel';
 import {
   createRemoteJWKSet,
   customFetch,
@@ -31,6 +33,9 @@ const STALE_MS = 2 * REVERIFY_MS;
 const RETRY_MS = 1_000;
 const CACHED_MAX = 10_000;
 const KEYS_TIMEOUT_MS = 3_000;
+/** Dex signs with a new key as soon as it publishes the key, so this bounds the outage after a rotation. */
+const KEYS_COOLDOWN_MS = 5_000;
+const ENTRA_APPLICATION = /^(?:api:\/\/)?([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})$/i;
 
 interface Outcome {
   readonly result: Claims | Fault;
@@ -44,11 +49,30 @@ export class SignedTokens {
   readonly #refused = new FifoMap<Outcome>(CACHED_MAX);
   /** Verifications in flight under the current rules. A rule change replaces the map. */
   #pending = new Map<string, Promise<void>>();
-  /** Key sets by URL. */
+  /** Key sets by issuer and URL. */
   readonly #keys = new Map<string, JWTVerifyGetKey>();
+  /** The cause of the failure, by issuer whose key set could not be fetched. */
+  readonly #failures = new Map<string, string>();
+  readonly #logger: Logger;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, logger: Logger = silentLogger) {
     this.#clock = clock;
+    this.#logger = logger;
+  }
+
+  /** The issuers whose key set could not be fetched at the last attempt. */
+  get unavailableIssuers(): readonly string[] {
+    return [...this.#failures.keys()];
+  }
+
+  /**
+   * Verifies a token of an OIDC sign-in, without caching. Without `audience`, any audience is accepted.
+   * @throws {Fault} the reason why the token is refused.
+   */
+  verifyOnce(token: string, issuer: readonly [string, IssuerRule], audience?: string): Promise<Claims> {
+    return this.#verify(token, new Map([issuer]), () => audience).catch((error: unknown) => {
+      throw faultOf(error);
+    });
   }
 
   /** Verifies a token for {@link claimsOf}. Returns undefined if a cached result can be used. */
@@ -67,6 +91,7 @@ export class SignedTokens {
   forget(): void {
     this.#valid.clear();
     this.#refused.clear();
+    this.#failures.clear();
     this.#pending = new Map();
   }
 
@@ -85,15 +110,19 @@ export class SignedTokens {
 
   async #verifyAndCache(key: string, token: string, issuers: ReadonlyMap<string, IssuerRule>): Promise<void> {
     const pending = this.#pending;
-    const found = await this.#verify(token, issuers).catch(faultOf);
+    let isKeyUnknown = false;
+    const found = await this.#verify(token, issuers, audiencesOf).catch((error: unknown) => {
+      isKeyUnknown = error instanceof errors.JWKSNoMatchingKey;
+      return faultOf(error);
+    });
     // The rules changed during verification, so the result is obsolete.
     if (pending !== this.#pending) return;
     pending.delete(key);
     const before = this.#valid.get(key)?.result;
     const isInconclusive = found instanceof Fault && found.code === 'unavailable';
     const result = isInconclusive && before !== undefined ? before : found;
-    // An inconclusive result is backdated so that it is retried after RETRY_MS.
-    const backdateMs = isInconclusive ? REVERIFY_MS - RETRY_MS : 0;
+    // An inconclusive result is backdated so that it is retried after RETRY_MS. An unknown key may be new.
+    const backdateMs = isInconclusive || isKeyUnknown ? REVERIFY_MS - RETRY_MS : 0;
     this.#store(key, { result, atMs: this.#clock.monotonicMs() - backdateMs });
   }
 
@@ -105,51 +134,88 @@ export class SignedTokens {
     outcomes.set(key, outcome);
   }
 
-  async #verify(token: string, issuers: ReadonlyMap<string, IssuerRule>): Promise<Claims> {
+  async #verify(
+    token: string,
+    issuers: ReadonlyMap<string, IssuerRule>,
+    audienceOf: (rule: IssuerRule) => string | string[] | undefined,
+  ): Promise<Claims> {
     const { iss = '' } = decodeJwt(token);
-    const issuer = issuers.get(iss);
+    const issuer = findIssuer(issuers, iss);
     if (issuer === undefined) throw refused('the issuer of the token is not known');
+    const [name, rule] = issuer;
+    const audience = audienceOf(rule);
     const options = {
       issuer: iss,
-      audience: issuer.audience,
+      ...(audience !== undefined && { audience }),
       algorithms: ALGORITHMS,
       clockTolerance: SKEW_SECONDS,
       currentDate: new Date(this.#clock.nowMs()),
       requiredClaims: ['sub', 'iat', 'exp'],
     };
     try {
-      return (await jwtVerify(token, this.#keysAt(issuer.keys), options)).payload as Claims;
+      return (await jwtVerify(token, this.#keysAt(name, rule.keys), options)).payload as Claims;
     } catch (error) {
       if (error instanceof errors.JWKSMultipleMatchingKeys) return verifyByAny(token, error, options);
       throw error;
     }
   }
 
-  #keysAt(url: string): JWTVerifyGetKey {
-    const keys = this.#keys.get(url) ?? this.#createKeySet(url);
-    this.#keys.set(url, keys);
+  #keysAt(issuer: string, url: string): JWTVerifyGetKey {
+    const keys = this.#keys.get(`${issuer} ${url}`) ?? this.#createKeySet(issuer, url);
+    this.#keys.set(`${issuer} ${url}`, keys);
     return keys;
   }
 
   /** Returns a remote key set that backs off after a failed fetch (invariant 5). */
-  #createKeySet(url: string): JWTVerifyGetKey {
+  #createKeySet(issuer: string, url: string): JWTVerifyGetKey {
     const remote = createRemoteJWKSet(new URL(url), {
       timeoutDuration: KEYS_TIMEOUT_MS,
+      cooldownDuration: KEYS_COOLDOWN_MS,
       [customFetch]: fetchKeySet,
     });
     let failure: { readonly error: unknown; readonly atMs: number } | undefined;
     return async (header, token) => {
       if (failure !== undefined && this.#clock.monotonicMs() - failure.atMs < RETRY_MS) throw failure.error;
       try {
-        return await remote(header, token);
+        const key = await remote(header, token);
+        this.#noteRecovery(issuer);
+        return key;
       } catch (error) {
         const wasFetched =
           error instanceof errors.JWKSNoMatchingKey || error instanceof errors.JWKSMultipleMatchingKeys;
-        if (!wasFetched) failure = { error, atMs: this.#clock.monotonicMs() };
+        if (wasFetched) this.#noteRecovery(issuer);
+        else {
+          failure = { error, atMs: this.#clock.monotonicMs() };
+          this.#noteFailure(issuer, url, error);
+        }
         throw error;
       }
     };
   }
+
+  #noteFailure(issuer: string, url: string, error: unknown): void {
+    const cause = messagesOf(error);
+    if (this.#failures.get(issuer) !== cause)
+      this.#logger.warn({ issuer, url, cause }, 'cannot fetch the key set of an issuer');
+    this.#failures.set(issuer, cause);
+  }
+
+  #noteRecovery(issuer: string): void {
+    if (this.#failures.delete(issuer))
+      this.#logger.info({ issuer }, 'fetched the key set of an issuer again');
+  }
+}
+
+/** `fetch` reports the actual network or TLS error only as a cause. */
+function messagesOf(error: unknown): string {
+  if (!(error instanceof Error)) return String(error);
+  return error.cause === undefined ? error.message : `${error.message}: ${messagesOf(error.cause)}`;
+}
+
+/** Entra ID names an application as `ID` or as `api://ID`, depending on the token version and the request. */
+function audiencesOf({ audience }: IssuerRule): string[] {
+  const [, id] = ENTRA_APPLICATION.exec(audience) ?? [];
+  return id === undefined ? [audience] : [id, `api://${id}`];
 }
 
 /** Tries each of the issuer's keys, for a token without a key id. */

@@ -209,6 +209,11 @@ export async function signIn(token: string): Promise<void> {
   await request(SESSION, { ...init, signal: AbortSignal.timeout(SIGN_IN_MS) });
 }
 
+/** Returns the URL that starts an OIDC sign-in, and why the last one failed. @throws {Problem} */
+export function getOidcSignIn(): Promise<Readonly<Record<'url' | 'error', string | null>>> {
+  return getJson(`${SESSION}/oidc`, AbortSignal.timeout(SIGN_IN_MS));
+}
+
 /** @throws {Problem} */
 export async function signOut(): Promise<void> {
   await request(SESSION, { method: 'DELETE', signal: AbortSignal.timeout(SIGN_IN_MS) });

@@ -1,13 +1,28 @@
 import type { JSX } from 'preact';
-import { useRef, useState } from 'preact/hooks';
-import { Problem, signIn } from '../live/rest.ts';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { withoutBase } from '../live/base-path.ts';
+import { getOidcSignIn, Problem, signIn } from '../live/rest.ts';
 import { RingMark } from './ring-mark.tsx';
 
 /** The sign-in form, shown instead of the page. */
 export function SignIn(): JSX.Element {
   const [isChecking, setChecking] = useState(false);
   const [refusal, setRefusal] = useState<string>();
+  const [oidcUrl, setOidcUrl] = useState<string | null>(null);
   const token = useRef<HTMLInputElement>(null);
+  useEffect(() => {
+    getOidcSignIn().then(
+      ({ url, error }) => {
+        setOidcUrl(url);
+        if (error !== null) setRefusal(error);
+      },
+      () => undefined, // The token form still works.
+    );
+  }, []);
+  const startOidc = (): void => {
+    const path = `${withoutBase(location.pathname)}${location.search}${location.hash}`;
+    location.assign(`${oidcUrl}?return=${encodeURIComponent(path)}`);
+  };
   const run = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
     setChecking(true);
@@ -24,6 +39,11 @@ export function SignIn(): JSX.Element {
       <form class="card sign-in" onSubmit={(event) => void run(event)}>
         <RingMark size={48} />
         <h1>Sign in</h1>
+        {oidcUrl !== null && (
+          <button type="button" class="button primary" onClick={startOidc}>
+            Sign in
+          </button>
+        )}
         <label class="field">
           Token
           <input ref={token} type="password" required autoFocus autocomplete="current-password" />
@@ -33,8 +53,8 @@ export function SignIn(): JSX.Element {
             {refusal}
           </p>
         )}
-        <button type="submit" class="button primary" disabled={isChecking}>
-          Sign in
+        <button type="submit" class={oidcUrl === null ? 'button primary' : 'button'} disabled={isChecking}>
+          {oidcUrl === null ? 'Sign in' : 'Use token'}
         </button>
         <p class="muted">An operator can create a token with: ringwatch access token NAME --role viewer</p>
       </form>

@@ -10,7 +10,7 @@ export function SignOut({ name }: { readonly name: string }): JSX.Element {
     );
   };
   return (
-    <button type="button" class="button" title={`Signed in with the token of ${name}`} onClick={run}>
+    <button type="button" class="button" title={`Signed in as ${name}`} onClick={run}>
       Sign out
     </button>
   );

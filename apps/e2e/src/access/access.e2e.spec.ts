@@ -35,6 +35,9 @@ const OPEN_PAGE = [
   ...['/', '/hosts/*', '/cluster', '/top', '/explore', '/alerts', '/system', '/configuration'].flatMap(
     (view) => [`GET ${view}`, `HEAD ${view}`],
   ),
+  ...['', '/start', '/callback'].flatMap((step) =>
+    ['GET', 'HEAD'].map((method) => `${method} /api/v1/session/oidc${step}`),
+  ),
   'POST /api/v1/session',
   'DELETE /api/v1/session',
 ];

@@ -48,6 +48,7 @@ const CALLERS: Readonly<Record<(typeof APPS)[number], Readonly<Record<string, re
     'PeerService/GetRollups': ['broker'],
     'PeerService/Read': ['broker'],
     'SelfReportService/Store': ['gateway', 'config-sync'],
+    'SignOutService/Exchange': ['broker', 'gateway'],
   },
   'config-sync': {
     'ConfigService/DeleteDocument': ['operator'],

@@ -1,6 +1,6 @@
 /** The checks of a changed value that go beyond its schema. Readers never apply them. */
 import { readAccess } from '@ringwatch/access';
-import { checkNewDates, normalizeAccess } from '@ringwatch/access/internal';
+import { checkNewDates, hasRoleList, normalizeAccess } from '@ringwatch/access/internal';
 import { Fault } from '@ringwatch/kernel';
 import { extendedFieldsOf, valueOf, type Family, type FamilyValue } from '../families.ts';
 import type { Change } from './change.ts';
@@ -31,6 +31,8 @@ export async function checkChange(
   if (family === 'access') {
     const previous = read.document?.text;
     checkNewDates(readAccess(text), previous === undefined ? undefined : readAccess(previous));
+    const isNewList = hasRoleList(text) && (previous === undefined || !hasRoleList(previous));
+    if (isNewList) await requireFinalised('an issuer with a list of roles', checks);
   }
   if (family === 'alert-rules') {
     const rule = valueOf(family, text);

@@ -26,7 +26,7 @@ import { Connections, SERVER_OPTIONS, type ConnectionsOptions } from '../connect
 import { faultToProblem } from '../fault-mapping.ts';
 import { answerHealth, HEALTH_PATHS, type HealthSources } from '../health-server.ts';
 import { httpsOptions } from '../https.ts';
-import { hostRefusal, originRefusal, siteRefusal } from '../host-guard.ts';
+import { foreignOriginRefusal, hostRefusal, originRefusal, siteRefusal } from '../host-guard.ts';
 import { httpRequestCounter } from '../request-metrics.ts';
 import { faultOfFastify } from './fault-filter.ts';
 import { queryRefusal, type QueryParameters } from './query-parameters.ts';
@@ -36,7 +36,7 @@ export interface HttpListenerOptions extends HealthSources, ConnectionsOptions {
   readonly clock: Clock;
   readonly rights: RouteRights;
   readonly queryParameters?: QueryParameters;
-  /** Origins besides the listener's own that may write with a session cookie, such as a reverse proxy's. */
+  /** Origins besides the listener's own whose pages may write, such as a reverse proxy's. */
   readonly allowedOrigins?: readonly string[];
   /** The address to listen on. */
   readonly listen: string;
@@ -189,6 +189,7 @@ export class HttpListener {
     return (
       hostRefusal(this.#options.listen, host) ??
       siteRefusal(request.method, request.headers['sec-fetch-site']) ??
+      foreignOriginRefusal(request.method, request.headers, this.#options.allowedOrigins) ??
       (this.#options.access &&
         originRefusal(request.method, request.headers, this.#options.allowedOrigins)) ??
       this.#queryRefusal(request) ??

@@ -1,0 +1,56 @@
+/** Relays the gateways' lists of signed-out sessions. */
+import type { ChannelCredentials } from '@grpc/grpc-js';
+import { Controller, Module, type DynamicModule } from '@nestjs/common';
+import { GrpcMethod } from '@nestjs/microservices';
+import { SignOuts } from '@ringwatch/access/internal';
+import { PACKAGE, packageDefinition } from '@ringwatch/contracts';
+import { systemClock } from '@ringwatch/kernel/system';
+import type { ServiceProcess } from '@ringwatch/service';
+import { respondToExchange, SignOutExchange, type SignOutMessage } from '@ringwatch/service/internal';
+import { UnaryClients, type RouteRights } from '@ringwatch/service/nest';
+import type { ClusterView } from './cluster/cluster-view.ts';
+
+export const SIGN_OUT_RIGHTS: RouteRights = { 'CALL /ringwatch.v1.SignOutService/*': 'member' };
+
+export interface SignOutParts {
+  readonly process: Pick<ServiceProcess, 'lifecycle'>;
+  readonly view: ClusterView;
+  /** For calls to other brokers. */
+  readonly credentials: ChannelCredentials;
+}
+
+@Controller()
+class SignOutsController {
+  constructor(private readonly list: SignOuts) {}
+
+  @GrpcMethod('SignOutService', 'Exchange')
+  exchange(request: SignOutMessage): SignOutMessage {
+    return respondToExchange(this.list, request, systemClock.nowMs());
+  }
+}
+
+@Module({})
+export class SignOutsModule {
+  /** Also starts the exchange with the other brokers, because gateways may use different brokers. */
+  static of({ process: { lifecycle }, view, credentials }: SignOutParts): DynamicModule {
+    const list = new SignOuts();
+    const rpc = { package: PACKAGE, packageDefinition, service: 'SignOutService', method: 'Exchange' };
+    const clients = new UnaryClients({ ...rpc, credentials });
+    lifecycle.on('close', 'sign-outs', () => clients.close());
+    const otherBrokers = (): string[] =>
+      view.read().members.flatMap(({ id, addresses }) => (id === view.self ? [] : (addresses['grpc'] ?? [])));
+    void new SignOutExchange({
+      list,
+      clock: systemClock,
+      // A broker with an empty list stays silent. The brokers that have entries call it.
+      peers: () => (list.digest === '' ? [] : otherBrokers()),
+      call: (broker, request, signal) => clients.call(broker, request, signal),
+      signal: lifecycle.signal,
+    }).run();
+    return {
+      module: SignOutsModule,
+      controllers: [SignOutsController],
+      providers: [{ provide: SignOuts, useValue: list }],
+    };
+  }
+}

@@ -1,0 +1,49 @@
+import { Controller, Get, Header, Headers, Res } from '@nestjs/common';
+import { Clients } from '@ringwatch/service';
+import type { FastifyReply } from 'fastify';
+import type { z } from 'zod';
+import { BrowserSessions } from './browser-sessions.ts';
+import { OIDC_PATH, type Redirect } from './oidc-sign-in.ts';
+import type { oidcResponse } from './openapi-paths.ts';
+
+const SEE_OTHER = 303;
+/** The dashboard, relative to `start` and `callback`. Without an issuer, it offers the token form. */
+const TO_DASHBOARD: Redirect = { location: '../../../../', cookies: [] };
+
+/** Sign-in through an OIDC issuer. */
+@Controller(OIDC_PATH)
+export class OidcController {
+  constructor(
+    private readonly sessions: BrowserSessions,
+    private readonly clients: Clients,
+  ) {}
+
+  @Get()
+  @Header('cache-control', 'no-store')
+  describe(@Headers('cookie') cookies: string | undefined): z.output<typeof oidcResponse> {
+    return this.sessions.oidc?.describe(cookies) ?? { url: null, error: null };
+  }
+
+  @Get('start')
+  async start(@Res() reply: FastifyReply): Promise<void> {
+    redirect(reply, await this.sessions.oidc?.start(queryOf(reply).get('return') ?? '/'));
+  }
+
+  @Get('callback')
+  async callback(@Res() reply: FastifyReply): Promise<void> {
+    const { headers, raw } = reply.request;
+    const address = this.clients.addressOf(raw);
+    redirect(reply, await this.sessions.oidc?.finish(queryOf(reply), headers.cookie, address));
+  }
+}
+
+function queryOf({ request: { url } }: FastifyReply): URLSearchParams {
+  return new URLSearchParams(url.replace(/^[^?]*/, ''));
+}
+
+function redirect(reply: FastifyReply, { location, cookies }: Redirect = TO_DASHBOARD): void {
+  void reply
+    .status(SEE_OTHER)
+    .headers({ location, 'set-cookie': cookies, 'cache-control': 'no-store' })
+    .send();
+}
