@@ -25,6 +25,10 @@ export const CHANNEL_OPTIONS: ClientOptions = {
   // This library's backoff decides when to reconnect, so the channel's backoff must be shorter.
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.max_reconnect_backoff_ms': 1_000,
+  // A broker may return at another address, and by default a name is resolved at most every 30 s.
+  'grpc.dns_min_time_between_resolutions_ms': 500,
+  // Otherwise each resolution also queries TXT records, which brokers do not publish.
+  'grpc.service_config_disable_resolution': 1,
   // Otherwise clients of one process share a subchannel, and closing one does not close its connection.
   'grpc.use_local_subchannel_pool': 1,
 };

@@ -18,7 +18,16 @@ type Method = (request: object, metadata: Metadata, options: CallOptions) => Obs
 const DEADLINE_MS = 5_000;
 /** Beyond this, the least recently used connection is closed. */
 const CONNECTIONS_MAX = 16;
-const CHANNEL_OPTIONS = { 'grpc.max_reconnect_backoff_ms': 3_000, 'grpc.enable_channelz': 0 };
+const CHANNEL_OPTIONS = {
+  'grpc.initial_reconnect_backoff_ms': 100,
+  'grpc.max_reconnect_backoff_ms': 1_000,
+  // A server may return at another address, and by default a name is resolved at most every 30 s.
+  'grpc.dns_min_time_between_resolutions_ms': 500,
+  'grpc.service_config_disable_resolution': 1,
+  'grpc.enable_channelz': 0,
+  // Variables such as `http_proxy` are meant for the web, not for the processes of a cluster.
+  'grpc.enable_http_proxy': 0,
+};
 
 export class UnaryClients {
   readonly #options: UnaryClientsOptions;
