@@ -2,7 +2,7 @@
 import { promises as dns } from 'node:dns';
 import { promisify } from 'node:util';
 import { ChannelCredentials, Server, ServerCredentials, type handleUnaryCall } from '@grpc/grpc-js';
-import { SelfReportClient } from '@ringwatch/broker-client/internal';
+import { CHANNEL_OPTIONS } from '@ringwatch/broker-client';
 import {
   PACKAGE,
   packageDefinition,
@@ -28,9 +28,9 @@ async function startServer(address: string): Promise<{ readonly server: Server; 
 
 const CLIENTS: Readonly<Record<string, (address: string) => () => Promise<unknown>>> = {
   'a broker client': (address) => {
-    const client = new SelfReportClient(() => [address]);
+    const client = new SelfReportServiceClient(address, ChannelCredentials.createInsecure(), CHANNEL_OPTIONS);
     onTestFinished(() => client.close());
-    return () => client.send(BATCH, signal);
+    return () => promisify<Batch, BatchAck>(client.store.bind(client))(BATCH);
   },
   'a unary Nest client': (address) => {
     const method = { package: PACKAGE, packageDefinition, service: 'SelfReportService', method: 'Store' };

@@ -3,8 +3,8 @@ import { randomBytes } from 'node:crypto';
 import { PassThrough } from 'node:stream';
 import { createInterface } from 'node:readline';
 import { Fault, toFault } from '@ringwatch/kernel';
-import { linkOf, type ConsulLink, type LinkOptions } from './link/consul-link.ts';
-import { byPath, type PathRequest } from './link/npm-consul.ts';
+import { linkOf, type ConsulLink, type LinkOptions, type Send } from './link/consul-link.ts';
+import { byPath } from './link/npm-consul.ts';
 import { endable } from './watch/endable.ts';
 import { eventOf, type UserEvent } from './watch/user-events.ts';
 
@@ -34,6 +34,8 @@ const GOSSIP_KEY_BYTES = 32;
 const LEVELS: readonly string[] = ['trace', 'debug', 'info', 'warn', 'err', 'error'];
 /** The log stream is endless, but every request needs a timeout. */
 const MONITOR_MS_MAX = 2 ** 31 - 1;
+/** Minimum timeout of calls that wait for gossip or for a drain. A server takes over 10 s to leave. */
+const SLOW_CALL_MS = 60_000;
 
 export class ConsulAgent {
   readonly #link: ConsulLink;
@@ -51,8 +53,10 @@ export class ConsulAgent {
       readonly Status: number;
       readonly Tags: Readonly<Record<string, string>>;
     };
-    const query = { wan: of === 'all-servers' ? '1' : undefined };
-    const items = (await this.#get({ path: '/agent/members', query })) as readonly Item[];
+    const wan = of === 'all-servers';
+    const items = (await this.#get(({ agent }, common) =>
+      agent.members({ wan, ...common }),
+    )) as readonly Item[];
     return items.map(({ Name, Addr, Port, Status, Tags }) => ({
       name: Name,
       address: Addr,
@@ -65,7 +69,7 @@ export class ConsulAgent {
 
   /** Returns the agent's identity, version and statistics. */
   async info(): Promise<AgentInfo> {
-    const { Config, Stats } = (await this.#get({ path: '/agent/self' })) as {
+    const { Config, Stats } = (await this.#get(({ agent }, common) => agent.self(common))) as {
       readonly Config: {
         readonly NodeName: string;
         readonly Datacenter: string;
@@ -80,12 +84,12 @@ export class ConsulAgent {
 
   /** Joins the cluster of the agent at `address`. */
   async join(address: string): Promise<void> {
-    await this.#put({ path: `/agent/join/${encodeURIComponent(address)}` });
+    await this.#writeSlowly(({ agent }, common) => agent.join({ address, ...common }));
   }
 
-  /** Makes the agent leave its cluster and exit. */
+  /** Makes the agent leave its cluster and exit. Waits up to a minute until it has left. */
   async leave(): Promise<void> {
-    await this.#put({ path: '/agent/leave' });
+    await this.#writeSlowly(byPath({ method: 'PUT', path: '/agent/leave' }));
   }
 
   /**
@@ -93,32 +97,29 @@ export class ConsulAgent {
    * @throws {Fault} `not_found`.
    */
   async forceLeave(node: string): Promise<void> {
-    await this.#put({ path: `/agent/force-leave/${encodeURIComponent(node)}` });
+    await this.#writeSlowly(({ agent }, common) => agent.forceLeave({ node, ...common }));
   }
 
   /** Makes the agent reload its configuration. */
   async reload(): Promise<void> {
-    await this.#put({ path: '/agent/reload' });
+    await this.#writeSlowly(({ agent }, common) => agent.reload(common));
   }
 
   /** With a `reason`, hides all services of the agent's node from discovery. Without one, restores them. */
   async setMaintenance(reason?: string): Promise<void> {
-    await this.#put({ path: '/agent/maintenance', query: { enable: String(reason !== undefined), reason } });
+    const enable = reason !== undefined;
+    await this.#link.write(({ agent }, common) => agent.maintenance({ enable, reason, ...common }));
   }
 
   /** Broadcasts a user event to all agents. Only events of up to 512 bytes are sure to fit. */
   async fire(name: string, payload: string | Buffer = ''): Promise<UserEvent> {
-    const send = byPath({
-      method: 'PUT',
-      path: `/event/fire/${encodeURIComponent(name)}`,
-      body: Buffer.from(payload),
-    });
+    const send: Send = ({ event }, common) => event.fire({ name, payload: Buffer.from(payload), ...common });
     return eventOf((await this.#link.write(send)) as Parameters<typeof eventOf>[0]);
   }
 
   /** Lists the agent's most recent events, oldest first. */
   async events(name?: string): Promise<readonly UserEvent[]> {
-    const items = await this.#get({ path: '/event/list', query: { name } });
+    const items = await this.#get(({ event }, common) => event.list({ name, ...common }));
     return ((items ?? []) as Parameters<typeof eventOf>[0][]).map(eventOf);
   }
 
@@ -160,12 +161,14 @@ export class ConsulAgent {
     this.#close();
   }
 
-  async #get(request: PathRequest): Promise<unknown> {
-    return (await this.#link.ask(byPath(request))).body;
+  async #get(send: Send): Promise<unknown> {
+    return (await this.#link.ask(send)).body;
   }
 
-  async #put(request: PathRequest): Promise<void> {
-    await this.#link.write(byPath({ ...request, method: 'PUT' }));
+  async #writeSlowly(send: Send): Promise<void> {
+    await this.#link.write((client, common) =>
+      send(client, { ...common, timeout: Math.max(common.timeout, SLOW_CALL_MS) }),
+    );
   }
 }
 

@@ -1,4 +1,4 @@
-/** Failover between two Consul data centers, and discovery through Consul DNS. */
+/** KV and failover across two Consul data centers, an agent that leaves, and discovery through Consul DNS. */
 import { Consul, DnsDiscovery } from './index.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import {
@@ -35,6 +35,22 @@ describe.skipIf(!available)('two data centers', () => {
     await group.stop();
   });
 
+  test('every KV call reaches the store of another data center, and not the local one', async () => {
+    const remote = near.kv.inDataCenter('dc2');
+    await expect.poll(() => remote.put('shop/a', '1').catch(() => false), soon).toBe(true);
+    expect(await remote.transact([{ kind: 'put', key: 'shop/b', value: '2' }])).toEqual([]);
+    expect(await far.kv.keys('shop/')).toEqual(['shop/a', 'shop/b']);
+    expect(await near.kv.keys('shop/')).toEqual([]);
+    expect(await remote.keys('shop/')).toEqual(['shop/a', 'shop/b']);
+    expect(String((await remote.get('shop/b'))?.value)).toBe('2');
+    const { index } = await remote.list('shop/');
+    const changed = remote.list('shop/', { index, waitMs: 20_000 });
+    await remote.delete('shop/a');
+    expect((await changed).entries).toMatchObject([{ key: 'shop/b' }]);
+    await expect(near.kv.inDataCenter('dc9').get('a')).rejects.toMatchObject({ reason: 'consul_no_path' });
+    expect(() => near.kv.inDataCenter('')).toThrow('[invalid_argument]');
+  }, 60_000);
+
   test('calls fail over while the first data center has no instance, and fail back', async () => {
     const service = { name: 'web', id: 'near', port: 1 };
     const first = await near.services.register(service);
@@ -56,6 +72,11 @@ describe.skipIf(!available)('two data centers', () => {
     await group.restart(1);
     web.close();
   }, 60_000);
+
+  test('leave succeeds although it takes longer than the request timeout', async () => {
+    await expect(near.agent.leave()).resolves.toBeUndefined();
+    await expect.poll(() => near.agent.info().catch(() => 'exited'), soon).toBe('exited');
+  }, 90_000);
 });
 
 describe.skipIf(!available)('discovery through DNS', () => {
@@ -95,6 +116,23 @@ describe.skipIf(!available)('discovery through DNS', () => {
     expect(isSample).toBe(false);
     expect(await dns.find('nothing')).toEqual({ instances: [], isSample: false });
     await consul.close();
+  }, 60_000);
+
+  test('the address of an instance or node that was registered by host name is that name', async () => {
+    const port = await freePort();
+    const server = required(await startConsul({ args: [`-dns-port=${port}`] }));
+    servers.push(server);
+    for (const [Port, nodeAddress, Address] of [
+      [1, '10.0.0.1', 'db.example'],
+      [2, 'node.example', ''],
+      [3, '10.0.0.3', ''],
+    ] as const) {
+      const entry = { Node: `n${Port}`, Address: nodeAddress, Service: { Service: 'db', Address, Port } };
+      await fetch(`${server.url}/v1/catalog/register`, { method: 'PUT', body: JSON.stringify(entry) });
+    }
+    const dns = new DnsDiscovery({ server: `127.0.0.1:${port}`, timeoutMs: 15_000 });
+    const found = (await dns.find('db')).instances.map((one) => `${one.address}:${one.port}`);
+    expect(found.sort()).toEqual(['10.0.0.3:3', 'db.example:1', 'node.example:2']);
   }, 60_000);
 
   test('marks an incomplete response as a sample', async () => {

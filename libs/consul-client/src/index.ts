@@ -6,8 +6,18 @@ export { ConsulWatches, type ConsulNode, type ServiceCheck } from './watch/consu
 export type { State, Version, WatchStatesOptions } from './watch/states.ts';
 export type { UserEvent } from './watch/user-events.ts';
 export { ConsulLocks, type HeldLock, type LockOptions } from './lock/consul-locks.ts';
-export { ConsulServices, type RegisterOptions, type ServiceRegistration } from './service/consul-services.ts';
-export type { CheckDefinition, Health, ServiceDefinition } from './service/definition.ts';
+export {
+  ConsulServices,
+  type CheckRegistration,
+  type RegisterOptions,
+  type ServiceRegistration,
+} from './service/consul-services.ts';
+export type {
+  CheckDefinition,
+  Health,
+  NodeCheckDefinition,
+  ServiceDefinition,
+} from './service/definition.ts';
 export { ConsulDiscovery, type FindOptions, type FoundInstances } from './service/consul-discovery.ts';
 export { ServiceAddresses, type ServiceAddressesOptions } from './service/service-addresses.ts';
 export type { ServiceGroup } from './service/service-group.ts';

@@ -1,2 +1,3 @@
 /** For ringwatch's own packages. This entry point carries no compatibility promise. */
 export { ServiceRegistry, type RegisteredService } from './service/service-registry.ts';
+export { reportDenial } from './service/report-denial.ts';

@@ -19,6 +19,7 @@ export function healthOf(readiness: Readiness): Health {
 }
 
 interface Registration extends ConsulLogin {
+  readonly readiness: Readiness;
   readonly service: {
     readonly name: string;
     readonly address: string;
@@ -40,6 +41,7 @@ export function registrationOf(
   const checks = [{ kind: 'ttl', health: () => healthOf(readiness) }] as const;
   return {
     ...consul,
+    readiness,
     service: { name, address: reachableAddress(listen), port, checks, ...(meta && { meta }) },
   };
 }

@@ -120,3 +120,25 @@ test.each([400, 403, 501])(
     await expect.poll(checks, { timeout: 10_000 }).toEqual([]);
   },
 );
+
+test('a broker registers once its token becomes valid, and is degraded until then', async () => {
+  let isDenying = true;
+  const registered: string[] = [];
+  const server = createServer(({ url = '' }, response) => {
+    if (isDenying) return void response.writeHead(403).end('ACL not found');
+    if (url.startsWith('/v1/agent/service/register')) registered.push(url);
+    response.writeHead(200, { 'content-type': 'application/json', 'x-consul-index': '1' }).end('[]');
+  }).listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const consul = { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
+  const [readiness, logger] = [new Readiness(), new MemoryLogger()];
+  const directory = new ConsulDirectory({ consul, health: () => ({ status: 'passing' }), logger, readiness });
+  directories.push(directory);
+  directory.enter(profileOf('a'), true);
+  const checks = (): string[] => Object.keys(readiness.report().checks).sort();
+  await expect.poll(checks, { timeout: 15_000 }).toEqual(['discovery', 'registration']);
+  isDenying = false;
+  await expect.poll(checks, { timeout: 15_000 }).toEqual([]);
+  expect(registered).toHaveLength(1);
+}, 40_000);

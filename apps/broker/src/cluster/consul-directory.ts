@@ -21,6 +21,7 @@ import {
   type ServiceRegistration,
   type WatchStatesOptions,
 } from '@ringwatch/consul-client';
+import { reportDenial } from '@ringwatch/consul-client/internal';
 import { Fault, sleep, toFault, type Logger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { formatHostPort, type Readiness } from '@ringwatch/service';
@@ -31,7 +32,7 @@ export interface DirectoryOptions {
   readonly consul: ConsulOptions;
   readonly health: () => Health;
   readonly logger: Logger;
-  /** Gets a degraded check for each watch that Consul refuses. */
+  /** Gets a degraded check for each watch or registration that Consul refuses. */
   readonly readiness?: Pick<Readiness, 'set' | 'clear'>;
 }
 
@@ -79,7 +80,7 @@ export class ConsulDirectory {
   }
 
   #registerService({ id, addresses, zone }: MemberProfile): Promise<ServiceRegistration> {
-    const { logger, health } = this.options;
+    const { logger, health, readiness } = this.options;
     const { signal } = this.#end;
     const grpc = new URL(`grpc://${addresses.grpc}`);
     const service = {
@@ -90,7 +91,10 @@ export class ConsulDirectory {
       meta: { broker: id, zone, ...addresses },
       checks: [{ kind: 'ttl', health }],
     } as const;
-    const registered = this.#consul.services.register(service, { signal });
+    const options = reportDenial(readiness, (fault) =>
+      logger.warn({ fault }, 'cannot register this broker in Consul; retrying'),
+    );
+    const registered = this.#consul.services.register(service, { ...options, signal });
     registered.catch((error: unknown) => {
       const fault = toFault(error).message;
       if (!signal.aborted) logger.warn({ fault }, 'cannot register this broker in Consul');

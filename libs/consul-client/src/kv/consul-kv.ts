@@ -6,10 +6,10 @@
  *
  * Tested by consul-kv.spec.ts and libs/consul-client/src/kv/kv-store.contract.spec.ts.
  */
-import type { Fault } from '@ringwatch/kernel';
+import { Fault } from '@ringwatch/kernel';
 import { checkKeyListing } from '../link/acl-filter.ts';
 import { linkOf, type ConsulLink, type LinkOptions } from '../link/consul-link.ts';
-import { byPath } from '../link/npm-consul.ts';
+import { emptyIfMissing } from '../link/npm-consul.ts';
 import { encodeOperations } from './kv-operations.ts';
 import {
   checkKvOptions,
@@ -26,26 +26,45 @@ import {
 export class ConsulKv implements KvStore {
   readonly #link: ConsulLink;
   readonly #close: () => void;
+  /** Undefined for the agent's own data center. */
+  #dc: string | undefined;
 
   /** @throws {Fault} `invalid_argument` for an invalid URL or timeout. */
   constructor(options: LinkOptions) {
     [this.#link, this.#close] = linkOf(options);
   }
 
+  /**
+   * Returns the KV store of another data center, to which the agent forwards each request. It uses this
+   * client's connections and needs no `close`.
+   * @throws {Fault} `invalid_argument` for an empty name.
+   */
+  inDataCenter(dataCenter: string): ConsulKv {
+    // Consul would take an empty name for the local data center.
+    if (typeof dataCenter !== 'string' || dataCenter === '')
+      throw new Fault('invalid_argument', 'the data center name is empty: pass a name such as dc2');
+    const remote = new ConsulKv(this.#link);
+    remote.#dc = dataCenter;
+    return remote;
+  }
+
   async get(key: string, signal?: AbortSignal): Promise<KvEntry | undefined> {
-    const { body } = await this.#link.read(({ kv }, common) => kv.get({ key, buffer: true, ...common }), {
-      signal,
-    });
+    const { body } = await this.#link.read(
+      ({ kv }, common) => kv.get({ key, buffer: true, dc: this.#dc, ...common }),
+      {
+        signal,
+      },
+    );
     return body === undefined ? undefined : entryOf(body);
   }
 
   async list(prefix: string, options: KvListOptions = {}): Promise<KvListing> {
     checkKvOptions(options);
     const listing = await this.#link.read(
-      ({ kv }, common) => kv.get({ key: prefix, recurse: true, buffer: true, ...common }),
+      ({ kv }, common) => kv.get({ key: prefix, recurse: true, buffer: true, dc: this.#dc, ...common }),
       options,
     );
-    await checkKeyListing(this.#link, prefix, listing, options.signal);
+    await checkKeyListing(this.#link, prefix, listing, options.signal, this.#dc);
     const { body, index } = listing;
     return { entries: ((body ?? []) as unknown[]).map(entryOf), index };
   }
@@ -56,9 +75,10 @@ export class ConsulKv implements KvStore {
    * duplicates. Use `/` to list one folder level.
    */
   async keys(prefix: string, separator?: string): Promise<readonly string[]> {
-    const path = `/kv/${prefix.split('/').map(encodeURIComponent).join('/')}`;
-    const listing = await this.#link.read(byPath({ path, query: { keys: '', separator } }));
-    await checkKeyListing(this.#link, prefix, listing);
+    const listing = await this.#link.read(
+      emptyIfMissing(({ kv }, common) => kv.keys({ key: prefix, separator, dc: this.#dc, ...common })),
+    );
+    await checkKeyListing(this.#link, prefix, listing, undefined, this.#dc);
     return (listing.body ?? []) as readonly string[];
   }
 
@@ -67,7 +87,7 @@ export class ConsulKv implements KvStore {
     const { cas, flags, signal } = options;
     const conditions = { ...(cas === undefined ? {} : { cas }), ...(flags === undefined ? {} : { flags }) };
     const written = await this.#link.write(
-      ({ kv }, common) => kv.set({ key, value: Buffer.from(value), ...common, ...conditions }),
+      ({ kv }, common) => kv.set({ key, value: Buffer.from(value), dc: this.#dc, ...common, ...conditions }),
       { signal },
     );
     return written === true;
@@ -77,9 +97,12 @@ export class ConsulKv implements KvStore {
     checkKvOptions(options);
     const { cas, signal } = options;
     const condition = cas === undefined ? {} : { cas };
-    const deleted = await this.#link.write(({ kv }, common) => kv.del({ key, ...common, ...condition }), {
-      signal,
-    });
+    const deleted = await this.#link.write(
+      ({ kv }, common) => kv.del({ key, dc: this.#dc, ...common, ...condition }),
+      {
+        signal,
+      },
+    );
     return deleted === true;
   }
 
@@ -87,7 +110,10 @@ export class ConsulKv implements KvStore {
     const steps = encodeOperations(operations);
     if (steps.length === 0) return [];
     try {
-      await this.#link.write(({ transaction }, common) => transaction.create(steps, common), { signal });
+      await this.#link.write(
+        ({ transaction }, common) => transaction.create(steps, { dc: this.#dc, ...common }),
+        { signal },
+      );
       return [];
     } catch (error) {
       const refusals = refusalsOf(error);

@@ -7,8 +7,8 @@
  * Tested by acl-filter.contract.spec.ts and consul-responses.spec.ts.
  */
 import { Fault, toFault } from '@ringwatch/kernel';
-import type { CallOptions, ConsulLink } from './consul-link.ts';
-import { byPath, type ConsulHeaders, type PathRequest } from './npm-consul.ts';
+import type { CallOptions, ConsulLink, Send } from './consul-link.ts';
+import { byPath, type ConsulHeaders } from './npm-consul.ts';
 
 /** The list of nodes can be long, so a confirmed `node:read` is remembered for this time. */
 const NODES_CONFIRMED_MS = 60_000;
@@ -22,12 +22,20 @@ export async function checkKeyListing(
   prefix: string,
   { body, headers }: Listing,
   signal?: AbortSignal,
+  dc?: string,
 ): Promise<void> {
   const denied = (): Fault => filtered(`keys under "${prefix}"`, `key_prefix "${prefix}"`);
   if (isMarked(headers)) throw denied();
   if (prefix === '' || !isEmpty(body)) return;
-  const probe = link.read(({ kv }, common) => kv.get({ key: prefix, ...common }), { signal });
+  const probe = link.read(({ kv }, common) => kv.get({ key: prefix, dc, ...common }), { signal });
   if (await isForbidden(probe)) throw denied();
+}
+
+/** A health query about one service. */
+export interface ServiceQuery {
+  readonly service: string;
+  readonly dc?: string | undefined;
+  readonly send: Send;
 }
 
 /**
@@ -37,15 +45,14 @@ export async function checkKeyListing(
  */
 export async function readServiceListing(
   link: ConsulLink,
-  service: string,
-  request: PathRequest,
+  { service, dc, send }: ServiceQuery,
   options: CallOptions = {},
 ): Promise<Listing> {
-  const listing = await link.read(byPath(request), options);
+  const listing = await link.read(send, options);
   const denied = (rules: string): Fault => filtered(`instances of service "${service}"`, rules);
   if (isMarked(listing.headers)) throw denied(`service "${service}" and node_prefix ""`);
   if (!isEmpty(listing.body) || !isFromConsul(listing.headers)) return listing;
-  const query = { dc: request.query?.['dc'] };
+  const query = { dc };
   const { signal } = options;
   // This endpoint needs `service:read`, whether or not the entry exists.
   const path = `/config/service-defaults/${encodeURIComponent(service)}`;
@@ -53,7 +60,7 @@ export async function readServiceListing(
   const nowMs = link.clock.monotonicMs();
   if (nowMs - (nodesConfirmedAtMs.get(link) ?? -Infinity) < NODES_CONFIRMED_MS) return listing;
   // The catalog always has the servers, so an empty list of nodes was filtered.
-  const nodes = await link.read(byPath({ path: '/catalog/nodes', query }), { signal });
+  const nodes = await link.read(({ catalog }, common) => catalog.node.list({ dc, ...common }), { signal });
   if (isEmpty(nodes.body)) throw denied('node_prefix ""');
   nodesConfirmedAtMs.set(link, nowMs);
   return listing;

@@ -14,14 +14,17 @@ export const NO_LEADER = 'consul_no_leader';
  */
 const LEADERLESS =
   /No cluster leader|node is not the leader|rpc error getting client|No known Consul servers/;
-/** Fault reason when Consul is overloaded or this client has too many connections. */
+/** Fault reason when a rate limit or the connection limit of Consul refused the request. */
 const BUSY = 'consul_busy';
 /**
- * Classifies Consul 1.8.7's 500 responses by their text; any other 500 counts as transient. Later versions
- * return 400 or 404 for some of these.
+ * Classifies 5xx responses by their text; any other counts as `unavailable`. Versions after 1.8.7 return 400
+ * or 404 for some of these.
  */
 const MEANINGS: readonly (readonly [text: RegExp, code: FaultCode, reason: string])[] = [
   [LEADERLESS, 'unavailable', NO_LEADER],
+  // Status 503, from a leader whose `request_limits` refused the request before running it.
+  [/rate limit exceeded/, 'unavailable', BUSY],
+  [/Unknown service/, 'not_found', 'consul_not_found'],
   [/does not have associated TTL|Unknown check/, 'not_found', 'consul_check_unknown'],
   [/invalid session|failed session lookup/, 'failed_precondition', 'consul_session_invalid'],
   [/Invalid Session TTL|Invalid TTL/, 'invalid_argument', 'consul_ttl_invalid'],

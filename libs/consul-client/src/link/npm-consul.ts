@@ -10,11 +10,18 @@ import type { Send } from './consul-link.ts';
 export type ConsulHeaders = Readonly<Record<string, string | undefined>>;
 export type ConsulAnswer = readonly [response: { readonly headers: ConsulHeaders }, body: unknown];
 
+type Calls<Name extends string> = Readonly<Record<Name, (options: object) => Promise<ConsulAnswer>>>;
+
 export interface NpmConsul {
-  readonly kv: Readonly<Record<'get' | 'set' | 'del', (options: object) => Promise<ConsulAnswer>>>;
-  readonly session: Readonly<
-    Record<'create' | 'renew' | 'destroy', (options: object) => Promise<ConsulAnswer>>
-  >;
+  readonly kv: Calls<'get' | 'keys' | 'set' | 'del'>;
+  readonly session: Calls<'create' | 'renew' | 'destroy'>;
+  readonly agent: Calls<'members' | 'self' | 'join' | 'forceLeave' | 'reload' | 'maintenance'> & {
+    readonly service: Calls<'list' | 'deregister' | 'maintenance'>;
+    readonly check: Calls<'list' | 'deregister'>;
+  };
+  readonly catalog: { readonly node: Calls<'list'>; readonly service: Calls<'list'> };
+  readonly health: Calls<'service' | 'checks' | 'state'>;
+  readonly event: Calls<'fire' | 'list'>;
   readonly transaction: {
     readonly create: (operations: readonly object[], options: object) => Promise<ConsulAnswer>;
   };
@@ -45,7 +52,14 @@ export interface PathRequest {
   readonly pipe?: Writable;
 }
 
-/** Builds a request for an arbitrary API path. */
+/**
+ * Builds a request that the package has no public call for:
+ *
+ * - Missing endpoints: `agent/leave`, `agent/monitor`, `agent/service/{id}`, `agent/check/update`, `config`.
+ * - Service registration, where it lacks `replace-existing-checks`.
+ * - Check registration, where one option is both the probe's timeout and the request's.
+ * - Reads from the agent's cache, where it lacks `cached` and Cache-Control.
+ */
 export function byPath({ method = 'GET', query = {}, body, headers, ...request }: PathRequest): Send {
   return (client, { token, index, wait, ...common }) => {
     const asked = Object.entries({ ...query, index, wait }).filter(([, value]) => value !== undefined);
@@ -58,13 +72,20 @@ export function byPath({ method = 'GET', query = {}, body, headers, ...request }
       ...(body !== undefined && { body, type: 'json' }),
     };
     return client._request(options, ({ err, res }, next) => {
-      // A 404 with an index is a valid empty result.
-      const isNothing = res?.statusCode === 404 && res.headers['x-consul-index'] !== undefined;
-      if (isNothing) next(false, undefined, [res, undefined]);
-      else if (err === undefined && res !== undefined) next(false, undefined, [res, res.body]);
+      if (err === undefined && res !== undefined) next(false, undefined, [res, res.body]);
       else next(false, err);
     });
   };
+}
+
+/** Treats a 404 with an index as an empty result, for calls that the package rejects in that case. */
+export function emptyIfMissing(send: Send): Send {
+  return (client, common) =>
+    send(client, common).catch((error: unknown) => {
+      const { response } = error as { readonly response?: Exchange['res'] };
+      if (response?.statusCode !== 404 || response.headers['x-consul-index'] === undefined) throw error;
+      return [response, undefined] as const;
+    });
 }
 
 /** @throws {Fault} `invalid_argument` for an invalid `url`. */

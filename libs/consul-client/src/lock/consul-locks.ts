@@ -9,8 +9,7 @@
  *    after the last contact with Consul.
  * 4. The key remains after a release, and stores the last token.
  * 5. A restored Consul may list a past holder. If that is an ended session of this client, the client
- * destroys
- *    it instead of waiting.
+ *    destroys it instead of waiting.
  *
  * Tested by consul-locks.spec.ts and libs/consul-client/src/lock/locks.suite.ts.
  */
@@ -79,7 +78,7 @@ export class ConsulLocks {
   }
 
   /**
-   * Waits without a time limit until the lock is acquired, even while Consul is unreachable.
+   * Waits without a time limit until the lock is acquired, even while Consul is unreachable or overloaded.
    * @throws {Fault} `cancelled`, `invalid_argument`, `permission_denied`, `failed_precondition` if the key's
    * value is not a token, `unavailable` after {@link close}.
    */
@@ -211,7 +210,7 @@ export class ConsulLocks {
     }
   }
 
-  /** Retries `work` while Consul is unavailable. */
+  /** Retries `work` while Consul is unavailable or overloaded. */
   async #retry<T>(work: (isAgain: boolean) => Promise<T>, signal: AbortSignal): Promise<T> {
     for (let isAgain = false; ; isAgain = true) {
       if (this.#end.signal.aborted) throw closedFault();
@@ -219,9 +218,9 @@ export class ConsulLocks {
       try {
         return await work(isAgain);
       } catch (error) {
-        const { code, reason } = toFault(error);
+        const { retryable, reason } = toFault(error);
         if (signal.aborted) continue;
-        if (code !== 'unavailable' || reason === CLOSED) throw error;
+        if (!retryable || reason === CLOSED) throw error;
         await sleep(this.#clock, RETRY_MS, signal);
       }
     }

@@ -79,8 +79,8 @@ export class ConsulSession {
       await this.destroy();
       return true;
     } catch (error) {
-      const { code, reason } = toFault(error);
-      return code !== 'unavailable' || reason === CLOSED;
+      const { retryable, reason } = toFault(error);
+      return !retryable || reason === CLOSED;
     }
   }
 

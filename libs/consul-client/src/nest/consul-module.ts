@@ -10,38 +10,39 @@ import {
   type DynamicModule,
   type OnApplicationBootstrap,
 } from '@nestjs/common';
-import type { Fault } from '@ringwatch/kernel';
 import { Consul } from '../consul.ts';
 import type { ConsulOptions } from '../link/consul-options.ts';
 import { registrationOf, type ServiceDefinition } from '../service/definition.ts';
+import { reportDenial, type ReadinessChecks } from '../service/report-denial.ts';
 import type { ServiceGroup } from '../service/service-group.ts';
 
 export interface ConsulModuleOptions extends ConsulOptions {
   /** The service to register for this application, if any. */
   readonly service?: ServiceDefinition;
+  /** Gets the check `registration`, degraded, while Consul denies the registration. */
+  readonly readiness?: ReadinessChecks;
 }
 
 type DiscoverOptions = Parameters<Consul['discovery']['follow']>[1];
 
-/** Keeps the service registered. The application starts even if Consul is down, and registers later. */
+/** Keeps the service registered. The application starts even if Consul is down or denies the token. */
 class RegistrationLifecycle implements OnApplicationBootstrap, BeforeApplicationShutdown {
   readonly #end = new AbortController();
 
   constructor(
     private readonly consul: Consul,
     private readonly service: ServiceDefinition | undefined,
+    private readonly readiness: ReadinessChecks | undefined,
   ) {}
 
   onApplicationBootstrap(): void {
     if (this.service === undefined) return;
     const { signal } = this.#end;
     const logger = new Logger('Consul');
-    let hasFailed = false;
-    const onFault = ({ detail }: Fault): void => {
-      if (!hasFailed) logger.warn(`the service is not registered yet: ${detail}`);
-      hasFailed = true;
-    };
-    this.consul.services.register(this.service, { signal, onFault }).catch((error: unknown) => {
+    const options = reportDenial(this.readiness, (detail) =>
+      logger.warn(`the service is not registered yet: ${detail}`),
+    );
+    this.consul.services.register(this.service, { ...options, signal }).catch((error: unknown) => {
       if (!signal.aborted) logger.error(`the service is not registered: ${String(error)}`);
     });
   }
@@ -59,7 +60,7 @@ export class ConsulModule {
    * deregistered at shutdown, which requires `enableShutdownHooks`.
    * @throws {Fault} `invalid_argument` for an invalid service definition.
    */
-  static register({ service, ...options }: ConsulModuleOptions): DynamicModule {
+  static register({ service, readiness, ...options }: ConsulModuleOptions): DynamicModule {
     if (service !== undefined) registrationOf(service);
     return {
       module: ConsulModule,
@@ -69,7 +70,7 @@ export class ConsulModule {
         {
           provide: RegistrationLifecycle,
           inject: [Consul],
-          useFactory: (consul: Consul) => new RegistrationLifecycle(consul, service),
+          useFactory: (consul: Consul) => new RegistrationLifecycle(consul, service, readiness),
         },
       ],
       exports: [Consul],

@@ -11,7 +11,7 @@ import type { BalancerOptions } from '../balance/balancer.ts';
 import { readServiceListing } from '../link/acl-filter.ts';
 import { linkOf, type ConsulLink, type LinkOptions } from '../link/consul-link.ts';
 import { ConsulWatches } from '../watch/consul-watches.ts';
-import { instancesOf, instancesRequest, type InstanceSelection, type ServiceInstance } from './instance.ts';
+import { instancesOf, instancesQuery, type InstanceSelection, type ServiceInstance } from './instance.ts';
 import { ServiceGroup, type ServiceGroupOptions } from './service-group.ts';
 
 export interface FindOptions extends Omit<InstanceSelection, 'dataCenter'> {
@@ -61,7 +61,7 @@ export class ConsulDiscovery {
           if (found.instances.length > 0) return found;
           answer ??= found;
         } catch (error) {
-          if (toFault(error).code !== 'unavailable') throw error;
+          if (!toFault(error).retryable) throw error;
           fault ??= error;
         }
       }
@@ -107,15 +107,8 @@ export class ConsulDiscovery {
     selection: InstanceSelection,
     maxAgeSeconds: number | undefined,
   ): Promise<FoundInstances> {
-    const request = instancesRequest(service, selection);
-    const cached = { cached: '', ...request.query };
-    const { body, headers } = await readServiceListing(
-      this.#link,
-      service,
-      maxAgeSeconds === undefined
-        ? request
-        : { ...request, query: cached, headers: { 'cache-control': `max-age=${maxAgeSeconds}` } },
-    );
+    const query = instancesQuery(service, selection, maxAgeSeconds);
+    const { body, headers } = await readServiceListing(this.#link, query);
     return { instances: instancesOf(body, selection), ageSeconds: Number(headers['age'] ?? 0) };
   }
 }

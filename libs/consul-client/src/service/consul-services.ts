@@ -1,25 +1,25 @@
 /**
- * Registers services with a Consul agent and keeps them registered.
+ * Registers services and node checks with a Consul agent and keeps them registered.
  *
  * 1. A service belongs to one agent, and moves to the next address if that agent stays unreachable. It is
  *    deregistered from the old agent when that returns; until then, discovery removes the duplicate.
  * 2. A service is registered again if its agent loses it, for example in a restart without data.
- * 3. Non-retryable faults are thrown immediately; transient faults are retried.
+ * 3. Non-retryable faults are thrown immediately; transient faults are retried. See `retriesDenied`.
  * 4. Each TTL check is evaluated and reported independently, so a slow check cannot let another expire.
  *
  * Tested by consul-services.spec.ts and libs/consul-client/src/service/services.suite.ts.
  */
-import { checkIntegers, Fault, sleep, TIMER_MAX_MS, toFault } from '@ringwatch/kernel';
+import { backoffMs, checkIntegers, Fault, sleep, TIMER_MAX_MS, toFault } from '@ringwatch/kernel';
 import { hadNoEffect } from '../link/consul-fault.ts';
-import { CLOSED, linkOf, type ConsulLink, type LinkOptions } from '../link/consul-link.ts';
-import { byPath, type PathRequest } from '../link/npm-consul.ts';
+import { CLOSED, linkOf, type ConsulLink, type LinkOptions, type Send } from '../link/consul-link.ts';
+import { byPath } from '../link/npm-consul.ts';
 import { notify } from '../watch/follow.ts';
+import { agentEntryOf, type AgentEntry } from './agent-entry.ts';
 import {
-  checksWithIds,
-  registrationOf,
-  serviceIdOf,
+  checkOf,
   TTL_MS,
   type Health,
+  type NodeCheckDefinition,
   type ServiceDefinition,
   type TtlCheck,
 } from './definition.ts';
@@ -29,6 +29,7 @@ const REPORTS = 3;
 /** For a service without a TTL check, the interval for verifying that the agent still has it. */
 const VERIFY_INTERVAL_MS = 5_000;
 const RETRY_MS = 1_000;
+const DENIED_BACKOFF_MAX_MS = 4_000;
 const MOVE_AFTER_MS = 30_000;
 
 export interface RegisterOptions {
@@ -41,12 +42,18 @@ export interface RegisterOptions {
   readonly moveAfterMs?: number;
   /** Called when a request to the agent fails. The request is retried. */
   readonly onFault?: (fault: Fault) => void;
+  /** Called after the first registration, and after each later confirmation by the agent. */
+  readonly onContact?: () => void;
+  /** Retries `permission_denied` with backoff, for a token that may become valid later. Default false. */
+  readonly retriesDenied?: boolean;
 }
+
+export type CheckRegistration = Pick<ServiceRegistration, 'id' | 'agentUrl' | 'deregister'>;
 
 export class ConsulServices {
   readonly #link: ConsulLink;
   readonly #close: () => void;
-  readonly #registrations = new Set<ServiceRegistration>();
+  readonly #registrations = new Map<string, ServiceRegistration>();
 
   /** @throws {Fault} `invalid_argument` for an invalid URL or timeout. */
   constructor(options: LinkOptions) {
@@ -59,24 +66,41 @@ export class ConsulServices {
    * `failed_precondition` for a script check that the agent does not allow.
    */
   async register(definition: ServiceDefinition, options: RegisterOptions = {}): Promise<ServiceRegistration> {
+    return this.#register(definition, options);
+  }
+
+  /**
+   * Like {@link register}, for a check without a service. The check belongs to the node of the first address
+   * in `url`, and never moves. Consul does not remove it if this process crashes.
+   */
+  async registerCheck(
+    definition: NodeCheckDefinition,
+    options: Omit<RegisterOptions, 'moveAfterMs'> = {},
+  ): Promise<CheckRegistration> {
+    checkOf(definition); // Without a valid `kind`, the definition would pass for a service.
+    return this.#register(definition, options);
+  }
+
+  async #register(
+    definition: ServiceDefinition | NodeCheckDefinition,
+    options: RegisterOptions,
+  ): Promise<ServiceRegistration> {
     checkIntegers(options, { moveAfterMs: { max: TIMER_MAX_MS } });
-    const id = serviceIdOf(definition);
-    if (Array.from(this.#registrations).some((other) => other.id === id))
-      throw new Fault(
-        'already_exists',
-        `service ${id} is already registered by this client: use a unique id`,
-      );
+    const { kind, id } = agentEntryOf(definition);
+    const key = `${kind} ${id}`;
+    if (this.#registrations.has(key))
+      throw new Fault('already_exists', `${key} is already registered by this client: use a unique id`);
     const registration = new ServiceRegistration(this.#link, definition, options, () =>
-      this.#registrations.delete(registration),
+      this.#registrations.delete(key),
     );
-    this.#registrations.add(registration);
+    this.#registrations.set(key, registration);
     await registration.begin();
     return registration;
   }
 
-  /** Deregisters all services of this client. */
+  /** Deregisters all services and checks of this client. */
   async close(): Promise<void> {
-    await Promise.all(Array.from(this.#registrations, (registration) => registration.deregister()));
+    await Promise.all(Array.from(this.#registrations.values(), (registration) => registration.deregister()));
     this.#close();
   }
 }
@@ -84,7 +108,7 @@ export class ConsulServices {
 export class ServiceRegistration {
   readonly id: string;
   readonly #end = new AbortController();
-  readonly #body: object;
+  readonly #entry: AgentEntry;
   readonly #ttlChecks: readonly (readonly [id: string, check: TtlCheck])[];
   /** The last result of each TTL check, by check ID. */
   readonly #healths = new Map<string, Health>();
@@ -102,13 +126,13 @@ export class ServiceRegistration {
 
   constructor(
     private readonly link: ConsulLink,
-    definition: ServiceDefinition,
+    definition: ServiceDefinition | NodeCheckDefinition,
     private readonly options: RegisterOptions,
     private readonly onEnd: () => void,
   ) {
-    this.id = serviceIdOf(definition);
-    this.#body = registrationOf(definition);
-    this.#ttlChecks = checksWithIds(definition).filter(
+    this.#entry = agentEntryOf(definition);
+    this.id = this.#entry.id;
+    this.#ttlChecks = this.#entry.checks.filter(
       (one): one is readonly [string, TtlCheck] => one[1].kind === 'ttl',
     );
   }
@@ -135,21 +159,31 @@ export class ServiceRegistration {
   }
 
   async #begin(): Promise<void> {
-    const { clock, urls } = this.link;
+    const { clock, random } = this.link;
     const signal = AbortSignal.any([this.#end.signal, ...(this.options.signal ? [this.options.signal] : [])]);
-    for (;;) {
+    for (let denials = 0; ;) {
       // Evaluate all checks before registering, so that none expires while another is evaluated.
       await Promise.all(this.#ttlChecks.map(([id, check]) => this.#askHealth(id, check)));
       if (signal.aborted) throw new Fault('cancelled', 'the registration was cancelled');
       try {
-        return await this.#register();
+        await this.#register();
+        return notify(() => this.options.onContact?.());
       } catch (error) {
         const fault = toFault(error);
-        if (!fault.retryable || fault.reason === CLOSED) throw fault;
+        const isDenied = fault.code === 'permission_denied' && this.options.retriesDenied === true;
+        if (!(fault.retryable || isDenied) || fault.reason === CLOSED) throw fault;
         notify(() => this.options.onFault?.(fault));
+        if (isDenied) {
+          await sleep(
+            clock,
+            RETRY_MS + backoffMs(random, denials++, RETRY_MS, DENIED_BACKOFF_MAX_MS),
+            signal,
+          );
+          continue;
+        }
         // The registration may have succeeded although the response was lost.
         if (!hadNoEffect(fault)) this.#left.add(this.#at);
-        this.#at = (this.#at + 1) % urls.length;
+        this.#at = (this.#at + 1) % this.#agents;
         await sleep(clock, RETRY_MS, signal);
       }
     }
@@ -194,6 +228,7 @@ export class ServiceRegistration {
       if (signal.aborted) return;
       try {
         await this.#confirm(work);
+        notify(() => this.options.onContact?.());
         this.#silentSinceMs = undefined;
         pauseMs = everyMs;
       } catch (error) {
@@ -215,6 +250,8 @@ export class ServiceRegistration {
       if (toFault(error).code !== 'not_found') throw error;
       await this.#change(() => this.#register());
     }
+    // A retry may have returned to an agent that an earlier attempt left.
+    this.#left.delete(this.#at);
     for (const at of this.#left)
       void this.#deregisterAt(at).then(
         () => this.#left.delete(at),
@@ -222,12 +259,16 @@ export class ServiceRegistration {
       );
   }
 
+  /** The number of agents that may hold the entry. A node check describes one node, so it cannot move. */
+  get #agents(): number {
+    return this.#entry.kind === 'service' ? this.link.urls.length : 1;
+  }
+
   /** True if the service should move to another agent. */
   get #isAgentLost(): boolean {
     const { moveAfterMs = MOVE_AFTER_MS } = this.options;
-    const { urls, clock } = this.link;
-    const nowMs = clock.monotonicMs();
-    return urls.length > 1 && nowMs - (this.#silentSinceMs ?? nowMs) > moveAfterMs;
+    const nowMs = this.link.clock.monotonicMs();
+    return this.#agents > 1 && nowMs - (this.#silentSinceMs ?? nowMs) > moveAfterMs;
   }
 
   async #move(): Promise<void> {
@@ -249,8 +290,7 @@ export class ServiceRegistration {
   async #register(): Promise<void> {
     // Replace the checks of a crashed predecessor, which would otherwise turn critical. Skip this during
     // maintenance, which is itself a check: removing it would briefly expose the service.
-    const query = { 'replace-existing-checks': String(this.#maintenance === undefined) };
-    await this.#put({ path: '/agent/service/register', query, body: this.#body });
+    await this.#write(this.#entry.register(this.#maintenance === undefined));
     this.#isRegistered = true;
     this.#silentSinceMs = undefined;
     // Set maintenance before health, or the service would briefly be discoverable.
@@ -259,13 +299,13 @@ export class ServiceRegistration {
   }
 
   async #verifyRegistered(): Promise<void> {
-    await this.link.ask(byPath({ path: `/agent/service/${this.#encodedId}` }), { at: this.#at });
+    await this.link.ask(this.#entry.verify, { at: this.#at });
   }
 
   async #report(id: string): Promise<void> {
     const { status, output } = this.#healths.get(id) as Health;
     const body = { Status: status, Output: output };
-    await this.#put({ path: `/agent/check/update/${encodeURIComponent(id)}`, body });
+    await this.#write(byPath({ method: 'PUT', path: `/agent/check/update/${encodeURIComponent(id)}`, body }));
   }
 
   async #askHealth(id: string, check: TtlCheck): Promise<void> {
@@ -290,20 +330,18 @@ export class ServiceRegistration {
   }
 
   async #sendMaintenance(reason: string | undefined): Promise<void> {
-    const query = { enable: String(reason !== undefined), reason };
-    await this.#put({ path: `/agent/service/maintenance/${this.#encodedId}`, query });
+    const request = { id: this.id, enable: reason !== undefined, reason };
+    await this.#write(({ agent }, common) => agent.service.maintenance({ ...request, ...common }));
   }
 
+  /** Newer versions of Consul respond with 404 if the agent does not have the entry. */
   async #deregisterAt(at: number): Promise<void> {
-    const path = `/agent/service/deregister/${this.#encodedId}`;
-    await this.link.write(byPath({ method: 'PUT', path }), { at });
+    await this.link.write(this.#entry.deregister, { at }).catch((error: unknown) => {
+      if (toFault(error).code !== 'not_found') throw error;
+    });
   }
 
-  async #put(request: PathRequest): Promise<void> {
-    await this.link.write(byPath({ ...request, method: 'PUT' }), { at: this.#at });
-  }
-
-  get #encodedId(): string {
-    return encodeURIComponent(this.id);
+  async #write(send: Send): Promise<void> {
+    await this.link.write(send, { at: this.#at });
   }
 }

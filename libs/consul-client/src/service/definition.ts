@@ -59,6 +59,13 @@ export type CheckDefinition =
   /** The agent runs a program: exit code 0 is passing, 1 is warning. The agent must allow script checks. */
   | ({ readonly kind: 'script'; readonly args: readonly string[] } & Probe);
 
+/** A check of the agent's node, without a service. While it is critical, so is every service on the node. */
+export type NodeCheckDefinition = CheckDefinition & {
+  readonly name: string;
+  /** Must be unique per agent. Defaults to the name. */
+  readonly id?: string;
+};
+
 export type TtlCheck = Extract<CheckDefinition, { kind: 'ttl' }>;
 
 export const TTL_MS = 15_000;
@@ -103,7 +110,8 @@ export function registrationOf(definition: ServiceDefinition): object {
   };
 }
 
-function checkOf(check: CheckDefinition): object {
+/** Builds the fields of a check. @throws {Fault} `invalid_argument` for an invalid definition. */
+export function checkOf(check: CheckDefinition): object {
   if (!KINDS.includes(check.kind))
     throw refused(`unknown check kind ${check.kind as string}: expected one of ${KINDS.join(', ')}`);
   if (check.kind === 'http' && !/^https?:\/\//.test(check.url))

@@ -19,6 +19,7 @@ export interface DnsDiscoveryOptions {
 }
 
 export interface DnsInstance {
+  /** An IP address, or the host name with which the instance or its node was registered. */
   readonly address: string;
   readonly port: number;
   readonly weight: number;
@@ -52,8 +53,7 @@ export class DnsDiscovery {
       const labels = [tag, service, 'service', dataCenter, domain].filter((label) => label !== undefined);
       const records = await ask(() => resolver.resolveSrv(labels.join('.')));
       const found = records.map(async ({ name, port, weight }) => {
-        const addresses = await ask(() => resolver.resolve4(name));
-        const [address] = addresses.length > 0 ? addresses : await ask(() => resolver.resolve6(name));
+        const address = await addressOf(resolver, name, domain);
         return address === undefined ? [] : [{ address, port, weight }];
       });
       return { instances: (await Promise.all(found)).flat(), isSample: records.length === SAMPLE };
@@ -67,6 +67,20 @@ export class DnsDiscovery {
   close(): void {
     for (const resolver of this.#running) resolver.cancel();
   }
+}
+
+/** Resolves the target of an SRV record. */
+async function addressOf(resolver: Resolver, target: string, domain: string): Promise<string | undefined> {
+  const name = `${target.toLowerCase()}.`;
+  // Consul is authoritative only for its domain. Under `alt_domain`, targets may still end in `consul`.
+  const domains = [domain.toLowerCase().replace(/\.$/, ''), 'consul'];
+  if (!domains.some((own) => name.endsWith(`.${own}.`))) return target;
+  const [v4] = await ask(() => resolver.resolve4(target));
+  const [address] = v4 === undefined ? await ask(() => resolver.resolve6(target)) : [v4];
+  if (address !== undefined) return address;
+  // A node whose address is a host name has only a CNAME record, and Consul ignores queries of that type.
+  const records = await ask(() => resolver.resolveAny(target));
+  return records.find((record) => record.type === 'CNAME')?.value;
 }
 
 function resolverOf({ server, timeoutMs }: Required<DnsDiscoveryOptions>): Resolver {

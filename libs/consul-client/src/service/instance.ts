@@ -1,5 +1,6 @@
 /** Service instances, as Consul's health endpoints return them. */
-import type { PathRequest } from '../link/npm-consul.ts';
+import type { ServiceQuery } from '../link/acl-filter.ts';
+import { byPath } from '../link/npm-consul.ts';
 
 export type HealthStatus = 'passing' | 'warning' | 'critical';
 
@@ -51,13 +52,26 @@ interface HealthEntry {
   readonly Checks: readonly { readonly Status: string }[] | null;
 }
 
-/** The request for the instances of `service`. */
-export function instancesRequest(service: string, selection: InstanceSelection): PathRequest {
-  const { tags = [], filter, near, dataCenter, health } = selection;
-  return {
-    path: `/health/service/${encodeURIComponent(service)}`,
-    query: { tag: tags, filter, near, dc: dataCenter, passing: health === 'passing' ? '1' : undefined },
+/** The query for the instances of `service`. With `maxAgeSeconds`, the agent's cache may respond. */
+export function instancesQuery(
+  service: string,
+  selection: InstanceSelection,
+  maxAgeSeconds?: number,
+): ServiceQuery {
+  const { tags = [], filter, near, dataCenter: dc, health } = selection;
+  // The package sends an option that is present, even if it is undefined.
+  const query = {
+    tag: tags,
+    dc,
+    ...(filter !== undefined && { filter }),
+    ...(near !== undefined && { near }),
+    ...(health === 'passing' && { passing: '1' }),
   };
+  if (maxAgeSeconds === undefined)
+    return { service, dc, send: (client, common) => client.health.service({ service, ...query, ...common }) };
+  const path = `/health/service/${encodeURIComponent(service)}`;
+  const headers = { 'cache-control': `max-age=${maxAgeSeconds}` };
+  return { service, dc, send: byPath({ path, query: { cached: '', ...query }, headers }) };
 }
 
 /** A unique key for an instance. The ID alone is not enough, because it can repeat across nodes. */

@@ -3,6 +3,7 @@ import { sleep, type Fault } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { Consul } from '../consul.ts';
 import type { ConsulOptions } from '../link/consul-options.ts';
+import type { ReadinessChecks } from './report-denial.ts';
 import type { ServiceGroup } from './service-group.ts';
 
 export interface ServiceAddressesOptions {
@@ -14,10 +15,7 @@ export interface ServiceAddressesOptions {
   /** Addresses to use while Consul has returned none. */
   readonly fallback: readonly string[];
   /** Gets the check `discovery`, degraded, while Consul denies the listing. */
-  readonly readiness?: {
-    set(name: string, state: 'degraded', detail: string): void;
-    clear(name: string): void;
-  };
+  readonly readiness?: ReadinessChecks;
 }
 
 /** Limits the startup wait, so that a process can start while Consul is down. */

@@ -5,7 +5,7 @@
 import { handleConsulRequest } from '../embedded/consul-http.ts';
 import { EmbeddedConsul } from '../embedded/embedded-consul.ts';
 import { consulFault } from '../link/consul-fault.ts';
-import { ConsulLink } from '../link/consul-link.ts';
+import { ConsulLink, type Send } from '../link/consul-link.ts';
 import type { ConsulOptions } from '../link/consul-options.ts';
 import { byPath } from '../link/npm-consul.ts';
 import { checksWithIds, registrationOf, type Health, type ServiceDefinition } from './definition.ts';
@@ -26,7 +26,8 @@ export class ServiceRegistry {
 
   /** Lists the agent's services that the token may read. */
   async list(signal: AbortSignal): Promise<readonly RegisteredService[]> {
-    const body = await this.#send('GET', '/agent/services', undefined, signal);
+    const send: Send = ({ agent }, common) => agent.service.list(common);
+    const body = await this.#send('GET', '/agent/services', undefined, signal, send);
     const services = body as Record<string, { readonly Meta?: RegisteredService['meta'] | null }>;
     return Object.entries(services).map(([id, { Meta }]) => ({ id, meta: Meta ?? {} }));
   }
@@ -44,7 +45,8 @@ export class ServiceRegistry {
   }
 
   async deregister(id: string, signal: AbortSignal): Promise<void> {
-    await this.#send('PUT', `/agent/service/deregister/${encodeURIComponent(id)}`, undefined, signal);
+    const send: Send = ({ agent }, common) => agent.service.deregister({ id, ...common });
+    await this.#send('PUT', `/agent/service/deregister/${encodeURIComponent(id)}`, undefined, signal, send);
   }
 
   /** Closes the connections. The services stay registered. */
@@ -52,11 +54,17 @@ export class ServiceRegistry {
     if (this.#consul instanceof ConsulLink) this.#consul.close();
   }
 
-  async #send(method: 'GET' | 'PUT', path: string, body: unknown, signal: AbortSignal): Promise<unknown> {
+  /** @param send the equivalent request to a remote Consul. */
+  async #send(
+    method: 'GET' | 'PUT',
+    path: string,
+    body: unknown,
+    signal: AbortSignal,
+    send: Send = byPath({ method, path, body }),
+  ): Promise<unknown> {
     const consul = this.#consul;
     // These calls are idempotent, so they are retried like reads.
-    if (consul instanceof ConsulLink)
-      return (await consul.ask(byPath({ method, path, body }), { signal })).body;
+    if (consul instanceof ConsulLink) return (await consul.ask(send, { signal })).body;
     const response = await handleConsulRequest(consul, {
       method,
       path: `/v1${path}`,

@@ -11,12 +11,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { KvEntry } from '../kv/kv-store.ts';
 import { sameEntries, sameEntry } from '../kv/watch-prefix.ts';
-import { readServiceListing } from '../link/acl-filter.ts';
-import { linkOf, type ConsulLink, type LinkOptions } from '../link/consul-link.ts';
-import { byPath, type PathRequest } from '../link/npm-consul.ts';
+import { readServiceListing, type ServiceQuery } from '../link/acl-filter.ts';
+import { linkOf, type ConsulLink, type LinkOptions, type Send } from '../link/consul-link.ts';
 import {
   instancesOf,
-  instancesRequest,
+  instancesQuery,
   type HealthStatus,
   type InstanceSelection,
   type ServiceInstance,
@@ -87,7 +86,8 @@ export class ConsulWatches {
 
   /** The tags of all services, by name. */
   services(options: WatchStatesOptions = {}): States<Readonly<Record<string, readonly string[]>>> {
-    return this.#states({ path: '/catalog/services' }, (body) => body as Record<string, string[]>, options);
+    const send: Send = ({ catalog }, common) => catalog.service.list(common);
+    return this.#states(['services'], send, (body) => body as Record<string, string[]>, options);
   }
 
   /** The instances of a service. */
@@ -97,16 +97,11 @@ export class ConsulWatches {
     options: WatchStatesOptions = {},
   ): States<readonly ServiceInstance[]> {
     const read = (body: unknown): readonly ServiceInstance[] => instancesOf(body, selection);
-    return this.#states(
-      { ...instancesRequest(name, selection), service: name },
-      read,
-      options,
-      JSON.stringify(selection),
-    );
+    return this.#states(['service', name, selection], instancesQuery(name, selection), read, options);
   }
 
   nodes(options: WatchStatesOptions = {}): States<readonly ConsulNode[]> {
-    return this.#states({ path: '/catalog/nodes' }, nodesOf, options);
+    return this.#states(['nodes'], ({ catalog }, common) => catalog.node.list(common), nodesOf, options);
   }
 
   /** Checks of one service, or all in one status. Default all. */
@@ -115,10 +110,13 @@ export class ConsulWatches {
     options: WatchStatesOptions = {},
   ): States<readonly ServiceCheck[]> {
     const { service, status = 'any' } = which;
-    const of = service === undefined ? `state/${status}` : `checks/${encodeURIComponent(service)}`;
+    const query: Send | ServiceQuery =
+      service === undefined
+        ? ({ health }, common) => health.state({ state: status, ...common })
+        : { service, send: ({ health }, common) => health.checks({ service, ...common }) };
     const read = (body: unknown): readonly ServiceCheck[] =>
       checksOf(body).filter((check) => status === 'any' || check.status === status);
-    return this.#states({ path: `/health/${of}`, service }, read, options, status);
+    return this.#states(['checks', service, status], query, read, options);
   }
 
   /**
@@ -153,21 +151,22 @@ export class ConsulWatches {
     return this.#follow(`entries ${prefix}`, prefixQuery(this.#link, prefix), view, options, onEnd);
   }
 
+  /** @param key watches with equal keys share one query. */
   #states<T>(
-    { service, ...request }: PathRequest & { readonly service?: string | undefined },
+    key: readonly unknown[],
+    query: Send | ServiceQuery,
     read: (body: unknown) => T,
     options: WatchStatesOptions,
-    variant = '',
   ): States<T> {
     const ask = async (index: number | undefined, signal: AbortSignal): Promise<Answer<T>> => {
       const call = { index, waitMs: WAIT_MS, signal };
-      const { body, index: now } = await (service === undefined
-        ? this.#link.read(byPath(request), call)
-        : readServiceListing(this.#link, service, request, call));
+      const { body, index: now } = await (typeof query === 'function'
+        ? this.#link.read(query, call)
+        : readServiceListing(this.#link, query, call));
       return { value: read(body), index: now };
     };
     const view = { select: (answer: Answer<T>) => answer, isSame: isDeepStrictEqual };
-    const name = JSON.stringify([request, variant]);
+    const name = JSON.stringify(key);
     return this.#follow(name, { ask, isSame: isDeepStrictEqual }, view, options);
   }
 

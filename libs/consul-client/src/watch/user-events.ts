@@ -1,6 +1,5 @@
 /** Consul's user events. Gossip delivers each event promptly and at most once. */
 import type { ConsulLink } from '../link/consul-link.ts';
-import { byPath } from '../link/npm-consul.ts';
 import { WAIT_MS, type Query } from './follow.ts';
 
 export interface UserEvent {
@@ -29,7 +28,7 @@ export function eventsOf(link: ConsulLink, name: string | undefined): Query<read
   return {
     ask: async (after, signal) => {
       const wait = after === undefined ? {} : { index: opaque, waitMs: WAIT_MS };
-      const { body, headers } = await link.ask(byPath({ path: '/event/list', query: { name } }), {
+      const { body, headers } = await link.ask(({ event }, common) => event.list({ name, ...common }), {
         ...wait,
         signal,
       });
