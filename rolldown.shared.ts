@@ -170,12 +170,26 @@ function completeFolder(
       };
       cpSync(join(import.meta.dirname, 'LICENSE'), join(bundle, 'LICENSE'));
       writeFileSync(join(bundle, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
+      copyUnit(name.replace('@ringwatch/', ''), bundle);
       for (const [target, source] of Object.entries(assets)) {
         cpSync(join(folder, source), join(bundle, target), { recursive: true });
       }
       if (native) copyNative(folder, join(bundle, 'node_modules'));
     },
   };
+}
+
+/** Copies a server's systemd unit, with the command of the app's own package instead of `ringwatch NAME`. */
+function copyUnit(app: string, bundle: string): void {
+  if (app === 'cli') return;
+  const command = app.replace('visualization-', '');
+  const file = `ringwatch-${command}.service`;
+  const unit = readFileSync(join(import.meta.dirname, 'docker', 'systemd', file), 'utf8');
+  mkdirSync(join(bundle, 'systemd'), { recursive: true });
+  writeFileSync(
+    join(bundle, 'systemd', file),
+    unit.replace(`env ringwatch ${command}`, `env ringwatch-${app}`),
+  );
 }
 
 /** Copies lmdb with its runtime dependencies and the binaries installed for this platform. */

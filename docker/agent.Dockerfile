@@ -1,15 +1,23 @@
 # The agent: collects metrics and sends them to the brokers.
 #
-# Build from the workspace's root, after `npx nx run agent:bundle`:
+# Build from the root of a clone:
 #   docker build -f docker/agent.Dockerfile -t ringwatch-agent .
 #
-# /proc in a container shows the machine's CPU, memory and disks, but the container's own network, mounts and host name.
-# To monitor a machine rather than a container, run the agent's bundle on it directly.
+# To measure the machine instead of the container, mount the machine's root and set --host-root:
+#   docker run --init --pid host -v /:/host:ro -e RINGWATCH_HOST_ROOT=/host … ringwatch-agent
+
+# The stage is identical in all four Dockerfiles, so the build cache runs it once.
+FROM node:24.21.0-trixie-slim AS build
+WORKDIR /src
+COPY . .
+RUN node tools/run.mjs nx run-many -t bundle -p agent,broker,config-sync,visualization-gateway
+
 FROM node:24.21.0-trixie-slim
 
 RUN install -d -o node -g node /var/lib/ringwatch
 WORKDIR /app
-COPY --chown=root:root apps/agent/bundle/ ./
+COPY --from=build /src/apps/agent/bundle/ ./
+COPY docker/healthcheck.mjs ./
 
 ENV NODE_ENV=production \
     MALLOC_ARENA_MAX=2 \
@@ -20,6 +28,5 @@ VOLUME /var/lib/ringwatch
 EXPOSE 7401
 USER node
 
-HEALTHCHECK --interval=10s --timeout=3s --start-period=20s --retries=3 \
-  CMD ["node", "-e", "fetch('http://127.0.0.1:' + process.env.RINGWATCH_HTTP_PORT + '/livez').then((answer) => process.exit(answer.ok ? 0 : 1), () => process.exit(1))"]
+HEALTHCHECK --interval=10s --timeout=5s --start-period=20s --retries=3 CMD ["node", "healthcheck.mjs"]
 CMD ["node", "main.js"]

@@ -1,16 +1,23 @@
 # The broker: accepts reports durably, answers queries, serves subscriptions.
 #
-# Build from the workspace's root, after `npx nx run broker:bundle`:
+# Build from the root of a clone:
 #   docker build -f docker/broker.Dockerfile -t ringwatch-broker .
 #
-# The bundle contains lmdb's native library, so build the bundle on the same platform as the image.
 # Run it with an init as PID 1 (`docker run --init`, `init: true`): after a failed sync the broker kills itself with
 # SIGKILL, which Linux does not deliver to PID 1 from inside its container.
+
+# The stage is identical in all four Dockerfiles, so the build cache runs it once.
+FROM node:24.21.0-trixie-slim AS build
+WORKDIR /src
+COPY . .
+RUN node tools/run.mjs nx run-many -t bundle -p agent,broker,config-sync,visualization-gateway
+
 FROM node:24.21.0-trixie-slim
 
 RUN install -d -o node -g node /var/lib/ringwatch
 WORKDIR /app
-COPY --chown=root:root apps/broker/bundle/ ./
+COPY --from=build /src/apps/broker/bundle/ ./
+COPY docker/healthcheck.mjs ./
 
 ENV NODE_ENV=production \
     MALLOC_ARENA_MAX=2 \
@@ -24,6 +31,5 @@ VOLUME /var/lib/ringwatch
 EXPOSE 7101 7102 7103 7104
 USER node
 
-HEALTHCHECK --interval=10s --timeout=3s --start-period=20s --retries=3 \
-  CMD ["node", "-e", "fetch('http://127.0.0.1:' + process.env.RINGWATCH_HTTP_PORT + '/livez').then((answer) => process.exit(answer.ok ? 0 : 1), () => process.exit(1))"]
+HEALTHCHECK --interval=10s --timeout=5s --start-period=20s --retries=3 CMD ["node", "healthcheck.mjs"]
 CMD ["node", "main.js"]

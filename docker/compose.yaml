@@ -1,6 +1,5 @@
-# The whole system on Redis and Consul, on one machine. From the workspace's root:
+# The whole system on Redis and Consul, with three brokers, on one machine. From the root of a clone:
 #
-#   npx nx run-many -t bundle -p broker,config-sync,visualization-gateway,agent
 #   docker compose -f docker/compose.yaml up --build
 #
 # Then open http://127.0.0.1:7301/. Authentication is off, so ports are published on loopback only.
@@ -47,7 +46,7 @@ services:
     environment:
       RINGWATCH_INSECURE: 'true'
       RINGWATCH_PROCESS_NAME: compose
-      RINGWATCH_BROKERS: broker:7102
+      RINGWATCH_BROKERS: broker:7102,broker-2:7102,broker-3:7102
       RINGWATCH_CONSUL_URL: http://consul:8500
       RINGWATCH_REDIS_URL: redis://redis:6379
     ports: ['127.0.0.1:7201:7201', '127.0.0.1:7202:7202']
@@ -56,20 +55,45 @@ services:
       consul: { condition: service_healthy }
       redis: { condition: service_healthy }
 
-  broker:
+  broker: &broker
     <<: *app
     build: { context: .., dockerfile: docker/broker.Dockerfile }
     image: ringwatch-broker
-    environment:
+    environment: &broker-environment
       RINGWATCH_INSECURE: 'true'
-      RINGWATCH_PROCESS_NAME: compose
       RINGWATCH_REDIS_URL: redis://redis:6379
       RINGWATCH_CONSUL_URL: http://consul:8500
+      RINGWATCH_PROCESS_NAME: compose
+      RINGWATCH_ADVERTISE: broker
+      RINGWATCH_PEERS: broker-2:7103,broker-3:7103
     ports: ['127.0.0.1:7101:7101', '127.0.0.1:7102:7102']
     volumes: ['broker:/var/lib/ringwatch']
     depends_on:
       consul: { condition: service_healthy }
       redis: { condition: service_healthy }
+
+  broker-2:
+    <<: *broker
+    # Concurrent builds of one image name can conflict, so each service has its own name.
+    image: ringwatch-broker-2
+    environment:
+      <<: *broker-environment
+      RINGWATCH_PROCESS_NAME: compose-2
+      RINGWATCH_ADVERTISE: broker-2
+      RINGWATCH_PEERS: broker:7103,broker-3:7103
+    ports: ['127.0.0.1:7111:7101', '127.0.0.1:7112:7102']
+    volumes: ['broker-2:/var/lib/ringwatch']
+
+  broker-3:
+    <<: *broker
+    image: ringwatch-broker-3
+    environment:
+      <<: *broker-environment
+      RINGWATCH_PROCESS_NAME: compose-3
+      RINGWATCH_ADVERTISE: broker-3
+      RINGWATCH_PEERS: broker:7103,broker-2:7103
+    ports: ['127.0.0.1:7121:7101', '127.0.0.1:7122:7102']
+    volumes: ['broker-3:/var/lib/ringwatch']
 
   visualization-gateway:
     <<: *app
@@ -77,7 +101,7 @@ services:
     image: ringwatch-visualization-gateway
     environment:
       RINGWATCH_INSECURE: 'true'
-      RINGWATCH_BROKERS: broker:7102
+      RINGWATCH_BROKERS: broker:7102,broker-2:7102,broker-3:7102
       RINGWATCH_CONSUL_URL: http://consul:8500
       RINGWATCH_CONFIG_REDIS_URL: redis://redis:6379
       RINGWATCH_PROCESS_NAME: compose
@@ -87,16 +111,18 @@ services:
     depends_on:
       broker: { condition: service_healthy }
 
-  # Measures its container: the machine's CPU, memory and disks, but the container's own network and mounts.
+  # Measures the machine through /host. With Docker Desktop, the machine is Docker's virtual machine.
   agent:
     <<: *app
     build: { context: .., dockerfile: docker/agent.Dockerfile }
     image: ringwatch-agent
     environment:
       RINGWATCH_INSECURE: 'true'
-      RINGWATCH_BROKERS: broker:7102
+      RINGWATCH_BROKERS: broker:7102,broker-2:7102,broker-3:7102
       RINGWATCH_HOST_ID: compose
-    volumes: ['agent:/var/lib/ringwatch']
+      RINGWATCH_HOST_ROOT: /host
+    pid: host
+    volumes: ['agent:/var/lib/ringwatch', '/:/host:ro']
     depends_on:
       broker: { condition: service_healthy }
 
@@ -105,5 +131,7 @@ volumes:
   consul:
   config-sync:
   broker:
+  broker-2:
+  broker-3:
   visualization-gateway:
   agent:

@@ -1,12 +1,20 @@
 # The visualization gateway: REST, live push and the page.
 #
-# Build from the workspace's root, after `npx nx run visualization-gateway:bundle`:
+# Build from the root of a clone:
 #   docker build -f docker/visualization-gateway.Dockerfile -t ringwatch-visualization-gateway .
+
+# The stage is identical in all four Dockerfiles, so the build cache runs it once.
+FROM node:24.21.0-trixie-slim AS build
+WORKDIR /src
+COPY . .
+RUN node tools/run.mjs nx run-many -t bundle -p agent,broker,config-sync,visualization-gateway
+
 FROM node:24.21.0-trixie-slim
 
 RUN install -d -o node -g node /var/lib/ringwatch
 WORKDIR /app
-COPY --chown=root:root apps/visualization-gateway/bundle/ ./
+COPY --from=build /src/apps/visualization-gateway/bundle/ ./
+COPY docker/healthcheck.mjs ./
 # Adds Deno for the image's platform. To enable QUIC, set RINGWATCH_QUIC_PORT and publish that UDP port.
 RUN npm install --ignore-scripts --no-audit --no-fund --cache /tmp/npm && rm -r /tmp/npm
 
@@ -19,6 +27,5 @@ VOLUME /var/lib/ringwatch
 EXPOSE 7301
 USER node
 
-HEALTHCHECK --interval=10s --timeout=3s --start-period=20s --retries=3 \
-  CMD ["node", "-e", "fetch('http://127.0.0.1:' + process.env.RINGWATCH_HTTP_PORT + '/livez').then((answer) => process.exit(answer.ok ? 0 : 1), () => process.exit(1))"]
+HEALTHCHECK --interval=10s --timeout=5s --start-period=20s --retries=3 CMD ["node", "healthcheck.mjs"]
 CMD ["node", "main.js"]

@@ -56,7 +56,7 @@ const INTRODUCTION = `# CLI
 
 Run the command as \`npx ringwatch\` in a clone, or in the directory where you
 [installed](../operations/install.md) the package. The flags of the server commands and the agent are in the
-[flags reference](flags.md). See also the [exit codes](../operations/deploy.md#exit-codes).
+[flags reference](flags.md). See also the [exit codes](../operations/processes.md#exit-codes).
 
 With \`--json\`, a command prints one JSON object on standard output. \`watch\` and the server commands always
 print JSON lines, \`status --watch\` prints one object per refresh, and \`store export -\` prints only the

@@ -8,7 +8,15 @@ import { lock } from '../lock.mjs';
 /** All apps that have a bundle. They share one stamp file, so they are built together. */
 export const APPS = ['config-sync', 'broker', 'visualization-gateway', 'agent', 'cli'];
 /** The inputs of the bundles, relative to the root. */
-const SOURCES = ['apps', 'libs', 'package-lock.json', 'nx.json', 'tsconfig.base.json', 'rolldown.shared.ts'];
+const SOURCES = [
+  'apps',
+  'libs',
+  'docker/systemd',
+  'package-lock.json',
+  'nx.json',
+  'tsconfig.base.json',
+  'rolldown.shared.ts',
+];
 /** Project directories that are generated or are not inputs of a bundle. */
 const OTHER_FOLDERS = ['node_modules', 'dist', 'bundle', 'out-tsc', 'test-results', 'bench'];
 

@@ -9,7 +9,7 @@ let root: string;
 
 beforeEach(() => {
   root = mkdtempSync(join(tmpdir(), 'ringwatch-bundles-'));
-  for (const folder of ['apps/agent/src', 'libs/kernel/src', 'node_modules', 'bin'])
+  for (const folder of ['apps/agent/src', 'libs/kernel/src', 'docker/systemd', 'node_modules', 'bin'])
     mkdirSync(join(root, folder), { recursive: true });
   for (const name of ['package-lock.json', 'nx.json', 'tsconfig.base.json', 'rolldown.shared.ts'])
     writeFileSync(join(root, name), '');

@@ -140,6 +140,7 @@ export function ensureWasmCompiler(): Promise<
   | { readonly compiler: string; readonly linker: string; readonly reason?: undefined }
   | { readonly reason: string }
 >;
+export function ensureDeploymentTools(): Promise<Record<'systemdAnalyze' | 'kubectl' | 'compose', Program>>;
 export function ensureEtcd(): Promise<Program>;
 export function ensureRedis(): Promise<Program>;
 export function ensureConsul(): Promise<Program>;

@@ -4,6 +4,7 @@ import { startRedis } from './redis.mjs';
 
 export { startConsul } from './consul.mjs';
 export { startConsulDataCenters, startConsulServers, startConsulWithAcls } from './consul-groups.mjs';
+export { ensureDeploymentTools } from './deployment-tools.mjs';
 export { startEtcd } from './etcd.mjs';
 export {
   ensureAlertmanager,

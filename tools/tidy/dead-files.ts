@@ -12,6 +12,8 @@ const ENTRIES = [
   /^vitest\.shared\.ts$/,
   /^tools\/[^/]+\.(mjs|ts)$/,
   /\/bench\/[^/]+\.ts$/,
+  // A script that the images contain.
+  /^docker\/[^/]+\.mjs$/,
   // A command that a package installs.
   /^apps\/[^/]+\/[^/]+\.mjs$/,
   // Examples that a README shows, and that its spec runs.

@@ -13,7 +13,7 @@ export interface Finding {
   readonly message: string;
 }
 
-const EXTENSION = /\.(ts|tsx|mjs|js|json|md|css|html|proto|yaml|yml)$/;
+const EXTENSION = /\.(ts|tsx|mjs|js|json|md|css|html|proto|yaml|yml|sh|service)$/;
 const NAME = /(^|\/)([^/]*Dockerfile|\.dockerignore|LICENSE|run)$/;
 /** Images are listed without their content, so that links to them can be checked. */
 const IMAGE = /\.png$/;

@@ -1,0 +1,65 @@
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  name: ringwatch-agent
+spec:
+  selector:
+    matchLabels: { app.kubernetes.io/name: ringwatch, app.kubernetes.io/component: agent }
+  template:
+    metadata:
+      labels: { app.kubernetes.io/name: ringwatch, app.kubernetes.io/component: agent }
+    spec:
+      hostPID: true
+      nodeSelector: { kubernetes.io/os: linux }
+      tolerations:
+        - operator: Exists
+      automountServiceAccountToken: false
+      # Service links would add variables such as RINGWATCH_GATEWAY_PORT.
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 25
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        fsGroup: 1000
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      containers:
+        - name: agent
+          image: ringwatch-agent
+          command: [node, main.js, --host-root, /host]
+          env:
+            - name: RINGWATCH_HOST_ID
+              valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
+            - name: RINGWATCH_LISTEN
+              value: 127.0.0.1
+            - name: RINGWATCH_TOKEN_FILE
+              value: /etc/ringwatch/agent/agent.token
+            - name: RINGWATCH_AUTHORITY
+              value: /etc/ringwatch/agent/ca.pem
+            - name: RINGWATCH_BROKERS
+              value: ringwatch-broker-0.ringwatch-broker:7102,ringwatch-broker-1.ringwatch-broker:7102,ringwatch-broker-2.ringwatch-broker:7102
+          # The kubelet cannot reach a loopback listener with httpGet.
+          livenessProbe:
+            exec: { command: [node, healthcheck.mjs] }
+            initialDelaySeconds: 20
+            periodSeconds: 60
+            timeoutSeconds: 10
+          resources:
+            requests: { cpu: 20m, memory: 128Mi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/ringwatch }
+            - { name: credentials, mountPath: /etc/ringwatch/agent, readOnly: true }
+            - { name: host, mountPath: /host, readOnly: true, mountPropagation: HostToContainer }
+      volumes:
+        # The buffer survives a restart of the container, but not the deletion of the pod.
+        - name: data
+          emptyDir: {}
+        - name: credentials
+          secret: { secretName: ringwatch-agent }
+        - name: host
+          hostPath: { path: /, type: Directory }

@@ -1,0 +1,141 @@
+apiVersion: v1
+kind: Service
+metadata:
+  name: ringwatch-broker
+spec:
+  clusterIP: None
+  # Brokers must resolve each other before they can become ready.
+  publishNotReadyAddresses: true
+  selector: { app.kubernetes.io/name: ringwatch, app.kubernetes.io/component: broker }
+  ports:
+    - { name: http, port: 7101 }
+    - { name: grpc, port: 7102 }
+    - { name: cluster, port: 7103 }
+    - { name: raft, port: 7104 }
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: ringwatch-broker
+spec:
+  # Each partition needs two of its three voters.
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app.kubernetes.io/name: ringwatch, app.kubernetes.io/component: broker }
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: ringwatch-broker
+spec:
+  serviceName: ringwatch-broker
+  replicas: 3
+  # No broker is ready until the cluster has formed, so an ordered start would never finish.
+  podManagementPolicy: Parallel
+  minReadySeconds: 15
+  selector:
+    matchLabels: { app.kubernetes.io/name: ringwatch, app.kubernetes.io/component: broker }
+  template:
+    metadata:
+      labels: { app.kubernetes.io/name: ringwatch, app.kubernetes.io/component: broker }
+    spec:
+      # After a failed sync the broker sends itself SIGKILL, which Linux ignores for process 1.
+      shareProcessNamespace: true
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: { app.kubernetes.io/name: ringwatch, app.kubernetes.io/component: broker }
+      automountServiceAccountToken: false
+      # Service links would add variables such as RINGWATCH_GATEWAY_PORT.
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 25
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        fsGroup: 1000
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      containers:
+        - name: broker
+          image: ringwatch-broker
+          env:
+            - name: POD_NAME
+              valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: RINGWATCH_ADVERTISE
+              value: $(POD_NAME).ringwatch-broker
+            - name: RINGWATCH_BOOTSTRAP_EXPECT
+              value: '3'
+            - name: RINGWATCH_CERTIFICATES
+              value: /etc/ringwatch/certificates/$(POD_NAME)
+            - name: RINGWATCH_HTTPS
+              value: 'true'
+            - name: RINGWATCH_ACCESS
+              value: /etc/ringwatch/access/access.json
+            - name: RINGWATCH_CONSUL_URL
+              value: https://ringwatch-config-sync:7201
+            - name: RINGWATCH_CONFIG_SYNC_GRPC
+              value: ringwatch-config-sync:7202
+          ports:
+            - { name: http, containerPort: 7101 }
+            - { name: grpc, containerPort: 7102 }
+            - { name: cluster, containerPort: 7103 }
+            - { name: raft, containerPort: 7104 }
+          startupProbe:
+            httpGet: { path: /livez, port: http, scheme: HTTPS }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 150
+          livenessProbe:
+            httpGet: { path: /livez, port: http, scheme: HTTPS }
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: { path: /readyz, port: http, scheme: HTTPS }
+            periodSeconds: 5
+            timeoutSeconds: 5
+          resources:
+            requests: { cpu: '1', memory: 1Gi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/ringwatch }
+            - { name: certificates, mountPath: /etc/ringwatch/certificates, readOnly: true }
+            - { name: access, mountPath: /etc/ringwatch/access, readOnly: true }
+      volumes:
+        - name: access
+          secret: { secretName: ringwatch-access }
+        # One directory per pod. A subPath mount would not receive renewed certificates.
+        - name: certificates
+          projected:
+            sources:
+              - secret:
+                  name: ringwatch-broker-0
+                  items:
+                    - { key: ca.pem, path: ringwatch-broker-0/ca.pem }
+                    - { key: certificate.pem, path: ringwatch-broker-0/certificate.pem }
+                    - { key: key.pem, path: ringwatch-broker-0/key.pem }
+              - secret:
+                  name: ringwatch-broker-1
+                  items:
+                    - { key: ca.pem, path: ringwatch-broker-1/ca.pem }
+                    - { key: certificate.pem, path: ringwatch-broker-1/certificate.pem }
+                    - { key: key.pem, path: ringwatch-broker-1/key.pem }
+              - secret:
+                  name: ringwatch-broker-2
+                  items:
+                    - { key: ca.pem, path: ringwatch-broker-2/ca.pem }
+                    - { key: certificate.pem, path: ringwatch-broker-2/certificate.pem }
+                    - { key: key.pem, path: ringwatch-broker-2/key.pem }
+  # Holds the default limits: 32 GiB of history and twice the 1 GiB log.
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: { requests: { storage: 40Gi } }

@@ -1,0 +1,85 @@
+apiVersion: v1
+kind: Service
+metadata:
+  name: ringwatch-config-sync
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: { app.kubernetes.io/name: ringwatch, app.kubernetes.io/component: config-sync }
+  ports:
+    - { name: http, port: 7201 }
+    - { name: grpc, port: 7202 }
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: ringwatch-config-sync
+spec:
+  serviceName: ringwatch-config-sync
+  # The embedded configuration store is not replicated.
+  replicas: 1
+  selector:
+    matchLabels: { app.kubernetes.io/name: ringwatch, app.kubernetes.io/component: config-sync }
+  template:
+    metadata:
+      labels: { app.kubernetes.io/name: ringwatch, app.kubernetes.io/component: config-sync }
+    spec:
+      automountServiceAccountToken: false
+      # Service links would add variables such as RINGWATCH_GATEWAY_PORT.
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 25
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        fsGroup: 1000
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
+      containers:
+        - name: config-sync
+          image: ringwatch-config-sync
+          env:
+            - name: RINGWATCH_CERTIFICATES
+              value: /etc/ringwatch/certificates
+            - name: RINGWATCH_HTTPS
+              value: 'true'
+            - name: RINGWATCH_ACCESS
+              value: /etc/ringwatch/access/access.json
+            - name: RINGWATCH_BROKERS
+              value: ringwatch-broker-0.ringwatch-broker:7102,ringwatch-broker-1.ringwatch-broker:7102,ringwatch-broker-2.ringwatch-broker:7102
+          ports:
+            - { name: http, containerPort: 7201 }
+            - { name: grpc, containerPort: 7202 }
+          startupProbe:
+            httpGet: { path: /livez, port: http, scheme: HTTPS }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 150
+          livenessProbe:
+            httpGet: { path: /livez, port: http, scheme: HTTPS }
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: { path: /readyz, port: http, scheme: HTTPS }
+            periodSeconds: 5
+            timeoutSeconds: 5
+          resources:
+            requests: { cpu: 50m, memory: 192Mi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/ringwatch }
+            - { name: certificates, mountPath: /etc/ringwatch/certificates, readOnly: true }
+            - { name: access, mountPath: /etc/ringwatch/access, readOnly: true }
+      volumes:
+        - name: access
+          secret: { secretName: ringwatch-access }
+        - name: certificates
+          secret: { secretName: ringwatch-config-sync }
+  volumeClaimTemplates:
+    - metadata: { name: data }
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: { requests: { storage: 1Gi } }
