@@ -4,7 +4,7 @@
 #   docker build -f docker/agent.Dockerfile -t ringwatch-agent .
 #
 # To measure the machine instead of the container, mount the machine's root and set --host-root:
-#   docker run --init --pid host -v /:/host:ro -e RINGWATCH_HOST_ROOT=/host … ringwatch-agent
+#   docker run --init -v /:/host:ro,rslave -e RINGWATCH_HOST_ROOT=/host … ringwatch-agent
 
 # The stage is identical in all four Dockerfiles, so the build cache runs it once.
 FROM node:24.21.0-trixie-slim AS build

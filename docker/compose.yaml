@@ -121,7 +121,6 @@ services:
       RINGWATCH_BROKERS: broker:7102,broker-2:7102,broker-3:7102
       RINGWATCH_HOST_ID: compose
       RINGWATCH_HOST_ROOT: /host
-    pid: host
     volumes: ['agent:/var/lib/ringwatch', '/:/host:ro']
     depends_on:
       broker: { condition: service_healthy }

@@ -9,7 +9,6 @@ spec:
     metadata:
       labels: { app.kubernetes.io/name: ringwatch, app.kubernetes.io/component: agent }
     spec:
-      hostPID: true
       nodeSelector: { kubernetes.io/os: linux }
       tolerations:
         - operator: Exists
