@@ -90,7 +90,7 @@ ssh() {
 scp() {
   local target=${*: -1} path
   path=${target#*:}
-  [[ $path == /* ]] || path=/root/$path
+  [[ $path == /* ]] || path=~root/$path
   cp "${@:1:$#-1}" "$folder/disk-$(sed 's/.*\.\(.\):.*/\1/' <<< "$target")/root$path"
 }
 
@@ -106,7 +106,7 @@ workstation() {
   for n in 1 2 3; do start_machine $n; done
   cd "$folder/workstation"
   timeout "$seconds_max" bash ../trial.sh && return
-  tail -n 40 "$folder"/disk-*/root/var/log/services.log
+  tail -n 40 "$folder"/disk-*/upper/var/log/services.log
   return 1
 }
 
