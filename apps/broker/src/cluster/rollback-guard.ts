@@ -134,7 +134,7 @@ async function readGenerationFile(path: string): Promise<GenerationFile | undefi
     return fileSchema.parse(JSON.parse(await readFile(path, 'utf8')));
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
-    const detail = `${path} is corrupt or unreadable; start this broker with an empty data directory`;
+    const detail = `${path} is corrupt or unreadable; check its permissions, or delete it and start again`;
     throw new Fault('data_loss', detail, { reason: 'cluster_file_damaged', cause });
   }
 }
