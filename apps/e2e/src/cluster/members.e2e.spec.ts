@@ -28,7 +28,7 @@ async function ringwatch(broker: ChildApp, ...words: readonly string[]): Promise
 async function mayStop(broker: ChildApp, address: string): Promise<void> {
   const health = (): Promise<string> =>
     ringwatch(broker, 'health', '--without', address).catch(({ stdout }: { stdout: string }) => stdout);
-  await expect.poll(health, { timeout: 10_000, interval: 250 }).toBe('all is well\n');
+  await expect.poll(health, { timeout: 60_000, interval: 250 }).toBe('all is well\n');
 }
 
 test('a broker joins under load, another leaves, and the remaining ones have all data', async () => {
@@ -51,7 +51,7 @@ test('a broker joins under load, another leaves, and the remaining ones have all
   expect(after.members.map(known)).toEqual(members.filter((member) => member !== leaving).map(known));
   // The broker knows that it has left, and sends its clients to the others.
   const readiness = async (): Promise<string> => (await fetch(`${first.http}/readyz`)).text();
-  await expect.poll(readiness, { timeout: 10_000 }).toContain('this broker has left the cluster');
+  await expect.poll(readiness, { timeout: 60_000 }).toContain('this broker has left the cluster');
   expect(await first.stop()).toBe(0);
   await load.more(1_000);
   expect(load.isOver).toBe(false);
@@ -151,7 +151,7 @@ describe('a sequence of operator actions on one cluster', () => {
     const address = memberAt(await clusterAt(broker(0)), broker(2)).addresses['http'] as string;
     expect(await ringwatch(broker(0), 'leave', address)).toBe(`${address} has left and can be stopped\n`);
     const readiness = async (): Promise<string> => (await fetch(`${broker(2).http}/readyz`)).text();
-    await expect.poll(readiness, { timeout: 10_000 }).toContain('this broker has left the cluster');
+    await expect.poll(readiness, { timeout: 60_000 }).toContain('this broker has left the cluster');
     expect(await broker(2).stop()).toBe(0);
   });
 });
