@@ -32,6 +32,16 @@ async function report(
   expect(answer.status).toBe(200);
 }
 
+/** Deletes the hosts that earlier tests created. They really go offline after three minutes. */
+async function deleteTestHosts(): Promise<void> {
+  const listing = await fetch(`${system.url}api/v1/hosts`);
+  const { hosts } = (await listing.json()) as { hosts: { hostId: string }[] };
+  for (const { hostId } of hosts.filter((host) => !host.hostId.startsWith('demo-'))) {
+    const url = `${system.url}api/v1/host?id=${encodeURIComponent(hostId)}`;
+    expect((await fetch(url, { method: 'DELETE' })).ok).toBe(true);
+  }
+}
+
 /** Opens a view of the page and waits until it shows data. */
 async function open(path: string, shows: string): Promise<void> {
   await page.goto(`${system.url}${path}`);
@@ -331,6 +341,7 @@ test.each(['?group=role&group=zone', '?view=table', '?find=web', 'cluster', 'hos
 );
 
 test('a silent network is shown as a connection fault, not as offline hosts, and recovers', async () => {
+  await deleteTestHosts();
   await withoutQuic(page); // QUIC would bypass the TCP proxy.
   await page.goto(`http://127.0.0.1:${proxy.port}/`);
   await page.getByRole('button', { name: /online/ }).waitFor(WAIT);
