@@ -9,6 +9,7 @@ import { EXIT, Failure, type BrokerApi } from './broker-api.ts';
 import { formatOf, readReports } from './report-files/report-format.ts';
 import type { ReadOptions } from './report-files/text-file.ts';
 import { importReports, type Imported } from './store-import.ts';
+import { findDuplicates } from './stored-duplicates.ts';
 import { StoredReports, type ReportSelection } from './stored-reports.ts';
 import { dataForOutput } from './terminal.ts';
 import { unixSeconds } from './unix-seconds.ts';
@@ -92,9 +93,16 @@ export async function send(
   };
   const link = await broker.link();
   const ingest = new IngestStream({ ...link, key: 'ringwatch', logger: { ...silentLogger, warn } });
+  const queries = new BrokerQueries({ ...link, deadlineMs: DEADLINE_MS });
   try {
-    return await importReports(pages, { ingest, rate, log });
+    return await importReports(pages, {
+      ingest,
+      rate,
+      log,
+      findDuplicates: (conflicts) => findDuplicates(queries, conflicts),
+    });
   } finally {
+    queries.close();
     ingest.close();
   }
 }

@@ -14,6 +14,8 @@ import { plural } from './plural.ts';
 
 export interface ImportOptions {
   readonly ingest: Pick<IngestStream, 'send'>;
+  /** Returns the conflicting reports that count as duplicates, because their values are stored. */
+  readonly findDuplicates?: (conflicts: readonly Report[]) => Promise<ReadonlySet<Report>>;
   /** Maximum reports per second. Default: unlimited. */
   readonly rate?: number;
   /** Receives a progress line every second, and remedies for refusals. */
@@ -54,7 +56,7 @@ const SETTINGS: Readonly<Record<string, object>> = {
  */
 export async function importReports(
   pages: AsyncIterable<FilePage>,
-  { ingest, rate = Infinity, log }: ImportOptions,
+  { ingest, findDuplicates, rate = Infinity, log }: ImportOptions,
 ): Promise<Imported> {
   const decoder = new JsonReportDecoder(new SchemaTable(), () => LIMITS_CEILING);
   const refusals = new Refusals(log);
@@ -66,7 +68,12 @@ export async function importReports(
     sum.accepted += result.accepted - result.late;
     sum.duplicates += result.duplicates;
     sum.late += result.late;
-    for (const { fault, report } of result.refusals) refusals.add(fault, lines.get(report));
+    const conflicts = result.refusals.filter(({ fault }) => fault.reason === 'conflict');
+    const stored = await findDuplicates?.(conflicts.map(({ report }) => report));
+    for (const { fault, report } of result.refusals) {
+      if (stored?.has(report) === true) sum.duplicates++;
+      else refusals.add(fault, lines.get(report));
+    }
     progress(() => plural(sum.accepted + sum.duplicates + sum.late + refusals.count, 'report'));
   };
   const size = Math.min(Math.ceil(rate), BATCH_REPORTS_MAX);

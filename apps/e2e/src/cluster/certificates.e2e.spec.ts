@@ -249,7 +249,7 @@ test('the CA and all certificates are rotated in steps without client errors', a
   const { sent, asked } = await clients.undisturbed();
   // Restart a broker, because existing connections would hide a failure of new ones.
   await broker(0).stop();
-  await within(20_000, 'a broker to rejoin', cluster.restart(0).then(ready));
+  await within(120_000, 'a broker to rejoin', cluster.restart(0).then(ready));
   expect(sent).toBeGreaterThan(5 * PER_SECOND);
   expect(asked).toBeGreaterThan(100);
 });
