@@ -5,6 +5,7 @@
  * ingest.ts bundles it and starts it with the log directory as its argument.
  */
 import { Founder, type Founding } from '@ringwatch/cluster';
+import { openRaft, Partitions } from '@ringwatch/cluster-node';
 import { ConfigReader } from '@ringwatch/config-store';
 import { IngestServiceService } from '@ringwatch/contracts';
 import { Server, ServerCredentials } from '@grpc/grpc-js';
@@ -14,8 +15,6 @@ import { systemClock } from '@ringwatch/kernel/system';
 import type { Report } from '@ringwatch/metrics';
 import type { StorageTarget } from '@ringwatch/replica';
 import { widenWindows } from '@ringwatch/service';
-import { openRaft } from '../src/storage/open-raft.ts';
-import { Partitions } from '../src/storage/partitions.ts';
 import { servePushStream } from '../src/ingest/push-stream.ts';
 import { SettingsHolder } from '../src/settings.ts';
 

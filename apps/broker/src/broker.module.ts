@@ -1,4 +1,5 @@
 import { Module, type DynamicModule } from '@nestjs/common';
+import { Partitions } from '@ringwatch/cluster-node';
 import { Clients, Lifecycle, Readiness, type ServiceProcess } from '@ringwatch/service';
 import type { RouteRights } from '@ringwatch/service/nest';
 import { AlertingModule, type AlertingParts } from './alerting/alerting.module.ts';
@@ -12,7 +13,6 @@ import { QUERY_RIGHTS, QueryModule, type QueryParts } from './query/query.module
 import { SettingsHolder } from './settings.ts';
 import { SIGN_OUT_RIGHTS, SignOutsModule, type SignOutParts } from './sign-outs.module.ts';
 import { STATUS_RIGHTS, StatusModule, type StatusParts } from './status/status.module.ts';
-import { Partitions } from './storage/partitions.ts';
 
 /** The right that each HTTP route and gRPC method of a broker requires. */
 export const ROUTE_RIGHTS: RouteRights = {

@@ -1,4 +1,5 @@
 /** Test fixture: the broker's ingest and query services over one in-memory partition. */
+import type { Partitions } from '@ringwatch/cluster-node';
 import { ConfigReader } from '@ringwatch/config-store';
 import type { Batch, BatchAck } from '@ringwatch/contracts';
 import { createIngest, unrestrictedReporter } from '@ringwatch/ingest';
@@ -10,7 +11,6 @@ import { DEFAULT_QUERY_LIMITS, LocalReader, Monitor } from '@ringwatch/query';
 import { EntryCache, Replica, type Missing } from '@ringwatch/replica';
 import { MemoryReplicaLog, MemoryTarget } from '@ringwatch/replica/fake';
 import { HostAdmin } from './query/host-admin.ts';
-import type { Partitions } from './storage/partitions.ts';
 import { SettingsHolder } from './settings.ts';
 
 export const schema = schemaOf(['load1', 'mem']);

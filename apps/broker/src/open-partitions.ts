@@ -8,6 +8,7 @@ import {
   ROUNDING_VERSION,
   STORAGE_ROUTES_VERSION,
 } from '@ringwatch/cluster';
+import { HistoryCopy, HostFinder, openRaft, Partitions, Peers } from '@ringwatch/cluster-node';
 import { MAIN_STORAGE_KEY } from '@ringwatch/config-store';
 import { Semaphore, toFault, type Clock, type Fault, type Logger } from '@ringwatch/kernel';
 import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
@@ -20,15 +21,10 @@ import type { Certificates } from '@ringwatch/tls';
 import { channelCredentials } from '@ringwatch/tls/grpc';
 import { foldersOf, hasOthers, type BrokerConfig } from './config.ts';
 import { ControlGroup } from './cluster/control-group.ts';
-import { HistoryCopy } from './storage/history-copy.ts';
-import { HostFinder } from './storage/host-finder.ts';
 import type { Membership } from './cluster/membership.ts';
-import { openRaft } from './storage/open-raft.ts';
-import { Partitions } from './storage/partitions.ts';
-import { Peers } from './storage/peers.ts';
 import type { SettingsHolder } from './settings.ts';
 import type { StorageMetrics } from './status/storage-metrics.ts';
-import { startMigration } from './storage/start-migration.ts';
+import { startMigration } from './start-migration.ts';
 
 const WORK_EVERY_MS = 500;
 /** A bundled broker has its worker files beside it. Otherwise the library uses its own worker. */

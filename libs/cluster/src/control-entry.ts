@@ -74,6 +74,8 @@ export const PACKED_HISTORY_VERSION = 5;
 export const ROUNDING_VERSION = 6;
 /** The first version with committed alert state and the extended fields of alerting rules. */
 export const ALERTING_VERSION = 7;
+/** The first version in which a broker holds only the partitions that the map assigns to it. */
+export const PARTIAL_PLACEMENT_VERSION = 7;
 
 const FORMAT = 1;
 /** The cluster version that introduced each kind of entry. */

@@ -1,4 +1,5 @@
 import { Body, Controller, Delete, Get, HttpCode, Inject, Post, Put, Query } from '@nestjs/common';
+import { partOf, Partitions } from '@ringwatch/cluster-node';
 import { Fault } from '@ringwatch/kernel';
 import { checkHostId, LIMITS_CEILING } from '@ringwatch/metrics';
 import { rollupRecordFromJson, rollupRecordToJson } from '@ringwatch/metrics/internal';
@@ -10,7 +11,6 @@ import {
   type RestoreModeAnswer,
   type RollupsAnswer,
 } from './backup-schemas.ts';
-import { partOf, Partitions } from '../storage/partitions.ts';
 import { RestoreMode } from './restore-mode.ts';
 import { SettingsHolder } from '../settings.ts';
 

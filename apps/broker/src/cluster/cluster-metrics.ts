@@ -1,7 +1,7 @@
+import type { Peers } from '@ringwatch/cluster-node';
 import type { Cluster } from '@ringwatch/contracts';
 import type { Check, Metrics, Readiness } from '@ringwatch/service';
 import { publishConnection } from '@ringwatch/service/internal';
-import type { Peers } from '../storage/peers.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { ControlGroup } from './control-group.ts';
 import type { OtherBrokers } from './other-brokers.ts';

@@ -10,7 +10,7 @@ import { afterEach, expect, test } from 'vitest';
 import { saveClusterFile } from './cluster-file.ts';
 import { brokerConfig } from '../config.ts';
 import { Greeter, listenForGreetings, type GreetingRequest, type Proposal } from './greetings.ts';
-import { numberOf, openMembership, type Membership } from './membership.ts';
+import { openMembership, type Membership } from './membership.ts';
 
 const closers: (() => Promise<void>)[] = [];
 afterEach(async () => {

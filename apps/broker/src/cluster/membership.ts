@@ -17,6 +17,7 @@ import {
   type Greeting,
   type MemberProfile,
 } from '@ringwatch/cluster';
+import { numberOf } from '@ringwatch/cluster-node';
 import { Fault, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { FormerCluster } from '@ringwatch/metrics-store/internal';
 import type { LegacyFolder } from '@ringwatch/migration';
@@ -189,11 +190,6 @@ function addressesFor(
   const bootstrapMembers = founding?.members.filter(({ id }) => id !== brokerId) ?? [];
   const known = bootstrapMembers.map(({ addresses }) => addresses.cluster);
   return () => [...new Set([...(directory?.addresses ?? []), ...known])];
-}
-
-/** Returns the Raft node id of a bootstrap member, or 0 for any other broker. */
-export function numberOf({ members }: Founding, brokerId: string): NodeId {
-  return members.findIndex(({ id }) => id === brokerId) + 1;
 }
 
 interface Entering extends MembershipOptions {

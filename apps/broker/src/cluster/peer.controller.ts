@@ -1,6 +1,7 @@
 import { Controller, Inject } from '@nestjs/common';
 import { GrpcMethod, GrpcStreamCall } from '@nestjs/microservices';
 import type { ServerDuplexStream } from '@grpc/grpc-js';
+import { Partitions } from '@ringwatch/cluster-node';
 import type {
   DeleteHostReply,
   DeleteHostRequest,
@@ -13,7 +14,6 @@ import { toItemFault } from '@ringwatch/ingest';
 import { Fault, toFault } from '@ringwatch/kernel';
 import { Block, LIMITS_CEILING, resolveSchemas, SchemaTable, type Schema } from '@ringwatch/metrics';
 import { Lifecycle } from '@ringwatch/service';
-import { Partitions } from '../storage/partitions.ts';
 import { serveInOrder } from '../ingest/push-stream.ts';
 
 /** Serves requests from other brokers: forwarded writes and deletions, and reads of hourly rollups. */

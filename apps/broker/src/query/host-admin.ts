@@ -1,9 +1,9 @@
 /** Operations on one host that need its partition's leader or storage targets, and so are not queries. */
+import type { Partitions } from '@ringwatch/cluster-node';
 import type { DeleteHostReply, DeleteHostRequest } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import { checkHostId, LIMITS_CEILING } from '@ringwatch/metrics';
 import type { HostStorage, HostRefusals } from '@ringwatch/replica';
-import type { Partitions } from '../storage/partitions.ts';
 
 /** The log keeps this many characters of the name of the client that deletes a host. */
 const NAME_MAX = 200;

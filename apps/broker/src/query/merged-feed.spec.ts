@@ -1,10 +1,10 @@
+import type { Partitions } from '@ringwatch/cluster-node';
 import { settle } from '@ringwatch/kernel/fake';
 import { packValues, schemaOf } from '@ringwatch/metrics';
 import { reportsOf, type FeedEvent } from '@ringwatch/replica';
 import { ReplicaBench } from '@ringwatch/replica/fake';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { readMergedFeed } from './merged-feed.ts';
-import type { Partitions } from '../storage/partitions.ts';
 
 let benches: [ReplicaBench, ReplicaBench, ReplicaBench];
 let stop: AbortController;

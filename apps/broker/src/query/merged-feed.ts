@@ -6,9 +6,9 @@
  * 3. A sum does not identify a position in each log, so the feed cannot resume. Its log id matches no
  *    partition's, and a cursor that names it gets a reset.
  */
+import type { Partitions } from '@ringwatch/cluster-node';
 import { Fault } from '@ringwatch/kernel';
 import type { FeedCursor, FeedEvent } from '@ringwatch/replica';
-import type { Partitions } from '../storage/partitions.ts';
 
 export const FROM_RESET: FeedCursor = { logId: '', fromIndex: 0 };
 const STOPPED_RETRY_MS = 1_000;

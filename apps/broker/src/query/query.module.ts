@@ -1,7 +1,7 @@
 import { Module, type DynamicModule } from '@nestjs/common';
+import type { Partitions } from '@ringwatch/cluster-node';
 import { Monitor } from '@ringwatch/query';
 import type { RouteRights } from '@ringwatch/service/nest';
-import type { Partitions } from '../storage/partitions.ts';
 import { HostAdmin } from './host-admin.ts';
 import { HostsController } from './hosts.controller.ts';
 import { MonitorController, SUBSCRIPTION_SOURCE } from './monitor.controller.ts';

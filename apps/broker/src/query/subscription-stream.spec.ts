@@ -1,5 +1,6 @@
 import { EventEmitter } from 'node:events';
 import type { ServerWritableStream } from '@grpc/grpc-js';
+import type { Partitions } from '@ringwatch/cluster-node';
 import type { SubscribeEvent, SubscribeRequest } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import { SeededRandom, settle } from '@ringwatch/kernel/fake';
@@ -16,7 +17,6 @@ import { reportsEntry } from '@ringwatch/partition';
 import { EntryCache } from '@ringwatch/replica';
 import { ReplicaBench } from '@ringwatch/replica/fake';
 import { afterEach, expect, test } from 'vitest';
-import type { Partitions } from '../storage/partitions.ts';
 import { serveSubscription } from './subscription-stream.ts';
 
 const open: ReplicaBench[] = [];

@@ -4,6 +4,7 @@
  */
 import { once } from 'node:events';
 import type { ServerWritableStream } from '@grpc/grpc-js';
+import type { Partitions } from '@ringwatch/cluster-node';
 import type { Applied, Cursor, SubscribeEvent, SubscribeRequest } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import {
@@ -25,7 +26,6 @@ import {
   type RetainedEntry,
 } from '@ringwatch/replica';
 import { FROM_RESET, readMergedFeed } from './merged-feed.ts';
-import type { Partitions } from '../storage/partitions.ts';
 
 /** Limit on concurrent subscriptions. Each may buffer one or two unread messages. */
 const SUBSCRIPTIONS_MAX = 64;

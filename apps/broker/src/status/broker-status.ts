@@ -1,9 +1,9 @@
+import type { Partitions } from '@ringwatch/cluster-node';
 import { systemClock } from '@ringwatch/kernel/system';
 import type { MetricsStore } from '@ringwatch/metrics-store';
 import { MAIN_CLUSTER, packedPlaceOf, statusOf } from '@ringwatch/partition';
 import type { Check, Metrics, Readiness } from '@ringwatch/service';
 import { BUILD } from '@ringwatch/service/internal';
-import type { Partitions } from '../storage/partitions.ts';
 import type { StatusAnswer } from '../rest-schemas.ts';
 import type { SettingsHolder } from '../settings.ts';
 

@@ -1,11 +1,11 @@
 /** Starts importing a data directory that release 529322a wrote into this broker's partitions. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Partitions } from '@ringwatch/cluster-node';
 import type { Clock, Logger } from '@ringwatch/kernel';
 import { EmbeddedStore, RedisStore, type MetricsStore } from '@ringwatch/metrics-store';
 import { Migration, type ImportTarget, type LegacyFolder } from '@ringwatch/migration';
-import { foldersOf, type BrokerConfig } from '../config.ts';
-import type { Partitions } from './partitions.ts';
+import { foldersOf, type BrokerConfig } from './config.ts';
 
 export interface StartMigrationOptions {
   readonly config: BrokerConfig;

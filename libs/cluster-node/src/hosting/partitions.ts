@@ -17,8 +17,8 @@ import type { NodeId } from '@ringwatch/raft';
 import type { RaftThread } from '@ringwatch/raft-node';
 import { EntryCache, Replica, type Missing, type Outcome, type StorageTarget } from '@ringwatch/replica';
 import { HostedPartition } from './hosted-partition.ts';
-import { numberOf } from '../cluster/membership.ts';
-import type { Peers } from './peers.ts';
+import { numberOf } from '../node-id.ts';
+import type { Peers } from '../routing/peers.ts';
 
 export interface PartitionsOptions {
   /** Closed with the partitions. */
@@ -108,6 +108,11 @@ export class Partitions {
 
   get replicas(): readonly Replica[] {
     return this.#hosted.map(({ replica }) => replica);
+  }
+
+  /** The replicas that this broker has open, by partition number. */
+  get local(): ReadonlyMap<number, HostedPartition> {
+    return new Map(this.#hosted.entries());
   }
 
   /** Partitions that stopped, and why. */
