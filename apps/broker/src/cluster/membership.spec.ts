@@ -3,6 +3,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Founding, Greeting } from '@ringwatch/cluster';
+import { numberOf } from '@ringwatch/cluster-node';
 import { profileOf } from '@ringwatch/cluster/fake';
 import { MemoryLogger } from '@ringwatch/kernel/fake';
 import { systemClock } from '@ringwatch/kernel/system';
