@@ -168,6 +168,12 @@ export class ControlState {
     return this.#alerts.rules;
   }
 
+  /** The members that hold a copy of a partition, by member id. Below cluster version 7, every member. */
+  copiesOf(partition: number): ReadonlyMap<string, 'copying' | 'complete'> {
+    const ids = partition < this.#placements.length ? this.#members.keys() : [];
+    return new Map(Array.from(ids, (id) => [id, 'complete']));
+  }
+
   /** The members that are current, desired or pending voters of any partition. */
   get holders(): ReadonlySet<string> {
     const reported = this.#placements.flatMap(({ replicas, rising = [] }) => [...replicas, ...rising]);

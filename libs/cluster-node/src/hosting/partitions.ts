@@ -64,6 +64,7 @@ export class Partitions {
   readonly #raft: RaftThread;
   #hosted: readonly HostedPartition[] = [];
   readonly #failed = new Map<number, Fault>();
+  readonly #listeners = new Set<() => void>();
   #logBytes = 0;
   #isDiskFull = false;
   #isClosing = false;
@@ -115,6 +116,20 @@ export class Partitions {
     return new Map(this.#hosted.entries());
   }
 
+  /** Whether the partition's replica is open on this broker and fit to serve reads. */
+  serves(partition: number): boolean {
+    return this.#hosted[partition] !== undefined;
+  }
+
+  /**
+   * Calls `listener` after a replica was opened or dropped, or {@link serves} changed.
+   * @returns a function that removes the listener.
+   */
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
   /** Partitions that stopped, and why. */
   get failed(): ReadonlyMap<number, Fault> {
     return this.#failed;
@@ -135,12 +150,15 @@ export class Partitions {
     return xxh32Bytes(hostId) % this.count;
   }
 
-  /** @throws {Fault} `unavailable` if the partition has stopped. */
+  /** @throws {Fault} `unavailable` if the partition has stopped, or (`partition_not_hosted`) is not open. */
   replica(partition: number): Replica {
     const fault = this.#failed.get(partition);
     if (fault !== undefined)
       throw new Fault('unavailable', 'this partition has stopped on this broker', { cause: fault });
-    return (this.#hosted[partition] as HostedPartition).replica;
+    const hosted = this.#hosted[partition];
+    if (hosted !== undefined) return hosted.replica;
+    const detail = `this broker has no replica of partition ${partition}; retry on another broker`;
+    throw new Fault('unavailable', detail, { reason: 'partition_not_hosted' });
   }
 
   /**
