@@ -2,6 +2,7 @@ export { ChunkCache } from './cache/chunk-cache.ts';
 export { LocalReader, type HostedPartitions } from './port/local-reader.ts';
 export type { PartitionReader } from './port/partition-reader.ts';
 export { RemoteReader, serveRead, type ReadCall } from './port/remote-reader.ts';
+export { readPartitionStatus, type PartitionStatus, type PartitionStatuses } from './port/status-reads.ts';
 export { queryEvents } from './promql/query-events.ts';
 export { batchEvents } from './stream/batch-events.ts';
 export { withHeartbeats } from './stream/heartbeats.ts';

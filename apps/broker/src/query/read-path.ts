@@ -9,6 +9,7 @@ import {
   QueryThread,
   RemoteReader,
   workerAt,
+  type HostedPartitions,
   type PartitionReader,
   type RetentionHistory,
 } from '@ringwatch/query';
@@ -52,7 +53,7 @@ export class ReadPath {
     this.partitionCount = partitions.count;
     const { queryChunkCacheBytes, queryResultCacheBytes: resultCacheBytes } = config;
     const chunkCache = queryChunkCacheBytes > 0 ? new ChunkCache(queryChunkCacheBytes, clock) : undefined;
-    this.local = new LocalReader(partitions, clock, setImmediate, retention, chunkCache);
+    this.local = new LocalReader(hostedOf(partitions), clock, setImmediate, retention, chunkCache);
     this.reader =
       config.querySource === 'peer' ? new RemoteReader((...call) => peers.call(...call)) : this.local;
     const { reader, partitionCount } = this;
@@ -73,4 +74,15 @@ export class ReadPath {
     lifecycle.on('stop-accepting', 'queries', () => this.thread.close());
     lifecycle.on('close', 'peer reads', () => peers.close());
   }
+}
+
+function hostedOf(partitions: Partitions): HostedPartitions {
+  return {
+    replica: (partition) => partitions.replica(partition),
+    catchUp: (partition) => partitions.catchUp(partition),
+    hostingOf: (partition) => {
+      const hosted = partitions.local.get(partition);
+      return { leader: hosted?.leader ?? 0, term: hosted?.group.term ?? 0, historyBytes: 0 };
+    },
+  };
 }

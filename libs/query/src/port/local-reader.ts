@@ -12,6 +12,7 @@ import type { PartitionReader, Read, ReadContext, ReadKind, Reads } from './part
 import { readReports } from './report-reads.ts';
 import { readRevisions } from './revision-reads.ts';
 import { readRollups } from './rollup-reads.ts';
+import { readStatuses, type ReplicaHosting } from './status-reads.ts';
 import { readSummaries } from './summary-reads.ts';
 
 /** The partitions that a broker hosts. */
@@ -23,6 +24,8 @@ export interface HostedPartitions {
    * @returns a gap if that cannot be confirmed, or if the partition has stopped.
    */
   catchUp(partition: number): Promise<readonly Missing[]>;
+  /** Without it, the read `partitions` reports zeros. */
+  hostingOf?(partition: number): ReplicaHosting;
 }
 
 /** The arguments of each kind of local read. */
@@ -33,6 +36,9 @@ export interface LocalRead {
   readonly expiryOf: (replica: Replica, host: HostRecord, nowMs: number) => Expiry;
   /** The requested partitions, caught up, without the partitions that have stopped. */
   readonly replicas: readonly Replica[];
+  /** The same replicas, by partition number. */
+  readonly byPartition: ReadonlyMap<number, Replica>;
+  readonly hostingOf: (partition: number) => ReplicaHosting;
   /** The gaps found while catching up. The read must pass them on. */
   readonly gaps: readonly Missing[];
   /** Call between steps. It yields to the event loop when the time slice ends, and throws after an abort. */
@@ -56,7 +62,10 @@ const READS: LocalReads = {
   revisions: readRevisions,
   summaries: readSummaries,
   rollups: readRollups,
+  partitions: readStatuses,
 };
+
+const UNKNOWN_HOSTING: ReplicaHosting = { leader: 0, term: 0, historyBytes: 0 };
 
 /** An acknowledgement needs several event-loop ticks, and each tick may contain one slice. */
 const SLICE_MS = 1;
@@ -95,13 +104,14 @@ export class LocalReader implements PartitionReader {
     };
     try {
       await pause();
-      const gaps = (
-        await Promise.all(partitions.map((partition) => this.partitions.catchUp(partition)))
-      ).flat();
-      const replicas = partitions.flatMap((partition) => this.#replicaOf(partition));
+      const awaited = 'allowsStale' in request && request.allowsStale ? [] : partitions;
+      const gaps = (await Promise.all(awaited.map((partition) => this.partitions.catchUp(partition)))).flat();
+      const byPartition = new Map(partitions.flatMap((partition) => this.#replicaOf(partition)));
       yield* READS[kind](request, {
         partitions,
-        replicas,
+        replicas: [...byPartition.values()],
+        byPartition,
+        hostingOf: (partition) => this.partitions.hostingOf?.(partition) ?? UNKNOWN_HOSTING,
         gaps,
         pause,
         clock: this.clock,
@@ -117,9 +127,9 @@ export class LocalReader implements PartitionReader {
     }
   }
 
-  #replicaOf(partition: number): Replica[] {
+  #replicaOf(partition: number): [number, Replica][] {
     try {
-      return [this.partitions.replica(partition)];
+      return [[partition, this.partitions.replica(partition)]];
     } catch {
       return []; // `catchUp` has reported the stopped partition.
     }

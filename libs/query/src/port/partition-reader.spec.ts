@@ -8,6 +8,7 @@ import { ReportSeriesSource } from '../promql/select-series.ts';
 import { QueryBench, reportOf, RETENTION_SECONDS, type StoreKind } from '../query-bench.suite.ts';
 import type { PartitionReader } from './partition-reader.ts';
 import type { ScanBatch } from './scan-batch.ts';
+import { readPartitionStatus } from './status-reads.ts';
 
 /** Two hosts in each partition. */
 const HOSTS = ['web-1', 'web-4', 'db-1', 'db-4'];
@@ -144,6 +145,19 @@ describe.each(['local', 'remote'] as const)('the %s reader', (name) => {
     await bench.advance(0.001);
     await sent;
     expect(Object.values((await select(bench, reader, 'load{instance="db-1"}')).series)).toEqual([[9]]);
+  });
+
+  test('returns the status of each partition, and its deletions on request', async () => {
+    const { bench, reader } = await fleet();
+    const deleted = bench.benchOf('db-1').replica.deleteHost('db-1', 'ops');
+    await bench.advance(0.002);
+    await deleted;
+    const { signal } = new AbortController();
+    const { statuses, gaps } = await readPartitionStatus(reader, [0, 1], signal, { needsDeletions: true });
+    expect(statuses.map(({ partition }) => partition)).toEqual([0, 1]);
+    expect(statuses.reduce((sum, { hosts }) => sum + hosts, 0)).toBe(3);
+    expect(statuses.flatMap(({ deletions }) => deletions)).toMatchObject([{ hostId: 'db-1', by: 'ops' }]);
+    expect(gaps).toEqual([]);
   });
 
   test('throws the reason of an abort, and reads nothing afterwards', async () => {

@@ -12,6 +12,7 @@ import type { CohortsBatch, CohortsRequest, HostsBatch, HostsRequest } from './h
 import type { ReportsBatch, ReportsRequest } from './report-reads.ts';
 import type { RevisionsBatch, RevisionsRequest } from './revision-reads.ts';
 import type { ScanBatch, ScanRequest } from './scan-batch.ts';
+import type { StatusBatch, StatusRequest } from './status-reads.ts';
 import type { SummaryBatch, SummaryRequest } from './summary-batch.ts';
 
 /** The fields of every batch. */
@@ -30,6 +31,7 @@ export interface Reads {
   readonly revisions: { readonly request: RevisionsRequest; readonly batch: RevisionsBatch };
   readonly summaries: { readonly request: SummaryRequest; readonly batch: SummaryBatch };
   readonly rollups: { readonly request: SummaryRequest; readonly batch: SummaryBatch };
+  readonly partitions: { readonly request: StatusRequest; readonly batch: StatusBatch };
 }
 
 export type ReadKind = keyof Reads;

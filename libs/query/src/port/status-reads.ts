@@ -1,0 +1,79 @@
+/** The read `partitions`, which returns the status of one replica of each partition. */
+import type { DeletedHost } from '@ringwatch/partition';
+import { MissingParts, type Missing } from '@ringwatch/replica';
+import type { LocalRead } from './local-reader.ts';
+import type { BatchCompleteness, PartitionReader } from './partition-reader.ts';
+
+export interface StatusRequest {
+  /** Also returns the audit records of deleted hosts. */
+  readonly needsDeletions?: boolean;
+  /** Skips the wait for Raft's read index. The read then needs no quorum, and a replica may be behind. */
+  readonly allowsStale?: boolean;
+}
+
+/** The facts about a replica that its host knows, and the replica itself does not. */
+export interface ReplicaHosting {
+  /** The Raft node id of the leader that the replica knows, or 0. */
+  readonly leader: number;
+  readonly term: number;
+  /** The estimated size of the embedded history; 0 with Redis. */
+  readonly historyBytes: number;
+}
+
+export interface PartitionStatus extends ReplicaHosting {
+  readonly partition: number;
+  readonly appliedIndex: number;
+  /** The time of the newest applied entry, in Unix milliseconds. */
+  readonly timeMs: number;
+  /** The number of listed hosts. */
+  readonly hosts: number;
+  /** The size of the retained log. */
+  readonly logBytes: number;
+  /** The replica's embedded history has a gap up to this time, in Unix seconds. */
+  readonly lostUntil: number | undefined;
+  /** Oldest first. Undefined unless requested. */
+  readonly deletions: readonly DeletedHost[] | undefined;
+}
+
+export interface StatusBatch extends BatchCompleteness {
+  readonly statuses: readonly PartitionStatus[];
+}
+
+export async function* readStatuses(request: StatusRequest, read: LocalRead): AsyncGenerator<StatusBatch> {
+  const statuses: PartitionStatus[] = [];
+  for (const [partition, { state, hostRetention, retainedBytes, lostUntil }] of read.byPartition) {
+    await read.pause();
+    statuses.push({
+      partition,
+      ...read.hostingOf(partition),
+      appliedIndex: state.appliedIndex,
+      timeMs: state.timeMs,
+      hosts: hostRetention.listedCount,
+      logBytes: retainedBytes,
+      lostUntil,
+      deletions: request.needsDeletions === true ? state.deletions : undefined,
+    });
+  }
+  yield { statuses, gaps: read.gaps, stalenessMs: 0 };
+}
+
+export interface PartitionStatuses {
+  /** In ascending order of partitions. A partition without a reachable replica is absent, and has a gap. */
+  readonly statuses: readonly PartitionStatus[];
+  /** Empty if every partition has a status that reflects all entries committed before the call. */
+  readonly gaps: readonly Missing[];
+}
+
+export async function readPartitionStatus(
+  reader: PartitionReader,
+  partitions: readonly number[],
+  signal: AbortSignal,
+  request: StatusRequest = {},
+): Promise<PartitionStatuses> {
+  const [statuses, gaps] = [[] as PartitionStatus[], new MissingParts()];
+  for await (const batch of reader.read({ kind: 'partitions', partitions, request }, { signal })) {
+    statuses.push(...batch.statuses);
+    gaps.add(batch.gaps);
+  }
+  return { statuses: statuses.sort((a, b) => a.partition - b.partition), gaps: gaps.all };
+}
