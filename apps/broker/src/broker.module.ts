@@ -1,12 +1,11 @@
 import { Module, type DynamicModule } from '@nestjs/common';
-import { Partitions } from '@ringwatch/cluster-node';
+import { ControlGroup, Partitions } from '@ringwatch/cluster-node';
 import { Clients, Lifecycle, Readiness, type ServiceProcess } from '@ringwatch/service';
 import type { RouteRights } from '@ringwatch/service/nest';
 import { AlertingModule, type AlertingParts } from './alerting/alerting.module.ts';
 import { BACKUP_RIGHTS, BackupModule, type BackupParts } from './backup/backup.module.ts';
 import { ClusterView } from './cluster/cluster-view.ts';
 import { CLUSTER_RIGHTS, ClusterModule, type ClusterModuleParts } from './cluster/cluster.module.ts';
-import { ControlGroup } from './cluster/control-group.ts';
 import { INGEST_RIGHTS, IngestModule, type IngestParts } from './ingest/ingest.module.ts';
 import { Reporters } from './ingest/reporters.ts';
 import { QUERY_RIGHTS, QueryModule, type QueryParts } from './query/query.module.ts';

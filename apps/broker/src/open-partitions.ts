@@ -8,7 +8,15 @@ import {
   ROUNDING_VERSION,
   STORAGE_ROUTES_VERSION,
 } from '@ringwatch/cluster';
-import { HistoryCopy, HostFinder, openRaft, Partitions, Peers } from '@ringwatch/cluster-node';
+import {
+  ControlGroup,
+  HistoryCopy,
+  HostFinder,
+  openRaft,
+  Partitions,
+  Peers,
+  type Membership,
+} from '@ringwatch/cluster-node';
 import { MAIN_STORAGE_KEY } from '@ringwatch/config-store';
 import { Semaphore, toFault, type Clock, type Fault, type Logger } from '@ringwatch/kernel';
 import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
@@ -20,8 +28,6 @@ import type { Missing, StorageTarget } from '@ringwatch/replica';
 import type { Certificates } from '@ringwatch/tls';
 import { channelCredentials } from '@ringwatch/tls/grpc';
 import { foldersOf, hasOthers, type BrokerConfig } from './config.ts';
-import { ControlGroup } from './cluster/control-group.ts';
-import type { Membership } from './cluster/membership.ts';
 import type { SettingsHolder } from './settings.ts';
 import type { StorageMetrics } from './status/storage-metrics.ts';
 import { startMigration } from './start-migration.ts';

@@ -4,6 +4,7 @@
  */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { ConsulDirectory, type ControlGroup, type Membership } from '@ringwatch/cluster-node';
 import { followAccess, openConfigReader, type ConfigReader } from '@ringwatch/config-store';
 import { credentialsCheck } from '@ringwatch/config-store/internal';
 import { PACKAGE, packageDefinition } from '@ringwatch/contracts';
@@ -17,6 +18,7 @@ import { parseRedisUrl } from '@ringwatch/redis-client';
 import {
   Clients,
   consulLoginOf,
+  formatHostPort,
   healthOf,
   HealthServer,
   type Https,
@@ -43,10 +45,8 @@ import { publishCluster } from './cluster/cluster-metrics.ts';
 import { QUERY_PARAMETERS } from './cluster/cluster.module.ts';
 import { ClusterView } from './cluster/cluster-view.ts';
 import { foldersOf, hasOthers, type BrokerConfig } from './config.ts';
-import { ConsulDirectory } from './cluster/consul-directory.ts';
-import type { ControlGroup } from './cluster/control-group.ts';
 import { useReportBodyParsers } from './ingest/json-body.ts';
-import { openMembership, type Membership } from './cluster/membership.ts';
+import { joinCluster } from './cluster/join-cluster.ts';
 import { openPartitions, type OpenedPartitions, type OpenPartitionsOptions } from './open-partitions.ts';
 import { withProgress } from './progress-log.ts';
 import { ReadPath } from './query/read-path.ts';
@@ -97,7 +97,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const onBroken = (fault: Fault): void => exitImmediately(logger, fault);
   const directory = openDirectory(service, consul);
   if (directory !== undefined) lifecycle.on('close', 'directory', () => directory.close());
-  const membership = await openMembership({ config, certificates, clock, logger, directory, legacyFolder });
+  const membership = await joinCluster({ config, certificates, clock, logger, directory, legacyFolder });
   lifecycle.on('close', 'membership', membership.close);
   readiness.set(STARTING, 'failed', 'reading the log');
   if (hasOthers(config)) exitOnRollback(membership, onBroken);
@@ -121,7 +121,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const snapshots = new Snapshots({ dataDir, partitions, raft, store });
   const clients = new Clients(service.access, new TrustedProxies(config.trustedProxies));
   const reporters = new Reporters(clients, certificates !== undefined);
-  const findConfigSync = async (): Promise<string | undefined> => directory?.findConfigSync();
+  const findConfigSync = async (): Promise<string | undefined> => directory?.findConfigSync(formatHostPort);
   const parts = { partitions, control, view, recovery, snapshots, clients, reporters, findConfigSync };
   const retention = await openRetentionHistory({ dataDir, settings, clock, logger });
   const identity = { self: member.id, credentials: channelCredentials(certificates) };

@@ -5,6 +5,32 @@ export { openRaft } from './hosting/open-raft.ts';
 export type { PartitionHistory } from './hosting/partition-history.ts';
 export { partOf, Partitions } from './hosting/partitions.ts';
 
+export {
+  checkName,
+  nameIn,
+  openClusterFile,
+  saveClusterFile,
+  type ClusterFile,
+} from './membership/cluster-file.ts';
+export { ConsulDirectory } from './membership/consul-directory.ts';
+export { ControlGroup } from './membership/control-group.ts';
+export { checkGreeting, checkGreetingRequest, checkProposal } from './membership/greeting-checks.ts';
+export type {
+  Answer,
+  GreetingClient,
+  GreetingHandler,
+  GreetingRequest,
+  Proposal,
+} from './membership/greeting-protocol.ts';
+export {
+  openMembership,
+  type Membership,
+  type MembershipOptions,
+  type FoundBy,
+} from './membership/membership.ts';
+export { OtherBrokers } from './membership/other-brokers.ts';
+export { ROLLBACK_PROBLEM } from './membership/rollback-guard.ts';
+
 export { numberOf } from './node-id.ts';
 
 export { Peers } from './routing/peers.ts';

@@ -6,9 +6,9 @@ import { HostScope, PATTERNS_MAX } from '@ringwatch/access';
 import { encodeRules, NOT_DURABLE, type RuleEvaluator } from '@ringwatch/alerting';
 import { CHANNEL_OPTIONS, MESSAGE_BYTES_MAX } from '@ringwatch/broker-client';
 import { ALERTING_VERSION } from '@ringwatch/cluster';
+import type { ControlGroup } from '@ringwatch/cluster-node';
 import { MonitorServiceClient, type GetRulesReply, type GetRulesRequest } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
-import type { ControlGroup } from '../cluster/control-group.ts';
 
 /**
  * Clients fail over after 1 s. A shorter timeout lets this broker respond with the committed alerts first.

@@ -2,11 +2,11 @@
 import type { ChannelCredentials } from '@grpc/grpc-js';
 import { Notifier, RuleEvaluator, type AlertLog } from '@ringwatch/alerting';
 import { ALERTING_VERSION } from '@ringwatch/cluster';
+import type { ControlGroup } from '@ringwatch/cluster-node';
 import type { ConfigReader } from '@ringwatch/config-store';
 import { systemRandom as random } from '@ringwatch/kernel/system';
 import type { ServiceProcess } from '@ringwatch/service';
 import { postJson, publishNotifier, receiversOf } from '@ringwatch/service/internal';
-import type { ControlGroup } from '../cluster/control-group.ts';
 import type { ReadPath } from '../query/read-path.ts';
 import { ConfiguredRules } from './configured-rules.ts';
 import type { EvaluationConfig } from './evaluation-config.ts';

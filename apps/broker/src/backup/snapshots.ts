@@ -15,11 +15,16 @@ import { createReadStream, existsSync } from 'node:fs';
 import { cp, mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import type { Partitions } from '@ringwatch/cluster-node';
+import {
+  checkName,
+  openClusterFile,
+  saveClusterFile,
+  type ClusterFile,
+  type Partitions,
+} from '@ringwatch/cluster-node';
 import { Fault, toFault } from '@ringwatch/kernel';
 import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
 import type { RaftThread } from '@ringwatch/raft-node';
-import { checkName, openClusterFile, saveClusterFile, type ClusterFile } from '../cluster/cluster-file.ts';
 import type { SnapshotAnswer } from '../rest-schemas.ts';
 
 interface SnapshotFile {

@@ -1,10 +1,8 @@
-import type { Peers } from '@ringwatch/cluster-node';
+import type { ControlGroup, OtherBrokers, Peers } from '@ringwatch/cluster-node';
 import type { Cluster } from '@ringwatch/contracts';
 import type { Check, Metrics, Readiness } from '@ringwatch/service';
 import { publishConnection } from '@ringwatch/service/internal';
 import type { ClusterView } from './cluster-view.ts';
-import type { ControlGroup } from './control-group.ts';
-import type { OtherBrokers } from './other-brokers.ts';
 
 /** Clock skew matters because hosts set report timestamps, while brokers expire data by their own clocks. */
 const CLOCK_OFFSET_MAX_MS = 1_000;

@@ -1,11 +1,13 @@
 import type { ClusterMember as Known } from '@ringwatch/cluster';
-import type { Partitions } from '@ringwatch/cluster-node';
+import {
+  ROLLBACK_PROBLEM,
+  type ControlGroup,
+  type Membership,
+  type OtherBrokers,
+  type Partitions,
+} from '@ringwatch/cluster-node';
 import type { Cluster, ClusterMember } from '@ringwatch/contracts';
 import type { NodeId } from '@ringwatch/raft';
-import type { ControlGroup } from './control-group.ts';
-import type { Membership } from './membership.ts';
-import type { OtherBrokers } from './other-brokers.ts';
-import { ROLLBACK_PROBLEM } from './rollback-guard.ts';
 
 /** This broker's view of the cluster. */
 export class ClusterView {

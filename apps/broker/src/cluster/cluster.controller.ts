@@ -7,13 +7,12 @@ import {
   type ControlEntry,
   type NamedChange,
 } from '@ringwatch/cluster';
-import { Partitions } from '@ringwatch/cluster-node';
+import { ControlGroup, Partitions } from '@ringwatch/cluster-node';
 import type { Cluster } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import type { DeletedHost } from '@ringwatch/partition';
 import { Clients } from '@ringwatch/service';
 import { ClusterView } from './cluster-view.ts';
-import { ControlGroup } from './control-group.ts';
 
 /** Three missed heartbeats: brokers exchange one per second. */
 const SILENT_MS = 3_000;

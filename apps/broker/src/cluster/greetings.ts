@@ -19,9 +19,19 @@ import {
   type MicroserviceOptions,
 } from '@nestjs/microservices';
 import { faultCodeOf } from '@ringwatch/broker-client';
-import type { ControlEntry, Greeting, MemberProfile } from '@ringwatch/cluster';
+import type { Greeting, MemberProfile } from '@ringwatch/cluster';
+import {
+  checkGreeting,
+  checkGreetingRequest,
+  checkProposal,
+  nameIn,
+  type Answer,
+  type GreetingClient,
+  type GreetingHandler,
+  type GreetingRequest,
+  type Proposal,
+} from '@ringwatch/cluster-node';
 import { Fault, toFault, type Logger } from '@ringwatch/kernel';
-import type { NodeId } from '@ringwatch/raft';
 import { PatternListener } from '@ringwatch/service/nest';
 import {
   clientOptions,
@@ -32,8 +42,6 @@ import {
   type Certificates,
 } from '@ringwatch/tls';
 import { firstValueFrom, timeout } from 'rxjs';
-import { nameIn } from './cluster-file.ts';
-import { checkGreetingRequest, checkGreeting, checkProposal } from './greeting-checks.ts';
 
 const GREET = 'greet';
 const PROPOSE = 'propose';
@@ -45,40 +53,8 @@ const PROPOSAL_TIMEOUT_MS = 10_000;
 /** Large enough for a greeting, which lists the replicas of every partition. */
 const MESSAGE_CHARS_MAX = 4 * 1024 * 1024;
 
-/** The sender of a greeting. It carries its own addresses, because they may have changed. */
-export interface GreetingRequest {
-  readonly member: MemberProfile;
-  /** The sender's cluster. */
-  readonly clusterId?: string | undefined;
-  /** The sender's Raft node id. */
-  readonly nodeId?: NodeId;
-  /** Milliseconds since the sender last heard from each other member, by id. */
-  readonly silentMs?: Readonly<Record<string, number>>;
-  /** The sender's embedded store has a gap up to this time, in Unix seconds. */
-  readonly lacksUntil?: number | undefined;
-  /** The generation of the sender's data directory: see rollback-guard.ts. */
-  readonly generation?: number;
-  /** True if the sender's data directory was rolled back. The sender is about to exit. */
-  readonly isRolledBack?: boolean;
-}
-
-/** A cluster change that is sent to the leader of the control group. */
-export interface Proposal {
-  readonly clusterId: string;
-  readonly entry: ControlEntry;
-  /** True if a member has already forwarded the proposal. It is not forwarded again. */
-  readonly isHandedOn: boolean;
-}
-
 interface ProposalAnswer {
   readonly fault?: { readonly code: string; readonly reason: string; readonly detail: string };
-}
-
-/** Handles membership requests from other brokers. */
-export interface GreetingHandler {
-  readonly greet: (asker: GreetingRequest) => Greeting;
-  /** @throws {Fault} if the change is rejected. */
-  readonly propose: (proposal: Proposal) => Promise<void>;
 }
 
 export interface GreetingOptions {
@@ -171,9 +147,6 @@ export async function listenForGreetings(
   return () => app.close();
 }
 
-/** A greeting with the offset of its sender's clock from ours, in milliseconds; NaN if unknown. */
-export type Answer = Greeting & { readonly offsetMs: number };
-
 const BROKERS = { roles: ['broker'] } as const;
 
 interface Contact {
@@ -183,12 +156,11 @@ interface Contact {
 }
 
 /** The client side of the membership protocol. */
-export class Greeter {
+export class Greeter implements GreetingClient {
   readonly #contacts = new Map<string, Contact>();
 
   constructor(private readonly certificates?: Certificates) {}
 
-  /** Greets each `host:port`. The result is undefined for a broker without a valid response in 1 s. */
   async ask(
     asker: GreetingRequest,
     addresses: readonly string[],
@@ -205,10 +177,6 @@ export class Greeter {
     return new Map(await Promise.all(answers));
   }
 
-  /**
-   * Sends a proposal to `address`.
-   * @throws {Fault} its rejection, or `deadline_exceeded` on no response.
-   */
   async propose(address: string, proposal: Proposal): Promise<void> {
     let answer: ProposalAnswer;
     try {

@@ -1,6 +1,6 @@
 import { Inject, Injectable, type CanActivate } from '@nestjs/common';
+import { ControlGroup } from '@ringwatch/cluster-node';
 import { Fault } from '@ringwatch/kernel';
-import { ControlGroup } from './control-group.ts';
 
 /** Rejects queries while this broker leaves its cluster. Its data may be stale, so clients fail over. */
 @Injectable()

@@ -4,12 +4,10 @@
  * 1. Groups that have a quorum are not touched. If all groups have one, there is nothing to recover.
  * 2. A removed broker is rejected if it comes back.
  */
-import type { Partitions } from '@ringwatch/cluster-node';
+import type { ControlGroup, OtherBrokers, Partitions } from '@ringwatch/cluster-node';
 import { Fault, sleep, toFault, type Clock } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
 import { changesWithout, type ThreadGroup } from '@ringwatch/raft-node';
-import type { ControlGroup } from './control-group.ts';
-import type { OtherBrokers } from './other-brokers.ts';
 import type { RecoveryAnswer } from '../rest-schemas.ts';
 
 const ELECTION_WAIT_MS = 10_000;

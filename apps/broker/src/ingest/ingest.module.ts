@@ -1,11 +1,10 @@
 import { Module, type DynamicModule } from '@nestjs/common';
 import { ALERTING_VERSION } from '@ringwatch/cluster';
-import type { Partitions } from '@ringwatch/cluster-node';
+import type { ControlGroup, Partitions } from '@ringwatch/cluster-node';
 import { countLive, createIngest, FairIngest, ReporterLimits, SystemIngest } from '@ringwatch/ingest';
 import type { Clock } from '@ringwatch/kernel';
 import { publishLimitUses, type ServiceProcess } from '@ringwatch/service';
 import type { RouteRights } from '@ringwatch/service/nest';
-import type { ControlGroup } from '../cluster/control-group.ts';
 import type { SettingsHolder } from '../settings.ts';
 import { IngestController } from './ingest.controller.ts';
 import { IngestMetrics } from './ingest-metrics.ts';

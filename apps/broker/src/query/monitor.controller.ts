@@ -1,13 +1,13 @@
 import { Controller, Inject, UseGuards } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
 import type { Metadata, ServerUnaryCall, ServerWritableStream } from '@grpc/grpc-js';
+import { ControlGroup } from '@ringwatch/cluster-node';
 import type * as wire from '@ringwatch/contracts';
 import { ReporterLimits } from '@ringwatch/ingest';
 import { Monitor } from '@ringwatch/query';
 import { Lifecycle } from '@ringwatch/service';
 import { Observable } from 'rxjs';
 import { ClusterView } from '../cluster/cluster-view.ts';
-import { ControlGroup } from '../cluster/control-group.ts';
 import { MemberGuard } from '../cluster/member-guard.ts';
 import { Reporters } from '../ingest/reporters.ts';
 import { HostAdmin } from './host-admin.ts';

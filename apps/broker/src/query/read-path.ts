@@ -1,6 +1,6 @@
 /** Wires the broker's read path: the read port and the query thread. */
 import type { ChannelCredentials } from '@grpc/grpc-js';
-import type { Partitions } from '@ringwatch/cluster-node';
+import type { ControlGroup, Partitions } from '@ringwatch/cluster-node';
 import type { Clock } from '@ringwatch/kernel';
 import {
   ChunkCache,
@@ -15,7 +15,6 @@ import {
 } from '@ringwatch/query';
 import type { ServiceProcess } from '@ringwatch/service';
 import { durationHistogram, publishCacheUsage } from '@ringwatch/service/internal';
-import type { ControlGroup } from '../cluster/control-group.ts';
 import { PeerReads } from './peer-reads.ts';
 import { queryLimitsOf, type QueryConfig } from './query-config.ts';
 

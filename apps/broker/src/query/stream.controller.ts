@@ -1,12 +1,12 @@
 import type { Metadata, ServerWritableStream } from '@grpc/grpc-js';
 import { Controller, Inject, Logger, UseGuards } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
+import { ControlGroup } from '@ringwatch/cluster-node';
 import type * as wire from '@ringwatch/contracts';
 import type { Fault } from '@ringwatch/kernel';
 import { batchEvents, metricsEvents, withHeartbeats } from '@ringwatch/query';
 import { faultToProblem, isInternal, Lifecycle } from '@ringwatch/service';
 import type { Observable } from 'rxjs';
-import { ControlGroup } from '../cluster/control-group.ts';
 import { MemberGuard } from '../cluster/member-guard.ts';
 import { BoundedStreams } from './bounded-streams.ts';
 import { ReadPath } from './read-path.ts';

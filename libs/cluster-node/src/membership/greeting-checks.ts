@@ -5,7 +5,7 @@
 import type { ControlEntry, Greeting, MemberProfile } from '@ringwatch/cluster';
 import { Fault } from '@ringwatch/kernel';
 import { z } from 'zod';
-import type { GreetingRequest, Proposal } from './greetings.ts';
+import type { GreetingRequest, Proposal } from './greeting-protocol.ts';
 
 const PORT_MAX = 65_535;
 const id = z.string().min(1).max(255);

@@ -17,19 +17,16 @@ import {
   type Greeting,
   type MemberProfile,
 } from '@ringwatch/cluster';
-import { numberOf } from '@ringwatch/cluster-node';
+import { numberOf } from '../node-id.ts';
 import { Fault, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { FormerCluster } from '@ringwatch/metrics-store/internal';
-import type { LegacyFolder } from '@ringwatch/migration';
 import type { NodeId } from '@ringwatch/raft';
-import type { Certificates } from '@ringwatch/tls';
+import { withBoundPorts, type BoundAddresses } from './bound-ports.ts';
 import { openClusterFile, saveClusterFile, type ClusterFile } from './cluster-file.ts';
-import { hasOthers, type BrokerConfig } from '../config.ts';
 import type { ConsulDirectory } from './consul-directory.ts';
-import { Greeter, listenForGreetings, type GreetingRequest, type Proposal } from './greetings.ts';
+import type { GreetingClient, GreetingHandler, GreetingRequest, Proposal } from './greeting-protocol.ts';
 import { OtherBrokers, type OtherBrokersOptions } from './other-brokers.ts';
 import { RollbackGuard } from './rollback-guard.ts';
-import { profileOf, withBoundPorts, type BoundAddresses } from './member-profile.ts';
 
 /** The control group's part in responding to other brokers. */
 export interface Control {
@@ -48,7 +45,7 @@ export interface Membership {
   readonly nodeId: NodeId;
   /** This broker's profile, with its current addresses. */
   readonly member: MemberProfile;
-  readonly greeter: Greeter;
+  readonly greeter: GreetingClient;
   readonly others: OtherBrokers;
   readonly guard: RollbackGuard;
   readonly foundBy: FoundBy;
@@ -65,15 +62,29 @@ export interface Membership {
   readonly close: () => Promise<void>;
 }
 
+export interface MembershipConfig {
+  readonly dataDir: string;
+  /** The `host:port` of the other brokers' cluster ports. */
+  readonly peers: readonly string[];
+  /** The partition count of a new cluster. An existing cluster must have the same count. */
+  readonly partitions?: number | undefined;
+  /** The number of brokers that bootstrap a cluster through Consul. */
+  readonly bootstrapExpect?: number | undefined;
+}
+
 export interface MembershipOptions {
-  readonly config: BrokerConfig;
-  readonly certificates?: Certificates | undefined;
+  readonly config: MembershipConfig;
+  /** The name in this broker's certificate, if it has one. */
+  readonly certificateName?: string | undefined;
+  readonly profileOf: (brokerId: string) => MemberProfile;
+  /** Membership closes this client. */
+  readonly greeter: GreetingClient;
+  /** Opens the cluster port, and returns a function that closes it. Absent for a single broker. */
+  readonly listen?: ((handler: GreetingHandler) => Promise<() => Promise<void>>) | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Present with Consul, where this broker registers and discovers its peers. */
   readonly directory?: ConsulDirectory | undefined;
-  /** Present if this broker migrates a folder; its profile then announces that. */
-  readonly legacyFolder?: LegacyFolder | undefined;
 }
 
 const POLL_EVERY_MS = 250;
@@ -88,15 +99,14 @@ const OTHER_OPTIONS = 'cannot bootstrap: brokers disagree on the cluster size or
  *   the directory's, or if the cluster has removed this broker; `data_loss` if the directory was rolled back.
  */
 export async function openMembership(options: MembershipOptions): Promise<Membership> {
-  const { config, certificates, clock, directory } = options;
-  const { dataDir, peers, partitions = PARTITIONS, listen, clusterPort, bootstrapExpect } = config;
-  const file = await openClusterFile(dataDir, certificates?.current.member.name);
-  const member = profileOf(config, file.brokerId, options.legacyFolder !== undefined);
+  const { config, greeter, clock, directory } = options;
+  const { dataDir, peers, partitions = PARTITIONS, bootstrapExpect } = config;
+  const file = await openClusterFile(dataDir, options.certificateName);
+  const member = options.profileOf(file.brokerId);
   directory?.enter(member, bootstrapExpect !== undefined);
   const size = bootstrapExpect ?? peers.length + 1;
   const addresses = addressesFor(options, file);
   const founder = new Founder(member, { expect: size, partitions, replicas: size });
-  const greeter = new Greeter(certificates);
   const own: { founded?: Greeting; others?: OtherBrokers; control?: Control; guard?: RollbackGuard } = {};
   const greet = (asker: GreetingRequest): Greeting => {
     if (own.founded === undefined) return founder.greeting;
@@ -109,8 +119,7 @@ export async function openMembership(options: MembershipOptions): Promise<Member
     if (own.control === undefined) throw new Fault('unavailable', 'this broker is starting');
     await own.control.proposed(proposal);
   };
-  const at = { host: listen, port: clusterPort, certificates, logger: options.logger };
-  const stopListening = hasOthers(config) ? await listenForGreetings({ greet, propose }, at) : undefined;
+  const stopListening = await options.listen?.({ greet, propose });
   const close = async (): Promise<void> => {
     own.others?.close();
     greeter.close();
@@ -118,7 +127,7 @@ export async function openMembership(options: MembershipOptions): Promise<Member
     await stopListening?.();
   };
   try {
-    const entering = { ...options, founder, greeter, member, addresses };
+    const entering = { ...options, founder, member, addresses };
     const { founding, nodeId } = await enter(entering, file);
     const self = { nodeId, member };
     const { others, guard } = await greetMembers(entering, file, founding, self);
@@ -163,14 +172,14 @@ async function saveIdentity(
 
 /** Sends the first heartbeat, whose responses decide whether this broker may open its log. */
 async function greetMembers(
-  { config: { dataDir }, certificates, clock, logger, greeter, addresses: peers }: Entering,
+  { config: { dataDir }, certificateName, clock, logger, greeter, addresses: peers }: Entering,
   file: ClusterFile,
   founding: Founding,
   self: OtherBrokersOptions['self'],
 ): Promise<Pick<Membership, 'others' | 'guard'>> {
   const { clusterId } = founding;
   const guard = await RollbackGuard.open({ dataDir, owner: `${clusterId}/${file.brokerId}`, clock, logger });
-  const areCertified = certificates !== undefined;
+  const areCertified = certificateName !== undefined;
   const others = new OtherBrokers({ clusterId, self, greeter, peers, areCertified, guard, clock });
   const answers = await greeter.ask(others.asker, peers());
   if (file.founding !== undefined) checkOthers(answers.values(), founding);
@@ -194,7 +203,6 @@ function addressesFor(
 
 interface Entering extends MembershipOptions {
   readonly founder: Founder;
-  readonly greeter: Greeter;
   readonly member: MemberProfile;
   /** Returns the currently known cluster port addresses of other brokers. */
   readonly addresses: () => readonly string[];
@@ -328,7 +336,7 @@ async function join(
 }
 
 /** @throws {Fault} if `--partitions` differs from the cluster's partition count, which is fixed. */
-function checkPartitions({ partitions: asked }: BrokerConfig, { partitions }: Founding): void {
+function checkPartitions({ partitions: asked }: MembershipConfig, { partitions }: Founding): void {
   if (asked === undefined || asked === partitions) return;
   const detail = `--partitions is ${asked}, but the cluster has ${partitions}; omit the flag`;
   throw new Fault('failed_precondition', detail, { reason: 'other_partitions' });

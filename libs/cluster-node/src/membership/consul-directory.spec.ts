@@ -6,9 +6,14 @@ import { BOOTSTRAP_KEY } from '@ringwatch/config-store';
 import { profileOf } from '@ringwatch/cluster/fake';
 import { Consul, EmbeddedConsul, serveConsul } from '@ringwatch/consul-client';
 import { MemoryLogger } from '@ringwatch/kernel/fake';
-import { Readiness } from '@ringwatch/service';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
-import { ConsulDirectory } from './consul-directory.ts';
+import { ConsulDirectory, type ReadinessChecks } from './consul-directory.ts';
+
+class FailingChecks implements ReadinessChecks {
+  readonly names = new Set<string>();
+  readonly set = (name: string): void => void this.names.add(name);
+  readonly clear = (name: string): void => void this.names.delete(name);
+}
 
 let embedded: EmbeddedConsul;
 let served: Awaited<ReturnType<typeof serveConsul>>;
@@ -104,7 +109,7 @@ test.each([400, 403, 501])(
     onTestFinished(() => void server.close());
     await once(server, 'listening');
     const consul = { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
-    const [readiness, logger] = [new Readiness(), new MemoryLogger()];
+    const [readiness, logger] = [new FailingChecks(), new MemoryLogger()];
     const directory = new ConsulDirectory({
       consul,
       health: () => ({ status: 'passing' }),
@@ -114,7 +119,7 @@ test.each([400, 403, 501])(
     directories.push(directory);
     directory.enter(profileOf('a'), false);
     void directory.keep(foundingOf('ours'));
-    const checks = (): string[] => Object.keys(readiness.report().checks).sort();
+    const checks = (): string[] => [...readiness.names].sort();
     await expect.poll(checks, { timeout: 10_000 }).toEqual(['bootstrap', 'discovery']);
     isRefusing = false;
     await expect.poll(checks, { timeout: 10_000 }).toEqual([]);
@@ -132,11 +137,11 @@ test('a broker registers once its token becomes valid, and is degraded until the
   onTestFinished(() => void server.close());
   await once(server, 'listening');
   const consul = { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
-  const [readiness, logger] = [new Readiness(), new MemoryLogger()];
+  const [readiness, logger] = [new FailingChecks(), new MemoryLogger()];
   const directory = new ConsulDirectory({ consul, health: () => ({ status: 'passing' }), logger, readiness });
   directories.push(directory);
   directory.enter(profileOf('a'), true);
-  const checks = (): string[] => Object.keys(readiness.report().checks).sort();
+  const checks = (): string[] => [...readiness.names].sort();
   await expect.poll(checks, { timeout: 15_000 }).toEqual(['discovery', 'registration']);
   isDenying = false;
   await expect.poll(checks, { timeout: 15_000 }).toEqual([]);

@@ -5,7 +5,7 @@ import { profileOf } from '@ringwatch/cluster/fake';
 import { Fault } from '@ringwatch/kernel';
 import { FakeClock, MemoryLogger } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
-import type { Greeter } from './greetings.ts';
+import type { GreetingClient } from './greeting-protocol.ts';
 import { OtherBrokers } from './other-brokers.ts';
 import { RollbackGuard } from './rollback-guard.ts';
 
@@ -52,7 +52,7 @@ test('a member keeps the highest generation of another, whose rollback report is
     clusterId: 'c',
     self,
     guard,
-    greeter: {} as Greeter,
+    greeter: {} as GreetingClient,
     peers: () => [],
     clock,
   });

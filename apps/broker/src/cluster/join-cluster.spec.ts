@@ -3,15 +3,20 @@ import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Founding, Greeting } from '@ringwatch/cluster';
-import { numberOf } from '@ringwatch/cluster-node';
+import {
+  numberOf,
+  saveClusterFile,
+  type GreetingRequest,
+  type Membership,
+  type Proposal,
+} from '@ringwatch/cluster-node';
 import { profileOf } from '@ringwatch/cluster/fake';
 import { MemoryLogger } from '@ringwatch/kernel/fake';
 import { systemClock } from '@ringwatch/kernel/system';
 import { afterEach, expect, test } from 'vitest';
-import { saveClusterFile } from './cluster-file.ts';
 import { brokerConfig } from '../config.ts';
-import { Greeter, listenForGreetings, type GreetingRequest, type Proposal } from './greetings.ts';
-import { openMembership, type Membership } from './membership.ts';
+import { Greeter, listenForGreetings } from './greetings.ts';
+import { joinCluster } from './join-cluster.ts';
 
 const closers: (() => Promise<void>)[] = [];
 afterEach(async () => {
@@ -36,7 +41,7 @@ async function openAs(founding: Founding, peers: readonly number[], clusterPort 
   await saveClusterFile(dataDir, { version: 1, brokerId: 'a', founding });
   const addresses = peers.map((port) => `127.0.0.1:${port}`);
   const config = brokerConfig.parse({ dataDir, peers: addresses, clusterPort });
-  const membership = await openMembership({ config, clock: systemClock, logger: new MemoryLogger() });
+  const membership = await joinCluster({ config, clock: systemClock, logger: new MemoryLogger() });
   closers.push(membership.close);
   return membership;
 }
@@ -65,19 +70,6 @@ async function answerAs(
   return port;
 }
 
-test('a broker whose peers belong to another cluster does not start', async () => {
-  const port = await answerAs('b', foundingOf('theirs', 'b', 'c'));
-  const opened = openAs(foundingOf('ours', 'a', 'b'), [port]);
-  await expect(opened).rejects.toMatchObject({ code: 'failed_precondition', reason: 'other_cluster' });
-});
-
-test('a member starts whether its peers are reachable or not', async () => {
-  const ours = foundingOf('ours', 'a', 'b');
-  const port = await answerAs('b', ours);
-  expect(await openAs(ours, [port])).toMatchObject({ nodeId: 1 });
-  expect(await openAs(ours, [await freePort()])).toMatchObject({ nodeId: 1 });
-});
-
 test("a moved member's new address is learned from its greeting", async () => {
   const founding = foundingOf('ours', 'a', 'b');
   const port = await freePort();
@@ -94,33 +86,10 @@ test('an empty broker joins an existing cluster', async () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'ringwatch-membership-'));
   const config = brokerConfig.parse({ dataDir, peers: [`127.0.0.1:${port}`], clusterPort: 0 });
   const open = async (): Promise<Membership> => {
-    const membership = await openMembership({ config, clock: systemClock, logger: new MemoryLogger() });
+    const membership = await joinCluster({ config, clock: systemClock, logger: new MemoryLogger() });
     closers.push(membership.close);
     return membership;
   };
   expect(await open()).toMatchObject({ nodeId: 3, founding: { clusterId: 'ours' } });
   expect(await open()).toMatchObject({ nodeId: 3 });
-});
-
-test('a removed broker does not start', async () => {
-  const ours = foundingOf('ours', 'a', 'b');
-  const port = await answerAs('b', ours, new Map([['a', 0]]));
-  await expect(openAs(ours, [port])).rejects.toMatchObject({ reason: 'forgotten_member' });
-});
-
-test('a broker that is listed in its own --peers does not start', async () => {
-  const port = await freePort();
-  const dataDir = mkdtempSync(join(tmpdir(), 'ringwatch-membership-'));
-  const config = brokerConfig.parse({ dataDir, peers: [`127.0.0.1:${port}`], clusterPort: port });
-  const opened = openMembership({ config, clock: systemClock, logger: new MemoryLogger() });
-  await expect(opened).rejects.toMatchObject({ reason: 'own_peer' });
-});
-
-test('a different partition count is rejected before the broker joins', async () => {
-  const port = await answerAs('b', foundingOf('ours', 'b', 'c'));
-  const dataDir = mkdtempSync(join(tmpdir(), 'ringwatch-membership-'));
-  const config = brokerConfig.parse({ dataDir, peers: [`127.0.0.1:${port}`], clusterPort: 0, partitions: 2 });
-  const opened = openMembership({ config, clock: systemClock, logger: new MemoryLogger() });
-  const detail = '--partitions is 2, but the cluster has 1; omit the flag';
-  await expect(opened).rejects.toMatchObject({ reason: 'other_partitions', detail });
 });

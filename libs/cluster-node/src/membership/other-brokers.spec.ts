@@ -1,7 +1,7 @@
 import type { ClusterMember } from '@ringwatch/cluster';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
-import type { Greeter } from './greetings.ts';
+import type { GreetingClient } from './greeting-protocol.ts';
 import { OtherBrokers } from './other-brokers.ts';
 
 const memberOf = (id: string, nodeId: number): ClusterMember => {
@@ -14,7 +14,7 @@ const guard = { generation: 0, isRolledBack: false, checkGeneration: () => undef
 test('a broker is assumed to lack all history until it reports its gap', () => {
   const clock = new FakeClock();
   const now = clock.nowMs() / 1_000;
-  const options = { clusterId: 'c', peers: () => [], greeter: {} as Greeter, guard, clock };
+  const options = { clusterId: 'c', peers: () => [], greeter: {} as GreetingClient, guard, clock };
   const others = new OtherBrokers({ ...options, self: { nodeId: 1, member: self } });
   others.know(new Map([self, other].map((member) => [member.id, member])), 3);
   expect(others.lacksUntil).toEqual({ a: now, b: now });
@@ -32,7 +32,13 @@ test('a broker is assumed to lack all history until it reports its gap', () => {
 });
 
 test('a member cannot claim a node id that the control log assigned to another', () => {
-  const options = { clusterId: 'c', peers: () => [], greeter: {} as Greeter, guard, clock: new FakeClock() };
+  const options = {
+    clusterId: 'c',
+    peers: () => [],
+    greeter: {} as GreetingClient,
+    guard,
+    clock: new FakeClock(),
+  };
   const others = new OtherBrokers({ ...options, self: { nodeId: 1, member: self } });
   // Until the control log is read, claims are trusted, because reading it requires the peers.
   others.asked({ member: memberOf('forged', 2), nodeId: 2 });

@@ -24,16 +24,21 @@ import {
 import { reportDenial } from '@ringwatch/consul-client/internal';
 import { Fault, sleep, toFault, type Logger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
-import { formatHostPort, type Readiness } from '@ringwatch/service';
 
 const RETRY_MS = 1_000;
+
+/** The part of a process's readiness that the directory reports to. */
+export interface ReadinessChecks {
+  set(name: string, state: 'degraded', detail?: string): void;
+  clear(name: string): void;
+}
 
 export interface DirectoryOptions {
   readonly consul: ConsulOptions;
   readonly health: () => Health;
   readonly logger: Logger;
   /** Gets a degraded check for each watch or registration that Consul refuses. */
-  readonly readiness?: Pick<Readiness, 'set' | 'clear'>;
+  readonly readiness?: ReadinessChecks;
 }
 
 export class ConsulDirectory {
@@ -136,7 +141,7 @@ export class ConsulDirectory {
    * Returns the `host:port` of a registered config-sync. Falls back to Consul's own address, which is correct
    * when config-sync embeds Consul.
    */
-  async findConfigSync(): Promise<string | undefined> {
+  async findConfigSync(formatHostPort: (host: string, port: number) => string): Promise<string | undefined> {
     const found = await this.#consul.discovery
       .find(CONFIG_SYNC_SERVICE, { health: 'any' })
       .catch(() => undefined);

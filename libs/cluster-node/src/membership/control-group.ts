@@ -18,8 +18,7 @@ import {
 import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
 import type { RaftThread, ThreadGroup } from '@ringwatch/raft-node';
-import type { Check } from '@ringwatch/service';
-import type { GreetingRequest, Proposal } from './greetings.ts';
+import type { GreetingRequest, Proposal } from './greeting-protocol.ts';
 import type { Membership } from './membership.ts';
 
 export interface ControlGroupOptions {
@@ -100,7 +99,7 @@ export class ControlGroup implements ControlPort {
   };
 
   /** The readiness check. */
-  check(): Check {
+  check(): { readonly state: 'ok' | 'degraded' | 'failed'; readonly detail?: string } {
     if (this.#options.membership.others.forgotten.aborted)
       return { state: 'failed', detail: 'this broker has left the cluster, and can be stopped' };
     if (this.leaving.aborted) return { state: 'failed', detail: 'this broker is leaving the cluster' };

@@ -10,13 +10,13 @@ import type { ClusterMember, MemberAddresses, MemberProfile, Sight } from '@ring
 import type { Clock } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
 import { nameIn } from './cluster-file.ts';
-import type { Answer, GreetingRequest, Greeter } from './greetings.ts';
+import type { Answer, GreetingRequest, GreetingClient } from './greeting-protocol.ts';
 import type { RollbackGuard } from './rollback-guard.ts';
 
 export interface OtherBrokersOptions {
   readonly clusterId: string;
   readonly self: { readonly nodeId: NodeId; readonly member: MemberProfile };
-  readonly greeter: Greeter;
+  readonly greeter: GreetingClient;
   /** Returns addresses to greet in addition to those of known members. */
   readonly peers: () => readonly string[];
   /** True if brokers have certificates. Raft addresses then include the certificate name. */

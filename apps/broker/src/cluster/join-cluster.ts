@@ -1,0 +1,41 @@
+/** Connects membership to the broker's flags, its certificates and the cluster port. */
+import { CLUSTER_VERSION, type MemberProfile } from '@ringwatch/cluster';
+import { openMembership, type Membership, type MembershipOptions } from '@ringwatch/cluster-node';
+import type { LegacyFolder } from '@ringwatch/migration';
+import { formatHostPort, reachableAddress } from '@ringwatch/service';
+import type { Certificates } from '@ringwatch/tls';
+import { hasOthers, type BrokerConfig } from '../config.ts';
+import { Greeter, listenForGreetings } from './greetings.ts';
+
+export interface JoinOptions extends Pick<MembershipOptions, 'clock' | 'logger' | 'directory'> {
+  readonly config: BrokerConfig;
+  readonly certificates?: Certificates | undefined;
+  /** Present if this broker migrates a folder; its profile then announces that. */
+  readonly legacyFolder?: LegacyFolder | undefined;
+}
+
+/** Resolves when this broker is a member. @throws {Fault} as {@link openMembership}. */
+export function joinCluster({ certificates, legacyFolder, ...options }: JoinOptions): Promise<Membership> {
+  const { config, logger } = options;
+  const at = { host: config.listen, port: config.clusterPort, certificates, logger };
+  return openMembership({
+    ...options,
+    certificateName: certificates?.current.member.name,
+    profileOf: (id) => profileOf(config, id, legacyFolder !== undefined),
+    greeter: new Greeter(certificates),
+    listen: hasOthers(config) ? (handler) => listenForGreetings(handler, at) : undefined,
+  });
+}
+
+/** Returns the profile with the configured ports. */
+function profileOf(config: BrokerConfig, id: string, isMigrating: boolean): MemberProfile {
+  const { listen, advertise = reachableAddress(listen), zone } = config;
+  const at = (port: number): string => formatHostPort(advertise, port);
+  const addresses = {
+    cluster: at(config.clusterPort),
+    raft: at(config.raftPort),
+    grpc: at(config.grpcPort),
+    http: at(config.httpPort),
+  };
+  return { id, addresses, zone, weight: 1, version: CLUSTER_VERSION, ...(isMigrating && { isMigrating }) };
+}

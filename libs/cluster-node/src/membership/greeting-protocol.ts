@@ -1,0 +1,47 @@
+/** The messages of the membership protocol, and the ports through which a broker exchanges them. */
+import type { ControlEntry, Greeting, MemberProfile } from '@ringwatch/cluster';
+import type { NodeId } from '@ringwatch/raft';
+
+/** The sender of a greeting. It carries its own addresses, because they may have changed. */
+export interface GreetingRequest {
+  readonly member: MemberProfile;
+  /** The sender's cluster. */
+  readonly clusterId?: string | undefined;
+  /** The sender's Raft node id. */
+  readonly nodeId?: NodeId;
+  /** Milliseconds since the sender last heard from each other member, by id. */
+  readonly silentMs?: Readonly<Record<string, number>>;
+  /** The sender's embedded store has a gap up to this time, in Unix seconds. */
+  readonly lacksUntil?: number | undefined;
+  /** The generation of the sender's data directory: see rollback-guard.ts. */
+  readonly generation?: number;
+  /** True if the sender's data directory was rolled back. The sender is about to exit. */
+  readonly isRolledBack?: boolean;
+}
+
+/** A cluster change that is sent to the leader of the control group. */
+export interface Proposal {
+  readonly clusterId: string;
+  readonly entry: ControlEntry;
+  /** True if a member has already forwarded the proposal. It is not forwarded again. */
+  readonly isHandedOn: boolean;
+}
+
+/** A greeting with the offset of its sender's clock from ours, in milliseconds; NaN if unknown. */
+export type Answer = Greeting & { readonly offsetMs: number };
+
+/** Handles membership requests from other brokers. */
+export interface GreetingHandler {
+  readonly greet: (asker: GreetingRequest) => Greeting;
+  /** @throws {Fault} if the change is rejected. */
+  readonly propose: (proposal: Proposal) => Promise<void>;
+}
+
+/** Sends membership requests to the cluster ports of other brokers. */
+export interface GreetingClient {
+  /** Greets each `host:port`. The result is undefined for a broker without a valid response in 1 s. */
+  ask(asker: GreetingRequest, addresses: readonly string[]): Promise<ReadonlyMap<string, Answer | undefined>>;
+  /** @throws {Fault} the proposal's rejection, or `deadline_exceeded` on no response. */
+  propose(address: string, proposal: Proposal): Promise<void>;
+  close(): void;
+}
