@@ -11,6 +11,7 @@ import {
 import {
   ControlGroup,
   HistoryCopy,
+  HistoryMover,
   HostFinder,
   openRaft,
   Partitions,
@@ -41,6 +42,7 @@ export interface OpenedPartitions {
   readonly partitions: Partitions;
   readonly control: ControlGroup;
   readonly store: MetricsStore;
+  readonly history: HistoryMover;
   /** Undefined if the broker uses the embedded store. */
   readonly clusters: StorageClusters | undefined;
   readonly raft: RaftThread;
@@ -89,6 +91,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     const raft = await openLog(options);
     const control = await openControl(raft, options);
     const clusterGap = (): Missing | undefined => migrationGap(control.state.members.values());
+    const history = new HistoryMover(store);
     const partitions = await Partitions.open({
       raft,
       logBytesMax,
@@ -114,7 +117,8 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     const migration = legacyFolder && (await startMigration(legacyFolder, { ...options, partitions, store }));
     const stopWork = startReconciliation(control, partitions, migration, options);
     others.setGapSource(() => partitions.lacksUntil);
-    const history = copyHistory(control, partitions, credentials, options);
+    history.start(partitions);
+    const copy = copyHistory(control, partitions, credentials, options);
     // A migration adds the hosts itself, with their reports in order.
     const stores = (): readonly MetricsStore[] => (clusterGap() ? [] : (clusters?.stores ?? [store]));
     const finder = new HostFinder({ partitions, stores, clock, logger });
@@ -122,12 +126,12 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       stopWork();
       await migration?.stop();
       await finder.stop();
-      await history.stop();
+      await copy.stop();
       peers.close();
       await partitions.close(config.drainMs);
       await closeStores();
     };
-    return { partitions, control, store, clusters, raft, peers, migration, close };
+    return { partitions, control, store, history, clusters, raft, peers, migration, close };
   } catch (error) {
     await closeStores();
     throw error;

@@ -1,4 +1,6 @@
 export { HistoryCopy } from './history/history-copy.ts';
+export { HistoryMover } from './history/history-mover.ts';
+export type { MoveProgress } from './history/move-progress.ts';
 
 export { HostFinder } from './hosting/host-finder.ts';
 export { openRaft } from './hosting/open-raft.ts';
