@@ -4,11 +4,11 @@
  *
  * ingest.ts bundles it and starts it with the log directory as its argument.
  */
-import { Founder, type Founding } from '@ringwatch/cluster';
-import { openRaft, Partitions } from '@ringwatch/cluster-node';
+import { ControlState, Founder, type Founding } from '@ringwatch/cluster';
+import { openRaft, Partitions, PeerChannels, Peers } from '@ringwatch/cluster-node';
 import { ConfigReader } from '@ringwatch/config-store';
 import { IngestServiceService } from '@ringwatch/contracts';
-import { Server, ServerCredentials } from '@grpc/grpc-js';
+import { ChannelCredentials, Server, ServerCredentials } from '@grpc/grpc-js';
 import { createIngest, unrestrictedReporter } from '@ringwatch/ingest';
 import { silentLogger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
@@ -51,6 +51,13 @@ const raft = await openRaft({
     throw fault;
   },
 });
+const control = ControlState.founded(founding);
+const noPeers = {
+  clock: systemClock,
+  addressOf: () => undefined,
+  credentials: ChannelCredentials.createInsecure(),
+};
+const channels = new PeerChannels(noPeers.credentials);
 const partitions = await Partitions.open({
   raft,
   founding,
@@ -59,6 +66,7 @@ const partitions = await Partitions.open({
   cacheBytesMax: 256 * MIB,
   retainedMs: 15 * 60_000,
   hostRetentionMs: 15 * 86_400_000,
+  routing: { ...noPeers, peers: new Peers(noPeers), channels, state: () => control },
   target: () => target,
   settings: () => QUOTAS,
   clock: systemClock,

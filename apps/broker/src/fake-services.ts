@@ -50,11 +50,13 @@ export class FakeServices {
       replicas: [replica],
       replica: () => replica,
       replicaOf: () => replica,
-      submit: (_: number, selection: Selection) => replica.submit(selection),
-      deleteHost: async (hostId: string, by: string) => ({
-        partition: 0,
-        index: await replica.deleteHost(hostId, by),
-      }),
+      writes: {
+        submit: (_: number, selection: Selection) => replica.submit(selection),
+        deleteHost: async (hostId: string, by: string) => ({
+          partition: 0,
+          index: await replica.deleteHost(hostId, by),
+        }),
+      },
       partitionOf: () => 0,
       partitionOfBytes: () => 0,
     } as unknown as Partitions;

@@ -15,6 +15,7 @@ import {
   HostFinder,
   openRaft,
   Partitions,
+  PeerChannels,
   Peers,
   type Membership,
 } from '@ringwatch/cluster-node';
@@ -86,7 +87,8 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
   const targetAt = (tier: Parameters<typeof targetOf>[0], partition: number): StorageTarget =>
     options.storageMetrics.observe(targetOf(tier, { ...scope, partition }));
   const credentials = channelCredentials(options.certificates);
-  const peers = new Peers({ clock, addressOf: (node) => others.addressOf(node, 'grpc'), credentials });
+  const addressOf = (node: number): string | undefined => others.addressOf(node, 'grpc');
+  const [peers, channels] = [new Peers({ clock, addressOf, credentials }), new PeerChannels(credentials)];
   try {
     const raft = await openLog(options);
     const control = await openControl(raft, options);
@@ -102,7 +104,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       logger,
       founding,
       nodeId,
-      peers,
+      routing: { peers, channels, addressOf, state: () => control.state },
       target: (partition) => targetAt(main, partition),
       otherTarget: (partition, place) => targetAt(clusters?.get(place) ?? main, partition),
       settings: () =>
@@ -128,6 +130,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       await finder.stop();
       await copy.stop();
       peers.close();
+      channels.close();
       await partitions.close(config.drainMs);
       await closeStores();
     };

@@ -32,7 +32,7 @@ export async function startMigration(
   }
   const target: ImportTarget = {
     partitionOf: (hostId) => partitions.partitionOf(hostId),
-    submit: (partition, selection) => partitions.submit(partition, selection),
+    submit: (partition, selection) => partitions.writes.submit(partition, selection),
     isDeleted: (hostId) => partitions.replicaOf(hostId).state.forgotten.has(hostId),
   };
   const stores = url === undefined ? [store] : opened;

@@ -35,4 +35,6 @@ export { ROLLBACK_PROBLEM } from './membership/rollback-guard.ts';
 
 export { numberOf } from './node-id.ts';
 
+export { PartitionDirectory, type ReplicaLocation } from './routing/partition-directory.ts';
+export { PeerChannels } from './routing/peer-channels.ts';
 export { Peers } from './routing/peers.ts';

@@ -213,7 +213,7 @@ export class Ingest {
     const applied: LogPosition[] = [];
     const submit = async (partition: number, selection: Selected): Promise<void> => {
       try {
-        const { index, statuses } = await partitions.submit(partition, selection);
+        const { index, statuses } = await partitions.writes.submit(partition, selection);
         applied.push({ partition, index });
         statuses.forEach((status, i) => {
           if (status === ReportStatus.duplicate) counts.duplicates++;

@@ -47,7 +47,7 @@ export class MemoryIngest {
     const partitions: IngestPartitions = {
       replicas: [replica],
       partitionOfBytes: () => 0,
-      submit: (_, selection) => replica.submit(selection),
+      writes: { submit: (_, selection) => replica.submit(selection) },
     };
     this.partitions = partitions;
     this.ingest = new Ingest({ partitions, settings, clock, onResult: (result) => results.push(result) });

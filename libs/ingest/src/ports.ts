@@ -11,8 +11,10 @@ export interface IngestPartitions {
   readonly replicas: readonly { readonly state: IngestState }[];
   /** Maps a UTF-8 host id to its partition. */
   partitionOfBytes(hostId: Buffer): number;
-  /** Appends records through the partition's leader. Resolves when they are committed and applied. */
-  submit(partition: number, selection: Selection): Promise<Outcome>;
+  readonly writes: {
+    /** Appends records through the partition's leader. Resolves when they are committed and applied. */
+    submit(partition: number, selection: Selection): Promise<Outcome>;
+  };
 }
 
 /** Read on every request, so a change applies to the next request. */

@@ -18,7 +18,7 @@ export class HostAdmin {
     // A known host passes even if ingest refuses its id: release 529322a allowed more characters.
     const host = partitions.replicas[partitions.partitionOf(hostId)]?.state.hosts.get(hostId);
     if (fault !== undefined && host === undefined) throw fault;
-    return partitions.deleteHost(hostId, by.slice(0, NAME_MAX));
+    return partitions.writes.deleteHost(hostId, by.slice(0, NAME_MAX));
   }
 
   /**

@@ -18,7 +18,7 @@ import type { RaftThread } from '@ringwatch/raft-node';
 import { EntryCache, Replica, type Missing, type Outcome, type StorageTarget } from '@ringwatch/replica';
 import { HostedPartition } from './hosted-partition.ts';
 import { numberOf } from '../node-id.ts';
-import type { Peers } from '../routing/peers.ts';
+import { createRouting, type Routing, type RoutingOptions } from '../routing/routing.ts';
 
 export interface PartitionsOptions {
   /** Closed with the partitions. */
@@ -26,8 +26,7 @@ export interface PartitionsOptions {
   readonly founding: Founding;
   /** This broker's Raft node id. */
   readonly nodeId: NodeId;
-  /** Absent for a single broker. */
-  readonly peers?: Peers;
+  readonly routing: RoutingOptions;
   readonly logBytesMax: number;
   readonly cacheBytesMax: number;
   readonly retainedMs: number;
@@ -60,6 +59,9 @@ export interface HostDeletion {
 export class Partitions {
   readonly clusterId: string;
   readonly count: number;
+  readonly directory: Routing['directory'];
+  readonly channels: Routing['channels'];
+  readonly writes: Routing['writes'];
   readonly #options: PartitionsOptions;
   readonly #raft: RaftThread;
   #hosted: readonly HostedPartition[] = [];
@@ -76,6 +78,11 @@ export class Partitions {
     this.#raft = options.raft;
     this.clusterId = options.founding.clusterId;
     this.count = options.founding.partitions;
+    ({
+      directory: this.directory,
+      channels: this.channels,
+      writes: this.writes,
+    } = createRouting(this, options));
   }
 
   /**
@@ -161,31 +168,9 @@ export class Partitions {
     throw new Fault('unavailable', detail, { reason: 'partition_not_hosted' });
   }
 
-  /**
-   * Stores reports of one partition through its leader.
-   * @throws {Fault} as {@link Replica.submit}; `deadline_exceeded` if the outcome is unknown.
-   */
-  submit(partition: number, selection: Selection): Promise<Outcome> {
-    const leader = this.#otherLeader(partition);
-    return leader === undefined
-      ? this.submitHere(partition, selection)
-      : leader.peers.forward(leader.node, partition, selection);
-  }
-
-  /** Like {@link submit}, but fails if this broker is not the partition's leader. */
+  /** Stores reports if this broker is the partition's leader. {@link writes} finds the leader. */
   async submitHere(partition: number, selection: Selection): Promise<Outcome> {
     return this.replica(partition).submit(selection);
-  }
-
-  /**
-   * Deletes a host through its partition's leader.
-   * @throws {Fault} as {@link Replica.deleteHost}.
-   */
-  deleteHost(hostId: string, by: string): Promise<HostDeletion> {
-    const leader = this.#otherLeader(this.partitionOf(hostId));
-    return leader === undefined
-      ? this.deleteHostHere(hostId, by)
-      : leader.peers.deleteHost(leader.node, hostId, by);
   }
 
   async deleteHostHere(hostId: string, by: string): Promise<HostDeletion> {
@@ -253,13 +238,6 @@ export class Partitions {
     const behind = await Promise.all(asked.map((hosted) => hosted.catchUp()));
     await Promise.all(asked.map(({ replica }) => replica.awaitStores()));
     return [...behind, gap].filter((missing) => missing !== undefined);
-  }
-
-  /** Returns the remote leader, or undefined if this broker leads or no leader is known. */
-  #otherLeader(partition: number): { readonly node: NodeId; readonly peers: Peers } | undefined {
-    const { nodeId, peers } = this.#options;
-    const node = (this.#hosted[partition] as HostedPartition).leader;
-    return node === 0 || node === nodeId || peers === undefined ? undefined : { node, peers };
   }
 
   #open(partition: number, cache: EntryCache): Promise<HostedPartition> {

@@ -50,6 +50,11 @@ export class Peers {
     return this.#to(leader).deleteHost(hostId, by);
   }
 
+  /** Resolves unless the node times out. A refused connection delays no request, so it resolves too. */
+  async probe(node: NodeId): Promise<void> {
+    await this.#to(node).probe();
+  }
+
   close(): void {
     for (const stream of this.#streams.values())
       stream.end(new Fault('unavailable', 'this broker is stopping'));
@@ -146,6 +151,17 @@ class PeerStream {
       this.#client.deleteHost({ hostId, by }, new Metadata(), { deadline }, (error, reply) => {
         if (error === null) resolve(reply);
         else reject(faultOfGrpc(error, this.address));
+      });
+    });
+  }
+
+  probe(): Promise<void> {
+    const deadline = Date.now() + RESPONSE_TIMEOUT_MS;
+    return new Promise((resolve, reject) => {
+      this.#client.getRollups({ hostId: '', start: 0 }, new Metadata(), { deadline }, (error) => {
+        const fault = error && faultOfGrpc(error, this.address);
+        if (fault?.code === 'deadline_exceeded') reject(fault);
+        else resolve();
       });
     });
   }
