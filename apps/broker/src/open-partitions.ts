@@ -193,7 +193,11 @@ async function openLog(options: OpenPartitionsOptions): Promise<RaftThread> {
 
 async function openControl(raft: RaftThread, options: OpenPartitionsOptions): Promise<ControlGroup> {
   try {
-    return await ControlGroup.open(raft, options);
+    const control = await ControlGroup.open(raft, options);
+    // Partitions open afterwards, so they never flush with the defaults or with superseded settings.
+    await control.replayed();
+    options.settings.inForce.follow(control);
+    return control;
   } catch (error) {
     await raft.close();
     throw error;

@@ -1,4 +1,4 @@
-import type { ConfigReader } from '@ringwatch/config-store';
+import type { SettingsHolder } from '@ringwatch/cluster-node';
 import { ConfigSyncFinder, reportVersions } from '@ringwatch/config-store/internal';
 import { PACKAGE, packageDefinition } from '@ringwatch/contracts';
 import { systemClock } from '@ringwatch/kernel/system';
@@ -12,7 +12,7 @@ import type { BrokerConfig } from './config.ts';
 /** Reports this broker's configuration versions to config-sync until the broker stops. */
 export function startVersionReports(
   { config, lifecycle, logger }: ServiceProcess<BrokerConfig>,
-  reader: ConfigReader,
+  { inForce }: SettingsHolder,
   consul: ConsulLogin | undefined,
   certificates: Certificates | undefined,
 ): void {
@@ -27,7 +27,18 @@ export function startVersionReports(
   void reportVersions({
     role: 'broker',
     name: processNameOf(config, certificates?.current.member.name),
-    reader,
+    reader: {
+      get documents() {
+        return inForce.running;
+      },
+      get sources() {
+        return inForce.reader.sources;
+      },
+      onChange: (listener) => {
+        const stops = [inForce.reader.onChange(listener), inForce.onChange(listener)];
+        return () => stops.forEach((stop) => stop());
+      },
+    },
     addresses: () => finder.grpcAddresses(config.configSyncGrpc),
     send: (address, report, signal) => clients.call(address, report, signal),
     clock: systemClock,

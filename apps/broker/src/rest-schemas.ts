@@ -129,13 +129,15 @@ const settings = z.object({
       readonly [name in keyof Limits]: z.ZodNumber;
     },
   ),
-  source: z.enum(['authority', 'redis', 'snapshot', 'none']).meta({
-    description: 'Source of the settings; authority is Consul, none means the defaults',
+  source: z.enum(['authority', 'redis', 'snapshot', 'log', 'none']).meta({
+    description:
+      'Source of the settings; authority is Consul, log means that only the control log has this version, ' +
+      'none means the defaults',
   }),
   version: z.string().meta({ description: 'epoch-index; greater means later', example: '1-7' }),
   ageMs: milliseconds.nullable().meta({ description: 'null if no source has ever responded' }),
+  position: logIndex.optional().meta({ description: 'Control log position of the committed settings' }),
 });
-export type SettingsAnswer = z.output<typeof settings>;
 
 const summedIndex = logIndex.meta({
   description: 'Use partitions. The sum over all partitions',

@@ -54,7 +54,7 @@ import { openRetentionHistory } from './query/retention-file.ts';
 import { Recovery } from './cluster/recovery.ts';
 import { Reporters } from './ingest/reporters.ts';
 import { startVersionReports } from './report-versions.ts';
-import { SettingsHolder } from './settings.ts';
+import { commitSettings, SettingsHolder } from './settings.ts';
 import { restoreSnapshot, Snapshots } from './backup/snapshots.ts';
 
 /** Returns the certificate roles that may call a gRPC method. */
@@ -92,8 +92,9 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   if (legacyFolder !== undefined) await legacyFolder.begin();
   else if (restore !== undefined) await restoreSnapshot(restore, dataDir, certificates?.current.member.name);
   const consul = observeConsul(metrics, consulLoginOf(config, certificates));
-  const reader = await followConfiguration(service, consul, certificates);
+  const reader = await followConfiguration(service, consul);
   const settings = new SettingsHolder(reader, redisUrl !== undefined);
+  startVersionReports(service, settings, consul, certificates);
   const onBroken = (fault: Fault): void => exitImmediately(logger, fault);
   const directory = openDirectory(service, consul);
   if (directory !== undefined) lifecycle.on('close', 'directory', () => directory.close());
@@ -104,6 +105,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const opening = { config, certificates, membership, legacyFolder, settings, clock, logger, onBroken };
   const opened = await openStorage(service, opening);
   const { partitions, control, store, raft, peers, migration } = opened;
+  commitSettings(service, settings, control, consul);
   const name = processNameOf(config, certificates?.current.member.name);
   const status = new BrokerStatus(name, partitions, store, settings);
   status.publish(metrics, readiness);
@@ -191,7 +193,6 @@ async function openStorage(
 async function followConfiguration(
   service: ServiceProcess<BrokerConfig>,
   consul: ConsulLogin | undefined,
-  certificates: Certificates | undefined,
 ): Promise<ConfigReader> {
   const { config, logger, lifecycle, metrics } = service;
   const folder = foldersOf(config.dataDir).config;
@@ -199,7 +200,6 @@ async function followConfiguration(
   lifecycle.on('close', 'settings', () => reader.close());
   publishConfigCopy(metrics, reader);
   followAccess(service.access, reader);
-  startVersionReports(service, reader, consul, certificates);
   const credentials = credentialsCheck(reader, ['storage-clusters'], config.credentialsDir, systemClock);
   if (config.redisUrl !== undefined) service.readiness.watchProblem('credentials', credentials);
   return reader;

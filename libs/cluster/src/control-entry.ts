@@ -4,6 +4,7 @@
  */
 import { Fault } from '@ringwatch/kernel';
 import type { AlertsChange } from './alert-table.ts';
+import type { SettingsChange } from './settings-table.ts';
 
 /** A broker's listeners, each as `host:port`. */
 export interface MemberAddresses {
@@ -61,6 +62,8 @@ type ControlChange =
   | { readonly kind: 'copying'; readonly bytesPerSecond: number }
   /** Records transitions of one rule's alerts. Only the leader proposes it. */
   | ({ readonly kind: 'alerts' } & AlertsChange)
+  /** Records changed configuration documents that affect stored data. Only the leader proposes it. */
+  | ({ readonly kind: 'settings' } & SettingsChange)
   /** Raises the cluster version, which enables that version's entries. All members must support it. */
   | { readonly kind: 'version'; readonly version: number };
 
@@ -74,6 +77,8 @@ export const PACKED_HISTORY_VERSION = 5;
 export const ROUNDING_VERSION = 6;
 /** The first version with committed alert state and the extended fields of alerting rules. */
 export const ALERTING_VERSION = 7;
+/** The first version in which brokers take their settings from the control log. */
+export const COMMITTED_SETTINGS_VERSION = 7;
 /** The first version in which a broker holds only the partitions that the map assigns to it. */
 export const PARTIAL_PLACEMENT_VERSION = 7;
 
@@ -91,6 +96,7 @@ const KINDS: Readonly<Record<ControlEntry['kind'], number>> = {
   moves: 2,
   copying: 3,
   alerts: ALERTING_VERSION,
+  settings: COMMITTED_SETTINGS_VERSION,
 };
 
 /** Returns the cluster version required to write `entry`, or Infinity for an unknown kind. */

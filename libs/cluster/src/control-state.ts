@@ -16,6 +16,7 @@ import { Fault } from '@ringwatch/kernel';
 import { emptyMap, type PartitionMap, type RingMember } from '@ringwatch/hash-ring';
 import { AlertTable, type RuleAlerts, type RuleAlertsSnapshot } from './alert-table.ts';
 import { readControl, type ControlEntry, type MemberProfile } from './control-entry.ts';
+import { SettingsTable, type SettingsSnapshot } from './settings-table.ts';
 
 export interface ClusterMember extends MemberProfile {
   /** The Raft node id, starting at 1. */
@@ -51,6 +52,8 @@ export interface ControlSnapshot {
   readonly changes?: readonly NamedChange[];
   /** Absent while there are no alerts, and therefore before cluster version 7. */
   readonly alerts?: readonly RuleAlertsSnapshot[];
+  /** Absent until settings are committed. */
+  readonly settings?: SettingsSnapshot;
 }
 
 /** An audit record: a log entry that a named client requested. */
@@ -78,6 +81,7 @@ export class ControlState {
   readonly #members = new Map<string, ClusterMember>();
   readonly #placements: PartitionPlacement[];
   readonly #alerts: AlertTable;
+  readonly #settings: SettingsTable;
   #map: PartitionMap;
   #nextNodeId: number;
   #appliedIndex: number;
@@ -96,6 +100,7 @@ export class ControlState {
     this.#nextNodeId = snapshot.nextNodeId;
     this.#map = snapshot.map;
     this.#alerts = new AlertTable(snapshot.alerts);
+    this.#settings = new SettingsTable(snapshot.settings);
     this.#placements = [...snapshot.places];
     for (const member of snapshot.members) this.#members.set(member.id, member);
   }
@@ -168,6 +173,11 @@ export class ControlState {
     return this.#alerts.rules;
   }
 
+  /** The committed configuration documents. */
+  get settings(): SettingsSnapshot {
+    return this.#settings.current;
+  }
+
   /** The members that hold a copy of a partition, by member id. Below cluster version 7, every member. */
   copiesOf(partition: number): ReadonlyMap<string, 'copying' | 'complete'> {
     const ids = partition < this.#placements.length ? this.#members.keys() : [];
@@ -208,6 +218,7 @@ export class ControlState {
       copyBytesPerSecond: this.#copyBytesPerSecond,
       changes: this.#changes,
       ...(this.alerts.size > 0 && { alerts: this.#alerts.snapshot() }),
+      ...(this.settings.revision > 0 && { settings: this.settings }),
     };
   }
 
@@ -266,6 +277,8 @@ export class ControlState {
         return undefined;
       case 'alerts':
         return this.#alerts.apply(this.#appliedIndex, entry);
+      case 'settings':
+        return this.#settings.apply(this.#appliedIndex, entry);
       case 'version':
         return this.#raiseVersion(entry.version);
     }

@@ -6,3 +6,12 @@ export {
   type RuleAlerts,
   type StoredAlert,
 } from './alert-table.ts';
+export { COMMITTED_SETTINGS_VERSION } from './control-entry.ts';
+export {
+  SETTINGS_ENTRY_BYTES_MAX,
+  settingsBytesOf,
+  SettingsTable,
+  type SettingsChange,
+  type SettingsDocument,
+  type SettingsSnapshot,
+} from './settings-table.ts';

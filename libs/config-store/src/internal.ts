@@ -5,6 +5,8 @@ export { familyOfId } from './consumers/version-report.ts';
 export { reportVersions } from './consumers/version-reporter.ts';
 export { pageOfDocuments } from './consumers/document-page.ts';
 export { checkKey } from './families.ts';
+export { idOf, type AuthorityState } from './document.ts';
+export { Wakeup } from './wakeup.ts';
 export { parseBkmonitorRoot } from './bkmonitor/formats.ts';
 export { BkmonitorOutput } from './bkmonitor/output.ts';
 export { RouteTarget } from './bkmonitor/route-target.ts';

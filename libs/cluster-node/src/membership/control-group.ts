@@ -15,7 +15,7 @@ import {
   type ControlPort,
   type ControlState,
 } from '@ringwatch/cluster';
-import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
+import { Fault, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
 import type { RaftThread, ThreadGroup } from '@ringwatch/raft-node';
 import type { GreetingRequest, Proposal } from './greeting-protocol.ts';
@@ -29,12 +29,14 @@ export interface ControlGroupOptions {
 
 /** Far above the partitions' group ids, which start at 1. */
 const GROUP_ID = 1_000_000;
+const REPLAY_POLL_MS = 5;
 
 export class ControlGroup implements ControlPort {
   readonly #options: ControlGroupOptions;
   readonly #machine: ControlMachine;
   #group!: ThreadGroup;
   #failed: Fault | undefined;
+  readonly #listeners: (() => void)[] = [];
   readonly #leaving = new AbortController();
   /** Aborted when this broker starts to leave the cluster. Its data may be stale from then on. */
   readonly leaving: AbortSignal;
@@ -49,6 +51,7 @@ export class ControlGroup implements ControlPort {
       const { members, nextNodeId } = this.state;
       others.know(members, nextNodeId);
       if (members.get(member.id)?.state === 'leaving') this.#leaving.abort();
+      for (const listener of this.#listeners) listener();
     };
     this.leaving = AbortSignal.any([this.#leaving.signal, others.forgotten]);
     this.#machine = new ControlMachine(founding, onChange, this.#fail);
@@ -71,6 +74,22 @@ export class ControlGroup implements ControlPort {
 
   get state(): ControlState {
     return this.#machine.state;
+  }
+
+  /** Calls `listener` after entries or a snapshot have been applied. */
+  onChange(listener: () => void): void {
+    this.#listeners.push(listener);
+  }
+
+  /** Resolves once the entries that this broker knows to be committed are applied. It needs no quorum. */
+  async replayed(): Promise<void> {
+    while (this.#failed === undefined) {
+      const status = await this.#group.status().catch((error: unknown) => {
+        if (this.#failed === undefined && toFault(error).reason !== 'raft_stuck') throw error;
+      });
+      if (status !== undefined && status.applied >= status.hardState.commit) return;
+      await sleep(this.#options.clock, REPLAY_POLL_MS);
+    }
   }
 
   get group(): ThreadGroup {

@@ -16,7 +16,9 @@ const RETRY_MS = 3_000;
 const LOG_INTERVAL_MS = 3_600_000;
 
 export interface VersionReporterOptions extends Pick<VersionReport, 'role' | 'name'> {
-  readonly reader: Pick<ConfigReader, 'documents' | 'sources' | 'onChange'>;
+  readonly reader: Pick<ConfigReader, 'documents' | 'sources'> & {
+    onChange(listener: () => void): () => void;
+  };
   /** Resolves with the gRPC address of each config-sync. */
   readonly addresses: () => Promise<readonly string[]>;
   /** Must have a deadline. */

@@ -7,7 +7,7 @@ import {
 } from '@ringwatch/config-store';
 import { EmbeddedConsul } from '@ringwatch/consul-client';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
-import { SettingsHolder } from './settings.ts';
+import { SettingsHolder } from './settings-holder.ts';
 
 let kv: EmbeddedConsul;
 let reader: ConfigReader;

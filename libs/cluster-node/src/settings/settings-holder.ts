@@ -1,0 +1,214 @@
+/**
+ * The run-time settings: the settings document in force, merged over the defaults. Callers read the
+ * current value on each use, so a change applies from the next request.
+ */
+import {
+  compareVersions,
+  formatVersion,
+  SETTINGS_KEY,
+  describeSourceProblem,
+  type BrokerSettings,
+  type ConfigReader,
+  type Route,
+  type Source,
+  type StorageCluster,
+} from '@ringwatch/config-store';
+import { compileGlob } from '@ringwatch/kernel';
+import { DEFAULT_LIMITS, LIMITS_CEILING, type Limits } from '@ringwatch/metrics';
+import { MAIN_CLUSTER, type StorageRouting } from '@ringwatch/partition';
+import { DEFAULT_RETENTION } from '@ringwatch/redis-keyspace';
+import { SettingsDocuments } from './settings-documents.ts';
+
+export interface Settings {
+  /** Retention of a raw report in Redis, counted from its timestamp, in milliseconds. */
+  readonly rawRetentionMs: number;
+  /** How long packed history is kept, milliseconds. */
+  readonly historyRetentionMs: number;
+  /** How often agents should report, milliseconds. */
+  readonly intervalMs: number;
+  readonly limits: Limits;
+}
+
+export interface DescribedSettings extends Settings {
+  /** `log`: only the control log has this version. `none`: the defaults apply. */
+  readonly source: Source | 'log' | 'none';
+  readonly version: string;
+  readonly ageMs: number | null;
+  /** The control log position of the settings. Absent while they are not committed. */
+  readonly position?: number;
+}
+
+const INTERVAL_MS = 1_000;
+/** The storage layout of hosts without a route. */
+const LAYOUT = 'raw+packed';
+
+export class SettingsHolder {
+  readonly inForce: SettingsDocuments;
+  #current = withDefaults({});
+  #keptMsMin = DEFAULT_RETENTION.historyMs;
+  /** Sorted by priority. The first route that matches a host applies. */
+  #routes: readonly (Route & { readonly matches: (hostId: string) => boolean })[] = [];
+  #areLimitsLifted = false;
+  readonly #listeners: (() => void)[] = [];
+
+  /** @param isShared whether reports go to Redis. The embedded store has one retention for all hosts. */
+  constructor(
+    private readonly reader: ConfigReader,
+    readonly isShared = true,
+  ) {
+    this.inForce = new SettingsDocuments(reader);
+    this.#read();
+    this.inForce.onChange(() => this.#read());
+  }
+
+  get current(): Settings {
+    return this.#current;
+  }
+
+  /** Returns the document of a storage cluster, if there is one. */
+  storageCluster(name: string): StorageCluster | undefined {
+    return this.inForce.get('storage-clusters', name);
+  }
+
+  /** Returns the host-to-cluster routes, with only the features that the cluster version supports. */
+  routing({ isPacked, isRounding }: Readonly<Record<'isPacked' | 'isRounding', boolean>>): StorageRouting {
+    const routes = this.#routes.map(({ hosts, storageCluster: cluster, layout, digits }) => {
+      return {
+        hosts,
+        cluster,
+        ...(isPacked && layout && { layout }),
+        ...(isRounding && digits && { digits }),
+      };
+    });
+    const { rawRetentionMs, historyRetentionMs } = this.#current;
+    if (!isPacked) return { routes, historyMs: rawRetentionMs };
+    const retentions = this.#routes.map((route) => route.historyRetentionMs ?? 0);
+    return { routes, historyMs: Math.max(historyRetentionMs, ...retentions), layout: LAYOUT };
+  }
+
+  /** The rounding rules for the embedded store, or undefined if no route rounds values. */
+  get rounding(): StorageRouting | undefined {
+    if (this.#routes.every(({ digits }) => digits === undefined)) return undefined;
+    const routes = this.#routes.map(({ hosts, digits }) => {
+      return { hosts, cluster: MAIN_CLUSTER, ...(digits && { digits }) };
+    });
+    return { routes, historyMs: 0 };
+  }
+
+  /** How long Redis keeps raw reports of a host, milliseconds. */
+  rawRetentionMsOf(hostId: string): number {
+    return this.#routeOf(hostId)?.rawRetentionMs ?? this.#current.rawRetentionMs;
+  }
+
+  /** How long packed history of a host is kept, milliseconds. */
+  historyRetentionMsOf(hostId: string): number {
+    return this.#routeOf(hostId)?.historyRetentionMs ?? this.#current.historyRetentionMs;
+  }
+
+  /** Returns a host's longest retention in milliseconds. An older report would expire immediately. */
+  keptMsOf(hostId: string): number {
+    return this.#keptMsBy(this.#routeOf(hostId));
+  }
+
+  /** The minimum of {@link keptMsOf}, or Infinity while limits are lifted. Newer reports need no check. */
+  get keptMsMin(): number {
+    return this.#areLimitsLifted ? Infinity : this.#keptMsMin;
+  }
+
+  /** {@link keptMsOf} by glob of host ids; the first match applies. */
+  get retention(): { hosts: string; keptMs: number }[] {
+    const routes = [...this.#routes, undefined];
+    return routes.map((route) => ({ hosts: route?.hosts ?? '*', keptMs: this.#keptMsBy(route) }));
+  }
+
+  /** True when settings come from Consul, config-sync or a Redis copy. */
+  get hasSource(): boolean {
+    return this.reader.sources.length > 0;
+  }
+
+  /** The settings and route documents in force, as `family/key`. */
+  get documents(): string[] {
+    const families = ['brokers', 'routes'] as const;
+    return families.flatMap((family) => this.inForce.list(family).map(({ key }) => `${family}/${key}`));
+  }
+
+  /** While lifted, ingest accepts any report that a broker may once have stored, however old. */
+  liftLimits(areLifted: boolean): void {
+    this.#areLimitsLifted = areLifted;
+    this.#read();
+  }
+
+  /** Returns the Redis codec for a host, if its route sets one. */
+  codecOf(hostId: string): Route['codec'] {
+    return this.#routeOf(hostId)?.codec;
+  }
+
+  #routeOf(hostId: string): Route | undefined {
+    return this.#routes.find(({ matches }) => matches(hostId));
+  }
+
+  /** Calls `listener` after each change. */
+  onChange(listener: () => void): void {
+    this.#listeners.push(listener);
+  }
+
+  /** Returns the current settings with their source, version and age. */
+  describe(): DescribedSettings {
+    const own = this.reader.get('brokers', SETTINGS_KEY);
+    const { position } = this.inForce;
+    const version = this.inForce.committedVersionOf('brokers', SETTINGS_KEY) ?? own.version;
+    return {
+      ...this.#current,
+      source: compareVersions(version, own.version) === 0 ? own.source : 'log',
+      version: formatVersion(version),
+      ageMs: Number.isFinite(own.ageMs) ? Math.round(own.ageMs) : null,
+      ...(position !== undefined && { position }),
+    };
+  }
+
+  /** The readiness check: degraded while a source fails, withholds a document or is unreadable. */
+  check(): { readonly state: 'ok' | 'degraded'; readonly detail?: string } {
+    const problems = this.reader.sources.flatMap((status) => {
+      const trouble = describeSourceProblem(status);
+      return trouble === undefined ? [] : [`${status.source}: ${trouble}`];
+    });
+    return problems.length === 0 ? { state: 'ok' } : { state: 'degraded', detail: problems.join('; ') };
+  }
+
+  #keptMsBy(route: Route | undefined): number {
+    const { rawRetentionMs, historyRetentionMs } = this.#current;
+    if (!this.isShared) return historyRetentionMs;
+    if (route?.layout === 'raw') return route.rawRetentionMs ?? rawRetentionMs;
+    return route?.historyRetentionMs ?? historyRetentionMs;
+  }
+
+  #read(): void {
+    const settings = withDefaults(this.inForce.get('brokers', SETTINGS_KEY) ?? {});
+    this.#routes = this.inForce
+      .list('routes')
+      .map(({ key, value }) => ({ key, ...value, matches: compileGlob(value.hosts) }))
+      .sort((a, b) => (b.priority ?? 0) - (a.priority ?? 0) || (a.key < b.key ? -1 : 1));
+    this.#current = this.#areLimitsLifted ? { ...settings, limits: lifted(settings.limits) } : settings;
+    this.#keptMsMin = Math.min(...[undefined, ...this.#routes].map((route) => this.#keptMsBy(route)));
+    for (const listener of this.#listeners) listener();
+  }
+}
+
+function withDefaults(document: BrokerSettings): Settings {
+  const { rawRetentionMs = DEFAULT_RETENTION.rawMs, intervalMs = INTERVAL_MS } = document;
+  const { historyRetentionMs = DEFAULT_RETENTION.historyMs } = document;
+  const given = Object.entries(document.limits ?? {}).filter(([, limit]) => limit !== undefined);
+  const limits: Limits = { ...DEFAULT_LIMITS, ...Object.fromEntries(given) };
+  return { rawRetentionMs, historyRetentionMs, intervalMs, limits };
+}
+
+/** The limits on parsing and on future timestamps stay: no restore needs more of them. */
+function lifted({ jsonDepthMax, inflatedBytesMax, futureMaxMs }: Limits): Limits {
+  return {
+    ...LIMITS_CEILING,
+    pastMaxMs: Number.MAX_SAFE_INTEGER,
+    jsonDepthMax,
+    inflatedBytesMax,
+    futureMaxMs,
+  };
+}
