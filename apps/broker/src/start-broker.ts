@@ -283,8 +283,9 @@ async function serveProbes(
 
 /** Kills the process, so that no further report is acknowledged. */
 function exitImmediately(logger: ProcessLogger, fault: Fault): void {
-  logger.error({ error: fault, cause: String(fault.cause) }, 'log or store has failed; exiting immediately');
+  // The flush comes first, because an asynchronous write of the last line would not survive SIGKILL.
   logger.flushSync();
+  logger.error({ error: fault, cause: String(fault.cause) }, 'log or store has failed; exiting immediately');
   // An orderly exit waits for native stores, which may hang on the very disk that failed.
   process.kill(process.pid, 'SIGKILL');
   // PID 1 in a container ignores its own SIGKILL, but not an abort.

@@ -34,6 +34,16 @@ test('a line is JSON with app, level by name, ISO time, fields and message', asy
   expect(new Date(String(line?.['time'])).getTime()).toBeGreaterThan(0);
 });
 
+test('after flushSync, a line is written before the call returns', () => {
+  const path = join(folder, 'log');
+  const fd = openSync(path, 'w');
+  const logger = createLogger({ name: 'broker', fd });
+  logger.flushSync();
+  for (let i = 0; i < 3; i++) logger.error({ i }, 'last words');
+  expect(readFileSync(path, 'utf8').match(/last words/g)).toHaveLength(3);
+  closeSync(fd);
+});
+
 test('a flush writes every line, in order', async () => {
   const path = join(folder, 'log');
   const fd = openSync(path, 'w');

@@ -6,6 +6,7 @@
  * 2. Stack traces in a bundle are mapped to source positions.
  * 3. Fields with the name of a secret are redacted, up to two levels deep.
  */
+import { writeSync } from 'node:fs';
 import { pino, stdSerializers, stdTimeFunctions, type Logger as PinoLogger } from 'pino';
 import type { Logger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
@@ -25,7 +26,10 @@ export interface ProcessLogger extends Logger {
   child(bindings: Record<string, unknown>): ProcessLogger;
   /** Resolves when all lines are written, or after {@link FLUSH_MAX_MS}. */
   flush(): Promise<void>;
-  /** Writes the buffer synchronously, for a crash. A line in flight may appear out of order. */
+  /**
+   * Writes the buffer synchronously, for a crash, and makes all later lines synchronous. A line that is
+   * already in flight may appear out of order, or be lost if the process is killed.
+   */
   flushSync(): void;
 }
 
@@ -47,6 +51,9 @@ export function createLogger({ name, level = 'info', fd = 1 }: CreateLoggerOptio
     return serialized;
   };
   let dropped = 0;
+  let isExiting = false;
+  const write = (line: string): unknown =>
+    isExiting ? quietly(() => writeSync(fd, line)) : destination.write(line);
   const logger: PinoLogger = pino(
     {
       level,
@@ -56,7 +63,7 @@ export function createLogger({ name, level = 'info', fd = 1 }: CreateLoggerOptio
       serializers: { error, err: error },
       redact: { paths: SECRET_PATHS, censor: '[redacted]' },
     },
-    destination,
+    { write },
   );
   destination.on('drop', () => dropped++);
   destination.on('drain', () => {
@@ -69,7 +76,10 @@ export function createLogger({ name, level = 'info', fd = 1 }: CreateLoggerOptio
   destination.on('error', () => undefined);
   return Object.assign(logger, {
     flush: () => flushed(destination),
-    flushSync: () => flushQuietly(destination),
+    flushSync: () => {
+      isExiting = true;
+      quietly(() => destination.flushSync());
+    },
   }) as unknown as ProcessLogger;
 }
 
@@ -83,10 +93,10 @@ function flushed(destination: { flush(done: () => void): void }): Promise<void> 
   });
 }
 
-/** flushSync throws when stdout is gone or not yet open; at exit neither matters. */
-function flushQuietly(destination: { flushSync(): void }): void {
+/** A write throws when stdout is gone, full or not yet open; at exit none of these matters. */
+function quietly(write: () => void): void {
   try {
-    destination.flushSync();
+    write();
   } catch {
     return;
   }

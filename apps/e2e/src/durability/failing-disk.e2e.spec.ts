@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { constants } from 'node:os';
 import { join } from 'node:path';
 import { ChildApp, stopAll } from '@ringwatch/testing';
 import { afterEach, expect, test } from 'vitest';
@@ -8,6 +9,11 @@ import { flags, load, newFolder } from './loaded-broker.ts';
 import { ReportHistory } from './report-history.ts';
 
 afterEach(stopAll);
+
+const NATIVE_CRASHES = (['SIGABRT', 'SIGBUS', 'SIGSEGV'] as const).map(
+  (name) => 128 + constants.signals[name],
+);
+const STORE_FAILURE = /(Input\/output error|MDB_PANIC|did not finish within).*log or store has failed/s;
 
 /** Flushes to the store every second instead of every ten minutes. */
 const packing = (folder: string): string[] => flags(folder, '--history-window-seconds', '1');
@@ -41,9 +47,12 @@ test.each([
     const under = failing(call, [file], from, join(folder, 'trace'));
     const broker = await ChildApp.start({ main: appMain('broker'), args: packing(folder), under });
     const history = await load(broker, () => broker.ended);
-    // It dies from its own SIGKILL or inside lmdb, whose memory is unreliable after a failed write.
-    expect(await broker.ended).toBeGreaterThan(128);
-    expect(broker.lines.join('\n')).toMatch(/Input\/output error|MDB_PANIC/);
+    const code = await broker.ended;
+    expect(readFileSync(join(folder, 'trace'), 'utf8')).toContain('EIO');
+    // A failed write corrupts lmdb's heap, so the process may crash or hang before the error is reported.
+    const isCrash = NATIVE_CRASHES.includes(code);
+    const isReported = code === 137 && STORE_FAILURE.test(broker.lines.join('\n'));
+    expect(isCrash || isReported, `exit code ${code}:\n${broker.lines.slice(1).join('\n')}`).toBe(true);
     const again = await ChildApp.start({ main: appMain('broker'), args: flags(folder) });
     const { checked, missing } = await history.check(again.grpc);
     expect(checked).toBeGreaterThan(0);
