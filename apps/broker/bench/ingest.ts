@@ -158,7 +158,9 @@ function printAll(results: Results): void {
     }
     for (const process of Object.keys(figures[0]?.cpuMicros ?? {})) {
       const cpu = median(figures.map(({ cpuMicros }) => cpuMicros[process] as number));
-      print(`${name}, CPU of ${process}`, cpu, 'µs/sample');
+      const single = system === SYSTEMS['cluster'] ? results.get(alone) : undefined;
+      const baseline = median(single?.map(({ cpuMicros }) => cpuMicros['server'] as number) ?? []);
+      print(`${name}, CPU of ${process}`, cpu, 'µs/sample', single && alone.name, baseline);
     }
   }
 }

@@ -9,14 +9,12 @@
  *
  * usage: npm run bench -- cluster [rounds, default 3] [scenarios, default throughput,kill,freeze,join]
  */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { stopAll, type ChildApp } from '@ringwatch/testing';
 import { BrokerCluster } from '../src/cluster/broker-cluster.ts';
 import { settled } from '../src/cluster/cluster-state.ts';
 import { SteadyLoad, type Span } from './acknowledgements.ts';
+import { runIngestBench } from './ingest-bench.ts';
 
 const BROKERS = 3;
 const REPORTS_PER_SECOND = 5_000;
@@ -147,15 +145,6 @@ async function join(cluster: BrokerCluster): Promise<void> {
   print('p99 from sent to acknowledged while a fourth joins', load.p99Ms(joining), 'p99 before', beforeMs);
 }
 
-/** Runs the ingest benchmark for one broker, three brokers and VictoriaMetrics in sequence. */
-async function throughput(): Promise<void> {
-  const program = fileURLToPath(new URL('../../broker/bench/ingest.ts', import.meta.url));
-  const { mib, rounds: times, systems } = INGEST;
-  const child = spawn(process.execPath, [program, String(mib), String(times), systems], { stdio: 'inherit' });
-  const [code] = await once(child, 'close');
-  if (code !== 0) throw new Error(`ingest exited with ${code}`);
-}
-
 async function during(run: () => Promise<unknown>): Promise<Span> {
   const fromMs = Date.now();
   await run();
@@ -163,7 +152,7 @@ async function during(run: () => Promise<unknown>): Promise<Span> {
 }
 
 try {
-  if (scenarios.includes('throughput')) await throughput();
+  if (scenarios.includes('throughput')) await runIngestBench(INGEST.mib, INGEST.rounds, INGEST.systems);
   const cluster = await BrokerCluster.start(BROKERS, undefined, FLAGS);
   if (scenarios.includes('kill')) await repeat(cluster, 'kill -9', kill, TARGETS.killed);
   if (scenarios.includes('freeze')) await repeat(cluster, 'SIGSTOP', freeze, TARGETS.frozen);

@@ -1,4 +1,5 @@
-/** The CPU and memory usage of other processes, from `/proc`. */
+/** The resource usage of other processes, from `/proc` and `ss`. */
+import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 
@@ -34,6 +35,23 @@ export function cpuMsOf(pid: number): number {
   const nsOf = (thread: string): number =>
     Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8').split(' ')[0]);
   return readdirSync(`/proc/${pid}/task`).reduce((sum, thread) => sum + nsOf(thread), 0) / 1e6;
+}
+
+/** The bytes that a process has written to disks. */
+export function diskBytesOf(pid: number): number {
+  return Number(/^write_bytes: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1]);
+}
+
+/** The bytes that a process has sent and received on its open TCP connections. */
+export function networkBytesOf(pid: number): number {
+  const sockets = execFileSync('ss', ['-HOtinp'], { encoding: 'utf8', maxBuffer: 64 * 1024 * 1024 }).split(
+    '\n',
+  );
+  const own = sockets.filter((line) => line.includes(`pid=${pid},`)).join('\n');
+  return [...own.matchAll(/bytes_(?:sent|received):(\d+)/g)].reduce(
+    (sum, [, bytes]) => sum + Number(bytes),
+    0,
+  );
 }
 
 export interface Memory {
