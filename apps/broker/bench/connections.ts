@@ -13,7 +13,7 @@ interface Pending {
 }
 
 /** Transient faults: a leader change or a timeout. */
-const TRANSIENT_CODES: ReadonlySet<string> = new Set(['unavailable', 'deadline_exceeded']);
+const TRANSIENT_CODES: ReadonlySet<string> = new Set(['unavailable', 'deadline_exceeded', 'aborted']);
 const RETRY_MS_MIN = 10;
 
 /**

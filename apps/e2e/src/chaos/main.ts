@@ -47,6 +47,7 @@ import {
   sentinelPause,
 } from './redis-groups.ts';
 import { renewal } from './renewal.ts';
+import { scaleOut, scaleUpgrade } from './scale.ts';
 import { within, type Scenario } from './scenario.ts';
 import { deadCluster, routeChange, storeMove } from './storage-routes.ts';
 import { upgrade } from './upgrade.ts';
@@ -73,6 +74,8 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   upgrade,
   'rolling-restart': rollingRestart,
   resize,
+  'scale-out': scaleOut,
+  'scale-upgrade': scaleUpgrade,
   'damaged-log': damagedLog,
   'cluster-full-disk': clusterFullDisk,
   'redis-servers': redisServers,

@@ -26,7 +26,7 @@ export const upgrade: Scenario = {
   async run(trial) {
     const before = commitBefore();
     trial.say(`building ${before}, whose cluster has version ${versionAt(before)}`);
-    const main = build(before, join(trial.folder, 'before'));
+    const main = buildBroker(before, join(trial.folder, 'before'));
     const cluster = await BrokerCluster.start(BROKERS, trial.folder, [], { main });
     const clients = await loadOf(cluster.brokers, trial.scaled(CLIENTS_PER_SECOND));
     cluster.main = appMain('broker');
@@ -66,7 +66,7 @@ function versionAt(commit: string): number {
  * Builds a commit.
  * @returns the path of its broker program.
  */
-function build(commit: string, folder: string): string {
+export function buildBroker(commit: string, folder: string): string {
   const archive = join(folder, 'source.tar');
   mkdirSync(folder);
   git('archive', '--output', archive, commit);
@@ -90,7 +90,7 @@ function git(...args: readonly string[]): string {
  * Checks that the cluster still has the previous version, waits until all members support the new one, and
  * finalises it.
  */
-async function finalise(broker: ChildApp): Promise<void> {
+export async function finalise(broker: ChildApp): Promise<void> {
   const untilMs = performance.now() + TOLD_WITHIN_MS;
   for (;;) {
     const { version, members } = await clusterAt(broker);

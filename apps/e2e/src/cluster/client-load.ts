@@ -18,6 +18,11 @@ export interface ClientLoad {
    * @throws if any client saw a failure.
    */
   readonly undisturbed: () => Promise<ClientFigures>;
+  /**
+   * Stops the load. Queries may have failed or named gaps.
+   * @throws if a report was refused, or a complete response lacked an acknowledged report.
+   */
+  readonly lossless: () => Promise<ClientFigures>;
 }
 
 /**
@@ -39,15 +44,16 @@ export async function loadOf(brokers: readonly ChildApp[], perSecond: number): P
       throw new Error(`${rate()} of ${perSecond} reports/s were reached`);
     await delay(1_000);
   }
+  const stop = async (failuresOf: (figures: ClientFigures) => number): Promise<ClientFigures> => {
+    clients.kill();
+    await once(clients, 'close');
+    const figures = JSON.parse(output.split('\n').at(-1) as string) as ClientFigures;
+    if (failuresOf(figures) > 0)
+      throw new Error(`${JSON.stringify({ ...figures, faults: undefined })}\n${figures.faults.join('\n')}`);
+    return figures;
+  };
   return {
-    undisturbed: async () => {
-      clients.kill();
-      await once(clients, 'close');
-      const figures = JSON.parse(output.split('\n').at(-1) as string) as ClientFigures;
-      const { refused, failed, partial, missing, faults } = figures;
-      if (refused + failed + partial + missing > 0)
-        throw new Error(`${JSON.stringify({ ...figures, faults: undefined })}\n${faults.join('\n')}`);
-      return figures;
-    },
+    undisturbed: () => stop(({ refused, failed, partial, missing }) => refused + failed + partial + missing),
+    lossless: () => stop(({ refused, missing }) => refused + missing),
   };
 }

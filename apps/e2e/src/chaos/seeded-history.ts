@@ -1,0 +1,98 @@
+/** History that exists before partitions move, and PromQL queries whose results must not change. */
+import { join } from 'node:path';
+import { IngestStream, type Report } from '@ringwatch/broker-client';
+import { packValues, schemaOf } from '@ringwatch/metrics';
+import { ChildApp } from '@ringwatch/testing';
+import { clientCredentials } from '../client-credentials.ts';
+import { appMain } from '../system.ts';
+import type { Trial } from './trial.ts';
+
+const HOSTS = 160;
+const ROWS = 400;
+const STEP_SECONDS = 0.5;
+const DISKS = 49;
+const SCHEMA = schemaOf([
+  ...Array.from({ length: DISKS }, (_, i) => `seeded_gauge{disk="d${String(i).padStart(2, '0')}"}`),
+  'seeded_total',
+]);
+const QUERIES = [
+  'sum(seeded_gauge)',
+  'sum by (disk) (sum_over_time(seeded_gauge[20s]))',
+  'sum by (instance) (count_over_time(seeded_gauge[20s]))',
+  'avg by (rack) (rate(seeded_total[30s]))',
+  'topk(5, max_over_time(seeded_gauge{disk="d07"}[20s]))',
+  'quantile(0.9, seeded_gauge{disk=~"d1."})',
+  'seeded_gauge{instance="seeded-7"} / on (instance) group_left seeded_total',
+];
+
+export class SeededHistory {
+  readonly #trial: Trial;
+  readonly #end = Math.floor(Date.now() / 1_000);
+  readonly #start = this.#end - ROWS * STEP_SECONDS;
+  #expected: readonly string[] = [];
+
+  private constructor(trial: Trial) {
+    this.#trial = trial;
+  }
+
+  /** Sends random values, which do not compress, so that they dominate the size of the stores. */
+  static async send(trial: Trial, { grpc }: ChildApp): Promise<SeededHistory> {
+    const history = new SeededHistory(trial);
+    const stream = new IngestStream({ brokers: [grpc], key: 'seed', credentials: clientCredentials() });
+    for (let row = 0; row < ROWS; row++) {
+      const { refusals } = await stream.send(history.#row(row));
+      if (refusals[0] !== undefined) throw refusals[0].fault;
+    }
+    await stream.close();
+    return history;
+  }
+
+  /** Records the results that later checks expect. */
+  async record(broker: ChildApp): Promise<void> {
+    this.#expected = await this.#results(broker);
+  }
+
+  /** @throws unless each broker returns exactly the recorded results. */
+  async check(brokers: readonly ChildApp[], when: string): Promise<void> {
+    for (const broker of brokers) {
+      const results = await this.#results(broker);
+      const other = QUERIES.find((_, i) => results[i] !== this.#expected[i]);
+      if (other !== undefined) throw new Error(`${when}: ${broker.grpc} has another result for ${other}`);
+    }
+    this.#trial.say(`${when}: ${QUERIES.length} PromQL results are unchanged on ${brokers.length} brokers`);
+  }
+
+  #row(row: number): Report[] {
+    const timestamp = this.#start + row * STEP_SECONDS;
+    return Array.from({ length: HOSTS }, (_, host) => {
+      const gauges = Array.from({ length: DISKS }, () => this.#trial.between(0, 2 ** 30) / 7);
+      const values = packValues([...gauges, row * (host + 1)]);
+      const labels = { rack: `r${host % 5}` };
+      return {
+        hostId: `seeded-${host}`,
+        timestamp,
+        intervalMs: 500,
+        labels,
+        schema: SCHEMA,
+        values,
+        late: false,
+      };
+    });
+  }
+
+  async #results({ grpc }: ChildApp): Promise<readonly string[]> {
+    const args = ['--http-port', '0', '--brokers', grpc, '--data-dir', join(this.#trial.folder, 'promql')];
+    const gateway = await ChildApp.start({ main: appMain('visualization-gateway'), args });
+    const results: string[] = [];
+    for (const query of QUERIES) {
+      const search = new URLSearchParams({ query, start: `${this.#start}`, end: `${this.#end}`, step: '20' });
+      const response = await fetch(`${gateway.http}/prometheus/api/v1/query_range?${search}`);
+      const body = (await response.json()) as { data?: { result: unknown[] }; warnings?: string[] };
+      if ((body.data?.result.length ?? 0) === 0 || body.warnings !== undefined)
+        throw new Error(`${query} is empty or partial: ${JSON.stringify(body).slice(0, 500)}`);
+      results.push(JSON.stringify(body.data));
+    }
+    await gateway.stop();
+    return results;
+  }
+}
