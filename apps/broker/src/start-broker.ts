@@ -127,7 +127,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const parts = { partitions, control, view, recovery, snapshots, clients, reporters, findConfigSync };
   const retention = await openRetentionHistory({ dataDir, settings, clock, logger });
   const identity = { self: member.id, credentials: channelCredentials(certificates) };
-  const readPath = new ReadPath({ process: service, ...parts, ...identity, retention, clock });
+  const readPath = new ReadPath({ process: service, ...parts, retention, clock });
   const shared = { process: service, ...parts, readPath };
   const ruleListing = startEvaluation({ ...shared, ...identity, reader });
   const running = await bootstrap({

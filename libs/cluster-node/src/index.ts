@@ -38,6 +38,7 @@ export { numberOf } from './node-id.ts';
 export { PartitionDirectory, type ReplicaLocation } from './routing/partition-directory.ts';
 export { PeerChannels } from './routing/peer-channels.ts';
 export { Peers } from './routing/peers.ts';
+export { ServedPartitions } from './routing/served-partitions.ts';
 
 export { SettingsCommitter } from './settings/settings-committer.ts';
 export { SettingsHolder } from './settings/settings-holder.ts';

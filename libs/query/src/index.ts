@@ -4,6 +4,8 @@ export type { PartitionReader } from './port/partition-reader.ts';
 export { RemoteReader, serveRead, type ReadCall } from './port/remote-reader.ts';
 export { readPartitionStatus, type PartitionStatus, type PartitionStatuses } from './port/status-reads.ts';
 export { queryEvents } from './promql/query-events.ts';
+export { servePeerRead } from './routing/peer-source.ts';
+export { RoutedReader, type RoutedReaderOptions } from './routing/routed-reader.ts';
 export { batchEvents } from './stream/batch-events.ts';
 export { withHeartbeats } from './stream/heartbeats.ts';
 export { metricsEvents } from './stream/metrics-events.ts';

@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events';
 import { MessageChannel } from 'node:worker_threads';
 import { QueryRequest } from '@ringwatch/contracts';
 import { xxh32 } from '@ringwatch/hash-ring';
-import { silentLogger } from '@ringwatch/kernel';
+import { Fault, silentLogger } from '@ringwatch/kernel';
 import { systemClock } from '@ringwatch/kernel/system';
 import { encodeChunk, packValues, schemaOf, splitChunks, type Labels, type Report } from '@ringwatch/metrics';
 import type { ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
@@ -16,6 +16,8 @@ import type { PartitionReader } from './port/partition-reader.ts';
 import { RemoteReader, serveRead } from './port/remote-reader.ts';
 import { QueryContext, type QueryContextOptions } from './query-context.ts';
 import { DEFAULT_QUERY_LIMITS, type QueryLimits } from './query-limits.ts';
+import { servePeerRead } from './routing/peer-source.ts';
+import { RoutedReader } from './routing/routed-reader.ts';
 import { QueryServer } from './thread/query-server.ts';
 import { QueryThread, type QueryWorker } from './thread/query-thread.ts';
 
@@ -41,6 +43,8 @@ export class QueryBench {
   readonly benches: ReplicaBench[];
   readonly local: LocalReader;
   readonly remote: RemoteReader;
+  /** Reads partition 0 locally, and partition 1 at a peer after a dead one. */
+  readonly routed: RoutedReader;
   /** The gaps that catching up reports. */
   behind: Missing[] = [];
   /** Changes each chunk that a store returns. */
@@ -55,6 +59,22 @@ export class QueryBench {
     this.benches = this.stores.map((store) => new ReplicaBench({ target: this.#targetOf(store, kind) }));
     this.local = this.readerWith(undefined);
     this.remote = new RemoteReader((request, signal) => serveRead(this.local, PARTITIONS, request, signal));
+    const peer = { local: this.local, partitionCount: PARTITIONS, clock: systemClock };
+    this.routed = new RoutedReader({
+      ...peer,
+      clock: { ...systemClock, nowMs: () => this.now * 1_000 },
+      servesAll: () => false,
+      replicasOf: (partition) =>
+        (partition === 0 ? ['self'] : ['dead', 'peer']).map((id) => ({
+          id,
+          address: id,
+          isLocal: id === 'self',
+        })),
+      async *call(address, request, signal) {
+        if (address === 'dead') throw new Fault('unavailable', 'connection refused');
+        yield* servePeerRead(peer, request, signal);
+      },
+    });
     onTestFinished(async () => void (await Promise.all(this.benches.map((bench) => bench.close()))));
   }
 

@@ -9,6 +9,8 @@ import type { QueryTicket } from './query-scheduler.ts';
 
 /** The work that one batch counts as, besides its content: two messages and a time slice. */
 const BATCH_WORK = 50_000;
+/** A routed scan has a batch per partition, which must not make a small query count as large. */
+const PARTITION_WORK = 2_000;
 
 export interface QueryContextOptions {
   readonly reader: PartitionReader;
@@ -63,7 +65,7 @@ export class QueryContext {
     for await (const batch of this.probe(kind, request, hostIds)) {
       this.#gaps.add(batch.gaps);
       this.stalenessMs = Math.max(this.stalenessMs, batch.stalenessMs);
-      await this.checkpoint(BATCH_WORK);
+      await this.checkpoint('completes' in batch ? PARTITION_WORK : BATCH_WORK);
       yield batch;
     }
   }

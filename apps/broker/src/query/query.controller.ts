@@ -2,7 +2,7 @@ import type { Metadata, ServerWritableStream } from '@grpc/grpc-js';
 import { Controller, Inject, UseGuards } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
 import type { QueryEvent, QueryRequest, ReadFrame, ReadRequest } from '@ringwatch/contracts';
-import { queryEvents, serveRead } from '@ringwatch/query';
+import { queryEvents, servePeerRead } from '@ringwatch/query';
 import type { Observable } from 'rxjs';
 import { MemberGuard } from '../cluster/member-guard.ts';
 import { ReadPath } from './read-path.ts';
@@ -29,8 +29,6 @@ export class QueryController {
     _metadata: Metadata,
     call: ServerWritableStream<ReadRequest, ReadFrame>,
   ): Observable<never> {
-    return serverStream(call, (signal) =>
-      serveRead(this.path.local, this.path.partitionCount, request, signal),
-    );
+    return serverStream(call, (signal) => servePeerRead(this.path, request, signal));
   }
 }

@@ -1,21 +1,19 @@
 /** Wires the broker's read path: the read port and the query thread. */
-import type { ChannelCredentials } from '@grpc/grpc-js';
-import type { ControlGroup, Partitions } from '@ringwatch/cluster-node';
+import { ServedPartitions, type ControlGroup, type Partitions } from '@ringwatch/cluster-node';
 import type { Clock } from '@ringwatch/kernel';
 import {
   ChunkCache,
   LocalReader,
   Monitor,
   QueryThread,
-  RemoteReader,
+  RoutedReader,
   workerAt,
-  type HostedPartitions,
   type PartitionReader,
   type RetentionHistory,
 } from '@ringwatch/query';
 import type { ServiceProcess } from '@ringwatch/service';
 import { durationHistogram, publishCacheUsage } from '@ringwatch/service/internal';
-import { PeerReads } from './peer-reads.ts';
+import { peerStream } from './peer-stream.ts';
 import { queryLimitsOf, type QueryConfig } from './query-config.ts';
 
 /** The worker lies beside the broker's bundle. */
@@ -26,35 +24,41 @@ export interface ReadPathOptions {
   readonly partitions: Partitions;
   readonly control: ControlGroup;
   readonly retention: RetentionHistory;
-  /** This broker's member id. */
-  readonly self: string;
-  readonly credentials: ChannelCredentials;
+  /** Returns the estimated size of a partition's embedded history. */
+  readonly historyBytes?: (partition: number) => number;
   readonly clock: Clock;
 }
 
 export class ReadPath {
   /** Reads this broker's replicas, for itself and for other brokers. */
-  readonly local: PartitionReader;
-  /** The reader of this broker's queries. */
+  readonly local: LocalReader;
+  readonly served: ServedPartitions;
+  /** The reader of this broker's queries, which reaches every partition of the cluster. */
   readonly reader: PartitionReader;
   readonly thread: QueryThread;
   readonly monitor: Monitor;
   readonly partitionCount: number;
   readonly clock: Clock;
 
-  constructor({ process, partitions, control, retention, self, credentials, clock }: ReadPathOptions) {
+  constructor({ process, partitions, control, retention, historyBytes = () => 0, clock }: ReadPathOptions) {
     const { config, logger, lifecycle, metrics } = process;
-    const peers = new PeerReads(() => {
-      const members = [...control.state.members.values()];
-      return members.find(({ id, state }) => id !== self && state === 'active')?.addresses.grpc;
-    }, credentials);
     this.clock = clock;
     this.partitionCount = partitions.count;
     const { queryChunkCacheBytes, queryResultCacheBytes: resultCacheBytes } = config;
     const chunkCache = queryChunkCacheBytes > 0 ? new ChunkCache(queryChunkCacheBytes, clock) : undefined;
-    this.local = new LocalReader(hostedOf(partitions), clock, setImmediate, retention, chunkCache);
-    this.reader =
-      config.querySource === 'peer' ? new RemoteReader((...call) => peers.call(...call)) : this.local;
+    this.served = new ServedPartitions(partitions, () => control.state, historyBytes);
+    this.local = new LocalReader(this.served, clock, setImmediate, retention, chunkCache);
+    const usesLocal = config.querySource === 'local';
+    this.reader = new RoutedReader({
+      partitionCount: partitions.count,
+      local: this.local,
+      servesAll: () => usesLocal && this.served.servesAll,
+      replicasOf: (partition) =>
+        partitions.directory.replicasOf(partition).filter(({ isLocal }) => usesLocal || !isLocal),
+      call: (address, request, signal) =>
+        peerStream(address, () => partitions.channels.clientOf(address).read(request), signal),
+      clock,
+    });
     const { reader, partitionCount } = this;
     const [limits, spawn] = [queryLimitsOf(config), workerAt(QUERY_WORKER)];
     const onFinished = durationHistogram(metrics, 'ringwatch_query_duration_seconds', 'Duration of a query');
@@ -71,17 +75,5 @@ export class ReadPath {
     publishCacheUsage(metrics, 'chunk', 'Windows of a host', () => chunkCache?.usage);
     // A running query fails with `unavailable`, and its caller retries at another broker.
     lifecycle.on('stop-accepting', 'queries', () => this.thread.close());
-    lifecycle.on('close', 'peer reads', () => peers.close());
   }
-}
-
-function hostedOf(partitions: Partitions): HostedPartitions {
-  return {
-    replica: (partition) => partitions.replica(partition),
-    catchUp: (partition) => partitions.catchUp(partition),
-    hostingOf: (partition) => {
-      const hosted = partitions.local.get(partition);
-      return { leader: hosted?.leader ?? 0, term: hosted?.group.term ?? 0, historyBytes: 0 };
-    },
-  };
 }

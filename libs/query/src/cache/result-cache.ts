@@ -158,14 +158,16 @@ async function readRevisions(
   context: QueryContext,
 ): Promise<RevisionsBatch | undefined> {
   let all: RevisionsBatch | undefined;
+  const bases: string[] = [];
   try {
     for await (const batch of context.probe('revisions', request, request.hostIds)) {
       if (batch.gaps.length > 0) return undefined;
-      // Each broker that serves some of the partitions sends one batch.
-      const { base = '', expiredUntil = -Infinity, revisions } = all ?? {};
+      // Each broker that serves some of the partitions sends one batch, in any order. A base names the
+      // replicas that it covers, so the revisions of another replica never validate an entry.
+      bases.push(batch.base);
+      const { expiredUntil = -Infinity, revisions } = all ?? {};
       all = {
         ...batch,
-        base: base + batch.base,
         expiredUntil: Math.max(expiredUntil, batch.expiredUntil),
         revisions: batch.revisions.map((revision, i) => revision + (revisions?.[i] ?? 0)),
       };
@@ -174,7 +176,7 @@ async function readRevisions(
     if (error instanceof Fault && error.code === 'unimplemented') return undefined; // An older broker.
     throw error;
   }
-  return all;
+  return all && { ...all, base: bases.sort().join() };
 }
 
 function markValidSteps(

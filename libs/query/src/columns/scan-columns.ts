@@ -44,6 +44,7 @@ export async function* scanColumns<T>(
   let decoder: HostDecoder<T> | undefined;
   for await (const batch of context.read('scan', request, request.hostIds)) {
     for (const schema of batch.schemas) schemas.set(schema.hash, schema);
+    if (batch.discardsOpenHost === true) decoder = undefined;
     const cursor = { byte: 0, cell: 0 };
     for (const host of batch.hosts) {
       decoder ??= new HostDecoder(context, scan, schemas, host, selectorOf(host));

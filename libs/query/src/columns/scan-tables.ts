@@ -55,6 +55,7 @@ export async function* scanTables<T>(
   let [parts, heldBytes] = [[] as Part[], 0];
   for await (const batch of context.read('scan', request, request.hostIds)) {
     for (const schema of batch.schemas) schemas.set(schema.hash, schema);
+    if (batch.discardsOpenHost === true) [parts, heldBytes] = [[], 0];
     context.checkMemory((heldBytes += batch.bytes.length + batch.cells.byteLength));
     let [byte, cell] = [0, 0];
     for (const host of batch.hosts) {

@@ -43,6 +43,8 @@ export interface HostsBatch extends BatchCompleteness {
 export interface CohortsRequest extends HostFilter {
   readonly metrics: readonly string[];
   readonly needsLabels?: boolean;
+  /** The time to which the expiry refers, in Unix milliseconds. Default: the replicas' time. */
+  readonly nowMs?: number;
 }
 
 /** Hosts whose reports expire at the same times, so that one query plan serves them all. */
@@ -109,26 +111,39 @@ export async function* readHosts(request: HostsRequest, read: LocalRead): AsyncG
 
 export async function* readCohorts(request: CohortsRequest, read: LocalRead): AsyncGenerator<CohortsBatch> {
   const select = new MetricSelection(request.metrics);
-  const cohorts = new Map<string, { hostIds: string[]; expiry: Expiry; samplesPerSecond: number }>();
+  const cohorts = new CohortSet();
   const hostLabels: [string, Labels][] = [];
-  const nowMs = read.replicas[0]?.nowMs ?? read.clock.nowMs();
+  const nowMs = request.nowMs ?? read.replicas[0]?.nowMs ?? read.clock.nowMs();
   for (const replica of read.replicas) {
     for (const [i, host] of (await matchingHosts(request, replica, read)).entries()) {
       if (i % HOSTS_PER_STEP === 0) await read.pause();
-      const expiry = read.expiryOf(replica, host, nowMs);
-      const key = expiry.map(({ end }) => end).join();
-      const cohort = cohorts.get(key) ?? { hostIds: [], expiry, samplesPerSecond: 0 };
-      cohorts.set(key, cohort);
-      cohort.hostIds.push(host.hostId);
+      const samplesPerSecond = (selectedWidth(host, select) * 1_000) / intervalOf(host);
+      cohorts.add({ hostIds: [host.hostId], expiry: read.expiryOf(replica, host, nowMs), samplesPerSecond });
       if (request.needsLabels === true) hostLabels.push([host.hostId, labelsOf(host) ?? {}]);
-      // The ranges of a cohort differ only in their starts, which are earliest for its oldest host.
-      if (expiry.some(({ start }, at) => start < (cohort.expiry[at]?.start ?? 0))) cohort.expiry = expiry;
-      const rate = (selectedWidth(host, select) * 1_000) / intervalOf(host);
-      cohort.samplesPerSecond = Math.max(cohort.samplesPerSecond, rate);
     }
   }
   const windowSeconds = read.replicas[0]?.fleet.windowSeconds;
-  yield { cohorts: [...cohorts.values()], hostLabels, windowSeconds, nowMs, gaps: read.gaps, stalenessMs: 0 };
+  yield { cohorts: cohorts.all, hostLabels, windowSeconds, nowMs, gaps: read.gaps, stalenessMs: 0 };
+}
+
+/** Merges cohorts whose reports expire at the same times. */
+export class CohortSet {
+  readonly #byEnds = new Map<string, { hostIds: string[]; expiry: Expiry; samplesPerSecond: number }>();
+
+  /** In an order that does not depend on the order of {@link add}. */
+  get all(): Cohort[] {
+    return [...this.#byEnds].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, cohort]) => cohort);
+  }
+
+  add({ hostIds, expiry, samplesPerSecond }: Cohort): void {
+    const key = expiry.map(({ end }) => end).join();
+    const cohort = this.#byEnds.get(key) ?? { hostIds: [], expiry, samplesPerSecond };
+    this.#byEnds.set(key, cohort);
+    for (const hostId of hostIds) cohort.hostIds.push(hostId);
+    // The ranges of a cohort differ only in their starts, which are earliest for its oldest host.
+    if (expiry.some(({ start }, at) => start < (cohort.expiry[at]?.start ?? 0))) cohort.expiry = expiry;
+    cohort.samplesPerSecond = Math.max(cohort.samplesPerSecond, samplesPerSecond);
+  }
 }
 
 /** The number of selected series in the host's latest report, and at least 1. */

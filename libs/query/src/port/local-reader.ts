@@ -1,11 +1,13 @@
 /** The read port over the replicas of this process. Reads run on the main thread, in short time slices. */
-import type { Clock } from '@ringwatch/kernel';
+import { Fault, type Clock } from '@ringwatch/kernel';
 import type { HostRecord } from '@ringwatch/partition';
 import type { Missing, Replica } from '@ringwatch/replica';
 import type { ChunkCache } from '../cache/chunk-cache.ts';
 import { Pacer } from '../pacer.ts';
 import { expiryOf, type Expiry } from '../retention/expiry.ts';
 import { RetentionHistory } from '../retention/retention-history.ts';
+import type { Refusal, ReplicaSource, RoutedRead, SourceMessage } from '../routing/replica-source.ts';
+import { ROUTED_KINDS } from '../routing/routed-kinds.ts';
 import { readCohorts, readHosts } from './host-reads.ts';
 import { scanLocally } from './local-scan.ts';
 import type { PartitionReader, Read, ReadContext, ReadKind, Reads } from './partition-reader.ts';
@@ -24,6 +26,11 @@ export interface HostedPartitions {
    * @returns a gap if that cannot be confirmed, or if the partition has stopped.
    */
   catchUp(partition: number): Promise<readonly Missing[]>;
+  /**
+   * Returns an object that stays the same while this broker serves the partition without interruption, and
+   * undefined while it does not serve it. Without this method, every partition is always served.
+   */
+  tenureOf?(partition: number): object | undefined;
   /** Without it, the read `partitions` reports zeros. */
   hostingOf?(partition: number): ReplicaHosting;
 }
@@ -45,6 +52,14 @@ export interface LocalRead {
   readonly pause: () => Promise<void> | undefined;
   readonly clock: Clock;
   readonly chunkCache: ChunkCache | undefined;
+  /** A routed scan ends a batch after each partition, so that the scans of several brokers can be merged. */
+  readonly isRouted: boolean;
+}
+
+interface Session extends Pick<LocalRead, 'pause'> {
+  /** @throws {Fault} if this broker has not served all partitions ever since the read began. */
+  readonly checkTenures: () => void;
+  readonly close: () => void;
 }
 
 type LocalReads = {
@@ -74,7 +89,7 @@ export function isReadKind(kind: string): kind is ReadKind {
   return Object.hasOwn(READS, kind);
 }
 
-export class LocalReader implements PartitionReader {
+export class LocalReader implements PartitionReader, ReplicaSource {
   readonly #pacer: Pacer;
 
   /** @param defer runs a function in the next event-loop tick: `setImmediate`. */
@@ -88,43 +103,121 @@ export class LocalReader implements PartitionReader {
     this.#pacer = new Pacer({ clock, defer, sliceMs: SLICE_MS });
   }
 
-  async *read<K extends ReadKind>(
-    { kind, partitions, request }: Read<K>,
-    { signal, work = () => 0 }: ReadContext,
-  ): AsyncGenerator<Reads[K]['batch']> {
+  /**
+   * @throws {Fault} `unavailable` (`partition_not_hosted`) if a replica is absent, or is dropped meanwhile.
+   */
+  async *read<K extends ReadKind>(read: Read<K>, context: ReadContext): AsyncGenerator<Reads[K]['batch']> {
+    const session = this.#open(read.partitions, context);
+    try {
+      await session.pause();
+      const gaps = await Promise.all(read.partitions.map((partition) => this.#catchUp(read, partition)));
+      yield* this.#run(read, { ...session, gaps: gaps.flat(), isRouted: false });
+    } finally {
+      session.close();
+    }
+  }
+
+  /**
+   * Serves a routed reader: refuses the partitions of which another replica may have more, and reads the
+   * rest.
+   */
+  async *serve<K extends ReadKind>(
+    read: RoutedRead<K>,
+    context: ReadContext,
+  ): AsyncGenerator<SourceMessage<K>> {
+    const offers = await Promise.all(read.partitions.map((partition) => this.#refusalOf(read, partition)));
+    const partitions = read.partitions.filter((_, i) => offers[i] === undefined);
+    const session = this.#open(partitions, context);
+    try {
+      yield { refusals: offers.filter((refusal) => refusal !== undefined) };
+      if (partitions.length === 0) return;
+      await session.pause();
+      const gaps = read.lastResortGaps ?? [];
+      for await (const batch of this.#run({ ...read, partitions }, { ...session, gaps, isRouted: true }))
+        yield { batch };
+    } finally {
+      session.close();
+    }
+  }
+
+  async #refusalOf<K extends ReadKind>(read: RoutedRead<K>, partition: number): Promise<Refusal | undefined> {
+    const tenure = this.#tenureOf(partition);
+    if (tenure === undefined) return { partition };
+    const gaps = read.lastResortGaps === undefined ? await this.#catchUp(read, partition) : [];
+    const [[, replica] = []] = this.#tenureOf(partition) === tenure ? this.#replicaOf(partition) : [];
+    if (replica === undefined) return { partition };
+    if (read.lastResortGaps !== undefined) return undefined;
+    const gapEnd = (replica.knowsTarget ? replica.lostUntil : replica.nowMs / 1_000) ?? -Infinity;
+    const lostUntil = gapEnd >= ROUTED_KINDS[read.kind].historyStart(read.request) ? gapEnd : 0;
+    return gaps.length === 0 && lostUntil === 0 ? undefined : { partition, degraded: { gaps, lostUntil } };
+  }
+
+  async #catchUp({ request }: Read, partition: number): Promise<readonly Missing[]> {
+    return 'allowsStale' in request && request.allowsStale ? [] : this.partitions.catchUp(partition);
+  }
+
+  #open(partitions: readonly number[], { signal, work = () => 0 }: ReadContext): Session {
+    const tenures = partitions.map((partition) => this.#tenureOf(partition));
     // Also stops the work that runs ahead, when the consumer leaves without aborting.
     let isClosed = false;
     const check = (): void => {
       signal.throwIfAborted();
       if (isClosed) throw new Error('the read is closed');
     };
-    const pause = (): Promise<void> | undefined => {
-      check();
-      return this.#pacer.pause(work())?.then(check);
+    return {
+      pause: () => {
+        check();
+        return this.#pacer.pause(work())?.then(check);
+      },
+      checkTenures: () => {
+        const lost = partitions.find((one, i) => !tenures[i] || this.#tenureOf(one) !== tenures[i]);
+        if (lost === undefined) return;
+        const detail = `cannot read partition ${lost}: this broker no longer serves it; retry the query`;
+        throw new Fault('unavailable', detail, { reason: 'partition_not_hosted' });
+      },
+      close: () => void (isClosed = true),
     };
-    try {
-      await pause();
-      const awaited = 'allowsStale' in request && request.allowsStale ? [] : partitions;
-      const gaps = (await Promise.all(awaited.map((partition) => this.partitions.catchUp(partition)))).flat();
-      const byPartition = new Map(partitions.flatMap((partition) => this.#replicaOf(partition)));
-      yield* READS[kind](request, {
-        partitions,
-        replicas: [...byPartition.values()],
-        byPartition,
-        hostingOf: (partition) => this.partitions.hostingOf?.(partition) ?? UNKNOWN_HOSTING,
-        gaps,
-        pause,
-        clock: this.clock,
-        chunkCache: this.chunkCache,
-        replicaAt: (partition) => this.partitions.replica(partition),
-        expiryOf: (replica, { hostId, firstSeenMs }, nowMs) => {
-          const [retentionMs, past] = [replica.retentionMsOf(hostId), this.retention.pastOf(hostId)];
-          return expiryOf({ firstSeenMs, retentionMs, past }, nowMs);
-        },
+  }
+
+  async *#run<K extends ReadKind>(
+    { kind, partitions, request }: Read<K>,
+    { checkTenures, ...session }: Session & Pick<LocalRead, 'gaps' | 'isRouted'>,
+  ): AsyncGenerator<Reads[K]['batch']> {
+    checkTenures();
+    const byPartition = new Map(partitions.flatMap((partition) => this.#replicaOf(partition)));
+    if (session.isRouted && byPartition.size < partitions.length)
+      throw new Fault('unavailable', 'a partition has stopped during a read', {
+        reason: 'partition_not_hosted',
       });
-    } finally {
-      isClosed = true;
+    const batches = READS[kind](request, {
+      ...session,
+      partitions,
+      replicas: [...byPartition.values()],
+      byPartition,
+      hostingOf: (partition) => this.partitions.hostingOf?.(partition) ?? UNKNOWN_HOSTING,
+      clock: this.clock,
+      chunkCache: this.chunkCache,
+      replicaAt: (partition) => this.partitions.replica(partition),
+      expiryOf: (replica, { hostId, firstSeenMs }, nowMs) => {
+        const [retentionMs, past] = [replica.retentionMsOf(hostId), this.retention.pastOf(hostId)];
+        return expiryOf({ firstSeenMs, retentionMs, past }, nowMs);
+      },
+    });
+    // The history of a dropped replica is deleted, which a store read cannot tell from a host without data.
+    try {
+      for await (const batch of batches) {
+        checkTenures();
+        yield batch;
+      }
+    } catch (error) {
+      checkTenures();
+      throw error;
     }
+    checkTenures();
+  }
+
+  #tenureOf(partition: number): object | undefined {
+    return this.partitions.tenureOf === undefined ? this : this.partitions.tenureOf(partition);
   }
 
   #replicaOf(partition: number): [number, Replica][] {

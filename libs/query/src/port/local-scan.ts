@@ -5,6 +5,7 @@ import { MissingParts, type Missing, type Replica } from '@ringwatch/replica';
 import type { Scan, ScanPart } from '@ringwatch/replica/internal';
 import { expiredGaps } from '../retention/expiry.ts';
 import { cachedLabelsOf, targetLabels } from './host-labels.ts';
+import { hostsOf } from './host-reads.ts';
 import type { LocalRead } from './local-reader.ts';
 import type { ScanBatch, ScanRequest } from './scan-batch.ts';
 import { newestOf, ScanBatcher } from './scan-batcher.ts';
@@ -15,7 +16,7 @@ const PARTITIONS_AHEAD = 3;
 const HOSTS_PER_STEP = 64;
 
 export async function* scanLocally(request: ScanRequest, read: LocalRead): AsyncGenerator<ScanBatch> {
-  const { replicas, pause, clock } = read;
+  const { byPartition, pause, clock } = read;
   const filter = new SeriesFilter(request.matchers);
   const batcher = new ScanBatcher(filter, request.content);
   batcher.addGaps(read.gaps);
@@ -43,32 +44,36 @@ export async function* scanLocally(request: ScanRequest, read: LocalRead): Async
     });
     yield* cached?.confirming(parts) ?? parts;
   };
-  for await (const part of concatAhead(replicas.map(partsOf))) {
-    if (part.kind === 'end') batcher.addGaps(part.gaps, part.stalenessMs);
+  const sources = Array.from(byPartition, async function* ([partition, replica]) {
+    yield* partsOf(replica);
+    if (read.isRouted) yield { kind: 'partition', partition } as const;
+  });
+  for await (const part of concatAhead(sources)) {
+    if (part.kind === 'partition') {
+      const isLast = part.partition === read.partitions.at(-1);
+      yield { ...batcher.take(clock.nowMs()), completes: part.partition, ...(isLast && { chunkCache }) };
+    } else if (part.kind === 'end') batcher.addGaps(part.gaps, part.stalenessMs);
     else if (request.content === 'latest') batcher.addSchemas(part.host, part.schemas, true);
     else batcher.add(part);
     if (batcher.isFull) yield batcher.take(clock.nowMs());
     await pause();
   }
-  yield { ...batcher.take(clock.nowMs()), chunkCache };
+  if (!read.isRouted) yield { ...batcher.take(clock.nowMs()), chunkCache };
 }
 
 async function selectHosts(
-  { state }: Replica,
-  { hostIds, scope: patterns }: ScanRequest,
+  replica: Replica,
+  { hostIds, exceptHostIds, scope: patterns }: ScanRequest,
   filter: SeriesFilter,
   pause: Scan['pause'],
 ): Promise<HostRecord[]> {
   const scope = patterns === undefined ? HostScope.ALL : new HostScope(patterns);
-  const listed = hostIds && new Set(hostIds);
-  const candidates =
-    listed !== undefined && listed.size < state.hosts.size
-      ? [...listed].flatMap((hostId) => state.hosts.get(hostId) ?? [])
-      : [...state.hosts.values()];
+  const delivered = new Set(exceptHostIds);
+  const candidates = hostIds === undefined ? [...replica.state.hosts.values()] : hostsOf(replica, hostIds);
   const hosts: HostRecord[] = [];
   for (const [i, host] of candidates.entries()) {
     if (i % HOSTS_PER_STEP === 0) await pause();
-    if (listed?.has(host.hostId) === false || !scope.has(host.hostId)) continue;
+    if (delivered.has(host.hostId) || !scope.has(host.hostId)) continue;
     if (!filter.hasLabelMatchers || filter.mayMatchHost(targetLabels(host.hostId, cachedLabelsOf(host))))
       hosts.push(host);
   }

@@ -1,7 +1,7 @@
 /**
  * The read port. Every query reads partitions through it, and never touches a replica directly.
  *
- * 1. Partitions are addressed by number. The local reader and the remote reader pass one contract suite.
+ * 1. Partitions are addressed by number. The local, remote and routed readers pass one contract suite.
  * 2. Requests and batches consist of JSON values, `Uint8Array` and `Float64Array`, so that they can cross a
  *    thread or the network.
  * 3. A read reflects every report that was acknowledged before it began, or its batches report gaps.
@@ -22,7 +22,7 @@ export interface BatchCompleteness {
   readonly stalenessMs: number;
 }
 
-/** The kinds of read. A new kind adds a line here and a function to `LocalReader`. */
+/** The kinds of read. A new kind adds a line here, a function to `LocalReader` and a `RoutedKind`. */
 export interface Reads {
   readonly scan: { readonly request: ScanRequest; readonly batch: ScanBatch };
   readonly hosts: { readonly request: HostsRequest; readonly batch: HostsBatch };
@@ -50,6 +50,6 @@ export interface ReadContext {
 }
 
 export interface PartitionReader {
-  /** @throws the signal's reason after an abort; a `Fault` if the partitions cannot be reached at all. */
+  /** @throws the signal's reason after an abort; a `Fault` if the read cannot be completed. */
   read<K extends ReadKind>(read: Read<K>, context: ReadContext): AsyncIterable<Reads[K]['batch']>;
 }

@@ -7,40 +7,43 @@ import { isReadKind } from './local-reader.ts';
 import type { PartitionReader, Read, ReadContext, ReadKind, Reads } from './partition-reader.ts';
 import { decodeWire, encodeWire } from './wire-format.ts';
 
-/** A quarter of gRPC's message limit. A larger batch is split. */
-const FRAME_BYTES_MAX = 1024 * 1024;
+/** A larger batch is split. grpc-js reads 16 frames ahead, so this also bounds the memory of a call. */
+const FRAME_BYTES_MAX = 256 * 1024;
 
 /** Calls the rpc. Aborting the signal, or leaving the iteration, cancels the call. */
 export type ReadCall = (request: ReadRequest, signal: AbortSignal) => AsyncIterable<ReadFrame>;
 
+/** Reads from one broker, which must serve all requested partitions. */
 export class RemoteReader implements PartitionReader {
   constructor(private readonly call: ReadCall) {}
 
-  async *read<K extends ReadKind>(
+  read<K extends ReadKind>(
     { kind, partitions, request }: Read<K>,
     { signal }: ReadContext,
   ): AsyncGenerator<Reads[K]['batch']> {
-    const pieces: Buffer[] = [];
-    const wire = { kind, partitions: [...partitions], request: encodeWire(request) };
-    for await (const { bytes, last } of this.call(wire, signal)) {
-      signal.throwIfAborted();
-      pieces.push(bytes);
-      if (last) yield decodeWire(Buffer.concat(pieces.splice(0))) as Reads[K]['batch'];
-    }
+    const frames = this.call({ kind, partitions: [...partitions], request: encodeWire(request) }, signal);
+    return messagesOf(frames, signal) as AsyncGenerator<Reads[K]['batch']>;
   }
 }
 
 /**
  * Serves a read of another broker from `reader`.
+ * @throws {Fault} as {@link checkedRead}.
+ */
+export function serveRead(
+  reader: PartitionReader,
+  partitionCount: number,
+  wire: ReadRequest,
+  signal: AbortSignal,
+): AsyncGenerator<ReadFrame> {
+  return framesOf((work) => reader.read(checkedRead(wire, partitionCount), { signal, work }));
+}
+
+/**
  * @throws {Fault} `unimplemented` for an unknown kind, `invalid_argument` for a partition that does not
  *   exist.
  */
-export async function* serveRead(
-  reader: PartitionReader,
-  partitionCount: number,
-  { kind, partitions, request }: ReadRequest,
-  signal: AbortSignal,
-): AsyncGenerator<ReadFrame> {
+export function checkedRead({ kind, partitions, request }: ReadRequest, partitionCount: number): Read {
   if (kind === '') throw new Fault('invalid_argument', 'the read has no kind; set `kind`');
   if (!isReadKind(kind))
     throw new Fault(
@@ -53,12 +56,30 @@ export async function* serveRead(
       'invalid_argument',
       `cannot read partition ${invalid}: the cluster has ${partitionCount}`,
     );
+  return { kind, partitions, request: decodeWire(request) } as Read;
+}
+
+/** Encodes messages as frames. `work` returns the work of the read so far, estimated from its bytes. */
+export async function* framesOf(
+  produce: (work: () => number) => AsyncIterable<object>,
+): AsyncGenerator<ReadFrame> {
   let sentBytes = 0;
-  const read = { kind, partitions, request: decodeWire(request) } as Read;
-  for await (const batch of reader.read(read, { signal, work: () => sentBytes / 8 })) {
-    const bytes = encodeWire(batch);
+  for await (const message of produce(() => sentBytes / 8)) {
+    const bytes = encodeWire(message);
     sentBytes += bytes.length;
     for (let at = 0; at < bytes.length; at += FRAME_BYTES_MAX)
       yield { bytes: bytes.subarray(at, at + FRAME_BYTES_MAX), last: at + FRAME_BYTES_MAX >= bytes.length };
+  }
+}
+
+export async function* messagesOf(
+  frames: AsyncIterable<ReadFrame>,
+  signal: AbortSignal,
+): AsyncGenerator<object> {
+  const pieces: Buffer[] = [];
+  for await (const { bytes, last } of frames) {
+    signal.throwIfAborted();
+    pieces.push(bytes);
+    if (last) yield decodeWire(Buffer.concat(pieces.splice(0))) as object;
   }
 }

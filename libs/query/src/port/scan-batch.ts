@@ -12,8 +12,10 @@ export interface ScanRequest {
   readonly steps?: { readonly last: number; readonly every: number; readonly width: number } | undefined;
   /** The host id patterns that the caller may read. Undefined: all hosts. */
   readonly scope?: readonly string[] | undefined;
-  /** Undefined: all hosts in the scope. */
+  /** Undefined: all hosts in the scope. The hosts of a partition are returned in this order. */
   readonly hostIds?: readonly string[] | undefined;
+  /** The hosts that another replica has delivered before a failover. */
+  readonly exceptHostIds?: readonly string[] | undefined;
   /**
    * The scan applies the matchers of the metric name and of host labels. The decoder applies the matchers of
    * series labels.
@@ -30,7 +32,7 @@ export interface ScanRequest {
   readonly ignoresExpiry?: boolean;
 }
 
-/** The selected columns of a schema. A stream contains each schema once, before or with its first use. */
+/** The selected columns of a schema. A stream contains each schema before or with its first use. */
 export interface ScannedSchema {
   readonly hash: string;
   /** The number of columns of the whole schema. */
@@ -77,4 +79,8 @@ export interface ScanBatch extends BatchCompleteness {
   readonly nowMs: number;
   /** In the last batch: the windows that the scan found in the chunk cache, or had to fetch. */
   readonly chunkCache?: { readonly hits: number; readonly misses: number };
+  /** In a routed scan: this is the last batch of that partition. */
+  readonly completes?: number;
+  /** The consumer must discard the parts of a host whose last part it lacks, because their replica failed. */
+  readonly discardsOpenHost?: true;
 }

@@ -17,9 +17,8 @@ export interface RawPiece extends TimeRange {
 }
 
 /** The summaries of one window. A row whose host id is empty does not count. */
-export interface WindowPiece {
+export interface WindowPiece extends TimeRange {
   readonly kind: 'window';
-  readonly start: number;
   readonly tables: readonly Omit<SummarisedHosts, 'index'>[];
 }
 

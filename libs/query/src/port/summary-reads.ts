@@ -23,6 +23,8 @@ export async function* readSummaries(request: SummaryRequest, read: LocalRead): 
     await read.pause();
     groups.push(...groupsOf(replica, request, select));
   }
+  // The first batch describes the whole range, because another replica may have to supply the later ones.
+  let whole = { uncovered: [{ start: request.start, end: request.end }], gaps: read.gaps };
   const [replica] = read.replicas;
   if (replica !== undefined) {
     const { windowSeconds } = replica.fleet;
@@ -37,12 +39,13 @@ export async function* readSummaries(request: SummaryRequest, read: LocalRead): 
       const due = groups.filter((group) => group.mayHaveSummaries(from, from + slab));
       const to = Math.min(from + slab, end);
       const pieces = (await mapReads(due, isShared, (group) => group.read(from, to), read)).flat();
-      if (pieces.length > 0) yield { pieces, uncovered: [], gaps: [], stalenessMs: 0 };
+      if (pieces.length === 0) continue;
+      yield { pieces, ...whole, stalenessMs: 0 };
+      whole = { uncovered: [], gaps: [] };
     }
   }
   const pieces = groups.flatMap((group) => group.rawUntil(request.end));
-  const uncovered = [{ start: request.start, end: request.end }];
-  yield { pieces, uncovered, gaps: read.gaps, stalenessMs: 0 };
+  yield { pieces, ...whole, stalenessMs: 0 };
 }
 
 function groupsOf(replica: Replica, request: SummaryRequest, select: MetricSelection): TargetGroup[] {
@@ -114,7 +117,7 @@ class TargetGroup {
       if (tables === undefined) return [];
       const raw = this.rawUntil(start);
       this.coveredUntil = start + windowSeconds;
-      return tables.length === 0 ? raw : [...raw, { kind: 'window', start, tables }];
+      return tables.length === 0 ? raw : [...raw, { kind: 'window', start, end: this.coveredUntil, tables }];
     });
   }
 

@@ -1,6 +1,8 @@
 /** The contract suite of the read port, for the reads of typed queries. */
 import { describe, expect, test } from 'vitest';
 import { reportOf } from '../query-bench.suite.ts';
+import { readHostPage } from '../typed/host-listings.ts';
+import { selectHosts } from '../typed/host-selection.ts';
 import { HOUR, minutely, TypedBench } from '../typed/typed-bench.suite.ts';
 import { unpackReports } from './packed-reports.ts';
 import type { ReadKind, Reads } from './partition-reader.ts';
@@ -8,7 +10,7 @@ import type { ReadKind, Reads } from './partition-reader.ts';
 /** Two hosts in each partition. */
 const HOSTS = ['db-1', 'db-4', 'web-1', 'web-4'];
 
-describe.each(['local', 'remote'] as const)('the %s reader', (name) => {
+describe.each(['local', 'remote', 'routed'] as const)('the %s reader', (name) => {
   /** Two hours of stored reports, and one report of each host in the log. */
   async function fleet() {
     const bench = new TypedBench();
@@ -23,8 +25,8 @@ describe.each(['local', 'remote'] as const)('the %s reader', (name) => {
       for await (const batch of bench.context(bench[name], signal).read(kind, request)) batches.push(batch);
       return batches;
     };
-    const [batch] = await read('cohorts', { metrics: ['load'] });
-    const cohort = batch?.cohorts[0] ?? expect.unreachable();
+    const { cohorts } = await selectHosts(bench.context(bench[name]), { metrics: ['load'] });
+    const cohort = cohorts[0] ?? expect.unreachable();
     const summarised = { ...cohort, metrics: ['load'], start: origin + 90, end: origin + 2 * HOUR };
     const range = { start: origin + 60, end: origin + 600 };
     const ranges = HOSTS.map((hostId) => ({
@@ -36,11 +38,11 @@ describe.each(['local', 'remote'] as const)('the %s reader', (name) => {
   }
 
   test('returns a page of matching hosts with their total and their latest reports', async () => {
-    const { read } = await fleet();
+    const { bench } = await fleet();
     const request = { after: 'db-1', limit: 2, needsTotal: true, scope: ['db-*', '*-1'], latest: ['load'] };
-    const [page = expect.unreachable()] = await read('hosts', request);
+    const page = await readHostPage(bench.context(bench[name]), request);
     expect(page).toMatchObject({ total: 3, hosts: [{ hostId: 'db-4' }, { hostId: 'web-1' }] });
-    const latest = unpackReports(page.latest).map(({ labels, values }) => [
+    const latest = page.latest.map(({ labels, values }) => [
       labels?.['role'],
       values.readDoubleLE(0),
       values.length,
@@ -52,11 +54,11 @@ describe.each(['local', 'remote'] as const)('the %s reader', (name) => {
   });
 
   test('groups the hosts of one retention into a cohort', async () => {
-    const { bench, read, cohort } = await fleet();
+    const { bench, cohort } = await fleet();
     expect(cohort.hostIds.toSorted()).toEqual(HOSTS);
     expect(cohort.expiry).toMatchObject([{ start: 0, end: bench.now - bench.retentionSeconds }]);
-    const [batch] = await read('cohorts', { metrics: [], labels: { role: 'db' }, scope: ['*-4'] });
-    expect(batch).toMatchObject({
+    const request = { metrics: [], labels: { role: 'db' }, scope: ['*-4'] };
+    expect(await selectHosts(bench.context(bench[name]), request)).toMatchObject({
       windowSeconds: 600,
       cohorts: [{ hostIds: ['db-4'], samplesPerSecond: 0.2 }],
     });

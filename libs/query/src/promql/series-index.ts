@@ -68,6 +68,7 @@ export class SeriesIndex {
       { start, end, scope, matchers, content, hostIds },
       hostIds,
     )) {
+      if (batch.discardsOpenHost === true) used.clear();
       for (const { hash, keys } of batch.schemas)
         schemas.set(
           hash,

@@ -15,6 +15,7 @@ import {
 import { Fault } from '@ringwatch/kernel';
 import { justAfter, toWire, unpackResponse, type Report } from '@ringwatch/metrics';
 import { compareHostIds } from '../port/host-reads.ts';
+import { PARTITION_UNREACHABLE } from '../routing/unreachable.ts';
 import type { Monitor } from '../typed/monitor.ts';
 import { checkMetrics, checkRange, checkTime, HOSTS_MAX, invalid, scopeOf } from '../typed/query-checks.ts';
 import { StreamStatus } from './stream-status.ts';
@@ -100,7 +101,9 @@ async function* readPages(stream: Stream, hostId: string): AsyncGenerator<readon
     try {
       reply = await monitor.getMetrics({ hostId, when, metrics, limit, steps, packed }, signal);
     } catch (error) {
-      if (!(error instanceof Fault) || error.reason !== 'host_not_found') throw error;
+      if (!(error instanceof Fault)) throw error;
+      if (error.reason === PARTITION_UNREACHABLE) return status.addGap({ what: 'recent', why: error.detail });
+      if (error.reason !== 'host_not_found') throw error;
       return status.addUnknownHost(hostId);
     }
     status.addPage(reply);

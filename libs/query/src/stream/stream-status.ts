@@ -17,6 +17,10 @@ export class StreamStatus {
     this.#stalenessMs = Math.max(this.#stalenessMs, completeness?.stalenessMs ?? 0);
   }
 
+  addGap(gap: Missing): void {
+    this.#gaps.add([gap]);
+  }
+
   addPage({ completeness, warnings }: GetMetricsReply): void {
     this.addCompleteness(completeness);
     const messages = warnings?.messages ?? [];

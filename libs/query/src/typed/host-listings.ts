@@ -12,6 +12,7 @@ import { toWire, type Report } from '@ringwatch/metrics';
 import { compareHostIds, type HostsRequest } from '../port/host-reads.ts';
 import { unpackReports } from '../port/packed-reports.ts';
 import type { QueryContext } from '../query-context.ts';
+import { checkReachable } from '../routing/unreachable.ts';
 import {
   checkMetrics,
   checkQueriedHost,
@@ -49,6 +50,7 @@ export async function listHosts(request: ListHostsRequest, context: QueryContext
 export async function getHost({ hostId }: GetHostRequest, context: QueryContext): Promise<Host> {
   await checkQueriedHost(hostId, context);
   const { hosts } = await readHostPage(context, { hostIds: [hostId], after: '', limit: 1 });
+  checkReachable(context.gaps);
   // A gap in the history affects only hosts that are not known yet.
   const gap = context.gaps.find(({ what }) => what === 'recent' || hosts.length === 0);
   if (gap !== undefined) throw new Fault('unavailable', gap.why, { reason: 'behind' });

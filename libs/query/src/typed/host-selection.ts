@@ -3,7 +3,7 @@ import type { Range } from '@ringwatch/contracts';
 import type { SeriesKey } from '@ringwatch/metrics';
 import type { Labels } from '@ringwatch/promql';
 import { seriesLabels, targetLabels } from '../port/host-labels.ts';
-import type { Cohort, CohortsBatch, CohortsRequest } from '../port/host-reads.ts';
+import { CohortSet, type Cohort, type CohortsBatch, type CohortsRequest } from '../port/host-reads.ts';
 import { HOUR_SECONDS, ROLLUP_SECONDS } from '../port/rollup-reads.ts';
 import { parseStoredKey } from '../promql/select-series.ts';
 import type { QueryContext } from '../query-context.ts';
@@ -29,8 +29,10 @@ export class HostSelection {
   readonly #keys = new Map<string, SeriesKey>();
 
   constructor(batches: readonly CohortsBatch[]) {
-    this.cohorts = batches.flatMap((batch) => batch.cohorts);
-    this.windowSeconds = batches[0]?.windowSeconds ?? WINDOW_SECONDS;
+    const cohorts = new CohortSet();
+    for (const cohort of batches.flatMap((batch) => batch.cohorts)) cohorts.add(cohort);
+    this.cohorts = cohorts.all;
+    this.windowSeconds = batches.find((batch) => batch.windowSeconds)?.windowSeconds ?? WINDOW_SECONDS;
     this.now = (batches[0]?.nowMs ?? 0) / 1_000;
     this.#hostLabels = new Map(batches.flatMap((batch) => batch.hostLabels ?? []));
   }

@@ -4,6 +4,7 @@ import type { HostPatterns, Range } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import { checkHostId, LIMITS_CEILING, timeUnitFault } from '@ringwatch/metrics';
 import type { QueryContext } from '../query-context.ts';
+import { checkReachable } from '../routing/unreachable.ts';
 
 export const REPORTS_MAX = 10_000;
 export const HOSTS_MAX = 1_000;
@@ -20,6 +21,7 @@ export async function checkQueriedHost(hostId: string, context: QueryContext): P
   if (fault === undefined) return;
   for await (const { hosts } of context.read('hosts', { hostIds: [hostId], after: '', limit: 1 }, [hostId]))
     if (hosts.length > 0) return;
+  checkReachable(context.gaps);
   throw fault;
 }
 

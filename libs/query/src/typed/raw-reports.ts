@@ -6,6 +6,7 @@ import { unpackReports } from '../port/packed-reports.ts';
 import type { RangeResult } from '../port/report-reads.ts';
 import type { QueryContext } from '../query-context.ts';
 import { expiredGaps, type TimeRange } from '../retention/expiry.ts';
+import { checkReachable } from '../routing/unreachable.ts';
 import {
   checkMetrics,
   checkQueriedHost,
@@ -33,6 +34,7 @@ export async function rawReports(
   const read = { ranges, metrics, pick, limit: pageSize(request.limit, REPORTS_MAX) } as const;
   let result: RangeResult | undefined;
   for await (const { results } of context.read('reports', read, [hostId])) result ??= results[0];
+  checkReachable(context.gaps);
   const reports = result === undefined ? [] : unpackReports(result.reports);
   if (result?.expiry === undefined) {
     if (reports.length === 0 && context.gaps.length === 0) throw hostNotFound(hostId);

@@ -22,6 +22,7 @@ import type { Cohort } from '../port/host-reads.ts';
 import { HOUR_SECONDS } from '../port/rollup-reads.ts';
 import type { HoursPiece } from '../port/summary-batch.ts';
 import type { QueryContext } from '../query-context.ts';
+import { checkReachable } from '../routing/unreachable.ts';
 import {
   checkMetrics,
   checkQueriedHost,
@@ -65,6 +66,7 @@ export async function steppedReports(
   let cohort: Cohort | undefined;
   for await (const { cohorts } of context.read('cohorts', { hostIds: [hostId], metrics }, [hostId]))
     cohort ??= cohorts[0];
+  checkReachable(context.gaps);
   if (cohort === undefined && context.gaps.length === 0) throw hostNotFound(hostId);
   const table = new StepTable(context, stepSeconds, pageSize(request.limit, stepsMax));
   const result =

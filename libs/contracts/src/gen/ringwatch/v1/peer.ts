@@ -32,9 +32,14 @@ export interface ReadRequest {
   readonly partitions: readonly number[];
   /** The request of that kind, encoded as docs/internals/read-path.md describes. */
   readonly request: Buffer;
+  /**
+   * Set by a routed reader, and encoded like `request`. The broker then refuses the partitions that it cannot
+   * serve completely, instead of failing the read or reporting gaps, and sends heartbeats.
+   */
+  readonly routing?: Buffer | undefined;
 }
 
-/** A piece of an encoded batch. */
+/** A piece of an encoded batch. An empty piece is a heartbeat. */
 export interface ReadFrame {
   readonly bytes: Buffer;
   /** True for the last piece of a batch. */
@@ -80,7 +85,7 @@ export interface RollupRecord {
 }
 
 function createBaseReadRequest(): ReadRequest {
-  return { kind: "", partitions: [], request: Buffer.alloc(0) };
+  return { kind: "", partitions: [], request: Buffer.alloc(0), routing: undefined };
 }
 
 export const ReadRequest: MessageFns<ReadRequest> = {
@@ -97,6 +102,9 @@ export const ReadRequest: MessageFns<ReadRequest> = {
     }
     if (message.request.length !== 0) {
       writer.uint32(26).bytes(message.request);
+    }
+    if (message.routing !== undefined) {
+      writer.uint32(34).bytes(message.routing);
     }
     return writer;
   },
@@ -146,6 +154,14 @@ export const ReadRequest: MessageFns<ReadRequest> = {
             }
 
             message.request = Buffer.from(reader.bytes());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.routing = Buffer.from(reader.bytes());
             continue;
           }
         }

@@ -1,0 +1,50 @@
+/** Presents a broker's partitions to its read path. */
+import { PARTIAL_PLACEMENT_VERSION, type ControlState } from '@ringwatch/cluster';
+import type { NodeId } from '@ringwatch/raft';
+import type { Missing, Replica } from '@ringwatch/replica';
+import type { Partitions } from '../hosting/partitions.ts';
+
+export class ServedPartitions {
+  constructor(
+    private readonly partitions: Partitions,
+    private readonly state: () => Pick<ControlState, 'clusterVersion'>,
+    private readonly historyBytes: (partition: number) => number,
+  ) {}
+
+  /** Whether reads need no other broker. */
+  get servesAll(): boolean {
+    for (let partition = 0; partition < this.partitions.count; partition++)
+      if (!this.#isReadHere(partition)) return false;
+    return true;
+  }
+
+  /** The same object while this broker serves the partition, and undefined while it does not. */
+  tenureOf(partition: number): object | undefined {
+    return this.#isReadHere(partition) ? this.partitions.local.get(partition) : undefined;
+  }
+
+  /** @throws {Fault} if the partition has stopped, or is not open. */
+  replica(partition: number): Replica {
+    return this.partitions.replica(partition);
+  }
+
+  async catchUp(partition: number): Promise<readonly Missing[]> {
+    return this.partitions.local.has(partition) ? this.partitions.catchUp(partition) : [];
+  }
+
+  hostingOf(partition: number): { leader: NodeId; term: number; historyBytes: number } {
+    const hosted = this.partitions.local.get(partition);
+    const [leader, term] = [hosted?.leader ?? 0, hosted?.group.term ?? 0];
+    return { leader, term, historyBytes: this.historyBytes(partition) };
+  }
+
+  /**
+   * Before partial placement, peers may lack the rpcs for routed reads. A stopped partition counts, so that
+   * a broker with all partitions reports the cause of the stop; a routed read refuses it.
+   */
+  #isReadHere(partition: number): boolean {
+    const { partitions } = this;
+    if (this.state().clusterVersion < PARTIAL_PLACEMENT_VERSION) return true;
+    return partitions.serves(partition) || partitions.failed.has(partition);
+  }
+}

@@ -1,0 +1,24 @@
+/** The gap of partitions that have no reachable replica. */
+import { Fault } from '@ringwatch/kernel';
+import type { Missing } from '@ringwatch/replica';
+
+export const PARTITION_UNREACHABLE = 'partition_unreachable';
+const SUFFIX = 'no reachable replica; check the brokers with `ringwatch members`';
+const RETRY_AFTER_MS = 1_000;
+
+/** One gap names all partitions, because a response holds a limited number of gaps. */
+export function unreachableGap(partitions: readonly number[]): Missing {
+  const numbers = partitions.toSorted((a, b) => a - b).join(', ');
+  const subject = partitions.length === 1 ? `partition ${numbers} has` : `partitions ${numbers} have`;
+  return { what: 'recent', why: `${subject} ${SUFFIX}` };
+}
+
+/**
+ * Call it in a query of one host, which has no useful partial result without the host's partition.
+ * @throws {Fault} `unavailable` with the reason `partition_unreachable`. Its detail is the gap's `why`.
+ */
+export function checkReachable(gaps: readonly Missing[]): void {
+  const gap = gaps.find(({ why }) => why.endsWith(SUFFIX));
+  if (gap !== undefined)
+    throw new Fault('unavailable', gap.why, { reason: PARTITION_UNREACHABLE, retryAfterMs: RETRY_AFTER_MS });
+}
