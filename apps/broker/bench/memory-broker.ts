@@ -62,6 +62,7 @@ const partitions = await Partitions.open({
   raft,
   founding,
   nodeId: 1,
+  self: founding.members[0]?.id ?? '',
   logBytesMax: 1024 * MIB,
   cacheBytesMax: 256 * MIB,
   retainedMs: 15 * 60_000,

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { REPLICAS_MAX } from '@ringwatch/hash-ring';
+import { BROKERS_MAX } from '@ringwatch/cluster/internal';
 import { parsePrimaryUrl, parseRedisUrl } from '@ringwatch/redis-client';
 import { CHUNK_WINDOW_SECONDS } from '@ringwatch/redis-keyspace';
 import {
@@ -35,14 +35,14 @@ export const brokerConfig = z.object({
   grpcPort: portField(7102, 'gRPC port: ingest, queries, subscriptions'),
   peers: z
     .array(hostPortField())
-    .max(REPLICAS_MAX - 1)
+    .max(BROKERS_MAX - 1)
     .default([])
     .describe('The other brokers, each as host:port of its --cluster-port; if unset, the broker runs alone'),
   bootstrapExpect: z
     .number()
     .int()
     .min(1)
-    .max(REPLICAS_MAX)
+    .max(BROKERS_MAX)
     .optional()
     .describe('Discover brokers in Consul instead of --peers; this many empty brokers bootstrap the cluster'),
   advertise: z

@@ -2,12 +2,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import type { ChannelCredentials } from '@grpc/grpc-js';
-import {
-  ClusterWork,
-  PACKED_HISTORY_VERSION,
-  ROUNDING_VERSION,
-  STORAGE_ROUTES_VERSION,
-} from '@ringwatch/cluster';
+import { PACKED_HISTORY_VERSION, ROUNDING_VERSION, STORAGE_ROUTES_VERSION } from '@ringwatch/cluster';
 import {
   ControlGroup,
   HistoryCopy,
@@ -17,7 +12,9 @@ import {
   Partitions,
   PeerChannels,
   Peers,
+  startReconciliation,
   type Membership,
+  type Reconciliation,
 } from '@ringwatch/cluster-node';
 import { MAIN_STORAGE_KEY } from '@ringwatch/config-store';
 import { Semaphore, toFault, type Clock, type Fault, type Logger } from '@ringwatch/kernel';
@@ -34,7 +31,6 @@ import type { SettingsHolder } from './settings.ts';
 import type { StorageMetrics } from './status/storage-metrics.ts';
 import { startMigration } from './start-migration.ts';
 
-const WORK_EVERY_MS = 500;
 /** A bundled broker has its worker files beside it. Otherwise the library uses its own worker. */
 const WORKER = new URL('./raft-worker.js', import.meta.url);
 const PACK_WORKER = new URL('./pack-worker.js', import.meta.url);
@@ -42,6 +38,7 @@ const PACK_WORKER = new URL('./pack-worker.js', import.meta.url);
 export interface OpenedPartitions {
   readonly partitions: Partitions;
   readonly control: ControlGroup;
+  readonly reconciliation: Reconciliation;
   readonly store: MetricsStore;
   readonly history: HistoryMover;
   /** Undefined if the broker uses the embedded store. */
@@ -104,6 +101,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       logger,
       founding,
       nodeId,
+      self: membership.member.id,
       routing: { peers, channels, addressOf, state: () => control.state },
       target: (partition) => targetAt(main, partition),
       otherTarget: (partition, place) => targetAt(clusters?.get(place) ?? main, partition),
@@ -117,7 +115,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     });
     await recordLogExists();
     const migration = legacyFolder && (await startMigration(legacyFolder, { ...options, partitions, store }));
-    const stopWork = startReconciliation(control, partitions, migration, options);
+    const reconciliation = reconcile({ control, partitions, history, migration }, options);
     others.setGapSource(() => partitions.lacksUntil);
     history.start(partitions);
     const copy = copyHistory(control, partitions, credentials, options);
@@ -125,7 +123,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     const stores = (): readonly MetricsStore[] => (clusterGap() ? [] : (clusters?.stores ?? [store]));
     const finder = new HostFinder({ partitions, stores, clock, logger });
     const close = async (): Promise<void> => {
-      stopWork();
+      await reconciliation.stop();
       await migration?.stop();
       await finder.stop();
       await copy.stop();
@@ -134,7 +132,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       await partitions.close(config.drainMs);
       await closeStores();
     };
-    return { partitions, control, store, history, clusters, raft, peers, migration, close };
+    return { partitions, control, reconciliation, store, history, clusters, raft, peers, migration, close };
   } catch (error) {
     await closeStores();
     throw error;
@@ -204,48 +202,37 @@ async function openControl(raft: RaftThread, options: OpenPartitionsOptions): Pr
   }
 }
 
-/**
- * Runs the periodic cluster reconciliation.
- * @returns a function that stops it.
- */
-function startReconciliation(
-  control: ControlGroup,
-  partitions: Partitions,
-  migration: Migration | undefined,
+function reconcile(
+  {
+    control,
+    partitions,
+    history,
+    migration,
+  }: Pick<OpenedPartitions, 'control' | 'partitions' | 'history' | 'migration'>,
   { config, membership, clock, logger }: OpenPartitionsOptions,
-): () => void {
-  const { others } = membership;
-  const work = new ClusterWork({
-    get member() {
+): Reconciliation {
+  // A restored control state describes the former cluster until its other members are removed.
+  let isRestoring = membership.before !== undefined;
+  const isAlone = (): boolean =>
+    [...control.state.members.values()].every(
+      ({ id, state }) => id === membership.member.id || state === 'leaving',
+    );
+  return startReconciliation({
+    member: () => {
+      isRestoring &&= !isAlone();
       const { member } = membership;
       return migration?.isFinished === true ? { ...member, isMigrating: undefined } : member;
     },
     control,
-    clock,
-    partitions: partitions.hosted.map(({ group }) => group),
-    sights: () => others.sights,
+    host: partitions,
+    history,
+    mayDrop: () => !isRestoring && !control.hasFailed,
+    sights: () => membership.others.sights,
     offlineMs: config.offlineAfterMs,
     holdDownMs: config.holdDownMs,
+    clock,
+    logger,
   });
-  let isOver = false;
-  let cancel = (): void => undefined;
-  const schedule = (): void => {
-    cancel = clock.after(WORK_EVERY_MS, () => {
-      void work
-        .turn()
-        .catch((error: unknown) =>
-          logger.debug({ fault: toFault(error).message }, 'cluster reconciliation failed'),
-        )
-        .then(() => {
-          if (!isOver) schedule();
-        });
-    });
-  };
-  schedule();
-  return () => {
-    isOver = true;
-    cancel();
-  };
 }
 
 /** Returns undefined if the broker uses the embedded store. */

@@ -185,8 +185,8 @@ async function openStorage(
   lifecycle.on('close', 'partitions', close);
   lifecycle.on('stop-accepting', 'leaders', () => partitions.handOver());
   storageMetrics.publish(config, store, clusters);
-  const groups = { control: control.group, partitions: partitions.hosted.map(({ group }) => group) };
-  publishRaft({ raft, ...groups }, metrics, sampling);
+  publishRaft({ raft, control: control.group, partitions }, metrics, sampling);
+  service.readiness.watchProblem('moves', () => opened.reconciliation.problem());
   return opened;
 }
 

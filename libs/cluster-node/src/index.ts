@@ -3,9 +3,17 @@ export { HistoryMover } from './history/history-mover.ts';
 export type { MoveProgress } from './history/move-progress.ts';
 
 export { HostFinder } from './hosting/host-finder.ts';
+export { bootstrapMembers, groupIdOf, initialPartitions } from './hosting/initial-replicas.ts';
 export { openRaft } from './hosting/open-raft.ts';
 export type { PartitionHistory } from './hosting/partition-history.ts';
 export { partOf, Partitions } from './hosting/partitions.ts';
+export {
+  isServing,
+  ReplicaReconciler,
+  type PlacedReplica,
+  type ReplicaHost,
+} from './hosting/replica-reconciler.ts';
+export { startReconciliation, type Reconciliation } from './hosting/start-reconciliation.ts';
 
 export {
   checkName,

@@ -3,9 +3,10 @@
  * partition's leader moves its Raft group towards the partition map.
  *
  * 1. Each step depends only on the current state, so any broker can resume another's work.
- * 2. Partitions move one at a time. A member that lags in any partition gets neither a vote nor leadership,
- *    because it would add latency.
- * 3. Every member replicates every partition. The members that the map names are its voters.
+ * 2. From cluster version 7, groups follow the recorded copies: see partition-mover.ts. Below it, every
+ *    member replicates every partition, and the members that the map names are its voters.
+ * 3. While every member holds every partition, partitions move one at a time, and a member that lags in any
+ *    partition gets neither a vote nor leadership, because it would add latency.
  * 4. A promotion is recorded in the control group before it happens. Only members without a vote may be
  *    removed, because brokers stop connecting to a removed member.
  * 5. The map's first replica becomes leader once the current leader has led for `holdDownMs`, so a flapping
@@ -17,9 +18,10 @@ import type { Clock } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
 import { versionFor, type ControlEntry, type MemberProfile } from './control-entry.ts';
 import type { ControlState } from './control-state.ts';
-import { controlVotersOf, dutiesOf, HOLD_DOWN_MS, readiestFirst, type DutyOptions } from './duties.ts';
+import { controlVotersOf, dutiesOf, HOLD_DOWN_MS, type DutyOptions } from './duties.ts';
 import { FailureDetector, type DetectorOptions, type LivenessReport } from './failure-detector.ts';
 import { isSame, membersBehind, moveGroup, type MovedGroup, type MoveOptions } from './group-moves.ts';
+import { idsOf, PartitionMover, votersOf } from './partition-mover.ts';
 
 /** This broker's access to the control group. */
 export interface ControlPort {
@@ -35,8 +37,11 @@ export interface ReconcilerOptions extends DetectorOptions, DutyOptions, MoveOpt
   /** This broker's current profile. */
   readonly member: MemberProfile;
   readonly control: ControlPort;
-  /** The Raft groups, indexed by partition. */
-  readonly partitions: readonly MovedGroup[];
+  /**
+   * The open Raft groups by partition, read on each pass. An array declares that every member keeps every
+   * group open, at any cluster version.
+   */
+  readonly partitions: readonly MovedGroup[] | ReadonlyMap<number, MovedGroup>;
   /** Returns the latest liveness report of each member, including this one, by member id. */
   readonly sights: () => ReadonlyMap<string, LivenessReport>;
   readonly clock: Clock;
@@ -47,14 +52,19 @@ export class ClusterReconciler {
   #detector: FailureDetector | undefined;
   /** The monotonic time at which this broker became leader, by partition. */
   readonly #leadsSinceMs = new Map<number, number>();
+  /** The partitions with a step in flight. */
+  readonly #moving = new Set<number>();
 
   constructor(private readonly options: ReconcilerOptions) {}
 
   /** Runs one reconciliation pass. Rejects if a step must wait; the next pass retries it. */
   async turn(): Promise<void> {
     await this.#announceProfile();
-    await this.#reconcileMembers();
-    await this.#movePartitions();
+    try {
+      await this.#reconcileMembers();
+    } finally {
+      await this.#movePartitions();
+    }
   }
 
   /** Proposes a `join` entry if this member is marked down or its profile has changed. */
@@ -101,24 +111,67 @@ export class ClusterReconciler {
   }
 
   async #movePartitions(): Promise<void> {
-    const { partitions } = this.options;
+    const { partitions, control } = this.options;
+    const groups = [...partitions.entries()];
+    const open = new Set(partitions.keys());
+    for (const partition of this.#leadsSinceMs.keys())
+      if (!open.has(partition)) this.#leadsSinceMs.delete(partition);
+    if (Array.isArray(partitions)) await this.#reportFullCopies();
+    else if (control.state.copies?.isFullyReplicated === false) return this.#moveConcurrently(groups);
     // An unresponsive group must not block the others.
-    const behind = partitions.map((group) => membersBehind(group, this.options).catch(() => []));
+    const behind = groups.map(([, group]) => membersBehind(group, this.options).catch(() => []));
     const busy = new Set((await Promise.all(behind)).flat());
-    for (const [partition, group] of partitions.entries()) {
-      let step = await this.#step(partition, group, busy);
-      while (step === 'add' || step === 'promote' || step === 'demote' || step === 'remove')
-        step = await this.#step(partition, group, busy);
+    for (const [partition, group] of groups) {
+      const step = await this.#move(partition, group, busy);
       // The next partition waits until this partition's new member has caught up.
       if (step === 'wait' || step === 'lead') return;
-      if (step === undefined && group.isLeader) await this.#reportPlacement(partition, group);
     }
   }
 
-  async #step(partition: number, group: MovedGroup, busy: ReadonlySet<NodeId>): ReturnType<typeof moveGroup> {
+  /** Starts a move for each group that has none in flight. The next pass retries a step that failed. */
+  #moveConcurrently(groups: readonly (readonly [number, MovedGroup])[]): void {
+    for (const [partition, group] of groups) {
+      if (this.#moving.has(partition)) continue;
+      this.#moving.add(partition);
+      const done = (): void => void this.#moving.delete(partition);
+      this.#move(partition, group, new Set()).then(done, done);
+    }
+  }
+
+  /** Performs a group's steps until it has converged or must wait. */
+  async #move(partition: number, group: MovedGroup, busy: ReadonlySet<NodeId>): ReturnType<typeof moveGroup> {
+    const { control, partitions } = this.options;
+    const followsCopies = control.state.copies !== undefined && !Array.isArray(partitions);
+    const mover = followsCopies ? new PartitionMover(control, partition, group) : undefined;
+    for (;;) {
+      const keepsLeader = !this.#hasLedForHoldDown(partition, group) && !this.#isInMaintenance;
+      const options = { ...this.options, busy, keepsLeader };
+      const step = await (mover?.step(options) ?? this.#step(partition, group, options));
+      if (step === undefined && group.isLeader)
+        await (mover?.report() ?? this.#reportPlacement(partition, group));
+      if (step === undefined || step === 'wait' || step === 'lead') return step;
+    }
+  }
+
+  /** A member that keeps every group open has a complete copy of each partition in which it votes. */
+  async #reportFullCopies(): Promise<void> {
+    const { member, control } = this.options;
+    const { copies, placements, appliedIndex: afterIndex } = control.state;
+    if (copies === undefined || control.group.lead === 0) return;
+    const { id } = member;
+    const partitions = [...this.options.partitions.keys()].filter((partition) => {
+      const isDue = copies.of(partition).get(id) !== 'complete' && !copies.isAwaitingSource(partition);
+      return (
+        isDue && placements[partition]?.replicas.includes(id) === true && copies.isAssigned(partition, id)
+      );
+    });
+    if (partitions.length > 0)
+      await control.propose({ kind: 'copy', id, partitions, state: 'complete', afterIndex });
+  }
+
+  /** Performs the next step of a group that all members replicate. */
+  async #step(partition: number, group: MovedGroup, options: MoveOptions): ReturnType<typeof moveGroup> {
     const { state } = this.options.control;
-    const keepsLeader = !this.#hasLedForHoldDown(partition, group) && !this.#isInMaintenance;
-    const options = { ...this.options, busy, keepsLeader };
     const wanted = votersOf(state, partition);
     const { voters, learners } = group.members ?? { voters: wanted, learners: [] };
     if (!state.arePaused) {
@@ -160,17 +213,6 @@ export class ClusterReconciler {
     const entry = rising.length === 0 ? placement : { ...placement, rising };
     if (versionFor(entry) <= state.clusterVersion) await propose(entry);
   }
-}
-
-function idsOf({ members }: ControlState, nodes: readonly NodeId[]): readonly string[] {
-  const found = Array.from(members.values()).filter(({ nodeId }) => nodes.includes(nodeId));
-  return found.map(({ id }) => id);
-}
-
-/** Returns the nodes that should be voters of a partition, the preferred leader first. */
-function votersOf({ map, members }: ControlState, partition: number): readonly number[] {
-  const wanted = (map.replicas[partition] ?? []).flatMap((id) => members.get(id) ?? []);
-  return readiestFirst(wanted).map(({ nodeId }) => nodeId);
 }
 
 /** Returns the nodes of all members that are not leaving. */

@@ -31,6 +31,14 @@ export interface MemberProfile {
   readonly isMigrating?: boolean | undefined;
 }
 
+/**
+ * The state of a member's copy of a partition:
+ * - `copying`: a move is filling it, and it serves no reads.
+ * - `unverified`: it serves reads, but another copy may hold history that it lacks.
+ * - `complete`: it is as complete as the best other copy.
+ */
+export type CopyState = 'copying' | 'unverified' | 'complete';
+
 export type ControlEntry = ControlChange & {
   /** The name of the client that requested the change, if known. Absent for changes that brokers propose. */
   readonly by?: string | undefined;
@@ -39,7 +47,15 @@ export type ControlEntry = ControlChange & {
 type ControlChange =
   /** Adds a broker, or updates the addresses and version of a known one. */
   | { readonly kind: 'join'; readonly member: MemberProfile }
-  | { readonly kind: 'state'; readonly id: string; readonly state: 'active' | 'leaving' | 'down' }
+  | {
+      readonly kind: 'state';
+      readonly id: string;
+      readonly state: 'active' | 'leaving' | 'down';
+      /**
+       * With `leaving`: gives up the member's copies, even the last complete ones. Ignored before version 7.
+       */
+      readonly force?: boolean | undefined;
+    }
   | { readonly kind: 'weight'; readonly id: string; readonly weight: number }
   /** A broker in maintenance leads no group that another broker can lead. */
   | { readonly kind: 'maintenance'; readonly id: string; readonly isOn: boolean }
@@ -55,7 +71,19 @@ type ControlChange =
       readonly replicas: readonly string[];
       /** The members about to be promoted to voters. */
       readonly rising?: readonly string[];
+      /** The learners, including those about to be added. Present from version 7. */
+      readonly learners?: readonly string[];
     }
+  /** Reports the state of a member's own copies. `afterIndex` is the last entry that it had applied. */
+  | {
+      readonly kind: 'copy';
+      readonly id: string;
+      readonly partitions: readonly number[];
+      readonly state: CopyState;
+      readonly afterIndex: number;
+    }
+  /** Allows a member to delete its copies. Refused while any of them is still needed. */
+  | { readonly kind: 'release'; readonly id: string; readonly partitions: readonly number[] }
   /** Pauses or resumes replica moves. Leadership still changes during a pause. */
   | { readonly kind: 'moves'; readonly arePaused: boolean }
   /** Limits the rate at which each member copies history. With 0, copying uses at most half of its time. */
@@ -97,10 +125,13 @@ const KINDS: Readonly<Record<ControlEntry['kind'], number>> = {
   copying: 3,
   alerts: ALERTING_VERSION,
   settings: COMMITTED_SETTINGS_VERSION,
+  copy: PARTIAL_PLACEMENT_VERSION,
+  release: PARTIAL_PLACEMENT_VERSION,
 };
 
 /** Returns the cluster version required to write `entry`, or Infinity for an unknown kind. */
 export function versionFor(entry: ControlEntry): number {
+  if (entry.kind === 'moved' && entry.learners !== undefined) return PARTIAL_PLACEMENT_VERSION;
   if (entry.kind === 'moved' && entry.rising !== undefined) return 2;
   return Object.hasOwn(KINDS, entry.kind) ? KINDS[entry.kind] : Infinity;
 }

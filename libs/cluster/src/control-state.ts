@@ -4,7 +4,8 @@
  *
  * 1. The log assigns each member a Raft node id, which is never reused.
  * 2. Each epoch has one map, and epochs increase by one.
- * 3. A member is removed only if it neither holds nor is assigned a partition.
+ * 3. A member is removed only if it is neither a voter of a partition nor assigned one, and does not hold
+ *    the last complete copy of one.
  * 4. The cluster version rises only when every member supports it, and never falls.
  * 5. The last CHANGES_MAX requested changes are kept, with the requester's name.
  *
@@ -15,8 +16,15 @@
 import { Fault } from '@ringwatch/kernel';
 import { emptyMap, type PartitionMap, type RingMember } from '@ringwatch/hash-ring';
 import { AlertTable, type RuleAlerts, type RuleAlertsSnapshot } from './alert-table.ts';
-import { readControl, type ControlEntry, type MemberProfile } from './control-entry.ts';
 import { SettingsTable, type SettingsSnapshot } from './settings-table.ts';
+import {
+  PARTIAL_PLACEMENT_VERSION,
+  readControl,
+  type ControlEntry,
+  type MemberProfile,
+} from './control-entry.ts';
+import { copiesOn, CopyTable, FULL_COPY_MEMBERS_MAX, refusal, type CopiesSnapshot } from './copy-table.ts';
+import { joinRefusal, lastCopyRefusal, leaveRefusal, maintenanceRefusal } from './member-refusals.ts';
 
 export interface ClusterMember extends MemberProfile {
   /** The Raft node id, starting at 1. */
@@ -26,6 +34,8 @@ export interface ClusterMember extends MemberProfile {
   readonly sinceMs: number;
   /** If true, the member should not lead any group. */
   readonly inMaintenance?: boolean;
+  /** The member was made to leave by force, so nothing waits for its copies. */
+  readonly isForcedOut?: boolean;
 }
 
 /** The actual replicas of a partition, as reported by its leader. */
@@ -33,6 +43,8 @@ export interface PartitionPlacement {
   readonly replicas: readonly string[];
   /** The members about to be promoted to voters. */
   readonly rising?: readonly string[] | undefined;
+  /** The learners, including those about to be added. Absent until a leader of version 7 reports them. */
+  readonly learners?: readonly string[] | undefined;
   /** The reporting leader's term. Reports from earlier terms are refused. */
   readonly term: number;
 }
@@ -54,6 +66,8 @@ export interface ControlSnapshot {
   readonly alerts?: readonly RuleAlertsSnapshot[];
   /** Absent until settings are committed. */
   readonly settings?: SettingsSnapshot;
+  /** Absent before cluster version 7. */
+  readonly copies?: CopiesSnapshot;
 }
 
 /** An audit record: a log entry that a named client requested. */
@@ -75,6 +89,8 @@ export interface InitialCluster {
 }
 
 const CHANGES_MAX = 10_000;
+/** The entries that may change which members should hold a partition. */
+const ASSIGNING_KINDS: ReadonlySet<string> = new Set(['join', 'state', 'forget', 'map']);
 
 export class ControlState {
   readonly clusterId: string;
@@ -82,6 +98,7 @@ export class ControlState {
   readonly #placements: PartitionPlacement[];
   readonly #alerts: AlertTable;
   readonly #settings: SettingsTable;
+  #copies: CopyTable | undefined;
   #map: PartitionMap;
   #nextNodeId: number;
   #appliedIndex: number;
@@ -103,10 +120,13 @@ export class ControlState {
     this.#settings = new SettingsTable(snapshot.settings);
     this.#placements = [...snapshot.places];
     for (const member of snapshot.members) this.#members.set(member.id, member);
+    this.#trackCopies(snapshot.copies);
   }
 
   /** Returns the state before the first entry, which is identical on all initial members. */
   static founded({ clusterId, partitions, members, replicas }: InitialCluster): ControlState {
+    const ids = members.map(({ id }) => id);
+    const holders = ids.length > FULL_COPY_MEMBERS_MAX ? replicas : replicas.map(() => ids);
     return new ControlState({
       version: 1,
       clusterId,
@@ -116,6 +136,7 @@ export class ControlState {
       members: members.map((member, i) => ({ ...member, nodeId: i + 1, state: 'active', sinceMs: 0 })),
       map: { ...emptyMap(partitions), replicas },
       places: replicas.map((ids) => ({ replicas: ids, term: 0 })),
+      copies: copiesOn(holders, 'complete'),
     });
   }
 
@@ -178,10 +199,19 @@ export class ControlState {
     return this.#settings.current;
   }
 
-  /** The members that hold a copy of a partition, by member id. Below cluster version 7, every member. */
+  /** The copies of all partitions. Undefined below cluster version 7, where every member holds all. */
+  get copies(): CopyTable | undefined {
+    return this.#copies;
+  }
+
+  /**
+   * The members that hold a copy of a partition, by member id. Below cluster version 7, every member. A copy
+   * that serves reads counts as `complete` here, even if {@link copies} has it as `unverified`.
+   */
   copiesOf(partition: number): ReadonlyMap<string, 'copying' | 'complete'> {
-    const ids = partition < this.#placements.length ? this.#members.keys() : [];
-    return new Map(Array.from(ids, (id) => [id, 'complete']));
+    const copies = this.#copies?.of(partition);
+    const ids = partition < this.#placements.length ? (copies ?? this.#members).keys() : [];
+    return new Map(Array.from(ids, (id) => [id, copies?.get(id) === 'copying' ? 'copying' : 'complete']));
   }
 
   /** The members that are current, desired or pending voters of any partition. */
@@ -195,6 +225,7 @@ export class ControlState {
     const entry = readControl(data);
     this.#appliedIndex = index;
     const fault = this.#apply(entry, entry.timeMs);
+    if (fault === undefined && ASSIGNING_KINDS.has(entry.kind)) this.#copies?.fence();
     const { by } = entry;
     if (by !== undefined)
       this.#changes = [
@@ -219,56 +250,33 @@ export class ControlState {
       changes: this.#changes,
       ...(this.alerts.size > 0 && { alerts: this.#alerts.snapshot() }),
       ...(this.settings.revision > 0 && { settings: this.settings }),
+      ...(this.#copies && this.#placements.length > 0 && { copies: this.#copies.snapshot() }),
     };
   }
 
   #apply(entry: ControlEntry, timeMs: number): Fault | undefined {
     switch (entry.kind) {
-      case 'join': {
-        const { member } = entry;
-        const version = this.#clusterVersion;
-        if (member.version < version)
-          return refusal('old_release', `the cluster has version ${version}: upgrade the broker`);
-        const known = this.#members.get(member.id);
-        const previous = known ?? { nodeId: this.#nextNodeId++, weight: member.weight, inMaintenance: false };
-        // A rejoin neither cancels a leave nor resets a weight that the operator set.
-        const state = known?.state === 'leaving' ? 'leaving' : 'active';
-        const sinceMs = known?.state === state ? known.sinceMs : timeMs;
-        const { nodeId, weight, inMaintenance = false } = previous;
-        this.#members.set(member.id, { ...member, weight, nodeId, state, sinceMs, inMaintenance });
-        return undefined;
-      }
+      case 'join':
+        return joinRefusal(this, entry.member) ?? this.#join(entry.member, timeMs);
       case 'state':
-        if (entry.state === 'leaving') {
-          if (this.#isLast(entry.id)) return refusal('last_member', 'the last broker cannot leave');
-          if (this.#isNeededForQuorum(entry.id)) {
-            const detail = 'leaving would break the quorum: remove the brokers that are down first';
-            return refusal('majority_needed', detail);
-          }
-        }
-        return this.#change(entry.id, ({ state, sinceMs }) => ({
-          state: entry.state,
-          sinceMs: state === entry.state ? sinceMs : timeMs,
-        }));
+        return this.#changeState(entry, timeMs);
       case 'weight':
         return this.#change(entry.id, () => ({ weight: entry.weight }));
       case 'maintenance':
-        if (entry.isOn && !this.#hasOtherEligibleLeader(entry.id))
-          return refusal('last_member', 'no other broker could lead');
-        return this.#change(entry.id, () => ({ inMaintenance: entry.isOn }));
+        return (
+          maintenanceRefusal(this, entry) ?? this.#change(entry.id, () => ({ inMaintenance: entry.isOn }))
+        );
       case 'forget':
         return this.#removeMember(entry.id);
       case 'map':
         return this.#replaceMap(entry);
-      case 'moved': {
-        const placement = this.#placements[entry.partition];
-        if (placement === undefined) return refusal('unknown_partition', `no partition ${entry.partition}`);
-        const { term, replicas, rising } = entry;
-        if (term < placement.term)
-          return refusal('stale_term', 'a leader with a newer term has reported this partition');
-        this.#placements[entry.partition] = { term, replicas, ...(rising && { rising }) };
-        return undefined;
-      }
+      case 'moved':
+        return this.#recordPlacement(entry);
+      case 'copy':
+      case 'release':
+        if (this.#copies === undefined)
+          return refusal('old_cluster_version', 'copies need cluster version 7; run ringwatch finalise');
+        return entry.kind === 'copy' ? this.#copies.report(entry) : this.#copies.release(entry);
       case 'moves':
         this.#arePaused = entry.arePaused;
         return undefined;
@@ -289,28 +297,56 @@ export class ControlState {
     if (old !== undefined)
       return refusal('old_release', `${old.id} has version ${old.version}: upgrade all brokers first`);
     this.#clusterVersion = Math.max(this.#clusterVersion, version);
+    this.#trackCopies();
     return undefined;
   }
 
-  #isLast(id: string): boolean {
-    const others = Array.from(this.#members.values()).filter((member) => member.id !== id);
-    return others.every(({ state }) => state === 'leaving');
+  /** Starts the copy table at version 7. Any member of an older cluster may have the only full history. */
+  #trackCopies(snapshot?: CopiesSnapshot): void {
+    if (this.#clusterVersion < PARTIAL_PLACEMENT_VERSION || this.#copies !== undefined) return;
+    const everyone = (): readonly string[][] => this.#placements.map(() => [...this.#members.keys()]);
+    this.#copies = new CopyTable(this, snapshot ?? copiesOn(everyone(), 'unverified'));
   }
 
-  /** Whether the remaining members would lack a quorum without this one. False for a member that is down. */
-  #isNeededForQuorum(id: string): boolean {
-    const others = Array.from(this.#members.values()).filter((member) => {
-      return member.id !== id && member.state !== 'leaving';
-    });
-    const down = others.filter(({ state }) => state === 'down').length;
-    return this.#members.get(id)?.state === 'active' && down >= others.length / 2;
+  #join(member: MemberProfile, timeMs: number): undefined {
+    const known = this.#members.get(member.id);
+    const previous = known ?? { nodeId: this.#nextNodeId++, weight: member.weight, inMaintenance: false };
+    // A rejoin neither cancels a leave nor resets a weight that the operator set.
+    const state = known?.state === 'leaving' ? 'leaving' : 'active';
+    const sinceMs = known?.state === state ? known.sinceMs : timeMs;
+    const { nodeId, weight, inMaintenance = false } = previous;
+    const forced = known?.isForcedOut === true && { isForcedOut: true };
+    this.#members.set(member.id, { ...member, weight, nodeId, state, sinceMs, inMaintenance, ...forced });
   }
 
-  #hasOtherEligibleLeader(id: string): boolean {
-    const others = Array.from(this.#members.values()).filter((member) => member.id !== id);
-    return others.some(({ state, weight, inMaintenance }) => {
-      return state === 'active' && weight > 0 && inMaintenance !== true;
-    });
+  #changeState(entry: ControlEntry & { kind: 'state' }, timeMs: number): Fault | undefined {
+    const isLeaving = entry.state === 'leaving';
+    const isForced = isLeaving && entry.force === true && this.#copies !== undefined;
+    const refused = isLeaving ? leaveRefusal(this, entry.id, isForced) : undefined;
+    if (refused !== undefined) return refused;
+    return this.#change(entry.id, ({ state, sinceMs, isForcedOut }) => ({
+      state: entry.state,
+      sinceMs: state === entry.state ? sinceMs : timeMs,
+      ...((isForced || isForcedOut === true) && { isForcedOut: isLeaving }),
+    }));
+  }
+
+  #recordPlacement(entry: ControlEntry & { kind: 'moved' }): Fault | undefined {
+    const { partition, term, replicas, rising, learners } = entry;
+    const placement = this.#placements[partition];
+    if (placement === undefined) return refusal('unknown_partition', `no partition ${partition}`);
+    if (term < placement.term)
+      return refusal('stale_term', 'a leader with a newer term has reported this partition');
+    const released = learners?.find((id) => this.#copies?.of(partition).has(id) !== true);
+    if (released !== undefined)
+      return refusal('no_copy', `${released} has no copy of partition ${partition}`);
+    this.#placements[partition] = {
+      term,
+      replicas,
+      ...(rising && { rising }),
+      ...(learners && { learners }),
+    };
+    return undefined;
   }
 
   #change(id: string, change: (member: ClusterMember) => Partial<ClusterMember>): Fault | undefined {
@@ -323,7 +359,10 @@ export class ControlState {
   #removeMember(id: string): Fault | undefined {
     if (!this.#members.has(id)) return unknownMember(id);
     if (this.holders.has(id)) return refusal('member_holds_partitions', `${id} still holds partitions`);
+    const refused = lastCopyRefusal(this, id);
+    if (refused !== undefined) return refused;
     this.#members.delete(id);
+    this.#copies?.removeMember(id);
     return undefined;
   }
 
@@ -339,8 +378,4 @@ export class ControlState {
 
 function unknownMember(id: string): Fault {
   return new Fault('not_found', `no member ${id}`, { reason: 'unknown_member' });
-}
-
-function refusal(reason: string, detail: string): Fault {
-  return new Fault('failed_precondition', detail, { reason });
 }

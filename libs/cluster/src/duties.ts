@@ -5,6 +5,7 @@
  * 1. A silent member keeps its partitions for `holdDownMs`. A returning member gets none until it has been up
  *    for `holdDownMs`, if there are enough other members. A flapping member therefore moves nothing.
  * 2. A member that is leaving, or has been down for `forgetMs`, is removed once it holds no partition.
+ * 3. A copy is released once it is no longer needed, unless moves are paused.
  *
  * Tested by duties.spec.ts.
  */
@@ -13,6 +14,7 @@ import type { PartitionMap, RingMember } from '@ringwatch/hash-ring';
 import { Fault } from '@ringwatch/kernel';
 import { encodeControl, type ControlEntry } from './control-entry.ts';
 import { ControlState, type ClusterMember } from './control-state.ts';
+import { lastCopyRefusal } from './member-refusals.ts';
 
 export interface DutyOptions {
   /** The replication factor, capped by the number of members. Default: 3. */
@@ -50,9 +52,20 @@ export function dutiesOf(
   const { holders } = state;
   for (const { id, state: present, sinceMs } of members) {
     const isRemovable = present === 'leaving' || (present === 'down' && timeMs - sinceMs >= forgetMs);
-    if (isRemovable && !holders.has(id)) entries.push({ kind: 'forget', id });
+    const partitions = state.arePaused ? [] : (state.copies?.releasableOn(id) ?? []);
+    if (partitions.length > 0) entries.push({ kind: 'release', id, partitions });
+    else if (isRemovable && !holders.has(id) && !awaitsRelease(state, id))
+      entries.push({ kind: 'forget', id });
   }
   return entries;
+}
+
+/** Whether a member has a copy that must be released before the member is removed. */
+function awaitsRelease(state: ControlState, id: string): boolean {
+  const isHeld = state.placements.some(({ learners }, partition) => {
+    return learners !== undefined && state.copies?.of(partition).has(id) === true;
+  });
+  return isHeld || lastCopyRefusal(state, id) !== undefined;
 }
 
 /** The partition moves that a membership change would cause. */
@@ -153,8 +166,16 @@ function mapFor(
   // Using a member that is still in its hold-down period is better than missing a replica.
   const isShort = members.filter(canHold).length < replicas;
   const all = isShort ? members.map(activateIfJoining) : members;
-  return all.some(canHold) ? nextMap(state.map, all, { replicas }) : { map: state.map, limits: [] };
+  if (!all.some(canHold)) return { map: state.map, limits: [] };
+  const inputs = JSON.stringify([replicas, all.map((one) => [one.id, one.state, one.zone, one.weight])]);
+  const known = successors.get(state.map);
+  const next = known?.inputs === inputs ? known.next : nextMap(state.map, all, { replicas });
+  successors.set(state.map, { inputs, next });
+  return next;
 }
+
+/** The last computed successor of each map. Every pass needs it, and it is costly with many members. */
+const successors = new WeakMap<PartitionMap, { inputs: string; next: ReturnType<typeof nextMap> }>();
 
 function canHold({ state, weight = 1 }: RingMember): boolean {
   return state === 'active' && weight > 0;

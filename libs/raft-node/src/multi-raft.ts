@@ -17,10 +17,12 @@ import { Fault, randomBelow, silentLogger, type Clock, type Logger, type Random 
 import { NONE, type NodeId } from '@ringwatch/raft';
 import type { GroupContext, TurnTaker } from './group/group-context.ts';
 import { checkGroupOptions, FIRST_INDEX, type GroupOptions } from './group/group-options.ts';
+import { groupStopped } from './group/group-refusals.ts';
 import { GroupSnapshots } from './group/group-snapshots.ts';
 import type { GroupId, GroupMessage, PeerTransport, SnapshotSink } from './peers/peer-transport.ts';
 import { RaftGroup } from './group/raft-group.ts';
 import type { SnapshotFiles } from './group/snapshot-files.ts';
+import { resumeFromTombstone, storedGroups, writeTombstone, type StoredGroups } from './group/tombstone.ts';
 import { timingOf, type Timing, type TimingOptions } from './timing.ts';
 import type { Wal } from './wal/wal.ts';
 
@@ -89,7 +91,14 @@ export class MultiRaft implements GroupContext {
       onReachable: () => this.#reachable(),
       onSnapshot: (_from, snapshot) => this.#receiveSnapshot(snapshot),
     });
+    // A crash during a removal leaves snapshot files behind.
+    const { logs, retired } = this.stored;
+    for (const id of retired) if (!logs.includes(id)) options.snapshots.remove(id, () => true);
     this.#armTick();
+  }
+
+  get stored(): StoredGroups {
+    return storedGroups(this.#options.wal);
   }
 
   /**
@@ -101,13 +110,14 @@ export class MultiRaft implements GroupContext {
     if (this.#groups.has(options.id))
       throw new Fault('already_exists', `group ${options.id} is already open`);
     const log = this.#options.wal.group(options.id);
-    if (log.snapshotMeta === undefined && options.members !== undefined) {
+    const deletedLog = resumeFromTombstone(this.#options.wal, options.id);
+    if (deletedLog === undefined && log.snapshotMeta === undefined && options.members !== undefined) {
       log.applySnapshot({ index: FIRST_INDEX, term: FIRST_TERM, confState: options.members });
       log.setHardState({ term: FIRST_TERM, vote: NONE, commit: FIRST_INDEX }, true);
     }
     const logger = options.logger ?? this.#logger;
     const snapshots = new GroupSnapshots(options.id, this.#options.snapshots, logger, log.snapshotMeta);
-    const group = new RaftGroup(log, { ...options, logger }, snapshots, this);
+    const group = new RaftGroup(log, { ...options, logger, deletedLog }, snapshots, this);
     this.#groups.set(options.id, group);
     this.wake(group);
     return group;
@@ -127,7 +137,7 @@ export class MultiRaft implements GroupContext {
     this.#groups.delete(id);
     if (group === undefined) return;
     this.#awake.delete(group);
-    group.fail(new Fault('unavailable', `group ${id} was stopped`, { reason: 'group_stopped' }));
+    group.fail(groupStopped(id));
   }
 
   /**
@@ -149,6 +159,12 @@ export class MultiRaft implements GroupContext {
       });
       this.#schedule();
     });
+  }
+
+  /** Like {@link remove}, but leaves a tombstone, so that the node may rejoin the group under the same id. */
+  retire(id: GroupId): Promise<void> {
+    if (!this.#closed && this.#broken === undefined) writeTombstone(this.#options.wal, id);
+    return this.remove(id);
   }
 
   /** Stops all groups. Unsynced writes are lost, which is safe because they were never acknowledged. */

@@ -13,6 +13,7 @@ const SCAN_BYTES = 1024 * 1024;
  */
 export function campaign(raft: Raft, kind: Campaign): void {
   if (raft.isLeader() || !raft.promotable || hasUnappliedConfChange(raft)) return;
+  if (isBehindDeletedLog(raft, raft.log.lastIndex, raft.log.lastTerm)) return;
   requestVotes(raft, kind);
 }
 
@@ -52,7 +53,8 @@ export function castVote(raft: Raft, request: Message): void {
     raft.vote === request.from ||
     (raft.vote === NONE && raft.lead === NONE) ||
     (pre && request.term > raft.term);
-  const granted = free && raft.log.isUpToDate(request.index, request.logTerm);
+  const { index, logTerm } = request;
+  const granted = free && raft.log.isUpToDate(index, logTerm) && !isBehindDeletedLog(raft, index, logTerm);
   // A grant carries the requested term, because a pre-candidate would ignore a response with an older term.
   const term = granted ? request.term : raft.term;
   const response = newMessage(pre ? 'MsgPreVoteResp' : 'MsgVoteResp', raft.id, request.from, term);
@@ -74,6 +76,11 @@ export function castVote(raft: Raft, request: Message): void {
  */
 export function learnCommitted({ role, log }: Raft, { commit, logTerm }: Message): void {
   if (role !== 'StateLeader' && log.matches(commit, logTerm)) log.commitTo(commit);
+}
+
+/** Whether a log that ends at `index` and `term` is less up to date than the one that this node deleted. */
+function isBehindDeletedLog({ options: { deletedLog } }: Raft, index: number, term: number): boolean {
+  return term < deletedLog.term || (term === deletedLog.term && index < deletedLog.index);
 }
 
 /** A node with a committed but unapplied membership change does not know the current voters. */

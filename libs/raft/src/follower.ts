@@ -61,7 +61,8 @@ export function handleAppend(raft: Raft, message: Message): void {
 }
 
 export function handleHeartbeat(raft: Raft, message: Message): void {
-  raft.log.commitTo(message.commit);
+  // The commit index of a delayed heartbeat may rest on what the deleted log had acknowledged.
+  if (message.commit > raft.options.deletedLog.index) raft.log.commitTo(message.commit);
   const response = newMessage('MsgHeartbeatResp', raft.id, message.from);
   response.readRound = message.readRound;
   raft.send(response);

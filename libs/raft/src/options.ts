@@ -72,6 +72,11 @@ export interface RaftOptions {
    * Default false, as in etcd.
    */
   readonly stepDownOnRemoval?: boolean | 'hand-over';
+  /**
+   * The last entry of a log that this node deleted before it rejoined under the same id. The node votes for
+   * no log that is less up to date, including its own. Its storage must also keep the earlier term and vote.
+   */
+  readonly deletedLog?: { readonly index: number; readonly term: number };
 }
 
 const MESSAGE_BYTES_MAX = 256 * 1024;
@@ -112,6 +117,7 @@ export function withDefaults(options: RaftOptions): Required<RaftOptions> {
     disableProposalForwarding: options.disableProposalForwarding ?? false,
     disableConfChangeValidation: options.disableConfChangeValidation ?? false,
     stepDownOnRemoval: options.stepDownOnRemoval ?? false,
+    deletedLog: options.deletedLog ?? { index: 0, term: 0 },
   };
   const problem = findProblem(resolved);
   if (problem !== undefined) throw new Fault('invalid_argument', problem);

@@ -51,7 +51,7 @@ export class ClusterController {
 
   /**
    * Reassigns a member's partitions and then removes it. This also works for a permanently lost broker.
-   * `force` skips the check that no other broker is still copying history.
+   * `force` gives up the history that only this broker holds.
    */
   @Post('members/:id/leave')
   @HttpCode(204)
@@ -60,8 +60,10 @@ export class ClusterController {
     @Param('id') id: string,
     @Query('force') force?: string,
   ): Promise<void> {
-    if (force !== 'true') this.#checkHistory(id);
-    await this.#change(headers, { kind: 'state', id, state: 'leaving' });
+    const isForced = force === 'true';
+    // With partial placement a leaving broker keeps each copy until its replacement is complete.
+    if (!isForced && this.control.state.copies?.isFullyReplicated !== false) this.#checkHistory(id);
+    await this.#change(headers, { kind: 'state', id, state: 'leaving', ...(isForced && { force: true }) });
   }
 
   @Get('members/:id/weight/:weight')
@@ -69,7 +71,7 @@ export class ClusterController {
     return this.#plan({ kind: 'weight', id, weight: numberIn(weight) });
   }
 
-  /** Sets a member's relative share of partitions. With weight 0 it is a learner of every partition. */
+  /** Sets a member's relative share of partitions. With weight 0 it is a voter of none. */
   @Put('members/:id/weight/:weight')
   @HttpCode(204)
   weigh(

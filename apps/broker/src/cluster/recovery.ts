@@ -97,7 +97,7 @@ export class Recovery {
     // Start with the members that are marked down, because the cluster does not wait for them.
     const gone = members.filter((member) => isGone(member.nodeId));
     for (const { id } of gone.toSorted((a, b) => Number(b.state === 'down') - Number(a.state === 'down')))
-      await control.propose({ kind: 'state', id, state: 'leaving' });
+      await control.propose({ kind: 'state', id, state: 'leaving', force: true });
   }
 
   /** Returns the node ids of the lost members, by broker id. */

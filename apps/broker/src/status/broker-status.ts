@@ -2,6 +2,7 @@ import type { Partitions } from '@ringwatch/cluster-node';
 import { systemClock } from '@ringwatch/kernel/system';
 import type { MetricsStore } from '@ringwatch/metrics-store';
 import { MAIN_CLUSTER, packedPlaceOf, statusOf } from '@ringwatch/partition';
+import type { Replica } from '@ringwatch/replica';
 import type { Check, Metrics, Readiness } from '@ringwatch/service';
 import { BUILD } from '@ringwatch/service/internal';
 import type { StatusAnswer } from '../rest-schemas.ts';
@@ -19,25 +20,24 @@ export class BrokerStatus {
   ) {}
 
   read(): StatusAnswer {
-    const { replicas, hosted, clusterId, logBytes } = this.partitions;
-    const partitions = replicas.map(
-      ({ state, hostRetention, targets, flushed, isLeading, retainedBytes, unflushedBytes }, partition) => {
-        const { firstIndex, appliedIndex } = state;
-        const packed = state.routes.tiers.includes(PACKED) ? targets.markOf(PACKED) : undefined;
-        const bytes = { retainedBytes, unflushedBytes };
-        return {
-          partition,
-          isLeading,
-          term: hosted[partition]?.group.term ?? 0,
-          hosts: hostRetention.listedCount,
-          firstIndex,
-          appliedIndex,
-          flushedIndex: flushed,
-          ...(packed && { packedIndex: packed.flushed }),
-          ...bytes,
-        };
-      },
-    );
+    const { local, clusterId, logBytes } = this.partitions;
+    const partitions = Array.from(local, ([partition, { replica, group }]) => {
+      const { state, hostRetention, targets, flushed, isLeading, retainedBytes, unflushedBytes } = replica;
+      const { firstIndex, appliedIndex } = state;
+      const packed = state.routes.tiers.includes(PACKED) ? targets.markOf(PACKED) : undefined;
+      const bytes = { retainedBytes, unflushedBytes };
+      return {
+        partition,
+        isLeading,
+        term: group.term,
+        hosts: hostRetention.listedCount,
+        firstIndex,
+        appliedIndex,
+        flushedIndex: flushed,
+        ...(packed && { packedIndex: packed.flushed }),
+        ...bytes,
+      };
+    });
     return {
       name: this.name,
       build: BUILD,
@@ -58,11 +58,11 @@ export class BrokerStatus {
     };
   }
 
-  /** Registers the gauges, which aggregate all partitions, and the readiness checks. */
+  /** Registers the gauges, which aggregate the hosted replicas, and the readiness checks. */
   publish(metrics: Metrics, readiness: Readiness): void {
     const gauge = (name: string, help: string, read: () => number): unknown =>
       metrics.gauge(name, help, [], read);
-    const sum = (of: (replica: Partitions['replicas'][number]) => number) => (): number => this.#sum(of);
+    const sum = (of: (replica: Replica) => number) => (): number => this.#sum(of);
     gauge(
       'ringwatch_hosts',
       'Hosts in the listings',
@@ -80,8 +80,7 @@ export class BrokerStatus {
     gauge(
       'ringwatch_log_reach_seconds',
       'Shortest time span that the retained log of any partition covers, capped at --retained-ms',
-      () =>
-        Math.min(this.partitions.retainedMs, ...this.partitions.replicas.map((one) => one.reachMs)) / 1_000,
+      () => Math.min(this.partitions.retainedMs, ...this.#replicas.map((one) => one.reachMs)) / 1_000,
     );
     gauge(
       'ringwatch_log_unflushed_bytes',
@@ -92,7 +91,7 @@ export class BrokerStatus {
       'ringwatch_log_unflushed_entries',
       'Unflushed log entries of the partition with the largest flush lag',
       () => {
-        const flushing = this.partitions.replicas.filter(({ isFlushing }) => isFlushing);
+        const flushing = this.#replicas.filter(({ isFlushing }) => isFlushing);
         return Math.max(0, ...flushing.map(({ state, flushed }) => state.appliedIndex - flushed));
       },
     );
@@ -122,20 +121,24 @@ export class BrokerStatus {
     readiness.watch('log', () => this.#logCheck());
   }
 
+  get #replicas(): readonly Replica[] {
+    return Array.from(this.partitions.local.values(), ({ replica }) => replica);
+  }
+
   /** Write errors by storage cluster. Covers only the partitions that this broker flushes. */
   get #failing(): ReadonlyMap<string, string> {
-    const failing = this.partitions.replicas.flatMap((replica) => replica.failing);
+    const failing = this.#replicas.flatMap((replica) => replica.failing);
     return new Map(failing.map(([cluster, { detail }]) => [cluster, detail]));
   }
 
-  #sum(of: (replica: Partitions['replicas'][number]) => number): number {
-    return this.partitions.replicas.reduce((sum, replica) => sum + of(replica), 0);
+  #sum(of: (replica: Replica) => number): number {
+    return this.#replicas.reduce((sum, replica) => sum + of(replica), 0);
   }
 
   #hostsByStatus(): readonly (readonly [{ readonly status: string }, number])[] {
     const counts = { online: 0, late: 0, offline: 0 };
     const nowMs = systemClock.nowMs();
-    for (const { state, hostRetention } of this.partitions.replicas)
+    for (const { state, hostRetention } of this.#replicas)
       for (const host of state.hosts.values())
         if (hostRetention.isListed(host)) counts[statusOf(host, nowMs)]++;
     return Object.entries(counts).map(([status, count]) => [{ status }, count]);
@@ -161,8 +164,7 @@ export class BrokerStatus {
 
   #storeCheck(): Check {
     const { kind, caveat } = this.store;
-    const { replicas } = this.partitions;
-    if (replicas.some(({ isFull }) => isFull))
+    if (this.#replicas.some(({ isFull }) => isFull))
       return { state: 'failed', detail: `${kind} is too far behind the log; reports are rejected` };
     const failing = Array.from(this.#failing, ([cluster, why]) => {
       return `${cluster === MAIN_CLUSTER ? kind : `the storage cluster ${cluster}`}: ${why}`;

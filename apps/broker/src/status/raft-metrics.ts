@@ -1,3 +1,4 @@
+import type { Partitions } from '@ringwatch/cluster-node';
 import type { RaftThread, ThreadGroup, ThreadStats, ThreadStatus } from '@ringwatch/raft-node';
 import { NO_SYNCS } from '@ringwatch/raft-node/internal';
 import type { Metrics } from '@ringwatch/service';
@@ -7,7 +8,7 @@ import { samplePeriodically, type SamplingContext } from './sample-periodically.
 export interface RaftParts {
   readonly raft: RaftThread;
   readonly control: ThreadGroup;
-  readonly partitions: readonly ThreadGroup[];
+  readonly partitions: Pick<Partitions, 'count' | 'local'>;
 }
 
 /** Exports leadership, elections, replica lag and fsync latency. */
@@ -18,10 +19,17 @@ export function publishRaft(
 ): void {
   let stats: Pick<ThreadStats, 'groups' | 'syncs'> = { groups: [], syncs: NO_SYNCS };
   let lagEntries = 0;
-  const led = (): readonly ThreadGroup[] => partitions.filter(({ isLeader }) => isLeader);
+  let elections = 0;
+  const led = (): readonly ThreadGroup[] =>
+    Array.from(partitions.local.values(), ({ group }) => group).filter(({ isLeader }) => isLeader);
   const gauge = (name: string, help: string, read: () => number): unknown =>
     metrics.gauge(name, help, [], read);
-  gauge('ringwatch_partitions', 'Partitions of the cluster', () => partitions.length);
+  gauge('ringwatch_partitions', 'Partitions of the cluster', () => partitions.count);
+  gauge(
+    'ringwatch_partitions_hosted',
+    'Partitions of which this broker has a replica',
+    () => partitions.local.size,
+  );
   gauge('ringwatch_partitions_led', 'Partitions that this broker leads', () => led().length);
   gauge('ringwatch_control_leader', 'Whether this broker leads the control group', () =>
     Number(control.isLeader),
@@ -31,13 +39,15 @@ export function publishRaft(
     'Committed entries that the slowest replica lacks, in the partitions that this broker leads',
     () => lagEntries,
   );
-  metrics.counter('ringwatch_elections_total', 'Elections that this broker started', [], () =>
-    stats.groups.reduce((sum, [, { elections }]) => sum + elections, 0),
-  );
+  metrics.counter('ringwatch_elections_total', 'Elections that this broker started', [], () => elections);
   const fsync = 'Duration of an fsync of the log';
   publishDurations(metrics, 'ringwatch_fsync_duration_seconds', fsync, () => stats.syncs);
   void samplePeriodically(context, async () => {
+    const before = new Map(stats.groups);
     stats = await raft.stats();
+    // Adds the increases, so that the counter does not fall when a replica is dropped.
+    for (const [id, group] of stats.groups)
+      elections += Math.max(0, group.elections - (before.get(id)?.elections ?? 0));
     const statuses = await Promise.all(led().map((group) => group.status()));
     lagEntries = Math.max(0, ...statuses.flatMap(lagsOf));
   });

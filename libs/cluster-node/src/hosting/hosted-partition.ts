@@ -18,9 +18,13 @@ export interface HostedPartitionOptions {
   readonly clusterId: string;
   readonly clock: Clock;
   readonly settings: PartitionSettings;
-  readonly group: Omit<ThreadGroupOptions, 'machine' | 'onRole' | 'onFailed'>;
+  readonly group: Omit<ThreadGroupOptions, 'machine' | 'onRole' | 'onMembers' | 'onFailed'>;
   readonly replicaOf: (state: PartitionState, log: GroupReplicaLog) => Replica;
   readonly onFailed: (fault: Fault) => void;
+  /** This broker dropped the partition earlier, so its log may replay a configuration that is long gone. */
+  readonly isRejoining?: boolean;
+  /** Called when the group's membership changes. */
+  readonly onChange?: () => void;
 }
 
 const APPLIED_POLL_MS = 5;
@@ -38,6 +42,7 @@ export class HostedPartition {
   #replica!: Replica;
   #group: ThreadGroup | undefined;
   #isStarted = false;
+  #isStopped = false;
 
   private constructor(options: HostedPartitionOptions) {
     this.#options = options;
@@ -53,16 +58,20 @@ export class HostedPartition {
       machine: partition.#machine,
       // This fails only if the group has stopped.
       onRole: () => void partition.#applyRole().catch(() => undefined),
+      onMembers: () => options.onChange?.(),
       onFailed: partition.#fail,
     });
     partition.#group = group;
     partition.#log.group = group;
-    if (group.members?.voters.length === 1) {
+    if (partition.#isSoleVoter && options.isRejoining !== true) {
       // A sole voter need not wait for an election timeout.
       await group.campaign();
-      await applied(group, options.clock, () => partition.failed !== undefined);
-      await partition.#applyRole();
-    } else void partition.#applyRole().catch(() => undefined);
+      await applied(group, options.clock, () => partition.failed !== undefined || !partition.#isSoleVoter);
+    }
+    const following = partition.#applyRole();
+    // Replaying the log may have added voters, and the start must not wait for their quorum.
+    if (partition.#isSoleVoter && options.isRejoining !== true) await following;
+    else following.catch(() => undefined);
     return partition;
   }
 
@@ -79,13 +88,44 @@ export class HostedPartition {
     return this.#group as ThreadGroup;
   }
 
+  /** Whether the replica runs, and its own configuration lists this broker. */
+  get isInGroup(): boolean {
+    const { voters = [], learners = [] } = this.#group?.members ?? {};
+    const { nodeId } = this.#options;
+    return this.failed === undefined && (voters.includes(nodeId) || learners.includes(nodeId));
+  }
+
+  /** Whether the replica has applied all committed entries at some time since it was opened. */
+  get hasCaughtUp(): boolean {
+    return this.#isStarted && this.failed === undefined;
+  }
+
+  get hasGap(): boolean {
+    return this.#replica.lostUntil !== undefined;
+  }
+
+  get logBytes(): number {
+    return this.#replica.retainedBytes;
+  }
+
+  get #isSoleVoter(): boolean {
+    const voters = this.#group?.members?.voters;
+    return voters?.length === 1 && voters[0] === this.#options.nodeId;
+  }
+
+  /** Flushes for at most `drainMs`, then stops the replica for good. The Raft group keeps running. */
+  stop(drainMs: number): Promise<void> {
+    this.#isStopped = true;
+    return this.#replica.stop(drainMs);
+  }
+
   /** Waits until all acknowledged entries are applied. Returns a gap if that cannot be confirmed. */
   async catchUp(): Promise<Missing | undefined> {
     const { partition } = this.#options;
     if (this.failed !== undefined)
       return { what: 'recent', why: `partition ${partition} has stopped: ${this.failed.detail}` };
     // A sole voter is always up to date.
-    if (this.#group?.members?.voters.length === 1) return undefined;
+    if (this.#isSoleVoter && this.#options.isRejoining !== true) return undefined;
     try {
       await this.#group?.readIndex();
       return undefined;
@@ -121,7 +161,7 @@ export class HostedPartition {
     const before = this.#replica as Replica | undefined;
     this.#replica = this.#options.replicaOf(state, this.#log);
     const ended = before?.stop(0);
-    if (this.#isStarted) this.#replica.start(ended);
+    if (this.#isStarted && !this.#isStopped) this.#replica.start(ended);
     return this.#replica;
   }
 
@@ -133,7 +173,8 @@ export class HostedPartition {
     const isLeading = lead === this.#options.nodeId;
     if (!isLeading) void this.#replica.follow();
     if (lead === 0) return;
-    const isOver = (): boolean => this.failed !== undefined || group.term !== term || group.lead !== lead;
+    const isOver = (): boolean =>
+      this.#isStopped || this.failed !== undefined || group.term !== term || group.lead !== lead;
     await applied(group, this.#options.clock, isOver);
     // A replica must not write to a log that it cannot read.
     if (isOver()) return;

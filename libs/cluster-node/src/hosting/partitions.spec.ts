@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import { Fault } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { applied } from './hosted-partition.ts';
-import { partOf, shareOf } from './partitions.ts';
+import { shareOf } from './log-share.ts';
+import { partOf } from './partitions.ts';
 
 test('waiting for the log to be applied outlasts read timeouts', async () => {
   const refusals = ['no_leader', 'raft_busy', 'raft_busy'];

@@ -1,13 +1,13 @@
 /**
- * The partitions of this broker, each with a Raft group in the Raft thread. Controllers reach partitions only
- * through this class.
+ * The replicas that this broker hosts, each with a Raft group in the Raft thread. Controllers reach
+ * partitions only through this class. replica-reconciler.ts decides when a replica is opened or dropped.
  *
  * 1. A host's partition never changes: it is xxh32 of the host id modulo the partition count, which is fixed
  *    at bootstrap.
- * 2. Partitions share the log limit. Those that retain more than an equal share are truncated first.
+ * 2. The hosted replicas share the log limit. Those that retain more than an equal share are truncated first.
  * 3. A partition whose log is unreadable stops without affecting the others, and `/readyz` names it.
  */
-import { initialGroupMembers, type Founding } from '@ringwatch/cluster';
+import type { ControlState, Founding } from '@ringwatch/cluster';
 import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
 import { systemRandom } from '@ringwatch/kernel/system';
 import { xxh32, xxh32Bytes } from '@ringwatch/hash-ring';
@@ -17,16 +17,20 @@ import type { NodeId } from '@ringwatch/raft';
 import type { RaftThread } from '@ringwatch/raft-node';
 import { EntryCache, Replica, type Missing, type Outcome, type StorageTarget } from '@ringwatch/replica';
 import { HostedPartition } from './hosted-partition.ts';
-import { numberOf } from '../node-id.ts';
+import { bootstrapMembers, groupIdOf, initialPartitions } from './initial-replicas.ts';
+import { retainedShare, snapshotEveryBytes } from './log-share.ts';
+import { isServing, type ReplicaHost } from './replica-reconciler.ts';
 import { createRouting, type Routing, type RoutingOptions } from '../routing/routing.ts';
 
 export interface PartitionsOptions {
   /** Closed with the partitions. */
   readonly raft: RaftThread;
   readonly founding: Founding;
+  /** This broker's member id. */
+  readonly self: string;
   /** This broker's Raft node id. */
   readonly nodeId: NodeId;
-  readonly routing: RoutingOptions;
+  readonly routing: Omit<RoutingOptions, 'state'> & { readonly state: () => ControlState };
   readonly logBytesMax: number;
   readonly cacheBytesMax: number;
   readonly retainedMs: number;
@@ -45,10 +49,6 @@ export interface PartitionsOptions {
 }
 
 const MAINTAIN_EVERY_MS = 1_000;
-/** The fraction of the log limit that partitions retain together. The rest is headroom. */
-const RETAINED_FRACTION = 0.5;
-/** The bytes between two snapshots, as a fraction of a partition's retained share. */
-const SNAPSHOT_FRACTION = 0.25;
 
 /** The log position of a host's deletion. */
 export interface HostDeletion {
@@ -56,7 +56,7 @@ export interface HostDeletion {
   readonly index: number;
 }
 
-export class Partitions {
+export class Partitions implements ReplicaHost {
   readonly clusterId: string;
   readonly count: number;
   readonly directory: Routing['directory'];
@@ -64,7 +64,13 @@ export class Partitions {
   readonly writes: Routing['writes'];
   readonly #options: PartitionsOptions;
   readonly #raft: RaftThread;
-  #hosted: readonly HostedPartition[] = [];
+  readonly #cache: EntryCache;
+  /** Replaced on each change, so that callers may iterate across an await. */
+  #local: ReadonlyMap<number, HostedPartition> = new Map();
+  /** The replicas that were removed from {@link local}, until they have stopped. */
+  readonly #stopping = new Map<number, HostedPartition>();
+  /** The served partitions, as listeners last saw them. */
+  #announced = '';
   readonly #failed = new Map<number, Fault>();
   readonly #listeners = new Set<() => void>();
   #logBytes = 0;
@@ -76,6 +82,7 @@ export class Partitions {
   private constructor(options: PartitionsOptions) {
     this.#options = options;
     this.#raft = options.raft;
+    this.#cache = new EntryCache(options.cacheBytesMax);
     this.clusterId = options.founding.clusterId;
     this.count = options.founding.partitions;
     ({
@@ -86,16 +93,18 @@ export class Partitions {
   }
 
   /**
-   * Opens all partitions. On a single broker, they have applied their logs and accept reports when this
-   * resolves.
+   * Opens the replicas that this broker holds. On a single broker, they have applied their logs and accept
+   * reports when this resolves.
    * @throws {Fault} if a partition cannot be opened. Raft is then closed.
    */
   static async open(options: PartitionsOptions): Promise<Partitions> {
     const partitions = new Partitions(options);
-    const cache = new EntryCache(options.cacheBytesMax);
-    const opened = Array.from({ length: partitions.count }, (_, i) => partitions.#open(i, cache));
+    let opened: readonly Promise<void>[] = [];
     try {
-      partitions.#hosted = await Promise.all(opened);
+      const { logs, retired } = await options.raft.stored();
+      const held = initialPartitions(options.routing.state(), options.self, logs);
+      opened = held.map((partition) => partitions.#open(partition, retired));
+      await Promise.all(opened);
     } catch (error) {
       await partitions.#abortOpen(opened);
       throw error;
@@ -109,23 +118,44 @@ export class Partitions {
     return this.#options.retainedMs;
   }
 
-  /** Indexed by partition number. */
+  /** The open replicas, in partition order. Not indexed by partition. */
   get hosted(): readonly HostedPartition[] {
-    return this.#hosted;
+    return [...this.#local.values()];
   }
 
   get replicas(): readonly Replica[] {
-    return this.#hosted.map(({ replica }) => replica);
+    return Array.from(this.#local.values(), ({ replica }) => replica);
   }
 
-  /** The replicas that this broker has open, by partition number. */
+  /** The replicas that this broker has open, by partition number in ascending order. */
   get local(): ReadonlyMap<number, HostedPartition> {
-    return new Map(this.#hosted.entries());
+    return this.#local;
   }
 
   /** Whether the partition's replica is open on this broker and fit to serve reads. */
   serves(partition: number): boolean {
-    return this.#hosted[partition] !== undefined;
+    const hosted = this.#local.get(partition);
+    const { routing, self } = this.#options;
+    return hosted !== undefined && isServing(routing.state(), partition, self, hosted.isInGroup);
+  }
+
+  async openReplica(partition: number): Promise<void> {
+    await this.#open(partition, (await this.#raft.stored()).retired);
+  }
+
+  async stopReplica(partition: number): Promise<void> {
+    const hosted = this.#local.get(partition) ?? this.#stopping.get(partition);
+    if (hosted === undefined) return;
+    this.#stopping.set(partition, hosted);
+    this.#failed.delete(partition);
+    this.#setLocal([...this.#local].filter(([open]) => open !== partition));
+    await hosted.stop(0);
+    await this.#raft.stop(groupIdOf(partition));
+    this.#stopping.delete(partition);
+  }
+
+  deleteLog(partition: number): Promise<void> {
+    return this.#raft.retire(groupIdOf(partition));
   }
 
   /**
@@ -142,9 +172,11 @@ export class Partitions {
     return this.#failed;
   }
 
-  /** Partitions without a known leader. */
+  /** The hosted partitions without a known leader, apart from copies that are arriving or leaving. */
   get leaderless(): readonly number[] {
-    return this.#hosted.flatMap(({ leader }, partition) => (leader === 0 ? [partition] : []));
+    return [...this.#local].flatMap(([partition, { leader }]) =>
+      leader === 0 && this.serves(partition) ? [partition] : [],
+    );
   }
 
   /** Returns a host's partition. */
@@ -162,7 +194,7 @@ export class Partitions {
     const fault = this.#failed.get(partition);
     if (fault !== undefined)
       throw new Fault('unavailable', 'this partition has stopped on this broker', { cause: fault });
-    const hosted = this.#hosted[partition];
+    const hosted = this.#local.get(partition);
     if (hosted !== undefined) return hosted.replica;
     const detail = `this broker has no replica of partition ${partition}; retry on another broker`;
     throw new Fault('unavailable', detail, { reason: 'partition_not_hosted' });
@@ -195,7 +227,7 @@ export class Partitions {
   /** Transfers the leadership of all partitions to other active brokers. */
   async handOver(): Promise<void> {
     // A failed transfer only costs an election.
-    await Promise.allSettled(this.#hosted.map((hosted) => hosted.handOver()));
+    await Promise.allSettled(Array.from(this.#local.values(), (hosted) => hosted.handOver()));
   }
 
   /** Flushes for at most `drainMs`, then stops the replicas and Raft. */
@@ -207,11 +239,11 @@ export class Partitions {
   }
 
   /** Stops the partitions that did open, because the log and the store are about to close. */
-  async #abortOpen(opened: readonly Promise<HostedPartition>[]): Promise<void> {
+  async #abortOpen(opened: readonly Promise<void>[]): Promise<void> {
     this.#isClosing = true;
     await this.#raft.close();
-    for (const one of await Promise.allSettled(opened))
-      if (one.status === 'fulfilled') await one.value.replica.stop(0);
+    await Promise.allSettled(opened);
+    await Promise.all(this.replicas.map((replica) => replica.stop(0)));
   }
 
   /** The end of the gap in this broker's embedded store, in Unix seconds; undefined if it has no gap. */
@@ -220,19 +252,28 @@ export class Partitions {
     return lost.length === 0 ? undefined : Math.max(...lost);
   }
 
-  /** Like {@link lostUntil}, but returns the current time until the state of the store is known. */
+  /** Like {@link lostUntil}, but returns the current time until the state of each assigned copy is known. */
   get lacksUntil(): number | undefined {
-    const isKnown = this.replicas.every(({ knowsTarget }) => knowsTarget);
+    const { self, routing } = this.#options;
+    const { copies, members, placements } = routing.state();
+    const isAwaited = (partition: number): boolean =>
+      !this.#local.has(partition) && (!members.has(self) || copies?.isAssigned(partition, self) === true);
+    const isKnown =
+      ![...placements.keys()].some(isAwaited) && this.replicas.every(({ knowsTarget }) => knowsTarget);
     return isKnown ? this.lostUntil : this.#options.clock.nowMs() / 1_000;
   }
 
   /**
    * Waits until this broker has applied every report acknowledged before the call, in one partition or in
-   * all.
+   * all that it serves.
    * @returns a gap for each partition where that cannot be confirmed.
    */
   async catchUp(partition?: number): Promise<readonly Missing[]> {
-    const asked = partition === undefined ? this.#hosted : [this.#hosted[partition] as HostedPartition];
+    if (partition !== undefined && !this.#local.has(partition))
+      return [{ what: 'recent', why: `this broker has no replica of partition ${partition}` }];
+    const asked = [...this.#local].flatMap(([open, hosted]) =>
+      (partition === undefined ? this.serves(open) : open === partition) ? [hosted] : [],
+    );
     // Checked first: once the gap is closed, the wait below covers the reports that closed it.
     const gap = this.#options.clusterGap?.();
     const behind = await Promise.all(asked.map((hosted) => hosted.catchUp()));
@@ -240,27 +281,28 @@ export class Partitions {
     return [...behind, gap].filter((missing) => missing !== undefined);
   }
 
-  #open(partition: number, cache: EntryCache): Promise<HostedPartition> {
+  /** @param retired the ids of the groups that have a tombstone. */
+  async #open(partition: number, retired: readonly number[]): Promise<void> {
     const { target, otherTarget, logger, clock, retainedMs, hostRetentionMs, logBytesMax, nodeId } =
       this.#options;
-    const { founding } = this.#options;
-    const voters = (founding.replicas[partition] as readonly string[]).map((id) => numberOf(founding, id));
-    const members = initialGroupMembers(founding, nodeId, voters);
+    const members = bootstrapMembers(this.#options.founding, partition, nodeId);
     const settings = (): PartitionSettings => partOf(this.#options.settings(), this.count);
-    return HostedPartition.open(this.#raft, {
+    const hosted = await HostedPartition.open(this.#raft, {
+      isRejoining: retired.includes(groupIdOf(partition)),
+      onChange: () => this.#announce(),
       partition,
       nodeId,
       clusterId: this.clusterId,
       clock,
       settings: settings(),
       group: {
-        id: partition + 1,
+        id: groupIdOf(partition),
         holds: true,
         ...(members && { members }),
-        snapshotEveryBytes: Math.ceil(((logBytesMax * RETAINED_FRACTION) / this.count) * SNAPSHOT_FRACTION),
+        snapshotEveryBytes: snapshotEveryBytes(logBytesMax, this.count),
       },
       onFailed: (fault) => {
-        if (this.#isClosing) return;
+        if (this.#isClosing || this.#stopping.has(partition)) return;
         this.#failed.set(partition, fault);
         logger.error({ partition, fault: fault.message }, 'a partition has stopped');
         this.#options.onFailed?.(fault);
@@ -272,7 +314,7 @@ export class Partitions {
           random: systemRandom,
           state,
           log,
-          cache,
+          cache: this.#cache,
           target: target(partition),
           ...(otherTarget && { otherTarget: (cluster) => otherTarget(partition, cluster) }),
           defer: (run) => this.#defer(run),
@@ -281,6 +323,20 @@ export class Partitions {
           hostRetentionMs,
         }),
     });
+    this.#setLocal([...this.#local, [partition, hosted]]);
+  }
+
+  #setLocal(replicas: readonly (readonly [number, HostedPartition])[]): void {
+    this.#local = new Map(replicas.toSorted(([a], [b]) => a - b));
+    this.#announce();
+  }
+
+  /** Calls the listeners if the open or the served partitions have changed. */
+  #announce(): void {
+    const current = Array.from(this.#local.keys(), (open) => `${open}:${this.serves(open)}`).join();
+    if (current === this.#announced) return;
+    this.#announced = current;
+    for (const listener of this.#listeners) listener();
   }
 
   /** Runs all partitions' work in one event-loop tick, so their proposals share a message and an fsync. */
@@ -293,7 +349,9 @@ export class Partitions {
 
   #scheduleMaintenance(): void {
     this.#cancelMaintenance = this.#options.clock.after(MAINTAIN_EVERY_MS, () => {
-      const shareBytes = this.#shareBytes();
+      this.#announce();
+      const sizes = this.replicas.map(({ retainedBytes }) => retainedBytes);
+      const shareBytes = retainedShare(this.#logBytes, this.#options.logBytesMax, sizes);
       for (const replica of this.replicas) void replica.maintain(shareBytes);
       this.#raft.stats().then(
         ({ wal, isDiskFull }) => {
@@ -305,29 +363,6 @@ export class Partitions {
       this.#scheduleMaintenance();
     });
   }
-
-  /** A log over its limit rejects reports until it is truncated, so all flushed entries are then dropped. */
-  #shareBytes(): number {
-    const { logBytesMax } = this.#options;
-    if (this.#logBytes > logBytesMax) return 1;
-    const sizes = this.replicas.map(({ retainedBytes }) => retainedBytes);
-    return shareOf(logBytesMax * RETAINED_FRACTION, sizes);
-  }
-}
-
-/**
- * Returns the max-min fair share: the bytes that each partition may retain so that the total is at most
- * `bytes`. `sizes` holds the bytes that they retain now.
- */
-export function shareOf(bytes: number, sizes: readonly number[]): number {
-  let left = bytes;
-  const ascending = sizes.toSorted((a, b) => a - b);
-  for (const [i, size] of ascending.entries()) {
-    const even = left / (ascending.length - i);
-    if (size > even) return even;
-    left -= size;
-  }
-  return left + (ascending.at(-1) ?? 0);
 }
 
 /** Returns a partition's share of the cluster's quotas, with headroom for uneven hashing of hosts. */

@@ -68,6 +68,9 @@ export class ControlGroup implements ControlPort {
       onRole: (group) => control.#roleChanged(group.lead === nodeId),
       onFailed: control.#fail,
     });
+    // The commit index is flushed no later than any replica change that followed from its entries, so the
+    // replayed state accounts for every replica on disk.
+    await control.replayed();
     attach(control);
     return control;
   }
@@ -90,6 +93,11 @@ export class ControlGroup implements ControlPort {
       if (status !== undefined && status.applied >= status.hardState.commit) return;
       await sleep(this.#options.clock, REPLAY_POLL_MS);
     }
+  }
+
+  /** Whether the group has stopped on this broker, so that {@link state} no longer advances. */
+  get hasFailed(): boolean {
+    return this.#failed !== undefined;
   }
 
   get group(): ThreadGroup {

@@ -37,7 +37,12 @@ const asker = z.looseObject({
 
 const entry = z.discriminatedUnion('kind', [
   z.looseObject({ kind: z.literal('join'), member }),
-  z.looseObject({ kind: z.literal('state'), id, state: z.enum(['active', 'leaving', 'down']) }),
+  z.looseObject({
+    kind: z.literal('state'),
+    id,
+    state: z.enum(['active', 'leaving', 'down']),
+    force: z.boolean().optional(),
+  }),
   z.looseObject({ kind: z.literal('weight'), id, weight: z.number() }),
   z.looseObject({ kind: z.literal('maintenance'), id, isOn: z.boolean() }),
   z.looseObject({ kind: z.literal('forget'), id }),
@@ -48,6 +53,14 @@ const entry = z.discriminatedUnion('kind', [
     term: count,
     replicas: ids,
     rising: ids.optional(),
+    learners: ids.optional(),
+  }),
+  z.looseObject({
+    kind: z.literal('copy'),
+    id,
+    partitions: z.array(count).max(1_024),
+    state: z.enum(['copying', 'unverified', 'complete']),
+    afterIndex: count,
   }),
   z.looseObject({ kind: z.literal('moves'), arePaused: z.boolean() }),
   z.looseObject({ kind: z.literal('copying'), bytesPerSecond: count }),

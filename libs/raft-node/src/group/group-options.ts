@@ -51,6 +51,8 @@ export interface GroupOptions {
   /** Called when the group stops permanently on this node, for example because it lost durable state. */
   readonly onFailed?: (fault: Fault) => void;
   readonly logger?: Logger;
+  /** Set by `MultiRaft.open` from the group's tombstone. */
+  readonly deletedLog?: RaftOptions['deletedLog'] | undefined;
 }
 
 /**
@@ -74,8 +76,8 @@ const LIMITS = {
 };
 
 /** Resolved options of a running group. The membership is omitted, because the log holds it. */
-export type GroupSettings = Required<Omit<GroupOptions, 'members' | 'retainFrom'>> &
-  Pick<GroupOptions, 'retainFrom'>;
+export type GroupSettings = Required<Omit<GroupOptions, 'members' | 'retainFrom' | 'deletedLog'>> &
+  Pick<GroupOptions, 'retainFrom' | 'deletedLog'>;
 
 /** Validates the options. @throws {Fault} `invalid_argument`. */
 export function checkGroupOptions(options: GroupOptions): void {
@@ -138,6 +140,7 @@ export function coreOptions(settings: GroupSettings, context: CoreContext): Raft
     preVote: true,
     checkQuorum: true,
     commitByVote: true,
+    ...(settings.deletedLog && { deletedLog: settings.deletedLog }),
     stepDownOnRemoval: 'hand-over',
     disableProposalForwarding: true,
     messageBytesMax: settings.messageBytesMax,

@@ -66,3 +66,7 @@ export function tooLarge(bytes: number, bytesMax: number): Fault {
 export function busy(message: string, reason = 'raft_busy'): Fault {
   return new Fault('unavailable', message, { reason, retryAfterMs: 100 });
 }
+
+export function groupStopped(id: number): Fault {
+  return new Fault('unavailable', `group ${id} was stopped`, { reason: 'group_stopped' });
+}

@@ -5,7 +5,7 @@ import type { Command, ThreadStatus } from './thread-protocol.ts';
 
 type GroupCommand = Exclude<
   Extract<Command, { readonly group: GroupId }>,
-  { readonly kind: 'stop' | 'remove' }
+  { readonly kind: 'stop' | 'remove' | 'retire' }
 >;
 
 /** Executes a command from the main thread on an open group. */

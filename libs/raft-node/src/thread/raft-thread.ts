@@ -19,6 +19,8 @@ import { NO_DATA, type Entry, type NodeId } from '@ringwatch/raft';
 import { ByteReader } from '../byte-reader.ts';
 import type { GroupId } from '../peers/peer-transport.ts';
 import type { LogPosition } from '../group/proposals.ts';
+import { groupStopped } from '../group/group-refusals.ts';
+import type { StoredGroups } from '../group/tombstone.ts';
 import type { WorkerOptions } from './raft-worker.ts';
 import { TickQueue } from './tick-queue.ts';
 import { ThreadGroup, type ThreadGroupOptions } from './thread-group.ts';
@@ -174,24 +176,28 @@ export class RaftThread {
   }
 
   /** Stops a group on this node and keeps its log. Pending proposals and reads are rejected. */
-  async stop(id: GroupId): Promise<void> {
-    await this.#command({ kind: 'stop', group: id });
-    this.#stopped(id);
+  stop(id: GroupId): Promise<void> {
+    return this.#endGroup('stop', id);
   }
 
-  /**
-   * Stops a group on this node and deletes its log and snapshots. Resolves once that is durable. Only for a
-   * node that is no longer a member of the group: see `MultiRaft.remove`.
-   */
-  async remove(id: GroupId): Promise<void> {
-    await this.#command({ kind: 'remove', group: id });
-    this.#stopped(id);
+  /** Stops a group on this node and durably deletes its log and snapshots. See `MultiRaft.remove`. */
+  remove(id: GroupId): Promise<void> {
+    return this.#endGroup('remove', id);
   }
 
-  #stopped(id: GroupId): void {
-    const stopped = new Fault('unavailable', `group ${id} was stopped`, { reason: 'group_stopped' });
-    this.#groups.get(id)?.ended(stopped);
+  /** Like {@link remove}, but the node may rejoin the group. See `MultiRaft.retire`. */
+  retire(id: GroupId): Promise<void> {
+    return this.#endGroup('retire', id);
+  }
+
+  async #endGroup(kind: 'stop' | 'remove' | 'retire', id: GroupId): Promise<void> {
+    await this.#command({ kind, group: id });
+    this.#groups.get(id)?.ended(groupStopped(id));
     this.#groups.delete(id);
+  }
+
+  async stored(): Promise<StoredGroups> {
+    return (await this.#command({ kind: 'stored' })) as StoredGroups;
   }
 
   /** @throws {Fault} `unavailable`, reason `raft_stuck`, if the worker does not respond within 2 s. */
@@ -287,10 +293,8 @@ export class RaftThread {
   #handleRecord(kind: number, reader: ByteReader): void {
     switch (kind) {
       case TO_MAIN.apply: {
-        const group = this.#groups.get(reader.varint());
-        const entries = this.#readApplied(reader);
-        group?.apply(entries);
-        return;
+        const [group, entries] = [reader.varint(), this.#readApplied(reader)];
+        return this.#groups.get(group)?.apply(entries);
       }
       case TO_MAIN.proposed:
         this.#resolve(reader.varint(), { index: reader.varint(), term: reader.varint() });
@@ -311,16 +315,12 @@ export class RaftThread {
         this.#resolve(reader.varint(), readJson(reader));
         return;
       case TO_MAIN.restore: {
-        const group = this.#groups.get(reader.varint());
-        const [index, chunk] = [reader.varint(), readSized(reader)];
-        group?.restore(index, chunk);
-        return;
+        const [group, index, chunk] = [reader.varint(), reader.varint(), readSized(reader)];
+        return this.#groups.get(group)?.restore(index, chunk);
       }
       case TO_MAIN.snapshot: {
-        const group = this.#groups.get(reader.varint());
-        const job = reader.varint();
-        group?.snapshot(job);
-        return;
+        const [group, job] = [reader.varint(), reader.varint()];
+        return this.#groups.get(group)?.snapshot(job);
       }
       case TO_MAIN.pulse:
         this.#lastPulseMs = reader.varint();

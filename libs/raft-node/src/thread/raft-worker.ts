@@ -173,19 +173,21 @@ class RaftWorker {
       case TO_WORKER.read:
         this.#read(reader.varint(), reader.varint());
         return;
-      case TO_WORKER.taken:
-        this.#machines.get(reader.varint())?.taken(reader.varint());
-        return;
-      case TO_WORKER.state:
-        this.#machines.get(reader.varint())?.state(reader.varint(), readSized(reader));
-        return;
+      // Each record is read whole, even if its group has been removed meanwhile.
+      case TO_WORKER.taken: {
+        const [group, bytes] = [reader.varint(), reader.varint()];
+        return this.#machines.get(group)?.taken(bytes);
+      }
+      case TO_WORKER.state: {
+        const [group, job, chunk] = [reader.varint(), reader.varint(), readSized(reader)];
+        return this.#machines.get(group)?.state(job, chunk);
+      }
       case TO_WORKER.entries:
         this.#readBack(reader.varint(), reader.varint(), reader.varint(), reader.varint());
         return;
       case TO_WORKER.hold: {
-        const group = this.#raft?.group(reader.varint());
-        group?.hold(reader.varint());
-        return;
+        const [group, index] = [reader.varint(), reader.varint()];
+        return this.#raft?.group(group)?.hold(index);
       }
       case TO_WORKER.command:
         void this.#command(readJson(reader) as Command);
@@ -285,12 +287,13 @@ class RaftWorker {
         return [...raft.groups()].map(({ id, lastIndex }) => [id, lastIndex]);
       case 'close':
         return raft.close();
+      case 'stored':
+        return raft.stored;
       case 'stop':
-        this.#stopMachine(command.group);
-        return raft.stop(command.group);
       case 'remove':
+      case 'retire':
         this.#stopMachine(command.group);
-        return raft.remove(command.group);
+        return raft[command.kind](command.group);
       default:
         return runGroupCommand(this.#existing(command.group), command);
     }

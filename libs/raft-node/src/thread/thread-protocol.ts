@@ -84,7 +84,7 @@ export type SentGroupOptions = Omit<
 /** An infrequent request from the main thread. */
 export type Command = { readonly id: number } & (
   | { readonly kind: 'open'; readonly options: SentGroupOptions }
-  | { readonly kind: 'stop' | 'remove'; readonly group: GroupId }
+  | { readonly kind: 'stop' | 'remove' | 'retire'; readonly group: GroupId }
   | { readonly kind: 'snapshot' | 'status'; readonly group: GroupId }
   | { readonly kind: 'campaign'; readonly group: GroupId; readonly without: readonly NodeId[] }
   | { readonly kind: 'compact'; readonly group: GroupId; readonly index: number }
@@ -92,7 +92,7 @@ export type Command = { readonly id: number } & (
   | { readonly kind: 'change'; readonly group: GroupId; readonly change: SentChange }
   | { readonly kind: 'peers'; readonly addresses: readonly (readonly [NodeId, string])[] }
   | { readonly kind: 'copy'; readonly folder: string }
-  | { readonly kind: 'stats' | 'close' }
+  | { readonly kind: 'stats' | 'stored' | 'close' }
 );
 
 /** A distributive `Omit`, applied to each member of a union. */

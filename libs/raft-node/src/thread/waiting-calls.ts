@@ -31,6 +31,8 @@ export const KIND_OF: Readonly<Record<CommandBody['kind'], CallKind>> = {
   close: 'long',
   stop: 'command',
   remove: 'command',
+  retire: 'command',
+  stored: 'long',
   snapshot: 'command',
   campaign: 'command',
   compact: 'command',

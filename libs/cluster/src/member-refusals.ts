@@ -1,0 +1,56 @@
+/**
+ * The preconditions of membership changes. Each function returns the refusal, or undefined if there is none.
+ */
+import type { Fault } from '@ringwatch/kernel';
+import type { ControlEntry, MemberProfile } from './control-entry.ts';
+import type { ClusterMember, ControlState } from './control-state.ts';
+import { refusal } from './copy-table.ts';
+
+/** The maximum number of members, from cluster version 7. */
+export const BROKERS_MAX = 50;
+
+export function joinRefusal(state: ControlState, { id, version }: MemberProfile): Fault | undefined {
+  const { clusterVersion, members, copies } = state;
+  if (version < clusterVersion)
+    return refusal('old_release', `the cluster has version ${clusterVersion}: upgrade the broker`);
+  // Older brokers apply the same log without this limit.
+  if (copies === undefined || members.has(id) || members.size < BROKERS_MAX) return undefined;
+  const detail = `cannot add ${id}: the cluster is at its limit of ${BROKERS_MAX} brokers; remove one first`;
+  return refusal('too_many_members', detail);
+}
+
+export function leaveRefusal(state: ControlState, id: string, isForced: boolean): Fault | undefined {
+  const remaining = othersOf(state, id).filter((member) => member.state !== 'leaving');
+  if (remaining.length === 0) return refusal('last_member', 'the last broker cannot leave');
+  const down = remaining.filter((member) => member.state === 'down').length;
+  // A member that is down does not count towards the quorum anyway.
+  if (state.members.get(id)?.state === 'active' && down >= remaining.length / 2)
+    return refusal(
+      'majority_needed',
+      'leaving would break the quorum: remove the brokers that are down first',
+    );
+  return isForced ? undefined : lastCopyRefusal(state, id);
+}
+
+export function lastCopyRefusal({ copies, members }: ControlState, id: string): Fault | undefined {
+  const last = members.get(id)?.isForcedOut === true ? [] : (copies?.lastCopiesOn(id) ?? []);
+  if (last.length === 0) return undefined;
+  const detail =
+    `cannot remove ${id}: it holds the last complete copy of partitions ${last.join(', ')}; ` +
+    'keep it running until another broker has copied them, or use force to give up that history';
+  return refusal('last_complete_copy', detail);
+}
+
+export function maintenanceRefusal(
+  state: ControlState,
+  { id, isOn }: ControlEntry & { kind: 'maintenance' },
+): Fault | undefined {
+  const canLead = (member: ClusterMember): boolean =>
+    member.state === 'active' && member.weight > 0 && member.inMaintenance !== true;
+  if (!isOn || othersOf(state, id).some(canLead)) return undefined;
+  return refusal('last_member', 'no other broker could lead');
+}
+
+function othersOf({ members }: ControlState, id: string): readonly ClusterMember[] {
+  return Array.from(members.values()).filter((member) => member.id !== id);
+}
