@@ -112,7 +112,7 @@ function entrySource(): string {
     export { describeConfig } from './libs/service/src/config/config-field.ts';
     export const schemas = { ${schemas.join(', ')} };
     export const settingsSchema = z.toJSONSchema(brokerSettings);
-    const reader = { get: () => ({ value: undefined }), list: () => [], onChange: () => () => undefined };
+    const reader = { documents: [], onChange: () => () => undefined };
     export const defaults = new SettingsHolder(reader).current;
   `;
 }
