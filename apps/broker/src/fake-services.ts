@@ -51,6 +51,8 @@ export class FakeServices {
       replica: () => replica,
       replicaOf: () => replica,
       writes: {
+        stateOf: () => replica.state,
+        appliedIndexOf: () => replica.state.appliedIndex,
         submit: (_: number, selection: Selection) => replica.submit(selection),
         deleteHost: async (hostId: string, by: string) => ({
           partition: 0,

@@ -122,8 +122,10 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     // A migration adds the hosts itself, with their reports in order.
     const stores = (): readonly MetricsStore[] => (clusterGap() ? [] : (clusters?.stores ?? [store]));
     const finder = new HostFinder({ partitions, stores, clock, logger });
+    partitions.poller.start();
     const close = async (): Promise<void> => {
       await reconciliation.stop();
+      partitions.poller.stop();
       await migration?.stop();
       await finder.stop();
       await copy.stop();

@@ -67,7 +67,9 @@ function rolesOf(path: string): readonly Role[] {
 
 /** The methods that an agent needs. They apply a certificate's host limit through `Reporters`. */
 const enforcesHostLimit = (path: string): boolean =>
-  /\.(IngestService\/(Push|Upload)|MonitorService\/(GetMetrics|GetLatest))$/.test(path);
+  /\.(IngestService\/(Push|Upload)|RoutingService\/GetLeaders|MonitorService\/(GetMetrics|GetLatest))$/.test(
+    path,
+  );
 
 /** The readiness check that fails until the broker accepts reports. */
 const STARTING = 'start';

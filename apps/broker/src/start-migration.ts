@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Partitions } from '@ringwatch/cluster-node';
+import { LeaderCheck } from '@ringwatch/ingest';
 import type { Clock, Logger } from '@ringwatch/kernel';
 import { EmbeddedStore, RedisStore, type MetricsStore } from '@ringwatch/metrics-store';
 import { Migration, type ImportTarget, type LegacyFolder } from '@ringwatch/migration';
@@ -30,10 +31,17 @@ export async function startMigration(
     // Release 529322a wrote to --redis-url, whatever the configuration said about storage clusters.
     opened.push(new RedisStore({ url, logger }));
   }
+  const { writes } = partitions;
   const target: ImportTarget = {
     partitionOf: (hostId) => partitions.partitionOf(hostId),
-    submit: (partition, selection) => partitions.writes.submit(partition, selection),
-    isDeleted: (hostId) => partitions.replicaOf(hostId).state.forgotten.has(hostId),
+    // The leader skips deleted hosts if this broker has no replica to check.
+    submit: (partition, selection) =>
+      writes.submit(
+        partition,
+        selection,
+        writes.stateOf(partition) === undefined ? LeaderCheck.notDeleted : 0,
+      ),
+    isDeleted: (hostId) => writes.stateOf(partitions.partitionOf(hostId))?.forgotten.has(hostId) === true,
   };
   const stores = url === undefined ? [store] : opened;
   const migration = new Migration({ folder, stores, target, clock, logger });

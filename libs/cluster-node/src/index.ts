@@ -43,6 +43,7 @@ export { ROLLBACK_PROBLEM } from './membership/rollback-guard.ts';
 
 export { numberOf } from './node-id.ts';
 
+export type { HostDescriptions } from './routing/local-writes.ts';
 export { PartitionDirectory, type ReplicaLocation } from './routing/partition-directory.ts';
 export { PeerChannels } from './routing/peer-channels.ts';
 export { Peers } from './routing/peers.ts';

@@ -1,10 +1,14 @@
 export {
   Batch,
   BatchAck,
+  GetLeadersReply,
+  GetLeadersRequest,
   LogPosition,
   UploadReply,
   IngestServiceClient,
   IngestServiceService,
+  RoutingServiceClient,
+  RoutingServiceService,
   SelfReportServiceClient,
   type IngestServiceServer,
 } from './gen/ringwatch/v1/ingest.ts';
@@ -80,6 +84,9 @@ export {
   type ConfigServiceServer,
 } from './gen/ringwatch/v1/config.ts';
 export {
+  DescribeHostReply,
+  DescribeHostRequest,
+  GetLeadershipReply,
   GetRollupsReply,
   GetRollupsRequest,
   Part,

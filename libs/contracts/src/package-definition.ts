@@ -1,6 +1,10 @@
 import type { ServiceDefinition, MethodDefinition } from '@grpc/grpc-js';
 import { ConfigServiceService, ConsumerServiceService } from './gen/ringwatch/v1/config.ts';
-import { IngestServiceService, SelfReportServiceService } from './gen/ringwatch/v1/ingest.ts';
+import {
+  IngestServiceService,
+  RoutingServiceService,
+  SelfReportServiceService,
+} from './gen/ringwatch/v1/ingest.ts';
 import { MonitorServiceService, protobufPackage } from './gen/ringwatch/v1/monitor.ts';
 import { PeerServiceService } from './gen/ringwatch/v1/peer.ts';
 import { SignOutServiceService } from './gen/ringwatch/v1/sign_out.ts';
@@ -16,6 +20,7 @@ type AnyMethod = MethodDefinition<unknown, unknown>;
  */
 export const packageDefinition: Record<string, Record<string, AnyMethod>> = {
   [`${PACKAGE}.IngestService`]: definitionOf(IngestServiceService),
+  [`${PACKAGE}.RoutingService`]: definitionOf(RoutingServiceService),
   [`${PACKAGE}.SelfReportService`]: definitionOf(SelfReportServiceService),
   [`${PACKAGE}.MonitorService`]: definitionOf(MonitorServiceService),
   [`${PACKAGE}.ConfigService`]: definitionOf(ConfigServiceService),

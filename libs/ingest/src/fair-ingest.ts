@@ -10,9 +10,10 @@
 import type { Batch, BatchAck } from '@ringwatch/contracts';
 import { CLIENT_QUEUE_FULL, FairQueue, Fault, sleep, toFault, type Clock } from '@ringwatch/kernel';
 import { Block, BLOCK_HEADER_BYTES, RECORD_HEADER_BYTES } from '@ringwatch/metrics';
-import type { HostFault, Ingest, IngestResult } from './ingest.ts';
+import type { Ingest, IngestResult } from './ingest.ts';
 import { toItemFault } from './item-fault.ts';
 import type { Amounts, Reporter, ReporterLimits } from './reporter-limits.ts';
+import type { HostPolicy } from './request-writer.ts';
 
 export interface FairIngestOptions {
   readonly ingest: Pick<Ingest, 'storeBatch' | 'storeJson' | 'checkCount'>;
@@ -51,7 +52,7 @@ export class FairIngest {
     const overLimit = await this.#throttle(reporter, { reports: count, samples: () => samplesIn(batch) });
     if (overLimit !== undefined) return rejectBatch(batch, count, overLimit);
     try {
-      const store = (): Promise<BatchAck> => ingest.storeBatch(batch, this.#hostFaultFor(reporter));
+      const store = (): Promise<BatchAck> => ingest.storeBatch(batch, this.#policyOf(reporter));
       return hidePositions(await this.#enqueue(reporter.id, bytesOf(batch), store), reporter);
     } catch (error) {
       const fault = toFault(error);
@@ -67,7 +68,7 @@ export class FairIngest {
     ingest.checkCount(count);
     const overLimit = await this.#throttle(reporter, { reports: count, samples: () => samplesInJson(body) });
     if (overLimit !== undefined) throw overLimit;
-    const work = (): Promise<IngestResult> => ingest.storeJson(body, this.#hostFaultFor(reporter));
+    const work = (): Promise<IngestResult> => ingest.storeJson(body, this.#policyOf(reporter));
     return hidePositions(await this.#enqueue(reporter.id, count * JSON_REPORT_BYTES, work), reporter);
   }
 
@@ -107,13 +108,15 @@ export class FairIngest {
     );
   }
 
-  /** Returns the per-host admission check, or undefined if the client has no host scope or host quota. */
-  #hostFaultFor(reporter: Reporter): HostFault | undefined {
+  /** Returns the per-host admission checks, or undefined if the client has no host scope or host quota. */
+  #policyOf(reporter: Reporter): HostPolicy | undefined {
     const { scope, limits } = reporter;
-    if (scope.isAll && limits.newHostsPerHour === undefined) return undefined;
-    return (hostId, { hosts }) =>
-      scope.faultOf(hostId) ??
-      (hosts.get(hostId) === undefined ? this.#options.limits.newHostFault(reporter, hostId) : undefined);
+    const hasQuota = limits.newHostsPerHour !== undefined;
+    if (scope.isAll && !hasQuota) return undefined;
+    return {
+      hostFault: (hostId) => scope.faultOf(hostId),
+      newHostFault: hasQuota ? (hostId) => this.#options.limits.newHostFault(reporter, hostId) : undefined,
+    };
   }
 }
 

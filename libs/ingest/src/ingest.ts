@@ -11,7 +11,7 @@
  *
  * Tested by ingest.spec.ts.
  */
-import { Fault, SYSTEM_HOST_PREFIX, toFault, type Clock } from '@ringwatch/kernel';
+import { Fault, SYSTEM_HOST_PREFIX, type Clock } from '@ringwatch/kernel';
 import type { Batch, BatchAck, LogPosition } from '@ringwatch/contracts';
 import {
   Block,
@@ -23,16 +23,14 @@ import {
   recordFault,
   resolveSchemas,
   SchemaTable,
-  selectRecords,
   validateReport,
   type Limits,
   type Report,
-  type Schema,
 } from '@ringwatch/metrics';
-import { ReportStatus, statusFault, type PartitionState } from '@ringwatch/partition';
 import { CLOCK_JUMP_MS, LeaderClock } from '@ringwatch/replica';
 import { toItemFault, type ItemRefusal } from './item-fault.ts';
-import type { IngestPartitions, IngestSettings, IngestState } from './ports.ts';
+import type { IngestPartitions, IngestSettings } from './ports.ts';
+import { RequestWriter, type Checked, type HostPolicy } from './request-writer.ts';
 
 export interface IngestResult {
   /** Reports stored for the first time. */
@@ -58,30 +56,9 @@ export interface IngestOptions {
   readonly acceptsSystemHosts?: boolean;
 }
 
-/** The records of a request after validation. */
-interface Checked {
-  readonly block: Block;
-  readonly schemas: readonly (Schema | Fault)[];
-  /** Maps a record's index to its index in the request. Undefined if they are equal. */
-  readonly positions: readonly number[] | undefined;
-  /** The fault of each request item. Faults from partitions are added after submission. */
-  readonly outcomes: (Fault | undefined)[];
-  readonly hostFault: HostFault | undefined;
-}
-
-/**
- * Returns a fault if the client may not report for a host.
- * @param state the host's partition.
- */
-export type HostFault = (hostId: string, state: Pick<PartitionState, 'hosts'>) => Fault | undefined;
-
-type Selected = ReturnType<typeof selectRecords> extends Map<number, infer S> ? S : never;
-
 export const SURPLUS_FACTOR = 2;
 /** Size of the cache of schemas from requests, which is separate from the schemas in the log. */
 const REQUEST_SCHEMAS_MAX = 20_000;
-/** Bytes per submission. The smallest log accepts 2 MiB entries, and an entry may batch other requests. */
-const SUBMITTED_BYTES_MAX = 1024 * 1024;
 const SYSTEM_PREFIX_BYTES = Buffer.from(SYSTEM_HOST_PREFIX);
 
 export class Ingest {
@@ -89,10 +66,16 @@ export class Ingest {
   readonly #json: JsonReportDecoder;
   /** A clock that ignores wall clock jumps unless the senders' timestamps confirm them. */
   readonly #steady: LeaderClock;
+  readonly #highestIndexes: Float64Array;
 
   constructor(private readonly options: IngestOptions) {
     const { clock, partitions } = options;
-    this.#steady = new LeaderClock(clock, Math.max(...partitions.replicas.map(({ state }) => state.timeMs)));
+    this.#highestIndexes = new Float64Array(partitions.count);
+    const times = Array.from(
+      { length: partitions.count },
+      (_, i) => partitions.writes.stateOf(i)?.timeMs ?? 0,
+    );
+    this.#steady = new LeaderClock(clock, Math.max(...times));
     this.#json = new JsonReportDecoder(this.#schemas, () => options.settings.current.limits);
   }
 
@@ -110,8 +93,8 @@ export class Ingest {
    * Stores a gRPC batch and returns an outcome per report.
    * @throws {Fault} if the block is malformed.
    */
-  async storeBatch(batch: Batch, hostFault?: HostFault): Promise<BatchAck> {
-    const { refusals, applied, logIndex: index, ...counts } = await this.#storeMessages(batch, hostFault);
+  async storeBatch(batch: Batch, policy?: HostPolicy): Promise<BatchAck> {
+    const { refusals, applied, logIndex: index, ...counts } = await this.#storeMessages(batch, policy);
     return {
       sequence: batch.sequence,
       ...counts,
@@ -125,22 +108,22 @@ export class Ingest {
    * Stores a parsed JSON body: one report or an array of reports.
    * @throws {Fault} the first report's fault if all reports were rejected.
    */
-  async storeJson(body: unknown, hostFault?: HostFault): Promise<IngestResult> {
+  async storeJson(body: unknown, policy?: HostPolicy): Promise<IngestResult> {
     const items = Array.isArray(body) ? body : [body];
     const nowSeconds = this.options.clock.nowMs() / 1_000;
     const reports = items.map((item) => this.#decode(item, nowSeconds));
-    const result = await this.#storeReports(reports, hostFault);
+    const result = await this.#storeReports(reports, policy);
     const first = result.refusals[0];
     if (first !== undefined && result.refusals.length === items.length) throw first.fault;
     return result;
   }
 
-  #storeMessages({ block, schemas, reports }: Batch, hostFault?: HostFault): Promise<IngestResult> {
+  #storeMessages({ block, schemas, reports }: Batch, policy?: HostPolicy): Promise<IngestResult> {
     const { limits } = this.options.settings.current;
-    if (block !== undefined) return this.#storeBlock(new Block(block), hostFault);
+    if (block !== undefined) return this.#storeBlock(new Block(block), policy);
     const resolved = resolveSchemas(schemas, this.#schemas, limits);
     const items = reports.map((report) => fromWire(report, resolved));
-    return this.#storeReports(items, hostFault);
+    return this.#storeReports(items, policy);
   }
 
   /**
@@ -160,7 +143,7 @@ export class Ingest {
   }
 
   /** Validates decoded reports, encodes the valid ones as a block, and stores it. */
-  async #storeReports(items: readonly (Report | Fault)[], hostFault?: HostFault): Promise<IngestResult> {
+  async #storeReports(items: readonly (Report | Fault)[], policy?: HostPolicy): Promise<IngestResult> {
     const nowMs = this.options.clock.nowMs();
     const limits = this.#limits(nowMs);
     const outcomes = items.map((item, i): Fault | undefined => {
@@ -173,10 +156,10 @@ export class Ingest {
     const positions = outcomes.flatMap((fault, i) => (fault === undefined ? [i] : []));
     const block = new Block(encodeBlock(good, () => true));
     const schemas = [...new Map(good.map(({ schema }) => [schema.hash, schema])).values()];
-    return this.#store({ block, schemas, positions, outcomes, hostFault });
+    return this.#store({ block, schemas, positions, outcomes, policy });
   }
 
-  async #storeBlock(block: Block, hostFault?: HostFault): Promise<IngestResult> {
+  async #storeBlock(block: Block, policy?: HostPolicy): Promise<IngestResult> {
     const nowMs = this.options.clock.nowMs();
     const limits = this.#limits(nowMs);
     const schemas = resolveSchemas(block.schemas, this.#schemas, limits);
@@ -187,55 +170,41 @@ export class Ingest {
       else if (checks[i] === RecordCheck.good) outcomes.push(undefined);
       else outcomes.push(recordFault(block, at, schemas, limits, nowMs));
     }
-    return this.#store({ block, schemas, positions: undefined, outcomes, hostFault });
+    return this.#store({ block, schemas, positions: undefined, outcomes, policy });
   }
 
   /** Submits each record that has no fault yet to its partition. */
-  async #store({ block, schemas, positions, outcomes, hostFault }: Checked): Promise<IngestResult> {
+  async #store(request: Checked): Promise<IngestResult> {
     const { partitions, onResult, acceptsSystemHosts = false } = this.options;
-    const { replicas } = partitions;
+    const { block, outcomes, policy } = request;
     if (block.count > 0)
       this.#steady.heard(block.hostIdAt(block.start), block.timestampAt(block.start) * 1_000);
-    const itemOf = (i: number): number => positions?.[i] ?? i;
     const nowMs = Math.min(this.options.clock.nowMs(), this.#steady.nowMs());
-    const selected = selectRecords({ block, schemas }, (at, i) => {
-      const hostIdBytes = block.hostIdBytesAt(at);
-      if (!acceptsSystemHosts && hasSystemPrefix(hostIdBytes)) outcomes[itemOf(i)] ??= reservedHostFault();
-      const partition = partitions.partitionOfBytes(hostIdBytes);
-      const { state } = replicas[partition] as { state: IngestState };
-      outcomes[itemOf(i)] ??= hostFault?.(block.hostIdAt(at), state) ?? this.#expiredFault(block, at, nowMs);
-      if (outcomes[itemOf(i)] !== undefined) return undefined;
-      if (state.schemas.hasRoomFor(schemas[block.schemaAt(at)] as Schema)) return partition;
-      outcomes[itemOf(i)] = schemasFullFault();
-      return undefined;
-    });
-    const counts = { duplicates: 0, late: 0 };
-    const applied: LogPosition[] = [];
-    const submit = async (partition: number, selection: Selected): Promise<void> => {
-      try {
-        const { index, statuses } = await partitions.writes.submit(partition, selection);
-        applied.push({ partition, index });
-        statuses.forEach((status, i) => {
-          if (status === ReportStatus.duplicate) counts.duplicates++;
-          else if (status === ReportStatus.late) counts.late++;
-          else if (status !== ReportStatus.accepted)
-            outcomes[itemOf(selection.positions[i] as number)] = statusFault(status);
-        });
-      } catch (error) {
-        const fault = toClientFault(toFault(error));
-        for (const i of selection.positions) outcomes[itemOf(i)] = fault;
-      }
-    };
-    const submitted: Promise<void>[] = [];
-    for (const [partition, selection] of selected)
-      for (const part of splitSelection(selection)) submitted.push(submit(partition, part));
-    await Promise.all(submitted);
+    const writer = new RequestWriter(partitions, request);
+    await writer.write((at, hostId) =>
+      !acceptsSystemHosts && hasSystemPrefix(hostId)
+        ? reservedHostFault()
+        : (policy?.hostFault(block.hostIdAt(at)) ?? this.#expiredFault(block, at, nowMs)),
+    );
+    const { duplicates, late, applied } = writer;
     const refusals: ItemRefusal[] = [];
     outcomes.forEach((fault, index) => fault !== undefined && refusals.push({ index, fault }));
-    const accepted = outcomes.length - refusals.length - counts.duplicates - counts.late;
-    const result = { accepted, ...counts, refusals, applied, logIndex: summedIndex(partitions, applied) };
+    const accepted = outcomes.length - refusals.length - duplicates - late;
+    const result = { accepted, duplicates, late, refusals, applied, logIndex: this.#summedIndex(applied) };
     onResult(result);
     return result;
+  }
+
+  /** The sum of the highest known applied index of each partition. It never decreases in this process. */
+  #summedIndex(applied: readonly LogPosition[]): number {
+    if (applied.length === 0) return 0;
+    const { writes } = this.options.partitions;
+    const highest = this.#highestIndexes;
+    for (const { partition, index } of applied) highest[partition] = Math.max(highest[partition] ?? 0, index);
+    let sum = 0;
+    for (let partition = 0; partition < highest.length; partition++)
+      sum += highest[partition] = Math.max(highest[partition] ?? 0, writes.appliedIndexOf(partition));
+    return sum;
   }
 
   #expiredFault(block: Block, at: number, nowMs: number): Fault | undefined {
@@ -270,42 +239,7 @@ function reservedHostFault(): Fault {
   return new Fault('permission_denied', message, { reason: 'host_reserved' });
 }
 
-/** Splits a large selection, in order, into parts that each fit a log entry. */
-function splitSelection(selection: Selected): readonly Selected[] {
-  const { block, records, positions } = selection;
-  if (block.bytes.length <= SUBMITTED_BYTES_MAX) return [selection];
-  const parts: Selected[] = [];
-  for (let from = 0, to = 0; from < records.length; from = to) {
-    for (let bytes = 0; to < records.length && bytes < SUBMITTED_BYTES_MAX; to++) {
-      const at = records[to] as number;
-      bytes += block.next(at) - at;
-    }
-    parts.push({ ...selection, records: records.slice(from, to), positions: positions.slice(from, to) });
-  }
-  return parts;
-}
-
-/** Maps a failed log to `unavailable`: the client should retry, possibly on another broker. */
-function toClientFault(fault: Fault): Fault {
-  if (fault.code !== 'data_loss') return fault;
-  return new Fault('unavailable', 'the log cannot be written', { cause: fault, reason: 'log_broken' });
-}
-
 export function surplusFault(reportsMax: number): Fault {
   const message = `request has more than ${reportsMax} reports; split it into smaller requests`;
   return new Fault('invalid_argument', message, { reason: 'too_many_reports' });
-}
-
-/** Capacity is freed as old reports leave the retained log. */
-function schemasFullFault(): Fault {
-  const message = "the partition's schema table is full; retry in 60 s or reduce series churn";
-  return new Fault('resource_exhausted', message, { reason: 'schemas_full', retryAfterMs: 60_000 });
-}
-
-/** The sum of all partitions' applied indexes. It includes `applied`, even if a local replica lags behind. */
-function summedIndex({ replicas }: IngestPartitions, applied: readonly LogPosition[]): number {
-  if (applied.length === 0) return 0;
-  const indexes = replicas.map(({ state }) => state.appliedIndex);
-  for (const { partition, index } of applied) indexes[partition] = Math.max(indexes[partition] ?? 0, index);
-  return indexes.reduce((sum, index) => sum + index, 0);
 }

@@ -45,9 +45,13 @@ export class MemoryIngest {
     replica.start();
     replica.lead();
     const partitions: IngestPartitions = {
-      replicas: [replica],
+      count: 1,
       partitionOfBytes: () => 0,
-      writes: { submit: (_, selection) => replica.submit(selection) },
+      writes: {
+        stateOf: () => replica.state,
+        appliedIndexOf: () => replica.state.appliedIndex,
+        submit: (_, selection) => replica.submit(selection),
+      },
     };
     this.partitions = partitions;
     this.ingest = new Ingest({ partitions, settings, clock, onResult: (result) => results.push(result) });

@@ -4,16 +4,22 @@ import type { PartitionState } from '@ringwatch/partition';
 import type { Outcome } from '@ringwatch/replica';
 
 /** The part of a partition's replicated state that admission checks read. */
-export type IngestState = Pick<PartitionState, 'timeMs' | 'appliedIndex' | 'hosts' | 'schemas'>;
+export type IngestState = Pick<PartitionState, 'timeMs' | 'hosts' | 'schemas'>;
 
 export interface IngestPartitions {
-  /** The local replica of each partition, indexed by partition number. */
-  readonly replicas: readonly { readonly state: IngestState }[];
+  readonly count: number;
   /** Maps a UTF-8 host id to its partition. */
   partitionOfBytes(hostId: Buffer): number;
   readonly writes: {
-    /** Appends records through the partition's leader. Resolves when they are committed and applied. */
-    submit(partition: number, selection: Selection): Promise<Outcome>;
+    /** Returns the state of the local replica, or undefined if this broker has no usable replica. */
+    stateOf(partition: number): IngestState | undefined;
+    /** Returns the latest applied index that this broker knows of, or 0. */
+    appliedIndexOf(partition: number): number;
+    /**
+     * Appends records through the partition's leader. Resolves when they are committed and applied.
+     * @param checks the `LeaderCheck` bits that the leader must apply first.
+     */
+    submit(partition: number, selection: Selection, checks: number): Promise<Outcome>;
   };
 }
 

@@ -51,10 +51,11 @@ export class SystemIngest {
     }
     this.#ingest.checkCount(countReports(batch));
     const own = caller && `${SYSTEM_HOST_PREFIX}${caller.role}/${caller.name}`;
-    return this.#ingest.storeBatch(batch, (hostId) => {
+    const hostFault = (hostId: string): Fault | undefined => {
       if (own === undefined ? isSystemHost(hostId) : hostId === own) return undefined;
       const detail = `this client may send self-reports only for ${own ?? `${SYSTEM_HOST_PREFIX}*`}`;
       return new Fault('permission_denied', detail, { reason: 'host_not_permitted' });
-    });
+    };
+    return this.#ingest.storeBatch(batch, { hostFault });
   }
 }

@@ -5,14 +5,15 @@ import { Partitions } from '@ringwatch/cluster-node';
 import type {
   DeleteHostReply,
   DeleteHostRequest,
+  DescribeHostReply,
+  DescribeHostRequest,
+  GetLeadershipReply,
   GetRollupsReply,
   GetRollupsRequest,
   Part,
   PartOutcome,
 } from '@ringwatch/contracts';
-import { toItemFault } from '@ringwatch/ingest';
-import { Fault, toFault } from '@ringwatch/kernel';
-import { Block, LIMITS_CEILING, resolveSchemas, SchemaTable, type Schema } from '@ringwatch/metrics';
+import { SchemaTable } from '@ringwatch/metrics';
 import { Lifecycle } from '@ringwatch/service';
 import { serveInOrder } from '../ingest/push-stream.ts';
 
@@ -27,13 +28,14 @@ export class PeerController {
   @GrpcStreamCall('PeerService', 'Forward')
   forward(call: ServerDuplexStream<Part, PartOutcome>): Promise<void> {
     const schemas = new SchemaTable();
-    const answer = (part: Part): Promise<PartOutcome> => this.#store(part, schemas);
+    const answer = (part: Part): Promise<PartOutcome> =>
+      this.partitions.writes.local.storePart(part, schemas);
     return serveInOrder(call, { answer, bytesOf: ({ block }) => block.length }, this.lifecycle.signal);
   }
 
   @GrpcMethod('PeerService', 'DeleteHost')
   deleteHost({ hostId, by = '' }: DeleteHostRequest): Promise<DeleteHostReply> {
-    return this.partitions.deleteHostHere(hostId, by);
+    return this.partitions.writes.local.deleteHost(hostId, by);
   }
 
   @GrpcMethod('PeerService', 'GetRollups')
@@ -42,24 +44,13 @@ export class PeerController {
     return { records: records.map((record) => ({ ...record, schemas: [...record.schemas] })), next };
   }
 
-  async #store({ sequence, partition, block: bytes }: Part, table: SchemaTable): Promise<PartOutcome> {
-    try {
-      const block = new Block(bytes);
-      const schemas = resolveSchemas(block.schemas, table, LIMITS_CEILING);
-      const unknown = schemas.find((schema) => schema instanceof Fault);
-      if (unknown !== undefined) throw unknown;
-      const selection = { block, schemas: schemas as readonly Schema[], records: recordsOf(block) };
-      const { index, statuses } = await this.partitions.submitHere(partition, selection);
-      return { sequence, index, statuses: Buffer.from(statuses), fault: undefined };
-    } catch (error) {
-      const fault = toItemFault({ index: 0, fault: toFault(error) });
-      return { sequence, index: 0, statuses: Buffer.alloc(0), fault };
-    }
+  @GrpcMethod('PeerService', 'GetLeadership')
+  getLeadership(): GetLeadershipReply {
+    return this.partitions.writes.local.leadership();
   }
-}
 
-function recordsOf(block: Block): number[] {
-  const records: number[] = [];
-  for (let at = block.start; at < block.end; at = block.next(at)) records.push(at);
-  return records;
+  @GrpcMethod('PeerService', 'DescribeHost')
+  describeHost({ hostId, topic }: DescribeHostRequest): DescribeHostReply {
+    return { json: JSON.stringify(this.partitions.writes.local.describeHost(hostId, topic)) };
+  }
 }

@@ -1,6 +1,6 @@
 import { Module, type DynamicModule } from '@nestjs/common';
 import { ALERTING_VERSION } from '@ringwatch/cluster';
-import type { ControlGroup, Partitions } from '@ringwatch/cluster-node';
+import { Partitions, type ControlGroup } from '@ringwatch/cluster-node';
 import { countLive, createIngest, FairIngest, ReporterLimits, SystemIngest } from '@ringwatch/ingest';
 import type { Clock } from '@ringwatch/kernel';
 import { publishLimitUses, type ServiceProcess } from '@ringwatch/service';
@@ -9,12 +9,14 @@ import type { SettingsHolder } from '../settings.ts';
 import { IngestController } from './ingest.controller.ts';
 import { IngestMetrics } from './ingest-metrics.ts';
 import { ReportsController } from './reports.controller.ts';
+import { RoutingController } from './routing.controller.ts';
 import { SelfReportController } from './self-report.controller.ts';
 
 /** The right that each route of this module requires. */
 export const INGEST_RIGHTS: RouteRights = {
   'POST /api/v1/reports': 'report',
   'CALL /ringwatch.v1.IngestService/*': 'report',
+  'CALL /ringwatch.v1.RoutingService/*': 'report',
   'CALL /ringwatch.v1.SelfReportService/*': 'member',
 };
 
@@ -44,8 +46,9 @@ export class IngestModule {
     const isSupported = (): boolean => control.state.clusterVersion >= ALERTING_VERSION;
     return {
       module: IngestModule,
-      controllers: [IngestController, ReportsController, SelfReportController],
+      controllers: [IngestController, ReportsController, RoutingController, SelfReportController],
       providers: [
+        { provide: Partitions, useValue: partitions },
         { provide: FairIngest, useValue: ingest },
         { provide: ReporterLimits, useValue: limits },
         { provide: SystemIngest, useValue: new SystemIngest({ partitions, settings, clock, isSupported }) },

@@ -1,7 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { Controller, Delete, Get, Headers, HttpCode, Param, Req } from '@nestjs/common';
 import { Clients } from '@ringwatch/service';
-import { toPlain } from '@ringwatch/metrics';
 import type { FastifyRequest } from 'fastify';
 import { Reporters } from '../ingest/reporters.ts';
 import type { HostStorageAnswer, RefusedAnswer } from '../rest-schemas.ts';
@@ -25,26 +24,16 @@ export class HostsController {
 
   /** Returns the storage clusters that hold the host's reports. */
   @Get(':hostId/storage')
-  storage(@Param('hostId') hostId: string): HostStorageAnswer {
-    const storage = this.hosts.storageOf(hostId);
+  async storage(@Param('hostId') hostId: string): Promise<HostStorageAnswer> {
+    const storage = await this.hosts.storageOf(hostId);
     const { cluster, identity = null, before, settled = null, digits = null } = storage;
     return { cluster, identity, before: [...before], settled, digits };
   }
 
-  /**
-   * Returns the late reports that were rejected because they conflict with stored reports. With a shared
-   * store, only the broker that writes the host's partition has them.
-   */
+  /** Returns the late reports that were rejected because they conflict with stored reports. */
   @Get(':hostId/refused')
-  refused(@Headers() headers: IncomingHttpHeaders, @Param('hostId') hostId: string): RefusedAnswer {
+  refused(@Headers() headers: IncomingHttpHeaders, @Param('hostId') hostId: string): Promise<RefusedAnswer> {
     this.clients.identify(headers)?.reads.check(hostId);
-    const { count, last } = this.hosts.refused(hostId);
-    return {
-      count,
-      last: last.map(({ refused, kept }) => ({
-        refused: toPlain(refused),
-        ...(kept !== undefined && { kept: toPlain(kept) }),
-      })),
-    };
+    return this.hosts.refused(hostId);
   }
 }

@@ -44,9 +44,12 @@ const CALLERS: Readonly<Record<(typeof APPS)[number], Readonly<Record<string, re
     'MonitorService/Subscribe': ALL,
     'MonitorService/TopHosts': ALL,
     'PeerService/DeleteHost': ['broker'],
+    'PeerService/DescribeHost': ['broker'],
     'PeerService/Forward': ['broker'],
+    'PeerService/GetLeadership': ['broker'],
     'PeerService/GetRollups': ['broker'],
     'PeerService/Read': ['broker'],
+    'RoutingService/GetLeaders': ALL,
     'SelfReportService/Store': ['gateway', 'config-sync'],
     'SignOutService/Exchange': ['broker', 'gateway'],
   },
@@ -250,7 +253,7 @@ test('a certificate with a host limit reports and reads only its own hosts', asy
   onTestFinished(() => client.close());
   onTestFinished(() => queries.close());
   for (const method of Object.keys(CALLERS.broker)) {
-    const wanted = method.startsWith('IngestService/') ? 'let in' : 'PERMISSION_DENIED';
+    const wanted = /^(Ingest|Routing)Service\//.test(method) ? 'let in' : 'PERMISSION_DENIED';
     expect([method, await call(client, `/ringwatch.v1.${method}`)]).toEqual([method, wanted]);
   }
   const timestamp = Date.now() / 1_000;

@@ -62,6 +62,7 @@ export class Partitions implements ReplicaHost {
   readonly directory: Routing['directory'];
   readonly channels: Routing['channels'];
   readonly writes: Routing['writes'];
+  readonly poller: Routing['poller'];
   readonly #options: PartitionsOptions;
   readonly #raft: RaftThread;
   readonly #cache: EntryCache;
@@ -89,6 +90,7 @@ export class Partitions implements ReplicaHost {
       directory: this.directory,
       channels: this.channels,
       writes: this.writes,
+      poller: this.poller,
     } = createRouting(this, options));
   }
 
@@ -203,11 +205,6 @@ export class Partitions implements ReplicaHost {
   /** Stores reports if this broker is the partition's leader. {@link writes} finds the leader. */
   async submitHere(partition: number, selection: Selection): Promise<Outcome> {
     return this.replica(partition).submit(selection);
-  }
-
-  async deleteHostHere(hostId: string, by: string): Promise<HostDeletion> {
-    const partition = this.partitionOf(hostId);
-    return { partition, index: await this.replica(partition).deleteHost(hostId, by) };
   }
 
   replicaOf(hostId: string): Replica {

@@ -31,9 +31,15 @@ export interface PartitionDirectoryOptions extends ClusterLocator {
   readonly serves: (partition: number) => boolean;
 }
 
+interface Leadership {
+  readonly term: number;
+  readonly appliedIndex: number;
+}
+
 export class PartitionDirectory {
   /** The last node that was seen or reported to lead each partition. */
   readonly #hints = new Map<number, NodeId>();
+  readonly #reported = new Map<number, Leadership>();
 
   constructor(private readonly options: PartitionDirectoryOptions) {}
 
@@ -74,6 +80,21 @@ export class PartitionDirectory {
   /** Records that `node` accepted a write for a partition, or that a replica named it as the leader. */
   recordLeader(partition: number, node: NodeId): void {
     this.#hints.set(partition, node);
+  }
+
+  /** Records a node's own claim to lead a partition, unless a leader of a later term has reported. */
+  recordLeadership(
+    node: NodeId,
+    { partition, term, appliedIndex }: Leadership & { partition: number },
+  ): void {
+    if (term < (this.#reported.get(partition)?.term ?? 0)) return;
+    this.#reported.set(partition, { term, appliedIndex });
+    this.recordLeader(partition, node);
+  }
+
+  /** Returns the applied index that a partition's leader last reported, or 0. */
+  reportedIndexOf(partition: number): number {
+    return this.#reported.get(partition)?.appliedIndex ?? 0;
   }
 
   /** Drops the hint for a partition if it names `node`. */

@@ -1,5 +1,6 @@
 /**
- * Forwards writes to the leaders of partitions: reports on one stream per broker, deletions as unary calls.
+ * Forwards writes to the leaders of partitions: reports on one stream per broker, other requests as unary
+ * calls.
  *
  * 1. If a stream ends, the outcome of its pending parts is unknown. The client retries, which is idempotent
  *    because (host, timestamp) is the key.
@@ -8,11 +9,18 @@
  */
 import { Metadata, type ChannelCredentials, type ClientDuplexStream } from '@grpc/grpc-js';
 import { CHANNEL_OPTIONS, faultCodeOf, faultOfGrpc } from '@ringwatch/broker-client';
-import { PeerServiceClient, type DeleteHostReply, type Part, type PartOutcome } from '@ringwatch/contracts';
-import { Fault, type Clock } from '@ringwatch/kernel';
+import {
+  PeerServiceClient,
+  type DeleteHostReply,
+  type DescribeHostReply,
+  type Part,
+  type PartOutcome,
+} from '@ringwatch/contracts';
+import { Fault, toFault, type Clock } from '@ringwatch/kernel';
 import { gatherBlock, selectedBytes, type Selection } from '@ringwatch/metrics';
 import type { NodeId } from '@ringwatch/raft';
 import { Submissions, type Outcome } from '@ringwatch/replica';
+import { Redirect } from './leader-finder.ts';
 
 /** The longest delay that a frozen leader causes for senders. A new leader is elected within this time. */
 const RESPONSE_TIMEOUT_MS = 2_000;
@@ -40,19 +48,31 @@ export class Peers {
 
   /**
    * Forwards reports of one partition to its leader.
+   * @param checks the `LeaderCheck` bits that the leader applies first.
    * @throws {Fault} if the leader does not confirm them.
    */
-  async forward(leader: NodeId, partition: number, selection: Selection): Promise<Outcome> {
-    return this.#to(leader).forward(partition, selection);
+  async forward(leader: NodeId, partition: number, selection: Selection, checks = 0): Promise<Outcome> {
+    return this.#to(leader).forward(partition, selection, checks);
   }
 
   async deleteHost(leader: NodeId, hostId: string, by: string): Promise<DeleteHostReply> {
-    return this.#to(leader).deleteHost(hostId, by);
+    return this.#to(leader).call((client, ...rest) => client.deleteHost({ hostId, by }, ...rest));
+  }
+
+  async describeHost(node: NodeId, hostId: string, topic: string): Promise<unknown> {
+    const { json } = await this.#to(node).call<DescribeHostReply>((client, ...rest) =>
+      client.describeHost({ hostId, topic }, ...rest),
+    );
+    return JSON.parse(json);
   }
 
   /** Resolves unless the node times out. A refused connection delays no request, so it resolves too. */
   async probe(node: NodeId): Promise<void> {
-    await this.#to(node).probe();
+    try {
+      await this.#to(node).call<unknown>((client, ...rest) => client.getLeadership({}, ...rest));
+    } catch (error) {
+      if (toFault(error).code === 'deadline_exceeded') throw error;
+    }
   }
 
   close(): void {
@@ -78,6 +98,13 @@ export class Peers {
   }
 }
 
+type UnaryCall<R> = (
+  client: PeerServiceClient,
+  metadata: Metadata,
+  options: { deadline: number },
+  callback: (error: Error | null, reply: R) => void,
+) => unknown;
+
 interface Waiting {
   readonly resolve: (outcome: Outcome) => void;
   readonly reject: (fault: Fault) => void;
@@ -86,8 +113,8 @@ interface Waiting {
 class PeerStream {
   readonly #client: PeerServiceClient;
   readonly #call: ClientDuplexStream<Part, PartOutcome>;
-  /** One queue per partition, which merges concurrent batches into one part. */
-  readonly #submissions = new Map<number, Submissions>();
+  /** One queue per partition and set of checks, which merges concurrent batches into one part. */
+  readonly #submissions = new Map<string, Submissions>();
   readonly #waiting = new Map<number, Waiting>();
   /** Hashes of the schemas whose keys were sent on this stream. */
   readonly #sent = new Set<string>();
@@ -104,11 +131,11 @@ class PeerStream {
     this.#client = new PeerServiceClient(address, options.credentials, CHANNEL_OPTIONS);
     this.#call = this.#client.forward();
     this.#call.on('data', (outcome: PartOutcome) => this.#handleOutcome(outcome));
-    this.#call.on('error', (error) => this.end(faultOfGrpc(error, address)));
+    this.#call.on('error', (error) => this.end(peerFault(error, address)));
     this.#call.on('end', () => this.end(new Fault('unavailable', `${address} ended the stream`)));
   }
 
-  async forward(partition: number, selection: Selection): Promise<Outcome> {
+  async forward(partition: number, selection: Selection, checks: number): Promise<Outcome> {
     const bytes = selectedBytes(selection);
     if (this.#waitingBytes > 0 && this.#waitingBytes + bytes > WAITING_BYTES_MAX) {
       const detail = `forwarding queue to ${this.address} is full (limit ${WAITING_BYTES_MAX} bytes)`;
@@ -116,23 +143,25 @@ class PeerStream {
     }
     this.#waitingBytes += bytes;
     try {
-      return await this.#submissionsOf(partition).submit(selection);
+      return await this.#submissionsOf(partition, checks).submit(selection);
     } finally {
       this.#waitingBytes -= bytes;
     }
   }
 
-  #submissionsOf(partition: number): Submissions {
-    let submissions = this.#submissions.get(partition);
+  #submissionsOf(partition: number, checks: number): Submissions {
+    const key = `${partition}/${checks}`;
+    let submissions = this.#submissions.get(key);
     if (submissions === undefined) {
-      const store = (selections: readonly Selection[]): Promise<Outcome> => this.#send(partition, selections);
+      const store = (selections: readonly Selection[]): Promise<Outcome> =>
+        this.#send(partition, selections, checks);
       submissions = new Submissions({ store, defer: (run) => void setImmediate(run) });
-      this.#submissions.set(partition, submissions);
+      this.#submissions.set(key, submissions);
     }
     return submissions;
   }
 
-  #send(partition: number, selections: readonly Selection[]): Promise<Outcome> {
+  #send(partition: number, selections: readonly Selection[], checks: number): Promise<Outcome> {
     if (this.#sent.size > SENT_SCHEMAS_MAX) this.#sent.clear();
     const block = gatherBlock(selections, { knows: (hash) => this.#sent.has(hash) });
     for (const { block: from, schemas, records } of selections)
@@ -141,27 +170,15 @@ class PeerStream {
       this.#sequence = (this.#sequence + 1) >>> 0;
       this.#waiting.set(this.#sequence, { resolve, reject });
       if (this.#waiting.size === 1) this.#armTimer();
-      this.#call.write({ sequence: this.#sequence, partition, block });
+      this.#call.write({ sequence: this.#sequence, partition, block, ...(checks !== 0 && { checks }) });
     });
   }
 
-  deleteHost(hostId: string, by: string): Promise<DeleteHostReply> {
-    const deadline = Date.now() + RESPONSE_TIMEOUT_MS;
+  call<R>(start: UnaryCall<R>): Promise<R> {
     return new Promise((resolve, reject) => {
-      this.#client.deleteHost({ hostId, by }, new Metadata(), { deadline }, (error, reply) => {
+      start(this.#client, new Metadata(), { deadline: Date.now() + RESPONSE_TIMEOUT_MS }, (error, reply) => {
         if (error === null) resolve(reply);
-        else reject(faultOfGrpc(error, this.address));
-      });
-    });
-  }
-
-  probe(): Promise<void> {
-    const deadline = Date.now() + RESPONSE_TIMEOUT_MS;
-    return new Promise((resolve, reject) => {
-      this.#client.getRollups({ hostId: '', start: 0 }, new Metadata(), { deadline }, (error) => {
-        const fault = error && faultOfGrpc(error, this.address);
-        if (fault?.code === 'deadline_exceeded') reject(fault);
-        else resolve();
+        else reject(peerFault(error, this.address));
       });
     });
   }
@@ -179,7 +196,7 @@ class PeerStream {
     this.#waiting.clear();
   }
 
-  #handleOutcome({ sequence, index, statuses, fault }: PartOutcome): void {
+  #handleOutcome({ sequence, index, statuses, fault, leader }: PartOutcome): void {
     const waiting = this.#waiting.get(sequence);
     if (waiting === undefined) return;
     this.#waiting.delete(sequence);
@@ -193,7 +210,11 @@ class PeerStream {
     // The receiver has evicted schemas, so send all keys again.
     if (reason === 'unknown_schema') this.#sent.clear();
     const known = reason === 'unknown_schema' ? 'unavailable' : faultCodeOf(code);
-    waiting.reject(new Fault(known, detail, { reason, retryAfterMs }));
+    waiting.reject(
+      leader === undefined
+        ? new Fault(known, detail, { reason, retryAfterMs })
+        : new Redirect(detail, leader),
+    );
   }
 
   /** Starts the response timeout. Each response restarts it. */
@@ -203,4 +224,12 @@ class PeerStream {
       this.end(new Fault('deadline_exceeded', detail, { reason: 'peer_silent' }));
     });
   }
+}
+
+/** grpc-js reports a connection that breaks during a call as `cancelled` or `internal`, without a reason. */
+function peerFault(error: unknown, address: string): Fault {
+  const fault = faultOfGrpc(error, address);
+  const isBroken = (fault.code === 'cancelled' || fault.code === 'internal') && fault.reason === fault.code;
+  if (!isBroken) return fault;
+  return new Fault('unavailable', `the call to ${address} failed: ${fault.detail}`, { cause: error });
 }

@@ -1,30 +1,61 @@
-/** Sends writes to the leaders of their partitions, which may be this broker or any other. */
+/** Sends writes and host administration to the leaders of their partitions: this broker, or any other. */
+import { PARTIAL_PLACEMENT_VERSION } from '@ringwatch/cluster';
+import { Fault, toFault } from '@ringwatch/kernel';
 import type { Selection } from '@ringwatch/metrics';
+import type { PartitionState } from '@ringwatch/partition';
 import type { Outcome } from '@ringwatch/replica';
-import type { HostDeletion, Partitions } from '../hosting/partitions.ts';
+import type { HostDeletion } from '../hosting/partitions.ts';
 import { LeaderFinder, type LeaderFinderOptions } from './leader-finder.ts';
+import { LocalWrites, type HostDescriptions, type LocalPartitions } from './local-writes.ts';
 import type { Peers } from './peers.ts';
 
 export interface WriteRouterOptions extends Omit<LeaderFinderOptions, 'probe'> {
-  readonly local: Pick<Partitions, 'partitionOf' | 'submitHere' | 'deleteHostHere'>;
-  readonly peers: Pick<Peers, 'forward' | 'deleteHost' | 'probe'>;
+  readonly partitions: LocalPartitions;
+  readonly peers: Pick<Peers, 'forward' | 'deleteHost' | 'describeHost' | 'probe'>;
 }
 
+/** Reasons which guarantee that a request had no effect. */
+const UNSENT_REASONS = new Set([
+  'not_leader',
+  'no_leader',
+  'partition_not_hosted',
+  'no_connection',
+  'peer_unknown',
+]);
+
 export class WriteRouter {
+  /** Serves the requests of other brokers. */
+  readonly local: LocalWrites;
   readonly #finder: LeaderFinder;
 
   constructor(private readonly options: WriteRouterOptions) {
+    this.local = new LocalWrites(options.partitions, options.nodeId);
     this.#finder = new LeaderFinder({ ...options, probe: (node) => options.peers.probe(node) });
+  }
+
+  /** Returns the local replica's state if admission checks may use it. Older leaders run no checks. */
+  stateOf(partition: number): PartitionState | undefined {
+    const { partitions, state } = this.options;
+    const isUsable = partitions.serves(partition) || state().clusterVersion < PARTIAL_PLACEMENT_VERSION;
+    return isUsable ? partitions.local.get(partition)?.replica.state : undefined;
+  }
+
+  /** Returns the local replica's applied index, or else the last one that the leader reported. */
+  appliedIndexOf(partition: number): number {
+    return this.stateOf(partition)?.appliedIndex ?? this.options.directory.reportedIndexOf(partition);
   }
 
   /**
    * Stores reports of one partition through its leader.
+   * @param checks the `LeaderCheck` bits that the leader applies first.
    * @throws {Fault} as {@link LeaderFinder.run}. The reports may have been stored.
    */
-  submit(partition: number, selection: Selection): Promise<Outcome> {
-    const { nodeId, local, peers } = this.options;
+  submit(partition: number, selection: Selection, checks = 0): Promise<Outcome> {
+    const { nodeId, peers } = this.options;
     return this.#finder.run(partition, (node) =>
-      node === nodeId ? local.submitHere(partition, selection) : peers.forward(node, partition, selection),
+      node === nodeId
+        ? this.local.submit(partition, selection, checks)
+        : peers.forward(node, partition, selection, checks),
     );
   }
 
@@ -32,10 +63,48 @@ export class WriteRouter {
    * Deletes a host through its partition's leader.
    * @throws {Fault} `not_found` / `host_not_found`, or as {@link LeaderFinder.run}.
    */
-  deleteHost(hostId: string, by: string): Promise<HostDeletion> {
-    const { nodeId, local, peers } = this.options;
-    return this.#finder.run(local.partitionOf(hostId), (node) =>
-      node === nodeId ? local.deleteHostHere(hostId, by) : peers.deleteHost(node, hostId, by),
-    );
+  async deleteHost(hostId: string, by: string): Promise<HostDeletion> {
+    const { nodeId, partitions, peers } = this.options;
+    let unconfirmed: Fault | undefined;
+    try {
+      return await this.#finder.run(partitions.partitionOf(hostId), async (node) => {
+        try {
+          return await (node === nodeId
+            ? this.local.deleteHost(hostId, by)
+            : peers.deleteHost(node, hostId, by));
+        } catch (error) {
+          const fault = toFault(error);
+          if (fault.code !== 'not_found' && !UNSENT_REASONS.has(fault.reason)) unconfirmed = fault;
+          throw fault;
+        }
+      });
+    } catch (error) {
+      // The unconfirmed attempt may have deleted the host, so "not found" could be false.
+      throw toFault(error).code === 'not_found' ? (unconfirmed ?? error) : error;
+    }
+  }
+
+  /**
+   * Describes a host from the local replica, or else from the leader.
+   * @throws {Fault} `failed_precondition` if the leader is an older release, or as {@link LeaderFinder.run}.
+   */
+  async describeHost<T extends keyof HostDescriptions>(
+    hostId: string,
+    topic: T,
+  ): Promise<HostDescriptions[T]> {
+    const { nodeId, partitions, peers } = this.options;
+    const partition = partitions.partitionOf(hostId);
+    const describe = async (node: number): Promise<unknown> =>
+      node === nodeId ? this.local.describeHost(hostId, topic) : peers.describeHost(node, hostId, topic);
+    try {
+      const isLocal = this.local.canDescribe(partition, topic);
+      return (await (isLocal
+        ? describe(nodeId)
+        : this.#finder.run(partition, describe))) as HostDescriptions[T];
+    } catch (error) {
+      if (toFault(error).code !== 'unimplemented') throw error;
+      const detail = `cannot describe the host: query the leader of partition ${partition} directly`;
+      throw new Fault('failed_precondition', detail, { reason: 'not_leader' });
+    }
   }
 }

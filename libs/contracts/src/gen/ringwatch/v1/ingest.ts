@@ -25,6 +25,25 @@ export const protobufPackage = "ringwatch.v1";
 
 export const protobufFileName = "ringwatch/v1/ingest.proto";
 
+export interface GetLeadersRequest {
+}
+
+export interface GetLeadersReply {
+  /**
+   * Before a client sends reports to an advertised address, it should check that the broker there returns the
+   * same cluster id. Behind NAT, the address may belong to another cluster.
+   */
+  readonly clusterId: string;
+  /** The advertised gRPC addresses of the leaders, as `host:port`. */
+  readonly addresses: readonly string[];
+  /**
+   * One value per partition: the 1-based position of its leader in `addresses`, or 0 if it is unknown. A host's
+   * partition is xxh32 (seed 0) of its UTF-8 id, modulo the number of values. Empty while every broker holds
+   * every partition.
+   */
+  readonly leaders: readonly number[];
+}
+
 export interface Batch {
   /** Chosen by the client, echoed in the acknowledgement. */
   readonly sequence: number;
@@ -70,6 +89,123 @@ export interface LogPosition {
 export interface UploadReply {
   readonly acks: readonly BatchAck[];
 }
+
+function createBaseGetLeadersRequest(): GetLeadersRequest {
+  return {};
+}
+
+export const GetLeadersRequest: MessageFns<GetLeadersRequest> = {
+  encode(_: GetLeadersRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetLeadersRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetLeadersRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseGetLeadersReply(): GetLeadersReply {
+  return { clusterId: "", addresses: [], leaders: [] };
+}
+
+export const GetLeadersReply: MessageFns<GetLeadersReply> = {
+  encode(message: GetLeadersReply, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.clusterId !== "") {
+      writer.uint32(10).string(message.clusterId);
+    }
+    for (const v of message.addresses) {
+      writer.uint32(18).string(v!);
+    }
+    if (message.leaders.length !== 0) {
+      writer.uint32(26).fork();
+      for (const v of message.leaders) {
+        writer.uint32(v);
+      }
+      writer.join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetLeadersReply {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetLeadersReply() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.clusterId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.addresses.push(reader.string());
+            continue;
+          }
+          case 3: {
+            if (tag === 24) {
+              message.leaders.push(reader.uint32());
+
+              continue;
+            }
+
+            if (tag === 26) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.leaders.push(reader.uint32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
 
 function createBaseBatch(): Batch {
   return { sequence: 0, schemas: [], reports: [], block: undefined };
@@ -429,6 +565,54 @@ export const IngestServiceClient = makeGenericClientConstructor(
 ) as unknown as {
   new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): IngestServiceClient;
   service: typeof IngestServiceService;
+  serviceName: string;
+};
+
+/**
+ * Lets a client send each report directly to the broker that leads its partition. This is an optimisation:
+ * any broker accepts any report. Every client that may send reports may call it.
+ */
+export type RoutingServiceService = typeof RoutingServiceService;
+export const RoutingServiceService = {
+  getLeaders: {
+    path: "/ringwatch.v1.RoutingService/GetLeaders" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: GetLeadersRequest): Buffer => Buffer.from(GetLeadersRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): GetLeadersRequest => GetLeadersRequest.decode(value),
+    responseSerialize: (value: GetLeadersReply): Buffer => Buffer.from(GetLeadersReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): GetLeadersReply => GetLeadersReply.decode(value),
+  },
+} as const;
+
+export interface RoutingServiceServer extends UntypedServiceImplementation {
+  getLeaders: handleUnaryCall<GetLeadersRequest, GetLeadersReply>;
+}
+
+export interface RoutingServiceClient extends Client {
+  getLeaders(
+    request: GetLeadersRequest,
+    callback: (error: ServiceError | null, response: GetLeadersReply) => void,
+  ): ClientUnaryCall;
+  getLeaders(
+    request: GetLeadersRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: GetLeadersReply) => void,
+  ): ClientUnaryCall;
+  getLeaders(
+    request: GetLeadersRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: GetLeadersReply) => void,
+  ): ClientUnaryCall;
+}
+
+export const RoutingServiceClient = makeGenericClientConstructor(
+  RoutingServiceService,
+  "ringwatch.v1.RoutingService",
+) as unknown as {
+  new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): RoutingServiceClient;
+  service: typeof RoutingServiceService;
   serviceName: string;
 };
 

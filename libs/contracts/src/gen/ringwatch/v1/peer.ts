@@ -46,11 +46,40 @@ export interface ReadFrame {
   readonly last: boolean;
 }
 
+export interface GetLeadershipRequest {
+}
+
+export interface GetLeadershipReply {
+  readonly partitions: readonly LedPartition[];
+}
+
+export interface LedPartition {
+  readonly partition: number;
+  readonly term: number;
+  readonly appliedIndex: number;
+}
+
+export interface DescribeHostRequest {
+  readonly hostId: string;
+  /** "storage" or "refused". */
+  readonly topic: string;
+}
+
+export interface DescribeHostReply {
+  /** The description as JSON. */
+  readonly json: string;
+}
+
 export interface Part {
   readonly sequence: number;
   readonly partition: number;
   /** Validated reports as a block (docs/internals/formats/block.md). */
   readonly block: Buffer;
+  /**
+   * The admission checks that the leader runs for a sender without a replica, as a bit mask. Since cluster
+   * version 7. See docs/internals/write-path.md.
+   */
+  readonly checks?: number | undefined;
 }
 
 export interface PartOutcome {
@@ -60,7 +89,11 @@ export interface PartOutcome {
   /** One status byte per report. Empty if `fault` is set. */
   readonly statuses: Buffer;
   /** Set if the whole part was rejected. */
-  readonly fault?: ItemFault | undefined;
+  readonly fault?:
+    | ItemFault
+    | undefined;
+  /** With the fault `not_leader`: the node id of the leader, if the receiver knows it. */
+  readonly leader?: number | undefined;
 }
 
 export interface GetRollupsRequest {
@@ -234,8 +267,260 @@ export const ReadFrame: MessageFns<ReadFrame> = {
   },
 };
 
+function createBaseGetLeadershipRequest(): GetLeadershipRequest {
+  return {};
+}
+
+export const GetLeadershipRequest: MessageFns<GetLeadershipRequest> = {
+  encode(_: GetLeadershipRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetLeadershipRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetLeadershipRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseGetLeadershipReply(): GetLeadershipReply {
+  return { partitions: [] };
+}
+
+export const GetLeadershipReply: MessageFns<GetLeadershipReply> = {
+  encode(message: GetLeadershipReply, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.partitions) {
+      LedPartition.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetLeadershipReply {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetLeadershipReply() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.partitions.push(LedPartition.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseLedPartition(): LedPartition {
+  return { partition: 0, term: 0, appliedIndex: 0 };
+}
+
+export const LedPartition: MessageFns<LedPartition> = {
+  encode(message: LedPartition, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.partition !== 0) {
+      writer.uint32(8).uint32(message.partition);
+    }
+    if (message.term !== 0) {
+      writer.uint32(16).uint64(message.term);
+    }
+    if (message.appliedIndex !== 0) {
+      writer.uint32(24).uint64(message.appliedIndex);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): LedPartition {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseLedPartition() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.partition = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.term = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.appliedIndex = longToNumber(reader.uint64());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseDescribeHostRequest(): DescribeHostRequest {
+  return { hostId: "", topic: "" };
+}
+
+export const DescribeHostRequest: MessageFns<DescribeHostRequest> = {
+  encode(message: DescribeHostRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.hostId !== "") {
+      writer.uint32(10).string(message.hostId);
+    }
+    if (message.topic !== "") {
+      writer.uint32(18).string(message.topic);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DescribeHostRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDescribeHostRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.hostId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.topic = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseDescribeHostReply(): DescribeHostReply {
+  return { json: "" };
+}
+
+export const DescribeHostReply: MessageFns<DescribeHostReply> = {
+  encode(message: DescribeHostReply, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.json !== "") {
+      writer.uint32(10).string(message.json);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DescribeHostReply {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDescribeHostReply() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.json = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
 function createBasePart(): Part {
-  return { sequence: 0, partition: 0, block: Buffer.alloc(0) };
+  return { sequence: 0, partition: 0, block: Buffer.alloc(0), checks: undefined };
 }
 
 export const Part: MessageFns<Part> = {
@@ -248,6 +533,9 @@ export const Part: MessageFns<Part> = {
     }
     if (message.block.length !== 0) {
       writer.uint32(26).bytes(message.block);
+    }
+    if (message.checks !== undefined) {
+      writer.uint32(32).uint32(message.checks);
     }
     return writer;
   },
@@ -289,6 +577,14 @@ export const Part: MessageFns<Part> = {
             message.block = Buffer.from(reader.bytes());
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.checks = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -303,7 +599,7 @@ export const Part: MessageFns<Part> = {
 };
 
 function createBasePartOutcome(): PartOutcome {
-  return { sequence: 0, index: 0, statuses: Buffer.alloc(0), fault: undefined };
+  return { sequence: 0, index: 0, statuses: Buffer.alloc(0), fault: undefined, leader: undefined };
 }
 
 export const PartOutcome: MessageFns<PartOutcome> = {
@@ -319,6 +615,9 @@ export const PartOutcome: MessageFns<PartOutcome> = {
     }
     if (message.fault !== undefined) {
       ItemFault.encode(message.fault, writer.uint32(34).fork()).join();
+    }
+    if (message.leader !== undefined) {
+      writer.uint32(40).uint32(message.leader);
     }
     return writer;
   },
@@ -366,6 +665,14 @@ export const PartOutcome: MessageFns<PartOutcome> = {
             }
 
             message.fault = ItemFault.decode(reader, reader.uint32());
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.leader = reader.uint32();
             continue;
           }
         }
@@ -605,6 +912,26 @@ export const PeerServiceService = {
     responseSerialize: (value: ReadFrame): Buffer => Buffer.from(ReadFrame.encode(value).finish()),
     responseDeserialize: (value: Buffer): ReadFrame => ReadFrame.decode(value),
   },
+  /** Lists the partitions that the called broker leads. Since cluster version 7. */
+  getLeadership: {
+    path: "/ringwatch.v1.PeerService/GetLeadership" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: GetLeadershipRequest): Buffer => Buffer.from(GetLeadershipRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): GetLeadershipRequest => GetLeadershipRequest.decode(value),
+    responseSerialize: (value: GetLeadershipReply): Buffer => Buffer.from(GetLeadershipReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): GetLeadershipReply => GetLeadershipReply.decode(value),
+  },
+  /** Describes how a host is stored. Only a broker that flushes the host's partition responds. */
+  describeHost: {
+    path: "/ringwatch.v1.PeerService/DescribeHost" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: DescribeHostRequest): Buffer => Buffer.from(DescribeHostRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): DescribeHostRequest => DescribeHostRequest.decode(value),
+    responseSerialize: (value: DescribeHostReply): Buffer => Buffer.from(DescribeHostReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): DescribeHostReply => DescribeHostReply.decode(value),
+  },
 } as const;
 
 export interface PeerServiceServer extends UntypedServiceImplementation {
@@ -615,6 +942,10 @@ export interface PeerServiceServer extends UntypedServiceImplementation {
   getRollups: handleUnaryCall<GetRollupsRequest, GetRollupsReply>;
   /** Reads partitions for a query that another broker coordinates. Any replica can serve it. */
   read: handleServerStreamingCall<ReadRequest, ReadFrame>;
+  /** Lists the partitions that the called broker leads. Since cluster version 7. */
+  getLeadership: handleUnaryCall<GetLeadershipRequest, GetLeadershipReply>;
+  /** Describes how a host is stored. Only a broker that flushes the host's partition responds. */
+  describeHost: handleUnaryCall<DescribeHostRequest, DescribeHostReply>;
 }
 
 export interface PeerServiceClient extends Client {
@@ -656,6 +987,38 @@ export interface PeerServiceClient extends Client {
   /** Reads partitions for a query that another broker coordinates. Any replica can serve it. */
   read(request: ReadRequest, options?: Partial<CallOptions>): ClientReadableStream<ReadFrame>;
   read(request: ReadRequest, metadata?: Metadata, options?: Partial<CallOptions>): ClientReadableStream<ReadFrame>;
+  /** Lists the partitions that the called broker leads. Since cluster version 7. */
+  getLeadership(
+    request: GetLeadershipRequest,
+    callback: (error: ServiceError | null, response: GetLeadershipReply) => void,
+  ): ClientUnaryCall;
+  getLeadership(
+    request: GetLeadershipRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: GetLeadershipReply) => void,
+  ): ClientUnaryCall;
+  getLeadership(
+    request: GetLeadershipRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: GetLeadershipReply) => void,
+  ): ClientUnaryCall;
+  /** Describes how a host is stored. Only a broker that flushes the host's partition responds. */
+  describeHost(
+    request: DescribeHostRequest,
+    callback: (error: ServiceError | null, response: DescribeHostReply) => void,
+  ): ClientUnaryCall;
+  describeHost(
+    request: DescribeHostRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: DescribeHostReply) => void,
+  ): ClientUnaryCall;
+  describeHost(
+    request: DescribeHostRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: DescribeHostReply) => void,
+  ): ClientUnaryCall;
 }
 
 export const PeerServiceClient = makeGenericClientConstructor(

@@ -1,0 +1,70 @@
+/**
+ * Polls the other brokers for the partitions that they lead, while brokers hold only their shares. The
+ * responses keep the directory current for partitions that this broker neither hosts nor writes to, and
+ * clients receive them as the map of leaders.
+ */
+import { Metadata } from '@grpc/grpc-js';
+import { PARTIAL_PLACEMENT_VERSION } from '@ringwatch/cluster';
+import type { GetLeadersReply, GetLeadershipReply } from '@ringwatch/contracts';
+import type { Clock } from '@ringwatch/kernel';
+import type { PartitionDirectory, PartitionDirectoryOptions } from './partition-directory.ts';
+import type { PeerChannels } from './peer-channels.ts';
+
+export interface LeaderPollerOptions extends Pick<
+  PartitionDirectoryOptions,
+  'state' | 'addressOf' | 'nodeId'
+> {
+  readonly clusterId: string;
+  readonly directory: PartitionDirectory;
+  readonly channels: Pick<PeerChannels, 'clientOf'>;
+  readonly clock: Clock;
+}
+
+/** Also the deadline of each request. */
+const POLL_EVERY_MS = 2_000;
+
+export class LeaderPoller {
+  #cancel = (): void => undefined;
+
+  constructor(private readonly options: LeaderPollerOptions) {}
+
+  start(): void {
+    this.#cancel = this.options.clock.after(POLL_EVERY_MS, () => this.start());
+    if (this.#isPartial) this.#poll();
+  }
+
+  /** Call this before the channels close. */
+  stop(): void {
+    this.#cancel();
+  }
+
+  /** Returns the map for clients. It has no leaders while every broker holds every partition. */
+  leaders(): GetLeadersReply {
+    const { clusterId, directory, state } = this.options;
+    const addresses: string[] = [];
+    const leaders = (this.#isPartial ? state().placements : []).map((_, partition) => {
+      const address = directory.leaderOf(partition)?.address;
+      return address === undefined ? 0 : addresses.indexOf(address) + 1 || addresses.push(address);
+    });
+    return { clusterId, addresses, leaders };
+  }
+
+  get #isPartial(): boolean {
+    const { clusterVersion, members, placements } = this.options.state();
+    if (clusterVersion < PARTIAL_PLACEMENT_VERSION) return false;
+    return members.size > 3 && placements.some(({ replicas }) => replicas.length < members.size);
+  }
+
+  #poll(): void {
+    const { state, addressOf, channels, directory, nodeId: self } = this.options;
+    for (const { nodeId, addresses, state: memberState } of state().members.values()) {
+      if (nodeId === self || memberState === 'down') continue;
+      const record = (error: Error | null, reply: GetLeadershipReply): void => {
+        // A broker that does not respond keeps its hints until a write fails or a successor reports.
+        if (error === null) for (const led of reply.partitions) directory.recordLeadership(nodeId, led);
+      };
+      const client = channels.clientOf(addressOf(nodeId) ?? addresses.grpc);
+      client.getLeadership({}, new Metadata(), { deadline: Date.now() + POLL_EVERY_MS }, record);
+    }
+  }
+}

@@ -1,0 +1,260 @@
+/** Routes writes between real gRPC servers. The partition is one replica that any node can lead. */
+import {
+  ChannelCredentials,
+  Server,
+  ServerCredentials,
+  type handleUnaryCall,
+  type ServerDuplexStream,
+} from '@grpc/grpc-js';
+import { ControlState, PARTIAL_PLACEMENT_VERSION } from '@ringwatch/cluster';
+import {
+  PeerServiceService,
+  type DeleteHostRequest,
+  type DescribeHostRequest,
+  type Part,
+  type PartOutcome,
+} from '@ringwatch/contracts';
+import { LeaderCheck } from '@ringwatch/ingest';
+import { Fault, silentLogger, toFault } from '@ringwatch/kernel';
+import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
+import { systemClock } from '@ringwatch/kernel/system';
+import { Block, encodeBlock, packValues, schemaOf, SchemaTable, type Selection } from '@ringwatch/metrics';
+import { PartitionState } from '@ringwatch/partition';
+import { EntryCache, Replica } from '@ringwatch/replica';
+import { MemoryReplicaLog, MemoryTarget } from '@ringwatch/replica/fake';
+import { afterEach, expect, test } from 'vitest';
+import { PeerChannels } from './peer-channels.ts';
+import { Peers } from './peers.ts';
+import { createRouting, type Routing } from './routing.ts';
+
+const NODES = [1, 2, 3, 4];
+const QUOTAS = { newHostsPerHourMax: 1_000, newSchemasPerHostHourMax: 100 };
+const GRPC_CODES: Readonly<Record<string, number>> = { not_found: 5, unavailable: 14 };
+const closers: (() => unknown)[] = [];
+afterEach(() => Promise.all(closers.splice(0).map(async (close) => close())));
+
+function newReplica(): Replica {
+  const log = new MemoryReplicaLog();
+  const replica = new Replica({
+    clock: systemClock,
+    random: new SeededRandom(1),
+    logger: silentLogger,
+    state: new PartitionState(QUOTAS),
+    log,
+    target: new MemoryTarget(),
+    cache: new EntryCache(),
+    defer: (run) => void setImmediate(run),
+    settings: () => QUOTAS,
+  });
+  log.replica = replica;
+  replica.start();
+  replica.lead();
+  closers.push(() => replica.stop(0));
+  return replica;
+}
+
+/** One partition with replicas on nodes 2, 3 and 4. Node 1 holds nothing. */
+class Cluster {
+  leader = 2;
+  readonly hosting = new Set([2, 3, 4]);
+  readonly frozen = new Set<number>();
+  /** The nodes that received a part, in order. */
+  readonly visited: number[] = [];
+  readonly replica = newReplica();
+  readonly clock = new FakeClock();
+  readonly servers = new Map<number, Server>();
+  readonly #addresses = new Map<number, string>();
+  readonly #routings = new Map<number, Routing>();
+
+  static async start(version = PARTIAL_PLACEMENT_VERSION): Promise<Cluster> {
+    const cluster = new Cluster();
+    const addresses = { cluster: '', raft: '', grpc: '', http: '' };
+    const members = NODES.map((node) => ({ id: `n${node}`, addresses, zone: '', weight: 1, version }));
+    const replicas = [['n2', 'n3', 'n4']];
+    const state = ControlState.founded({ clusterId: 'c', partitions: 1, members, replicas });
+    for (const node of NODES) await cluster.#start(node, state, version < PARTIAL_PLACEMENT_VERSION);
+    return cluster;
+  }
+
+  node(node: number): Routing {
+    return this.#routings.get(node) as Routing;
+  }
+
+  addressOf = (node: number): string | undefined => this.#addresses.get(node);
+
+  async #start(nodeId: number, state: ControlState, isOld: boolean): Promise<void> {
+    const { clock, addressOf } = this;
+    const credentials = ChannelCredentials.createInsecure();
+    const [peers, channels] = [new Peers({ clock, addressOf, credentials }), new PeerChannels(credentials)];
+    const refuse = (reason: string): never => {
+      throw new Fault('unavailable', reason, { reason });
+    };
+    const follower = { submit: () => refuse('not_leader'), deleteHost: () => refuse('not_leader') };
+    const replica = (): Replica => {
+      if (!this.hosting.has(nodeId)) refuse('partition_not_hosted');
+      return this.leader === nodeId ? this.replica : (follower as unknown as Replica);
+    };
+    const hosted = () => ({ leader: this.leader, replica: this.replica, group: { term: this.leader } });
+    const serves = (): boolean => this.hosting.has(nodeId);
+    const partitions = {
+      clusterId: 'c',
+      count: 1,
+      get local() {
+        return new Map(serves() ? [[0, hosted()]] : []);
+      },
+      serves,
+      partitionOf: () => 0,
+      replica,
+    };
+    const options = { routing: { peers, channels, addressOf, state: () => state }, nodeId, clock };
+    this.#routings.set(nodeId, createRouting(partitions, options));
+    const server = await this.#serve(nodeId, isOld);
+    closers.push(() => [
+      this.node(nodeId).poller.stop(),
+      peers.close(),
+      channels.close(),
+      server.forceShutdown(),
+    ]);
+  }
+
+  async #serve(node: number, isOld: boolean): Promise<Server> {
+    const { local } = this.node(node).writes;
+    const unary =
+      <Q>(handle: (request: Q) => unknown): handleUnaryCall<Q, unknown> =>
+      ({ request }, respond) => {
+        if (this.frozen.has(node)) return;
+        new Promise((resolve) => resolve(handle(request))).then(
+          (reply) => respond(null, reply),
+          (error: unknown) => respond({ code: GRPC_CODES[toFault(error).code] ?? 13, details: 'failed' }),
+        );
+      };
+    const server = new Server();
+    server.addService(PeerServiceService, {
+      forward: (call: ServerDuplexStream<Part, PartOutcome>) => {
+        const table = new SchemaTable();
+        call.on('data', (part: Part) => {
+          this.visited.push(node);
+          if (!this.frozen.has(node))
+            void local.storePart(part, table).then((outcome) => call.write(outcome));
+        });
+      },
+      deleteHost: unary(({ hostId }: DeleteHostRequest) => local.deleteHost(hostId, '')),
+      ...(!isOld && {
+        getLeadership: unary(() => local.leadership()),
+        describeHost: unary(({ hostId, topic }: DescribeHostRequest) => {
+          return { json: JSON.stringify(local.describeHost(hostId, topic)) };
+        }),
+      }),
+    });
+    const port = await new Promise<number>((resolve) => {
+      server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (_, bound) => resolve(bound));
+    });
+    this.#addresses.set(node, `127.0.0.1:${port}`);
+    this.servers.set(node, server);
+    return server;
+  }
+
+  /** Writes one report through `node`, and returns the nodes that received it. */
+  async write(hostId: string, node = 1): Promise<number[]> {
+    const { statuses } = await this.node(node).writes.submit(0, selectionOf(hostId));
+    expect([...statuses]).toEqual([0]);
+    return this.visited.splice(0);
+  }
+}
+
+function selectionOf(hostId: string): Selection {
+  const [schema, values] = [schemaOf(['load1']), packValues([1])];
+  const timestamp = Date.now() / 1_000;
+  const report = { hostId, timestamp, intervalMs: 0, labels: undefined, schema, values, late: false };
+  const block = new Block(encodeBlock([report]));
+  return { block, schemas: [schema], records: [block.start] };
+}
+
+const SOON = { timeout: 20_000 };
+
+test('a broker without a replica follows a redirect, and remembers the leader', async () => {
+  const cluster = await Cluster.start();
+  cluster.leader = 4;
+  expect(await cluster.write('a')).toEqual([2, 4]);
+  expect(await cluster.write('b')).toEqual([4]);
+});
+
+test('a write succeeds after the leader has died, and after a replica has moved', async () => {
+  const cluster = await Cluster.start();
+  await cluster.write('a');
+  cluster.servers.get(2)?.forceShutdown();
+  cluster.leader = 3;
+  expect(await cluster.write('b')).toEqual([3]);
+  cluster.hosting.delete(3);
+  cluster.leader = 4;
+  expect(await cluster.write('c')).toEqual([3, 4]);
+});
+
+test('a partition without a leader fails after one attempt per replica, and the error names it', async () => {
+  const cluster = await Cluster.start();
+  cluster.leader = 0;
+  await expect(cluster.write('a')).rejects.toMatchObject({
+    code: 'unavailable',
+    reason: 'partition_unavailable',
+    detail: expect.stringContaining('partition 0') as unknown,
+  });
+  expect(cluster.visited).toEqual([2, 3, 4]);
+});
+
+test('a frozen broker delays one write, and is used again after it responds to a probe', async () => {
+  const cluster = await Cluster.start();
+  cluster.frozen.add(2);
+  cluster.leader = 3;
+  const written = cluster.write('a');
+  await expect.poll(() => cluster.visited, SOON).toEqual([2]);
+  await cluster.clock.advance(2_000);
+  expect(await written).toEqual([2, 3]);
+  cluster.leader = 2;
+  await expect(cluster.write('b')).rejects.toMatchObject({ reason: 'partition_unavailable' });
+  expect(cluster.visited).toEqual([3, 4]);
+  cluster.frozen.clear();
+  await expect.poll(() => cluster.write('c'), SOON).toContain(2);
+}, 30_000);
+
+test('the leader runs the requested admission checks', async () => {
+  const cluster = await Cluster.start();
+  await cluster.write('known');
+  const submit = (hostId: string) =>
+    cluster.node(1).writes.submit(0, selectionOf(hostId), LeaderCheck.knownHost);
+  const [known, unknown] = await Promise.all([submit('known'), submit('unknown')]);
+  expect([known.statuses[0] === 254, unknown.statuses[0]]).toEqual([false, 254]);
+  expect(cluster.replica.state.hosts.get('unknown')).toBeUndefined();
+});
+
+test('a host is described and deleted through a broker without a replica', async () => {
+  const cluster = await Cluster.start();
+  await cluster.write('a');
+  const { writes } = cluster.node(1);
+  expect(await writes.describeHost('a', 'storage')).toMatchObject({ before: [] });
+  cluster.leader = 4;
+  await expect.poll(() => writes.describeHost('a', 'refused'), SOON).toEqual({ count: 0, last: [] });
+  expect(await writes.deleteHost('a', '')).toMatchObject({ partition: 0 });
+  await expect(writes.deleteHost('a', '')).rejects.toMatchObject({ code: 'not_found' });
+});
+
+test('below cluster version 7 a follower sends to its leader, and needs no new rpc', async () => {
+  const cluster = await Cluster.start(6);
+  cluster.leader = 4;
+  expect(await cluster.write('a', 3)).toEqual([4]);
+  const refused = cluster.node(3).writes.describeHost('a', 'refused');
+  await expect(refused).rejects.toMatchObject({ code: 'failed_precondition', reason: 'not_leader' });
+  expect(cluster.node(3).poller.leaders()).toEqual({ clusterId: 'c', addresses: [], leaders: [] });
+});
+
+test('a broker learns the leader and the applied index of a partition that it never writes to', async () => {
+  const cluster = await Cluster.start();
+  cluster.leader = 4;
+  await cluster.write('a', 4);
+  const { poller, writes } = cluster.node(1);
+  poller.start();
+  const leaders = async () => cluster.clock.advance(2_000).then(() => poller.leaders());
+  await expect
+    .poll(leaders, SOON)
+    .toEqual({ clusterId: 'c', addresses: [cluster.addressOf(4)], leaders: [1] });
+  expect(writes.appliedIndexOf(0)).toBeGreaterThan(0);
+});

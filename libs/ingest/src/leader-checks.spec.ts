@@ -1,0 +1,104 @@
+import { Fault } from '@ringwatch/kernel';
+import { Block, encodeBlock, packValues } from '@ringwatch/metrics';
+import { ReportStatus } from '@ringwatch/partition';
+import { afterEach, expect, test, vi } from 'vitest';
+import { Ingest } from './ingest.ts';
+import { LeaderCheck, submitChecked } from './leader-checks.ts';
+import { MemoryIngest, schema, SETTINGS } from './memory-ingest.suite.ts';
+import type { HostPolicy } from './request-writer.ts';
+
+const leaders: MemoryIngest[] = [];
+afterEach(() => Promise.all(leaders.splice(0).map((leader) => leader.stop())));
+
+/** A broker in front of two partitions. Hosts whose id starts with `a` are in partition 0. */
+function brokerWith(hosted: Set<number>) {
+  const pair = [new MemoryIngest(), new MemoryIngest()] as const;
+  leaders.push(...pair);
+  const down = new Set<number>();
+  const replicaOf = (partition: number) => pair[partition as 0 | 1].replica;
+  const ingest = new Ingest({
+    partitions: {
+      count: 2,
+      partitionOfBytes: (hostId) => Number(!hostId.toString().startsWith('a')),
+      writes: {
+        stateOf: (partition) => (hosted.has(partition) ? replicaOf(partition).state : undefined),
+        appliedIndexOf: (partition) => (hosted.has(partition) ? replicaOf(partition).state.appliedIndex : 0),
+        submit: async (partition, selection, checks) => {
+          if (down.has(partition))
+            throw new Fault('unavailable', 'down', { reason: 'partition_unavailable' });
+          return submitChecked(replicaOf(partition), selection, checks);
+        },
+      },
+    },
+    settings: SETTINGS,
+    clock: pair[0].clock,
+    onResult: () => undefined,
+  });
+  const store = async (hostIds: readonly string[], policy?: HostPolicy, metric = 'load1') => {
+    const stored = ingest.storeJson(
+      hostIds.map((hostId) => ({ hostId, metrics: { [metric]: 1 } })),
+      policy,
+    );
+    for (let round = 0; round < 3; round++) for (const { clock } of pair) await clock.advance(400);
+    const result = await stored;
+    return { ...result, reasons: result.refusals.map(({ index, fault }) => [hostIds[index], fault.reason]) };
+  };
+  return { store, replicaOf, down };
+}
+
+const PLACEMENTS = [[[0, 1]], [[0]], [[1]], [[]]] as const;
+
+test.each(PLACEMENTS)(
+  'new hosts are charged in request order on a broker with replicas %j',
+  async (hosted) => {
+    const { store, replicaOf } = brokerWith(new Set(hosted));
+    await store(['a-old', 'b-old']);
+    const charged: string[] = [];
+    const overQuota = new Fault('resource_exhausted', 'quota', { reason: 'new_hosts_quota' });
+    const newHostFault = (hostId: string) => (charged.push(hostId) > 2 ? overQuota : undefined);
+    const policy = { hostFault: () => undefined, newHostFault };
+    const { accepted, reasons } = await store(['b-1', 'a-old', 'a-2', 'b-3', 'b-old', 'a-4'], policy);
+    expect(charged).toEqual(['b-1', 'a-2', 'b-3', 'a-4']);
+    expect([accepted, ...reasons]).toEqual([4, ['b-3', 'new_hosts_quota'], ['a-4', 'new_hosts_quota']]);
+    expect(['b-1', 'b-3'].map((id) => replicaOf(1).state.hosts.get(id) !== undefined)).toEqual([true, false]);
+  },
+);
+
+test.each(PLACEMENTS)('a full schema table rejects only its reports, with replicas %j', async (hosted) => {
+  const { store, replicaOf } = brokerWith(new Set(hosted));
+  vi.spyOn(replicaOf(1).state.schemas, 'hasRoomFor').mockReturnValue(false);
+  const { accepted, reasons, applied } = await store(['b-1', 'a-1']);
+  expect([accepted, ...reasons]).toEqual([1, ['b-1', 'schemas_full']]);
+  expect(applied.map(({ partition }) => partition)).toEqual([0]);
+});
+
+test('an unreachable partition does not affect the other reports of a request', async () => {
+  const { store, down } = brokerWith(new Set());
+  down.add(0);
+  const { accepted, reasons } = await store(['a-1', 'b-1']);
+  expect([accepted, ...reasons]).toEqual([1, ['a-1', 'partition_unavailable']]);
+});
+
+test('the summed log index rises with every write, also after the broker drops a replica', async () => {
+  const hosted = new Set([0]);
+  const { store } = brokerWith(hosted);
+  const indexes = [];
+  for (const hostId of ['a-1', 'a-2', 'a-3', 'b-1']) indexes.push((await store([hostId])).logIndex);
+  hosted.clear();
+  for (const hostId of ['b-2', 'a-4']) indexes.push((await store([hostId])).logIndex);
+  expect(indexes).toEqual([...new Set(indexes)].toSorted((a, b) => a - b));
+});
+
+test('an import does not restore a deleted host', async () => {
+  const { store, replicaOf } = brokerWith(new Set());
+  await store(['a-1']);
+  const [leader] = leaders as [MemoryIngest];
+  await leader.done(replicaOf(0).deleteHost('a-1'));
+  const report = { timestamp: leader.now, intervalMs: 0, labels: undefined, schema, late: false };
+  const values = packValues([1, 2]);
+  const block = new Block(encodeBlock(['a-1', 'a-2'].map((hostId) => ({ ...report, hostId, values }))));
+  const selection = { block, schemas: [schema], records: [block.start, block.next(block.start)] };
+  const { statuses } = await leader.done(submitChecked(replicaOf(0), selection, LeaderCheck.notDeleted));
+  expect([...statuses]).toEqual([ReportStatus.duplicate, ReportStatus.accepted]);
+  expect(replicaOf(0).state.hosts.get('a-1')).toBeUndefined();
+});

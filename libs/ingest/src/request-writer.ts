@@ -1,0 +1,165 @@
+/**
+ * Admits the valid records of one request, submits them to their partitions, and collects their outcomes.
+ *
+ * Checks that need a partition's state run here if this broker has a replica, and otherwise on the leader.
+ * The quota of new hosts belongs to this broker, so a leader returns the reports of unknown hosts. They are
+ * charged in request order, and then submitted again.
+ *
+ * Tested by ingest.spec.ts and leader-checks.spec.ts.
+ */
+import type { LogPosition } from '@ringwatch/contracts';
+import { Fault, toFault } from '@ringwatch/kernel';
+import { selectRecords, type Block, type Schema } from '@ringwatch/metrics';
+import { ReportStatus, statusFault } from '@ringwatch/partition';
+import { CheckStatus, LeaderCheck } from './leader-checks.ts';
+import type { IngestPartitions, IngestState } from './ports.ts';
+
+/** A client's restrictions on hosts. Each function returns a fault if the report must be rejected. */
+export interface HostPolicy {
+  readonly hostFault: (hostId: string) => Fault | undefined;
+  /** Called for a host that its partition does not know. Absent if the client has no quota of new hosts. */
+  readonly newHostFault?: ((hostId: string) => Fault | undefined) | undefined;
+}
+
+/** The records of a request after validation. */
+export interface Checked {
+  readonly block: Block;
+  readonly schemas: readonly (Schema | Fault)[];
+  /** Maps a record's index to its index in the request. Undefined if they are equal. */
+  readonly positions: readonly number[] | undefined;
+  /** The fault of each request item. Faults from partitions are added after submission. */
+  readonly outcomes: (Fault | undefined)[];
+  readonly policy: HostPolicy | undefined;
+}
+
+type Selected = ReturnType<typeof selectRecords> extends Map<number, infer S> ? S : never;
+
+/** Bytes per submission. The smallest log accepts 2 MiB entries, and an entry may batch other requests. */
+const SUBMITTED_BYTES_MAX = 1024 * 1024;
+
+export class RequestWriter {
+  duplicates = 0;
+  late = 0;
+  readonly applied: LogPosition[] = [];
+  /** The indexes of the records whose hosts are new and not yet charged to the quota. */
+  readonly #uncharged = new Set<number>();
+  /** Whether an earlier record went to a leader that may return it as a new host. */
+  #mayReturn = false;
+  /** The local state of each partition, looked up once per request. */
+  readonly #states = new Map<number, IngestState | undefined>();
+
+  constructor(
+    private readonly partitions: IngestPartitions,
+    private readonly request: Checked,
+  ) {}
+
+  /** @param recordFault the checks of a record that need no partition state. */
+  async write(recordFault: (at: number, hostId: Buffer) => Fault | undefined): Promise<void> {
+    const { block, policy } = this.request;
+    const newHostFault = policy?.newHostFault;
+    const checks = LeaderCheck.schemaCapacity | (newHostFault === undefined ? 0 : LeaderCheck.knownHost);
+    await this.#submitAll(checks, (at, i) => {
+      const hostId = block.hostIdBytesAt(at);
+      if (this.#rejects(i, undefined) || this.#rejects(i, recordFault(at, hostId))) return undefined;
+      const partition = this.partitions.partitionOfBytes(hostId);
+      return newHostFault === undefined || this.#admitsHost(partition, at, i) ? partition : undefined;
+    });
+    if (this.#uncharged.size === 0) return;
+    await this.#submitAll(LeaderCheck.schemaCapacity, (at, i) =>
+      !this.#uncharged.has(i) || this.#rejects(i, newHostFault?.(block.hostIdAt(at)))
+        ? undefined
+        : this.partitions.partitionOfBytes(block.hostIdBytesAt(at)),
+    );
+  }
+
+  /** Applies the quota of new hosts to record `i`, or defers that until the leaders have responded. */
+  #admitsHost(partition: number, at: number, i: number): boolean {
+    const { block, policy } = this.request;
+    const state = this.#stateOf(partition);
+    this.#mayReturn ||= state === undefined;
+    if (state === undefined || state.hosts.get(block.hostIdAt(at)) !== undefined) return true;
+    if (!this.#mayReturn) return !this.#rejects(i, policy?.newHostFault?.(block.hostIdAt(at)));
+    this.#uncharged.add(i);
+    return false;
+  }
+
+  #stateOf(partition: number): IngestState | undefined {
+    if (!this.#states.has(partition)) this.#states.set(partition, this.partitions.writes.stateOf(partition));
+    return this.#states.get(partition);
+  }
+
+  /** Records the first fault of record `i`. @returns whether the record has a fault. */
+  #rejects(i: number, fault: Fault | undefined): boolean {
+    const { outcomes, positions } = this.request;
+    return (outcomes[positions?.[i] ?? i] ??= fault) !== undefined;
+  }
+
+  async #submitAll(
+    checks: number,
+    partitionOf: (at: number, i: number) => number | undefined,
+  ): Promise<void> {
+    const { block, schemas } = this.request;
+    const selected = selectRecords({ block, schemas }, (at, i) => {
+      const partition = partitionOf(at, i);
+      if (partition === undefined) return undefined;
+      if (this.#stateOf(partition)?.schemas.hasRoomFor(schemas[block.schemaAt(at)] as Schema) !== false)
+        return partition;
+      this.#rejects(i, schemasFullFault());
+      return undefined;
+    });
+    const submitted: Promise<void>[] = [];
+    for (const [partition, selection] of selected) {
+      const remaining = this.#stateOf(partition) === undefined ? checks : 0;
+      for (const part of splitSelection(selection)) submitted.push(this.#submit(partition, part, remaining));
+    }
+    await Promise.all(submitted);
+  }
+
+  async #submit(partition: number, selection: Selected, checks: number): Promise<void> {
+    try {
+      const { index, statuses } = await this.partitions.writes.submit(partition, selection, checks);
+      if (statuses.some((status) => status < CheckStatus.hostUnknown))
+        this.applied.push({ partition, index });
+      statuses.forEach((status, i) => {
+        if (status !== ReportStatus.accepted) this.#count(selection.positions[i] as number, status);
+      });
+    } catch (error) {
+      const fault = toClientFault(toFault(error));
+      for (const i of selection.positions) this.#rejects(i, fault);
+    }
+  }
+
+  #count(i: number, status: number): void {
+    if (status === ReportStatus.duplicate) this.duplicates++;
+    else if (status === ReportStatus.late) this.late++;
+    else if (status === CheckStatus.hostUnknown) this.#uncharged.add(i);
+    else this.#rejects(i, status === CheckStatus.schemasFull ? schemasFullFault() : statusFault(status));
+  }
+}
+
+/** Splits a large selection, in order, into parts that each fit a log entry. */
+function splitSelection(selection: Selected): readonly Selected[] {
+  const { block, records, positions } = selection;
+  if (block.bytes.length <= SUBMITTED_BYTES_MAX) return [selection];
+  const parts: Selected[] = [];
+  for (let from = 0, to = 0; from < records.length; from = to) {
+    for (let bytes = 0; to < records.length && bytes < SUBMITTED_BYTES_MAX; to++) {
+      const at = records[to] as number;
+      bytes += block.next(at) - at;
+    }
+    parts.push({ ...selection, records: records.slice(from, to), positions: positions.slice(from, to) });
+  }
+  return parts;
+}
+
+/** Maps a failed log to `unavailable`: the client should retry, possibly on another broker. */
+function toClientFault(fault: Fault): Fault {
+  if (fault.code !== 'data_loss') return fault;
+  return new Fault('unavailable', 'the log cannot be written', { cause: fault, reason: 'log_broken' });
+}
+
+/** Capacity is freed as old reports leave the retained log. */
+function schemasFullFault(): Fault {
+  const message = "the partition's schema table is full; retry in 60 s or reduce series churn";
+  return new Fault('resource_exhausted', message, { reason: 'schemas_full', retryAfterMs: 60_000 });
+}
