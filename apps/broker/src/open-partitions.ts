@@ -195,7 +195,6 @@ async function openControl(raft: RaftThread, options: OpenPartitionsOptions): Pr
   try {
     const control = await ControlGroup.open(raft, options);
     // Partitions open afterwards, so they never flush with the defaults or with superseded settings.
-    await control.replayed();
     options.settings.inForce.follow(control);
     return control;
   } catch (error) {
