@@ -10,7 +10,7 @@
  */
 import { emptyMap, nextMap } from '@ringwatch/hash-ring';
 import { createHash } from 'node:crypto';
-import type { MemberProfile } from './control-entry.ts';
+import { PARTIAL_PLACEMENT_VERSION, type MemberProfile } from './control-entry.ts';
 import type { InitialCluster } from './control-state.ts';
 
 /** A broker's response to a discovery request. */
@@ -38,6 +38,8 @@ export interface BootstrapOptions {
   readonly partitions: number;
   /** Replicas of each partition; default 3. */
   readonly replicas?: number;
+  /** Overrides `replicas` if all initial members support cluster version 7, which older ones cannot know. */
+  readonly partialReplicas?: number;
 }
 
 /** The bootstrap protocol, as run by one empty broker. */
@@ -112,8 +114,10 @@ function initialConfiguration(
   ids: readonly string[],
   options: BootstrapOptions,
 ): InitialCluster {
-  const { partitions, replicas = 3 } = options;
+  const { partitions, partialReplicas } = options;
   const members = ids.map((id) => greetings.find(({ member }) => member.id === id)?.member as MemberProfile);
+  const isPartial = members.every(({ version }) => version >= PARTIAL_PLACEMENT_VERSION);
+  const replicas = (isPartial ? partialReplicas : undefined) ?? options.replicas ?? 3;
   const { map } = nextMap(emptyMap(partitions), members, { replicas });
   const clusterId = createHash('sha256').update(ids.join('\n')).digest('hex').slice(0, 32);
   return { clusterId, partitions, members, replicas: map.replicas };

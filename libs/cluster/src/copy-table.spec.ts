@@ -54,11 +54,16 @@ test('an unassigned or delayed report has no effect', () => {
 
 test('a finalised cluster keeps a learner until all voters have verified their copies', () => {
   const { state, apply, report, group, release } = clusterAt(6);
-  expect([state.copiesOf(0).size, state.snapshot().copies, release('d')]).toEqual([4, undefined, 'old_cluster_version']);
+  expect([state.copiesOf(0).size, state.snapshot().copies, release('d')]).toEqual([
+    4,
+    undefined,
+    'old_cluster_version',
+  ]);
   for (const id of state.members.keys()) apply({ kind: 'join', member: profileOf(id) });
   apply({ kind: 'version', version: 7 });
   group(['a', 'b', 'c']);
-  for (const id of ['a', 'b', 'c']) expect([release('d'), report(id, 'complete')]).toEqual(['copy_needed', undefined]);
+  for (const id of ['a', 'b', 'c'])
+    expect([release('d'), report(id, 'complete')]).toEqual(['copy_needed', undefined]);
   expect(release('d')).toBeUndefined();
 });
 
@@ -69,7 +74,9 @@ test('the holder of the last complete copy is removed only by force', () => {
   group(['b', 'c', 'd']);
   apply({ kind: 'state', id: 'a', state: 'down' });
   expect(report('b', 'complete')).toBe('source_down');
-  expect(faultOf({ kind: 'state', id: 'a', state: 'leaving' })?.detail).toContain('last complete copy of partitions 0');
+  expect(faultOf({ kind: 'state', id: 'a', state: 'leaving' })?.detail).toContain(
+    'last complete copy of partitions 0',
+  );
   expect(apply({ kind: 'forget', id: 'a' })).toBe('last_complete_copy');
   expect(dutiesOf(state, ['a'], TWO_DAYS_MS)).toEqual([]);
   expect(apply({ kind: 'state', id: 'a', state: 'leaving', force: true })).toBeUndefined();

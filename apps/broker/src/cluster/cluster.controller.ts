@@ -144,8 +144,13 @@ export class ClusterController {
     // A broker that has a gap itself, or is unreachable, need not wait.
     if (leaving?.lacksUntil !== undefined || (leaving?.silentMs ?? Infinity) > SILENT_MS) return;
     const copying = members.find(({ state, lacksUntil }) => state === 'active' && lacksUntil !== undefined);
-    if (copying === undefined) return;
-    const detail = `cannot remove this broker while ${copying.id} still copies history; wait, or use force`;
+    const isAnotherUp = members.some((member) => member.id !== id && member.state === 'active');
+    // A copy without a gap may still await verification.
+    const last = isAnotherUp ? (this.control.state.copies?.lastCopiesOn(id) ?? []) : [];
+    if (copying === undefined && last.length === 0) return;
+    const held = last.length > 0 ? ` (it holds the last complete copy of partitions ${last.join(', ')})` : '';
+    const other = copying?.id ?? 'another broker';
+    const detail = `cannot remove this broker while ${other} still copies history${held}; wait, or use force`;
     throw new Fault('failed_precondition', detail, { reason: 'history_incomplete' });
   }
 

@@ -49,7 +49,13 @@ function brokerOf(self: string) {
 }
 
 async function releaseFirst({ state, propose }: ReturnType<typeof brokerOf>): Promise<void> {
-  await propose({ kind: 'copy', id: 'd', partitions: [0], state: 'complete', afterIndex: state.appliedIndex });
+  await propose({
+    kind: 'copy',
+    id: 'd',
+    partitions: [0],
+    state: 'complete',
+    afterIndex: state.appliedIndex,
+  });
   await propose({ kind: 'moved', partition: 0, term: 1, replicas: ['b', 'c', 'd'], learners: [] });
   await propose({ kind: 'release', id: 'a', partitions: [0] });
 }

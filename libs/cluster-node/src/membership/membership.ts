@@ -18,6 +18,7 @@ import {
   type MemberProfile,
 } from '@ringwatch/cluster';
 import { numberOf } from '../node-id.ts';
+import { REPLICAS_MAX } from '@ringwatch/hash-ring';
 import { Fault, sleep, toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { FormerCluster } from '@ringwatch/metrics-store/internal';
 import type { NodeId } from '@ringwatch/raft';
@@ -106,7 +107,12 @@ export async function openMembership(options: MembershipOptions): Promise<Member
   directory?.enter(member, bootstrapExpect !== undefined);
   const size = bootstrapExpect ?? peers.length + 1;
   const addresses = addressesFor(options, file);
-  const founder = new Founder(member, { expect: size, partitions, replicas: size });
+  const founder = new Founder(member, {
+    expect: size,
+    partitions,
+    replicas: Math.min(size, REPLICAS_MAX),
+    partialReplicas: 3,
+  });
   const own: { founded?: Greeting; others?: OtherBrokers; control?: Control; guard?: RollbackGuard } = {};
   const greet = (asker: GreetingRequest): Greeting => {
     if (own.founded === undefined) return founder.greeting;
