@@ -55,7 +55,13 @@ export class Agent {
       ageMaxMs: config.bufferAgeMaxMs,
       clock,
     });
-    this.#stream = new IngestStream({ ...link, key: hostId, clock, logger });
+    this.#stream = new IngestStream({
+      ...link,
+      key: hostId,
+      directWrites: config.directWrites,
+      clock,
+      logger,
+    });
     this.#shipper = new Shipper(this.#buffer, this.#stream, logger, {
       clock,
       labelsOfStored: (report) => labelsOfStored(link, report),

@@ -22,6 +22,10 @@ export const agentConfig = z.object({
     description: 'gRPC addresses of the brokers, host:port',
     defaultText: 'discovered through Consul, otherwise 127.0.0.1:7102',
   }),
+  directWrites: z
+    .boolean()
+    .default(true)
+    .describe("Send reports directly to their partition's leader, if its advertised address is reachable"),
   tokenFile: z
     .string()
     .min(1)

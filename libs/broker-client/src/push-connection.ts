@@ -4,8 +4,19 @@
  *
  * The keys of a schema are sent once per connection. Later reports refer to the schema by its hash.
  */
-import type { ChannelCredentials, ClientDuplexStream } from '@grpc/grpc-js';
-import { IngestServiceClient, type Batch, type BatchAck } from '@ringwatch/contracts';
+import {
+  Metadata,
+  type ChannelCredentials,
+  type ClientDuplexStream,
+  type ClientUnaryCall,
+} from '@grpc/grpc-js';
+import {
+  IngestServiceClient,
+  RoutingServiceService,
+  type Batch,
+  type BatchAck,
+  type GetLeadersReply,
+} from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import { encodeBlock, type Report } from '@ringwatch/metrics';
 import { CHANNEL_OPTIONS } from './channel.ts';
@@ -19,12 +30,16 @@ export interface PushListener {
   onEnd(fault: Fault): void;
 }
 
+/** Includes the time to connect, if the connection is new. */
+const GET_LEADERS_TIMEOUT_MS = 5_000;
+
 export class PushConnection {
   readonly broker: string;
   readonly #client: IngestServiceClient;
   readonly #call: ClientDuplexStream<Batch, BatchAck>;
   readonly #listener: PushListener;
   readonly #sentSchemas = new Set<string>();
+  #leadersCall: ClientUnaryCall | undefined;
   #writable = true;
   #ended = false;
 
@@ -60,11 +75,29 @@ export class PushConnection {
     this.#sentSchemas.delete(hash);
   }
 
+  /** Requests the map of leaders on this stream's channel. */
+  getLeaders(): Promise<GetLeadersReply> {
+    const { path, requestSerialize, responseDeserialize } = RoutingServiceService.getLeaders;
+    const options = { deadline: Date.now() + GET_LEADERS_TIMEOUT_MS };
+    return new Promise((resolve, reject) => {
+      this.#leadersCall = this.#client.makeUnaryRequest(
+        path,
+        requestSerialize,
+        responseDeserialize,
+        {},
+        new Metadata(),
+        options,
+        (error, reply) => (reply === undefined ? reject(faultOfGrpc(error, this.broker)) : resolve(reply)),
+      );
+    });
+  }
+
   /** Cancels the stream and notifies the listener. */
   end(fault: Fault): void {
     if (this.#ended) return;
     this.#ended = true;
     this.#call.cancel();
+    this.#leadersCall?.cancel();
     this.#client.close();
     this.#listener.onEnd(fault);
   }

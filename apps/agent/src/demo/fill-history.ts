@@ -26,7 +26,8 @@ export async function fillDemoHistory(options: FillOptions, signal: AbortSignal)
   await sleep(clock, START_DELAY_MS, signal);
   if (signal.aborted) return;
   const queries = new BrokerQueries({ brokers, credentials });
-  const sink = new IngestStream({ brokers, credentials, key: config.hostId, clock, logger });
+  const { hostId: key, directWrites } = config;
+  const sink = new IngestStream({ brokers, credentials, key, directWrites, clock, logger });
   const close = (): void => sink.close();
   signal.addEventListener('abort', close);
   const hasReports = async (hostId: string): Promise<boolean> => {

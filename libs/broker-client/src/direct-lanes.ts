@@ -1,0 +1,119 @@
+/**
+ * The lanes to advertised addresses. Each uses the credentials of the configured brokers.
+ *
+ * 1. A lane carries reports only after the broker at its address has returned the expected cluster id. So an
+ *    unreachable address delays no batch, and an address that NAT maps to another cluster receives no report.
+ * 2. A lane never reconnects. Its batches move to the fallback lane, and its address is suspended.
+ */
+import type { BatchAck } from '@ringwatch/contracts';
+import { Fault, silentLogger, toFault } from '@ringwatch/kernel';
+import { PushLane, type LaneSettings } from './push-lane.ts';
+
+export interface DirectListener {
+  onAck(lane: PushLane): void;
+  onVerified(): void;
+  /** A verified lane was closed, and its batches have moved to the fallback lane. */
+  onLost(lane: PushLane): void;
+}
+
+/** The maximum number of direct connections of one stream. */
+const LANES_MAX = 64;
+/** The first suspension of an address. Each consecutive failure makes it four times as long. */
+const SUSPENSION_MS = 2_000;
+const SUSPENSION_MAX_MS = 600_000;
+/** A broker that cannot reach a leader in this many attempts may be isolated from its cluster. */
+const LEADERLESS_ATTEMPTS_MAX = 5;
+const LEADERLESS = new Set([
+  'not_leader',
+  'no_leader',
+  'partition_unavailable',
+  'peer_silent',
+  'no_connection',
+]);
+
+export class DirectLanes {
+  readonly #lanes = new Map<string, { readonly lane: PushLane; isVerified: boolean }>();
+  readonly #suspended = new Map<string, { readonly forMs: number; readonly untilMs: number }>();
+
+  constructor(
+    private readonly settings: LaneSettings,
+    private readonly fallback: PushLane,
+    private readonly listener: DirectListener,
+  ) {}
+
+  /** Returns the verified lane to an address. If there is none, it may start to open one. */
+  laneTo(address: string, clusterId: string): PushLane | undefined {
+    const known = this.#lanes.get(address);
+    if (known !== undefined) return known.isVerified ? known.lane : undefined;
+    const isSuspended = this.settings.clock.monotonicMs() < (this.#suspended.get(address)?.untilMs ?? 0);
+    if (!isSuspended && this.#lanes.size < LANES_MAX) void this.#open(address, clusterId);
+    return undefined;
+  }
+
+  get hasUnacknowledged(): boolean {
+    for (const { lane } of this.#lanes.values()) if (lane.hasUnacknowledged) return true;
+    return false;
+  }
+
+  /** Closes the empty lanes to other addresses than `wanted`, and drops their suspensions. */
+  retain(wanted: ReadonlySet<string | undefined>): void {
+    for (const address of this.#suspended.keys()) if (!wanted.has(address)) this.#suspended.delete(address);
+    for (const [address, { lane }] of this.#lanes) {
+      if (wanted.has(address) || !lane.isEmpty) continue;
+      this.#lanes.delete(address);
+      lane.close();
+    }
+  }
+
+  close(): void {
+    for (const { lane } of this.#lanes.values()) lane.close();
+    this.#lanes.clear();
+  }
+
+  async #open(address: string, clusterId: string): Promise<void> {
+    const lane: PushLane = new PushLane(
+      { ...this.settings, brokers: [address], logger: silentLogger },
+      {
+        onAck: (ack, attempts) => this.#onAck(address, lane, ack, attempts),
+        onLost: (fault) => this.#drop(address, lane, fault),
+      },
+    );
+    const entry = { lane, isVerified: false };
+    this.#lanes.set(address, entry);
+    try {
+      if ((await lane.getLeaders()).clusterId !== clusterId)
+        throw new Fault('failed_precondition', 'the broker at this address belongs to another cluster');
+    } catch (error) {
+      return this.#drop(address, lane, toFault(error));
+    }
+    if (this.#lanes.get(address) !== entry) return;
+    entry.isVerified = true;
+    this.listener.onVerified();
+  }
+
+  #onAck(address: string, lane: PushLane, { faults }: BatchAck, attempts: number): void {
+    const leaderless = faults.find(({ reason }) => LEADERLESS.has(reason));
+    if (leaderless === undefined) this.#suspended.delete(address);
+    else if (attempts >= LEADERLESS_ATTEMPTS_MAX)
+      return this.#drop(address, lane, new Fault('unavailable', leaderless.detail));
+    this.listener.onAck(lane);
+  }
+
+  #drop(address: string, lane: PushLane, { code, detail }: Fault): void {
+    const entry = this.#lanes.get(address);
+    if (entry?.lane !== lane) return;
+    this.#lanes.delete(address);
+    const { clock, logger } = this.settings;
+    const previousMs = this.#suspended.get(address)?.forMs;
+    const forMs = previousMs === undefined ? SUSPENSION_MS : Math.min(4 * previousMs, SUSPENSION_MAX_MS);
+    this.#suspended.set(address, { forMs, untilMs: clock.monotonicMs() + forMs });
+    if (previousMs === undefined)
+      logger.info(
+        { broker: address, code, detail },
+        'cannot send to a leader directly; using the configured brokers',
+      );
+    if (!entry.isVerified) return lane.close();
+    lane.closeInto(this.fallback);
+    this.listener.onLost(lane);
+  }
+}
