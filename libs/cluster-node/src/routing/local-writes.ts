@@ -8,7 +8,6 @@ import {
   resolveSchemas,
   toPlain,
   type PlainReport,
-  type Schema,
   type SchemaTable,
   type Selection,
 } from '@ringwatch/metrics';
@@ -131,5 +130,5 @@ function selectionOf(block: Block, table: SchemaTable): Selection {
   if (unknown !== undefined) throw unknown;
   const records: number[] = [];
   for (let at = block.start; at < block.end; at = block.next(at)) records.push(at);
-  return { block, schemas: schemas as readonly Schema[], records };
+  return { block, schemas, records };
 }
