@@ -1,5 +1,5 @@
 import { Module, type DynamicModule } from '@nestjs/common';
-import { ControlGroup, Partitions } from '@ringwatch/cluster-node';
+import { ClusterLoads, ControlGroup, Partitions } from '@ringwatch/cluster-node';
 import { Clients, Lifecycle, Readiness, type ServiceProcess } from '@ringwatch/service';
 import type { RouteRights } from '@ringwatch/service/nest';
 import { AlertingModule, type AlertingParts } from './alerting/alerting.module.ts';
@@ -27,6 +27,7 @@ export interface BrokerParts
   extends IngestParts, QueryParts, ClusterModuleParts, StatusParts, BackupParts, AlertingParts, SignOutParts {
   readonly process: Pick<ServiceProcess, 'lifecycle' | 'metrics' | 'readiness' | 'logger'>;
   readonly view: ClusterView;
+  readonly loads: ClusterLoads;
   readonly clients: Clients;
   readonly reporters: Reporters;
 }
@@ -44,6 +45,7 @@ export class BrokerModule {
       { provide: Partitions, useValue: parts.partitions },
       { provide: ControlGroup, useValue: parts.control },
       { provide: ClusterView, useValue: parts.view },
+      { provide: ClusterLoads, useValue: parts.loads },
       { provide: SettingsHolder, useValue: parts.settings },
     ];
     return {

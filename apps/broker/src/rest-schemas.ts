@@ -186,6 +186,27 @@ export type StatusAnswer = z.output<typeof statusAnswer>;
 
 const memberId = z.string().meta({ description: 'Broker id, stored in its data directory' });
 
+const move = z.object({
+  partition,
+  target: memberId,
+  source: memberId.optional().meta({ description: 'The voter that the target replaces' }),
+  phase: z.string().meta({ description: 'waiting, log, history, verifying, promoting, stopped or unknown' }),
+  bytesDone: bytes,
+  bytesTotal: bytes.meta({ description: 'Estimated size of the history; 0 while unknown' }),
+  problem: z.string().optional().meta({ description: 'Why the move has stopped' }),
+});
+
+const brokerLoad = z.object({
+  id: memberId,
+  cpuCores: z.number().meta({ description: 'Average CPU usage over 5 s' }),
+  logBytes: bytes,
+  replicas: z.array(
+    z.object({ partition, hosts: count, logBytes: bytes, snapshotBytes: bytes, historyBytes: bytes }),
+  ),
+  moves: z.array(move),
+  problem: z.string().optional().meta({ description: 'Why every move onto the broker has stopped' }),
+});
+
 export const clusterAnswer = z
   .object({
     id: z.string(),
@@ -218,6 +239,13 @@ export const clusterAnswer = z
         }),
       }),
     ),
+    settingsPosition: logIndex
+      .optional()
+      .meta({ description: 'Control log position of the committed settings' }),
+    load: z
+      .object({ brokers: z.array(brokerLoad), moves: z.array(move) })
+      .optional()
+      .meta({ description: 'Present with load=true. Omits the brokers that do not respond within 1 s' }),
     voters: z.array(memberId).meta({ description: 'Voters of the control group' }),
     partitions: z.array(
       z.object({
@@ -284,8 +312,13 @@ export const planAnswer = z
         add: z.array(memberId).meta({ description: 'Brokers that become voters' }),
         remove: z.array(memberId).meta({ description: 'Brokers that stop being voters' }),
         lead: memberId.optional().meta({ description: 'The new leader' }),
+        bytes,
       }),
     ),
+    bytes: bytes.meta({
+      description: 'Estimated log, snapshots and embedded history that brokers would copy',
+    }),
+    unmeasured: z.array(partition).meta({ description: 'Partitions of unknown size, which bytes omits' }),
     limits: z.array(z.enum(['few_members', 'few_zones', 'uneven'])).meta({
       description:
         'few_members: partitions have too few voters; few_zones: several voters share a zone; ' +

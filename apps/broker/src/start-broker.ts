@@ -44,6 +44,7 @@ import { StorageMetrics } from './status/storage-metrics.ts';
 import { publishCluster } from './cluster/cluster-metrics.ts';
 import { QUERY_PARAMETERS } from './cluster/cluster.module.ts';
 import { ClusterView } from './cluster/cluster-view.ts';
+import { openLoads } from './cluster/open-loads.ts';
 import { foldersOf, hasOthers, type BrokerConfig } from './config.ts';
 import { useReportBodyParsers } from './ingest/json-body.ts';
 import { joinCluster } from './cluster/join-cluster.ts';
@@ -130,7 +131,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const retention = await openRetentionHistory({ dataDir, settings, clock, logger });
   const identity = { self: member.id, credentials: channelCredentials(certificates) };
   const readPath = new ReadPath({ process: service, ...parts, retention, clock });
-  const shared = { process: service, ...parts, readPath };
+  const shared = { process: service, ...parts, readPath, loads: openLoads(service, opened, others) };
   const ruleListing = startEvaluation({ ...shared, ...identity, reader });
   const running = await bootstrap({
     module: BrokerModule.of({ ...shared, ...identity, ruleListing, settings, status, clock, httpPort }),

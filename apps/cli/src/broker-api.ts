@@ -180,8 +180,8 @@ export class BrokerApi {
     return { status: response.status, body: tryParseJson(response.text) };
   }
 
-  async cluster(): Promise<Cluster> {
-    return (await this.#request('GET', 'cluster')) as Cluster;
+  async cluster(withLoad = false): Promise<Cluster> {
+    return (await this.#request('GET', withLoad ? 'cluster?load=true' : 'cluster')) as Cluster;
   }
 
   /** Returns the gRPC addresses of the active brokers, and credentials for them. */

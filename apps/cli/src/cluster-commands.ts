@@ -3,33 +3,24 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Cluster, ClusterPartition } from '@ringwatch/contracts';
 import type { Command } from 'commander';
 import { Failure, type BrokerApi } from './broker-api.ts';
-import { planText, recoveryText } from './cluster-view.ts';
+import { recoveryText } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
 import { EXIT } from './exit-codes.ts';
 import { findMember } from './find-member.ts';
+import { addPlanCommand } from './plan-command.ts';
 import { plural } from './plural.ts';
 import { logProgress } from './progress.ts';
 
 const POLL_INTERVAL_MS = 1_000;
 
 export function addClusterCommands(program: Command, context: CommandContext): void {
+  addPlanCommand(program, context);
   addPlacementCommands(program, context);
   addMovesCommand(program, context);
   addLifecycleCommands(program, context);
 }
 
 function addPlacementCommands(program: Command, { api, print }: CommandContext): void {
-  program
-    .command('plan <broker> <change> [weight]')
-    .description('preview the partition moves that "leave" or a new "weight" would cause')
-    .action(async (given: string, change: string, weight?: string) => {
-      if (change !== (weight === undefined ? 'leave' : 'weight'))
-        throw new Failure('usage: "plan BROKER leave" or "plan BROKER weight NUMBER"', EXIT.usage);
-      const { id } = await findMember(api(), await api().cluster(), given);
-      const plan = await api().plan(id, weight === undefined ? change : `${change}/${weight}`);
-      print(plan, planText(plan));
-    });
-
   program
     .command('weight <broker> <weight>')
     .description("set a broker's share of partitions; with 0 it replicates all but votes in none")

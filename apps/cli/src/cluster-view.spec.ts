@@ -1,6 +1,14 @@
 import { expect, test } from 'vitest';
 import type { Cluster, ClusterMember } from '@ringwatch/contracts';
-import { memberOf, memberRows, partitionRows, planText, table, listProblems } from './cluster-view.ts';
+import {
+  memberOf,
+  memberRows,
+  movesText,
+  partitionRows,
+  planText,
+  table,
+  listProblems,
+} from './cluster-view.ts';
 
 const member = (id: string, state = 'active'): ClusterMember => ({
   id,
@@ -55,6 +63,37 @@ test('a plan lists the moves and the unmet placement goals', () => {
       .slice(1),
   ).toEqual(['7          +dddd -aaaa  aabb', 'afterwards, some partitions have too few voters', '']);
   expect(planText({ changes: [], limits: [] })).toBe('nothing moves\n');
+});
+
+test('a plan states the bytes to copy, and the partitions of unknown size', () => {
+  const changes = [{ partition: 7, add: ['new'], remove: ['aaaa'], bytes: 1_536 }];
+  expect(planText({ changes, limits: [], bytes: 1_536, unmeasured: [8] }).split('\n')).toEqual([
+    'partition  moves       leader  size',
+    '7          +new -aaaa          1.5 KiB',
+    'about 1.5 KiB would be copied',
+    'not counted, because no replica responded: 8',
+    '',
+  ]);
+});
+
+test('the load adds replicas, moves and the reason for a stopped move', () => {
+  const progress = { phase: 'stopped', bytesDone: 512, bytesTotal: 2 ** 20, problem: 'the disk is full' };
+  const replicas = [{ partition: 0, hosts: 2, logBytes: 9, snapshotBytes: 0, historyBytes: 1_024 }];
+  const brokers = [{ id: 'aaaa', cpuCores: 0.25, logBytes: 1_024, replicas, moves: [] }];
+  const cluster = { ...whole, load: { brokers, moves: [{ partition: 0, target: 'dddd', ...progress }] } };
+  expect(
+    memberRows(cluster, 0)
+      .slice(0, 3)
+      .map((row) => row.slice(-4, -1)),
+  ).toEqual([
+    ['replicas', 'disk', 'cpu'],
+    ['1', '2.0 KiB', '0.25'],
+    ['-', '-', '-'],
+  ]);
+  expect(movesText(cluster)).toMatch(/^0 +- +dddd +stopped +512 B of 1.0 MiB +the disk is full$/m);
+  expect(listProblems(cluster, [])).toEqual([
+    'the move of partition 0 to dddd has stopped: the disk is full',
+  ]);
 });
 
 test('a broker may stop if the others form a quorum', () => {

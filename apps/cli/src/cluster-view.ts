@@ -1,8 +1,9 @@
 /** Formats the state of a cluster as text. The functions are pure. */
 import type { ClusterPlan } from '@ringwatch/cluster';
-import type { Cluster, ClusterMember, ClusterPartition } from '@ringwatch/contracts';
+import type { Cluster, ClusterLoad, ClusterMember, ClusterPartition } from '@ringwatch/contracts';
 import type { Build } from '@ringwatch/service/internal';
 import { Failure, type Recovery } from './broker-api.ts';
+import { tableCell } from './terminal.ts';
 
 const SHORT_CHARS = 8;
 /** Brokers exchange heartbeats every second. */
@@ -37,7 +38,7 @@ export function isReplaced(member: ClusterMember, members: readonly ClusterMembe
 
 /** @param builds by member id; adds the columns `version` and `commit`. */
 export function memberRows(
-  { members, partitions, leader }: Cluster,
+  { members, partitions, leader, load }: Cluster,
   nowMs: number,
   builds?: ReadonlyMap<string, Build | undefined>,
 ): readonly string[][] {
@@ -51,10 +52,13 @@ export function memberRows(
     String(partitions.filter(({ replicas }) => replicas.includes(id)).length),
     String(partitions.filter((partition) => partition.leader === id).length),
     ...(builds === undefined ? [] : [builds.get(id)?.version ?? '-', builds.get(id)?.commit ?? '-']),
+    ...(load === undefined ? [] : loadCells(load, id)),
     [id === leader && 'control leader', inMaintenance && 'maintenance', problem].filter(Boolean).join(', '),
   ]);
   const head = ['broker', 'address', 'state', 'since', 'zone', 'weight', 'votes', 'leads'];
-  return [[...head, ...(builds === undefined ? [] : ['version', 'commit']), ''], ...rows];
+  if (builds !== undefined) head.push('version', 'commit');
+  if (load !== undefined) head.push('replicas', 'disk', 'cpu');
+  return [[...head, ''], ...rows];
 }
 
 export function partitionRows({ partitions }: Cluster): readonly string[][] {
@@ -73,15 +77,63 @@ const LIMITS = {
   uneven: 'the shares of the brokers do not match their weights',
 } as const;
 
-export function planText({ changes, limits }: ClusterPlan): string {
-  const rows = changes.map(({ partition, add, remove, lead }) => [
+/** A broker of an older release reports no sizes. */
+export interface Plan extends ClusterPlan {
+  readonly changes: readonly (ClusterPlan['changes'][number] & { readonly bytes?: number })[];
+  readonly bytes?: number;
+  readonly unmeasured?: readonly number[];
+}
+
+export function planText({ changes, limits, bytes, unmeasured = [] }: Plan): string {
+  const rows = changes.map(({ partition, add, remove, lead, bytes: size = 0 }) => [
     String(partition),
     [...add.map((id) => `+${shortId(id)}`), ...remove.map((id) => `-${shortId(id)}`)].join(' '),
     lead === undefined ? '' : shortId(lead),
+    size === 0 ? '' : formatBytes(size),
   ]);
-  const head = [['partition', 'moves', 'leader']];
-  const notes = limits.map((limit) => `afterwards, ${LIMITS[limit]}\n`);
-  return `${rows.length === 0 ? 'nothing moves\n' : table([...head, ...rows])}${notes.join('')}`;
+  const head = [['partition', 'moves', 'leader', ...(bytes === undefined ? [] : ['size'])]];
+  const isEmpty = rows.length === 0 && (bytes ?? 0) === 0;
+  const notes = [
+    ...(bytes === undefined || isEmpty
+      ? []
+      : [`${bytes === 0 ? 'no data' : `about ${formatBytes(bytes)}`} would be copied`]),
+    ...(unmeasured.length === 0
+      ? []
+      : [`not counted, because no replica responded: ${unmeasured.join(', ')}`]),
+    ...limits.map((limit) => `afterwards, ${LIMITS[limit]}`),
+  ];
+  const listing = isEmpty ? 'nothing moves\n' : table([...head, ...rows]);
+  return `${listing}${notes.map((note) => `${note}\n`).join('')}`;
+}
+
+/** Lists the moves with their progress, after an empty line. Returns '' if there are none. */
+export function movesText({ load }: Cluster): string {
+  const rows = (load?.moves ?? []).map(
+    ({ partition, source, target, phase, bytesDone, bytesTotal, problem }) => [
+      String(partition),
+      shortId(source),
+      shortId(target),
+      phase,
+      bytesTotal === 0 ? '-' : `${formatBytes(bytesDone)} of ${formatBytes(bytesTotal)}`,
+      tableCell(problem ?? ''),
+    ],
+  );
+  return rows.length === 0 ? '' : `\n${table([['partition', 'from', 'to', 'phase', 'copied', ''], ...rows])}`;
+}
+
+const BYTE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
+
+function formatBytes(bytes: number): string {
+  const power = Math.min(Math.floor(Math.log2(Math.max(1, bytes)) / 10), BYTE_UNITS.length - 1);
+  return `${(bytes / 1_024 ** power).toFixed(power === 0 ? 0 : 1)} ${BYTE_UNITS[power]}`;
+}
+
+/** The cells `replicas`, `disk` and `cpu`. */
+function loadCells({ brokers }: ClusterLoad, id: string): readonly string[] {
+  const load = brokers.find((broker) => broker.id === id);
+  if (load === undefined) return ['-', '-', '-'];
+  const bytes = load.replicas.reduce((sum, { historyBytes }) => sum + historyBytes, load.logBytes);
+  return [String(load.replicas.length), formatBytes(bytes), load.cpuCores.toFixed(2)];
 }
 
 /** Describes the data that a recovery from quorum loss discards, or would discard. */
@@ -102,7 +154,7 @@ export function recoveryText({ gone, isOpen, isClusterStuck, partitions }: Recov
 
 /** Lists the cluster's problems, including the groups that would lose their quorum without `stopped`. */
 export function listProblems(
-  { members, partitions, movesPaused, voters }: Cluster,
+  { members, partitions, movesPaused, voters, load }: Cluster,
   stopped: readonly ClusterMember[],
 ): readonly string[] {
   // Without a quorum no member can be marked down, so silence is checked as well.
@@ -140,6 +192,10 @@ export function listProblems(
       : []),
     ...copying.map(({ addresses, id }) => {
       return `${addresses['http']} (${shortId(id)}) is still copying history`;
+    }),
+    ...(load?.moves ?? []).flatMap(({ partition, target, problem }) => {
+      const move = `the move of partition ${partition} to ${shortId(target)}`;
+      return problem === undefined ? [] : [`${move} has stopped: ${tableCell(problem)}`];
     }),
     ...(movesPaused ? ['partition moves are paused: run ringwatch moves resume'] : []),
   ];

@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Cluster } from '@ringwatch/contracts';
 import type { Command } from 'commander';
 import type { BrokerApi } from './broker-api.ts';
-import { memberRows, partitionRows, table, listProblems } from './cluster-view.ts';
+import { memberRows, movesText, partitionRows, table, listProblems } from './cluster-view.ts';
 import type { CommandContext } from './command-context.ts';
 import { EXIT } from './exit-codes.ts';
 import { findZoneOrMember } from './find-member.ts';
@@ -24,11 +24,12 @@ function addListingCommands(program: Command, { api, print }: CommandContext): v
     .option('--watch', 'refresh every second')
     .action(async ({ watch = false }: { readonly watch?: boolean }) => {
       for (;;) {
-        const cluster = await api().cluster();
+        const cluster = await api().cluster(true);
         const wrong = [...listProblems(cluster, []), ...(await failedChecks(api(), cluster))].map(
           (line) => `${line}\n`,
         );
-        const text = `${table(memberRows(cluster, Date.now()))}\n${wrong.join('') || 'all is well\n'}`;
+        const listing = table(memberRows(cluster, Date.now())) + movesText(cluster);
+        const text = `${listing}\n${wrong.join('') || 'all is well\n'}`;
         if (watch && program.opts()['json'] !== true) process.stdout.write(CLEAR);
         print(cluster, text);
         if (!watch) return;
@@ -38,9 +39,9 @@ function addListingCommands(program: Command, { api, print }: CommandContext): v
 
   program
     .command('members')
-    .description('list the brokers with their state, share and version')
+    .description('list the brokers with their state, share, version and load, and the moves')
     .action(async () => {
-      const cluster = await api().cluster();
+      const cluster = await api().cluster(true);
       const members = await Promise.all(
         cluster.members.map(async (member) => ({
           ...member,
@@ -48,7 +49,7 @@ function addListingCommands(program: Command, { api, print }: CommandContext): v
         })),
       );
       const builds = new Map(members.map(({ id, build }) => [id, build]));
-      print({ ...cluster, members }, table(memberRows(cluster, Date.now(), builds)));
+      print({ ...cluster, members }, table(memberRows(cluster, Date.now(), builds)) + movesText(cluster));
     });
 
   program
@@ -66,7 +67,7 @@ function addDiagnosticCommands(program: Command, { api, print }: CommandContext)
     .description(`list problems, and exit with ${EXIT.failed} if there are any`)
     .option('--without <broker|zone>', 'check whether this broker or zone can be stopped safely')
     .action(async ({ without }: { readonly without?: string }) => {
-      const cluster = await api().cluster();
+      const cluster = await api().cluster(true);
       const stopped = without === undefined ? [] : await findZoneOrMember(api(), cluster, without);
       const found = [...listProblems(cluster, stopped)];
       // Readiness checks do not affect whether a broker can be stopped.

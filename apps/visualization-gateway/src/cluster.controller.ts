@@ -1,4 +1,4 @@
-import { Controller, Get } from '@nestjs/common';
+import { Controller, Get, Query } from '@nestjs/common';
 import type { Cluster } from '@ringwatch/contracts';
 import { FleetViews } from './fleet-views.ts';
 
@@ -8,7 +8,7 @@ export class ClusterController {
   constructor(private readonly views: FleetViews) {}
 
   @Get()
-  read(): Promise<Cluster> {
-    return this.views.all.queries.cluster();
+  read(@Query('load') load?: string): Promise<Cluster> {
+    return this.views.all.queries.cluster(load === 'true');
   }
 }

@@ -1,5 +1,5 @@
 /** The OpenAPI 3.1 document, generated from the schemas that validate requests. */
-import type { z } from 'zod';
+import { z } from 'zod';
 import { createDocument, type ZodOpenApiOperationObject, type ZodOpenApiPathsObject } from 'zod-openapi';
 import { BATCH_PATHS } from './batch/openapi-paths.ts';
 import { CONFIGURATION_PATHS } from './configuration/openapi-paths.ts';
@@ -126,6 +126,7 @@ const PATHS: ZodOpenApiPathsObject = {
     get: operation({
       operationId: 'getCluster',
       summary: 'Returns the brokers and their partitions',
+      query: z.object({ load: z.boolean().optional().describe('Also returns the load and the moves') }),
       response: clusterResponse,
     }),
   },

@@ -114,8 +114,8 @@ export class Queries {
   }
 
   /** The cluster state, as known to one broker. */
-  cluster(): Promise<Cluster> {
-    return withPublicFault(this.#brokers.getCluster());
+  cluster(withLoad = false): Promise<Cluster> {
+    return withPublicFault(this.#brokers.getCluster(undefined, { withLoad }));
   }
 
   /** Clients' usage of their limits on the brokers. */

@@ -8,6 +8,7 @@ import type {
   DeleteHostReply,
   DeleteHostRequest,
   GetClientUsesReply,
+  GetClusterRequest,
   GetHostRequest,
   GetLatestReply,
   GetLatestRequest,
@@ -173,8 +174,11 @@ export class BrokerQueries {
   }
 
   /** The brokers and their partitions, as known to one broker. @throws as {@link getMetrics}. */
-  getCluster(options?: QueryOptions): Promise<Cluster> {
-    const rpc = unary<Cluster>('getCluster', { consistent: false });
+  getCluster(
+    options?: QueryOptions,
+    { withLoad }: Pick<GetClusterRequest, 'withLoad'> = {},
+  ): Promise<Cluster> {
+    const rpc = unary<Cluster>('getCluster', { consistent: false, withLoad });
     return this.#pool.callAny(rpc, limitsOf(options, this.#deadlineMs));
   }
 

@@ -15,6 +15,9 @@ export {
 } from './hosting/replica-reconciler.ts';
 export { startReconciliation, type Reconciliation } from './hosting/start-reconciliation.ts';
 
+export { ClusterLoads } from './load/cluster-loads.ts';
+export { sizePlan, type SizedPlan } from './load/partition-moves.ts';
+
 export {
   checkName,
   nameIn,

@@ -20,6 +20,8 @@ export interface SnapshotParts {
 
 /** Structurally implements `StateMachine` of `@ringwatch/raft-node`. */
 export class PartitionMachine {
+  /** The size of the latest snapshot that was written or restored, or 0. */
+  snapshotBytes = 0;
   #replica: Replica;
   /** The most recently started snapshot. */
   #parts: ReturnType<typeof writeSnapshot> | undefined;
@@ -50,10 +52,13 @@ export class PartitionMachine {
     this.#parts = parts;
     // Create the first part now, which fixes the state that the snapshot captures.
     let next: IteratorResult<Buffer, void> | undefined = parts.next();
+    let bytes = 0;
     done({
       next: () => {
         const { value } = next ?? parts.next();
         next = undefined;
+        if (value === undefined) this.snapshotBytes = bytes;
+        else bytes += value.length;
         return value ?? undefined;
       },
       close: () => void parts.return(),
@@ -63,7 +68,11 @@ export class PartitionMachine {
   restore(_index: number, source: SnapshotParts, done: () => void): void {
     this.#unlessUnreadable(() => {
       const reader = new SnapshotReader();
-      for (let part = source.next(); part !== undefined; part = source.next()) reader.push(asBuffer(part));
+      this.snapshotBytes = 0;
+      for (let part = source.next(); part !== undefined; part = source.next()) {
+        this.snapshotBytes += part.length;
+        reader.push(asBuffer(part));
+      }
       this.#replica = this.replicaOf(reader.end());
     }, done);
     source.close();

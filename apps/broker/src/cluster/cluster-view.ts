@@ -30,7 +30,7 @@ export class ClusterView {
   }
 
   read(): Cluster {
-    const { clusterId, clusterVersion, members, map, places, arePaused } = this.control.state;
+    const { clusterId, clusterVersion, members, map, places, arePaused, settings } = this.control.state;
     const { silentMs, lacksUntil } = this.others;
     const idOf = (node: NodeId): string | undefined =>
       Array.from(members.values()).find(({ nodeId }) => nodeId === node)?.id;
@@ -41,6 +41,8 @@ export class ClusterView {
       movesPaused: arePaused,
       copyBytesPerSecond: this.control.state.copyBytesPerSecond,
       epoch: map.epoch,
+      settingsPosition:
+        settings.isComplete && settings.clusterId === clusterId ? settings.revision : undefined,
       leader: idOf(this.control.group.lead),
       voters: (this.control.group.members?.voters ?? []).flatMap((node) => idOf(node) ?? []),
       members: Array.from(members.values(), (member) => ({

@@ -1,13 +1,13 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { Controller, Delete, Get, Headers, HttpCode, Inject, Param, Post, Put, Query } from '@nestjs/common';
 import {
+  CLUSTER_VERSION,
   withPreferredLeader,
   planOf,
-  type ClusterPlan,
   type ControlEntry,
   type NamedChange,
 } from '@ringwatch/cluster';
-import { ControlGroup, Partitions } from '@ringwatch/cluster-node';
+import { ClusterLoads, ControlGroup, Partitions, sizePlan, type SizedPlan } from '@ringwatch/cluster-node';
 import type { Cluster } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import type { DeletedHost } from '@ringwatch/partition';
@@ -16,6 +16,8 @@ import { ClusterView } from './cluster-view.ts';
 
 /** Three missed heartbeats: brokers exchange one per second. */
 const SILENT_MS = 3_000;
+/** As for `--zone`. */
+const ZONE_CHARS_MAX = 64;
 
 /**
  * The cluster administration API, which every broker serves. A GET on the path of a change is a dry run: it
@@ -26,13 +28,27 @@ export class ClusterController {
   constructor(
     @Inject(ControlGroup) private readonly control: ControlGroup,
     private readonly view: ClusterView,
+    private readonly loads: ClusterLoads,
     private readonly clients: Clients,
     private readonly partitions: Partitions,
   ) {}
 
   @Get()
-  read(@Query('consistent') consistent?: string): Cluster | Promise<Cluster> {
-    return consistent === 'true' ? this.view.readConsistent() : this.view.read();
+  async read(@Query('consistent') consistent?: string, @Query('load') withLoad?: string): Promise<Cluster> {
+    const load = withLoad === 'true' ? await this.loads.read() : undefined;
+    return { ...(consistent === 'true' ? await this.view.readConsistent() : this.view.read()), load };
+  }
+
+  /** Plans the join of a broker, which has the id `new` in the response. */
+  @Get('join')
+  planJoin(@Query('zone') zone: unknown = '', @Query('weight') weight: unknown = '1'): Promise<SizedPlan> {
+    if (typeof zone !== 'string' || zone.length > ZONE_CHARS_MAX) {
+      const detail = `cannot plan a join: zone must be one name of at most ${ZONE_CHARS_MAX} characters`;
+      throw new Fault('invalid_argument', detail, { reason: 'request_invalid' });
+    }
+    const addresses = { cluster: '', raft: '', grpc: '', http: '' };
+    const member = { id: 'new', addresses, zone, weight: numberIn(String(weight)), version: CLUSTER_VERSION };
+    return this.#plan({ kind: 'join', member });
   }
 
   /** Lists the changes that clients requested, newest first. */
@@ -45,7 +61,7 @@ export class ClusterController {
   }
 
   @Get('members/:id/leave')
-  planLeave(@Param('id') id: string): ClusterPlan {
+  planLeave(@Param('id') id: string): Promise<SizedPlan> {
     return this.#plan({ kind: 'state', id, state: 'leaving' });
   }
 
@@ -67,7 +83,7 @@ export class ClusterController {
   }
 
   @Get('members/:id/weight/:weight')
-  planWeight(@Param('id') id: string, @Param('weight') weight: string): ClusterPlan {
+  planWeight(@Param('id') id: string, @Param('weight') weight: string): Promise<SizedPlan> {
     return this.#plan({ kind: 'weight', id, weight: numberIn(weight) });
   }
 
@@ -154,8 +170,10 @@ export class ClusterController {
     throw new Fault('failed_precondition', detail, { reason: 'history_incomplete' });
   }
 
-  #plan(entry: ControlEntry): ClusterPlan {
-    return planOf(this.control.state, entry);
+  async #plan(entry: ControlEntry): Promise<SizedPlan> {
+    const { brokers } = await this.loads.read();
+    const { state } = this.control;
+    return sizePlan(planOf(state, entry), state, brokers, entry.kind === 'join');
   }
 
   async #change(headers: IncomingHttpHeaders, entry: ControlEntry): Promise<void> {

@@ -1,7 +1,7 @@
 import { Controller, Inject, UseGuards } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
 import type { Metadata, ServerUnaryCall, ServerWritableStream } from '@grpc/grpc-js';
-import { ControlGroup } from '@ringwatch/cluster-node';
+import { ClusterLoads, ControlGroup } from '@ringwatch/cluster-node';
 import type * as wire from '@ringwatch/contracts';
 import { ReporterLimits } from '@ringwatch/ingest';
 import { Monitor } from '@ringwatch/query';
@@ -29,6 +29,7 @@ export class MonitorController {
     private readonly monitor: Monitor,
     private readonly hosts: HostAdmin,
     private readonly cluster: ClusterView,
+    @Inject(ClusterLoads) private readonly loads: ClusterLoads,
     @Inject(SUBSCRIPTION_SOURCE) private readonly source: SubscriptionSource,
     private readonly lifecycle: Lifecycle,
     @Inject(ControlGroup) private readonly control: ControlGroup,
@@ -94,8 +95,9 @@ export class MonitorController {
   }
 
   @GrpcMethod('MonitorService', 'GetCluster')
-  getCluster({ consistent }: wire.GetClusterRequest): wire.Cluster | Promise<wire.Cluster> {
-    return consistent ? this.cluster.readConsistent() : this.cluster.read();
+  async getCluster({ consistent, withLoad }: wire.GetClusterRequest): Promise<wire.Cluster> {
+    const load = withLoad === true ? await this.loads.read() : undefined;
+    return { ...(consistent ? await this.cluster.readConsistent() : this.cluster.read()), load };
   }
 
   @GrpcMethod('MonitorService', 'GetClientUses')

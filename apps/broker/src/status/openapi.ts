@@ -27,6 +27,7 @@ const onMember = { requestParams: { path: z.object({ id: z.string() }) } };
 const onWeight = { requestParams: { path: z.object({ id: z.string(), weight: z.number().min(0) }) } };
 
 const force = z.boolean().meta({ description: 'Proceed even if another broker is still copying history' });
+const load = z.boolean().meta({ description: 'Also collect the load of each broker and the moves' });
 const consistent = z.boolean().meta({
   description: 'Make the read linearizable; it fails without a quorum of brokers',
 });
@@ -86,7 +87,13 @@ function clusterPaths(): ZodOpenApiPathsObject {
     '/api/v1/cluster': {
       get: {
         ...operation('getCluster', 'Lists the brokers and partitions', clusterAnswer),
-        requestParams: { query: z.object({ consistent: consistent.optional() }) },
+        requestParams: { query: z.object({ consistent: consistent.optional(), load: load.optional() }) },
+      },
+    },
+    '/api/v1/cluster/join': {
+      get: {
+        ...operation('planJoin', 'Previews the moves if a broker joins; its id is "new"', planAnswer),
+        requestParams: { query: z.object({ zone: z.string(), weight: z.number().min(0) }).partial() },
       },
     },
     '/api/v1/cluster/changes': {

@@ -47,6 +47,7 @@ const CALLERS: Readonly<Record<(typeof APPS)[number], Readonly<Record<string, re
     'PeerService/DescribeHost': ['broker'],
     'PeerService/Forward': ['broker'],
     'PeerService/GetLeadership': ['broker'],
+    'PeerService/GetLoad': ['broker'],
     'PeerService/GetRollups': ['broker'],
     'PeerService/Read': ['broker'],
     'RoutingService/GetLeaders': ALL,

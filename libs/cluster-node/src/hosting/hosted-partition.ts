@@ -84,6 +84,10 @@ export class HostedPartition {
     return this.#group?.lead ?? 0;
   }
 
+  get snapshotBytes(): number {
+    return this.#machine.snapshotBytes;
+  }
+
   get group(): ThreadGroup {
     return this.#group as ThreadGroup;
   }

@@ -252,9 +252,9 @@ export interface AggregateHostsRequest {
     | Range
     | undefined;
   /**
-   * Step length in whole seconds. 0 means the window width of packed history (600 by default). Summaries serve only
-   * multiples of that width, so other steps are slower. Steps are aligned to multiples of their length since
-   * the Unix epoch. A range may have at most 11,000 steps.
+   * Step length in whole seconds. 0 means the window width of packed history (600 by default). Summaries
+   * serve only multiples of that width, so other steps are slower. Steps are aligned to multiples of their
+   * length since the Unix epoch. A range may have at most 11,000 steps.
    */
   readonly stepSeconds: number;
   /**
@@ -271,8 +271,8 @@ export interface AggregateHostsRequest {
     | HostPatterns
     | undefined;
   /**
-   * Also combines the series by their value of this label: a host label, a series label or "instance". At most
-   * 1,000 groups, with 100,000 steps in total.
+   * Also combines the series by their value of this label: a host label, a series label or "instance". At
+   * most 1,000 groups, with 100,000 steps in total.
    */
   readonly by?:
     | string
@@ -336,8 +336,9 @@ export interface TopHostsRequest {
   /** "top" (the default) returns the highest values, and "bottom" the lowest. */
   readonly order: string;
   /**
-   * Reduces each series over the range: "avg", "max", "min", "last", "rate" or "p95". The default is "avg" for
-   * a gauge, "rate" for a counter, and "last" for `expr`, which evaluates it once, at the end of the range.
+   * Reduces each series over the range: "avg", "max", "min", "last", "rate" or "p95". The default is "avg"
+   * for a gauge, "rate" for a counter, and "last" for `expr`, which evaluates it once, at the end of the
+   * range.
    */
   readonly function: string;
   /**
@@ -506,6 +507,8 @@ export interface DeleteHostReply {
 export interface GetClusterRequest {
   /** Requests a linearizable read, which reflects all earlier changes. It fails without a quorum of brokers. */
   readonly consistent: boolean;
+  /** Also collects the load of every broker, which can take a second. */
+  readonly withLoad?: boolean | undefined;
 }
 
 export interface Cluster {
@@ -533,6 +536,64 @@ export interface Cluster {
   readonly copyBytesPerSecond: number;
   /** How the responding broker discovered the others: "consul", "peers" (the flag), or empty if it is alone. */
   readonly foundBy: string;
+  /** The control log position of the committed settings. Absent while no settings are committed. */
+  readonly settingsPosition?:
+    | number
+    | undefined;
+  /** Present if the request has `with_load`. */
+  readonly load?: ClusterLoad | undefined;
+}
+
+export interface ClusterLoad {
+  /** The brokers that responded in time. */
+  readonly brokers: readonly BrokerLoad[];
+  /** Stopped moves first. */
+  readonly moves: readonly PartitionMove[];
+}
+
+export interface BrokerLoad {
+  readonly id: string;
+  /** The average CPU usage over 5 s. 1 is one core. */
+  readonly cpuCores: number;
+  /** The size of the log on disk. */
+  readonly logBytes: number;
+  /** The open replicas. */
+  readonly replicas: readonly ReplicaLoad[];
+  /** The copies that this broker is receiving. */
+  readonly moves: readonly PartitionMove[];
+  /** Why every move onto this broker has stopped. */
+  readonly problem?: string | undefined;
+}
+
+export interface ReplicaLoad {
+  readonly partition: number;
+  readonly hosts: number;
+  /**
+   * The sizes of the retained log, of the latest snapshot, and of the embedded history (an estimate; 0 with
+   * Redis).
+   */
+  readonly logBytes: number;
+  readonly snapshotBytes: number;
+  readonly historyBytes: number;
+}
+
+export interface PartitionMove {
+  readonly partition: number;
+  /** The broker that receives a replica, and the voter that it replaces, if any. */
+  readonly target: string;
+  readonly source?:
+    | string
+    | undefined;
+  /**
+   * "waiting", "log", "history", "verifying", "promoting", "stopped", or "unknown" if the target did not
+   * respond.
+   */
+  readonly phase: string;
+  /** The progress of the history copy. The total is an estimate, and 0 while it is unknown. */
+  readonly bytesDone: number;
+  readonly bytesTotal: number;
+  /** Why the move has stopped. It is retried automatically. */
+  readonly problem?: string | undefined;
 }
 
 export interface ClusterMember {
@@ -673,8 +734,9 @@ export interface StreamMetricsEvent {
 }
 
 /**
- * All partitions of the broker in one stream. A request with neither cursors nor `blocks` gets a merged stream,
- * which presents all partitions as partition 0 of 1. To get them separately, name any cursor, even an empty one.
+ * All partitions of the broker in one stream. A request with neither cursors nor `blocks` gets a merged
+ * stream, which presents all partitions as partition 0 of 1. To get them separately, name any cursor, even an
+ * empty one.
  */
 export interface SubscribeRequest {
   /** The positions to resume from. A partition without a cursor starts with a reset. */
@@ -3729,13 +3791,16 @@ export const DeleteHostReply: MessageFns<DeleteHostReply> = {
 };
 
 function createBaseGetClusterRequest(): GetClusterRequest {
-  return { consistent: false };
+  return { consistent: false, withLoad: undefined };
 }
 
 export const GetClusterRequest: MessageFns<GetClusterRequest> = {
   encode(message: GetClusterRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.consistent !== false) {
       writer.uint32(8).bool(message.consistent);
+    }
+    if (message.withLoad !== undefined) {
+      writer.uint32(16).bool(message.withLoad);
     }
     return writer;
   },
@@ -3759,6 +3824,14 @@ export const GetClusterRequest: MessageFns<GetClusterRequest> = {
             }
 
             message.consistent = reader.bool();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.withLoad = reader.bool();
             continue;
           }
         }
@@ -3786,6 +3859,8 @@ function createBaseCluster(): Cluster {
     voters: [],
     copyBytesPerSecond: 0,
     foundBy: "",
+    settingsPosition: undefined,
+    load: undefined,
   };
 }
 
@@ -3820,6 +3895,12 @@ export const Cluster: MessageFns<Cluster> = {
     }
     if (message.foundBy !== "") {
       writer.uint32(82).string(message.foundBy);
+    }
+    if (message.settingsPosition !== undefined) {
+      writer.uint32(89).double(message.settingsPosition);
+    }
+    if (message.load !== undefined) {
+      ClusterLoad.encode(message.load, writer.uint32(98).fork()).join();
     }
     return writer;
   },
@@ -3915,6 +3996,382 @@ export const Cluster: MessageFns<Cluster> = {
             }
 
             message.foundBy = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 89) {
+              break;
+            }
+
+            message.settingsPosition = reader.double();
+            continue;
+          }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.load = ClusterLoad.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseClusterLoad(): ClusterLoad {
+  return { brokers: [], moves: [] };
+}
+
+export const ClusterLoad: MessageFns<ClusterLoad> = {
+  encode(message: ClusterLoad, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.brokers) {
+      BrokerLoad.encode(v!, writer.uint32(10).fork()).join();
+    }
+    for (const v of message.moves) {
+      PartitionMove.encode(v!, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ClusterLoad {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseClusterLoad() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.brokers.push(BrokerLoad.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.moves.push(PartitionMove.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseBrokerLoad(): BrokerLoad {
+  return { id: "", cpuCores: 0, logBytes: 0, replicas: [], moves: [], problem: undefined };
+}
+
+export const BrokerLoad: MessageFns<BrokerLoad> = {
+  encode(message: BrokerLoad, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.id !== "") {
+      writer.uint32(10).string(message.id);
+    }
+    if (message.cpuCores !== 0) {
+      writer.uint32(17).double(message.cpuCores);
+    }
+    if (message.logBytes !== 0) {
+      writer.uint32(25).double(message.logBytes);
+    }
+    for (const v of message.replicas) {
+      ReplicaLoad.encode(v!, writer.uint32(34).fork()).join();
+    }
+    for (const v of message.moves) {
+      PartitionMove.encode(v!, writer.uint32(42).fork()).join();
+    }
+    if (message.problem !== undefined) {
+      writer.uint32(50).string(message.problem);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): BrokerLoad {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseBrokerLoad() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.id = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 17) {
+              break;
+            }
+
+            message.cpuCores = reader.double();
+            continue;
+          }
+          case 3: {
+            if (tag !== 25) {
+              break;
+            }
+
+            message.logBytes = reader.double();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.replicas.push(ReplicaLoad.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.moves.push(PartitionMove.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.problem = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseReplicaLoad(): ReplicaLoad {
+  return { partition: 0, hosts: 0, logBytes: 0, snapshotBytes: 0, historyBytes: 0 };
+}
+
+export const ReplicaLoad: MessageFns<ReplicaLoad> = {
+  encode(message: ReplicaLoad, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.partition !== 0) {
+      writer.uint32(8).uint32(message.partition);
+    }
+    if (message.hosts !== 0) {
+      writer.uint32(16).uint32(message.hosts);
+    }
+    if (message.logBytes !== 0) {
+      writer.uint32(25).double(message.logBytes);
+    }
+    if (message.snapshotBytes !== 0) {
+      writer.uint32(33).double(message.snapshotBytes);
+    }
+    if (message.historyBytes !== 0) {
+      writer.uint32(41).double(message.historyBytes);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReplicaLoad {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReplicaLoad() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.partition = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.hosts = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 25) {
+              break;
+            }
+
+            message.logBytes = reader.double();
+            continue;
+          }
+          case 4: {
+            if (tag !== 33) {
+              break;
+            }
+
+            message.snapshotBytes = reader.double();
+            continue;
+          }
+          case 5: {
+            if (tag !== 41) {
+              break;
+            }
+
+            message.historyBytes = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBasePartitionMove(): PartitionMove {
+  return { partition: 0, target: "", source: undefined, phase: "", bytesDone: 0, bytesTotal: 0, problem: undefined };
+}
+
+export const PartitionMove: MessageFns<PartitionMove> = {
+  encode(message: PartitionMove, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.partition !== 0) {
+      writer.uint32(8).uint32(message.partition);
+    }
+    if (message.target !== "") {
+      writer.uint32(18).string(message.target);
+    }
+    if (message.source !== undefined) {
+      writer.uint32(26).string(message.source);
+    }
+    if (message.phase !== "") {
+      writer.uint32(34).string(message.phase);
+    }
+    if (message.bytesDone !== 0) {
+      writer.uint32(41).double(message.bytesDone);
+    }
+    if (message.bytesTotal !== 0) {
+      writer.uint32(49).double(message.bytesTotal);
+    }
+    if (message.problem !== undefined) {
+      writer.uint32(58).string(message.problem);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PartitionMove {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePartitionMove() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.partition = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.target = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.source = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.phase = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 41) {
+              break;
+            }
+
+            message.bytesDone = reader.double();
+            continue;
+          }
+          case 6: {
+            if (tag !== 49) {
+              break;
+            }
+
+            message.bytesTotal = reader.double();
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.problem = reader.string();
             continue;
           }
         }
@@ -5694,8 +6151,8 @@ export const MonitorServiceService = {
   },
   /**
    * Evaluates PromQL, or lists series, labels or metadata. Cancelling the call stops the query.
-   * A syntax or type error is INVALID_ARGUMENT, and an error during evaluation is FAILED_PRECONDITION. A query
-   * past a limit is OUT_OF_RANGE, with the reason "query_limit" or "query_timeout".
+   * A syntax or type error is INVALID_ARGUMENT, and an error during evaluation is FAILED_PRECONDITION. A
+   * query past a limit is OUT_OF_RANGE, with the reason "query_limit" or "query_timeout".
    */
   query: {
     path: "/ringwatch.v1.MonitorService/Query" as const,
@@ -5765,8 +6222,8 @@ export interface MonitorServiceServer extends UntypedServiceImplementation {
   subscribe: handleServerStreamingCall<SubscribeRequest, SubscribeEvent>;
   /**
    * Evaluates PromQL, or lists series, labels or metadata. Cancelling the call stops the query.
-   * A syntax or type error is INVALID_ARGUMENT, and an error during evaluation is FAILED_PRECONDITION. A query
-   * past a limit is OUT_OF_RANGE, with the reason "query_limit" or "query_timeout".
+   * A syntax or type error is INVALID_ARGUMENT, and an error during evaluation is FAILED_PRECONDITION. A
+   * query past a limit is OUT_OF_RANGE, with the reason "query_limit" or "query_timeout".
    */
   query: handleServerStreamingCall<QueryRequest, QueryEvent>;
   /** Runs up to 50 queries, and streams the result or the error of each, in the order of the request. */
@@ -5932,8 +6389,8 @@ export interface MonitorServiceClient extends Client {
   ): ClientReadableStream<SubscribeEvent>;
   /**
    * Evaluates PromQL, or lists series, labels or metadata. Cancelling the call stops the query.
-   * A syntax or type error is INVALID_ARGUMENT, and an error during evaluation is FAILED_PRECONDITION. A query
-   * past a limit is OUT_OF_RANGE, with the reason "query_limit" or "query_timeout".
+   * A syntax or type error is INVALID_ARGUMENT, and an error during evaluation is FAILED_PRECONDITION. A
+   * query past a limit is OUT_OF_RANGE, with the reason "query_limit" or "query_timeout".
    */
   query(request: QueryRequest, options?: Partial<CallOptions>): ClientReadableStream<QueryEvent>;
   query(request: QueryRequest, metadata?: Metadata, options?: Partial<CallOptions>): ClientReadableStream<QueryEvent>;

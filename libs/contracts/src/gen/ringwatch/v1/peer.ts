@@ -19,7 +19,7 @@ import {
   type ServiceError,
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
-import { DeleteHostReply, DeleteHostRequest } from "./monitor.ts";
+import { BrokerLoad, DeleteHostReply, DeleteHostRequest } from "./monitor.ts";
 import { ItemFault } from "./report.ts";
 
 export const protobufPackage = "ringwatch.v1";
@@ -68,6 +68,9 @@ export interface DescribeHostRequest {
 export interface DescribeHostReply {
   /** The description as JSON. */
   readonly json: string;
+}
+
+export interface GetLoadRequest {
 }
 
 export interface Part {
@@ -519,6 +522,41 @@ export const DescribeHostReply: MessageFns<DescribeHostReply> = {
   },
 };
 
+function createBaseGetLoadRequest(): GetLoadRequest {
+  return {};
+}
+
+export const GetLoadRequest: MessageFns<GetLoadRequest> = {
+  encode(_: GetLoadRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetLoadRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetLoadRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
 function createBasePart(): Part {
   return { sequence: 0, partition: 0, block: Buffer.alloc(0), checks: undefined };
 }
@@ -873,6 +911,16 @@ export const RollupRecord: MessageFns<RollupRecord> = {
 /** Internal requests from a broker to a partition's leader. The receiver never forwards a request again. */
 export type PeerServiceService = typeof PeerServiceService;
 export const PeerServiceService = {
+  /** The load of the called broker. */
+  getLoad: {
+    path: "/ringwatch.v1.PeerService/GetLoad" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: GetLoadRequest): Buffer => Buffer.from(GetLoadRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): GetLoadRequest => GetLoadRequest.decode(value),
+    responseSerialize: (value: BrokerLoad): Buffer => Buffer.from(BrokerLoad.encode(value).finish()),
+    responseDeserialize: (value: Buffer): BrokerLoad => BrokerLoad.decode(value),
+  },
   /** Forwards reports. Each part holds reports of one partition and receives one outcome, in any order. */
   forward: {
     path: "/ringwatch.v1.PeerService/Forward" as const,
@@ -935,6 +983,8 @@ export const PeerServiceService = {
 } as const;
 
 export interface PeerServiceServer extends UntypedServiceImplementation {
+  /** The load of the called broker. */
+  getLoad: handleUnaryCall<GetLoadRequest, BrokerLoad>;
   /** Forwards reports. Each part holds reports of one partition and receives one outcome, in any order. */
   forward: handleBidiStreamingCall<Part, PartOutcome>;
   deleteHost: handleUnaryCall<DeleteHostRequest, DeleteHostReply>;
@@ -949,6 +999,22 @@ export interface PeerServiceServer extends UntypedServiceImplementation {
 }
 
 export interface PeerServiceClient extends Client {
+  /** The load of the called broker. */
+  getLoad(
+    request: GetLoadRequest,
+    callback: (error: ServiceError | null, response: BrokerLoad) => void,
+  ): ClientUnaryCall;
+  getLoad(
+    request: GetLoadRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: BrokerLoad) => void,
+  ): ClientUnaryCall;
+  getLoad(
+    request: GetLoadRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: BrokerLoad) => void,
+  ): ClientUnaryCall;
   /** Forwards reports. Each part holds reports of one partition and receives one outcome, in any order. */
   forward(): ClientDuplexStream<Part, PartOutcome>;
   forward(options: Partial<CallOptions>): ClientDuplexStream<Part, PartOutcome>;

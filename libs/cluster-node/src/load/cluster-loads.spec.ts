@@ -1,0 +1,90 @@
+import { ControlState, planOf, type MemberProfile } from '@ringwatch/cluster';
+import type { BrokerLoad } from '@ringwatch/contracts';
+import { systemClock } from '@ringwatch/kernel/system';
+import { expect, test } from 'vitest';
+import { ClusterLoads } from './cluster-loads.ts';
+import { listMoves, sizePlan } from './partition-moves.ts';
+
+const addresses = { cluster: '', raft: '', grpc: '', http: '' };
+const member = (id: string, version = 7): MemberProfile => ({ id, addresses, zone: '', weight: 1, version });
+
+function clusterOf(members: readonly MemberProfile[]): ControlState {
+  const replicas = ['abc', 'bca', 'cab', 'abc'].map((ids) => ids.split(''));
+  return ControlState.founded({ clusterId: 'c', partitions: 4, members, replicas });
+}
+
+function loadOf(id: string, partitions: readonly number[], moves: BrokerLoad['moves'] = []): BrokerLoad {
+  const sizes = { hosts: 1, logBytes: 100, snapshotBytes: 10, historyBytes: 1_000 };
+  return {
+    id,
+    cpuCores: 0,
+    logBytes: 0,
+    replicas: partitions.map((partition) => ({ partition, ...sizes })),
+    moves,
+  };
+}
+
+test('readers share one collection, which omits old, failing and replaced brokers', async () => {
+  const state = clusterOf([member('a'), member('b'), member('c', 6), member('d'), member('e')]);
+  const asked: string[] = [];
+  let nowMs = 0;
+  const loads = new ClusterLoads({
+    self: 'a',
+    state: () => state,
+    readOwn: () => loadOf('a', []),
+    readPeer: ({ id }) => {
+      asked.push(id);
+      return id === 'd' ? Promise.reject(new Error('timeout')) : Promise.resolve(loadOf('b', []));
+    },
+    clock: { ...systemClock, monotonicMs: () => nowMs },
+  });
+  await Promise.all([loads.read(), loads.read()]);
+  expect((await loads.read()).brokers.map(({ id }) => id)).toEqual(['a', 'b']);
+  expect(asked).toEqual(['b', 'd', 'e']);
+  nowMs = 1_000;
+  await loads.read();
+  expect(asked).toHaveLength(6);
+});
+
+test('each assigned replica is a move with the phase that its target reports, stopped moves first', () => {
+  const { placements } = clusterOf([member('a'), member('b'), member('c')]);
+  const map = { epoch: 1, replicas: ['abd', 'bcd', 'cad', 'abe'].map((ids) => ids.split('')) };
+  const copiesOf = (partition: number) => new Map(partition === 1 ? [['d', 'complete' as const]] : []);
+  const state = { map, placements, copiesOf };
+  const stopped = {
+    partition: 2,
+    target: 'd',
+    phase: 'stopped',
+    bytesDone: 1,
+    bytesTotal: 4,
+    problem: 'full',
+  };
+  const refill = { partition: 3, target: 'a', phase: 'history', bytesDone: 0, bytesTotal: 0 };
+  expect(listMoves(state, [loadOf('d', [1, 2], [stopped]), loadOf('a', [3], [refill])])).toMatchObject([
+    { ...stopped, source: 'b' },
+    { partition: 1, target: 'd', source: 'a', phase: 'promoting' },
+    { partition: 3, target: 'e', source: 'c', phase: 'unknown' },
+    { ...refill, source: undefined },
+    { partition: 0, target: 'd', source: 'c', phase: 'waiting' },
+  ]);
+  const [first] = listMoves(state, [{ ...loadOf('e', []), problem: 'no space' }]);
+  expect(first).toMatchObject({ target: 'e', phase: 'stopped', problem: 'no space' });
+});
+
+test.each([
+  [7, 3],
+  [6, 4],
+])('a fourth broker of a cluster of version %i copies %i of 4 partitions', (version, copied) => {
+  const state = clusterOf(['a', 'b', 'c'].map((id) => member(id, version)));
+  const plan = planOf(state, { kind: 'join', member: member('new') });
+  const sized = sizePlan(plan, state, [loadOf('a', [0, 1, 2, 3]), loadOf('b', [0])], true);
+  expect(sized).toMatchObject({ bytes: copied * 1_110, unmeasured: [] });
+  expect(sizePlan(plan, state, [], true).unmeasured).toHaveLength(copied);
+});
+
+test('below version 7 a vote moves without data', () => {
+  const state = clusterOf(['a', 'b', 'c', 'd'].map((id) => member(id, 6)));
+  const plan = planOf(state, { kind: 'state', id: 'a', state: 'leaving' });
+  const { changes, bytes } = sizePlan(plan, state, [loadOf('a', [0, 1, 2, 3])], false);
+  expect([changes.length, bytes]).toEqual([4, 0]);
+});
