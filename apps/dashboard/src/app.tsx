@@ -1,6 +1,5 @@
 import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { ClusterView } from './cluster/cluster-view.tsx';
 import { ExploreView } from './explore/explore-view.tsx';
 import { FleetView } from './fleet/fleet-view.tsx';
 import { HostView } from './host/host-view.tsx';
@@ -17,6 +16,7 @@ import { shownName } from './shell/shown-name.ts';
 import { TopView } from './top/top-view.tsx';
 
 const AlertsView = lazyView('Alerts', async () => (await import('./alerts/alerts-view.tsx')).AlertsView);
+const ClusterView = lazyView('Brokers', async () => (await import('./cluster/cluster-view.tsx')).ClusterView);
 const SystemView = lazyView('System', async () => (await import('./system/system-view.tsx')).SystemView);
 const ConfigurationView = lazyView(
   'Configuration',

@@ -5,7 +5,6 @@ import './shell/shell.css';
 import './fleet/fleet.css';
 import './chart/chart.css';
 import './host/host.css';
-import './cluster/cluster.css';
 import './top/top.css';
 import './explore/explore.css';
 import './alerts/alert-marks.css';

@@ -78,6 +78,13 @@ test.each([
   expect(row?.duties).toEqual([duty]);
 });
 
+test('with partial placement, a broker follows only the partitions that it reports as open', () => {
+  const replicas = [{ partition: 1, hosts: 0, logBytes: 0, snapshotBytes: 0, historyBytes: 0 }];
+  const load = { brokers: [{ id: 'x', cpuCores: 0, logBytes: 0, replicas, moves: [] }], moves: [] };
+  const cluster = { ...clusterOf([member('x')], [partition({}), partition({})]), version: 7, load };
+  expect(allOf('duties', cluster)).toEqual([['none', 'follows']]);
+});
+
 test('partitions without a leader are listed by number', () => {
   const partitions = [partition({}), partition({ leader: undefined }), partition({})];
   expect(leaderless(clusterOf([member('a')], partitions))).toEqual([1]);

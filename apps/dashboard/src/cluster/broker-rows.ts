@@ -1,5 +1,5 @@
 /** Converts the cluster status into one table row per broker. */
-import type { Cluster, ClusterMember, ClusterPartition } from '@ringwatch/contracts';
+import type { BrokerLoad, Cluster, ClusterMember, ClusterPartition } from '@ringwatch/contracts';
 import { naturalOrder } from '../format/natural-order.ts';
 
 /** `silent`: the broker has missed heartbeats but is not yet declared down. */
@@ -8,10 +8,10 @@ export type BrokerState = 'active' | 'maintenance' | 'silent' | 'leaving' | 'dow
 /**
  * A broker's role for a partition. `leads`: the leader, which accepts its reports. `votes`: a voter.
  * `follows`: a learner, which only replicates. `arrives`: about to become a voter. `leaves`: a voter that is
- * about to be demoted.
+ * about to be demoted. `none`: the broker has no replica.
  */
 export const DUTIES = ['leads', 'votes', 'follows', 'arrives', 'leaves'] as const;
-export type Duty = (typeof DUTIES)[number];
+export type Duty = (typeof DUTIES)[number] | 'none';
 
 export interface BrokerRow {
   readonly id: string;
@@ -28,22 +28,31 @@ export interface BrokerRow {
   readonly isClusterLeader: boolean;
   /** Indexed by partition number. */
   readonly duties: readonly Duty[];
+  /** Undefined if the broker did not respond, or runs an older release. */
+  readonly load: BrokerLoad | undefined;
 }
 
 const NAME_CHARS = 8;
+/** Below this cluster version, every broker has a replica of every partition. */
+const PARTIAL_PLACEMENT_VERSION = 7;
 /** Brokers exchange heartbeats every second. */
 const SILENT_AFTER_MS = 3_000;
 
 /** Returns the rows sorted by address, which is stable across restarts. */
-export function brokerRows({ members, partitions, leader }: Cluster): readonly BrokerRow[] {
+export function brokerRows(cluster: Cluster): readonly BrokerRow[] {
+  const { members, partitions, leader, version } = cluster;
   const hosts = hostsOf(partitions);
   const weights = members.reduce((sum, member) => sum + weightOf(member), 0);
   const rows = members.map((member): BrokerRow => {
     const { id, addresses, silentMs, zone } = member;
     const ledHosts = hostsOf(partitions.filter((partition) => partition.leader === id));
+    const load = cluster.load?.brokers.find((broker) => broker.id === id);
+    const open = new Set(load?.replicas.map(({ partition }) => partition));
+    const hasReplica = (partition: number): boolean =>
+      version < PARTIAL_PLACEMENT_VERSION || open.has(partition);
     return {
       id,
-      name: id.slice(0, NAME_CHARS),
+      name: brokerName(id),
       address: addresses['http'] ?? '',
       state: stateOf(member),
       silentMs,
@@ -51,10 +60,20 @@ export function brokerRows({ members, partitions, leader }: Cluster): readonly B
       share: hosts === 0 ? undefined : ledHosts / hosts,
       targetShare: weights === 0 ? 0 : weightOf(member) / weights,
       isClusterLeader: id === leader,
-      duties: partitions.map((partition) => dutyOf(partition, id)),
+      duties: partitions.map((partition, number) => dutyOf(partition, id, hasReplica(number))),
+      load,
     };
   });
   return rows.toSorted((a, b) => naturalOrder(a.address, b.address));
+}
+
+export function brokerName(id: string): string {
+  return id.slice(0, NAME_CHARS);
+}
+
+/** Returns the numbers of the partitions for which a broker has one of `duties`. */
+export function partitionsWith(row: BrokerRow, ...duties: readonly Duty[]): readonly number[] {
+  return row.duties.flatMap((duty, partition) => (duties.includes(duty) ? [partition] : []));
 }
 
 /** Returns the numbers of the partitions without a leader. They accept no reports. */
@@ -77,11 +96,12 @@ export function hostsOf(partitions: readonly ClusterPartition[]): number {
 }
 
 /** The current role takes precedence over the planned role: a leader stays a leader until it is replaced. */
-function dutyOf({ leader, replicas, wanted }: ClusterPartition, id: string): Duty {
+function dutyOf({ leader, replicas, wanted }: ClusterPartition, id: string, hasReplica: boolean): Duty {
   if (leader === id) return 'leads';
   const [votes, should] = [replicas.includes(id), wanted.includes(id)];
   if (votes) return should ? 'votes' : 'leaves';
-  return should ? 'arrives' : 'follows';
+  if (should) return 'arrives';
+  return hasReplica ? 'follows' : 'none';
 }
 
 function stateOf({ state, silentMs, inMaintenance }: ClusterMember): BrokerState {

@@ -1,7 +1,8 @@
 import type { JSX } from 'preact';
 import { formatAge, formatValue } from '../format/units.ts';
 import type { HostStatus } from '../fleet/host-status.ts';
-import type { BrokerRow, BrokerState, Duty } from './broker-rows.ts';
+import { partitionsWith, type BrokerRow, type BrokerState } from './broker-rows.ts';
+import { colourOf } from './ring-layout.ts';
 
 /** Each broker state uses the colour of the corresponding host status. */
 const LOOKS: Readonly<Record<BrokerState, HostStatus>> = {
@@ -12,9 +13,19 @@ const LOOKS: Readonly<Record<BrokerState, HostStatus>> = {
   down: 'offline',
 };
 
-/** The table of brokers. */
-export function BrokersTable({ rows }: { readonly rows: readonly BrokerRow[] }): JSX.Element {
+export interface BrokerSelection {
+  readonly rows: readonly BrokerRow[];
+  /** The broker that the ring highlights. */
+  readonly selected: BrokerRow | undefined;
+  /** An empty id clears the selection. */
+  readonly onSelect: (id: string) => void;
+}
+
+/** The table of brokers, which is also the legend of the ring. */
+export function BrokersTable(props: BrokerSelection): JSX.Element {
+  const { rows } = props;
   const hasZones = rows.some(({ zone }) => zone !== '');
+  const bytesMax = Math.max(1, ...rows.map((row) => diskBytesOf(row) ?? 0));
   return (
     <div class="card table-card" role="region" aria-label="Brokers" tabIndex={0}>
       <table class="brokers">
@@ -25,13 +36,15 @@ export function BrokersTable({ rows }: { readonly rows: readonly BrokerRow[] }):
             <th scope="col">State</th>
             {hasZones && <th scope="col">Zone</th>}
             <th scope="col">Share of hosts</th>
+            <th scope="col">CPU cores</th>
+            <th scope="col">Disk</th>
             <th scope="col">Leads</th>
             <th scope="col">Votes</th>
           </tr>
         </thead>
         <tbody>
           {rows.map((row) => (
-            <Row key={row.id} row={row} hasZones={hasZones} />
+            <Row key={row.id} {...props} row={row} hasZones={hasZones} bytesMax={bytesMax} />
           ))}
         </tbody>
       </table>
@@ -39,15 +52,30 @@ export function BrokersTable({ rows }: { readonly rows: readonly BrokerRow[] }):
   );
 }
 
-function Row({ row, hasZones }: { readonly row: BrokerRow; readonly hasZones: boolean }): JSX.Element {
-  const { name, address, state, silentMs, zone, share, targetShare, isClusterLeader, duties } = row;
-  const count = (...counted: readonly Duty[]): number =>
-    duties.filter((duty) => counted.includes(duty)).length;
+interface RowProps extends BrokerSelection {
+  readonly row: BrokerRow;
+  readonly hasZones: boolean;
+  /** The disk usage of the fullest broker. */
+  readonly bytesMax: number;
+}
+
+function Row({ rows, row, selected, onSelect, hasZones, bytesMax }: RowProps): JSX.Element {
+  const { id, name, address, state, silentMs, zone, share, targetShare, isClusterLeader, load } = row;
   const silence = `silent for ${formatAge(silentMs)}`;
+  const [isSelected, colour, bytes] = [row === selected, colourOf(rows, id), diskBytesOf(row)];
   return (
-    <tr>
+    <tr class={isSelected ? 'selected' : undefined}>
       <th scope="row">
-        <span class="broker-name">{name}</span>
+        <button
+          type="button"
+          class="broker-name"
+          title="Highlight on the ring"
+          aria-pressed={isSelected}
+          onClick={() => onSelect(isSelected ? '' : id)}
+        >
+          {colour !== undefined && <span class="broker-colour" style={{ background: colour }} />}
+          {name}
+        </button>
         <small>{address}</small>
         {isClusterLeader && <small>cluster leader</small>}
       </th>
@@ -60,8 +88,21 @@ function Row({ row, hasZones }: { readonly row: BrokerRow; readonly hasZones: bo
         {formatValue(share, 'percent')}
         <small>target {formatValue(targetShare, 'percent')}</small>
       </td>
-      <td class="number">{count('leads')}</td>
-      <td class="number">{count('leads', 'votes', 'leaves')}</td>
+      <td class="number">{load?.cpuCores.toFixed(2) ?? '–'}</td>
+      <td class="number">
+        {formatValue(bytes, 'bytes')}
+        {bytes !== undefined && (
+          <span class="load-bar">
+            <span style={{ width: `${(100 * bytes) / bytesMax}%` }} />
+          </span>
+        )}
+      </td>
+      <td class="number">{partitionsWith(row, 'leads').length}</td>
+      <td class="number">{partitionsWith(row, 'leads', 'votes', 'leaves').length}</td>
     </tr>
   );
+}
+
+function diskBytesOf({ load }: BrokerRow): number | undefined {
+  return load?.replicas.reduce((sum, { historyBytes }) => sum + historyBytes, load.logBytes);
 }

@@ -1,6 +1,7 @@
-/** The brokers page: the members of the cluster and their roles for each partition. */
+/** The brokers page: the ring, each broker's share and load, and the moves. */
 import type { Cluster } from '@ringwatch/contracts';
 import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
 import { formatTime } from '../format/units.ts';
 import { nowMs } from '../live/live-state.ts';
 import { useReports } from '../shell/use-reports.ts';
@@ -8,19 +9,31 @@ import { Waiting } from '../shell/waiting.tsx';
 import { brokerRows, hostsOf, leaderless } from './broker-rows.ts';
 import { BrokersTable } from './brokers-table.tsx';
 import { LimitsTable } from './limits-table.tsx';
+import { MovesTable } from './moves-table.tsx';
 import { PartitionMatrix } from './partition-matrix.tsx';
+import { PartitionRing } from './partition-ring.tsx';
+import { COLOURS_MAX } from './ring-layout.ts';
 import { useCluster, type ClusterPoll } from './use-cluster.ts';
+import './cluster.css';
 
 /** The cluster is polled every second, so a response of this age is outdated. */
 const OLD_AFTER_MS = 3_000;
+/** A larger matrix is unreadable. The ring then lists the partitions of the selected broker. */
+const MATRIX_PARTITIONS_MAX = 64;
 
 export function ClusterView(): JSX.Element {
   useReports();
   const answer = useCluster();
   const { cluster, limits } = answer;
+  const [selectedId, select] = useState('');
   if (cluster === undefined) return <Waiting what="the brokers" />;
   const rows = brokerRows(cluster);
   const isAlone = rows.length === 1;
+  const hasColours = rows.length <= COLOURS_MAX;
+  // Without colours, the ring shows nothing but the selected broker.
+  const selected = rows.find(({ id }) => id === selectedId) ?? (hasColours ? undefined : rows[0]);
+  const hasMatrix = !isAlone && hasColours && cluster.partitions.length <= MATRIX_PARTITIONS_MAX;
+  const moves = cluster.load?.moves ?? [];
   return (
     <main class="page">
       <div class="page-head">
@@ -31,8 +44,12 @@ export function ClusterView(): JSX.Element {
       <Leaderless cluster={cluster} />
       {isAlone && <SingleBrokerNote />}
       <div class="cluster-cards">
-        <BrokersTable rows={rows} />
-        {!isAlone && <PartitionMatrix rows={rows} partitions={cluster.partitions} />}
+        {moves.length > 0 && <MovesTable moves={moves} arePaused={cluster.movesPaused} />}
+        <div class="cluster-overview">
+          <PartitionRing cluster={cluster} rows={rows} selected={selected} onSelect={select} />
+          <BrokersTable rows={rows} selected={selected} onSelect={select} />
+        </div>
+        {hasMatrix && <PartitionMatrix rows={rows} partitions={cluster.partitions} />}
         {limits.length > 0 && <LimitsTable limits={limits} />}
       </div>
     </main>
@@ -83,12 +100,13 @@ const FOUND_BY: Readonly<Record<string, string>> = {
   peers: 'named by --peers',
 };
 
-function sizeText({ members, partitions, foundBy }: Cluster): string {
+function sizeText({ members, partitions, foundBy, settingsPosition }: Cluster): string {
   const counted = (count: number, what: string): string => `${count} ${what}${count === 1 ? '' : 's'}`;
   return [
     counted(members.length, 'broker'),
     counted(partitions.length, 'partition'),
     counted(hostsOf(partitions), 'host'),
     ...(FOUND_BY[foundBy] === undefined ? [] : [`brokers ${FOUND_BY[foundBy]}`]),
+    ...(settingsPosition === undefined ? [] : [`settings at log position ${settingsPosition}`]),
   ].join(', ');
 }

@@ -7,6 +7,7 @@ const WORDS: Readonly<Record<Duty, string>> = {
   follows: 'only follows',
   arrives: 'is arriving',
   leaves: 'is leaving',
+  none: 'has no replica',
 };
 
 /** A broker's role for a partition as a shape, with a text alternative for screen readers. */

@@ -31,7 +31,7 @@ export function useCluster(): ClusterPoll {
       isPolling = true;
       try {
         const signal = AbortSignal.any([left.signal, AbortSignal.timeout(TIMEOUT_MS)]);
-        const [cluster, limits] = await Promise.all([getCluster(signal), getLimits(signal)]);
+        const [cluster, limits] = await Promise.all([getCluster(signal, true), getLimits(signal)]);
         setAnswer({ cluster, limits, atMs: Date.now(), problem: undefined });
       } catch (error) {
         if (left.signal.aborted) return;

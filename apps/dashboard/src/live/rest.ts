@@ -178,8 +178,8 @@ export async function brokerAddresses(signal: AbortSignal): Promise<BrokerAddres
 }
 
 /** Returns the brokers and their partitions, as known to one broker. @throws {Problem} */
-export function getCluster(signal: AbortSignal): Promise<Cluster> {
-  return getJson<Cluster>('/api/v1/cluster', signal);
+export function getCluster(signal: AbortSignal, withLoad = false): Promise<Cluster> {
+  return getJson<Cluster>(`/api/v1/cluster${withLoad ? '?load=true' : ''}`, signal);
 }
 
 /** Returns limit usage, highest first. Other clients' usage requires `operate`. @throws {Problem} */

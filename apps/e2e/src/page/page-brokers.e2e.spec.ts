@@ -1,6 +1,7 @@
 /** The page's cluster view while brokers fail. */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import type { Cluster } from '@ringwatch/contracts';
 import type { BrowserContext, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { openBrowser } from '../browser.ts';
@@ -37,6 +38,34 @@ async function ledBy(rows: Locator): Promise<number> {
   return counts.reduce((sum, count) => sum + Number(count), 0);
 }
 
+function violations(): Promise<unknown> {
+  return page.evaluate(`${AXE};axe.run().then(({ violations }) => violations.map(({ id }) => id))`);
+}
+
+test("the view shows every broker's load, the ring, and the reason for a stopped move", async () => {
+  await page.goto(`${system.url}cluster`);
+  await expect.poll(() => page.locator('.brokers .load-bar').count(), WAIT).toBe(3);
+  await expect.poll(() => page.locator('.ring-broker').count(), WAIT).toBe(3);
+  await page.locator('button.broker-name').first().click();
+  await expect.poll(() => page.locator('.ring-broker').count(), WAIT).toBe(1);
+  // Three brokers never move a replica, so the response gets a move.
+  const cluster = (await (await fetch(`${system.url}api/v1/cluster?load=true`)).json()) as Cluster;
+  const move = {
+    partition: 3,
+    target: 'x',
+    phase: 'stopped',
+    bytesDone: 1,
+    bytesTotal: 4,
+    problem: 'disk full',
+  };
+  const json = { ...cluster, load: { ...cluster.load, moves: [move] } };
+  await page.route(/cluster\?load/, (route) => route.fulfill({ json }));
+  await page.getByRole('region', { name: 'Moves' }).getByText('disk full').waitFor(WAIT);
+  expect(await page.getByRole('progressbar').getAttribute('aria-valuenow')).toBe('25');
+  expect(await violations()).toEqual([]);
+  await page.unrouteAll({ behavior: 'wait' });
+});
+
 test('a broker that is killed is shown as silent, and the others lead all partitions', async () => {
   await page.goto(`${system.url}cluster`);
   const rows = page.locator('.brokers tbody tr');
@@ -50,10 +79,7 @@ test('a broker that is killed is shown as silent, and the others lead all partit
   await expect.poll(() => ledBy(rows.filter({ hasText: 'active' })), WAIT).toBe(partitions);
   expect(await ledBy(killed)).toBe(0);
   await expect.poll(() => page.locator('.note, .banner').count(), WAIT).toBe(0);
-  const violations = await page.evaluate(
-    `${AXE};axe.run().then(({ violations }) => violations.map(({ id }) => id))`,
-  );
-  expect(violations).toEqual([]);
+  expect(await violations()).toEqual([]);
 });
 
 test('the header shows that the cluster is degraded, and links to the brokers', async () => {
