@@ -29,7 +29,7 @@ export function addHostsCommands(program: Command, { api, print }: CommandContex
     .description('list hosts, also as "ringwatch hosts"; * in a pattern matches any text')
     .action(async (patterns: string[], _: unknown, command: Command) => {
       const flags = flagsOf(patterns, command);
-      const listing = await listHosts(gatewayOf(flags, api), flags);
+      const listing = await listHosts(await gatewayOf(flags, api), flags);
       process.stderr.write(asLines(listing.missing.map((gap) => `warning: partial response: ${gap}`)));
       print(listing, listing.hosts.length === 0 ? 'no hosts\n' : tableOf(listing.hosts));
     });
@@ -40,7 +40,7 @@ export function addHostsCommands(program: Command, { api, print }: CommandContex
     .option('--dry-run', 'list the hosts and delete nothing')
     .action(async (patterns: string[], _: unknown, command: Command) => {
       const flags = flagsOf(patterns, command);
-      const gateway = gatewayOf(flags, api);
+      const gateway = await gatewayOf(flags, api);
       const ids = await selectForDeletion(gateway, flags);
       const { dryRun = false } = flags;
       const { deleted, failure } = dryRun ? { deleted: [] } : await deleteAll(gateway, ids);

@@ -43,7 +43,7 @@ export function addAlertsCommand(program: Command, { api }: CommandContext): voi
     .option('--firing', 'omit pending alerts')
     .action(async (_flags: unknown, command: Command) => {
       const flags = command.optsWithGlobals<GatewayFlags & { firing?: boolean; json?: boolean }>();
-      const { rules, warnings } = await readRules(gatewayOf(flags, api));
+      const { rules, warnings } = await readRules(await gatewayOf(flags, api));
       for (const warning of warnings) process.stderr.write(`warning: ${tableCell(warning)}\n`);
       const alerts = rules
         .flatMap((rule) => rule.alerts)

@@ -1,7 +1,9 @@
 /** The flag `--gateway` of the commands that query a gateway. */
 import { Option } from 'commander';
+import { LOCAL_BROKERS } from '../broker-addresses.ts';
 import { BrokerApi, EXIT, Failure, type GlobalFlags } from '../broker-api.ts';
 import type { CommandContext } from '../command-context.ts';
+import { standardBrokerPorts } from '../launcher/ports.ts';
 
 export interface GatewayFlags extends GlobalFlags {
   readonly gateway?: string;
@@ -22,10 +24,32 @@ export function appendTo(value: string, previous: readonly string[] = []): strin
   return [...previous, value];
 }
 
-export function gatewayOf(flags: GatewayFlags, api: CommandContext['api']): BrokerApi {
+/** @throws {Failure} if the default gateway may belong to another system than `--broker`. */
+export async function gatewayOf(flags: GatewayFlags, api: CommandContext['api']): Promise<BrokerApi> {
   if (flags.gateway !== undefined) return BrokerApi.of({ ...flags, broker: flags.gateway }, '--gateway');
   const broker = api();
-  return broker.at(`${broker.hostname}:${GATEWAY_PORT}`);
+  const gateway = broker.at(`${broker.hostname}:${GATEWAY_PORT}`);
+  if (flags.broker !== LOCAL_BROKERS) await checkSameCluster(broker, gateway);
+  return gateway;
+}
+
+/**
+ * Compares the cluster ids. If either is unavailable, as with a token that is limited to some hosts, only a
+ * broker on the standard port implies the standard gateway.
+ */
+export async function checkSameCluster(broker: BrokerApi, gateway: BrokerApi): Promise<void> {
+  const [brokerUrl, gatewayUrl] = [broker, gateway].map(({ endpoint }) => new URL(endpoint.url)) as [
+    URL,
+    URL,
+  ];
+  const idOf = async (server: BrokerApi): Promise<string | undefined> =>
+    (await server.cluster().catch(() => undefined))?.id;
+  const own = await idOf(broker);
+  const other = own === undefined ? undefined : await idOf(gateway);
+  if (other === undefined ? Number(brokerUrl.port) === standardBrokerPorts()[0] : own === other) return;
+  const verdict = other === undefined ? 'cannot be confirmed to belong to' : 'does not belong to';
+  const detail = `the default gateway ${gatewayUrl.host} ${verdict} --broker ${brokerUrl.host}`;
+  throw new Failure(`${detail}; set the gateway's address with --gateway`, EXIT.usage);
 }
 
 /** Adds the remedy to a connection error. */

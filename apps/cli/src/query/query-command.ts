@@ -54,7 +54,7 @@ export function addQueryCommand(program: Command, { api }: CommandContext): void
     .action(async (expression: string, _flags: unknown, command: Command) => {
       const flags = command.optsWithGlobals<Flags>();
       const { endpoint, form } = queryRequest(expression, flags, Date.now());
-      const response = await sendQuery(gatewayOf(flags, api), endpoint, form);
+      const response = await sendQuery(await gatewayOf(flags, api), endpoint, form);
       for (const warning of response.warnings ?? []) process.stderr.write(`warning: ${warning}\n`);
       for (const info of response.infos ?? []) process.stderr.write(`info: ${info}\n`);
       await print(response, flags.json === true ? 'json' : flags.format);

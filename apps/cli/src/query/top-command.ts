@@ -45,7 +45,7 @@ export function addTopCommand(program: Command, { api }: CommandContext): void {
     .option('--label <name=value>', 'only hosts with this label; repeatable', appendTo)
     .action(async (metric: string | undefined, _flags: unknown, command: Command) => {
       const flags = command.optsWithGlobals<Flags>();
-      const response = await send(gatewayOf(flags, api), parametersOf(metric, flags));
+      const response = await send(await gatewayOf(flags, api), parametersOf(metric, flags));
       for (const gap of response.missing)
         process.stderr.write(`warning: partial response: ${tableCell(gap)}\n`);
       for (const warning of response.warnings ?? []) process.stderr.write(`warning: ${tableCell(warning)}\n`);

@@ -33,7 +33,8 @@ export function addWatchCommand(program: Command, { api }: CommandContext): void
     .action(async (_flags: unknown, command: Command) => {
       const flags = command.optsWithGlobals<Flags>();
       const addresses = flags.gateway?.flatMap((list) => list.split(',')) ?? [undefined];
-      const endpoints = addresses.map((gateway) => gatewayOf({ ...flags, gateway }, api).endpoint);
+      const gateways = await Promise.all(addresses.map((gateway) => gatewayOf({ ...flags, gateway }, api)));
+      const endpoints = gateways.map(({ endpoint }) => endpoint);
       const client = new LiveClient({
         gateways: endpoints.map(({ url }) => url),
         token: endpoints[0]?.token,

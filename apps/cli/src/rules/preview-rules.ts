@@ -139,7 +139,7 @@ export async function previewRules(
     throw new Failure(`--start ${flags.start} is after --end ${flags.end}`, EXIT.usage);
   const forMs = durationOf('--for', flags.for);
   const keepMs = durationOf('--keep-firing-for', flags.keepFiringFor);
-  const gateway = gatewayOf(flags, context.api);
+  const gateway = await gatewayOf(flags, context.api);
   const rules: RulePreview[] = [];
   for (const rule of await selectRules(name, flags, context)) {
     const tried = { ...rule, forMs: forMs ?? rule.forMs, keepFiringForMs: keepMs ?? rule.keepFiringForMs };
