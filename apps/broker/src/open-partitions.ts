@@ -227,7 +227,8 @@ function reconcile(
     control,
     host: partitions,
     history,
-    mayDrop: () => !isRestoring && !control.hasFailed,
+    // A migration reads the old history of all partitions from the store, so a drop would lose reports.
+    mayDrop: () => !isRestoring && !control.hasFailed && migration?.isFinished !== false,
     sights: () => membership.others.sights,
     offlineMs: config.offlineAfterMs,
     holdDownMs: config.holdDownMs,
