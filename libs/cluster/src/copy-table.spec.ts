@@ -26,7 +26,7 @@ function clusterAt(version = 7) {
   };
 }
 
-test('a release is refused until the replacement is a complete voter and the source has left the group', () => {
+test('a release waits until the replacement is a complete voter and the source has left the group', () => {
   const { state, assign, report, group, release } = clusterAt();
   const steps = [
     () => group(['a', 'b', 'c']),

@@ -32,6 +32,7 @@ test('omitted options have the defaults that the README lists', () => {
     disableProposalForwarding: false,
     disableConfChangeValidation: false,
     stepDownOnRemoval: false,
+    deletedLog: { index: 0, term: 0 },
   });
 });
 

@@ -136,6 +136,14 @@ test('a released replica that is assigned again before its drop keeps its data',
   expect([broker.calls, broker.state.copies?.of(0).get('a')]).toEqual([[], 'unverified']);
 });
 
+test('a broker that was forced out keeps its data', async () => {
+  const broker = brokerOf('a');
+  await broker.propose({ kind: 'state', id: 'a', state: 'leaving', force: true });
+  await releaseFirst(broker);
+  await broker.turn();
+  expect([broker.calls, broker.local.size]).toEqual([[], PARTITIONS]);
+});
+
 test('a complete copy that gets a gap no longer counts as complete', async () => {
   const { state, local, turn } = brokerOf('b');
   local.set(0, { ...CAUGHT_UP, hasGap: true });

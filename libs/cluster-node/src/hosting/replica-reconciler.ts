@@ -101,13 +101,16 @@ export class ReplicaReconciler {
 
   #openAndDrop(state: ControlState): void {
     const { self, host, mayDrop = () => true } = this.options;
+    // A broker that was forced out keeps its data, which may be the only copy.
+    const member = state.members.get(self);
+    const isDroppable = member !== undefined && member.isForcedOut !== true && mayDrop();
     for (const partition of state.placements.keys()) {
       if (this.#isStopped || this.#inFlight.has(partition)) continue;
       const isOpen = host.local.has(partition);
       const isHeld = holds(state, partition, self);
       // A replica that is assigned again before it was dropped keeps its data.
       const isReleased = isOpen && !isHeld && state.copies?.isAssigned(partition, self) !== true;
-      if (this.#dropping.has(partition) || (isReleased && mayDrop()))
+      if (this.#dropping.has(partition) || (isReleased && isDroppable))
         this.#run(partition, 'drop', this.#drop(partition));
       else if (isHeld && !isOpen) this.#run(partition, 'open', host.openReplica(partition));
     }

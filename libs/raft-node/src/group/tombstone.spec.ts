@@ -62,7 +62,7 @@ async function retired() {
   return { ...node, folder, snapshotFile, lastIndex: group.lastIndex };
 }
 
-test('retiring a group frees its segments and snapshots, also after a crash before the files went', async () => {
+test('retiring a group frees its segments and snapshots, also after a crash midway', async () => {
   const { raft, wal, clock, folder, snapshotFile } = await retired();
   const segments = async (): Promise<number> => clock.advance(100).then(() => wal.stats.segments);
   await expect.poll(segments, WAIT).toBe(1);
