@@ -15,6 +15,7 @@ import type { ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
 import { chunkWindowStart } from '@ringwatch/redis-keyspace';
 import type { Database, RootDatabase } from 'lmdb';
 import { expirySecondsOf, PackedWindow, type PackedChunk } from '../packed-reports.ts';
+import { treeBytes } from './open-database.ts';
 
 type ChunkKey = [window: number, hostId: string, serial: number];
 type HostKey = [window: number, hostId: string];
@@ -30,14 +31,6 @@ const PAGE = 1_000;
 const PAGE_BYTES = 256 * 1024;
 const PAGE_WINDOWS = 48;
 
-/** The page counts in lmdb's statistics of a tree. */
-interface TreeStats {
-  readonly pageSize: number;
-  readonly treeBranchPageCount: number;
-  readonly treeLeafPageCount: number;
-  readonly overflowPages: number;
-}
-
 export interface ChunkTreeOptions {
   readonly root: RootDatabase<string, string>;
   readonly clock: Clock;
@@ -46,11 +39,12 @@ export interface ChunkTreeOptions {
 }
 
 export class ChunkTree {
-  readonly #chunks: Database<Buffer, ChunkKey>;
-  readonly #unmerged: Database<string, HostKey>;
-  readonly #expiries: Database<string, ExpiryKey>;
+  #root!: RootDatabase<string, string>;
+  #chunks!: Database<Buffer, ChunkKey>;
+  #unmerged!: Database<string, HostKey>;
+  #expiries!: Database<string, ExpiryKey>;
   /** The next chunk expiry of each window: the inverse index of {@link #expiries}. */
-  readonly #due: Database<number, number>;
+  #due!: Database<number, number>;
   /** Next expiries that are not yet persisted, by window. Leftovers of a failed transaction are harmless. */
   readonly #unnoted = new Map<number, number>();
   #serial: number;
@@ -60,8 +54,13 @@ export class ChunkTree {
   #sweepNext = Infinity;
 
   constructor(private readonly options: ChunkTreeOptions) {
-    const { root } = options;
-    this.#serial = Number(root.get(SERIAL) ?? 0);
+    this.#serial = Number(options.root.get(SERIAL) ?? 0);
+    this.switchTo(options.root);
+  }
+
+  /** Opens the tables in `root`. */
+  switchTo(root: RootDatabase<string, string>): void {
+    this.#root = root;
     this.#chunks = root.openDB({ name: 'chunks', encoding: 'binary' });
     this.#unmerged = root.openDB({ name: 'unmerged', encoding: 'string' });
     this.#expiries = root.openDB({ name: 'window-expiries', encoding: 'string' });
@@ -91,8 +90,12 @@ export class ChunkTree {
 
   /** Reads the chunks of a host in one window. */
   read(hostId: string, window: number): PackedWindow {
-    const stored = Array.from(this.#chunks.getRange(spanOf(hostId, window)), ({ value }) => value);
-    return new PackedWindow(hostId, stored, this.options.schemaOf);
+    return new PackedWindow(hostId, this.stored(hostId, window), this.options.schemaOf);
+  }
+
+  /** Like {@link read}, without decoding. */
+  stored(hostId: string, window: number): Buffer[] {
+    return Array.from(this.#chunks.getRange(spanOf(hostId, window)), ({ value }) => value);
   }
 
   /** One page of a host's chunks as they are stored; see `StoredChunks`. */
@@ -137,7 +140,7 @@ export class ChunkTree {
       const due = this.#due.get(window) ?? Infinity;
       if (expiry < due) this.#noteDue(window, due, expiry);
     }
-    if (this.#unnoted.size > 0) this.options.root.putSync(SERIAL, String(this.#serial));
+    if (this.#unnoted.size > 0) this.#root.putSync(SERIAL, String(this.#serial));
     this.#unnoted.clear();
   }
 
@@ -240,8 +243,17 @@ export class ChunkTree {
 
   /** The disk space that all chunks use. */
   get bytes(): number {
-    const stats = this.#chunks.getStats() as TreeStats;
-    return stats.pageSize * (stats.treeBranchPageCount + stats.treeLeafPageCount + stats.overflowPages);
+    return treeBytes(this.#chunks);
+  }
+
+  /** Like {@link bytes}, including the indexes. */
+  get fileBytes(): number {
+    return treeBytes(this.#chunks, this.#unmerged, this.#expiries, this.#due);
+  }
+
+  get oldestWindow(): number | undefined {
+    const [first] = this.#chunks.getKeys({ limit: 1 });
+    return first?.[0];
   }
 
   /**
@@ -250,8 +262,7 @@ export class ChunkTree {
    */
   dropOldest(isOver: () => boolean): number | undefined {
     const { clock, windowSeconds } = this.options;
-    const [first] = this.#chunks.getKeys({ limit: 1 });
-    const next = (first?.[0] ?? Infinity) + windowSeconds;
+    const next = (this.oldestWindow ?? Infinity) + windowSeconds;
     if (next * 1_000 > clock.nowMs()) return undefined;
     for (const key of Array.from(this.#chunks.getKeys({ end: [next] as unknown as ChunkKey, limit: PAGE }))) {
       this.#chunks.removeSync(key);
@@ -283,7 +294,7 @@ function spanOf(hostId: string, window: number): { readonly start: ChunkKey; rea
 }
 
 /** An unreadable chunk counts as expired. */
-function lifeOf(bytes: Buffer): { readonly rows: number; readonly expiryMs: number } {
+export function lifeOf(bytes: Buffer): { readonly rows: number; readonly expiryMs: number } {
   try {
     const chunk = openChunk(bytes);
     return { rows: chunk.rows, expiryMs: expirySecondsOf(chunk) * 1_000 };

@@ -12,6 +12,7 @@
  *     meta      "identity"                    → random, created with the database
  *               "window"                      → width of the windows, seconds
  *               "kept since"                  → older reports were dropped for space, Unix seconds
+ *               "note/…"                      → flush marks, unfinished drops, a pending compaction
  *
  * 1. lmdb runs in the event loop, so transactions are short. Remaining work queues behind waiting work.
  * 2. Expired reports are invisible at once, whether swept or not.
@@ -21,26 +22,16 @@
  * 5. Ended windows are merged in the background. Until then, reads visit all their chunks.
  * 6. Above the size limit the oldest windows are dropped, and query results report it (`keptSince`).
  */
-import { type Clock, Fault, silentLogger, type Logger } from '@ringwatch/kernel';
+import { type Clock, Fault } from '@ringwatch/kernel';
 import type { MetricSelection, Report, Schema } from '@ringwatch/metrics';
 import { upgradeReport, type ChunkRange, type StoredChunks } from '@ringwatch/metrics/internal';
 import { chunkWindowStart, DEFAULT_RETENTION } from '@ringwatch/redis-keyspace';
-import type { Database, RootDatabase } from 'lmdb';
-import { ChunkTree } from './chunk-tree.ts';
-import {
-  afterReports,
-  decodeHost,
-  encodeHost,
-  finderOf,
-  HostMemory,
-  type HostDocument,
-  type HostEntry,
-  type KnownHost,
-} from './known-host.ts';
-import { expiryClock } from '../expiry-clock.ts';
-import { isFull } from './lmdb-failure.ts';
+import type { RootDatabase } from 'lmdb';
+import type { ChunkTree } from './chunk-tree.ts';
+import { EmbeddedTables } from './embedded-tables.ts';
+import { afterReports, encodeHost, finderOf, type HostEntry, type KnownHost } from './known-host.ts';
 import { checkLmdbFile } from './lmdb-file.ts';
-import { LmdbTransactions } from './lmdb-transactions.ts';
+import type { LmdbTransactions } from './lmdb-transactions.ts';
 import type {
   MetricsStore,
   StoredHost,
@@ -61,10 +52,8 @@ import {
 } from '../packed-reports.ts';
 import { packRawReports } from './raw-reports.ts';
 import type { EmbeddedStoreOptions } from './embedded-store-options.ts';
-import { EmbeddedSummaries } from './embedded-summaries.ts';
-import { StoredSchemas } from './stored-schemas.ts';
+import type { StoredSchemas } from './stored-schemas.ts';
 import { Summaries } from '../summaries/summaries.ts';
-import { WaitingNotes } from './waiting-notes.ts';
 
 /** The in-memory changes to apply once a transaction has committed. */
 interface Written {
@@ -77,7 +66,6 @@ interface Written {
   readonly notesSaved: () => void;
 }
 
-const KEPT_SINCE = 'kept since';
 const noop = (): void => undefined;
 const MAINTAIN_EVERY_MS = 1_000;
 const SAVE_EVERY_MS = 10_000;
@@ -86,20 +74,13 @@ export class EmbeddedStore implements MetricsStore {
   readonly kind = 'embedded';
   /** See {@link EmbeddedStoreOptions.windowSeconds}. */
   readonly windowSeconds: number;
-  readonly #root: RootDatabase<string, string>;
-  readonly #summaryValues: EmbeddedSummaries;
+  readonly #tables: EmbeddedTables;
   readonly #chunks: ChunkTree;
   readonly #packer: PackThread | undefined;
-  readonly #bytesMax: number;
-  #keptSince: number;
   readonly #schemas: StoredSchemas;
-  readonly #hosts: Database<HostDocument, string>;
-  readonly #inMemory = new HostMemory();
   #savedAtMs: number;
   readonly #clock: Clock;
-  readonly #logger: Logger;
   readonly #identity: string;
-  readonly #notes = new WaitingNotes((key, note) => this.#root.putSync(`note/${key}`, note));
   readonly #transactions: LmdbTransactions;
   readonly #writing = new Set<Promise<void>>();
   /** Resolves when the most recent deletion has finished. */
@@ -109,24 +90,16 @@ export class EmbeddedStore implements MetricsStore {
   #maintaining: Promise<void> = Promise.resolve();
 
   private constructor(options: EmbeddedStoreOptions, identity: string, root: RootDatabase<string, string>) {
-    const { folder, clock = expiryClock(), logger = silentLogger, onBroken = () => undefined } = options;
-    this.#bytesMax = options.bytesMax ?? Infinity;
-    this.#keptSince = Number(root.get(KEPT_SINCE) ?? Number.NEGATIVE_INFINITY);
+    const tables = (this.#tables = new EmbeddedTables(this, options, root));
+    const { clock, logger } = tables;
     this.#packer = options.workerUrl && new PackThread({ workerUrl: options.workerUrl, clock, logger });
     this.#clock = clock;
-    this.#logger = logger;
-    this.#transactions = new LmdbTransactions({ root, clock, isFull: () => isFull(folder), onBroken });
+    this.#transactions = tables.transactions;
     this.#identity = identity;
-    this.#root = root;
-    this.windowSeconds = Number(root.get('window'));
-    this.#schemas = new StoredSchemas(root.openDB({ name: 'schemas', encoding: 'string' }));
-    const { windowSeconds } = this;
-    this.#summaryValues = new EmbeddedSummaries(root, this.#transactions, this.#schemas);
-    this.#chunks = new ChunkTree({ root, clock, schemaOf: (hash) => this.#schemas.get(hash), windowSeconds });
-    this.#hosts = root.openDB({ name: 'hosts', encoding: 'json' });
+    this.windowSeconds = tables.windowSeconds;
+    this.#schemas = tables.schemas;
+    this.#chunks = tables.chunks;
     this.#savedAtMs = clock.monotonicMs();
-    for (const { key: hostId, value } of this.#hosts.getRange())
-      this.#inMemory.restore(hostId, decodeHost(value));
     this.#scheduleMaintenance();
   }
 
@@ -185,20 +158,20 @@ export class EmbeddedStore implements MetricsStore {
   async #forget(hostIds: readonly string[]): Promise<void> {
     for (const hostId of hostIds) {
       await this.#transactions.run(() => {
-        this.#hosts.removeSync(hostId);
-        this.#summaryValues.forget(hostId);
+        this.#tables.hosts.removeSync(hostId);
+        this.#tables.summaries.forget(hostId);
       });
       for (let from: number | undefined = 0; from !== undefined;) {
         const at: number = from;
         from = await this.#transactions.run((isOver) => this.#chunks.forget(hostId, at, isOver));
       }
-      this.#inMemory.forget(hostId);
+      this.#tables.inMemory.forget(hostId);
     }
   }
 
   /** Returns the summaries of a partition's packed history. See {@link SummariesOptions}. */
   summariesOf(partition: number, log: string): Summaries {
-    const common = { values: this.#summaryValues, store: this, clock: this.#clock };
+    const common = { values: this.#tables.summaries, store: this, clock: this.#clock };
     return new Summaries({ ...common, windowSeconds: this.windowSeconds, partition, log });
   }
 
@@ -207,7 +180,7 @@ export class EmbeddedStore implements MetricsStore {
     const found = window.find(timestamp, this.#clock.nowMs());
     if (found === undefined && window.unreadable[0] !== undefined)
       throw new Fault('data_loss', window.unreadable[0]);
-    if (found === undefined && timestamp < this.#keptSince)
+    if (found === undefined && timestamp < this.#tables.keptSince)
       throw new Fault(
         'data_loss',
         'the embedded store dropped reports this old to stay within its size limit',
@@ -231,7 +204,7 @@ export class EmbeddedStore implements MetricsStore {
       unreadable.push(...window.unreadable);
       for (const report of window.reports(start, end, nowMs, select)) reports.push(report);
     }
-    const keptSince = this.#keptSince;
+    const { keptSince } = this.#tables;
     return {
       reports: reports.slice(0, limit).map(upgradeReport),
       unreadable,
@@ -242,7 +215,7 @@ export class EmbeddedStore implements MetricsStore {
   /** Reads one page of a host's packed history without decoding it. */
   async chunks(hostId: string, range: ChunkRange): Promise<StoredChunks> {
     const { chunks, nextStart } = this.#chunks.page(hostId, range);
-    const keptSince = this.#keptSince;
+    const { keptSince } = this.#tables;
     return {
       chunks,
       nextStart,
@@ -252,12 +225,12 @@ export class EmbeddedStore implements MetricsStore {
   }
 
   async host(hostId: string): Promise<StoredHost | undefined> {
-    const known = this.#inMemory.get(hostId)?.known;
+    const known = this.#tables.inMemory.get(hostId)?.known;
     return known && { hostId, ...known, latest: this.#schemas.decode(hostId, known.latest) };
   }
 
   async hostIds(offset: number, limit: number): Promise<string[]> {
-    return this.#inMemory.newestFirst().slice(offset, offset + limit);
+    return this.#tables.inMemory.newestFirst().slice(offset, offset + limit);
   }
 
   async identity(): Promise<StoreIdentity> {
@@ -266,18 +239,18 @@ export class EmbeddedStore implements MetricsStore {
 
   /** Returns the note that {@link remember} stored under `key`, or '' if there is none. */
   recall(key: string): string {
-    return this.#notes.get(key) ?? this.#root.get(`note/${key}`) ?? '';
+    return this.#tables.recall(key);
   }
 
   /** Stores a note. It is persisted with the next write or within seconds, never ahead of earlier writes. */
   remember(key: string, note: string): void {
-    this.#notes.set(key, note);
+    this.#tables.notes.set(key, note);
   }
 
   /** Copies a consistent snapshot of the database to an existing folder. */
   async copyTo(folder: string): Promise<void> {
     await this.#saveNotes();
-    await this.#root.backup(folder, true);
+    await this.#tables.withFile(() => this.#tables.root.backup(folder, true));
   }
 
   async close(): Promise<void> {
@@ -289,7 +262,7 @@ export class EmbeddedStore implements MetricsStore {
     await Promise.all([this.#deleted, ...this.#writing]);
     await this.#packer?.end();
     await this.#saveNotes();
-    await this.#root.close();
+    await this.#tables.withFile(() => this.#tables.root.close());
   }
 
   /** Deletes expired reports; resolves with their number. */
@@ -313,18 +286,18 @@ export class EmbeddedStore implements MetricsStore {
 
   /** Drops the oldest windows while the store exceeds its size limit. Safe to call concurrently. */
   async makeRoom(): Promise<void> {
-    while (!this.#closed && this.#chunks.bytes > this.#bytesMax) {
+    while (!this.#closed && this.#chunks.bytes > this.#tables.bytesMax) {
       const next = await this.#transactions.run((isOver) => {
-        const dropped = this.#chunks.bytes > this.#bytesMax ? this.#chunks.dropOldest(isOver) : undefined;
+        const dropped = this.#chunks.bytes > this.#tables.bytesMax ? this.#chunks.dropOldest(isOver) : undefined;
         // A late report may have recreated a window that was already dropped.
-        const since = dropped && Math.max(dropped, this.#keptSince);
-        if (since !== undefined) this.#root.putSync(KEPT_SINCE, String(since));
+        const since = dropped && Math.max(dropped, this.#tables.keptSince);
+        if (since !== undefined) this.#tables.putKeptSince(since);
         return since;
       });
       if (next === undefined) return;
-      if (next > this.#keptSince)
-        this.#logger.warn({ keptSince: next }, 'the embedded store is full; dropping its oldest reports');
-      this.#keptSince = next;
+      if (next > this.#tables.keptSince)
+        this.#tables.logger.warn({ keptSince: next }, 'the embedded store is full; dropping its oldest reports');
+      this.#tables.keptSince = next;
     }
   }
 
@@ -332,8 +305,8 @@ export class EmbeddedStore implements MetricsStore {
   async #packRawReports(): Promise<void> {
     const decode = (hostId: string, columns: Buffer): Report => this.#schemas.decode(hostId, columns);
     const lifetime = { retentionMs: DEFAULT_RETENTION.historyMs };
-    const packed = await packRawReports(this.#root, decode, (reports) => this.write(reports, lifetime));
-    if (packed > 0) this.#logger.info({ packed }, 'packed the raw reports of an earlier release');
+    const packed = await packRawReports(this.#tables.root, decode, (reports) => this.write(reports, lifetime));
+    if (packed > 0) this.#tables.logger.info({ packed }, 'packed the raw reports of an earlier release');
   }
 
   /** Writes batches, starting at index `from`. Must run inside a transaction. */
@@ -344,7 +317,7 @@ export class EmbeddedStore implements MetricsStore {
     let until = from;
     do {
       const batch = batches[until++] as Batch;
-      const host = this.#inMemory.of(batch.hostId);
+      const host = this.#tables.inMemory.of(batch.hostId);
       const known = hosts.get(host) ?? host.known;
       const { hostId, window } = batch;
       const nowMs = this.#clock.nowMs();
@@ -365,17 +338,15 @@ export class EmbeddedStore implements MetricsStore {
       }
       const now = afterReports(known, stored);
       hosts.set(host, now);
-      this.#hosts.putSync(batch.hostId, encodeHost(now));
+      this.#tables.hosts.putSync(batch.hostId, encodeHost(now));
     } while (until < batches.length && !isOver());
     this.#chunks.noteExpiries();
-    return { until, hosts, schemas, marked, notesSaved: this.#notes.save() };
+    return { until, hosts, schemas, marked, notesSaved: this.#tables.notes.save() };
   }
 
   async #saveNotes(): Promise<void> {
     this.#savedAtMs = this.#clock.monotonicMs();
-    if (this.#notes.size === 0) return;
-    const notesSaved = await this.#transactions.run(() => this.#notes.save());
-    notesSaved();
+    await this.#tables.saveNotes();
   }
 
   #scheduleMaintenance(): void {
@@ -383,7 +354,7 @@ export class EmbeddedStore implements MetricsStore {
     this.#cancelMaintenance = this.#clock.after(MAINTAIN_EVERY_MS, () => {
       this.#maintaining = this.#maintain()
         .catch(async (error: unknown) => {
-          this.#logger.warn({ error: String(error) }, 'maintenance of the embedded store failed');
+          this.#tables.logger.warn({ error: String(error) }, 'maintenance of the embedded store failed');
           // A failed read also reveals a disk failure, and sooner than a transaction that hangs.
           await this.#transactions.checkFailure(error);
         })

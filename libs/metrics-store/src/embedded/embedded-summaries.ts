@@ -6,28 +6,42 @@ import type { Schema } from '@ringwatch/metrics';
 import type { SummaryPart } from '@ringwatch/redis-keyspace';
 import type { Database, RootDatabase } from 'lmdb';
 import type { LmdbTransactions } from './lmdb-transactions.ts';
+import { treeBytes } from './open-database.ts';
 import type { StoredSchemas } from './stored-schemas.ts';
 import type { SummaryRead, SummaryWrite, SummaryKey, SummaryValues } from '../summaries/summary-values.ts';
 
 type DatabaseKey = [partition: number, window: number, part: SummaryPart];
 type DayKey = [hostId: string, day: number];
 
+const HOUR_SECONDS = 3_600;
+/** Keys per step of a removal. */
+const PAGE = 1_000;
+
 export class EmbeddedSummaries implements SummaryValues {
-  readonly #summaries: Database<Buffer, DatabaseKey>;
-  readonly #days: Database<Buffer, DayKey>;
+  #summaries!: Database<Buffer, DatabaseKey>;
+  #days!: Database<Buffer, DayKey>;
 
   constructor(
     root: RootDatabase<string, string>,
     private readonly transactions: LmdbTransactions,
     private readonly schemas: StoredSchemas,
   ) {
+    this.switchTo(root);
+  }
+
+  get fileBytes(): number {
+    return treeBytes(this.#summaries, this.#days);
+  }
+
+  /** Opens the tables in `root`. */
+  switchTo(root: RootDatabase<string, string>): void {
     this.#summaries = root.openDB({ name: 'summaries', encoding: 'binary' });
     this.#days = root.openDB({ name: 'rollups', encoding: 'binary' });
   }
 
   async read(asked: readonly SummaryRead[]): Promise<(Uint8Array | undefined)[]> {
     return asked.map(({ place, span }) => {
-      const value = this.#get(place);
+      const value = this.get(place);
       return span === undefined ? value : value?.subarray(span.at, span.at + span.bytes);
     });
   }
@@ -37,7 +51,7 @@ export class EmbeddedSummaries implements SummaryValues {
   }
 
   async remove(places: readonly SummaryKey[]): Promise<void> {
-    const there = places.filter((place) => this.#get(place) !== undefined);
+    const there = places.filter((place) => this.get(place) !== undefined);
     if (there.length > 0) await this.transactions.run(() => there.forEach((one) => this.#remove(one)));
   }
 
@@ -57,7 +71,50 @@ export class EmbeddedSummaries implements SummaryValues {
     removeRange(this.#days, [hostId, 0], [hostId, Infinity]);
   }
 
-  #get(place: SummaryKey): Buffer | undefined {
+  /** Yields the hosts that have rollups. */
+  *hostIds(): Generator<string, void, undefined> {
+    for (let [key] = this.#days.getKeys({ limit: 1 }); key !== undefined;) {
+      yield key[0];
+      [key] = this.#days.getKeys({ start: [key[0], Number.MAX_VALUE], limit: 1 });
+    }
+  }
+
+  /** The days from `start` on that have rollups of a host, ascending. */
+  daysOf(hostId: string, start: number): number[] {
+    return Array.from(this.#days.getKeys({ start: [hostId, start], end: [hostId, Infinity] }), (key) => key[1]);
+  }
+
+  /** Replaces a day of rollups. Must run inside a transaction. */
+  putDay(hostId: string, day: number, value: Buffer): void {
+    this.#days.putSync([hostId, day], value);
+  }
+
+  /** Does what `Summaries.changed` does, for one window. Must run inside a transaction. */
+  invalidate(partition: number, window: number, windowSeconds: number): void {
+    this.#remove({ partition, window, part: 0 });
+    for (let hour = window - (window % HOUR_SECONDS); hour < window + windowSeconds; hour += HOUR_SECONDS)
+      this.#remove({ partition, window: hour, part: '1h' });
+  }
+
+  /** Whether a partition has summaries. */
+  has(partition: number): boolean {
+    return this.#keysOf(partition, 1).length > 0;
+  }
+
+  /** Removes a partition's summaries until `isOver`, inside a transaction. Returns true if some remain. */
+  removePartition(partition: number, isOver: () => boolean): boolean {
+    for (const key of this.#keysOf(partition, PAGE)) {
+      this.#summaries.removeSync(key);
+      if (isOver()) break;
+    }
+    return this.has(partition);
+  }
+
+  #keysOf(partition: number, limit: number): DatabaseKey[] {
+    return Array.from(this.#summaries.getKeys({ start: [partition, 0, 0], end: [partition + 1, 0, 0], limit }));
+  }
+
+  get(place: SummaryKey): Buffer | undefined {
     return 'hostId' in place
       ? this.#days.get([place.hostId, place.day])
       : this.#summaries.get([place.partition, place.window, place.part]);
@@ -69,7 +126,7 @@ export class EmbeddedSummaries implements SummaryValues {
   }
 
   #write({ place, bytes, leftMs, known }: SummaryWrite): boolean {
-    if (known !== undefined && !isSame(this.#get(place), known.value)) return false;
+    if (known !== undefined && !isSame(this.get(place), known.value)) return false;
     const value = Buffer.from(bytes);
     if ('hostId' in place) {
       const { hostId, day } = place;

@@ -49,6 +49,10 @@ export class HostMemory {
     this.#hosts.set(hostId, { newestTried: known.lastSeen, known });
   }
 
+  ids(): IterableIterator<string> {
+    return this.#hosts.keys();
+  }
+
   forget(hostId: string): void {
     this.#hosts.delete(hostId);
   }

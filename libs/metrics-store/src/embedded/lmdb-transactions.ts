@@ -63,12 +63,19 @@ export class LmdbTransactions {
     return done;
   }
 
+  /** Runs `work` after all earlier transactions, and holds back later ones until it has finished. */
+  pause(work: () => Promise<void>): Promise<void> {
+    const done = this.#last.then(() => (this.#broken === undefined ? work() : Promise.reject(this.#broken)));
+    this.#last = done.then(noop, noop);
+    return done;
+  }
+
   /** Marks the database as broken if `error` indicates corruption or a disk failure. */
   async checkFailure(error: unknown): Promise<void> {
     const { isFull, clock } = this.options;
     if (await isFull()) this.#fullAtMs = clock.monotonicMs();
     const wasFull = clock.monotonicMs() - this.#fullAtMs < FULL_SINCE_MS;
-    if (isLost(error) || (isDiskError(error) && !wasFull)) this.#break(toFault(error, 'unavailable'));
+    if (isLost(error) || (isDiskError(error) && !wasFull)) this.markBroken(toFault(error, 'unavailable'));
   }
 
   /** When a commit fails, lmdb also rejects a promise that is attached to the error. See `reasonOf`. */
@@ -85,7 +92,7 @@ export class LmdbTransactions {
     } catch (error) {
       const reason = await reasonOf(error, clock);
       const fault = toFault(reason, 'unavailable');
-      if (error instanceof Fault) this.#break(fault);
+      if (error instanceof Fault) this.markBroken(fault);
       else await this.checkFailure(reason);
       throw fault;
     } finally {
@@ -93,7 +100,7 @@ export class LmdbTransactions {
     }
   }
 
-  #break(fault: Fault): void {
+  markBroken(fault: Fault): void {
     if (this.#broken === undefined) this.options.onBroken((this.#broken = fault));
   }
 }

@@ -2,15 +2,28 @@
 import { Fault } from '@ringwatch/kernel';
 import { chunkSchemaHashes, upgradeReport } from '@ringwatch/metrics/internal';
 import { columnsSchemaHash, decodeColumns, SchemaTable, type Report, type Schema } from '@ringwatch/metrics';
-import type { Database } from 'lmdb';
+import type { Database, RootDatabase } from 'lmdb';
+import { treeBytes } from './open-database.ts';
 
 export class StoredSchemas {
   readonly #known = new SchemaTable();
   /** Schemas written by a transaction that has not committed yet, by hash. */
   readonly #written = new Map<string, Schema>();
+  /** Maps the hash of a schema to its keys, joined by "\n". */
+  #database!: Database<string, string>;
 
-  /** @param database maps the hash of a schema to its keys, joined by "\n". */
-  constructor(private readonly database: Database<string, string>) {}
+  constructor(root: RootDatabase<string, string>) {
+    this.switchTo(root);
+  }
+
+  /** Opens the table in `root`. */
+  switchTo(root: RootDatabase<string, string>): void {
+    this.#database = root.openDB({ name: 'schemas', encoding: 'string' });
+  }
+
+  get fileBytes(): number {
+    return treeBytes(this.#database);
+  }
 
   has({ hash }: Schema): boolean {
     return this.#known.get(hash) !== undefined;
@@ -21,7 +34,7 @@ export class StoredSchemas {
     const { hash, keys } = schema;
     if (this.#known.get(hash) !== undefined) return;
     this.#written.set(hash, schema);
-    this.database.putSync(hash, keys.join('\n'));
+    this.#database.putSync(hash, keys.join('\n'));
   }
 
   committed(schemas: Iterable<Schema>): void {
@@ -35,7 +48,7 @@ export class StoredSchemas {
   get(hash: string): Schema {
     const known = this.#known.get(hash) ?? this.#written.get(hash);
     if (known !== undefined) return known;
-    const keys = this.database.get(hash);
+    const keys = this.#database.get(hash);
     if (keys === undefined) throw new Fault('data_loss', `schema ${hash} is not in the embedded store`);
     return this.#known.intern({ hash, keys: keys === '' ? [] : keys.split('\n') });
   }
@@ -44,7 +57,7 @@ export class StoredSchemas {
   ofChunks(chunks: readonly Uint8Array[]): Schema[] {
     const hashes = chunkSchemaHashes(chunks);
     const isStored = (hash: string): boolean =>
-      this.#known.get(hash) !== undefined || (hash !== '' && this.database.doesExist(hash));
+      this.#known.get(hash) !== undefined || (hash !== '' && this.#database.doesExist(hash));
     return hashes.filter(isStored).map((hash) => this.get(hash));
   }
 

@@ -9,6 +9,10 @@ export class WaitingNotes {
     return this.#notes.size;
   }
 
+  keys(): IterableIterator<string> {
+    return this.#notes.keys();
+  }
+
   get(key: string): string | undefined {
     return this.#notes.get(key);
   }

@@ -1,5 +1,8 @@
 /** Adapts a store to the storage target that one partition flushes to. */
 import { Semaphore } from '@ringwatch/kernel';
+import { tablesOf } from '../embedded/embedded-tables.ts';
+import { MARKS } from '../embedded/partition-drops.ts';
+import type { PartitionFence } from '../embedded/partition-fences.ts';
 import { EmbeddedStore, type Summaries } from '../index.ts';
 import { ConfiguredStore } from './configured-store.ts';
 import type { FormerCluster, PartitionTarget, RetentionSettings, StoredMark } from './ports.ts';
@@ -38,28 +41,32 @@ type SummarisedStore = EmbeddedStore | ConfiguredStore;
 /** Summaries are built one at a time across all partitions, because each reads hundreds of hosts. */
 const summarySlots = new Semaphore(1);
 
+/** A partition is never dropped from Redis. */
+const NO_FENCE: PartitionFence = { isDropped: false, run: (work) => work() };
+
 /** Returns the summary operations, and a `write` that invalidates the summaries of the written windows. */
 function withSummaries(
   store: SummarisedStore,
   { partition, partitions, clusterId }: TargetScope,
+  fence: PartitionFence,
 ): Required<Pick<PartitionTarget, 'write' | 'summaries'>> {
   const summaries = (): Summaries => store.summariesOf(partition, `${clusterId}/${partitions}`);
   return {
-    write: async (reports, options) => {
+    write: (reports, options) => fence.run(async () => {
       const outcomes = await store.write(reports, options);
       await summaries().changed(reports.filter((_, i) => outcomes[i] !== 'expired'));
       return outcomes;
-    },
+    }),
     summaries: {
       windowSeconds: store.windowSeconds,
       missing: (windows) => summaries().missing(windows),
       missingHours: (hours) => summaries().missingHours(hours),
-      make: (made) => summarySlots.run(() => summaries().make(made)),
-      makeHour: (made) => summarySlots.run(() => summaries().makeHour(made)),
+      make: (made) => summarySlots.run(() => fence.run(() => summaries().make(made))),
+      makeHour: (made) => summarySlots.run(() => fence.run(() => summaries().makeHour(made))),
       read: (windows, select) => summaries().read(windows, select),
       hours: (...request) => summaries().hours(...request),
       readRollups: (...request) => summaries().readRollups(...request),
-      mergeRollups: (...request) => summaries().mergeRollups(...request),
+      mergeRollups: (...request) => fence.run(() => summaries().mergeRollups(...request)),
     },
   };
 }
@@ -70,8 +77,9 @@ function withSummaries(
  */
 export function targetOf({ store, slots }: OpenTier, scope: TargetScope): PartitionTarget {
   const { partition, partitions, logBytesMax, settings, before } = scope;
+  const fence = store instanceof EmbeddedStore ? tablesOf(store).fences.of(partition) : NO_FENCE;
   const packed = (store: SummarisedStore): Partial<PartitionTarget> => ({
-    ...withSummaries(store, scope),
+    ...withSummaries(store, scope, fence),
     chunks: (hostId, range) => store.chunks(hostId, range),
     writeBytes:
       (logBytesMax / partitions) * PACKED_FRACTION[store instanceof EmbeddedStore ? 'local' : 'shared'],
@@ -108,11 +116,13 @@ export function targetOf({ store, slots }: OpenTier, scope: TargetScope): Partit
     ...shared,
     ...packed(store),
     scope: 'local',
-    recall: async (logId) => {
+    recall: (logId) => fence.run(async () => {
       const note = store.recall(keyOf(logId, partition));
       return note === '' ? undefined : (JSON.parse(note) as StoredMark);
-    },
-    remember: (logId, mark) => store.remember(keyOf(logId, partition), JSON.stringify(mark)),
+    }),
+    remember: (logId, mark) => {
+ if (!fence.isDropped) store.remember(keyOf(logId, partition), JSON.stringify(mark));
+},
   };
 }
 
@@ -131,5 +141,5 @@ export function adoptMarks(store: EmbeddedStore, before: FormerCluster, clusterI
 }
 
 function keyOf(logId: string, partition: number): string {
-  return `flushed/${logId}/${partition}`;
+  return `${MARKS}${logId}/${partition}`;
 }

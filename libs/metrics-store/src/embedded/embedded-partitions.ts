@@ -1,0 +1,159 @@
+/** An embedded store seen as partitions, which a broker measures, copies and drops when replicas move. */
+import { statfs } from 'node:fs/promises';
+import { Fault, toFault } from '@ringwatch/kernel';
+import type { EmbeddedStore } from './embedded-store.ts';
+import { tablesOf, type EmbeddedTables } from './embedded-tables.ts';
+import { HistoryPieces, pieceBytes, type PieceBatch } from './history-pieces.ts';
+import { PartitionDrops } from './partition-drops.ts';
+import type { PartitionFence } from './partition-fences.ts';
+import { importPieces, type ImportOptions } from './piece-import.ts';
+import { compact, COMPACTION_DUE } from './store-compaction.ts';
+
+export interface EmbeddedPartitionsOptions {
+  readonly partitionOf: (hostId: string) => number;
+  /** Returns the disk space that copies may use. Default: the free space less a reserve for the log. */
+  readonly spareBytes?: (() => Promise<number>) | undefined;
+}
+
+/** The disk space that copies leave free: a fraction of the disk, within these bounds. */
+const RESERVE = { fraction: 0.05, bytesMin: 32 * 2 ** 20, bytesMax: 512 * 2 ** 20 };
+/** A move fills the store up to this fraction of its limit, so that ingest does not evict right after it. */
+const MOVE_FILL_MAX = 0.9;
+const MAINTAIN_EVERY_MS = 1_000;
+/** Compaction waits this long after a drop, because drops come in series. */
+const SETTLE_MS = 3_000;
+/** Compactions are this many times their duration apart, which bounds the time that flushes are paused. */
+const COMPACTION_SPACING = 10;
+const RETRY_MS = 30_000;
+const SIZES_FRESH_MS = 5_000;
+
+export class EmbeddedPartitions {
+  readonly pieces: HistoryPieces;
+  readonly #tables: EmbeddedTables;
+  readonly #drops: PartitionDrops;
+  readonly #partitionOf: (hostId: string) => number;
+  readonly #spareBytes: () => Promise<number>;
+  #sizes: { readonly atMs: number; readonly bytes: ReadonlyMap<number, number> } | undefined;
+  /** The monotonic time before which maintenance does not run. */
+  #maintainAtMs = 0;
+  #maintaining: Promise<void> = Promise.resolve();
+  #cancel = (): void => undefined;
+  #isStopped = false;
+
+  /** Create it before any replica opens, and stop it before the store closes. */
+  constructor(store: EmbeddedStore, { partitionOf, spareBytes }: EmbeddedPartitionsOptions) {
+    const tables = (this.#tables = tablesOf(store));
+    this.#partitionOf = partitionOf;
+    this.#spareBytes = spareBytes ?? (() => spareBytesIn(tables.folder));
+    this.pieces = new HistoryPieces(tables);
+    this.#drops = new PartitionDrops(tables, partitionOf);
+    this.#schedule();
+  }
+
+  /** Reports before this time (Unix seconds) were evicted for lack of space; -Infinity if none were. */
+  get keptSince(): number {
+    return this.#tables.keptSince;
+  }
+
+  /** Estimates a partition's size from the report size and the stored time span of each host. */
+  bytesOf(partition: number): number {
+    const nowMs = this.#tables.clock.monotonicMs();
+    if (this.#sizes === undefined || nowMs - this.#sizes.atMs > SIZES_FRESH_MS)
+      this.#sizes = { atMs: nowMs, bytes: this.#estimateSizes() };
+    return this.#sizes.bytes.get(partition) ?? 0;
+  }
+
+  /** Returns the permission to write a partition until it is next dropped. */
+  fenceOf(partition: number): PartitionFence {
+    return this.#tables.fences.of(partition);
+  }
+
+  /**
+   * Writes pieces that another broker sent. With `isMove`, it stops before the store would evict anything.
+   * @throws {Fault} `resource_exhausted`, with the reason `disk_full` or `store_full`.
+   */
+  async write(batch: PieceBatch, options: Omit<ImportOptions, 'bytesMax'> & { isMove: boolean }) {
+    const tables = this.#tables;
+    const bytes = batch.pieces.reduce((sum, piece) => sum + pieceBytes(piece), 0);
+    const shortBytes = Math.ceil(bytes - (await this.#spareBytes()));
+    if (shortBytes > 0) {
+      const detail = `the disk of ${tables.folder} is full; free more than ${shortBytes} bytes`;
+      throw new Fault('resource_exhausted', detail, { reason: 'disk_full' });
+    }
+    const bytesMax = options.isMove ? Math.floor(tables.bytesMax * MOVE_FILL_MAX) : Infinity;
+    await importPieces(tables, batch, { ...options, bytesMax });
+  }
+
+  /** Resolves when everything that was written is on disk. */
+  sync(): Promise<void> {
+    this.#sizes = undefined;
+    return this.#tables.sync();
+  }
+
+  /** Deletes a partition, whose replica must be closed. A compaction frees its disk space soon after. */
+  async drop(partition: number): Promise<void> {
+    await this.#drops.drop(partition);
+    this.#sizes = undefined;
+    this.#maintainAtMs = Math.max(this.#maintainAtMs, this.#tables.clock.monotonicMs() + SETTLE_MS);
+  }
+
+  /** Resumes interrupted drops, then compacts the store if a drop has requested that. */
+  async maintain(): Promise<void> {
+    const tables = this.#tables;
+    for (const partition of this.#drops.unfinished) await tables.fences.finishDrop(partition);
+    if (this.#isStopped || this.#drops.isRunning || tables.recall(COMPACTION_DUE) === '') return;
+    const begunMs = tables.clock.monotonicMs();
+    const request = tables.recall(COMPACTION_DUE);
+    await compact(tables, this.#spareBytes);
+    // A drop that has finished meanwhile keeps its request.
+    if (tables.recall(COMPACTION_DUE) === request) tables.notes.set(COMPACTION_DUE, '');
+    const nowMs = tables.clock.monotonicMs();
+    this.#maintainAtMs = nowMs + (nowMs - begunMs) * COMPACTION_SPACING;
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#cancel();
+    await this.#drops.stop();
+    await this.#maintaining;
+  }
+
+  #schedule(): void {
+    const { clock, logger } = this.#tables;
+    if (this.#isStopped) return;
+    this.#cancel = clock.after(MAINTAIN_EVERY_MS, () => {
+      if (clock.monotonicMs() < this.#maintainAtMs) return this.#schedule();
+      const begunMs = clock.monotonicMs();
+      this.#maintaining = this.maintain()
+        .catch((error: unknown) => {
+          const nowMs = clock.monotonicMs();
+          this.#maintainAtMs = nowMs + Math.max(RETRY_MS, (nowMs - begunMs) * COMPACTION_SPACING);
+          logger.warn({ error: toFault(error).message }, 'cannot free the space of dropped partitions yet');
+        })
+        .then(() => this.#schedule());
+    });
+  }
+
+  #estimateSizes(): Map<number, number> {
+    const { chunks, summaries, inMemory, windowSeconds } = this.#tables;
+    const oldest = chunks.oldestWindow ?? 0;
+    const weights = new Map<number, number>();
+    let total = 0;
+    for (const hostId of inMemory.ids()) {
+      const known = inMemory.get(hostId)?.known;
+      if (known === undefined) continue;
+      const spanSeconds = Math.max(0, known.lastSeen - Math.max(known.firstSeen, oldest)) + windowSeconds;
+      const partition = this.#partitionOf(hostId);
+      weights.set(partition, (weights.get(partition) ?? 0) + spanSeconds * known.latest.length);
+      total += spanSeconds * known.latest.length;
+    }
+    const bytes = chunks.bytes + summaries.fileBytes;
+    return new Map(Array.from(weights, ([one, weight]) => [one, Math.round((bytes * weight) / total)]));
+  }
+}
+
+async function spareBytesIn(folder: string): Promise<number> {
+  const { bavail, blocks, bsize } = await statfs(folder);
+  const { fraction, bytesMin, bytesMax } = RESERVE;
+  return bavail * bsize - Math.min(Math.max(blocks * bsize * fraction, bytesMin), bytesMax);
+}

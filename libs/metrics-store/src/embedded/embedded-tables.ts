@@ -1,0 +1,116 @@
+/** The tables of an embedded store, which its reads, writes, partition moves and compaction share. */
+import { silentLogger, type Clock, type Logger } from '@ringwatch/kernel';
+import type { Database, RootDatabase } from 'lmdb';
+import { expiryClock } from '../expiry-clock.ts';
+import { ChunkTree } from './chunk-tree.ts';
+import type { EmbeddedStoreOptions } from './embedded-store-options.ts';
+import { EmbeddedSummaries } from './embedded-summaries.ts';
+import { decodeHost, HostMemory, type HostDocument } from './known-host.ts';
+import { isFull } from './lmdb-failure.ts';
+import { LmdbTransactions } from './lmdb-transactions.ts';
+import { PartitionFences } from './partition-fences.ts';
+import { StoredSchemas } from './stored-schemas.ts';
+import { WaitingNotes } from './waiting-notes.ts';
+
+type Root = RootDatabase<string, string>;
+
+const KEPT_SINCE = 'kept since';
+const NOTE = 'note/';
+const TABLES = new WeakMap<object, EmbeddedTables>();
+
+/** Returns the tables of an `EmbeddedStore`. They are not a member, which would make them public API. */
+export function tablesOf(store: { readonly kind: 'embedded' }): EmbeddedTables {
+  return TABLES.get(store) as EmbeddedTables;
+}
+
+export class EmbeddedTables {
+  readonly folder: string;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly bytesMax: number;
+  readonly windowSeconds: number;
+  readonly transactions: LmdbTransactions;
+  readonly schemas: StoredSchemas;
+  readonly summaries: EmbeddedSummaries;
+  readonly chunks: ChunkTree;
+  readonly inMemory = new HostMemory();
+  readonly fences = new PartitionFences();
+  readonly notes = new WaitingNotes((key, note) => this.root.putSync(NOTE + key, note));
+  /** Compaction replaces both handles, so callers must not keep them across an `await`. */
+  root: Root;
+  hosts: Database<HostDocument, string>;
+  /** Older reports were dropped for lack of space, in Unix seconds. */
+  keptSince: number;
+  #fileUser: Promise<unknown> = Promise.resolve();
+
+  constructor(store: { readonly kind: 'embedded' }, options: EmbeddedStoreOptions, root: Root) {
+    const { folder, clock = expiryClock(), logger = silentLogger, onBroken = () => undefined } = options;
+    this.folder = folder;
+    this.clock = clock;
+    this.logger = logger;
+    this.root = root;
+    this.bytesMax = options.bytesMax ?? Infinity;
+    this.keptSince = Number(root.get(KEPT_SINCE) ?? Number.NEGATIVE_INFINITY);
+    const windowSeconds = (this.windowSeconds = Number(root.get('window')));
+    this.transactions = new LmdbTransactions({
+      root: { transaction: (work) => this.root.transaction(work) },
+      clock,
+      isFull: () => isFull(folder),
+      onBroken,
+    });
+    this.schemas = new StoredSchemas(root);
+    this.summaries = new EmbeddedSummaries(root, this.transactions, this.schemas);
+    this.chunks = new ChunkTree({ root, clock, schemaOf: (hash) => this.schemas.get(hash), windowSeconds });
+    this.hosts = openHosts(root);
+    for (const { key: hostId, value } of this.hosts.getRange())
+      this.inMemory.restore(hostId, decodeHost(value));
+    TABLES.set(store, this);
+  }
+
+  /** Switches to another database with the same content. No transaction may be running. */
+  switchTo(root: Root): void {
+    this.root = root;
+    this.hosts = openHosts(root);
+    for (const table of [this.schemas, this.summaries, this.chunks]) table.switchTo(root);
+  }
+
+  /** Runs work that needs the database file to stay open, such as a copy, after all earlier such work. */
+  withFile<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.#fileUser.then(work);
+    this.#fileUser = done.catch(() => undefined);
+    return done;
+  }
+
+  /** Persists {@link keptSince}. Must run inside a transaction. */
+  putKeptSince(since: number): void {
+    this.root.putSync(KEPT_SINCE, String(since));
+  }
+
+  /** Returns a note, or '' if there is none. */
+  recall(key: string): string {
+    return this.notes.get(key) ?? this.root.get(NOTE + key) ?? '';
+  }
+
+  /** Returns the keys of the notes that begin with `prefix`. */
+  noteKeys(prefix: string): string[] {
+    const stored = this.root.getKeys({ start: NOTE + prefix, end: `${NOTE}${prefix}\u{10ffff}` });
+    const keys = new Set([...Array.from(stored, (key) => key.slice(NOTE.length)), ...this.notes.keys()]);
+    return [...keys].filter((key) => key.startsWith(prefix) && this.recall(key) !== '');
+  }
+
+  async saveNotes(): Promise<void> {
+    if (this.notes.size === 0) return;
+    const notesSaved = await this.transactions.run(() => this.notes.save());
+    notesSaved();
+  }
+
+  /** Resolves when all notes and committed transactions are on disk. lmdb syncs after a commit resolves. */
+  async sync(): Promise<void> {
+    await this.saveNotes();
+    await this.transactions.pause(async () => void (await this.root.flushed));
+  }
+}
+
+function openHosts(root: Root): Database<HostDocument, string> {
+  return root.openDB({ name: 'hosts', encoding: 'json' });
+}

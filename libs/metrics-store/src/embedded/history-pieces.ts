@@ -1,0 +1,136 @@
+/** Reads a host's history as it is stored, in the pieces in which brokers compare and copy it. */
+import { createHash } from 'node:crypto';
+import { Fault } from '@ringwatch/kernel';
+import { decodeDay, hoursOf, openChunk, sameReport, type Hours, type Schema } from '@ringwatch/metrics';
+import { chunkWindowStart } from '@ringwatch/redis-keyspace';
+import { expirySecondsOf, PackedWindow } from '../packed-reports.ts';
+import type { EmbeddedTables } from './embedded-tables.ts';
+
+/** Identifies a host's chunks of one window, or its hourly rollups of one day. */
+export interface PieceKey {
+  readonly hostId: string;
+  readonly isRollups: boolean;
+  /** The start of the window or day, in Unix seconds. */
+  readonly start: number;
+}
+
+export interface Piece extends PieceKey {
+  /** The chunks in the order of their precedence, or the one value of a day. */
+  readonly values: readonly Buffer[];
+}
+
+/** Pieces without corrupt or expired values, and the schemas that they use, by hash. */
+export interface PieceBatch {
+  readonly pieces: readonly Piece[];
+  readonly schemas: ReadonlyMap<string, Schema>;
+}
+
+const DIGEST_BYTES = 12;
+
+export function digestOf(values: readonly Buffer[]): Buffer {
+  const hash = createHash('sha256');
+  for (const value of values) hash.update(value);
+  return hash.digest().subarray(0, DIGEST_BYTES);
+}
+
+export function pieceBytes({ values }: Pick<Piece, 'values'>): number {
+  return values.reduce((sum, { length }) => sum + length, 0);
+}
+
+/** Returns a lookup that throws `data_loss` for a schema that the batch lacks. */
+export function schemaLookup(schemas: PieceBatch['schemas']): (hash: string) => Schema {
+  return (hash) => {
+    const schema = schemas.get(hash);
+    if (schema === undefined) throw new Fault('data_loss', `the copied history lacks schema ${hash}`);
+    return schema;
+  };
+}
+
+export class HistoryPieces {
+  constructor(private readonly tables: EmbeddedTables) {}
+
+  /** Yields the keys of a host's pieces, beginning at `from`: first rollups, then windows, each ascending. */
+  *keysFrom({ hostId, isRollups, start }: PieceKey): Generator<PieceKey, void, undefined> {
+    const { summaries, chunks, inMemory } = this.tables;
+    if (isRollups) for (const day of summaries.daysOf(hostId, start)) yield { hostId, isRollups, start: day };
+    const known = inMemory.get(hostId)?.known;
+    if (known === undefined) return;
+    const first = Math.max(isRollups ? 0 : start, known.firstSeen);
+    for (const window of chunks.windowsOf(hostId, first, known.lastSeen + 1))
+      yield { hostId, isRollups: false, start: window };
+  }
+
+  valuesOf({ hostId, isRollups, start }: PieceKey): Buffer[] {
+    if (!isRollups) return this.tables.chunks.stored(hostId, start);
+    const value = this.tables.summaries.get({ hostId, day: start });
+    return value === undefined ? [] : [value];
+  }
+
+  /** Reads pieces for another broker. `corrupt` counts the values that were left out as unreadable. */
+  read(keys: readonly PieceKey[]): PieceBatch & { readonly corrupt: number } {
+    const nowSeconds = this.tables.clock.nowMs() / 1_000;
+    const schemas = new Map<string, Schema>();
+    const use = (hash: string): void => void schemas.set(hash, this.tables.schemas.get(hash));
+    let corrupt = 0;
+    const isUsable = (value: Buffer, isRollups: boolean): boolean => {
+      try {
+        if (isRollups) {
+          for (const { schema } of this.hoursIn(value).values()) use(schema.hash);
+          return true;
+        }
+        const chunk = openChunk(value);
+        use(chunk.schemaHash);
+        return expirySecondsOf(chunk) > nowSeconds;
+      } catch {
+        corrupt++;
+        return false;
+      }
+    };
+    const pieces = keys.map((key) => {
+      return { ...key, values: this.valuesOf(key).filter((value) => isUsable(value, key.isRollups)) };
+    });
+    return { pieces: pieces.filter(({ values }) => values.length > 0), schemas, corrupt };
+  }
+
+  /**
+   * Whether this store has every unexpired report of a piece with the same content, or for each of its hours
+   * a rollup of at least as many reports. The piece may come from a store with another window width.
+   * @throws {Fault} `data_loss` if the piece is corrupt.
+   */
+  covers(piece: Piece, schemas: PieceBatch['schemas']): boolean {
+    const { hostId, values } = piece;
+    const { chunks, clock, windowSeconds } = this.tables;
+    const stored = this.valuesOf(piece);
+    if (digestOf(stored).equals(digestOf(values))) return true;
+    if (piece.isRollups) {
+      const own = this.readableHoursIn(stored[0]);
+      const hours = hoursOf(decodeDay(values[0] as Buffer), schemaLookup(schemas));
+      return [...hours].every(([hour, { reports }]) => (own.get(hour)?.reports ?? 0) >= reports);
+    }
+    const nowMs = clock.nowMs();
+    const source = new PackedWindow(hostId, values, schemaLookup(schemas));
+    if (source.unreadable[0] !== undefined) throw new Fault('data_loss', source.unreadable[0]);
+    const finders = new Map<number, ReturnType<PackedWindow['finder']>>();
+    return source.reports(Number.NEGATIVE_INFINITY, Infinity, nowMs).every((report) => {
+      const window = chunkWindowStart(report.timestamp, windowSeconds);
+      const find = finders.get(window) ?? chunks.read(hostId, window).finder(nowMs);
+      finders.set(window, find);
+      const own = find(report.timestamp);
+      return own !== undefined && sameReport(own, report);
+    });
+  }
+
+  /** Decodes a day of rollups whose schemas are stored. @throws {Fault} `data_loss` if it is corrupt. */
+  hoursIn(value: Buffer): Hours {
+    return hoursOf(decodeDay(value), (hash) => this.tables.schemas.get(hash));
+  }
+
+  /** Like {@link hoursIn}, but a missing or corrupt day has no hours. */
+  readableHoursIn(value: Buffer | undefined): Hours {
+    try {
+      return value === undefined ? new Map() : this.hoursIn(value);
+    } catch {
+      return new Map();
+    }
+  }
+}

@@ -1,0 +1,105 @@
+/**
+ * Deletes partitions from an embedded store. Most keys lack the partition, so it is deleted host by host.
+ *
+ * 1. The first transaction removes the partition's flush marks and writes the note `dropping/PARTITION`. The
+ *    last removes that note, so an interrupted drop is resumed.
+ * 2. A host's record is removed after its chunks, because the record is how a resumed drop finds them.
+ * 3. A new replica of the partition neither reads a mark nor writes until the drop has finished.
+ */
+import { Fault } from '@ringwatch/kernel';
+import type { EmbeddedTables } from './embedded-tables.ts';
+import { COMPACTION_DUE } from './store-compaction.ts';
+
+const DROPPING = 'dropping/';
+/** The prefix of the flush marks, which continue with `LOG/PARTITION`. */
+export const MARKS = 'flushed/';
+
+export class PartitionDrops {
+  readonly #running = new Map<number, Promise<void>>();
+  #isStopped = false;
+
+  constructor(
+    private readonly tables: EmbeddedTables,
+    private readonly partitionOf: (hostId: string) => number,
+  ) {
+    tables.fences.finishDrop = (partition) =>
+      this.#running.get(partition) ??
+      (tables.recall(DROPPING + partition) === '' ? undefined : this.#start(partition));
+  }
+
+  get isRunning(): boolean {
+    return this.#running.size > 0;
+  }
+
+  /** The partitions whose drop has begun and not finished. */
+  get unfinished(): number[] {
+    return this.tables.noteKeys(DROPPING).map((key) => Number(key.slice(DROPPING.length)));
+  }
+
+  /** Deletes a partition, whose replica must be closed. Resolves when the deletion is on disk. */
+  drop(partition: number): Promise<void> {
+    const revoked = this.tables.fences.revoke(partition);
+    return this.#running.get(partition) ?? this.#start(partition, revoked);
+  }
+
+  /** Interrupts the running drops after their current transaction. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await Promise.allSettled(this.#running.values());
+  }
+
+  #start(partition: number, after = Promise.resolve()): Promise<void> {
+    const running = after.then(() => this.#drop(partition)).finally(() => this.#running.delete(partition));
+    this.#running.set(partition, running);
+    return running;
+  }
+
+  async #drop(partition: number): Promise<void> {
+    const { tables } = this;
+    const { notes, summaries, inMemory } = tables;
+    this.#checkRunning(partition);
+    const marks = tables.noteKeys(MARKS).filter((key) => key.endsWith(`/${partition}`));
+    const stored = new Set([...inMemory.ids(), ...summaries.hostIds()]);
+    const hostIds = [...stored].filter((hostId) => this.partitionOf(hostId) === partition);
+    const isEmpty = marks.length === 0 && hostIds.length === 0 && !summaries.has(partition);
+    if (isEmpty && tables.recall(DROPPING + partition) === '') return;
+    for (const key of marks) notes.set(key, '');
+    notes.set(DROPPING + partition, '1');
+    await tables.saveNotes();
+    await this.#dropHosts(partition, hostIds);
+    while (await tables.transactions.run((isOver) => summaries.removePartition(partition, isOver)))
+      this.#checkRunning(partition);
+    notes.set(DROPPING + partition, '');
+    notes.set(COMPACTION_DUE, String(Number(tables.recall(COMPACTION_DUE)) + 1));
+    await tables.sync();
+    tables.logger.info({ partition, hosts: hostIds.length }, 'dropped the history of a partition');
+  }
+
+  async #dropHosts(partition: number, hostIds: readonly string[]): Promise<void> {
+    const { tables } = this;
+    for (let next = { host: 0, window: 0 }; next.host < hostIds.length;) {
+      this.#checkRunning(partition);
+      const from = next;
+      next = await tables.transactions.run((isOver) => {
+        let { host, window } = from;
+        do {
+          const hostId = hostIds[host] as string;
+          const resumeAt = tables.chunks.forget(hostId, window, isOver);
+          if (resumeAt !== undefined) return { host, window: resumeAt };
+          tables.summaries.forget(hostId);
+          tables.hosts.removeSync(hostId);
+          window = 0;
+        } while (++host < hostIds.length && !isOver());
+        return { host, window };
+      });
+      for (const hostId of hostIds.slice(from.host, next.host)) tables.inMemory.forget(hostId);
+    }
+  }
+
+  #checkRunning(partition: number): void {
+    if (this.#isStopped)
+      throw new Fault('unavailable', `dropping partition ${partition} resumes at the next start`, {
+        reason: 'stopped',
+      });
+  }
+}

@@ -1,0 +1,78 @@
+/**
+ * Returns the free pages of an embedded store to the file system. An lmdb file never shrinks, so a compact
+ * copy replaces it.
+ *
+ * 1. Transactions wait while the copy is made. Reads continue, and switch to the copy within one tick.
+ * 2. The copy is synced and validated before one rename replaces the file, so a crash leaves one whole file.
+ * 3. The lock file is unlinked, so the new database gets a lock file of its own while the old one is still
+ *    open. lmdb identifies open databases by inode. The pack thread never opens the database.
+ */
+import { renameSync, rmSync } from 'node:fs';
+import { mkdir, open, rm, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { Fault, toFault } from '@ringwatch/kernel';
+import type { EmbeddedTables } from './embedded-tables.ts';
+import { checkLmdbFile, isSingleFile } from './lmdb-file.ts';
+import { COMPACTION_FOLDER, openRoot, treeBytes } from './open-database.ts';
+
+/** The note that requests a compaction: the number of drops since the last one. */
+export const COMPACTION_DUE = 'compaction due';
+/** A file is compacted only if this fraction of it is free. */
+const FREE_FRACTION_MIN = 0.1;
+
+/**
+ * Compacts the store if enough of its file is free.
+ * @param spareBytes returns the disk space that the copy may use.
+ * @throws {Fault} `resource_exhausted` / `disk_full` if the copy does not fit. The store is then unchanged.
+ */
+export function compact(tables: EmbeddedTables, spareBytes: () => Promise<number>): Promise<void> {
+  const { folder, clock, logger, transactions } = tables;
+  return tables.withFile(async () => {
+    if (isSingleFile(folder)) return;
+    const fileBytes = (await stat(join(folder, 'data.mdb'))).size;
+    const bytes = [tables.chunks, tables.summaries, tables.schemas].reduce(
+      (sum, table) => sum + table.fileBytes,
+      treeBytes(tables.hosts),
+    );
+    if (bytes > fileBytes * (1 - FREE_FRACTION_MIN)) return;
+    const spare = Math.max(0, await spareBytes());
+    if (bytes > spare) {
+      const detail = `compacting the embedded store needs ${bytes} bytes of disk space, ${spare} are spare`;
+      throw new Fault('resource_exhausted', `${detail}; free some space`, { reason: 'disk_full' });
+    }
+    const begunMs = clock.monotonicMs();
+    await transactions.pause(() => replaceFile(tables));
+    const tookMs = Math.round(clock.monotonicMs() - begunMs);
+    logger.info({ fromBytes: fileBytes, bytes, tookMs }, 'compacted the embedded store');
+  });
+}
+
+async function replaceFile(tables: EmbeddedTables): Promise<void> {
+  const { folder, root } = tables;
+  const copy = join(folder, COMPACTION_FOLDER);
+  try {
+    await mkdir(copy, { recursive: true });
+    await root.flushed;
+    await root.backup(copy, true);
+    await syncPath(join(copy, 'data.mdb'));
+    checkLmdbFile(copy);
+    renameSync(join(copy, 'data.mdb'), join(folder, 'data.mdb'));
+    try {
+      rmSync(join(folder, 'lock.mdb'), { force: true });
+      tables.switchTo(openRoot(folder));
+      await syncPath(folder);
+    } catch (error) {
+      // Later writes could go to a file that the next start does not open.
+      tables.transactions.markBroken(toFault(error, 'unavailable'));
+      throw error;
+    }
+    await root.close();
+  } finally {
+    await rm(copy, { recursive: true, force: true });
+  }
+}
+
+async function syncPath(path: string): Promise<void> {
+  const file = await open(path, 'r');
+  await file.sync().finally(() => file.close());
+}
