@@ -1,5 +1,5 @@
 import { Module, type DynamicModule } from '@nestjs/common';
-import { ClusterLoads, ControlGroup, Partitions } from '@ringwatch/cluster-node';
+import { ClusterLoads, ControlGroup, HistoryMover, Partitions } from '@ringwatch/cluster-node';
 import { Clients, Lifecycle, Readiness, type ServiceProcess } from '@ringwatch/service';
 import type { RouteRights } from '@ringwatch/service/nest';
 import { AlertingModule, type AlertingParts } from './alerting/alerting.module.ts';
@@ -26,6 +26,7 @@ export const ROUTE_RIGHTS: RouteRights = {
 export interface BrokerParts
   extends IngestParts, QueryParts, ClusterModuleParts, StatusParts, BackupParts, AlertingParts, SignOutParts {
   readonly process: Pick<ServiceProcess, 'lifecycle' | 'metrics' | 'readiness' | 'logger'>;
+  readonly history: HistoryMover;
   readonly view: ClusterView;
   readonly loads: ClusterLoads;
   readonly clients: Clients;
@@ -43,6 +44,7 @@ export class BrokerModule {
       { provide: Clients, useValue: parts.clients },
       { provide: Reporters, useValue: parts.reporters },
       { provide: Partitions, useValue: parts.partitions },
+      { provide: HistoryMover, useValue: parts.history },
       { provide: ControlGroup, useValue: parts.control },
       { provide: ClusterView, useValue: parts.view },
       { provide: ClusterLoads, useValue: parts.loads },

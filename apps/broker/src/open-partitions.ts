@@ -1,18 +1,17 @@
 /** Opens the broker's store, its log and its Raft groups, and applies their logs. */
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
-import type { ChannelCredentials } from '@grpc/grpc-js';
 import { PACKED_HISTORY_VERSION, ROUNDING_VERSION, STORAGE_ROUTES_VERSION } from '@ringwatch/cluster';
 import {
   ControlGroup,
-  HistoryCopy,
-  HistoryMover,
   HostFinder,
+  openHistory,
   openRaft,
   Partitions,
   PeerChannels,
   Peers,
   startReconciliation,
+  type HistoryMover,
   type Membership,
   type Reconciliation,
 } from '@ringwatch/cluster-node';
@@ -90,7 +89,8 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     const raft = await openLog(options);
     const control = await openControl(raft, options);
     const clusterGap = (): Missing | undefined => migrationGap(control.state.members.values());
-    const history = new HistoryMover(store);
+    const peering = { state: () => control.state, channels, credentials };
+    const { history, ...copying } = openHistory({ store, membership, ...peering, clock, logger });
     const partitions = await Partitions.open({
       raft,
       logBytesMax,
@@ -117,18 +117,17 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     const migration = legacyFolder && (await startMigration(legacyFolder, { ...options, partitions, store }));
     const reconciliation = reconcile({ control, partitions, history, migration }, options);
     others.setGapSource(() => partitions.lacksUntil);
-    history.start(partitions);
-    const copy = copyHistory(control, partitions, credentials, options);
+    copying.start(partitions);
     // A migration adds the hosts itself, with their reports in order.
     const stores = (): readonly MetricsStore[] => (clusterGap() ? [] : (clusters?.stores ?? [store]));
     const finder = new HostFinder({ partitions, stores, clock, logger });
     partitions.poller.start();
     const close = async (): Promise<void> => {
-      await reconciliation.stop();
+      // Stopping the history interrupts a drop, for which the reconciliation would wait.
+      await Promise.all([reconciliation.stop(), copying.stop()]);
       partitions.poller.stop();
       await migration?.stop();
       await finder.stop();
-      await copy.stop();
       peers.close();
       channels.close();
       await partitions.close(config.drainMs);
@@ -139,29 +138,6 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     await closeStores();
     throw error;
   }
-}
-
-/** Starts filling gaps in this broker's embedded store from other brokers. */
-function copyHistory(
-  control: ControlGroup,
-  partitions: Partitions,
-  credentials: ChannelCredentials,
-  { membership, clock, logger }: OpenPartitionsOptions,
-): HistoryCopy {
-  const { id: self } = membership.member;
-  const history = new HistoryCopy({
-    replicas: () => partitions.replicas,
-    others: () => {
-      const others = Array.from(control.state.members.values()).filter(({ id }) => id !== self);
-      return others.flatMap(({ state, addresses }) => (state === 'active' ? [addresses.grpc] : []));
-    },
-    credentials,
-    bytesPerSecond: () => control.state.copyBytesPerSecond,
-    clock,
-    logger,
-  });
-  history.start();
-  return history;
 }
 
 async function openLog(options: OpenPartitionsOptions): Promise<RaftThread> {

@@ -134,7 +134,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const shared = { process: service, ...parts, readPath, loads: openLoads(service, opened, others) };
   const ruleListing = startEvaluation({ ...shared, ...identity, reader });
   const running = await bootstrap({
-    module: BrokerModule.of({ ...shared, ...identity, ruleListing, settings, status, clock, httpPort }),
+    module: BrokerModule.of({ ...shared, history: opened.history, ...identity, ruleListing, settings, status, clock, httpPort }),
     config,
     logger,
     lifecycle,
@@ -187,6 +187,7 @@ async function openStorage(
   const { partitions, control, store, clusters, raft, close } = opened;
   lifecycle.on('close', 'partitions', close);
   lifecycle.on('stop-accepting', 'leaders', () => partitions.handOver());
+  service.readiness.watchProblem('history', () => opened.history.problem);
   storageMetrics.publish(config, store, clusters);
   publishRaft({ raft, control: control.group, partitions }, metrics, sampling);
   service.readiness.watchProblem('moves', () => opened.reconciliation.problem());

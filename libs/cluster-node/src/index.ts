@@ -1,6 +1,7 @@
-export { HistoryCopy } from './history/history-copy.ts';
 export { HistoryMover } from './history/history-mover.ts';
+export { framesOf } from './history/history-rpc.ts';
 export type { MoveProgress } from './history/move-progress.ts';
+export { openHistory } from './history/open-history.ts';
 
 export { HostFinder } from './hosting/host-finder.ts';
 export { bootstrapMembers, groupIdOf, initialPartitions } from './hosting/initial-replicas.ts';

@@ -245,8 +245,9 @@ export class Replica {
     });
   }
 
-  /** See {@link Flusher.filled}. */
+  /** See {@link Flusher.filled}. The summaries that the backfill invalidated are then rebuilt. */
   filled(lostUntil: number, stillUntil?: number): Promise<void> {
+    this.#summaries.reset();
     return this.flusher.filled(lostUntil, stillUntil);
   }
 

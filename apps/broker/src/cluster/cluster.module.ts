@@ -1,6 +1,7 @@
 import { Module, type DynamicModule } from '@nestjs/common';
 import type { RouteRights } from '@ringwatch/service/nest';
 import { ClusterController } from './cluster.controller.ts';
+import { HistoryController } from './history.controller.ts';
 import { LoadController } from './load.controller.ts';
 import { PeerController } from './peer.controller.ts';
 import { RecoveryController } from './recovery.controller.ts';
@@ -32,7 +33,7 @@ export class ClusterModule {
   static of({ recovery }: ClusterModuleParts): DynamicModule {
     return {
       module: ClusterModule,
-      controllers: [ClusterController, LoadController, RecoveryController, PeerController],
+      controllers: [ClusterController, HistoryController, LoadController, RecoveryController, PeerController],
       providers: [{ provide: Recovery, useValue: recovery }],
     };
   }

@@ -50,6 +50,7 @@ const CALLERS: Readonly<Record<(typeof APPS)[number], Readonly<Record<string, re
     'PeerService/GetLoad': ['broker'],
     'PeerService/GetRollups': ['broker'],
     'PeerService/Read': ['broker'],
+    'PeerService/ReadHistory': ['broker'],
     'RoutingService/GetLeaders': ALL,
     'SelfReportService/Store': ['gateway', 'config-sync'],
     'SignOutService/Exchange': ['broker', 'gateway'],

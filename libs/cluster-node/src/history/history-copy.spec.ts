@@ -122,7 +122,7 @@ async function copyFrom(
   };
   const begunMs = clock.monotonicMs();
   const copy = new HistoryCopy({
-    replicas: () => [replica as unknown as Replica],
+    replicas: () => [[0, replica as unknown as Replica]],
     others: () => (typeof others === 'function' ? others() : others),
     credentials: ChannelCredentials.createInsecure(),
     bytesPerSecond,

@@ -1,6 +1,7 @@
 /**
- * Fills gaps in this broker's embedded store from other brokers. A gap arises when the log was truncated
- * before the broker joined, or when its disk was lost.
+ * Fills gaps in this broker's embedded store below cluster version 7, where every broker holds every
+ * partition and may lack `ReadHistory`. A gap arises when the log was truncated before the broker joined, or
+ * when its disk was lost.
  *
  * 1. The copy runs at most half of the time and within the operator's rate limit, so ingest has priority.
  * 2. Stored reports are kept, so the copy can restart at any time. Completed hosts are not copied again.
@@ -29,9 +30,11 @@ import {
 import { encodeBlock, unpackAnswer, type Report } from '@ringwatch/metrics';
 import type { HostRecord } from '@ringwatch/partition';
 import type { Replica } from '@ringwatch/replica';
+import { pace } from './copy-pace.ts';
 
 export interface HistoryCopyOptions {
-  readonly replicas: () => readonly Replica[];
+  /** Returns the replicas to fill, each with its partition. */
+  readonly replicas: () => Iterable<readonly [number, Replica]>;
   /** Returns the gRPC `host:port` of each other broker. */
   readonly others: () => readonly string[];
   readonly credentials: ChannelCredentials;
@@ -62,8 +65,6 @@ const SOURCE_HAS_GAP = 'history_lost';
 const POLL_EVERY_MS = 5_000;
 const DAY_SECONDS = 86_400;
 const REQUEST_TIMEOUT_MS = 10_000;
-/** The longest sleep before the rate limit is read again. */
-const PAUSE_MS_MAX = 1_000;
 
 export class HistoryCopy {
   readonly #over = new AbortController();
@@ -89,7 +90,7 @@ export class HistoryCopy {
   async #run(): Promise<void> {
     const { clock, replicas } = this.options;
     while (!this.#over.signal.aborted) {
-      for (const [partition, replica] of replicas().entries()) await this.#fill(partition, replica);
+      for (const [partition, replica] of replicas()) await this.#fill(partition, replica);
       await sleep(clock, POLL_EVERY_MS, this.#over.signal);
     }
   }
@@ -234,7 +235,7 @@ export class HistoryCopy {
       const { reports, bytes } = reportsIn(hostId, reply);
       await replica.fill(host, reports);
       start = reply.nextStart;
-      await this.#throttle(bytes, begunMs);
+      await pace(this.options, bytes, begunMs, this.#over.signal);
     }
   }
 
@@ -256,25 +257,12 @@ export class HistoryCopy {
           await replica.rollups.merge(hostId, page.records);
           start = page.next;
           const bytes = page.records.reduce((sum, { data }) => sum + data.length, 0);
-          await this.#throttle(bytes, begunMs);
+          await pace(this.options, bytes, begunMs, this.#over.signal);
         }
         rolledUp.add(host);
       }
     } finally {
       peer.close();
-    }
-  }
-
-  /** Pauses for as long as the page took, or longer if the rate limit requires it. */
-  async #throttle(bytes: number, begunMs: number): Promise<void> {
-    const { clock, bytesPerSecond } = this.options;
-    const doneMs = clock.monotonicMs();
-    for (;;) {
-      const rate = bytesPerSecond();
-      const dueMs = Math.max(2 * doneMs - begunMs, rate === 0 ? 0 : begunMs + (bytes / rate) * 1_000);
-      const leftMs = dueMs - clock.monotonicMs();
-      if (leftMs <= 0 || this.#over.signal.aborted) return;
-      await sleep(clock, Math.min(leftMs, PAUSE_MS_MAX), this.#over.signal);
     }
   }
 }

@@ -1,39 +1,206 @@
-/** Copies, verifies and drops the embedded history of this broker's partitions. */
-import { Fault } from '@ringwatch/kernel';
-import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
+/**
+ * Copies, verifies and drops the embedded history of this broker's partitions, and serves it to other
+ * brokers. Partitions are copied one at a time, so the rate limit holds for the whole broker. With Redis,
+ * every replica is complete at once, and a drop deletes nothing.
+ *
+ * Tested by history-mover.spec.ts.
+ */
+import { PARTIAL_PLACEMENT_VERSION, type ControlState } from '@ringwatch/cluster';
+import type { HistoryPage, HistoryRequest } from '@ringwatch/contracts';
+import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
+import type { EmbeddedPartitions } from '@ringwatch/metrics-store/internal';
 import type { PartitionHistory } from '../hosting/partition-history.ts';
-import type { Partitions } from '../hosting/partitions.ts';
+import type { HistoryCall } from './history-rpc.ts';
+import { readHistory } from './history-source.ts';
 import type { MoveProgress } from './move-progress.ts';
+import type { MovedReplica } from './moved-replica.ts';
+import { PartitionCopy } from './partition-copy.ts';
+
+export interface HistoryMoverOptions {
+  /** Undefined with Redis. It is stopped with the mover. */
+  readonly store: EmbeddedPartitions | undefined;
+  /** This broker's member id. */
+  readonly self: string;
+  readonly state: () => Pick<ControlState, 'clusterVersion' | 'copiesOf' | 'members' | 'copyBytesPerSecond'>;
+  readonly call: HistoryCall;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** The open replicas; see `Partitions`. */
+export interface OpenReplicas {
+  readonly local: ReadonlyMap<number, { readonly replica: MovedReplica }>;
+  onChange(listener: () => void): () => void;
+}
+
+/** How often the replicas are checked: while one is incomplete, and otherwise. */
+const CHECK_EVERY_MS = { busy: 50, idle: 1_000 };
 
 export class HistoryMover implements PartitionHistory {
-  #partitions: Pick<Partitions, 'local'> | undefined;
+  readonly #copies = new Map<number, PartitionCopy>();
+  readonly #failedAtMs = new Map<string, number>();
+  #replicas: OpenReplicas | undefined;
+  #running: Promise<void> | undefined;
+  #cancelCheck = (): void => undefined;
+  #unsubscribe = (): void => undefined;
+  #isStopped = false;
 
-  constructor(private readonly store: MetricsStore) {}
+  constructor(private readonly options: HistoryMoverOptions) {}
 
-  start(partitions: Pick<Partitions, 'local'>): void {
-    this.#partitions = partitions;
+  start(replicas: OpenReplicas): void {
+    this.#replicas = replicas;
+    this.#unsubscribe = replicas.onChange(() => this.#check());
+    this.#check();
+  }
+
+  /** Resolves after the last write. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    this.#unsubscribe();
+    this.#cancelCheck();
+    for (const copy of this.#copies.values()) copy.abort();
+    await this.#running;
+    await this.options.store?.stop();
   }
 
   isComplete(partition: number): boolean {
-    const replica = this.#partitions?.local.get(partition)?.replica;
-    return replica !== undefined && replica.knowsTarget && replica.lostUntil === undefined;
+    if (this.options.store === undefined) return true;
+    const replica = this.#replicas?.local.get(partition)?.replica;
+    return replica !== undefined && this.#isComplete(partition, replica);
   }
 
   async drop(partition: number): Promise<void> {
-    if (this.store instanceof EmbeddedStore)
-      throw new Fault('unimplemented', `cannot drop the history of partition ${partition} yet`);
+    this.#copies.get(partition)?.abort();
+    this.#copies.delete(partition);
+    await this.options.store?.drop(partition);
   }
 
   /** An estimate of the partition's size in this broker's embedded store; 0 with Redis. */
   historyBytes(partition: number): number {
-    const local = this.#partitions?.local;
-    if (!(this.store instanceof EmbeddedStore) || local?.has(partition) !== true) return 0;
-    return Math.round(this.store.historyBytes / local.size);
+    return this.options.store?.bytesOf(partition) ?? 0;
   }
 
-  /** The partitions whose history is not complete on this broker. */
+  /** The partitions whose history is not complete on this broker. Empty below cluster version 7. */
   get progress(): readonly MoveProgress[] {
-    const waiting = [...(this.#partitions?.local.keys() ?? [])].filter((one) => !this.isComplete(one));
-    return waiting.map((partition) => ({ partition, phase: 'history', bytesDone: 0, bytesTotal: 0 }));
+    return this.#open.flatMap(([partition, replica]): MoveProgress[] => {
+      if (this.#isComplete(partition, replica) || !this.#needsCopy(partition, replica)) return [];
+      const phase = replica.knowsTarget ? 'history' : 'log';
+      return [this.#copyOf(partition, replica)?.progress ?? { partition, phase, bytesDone: 0, bytesTotal: 0 }];
+    });
+  }
+
+  /** Describes the copies that have stopped, for `/readyz`. */
+  get problem(): string | undefined {
+    const stopped = this.progress.filter(({ phase }) => phase === 'stopped');
+    if (stopped.length === 0) return undefined;
+    const partitions = stopped.map(({ partition }) => partition).join(', ');
+    return `copying the history of partitions ${partitions} has stopped: ${stopped[0]?.problem}`;
+  }
+
+  /**
+   * Serves another broker's request from this broker's store.
+   * @throws {Fault} `unavailable` / `partition_not_hosted` unless this broker holds a complete copy.
+   */
+  read(request: HistoryRequest): HistoryPage {
+    const { store, clock } = this.options;
+    const { partition } = request;
+    if (partition === undefined) throw new Fault('invalid_argument', 'the request names no partition');
+    const replica = this.#replicas?.local.get(partition)?.replica;
+    if (store === undefined || replica === undefined || this.#isStopped || this.#isMove(partition)) {
+      const detail = `this broker has no complete copy of partition ${partition} in an embedded store`;
+      throw new Fault('unavailable', detail, { reason: 'partition_not_hosted' });
+    }
+    return readHistory({ partition, replica, store, clock }, request);
+  }
+
+  /** The replicas that this class copies to. */
+  get #open(): (readonly [number, MovedReplica])[] {
+    const { store, state } = this.options;
+    if (store === undefined || state().clusterVersion < PARTIAL_PLACEMENT_VERSION) return [];
+    return Array.from(this.#replicas?.local ?? [], ([partition, { replica }]) => [partition, replica]);
+  }
+
+  #isComplete(partition: number, replica: MovedReplica): boolean {
+    if (!replica.knowsTarget) return false;
+    return !this.#needsCopy(partition, replica) || this.#copyOf(partition, replica)?.isComplete === true;
+  }
+
+  /** A move copies even if the log is whole, because restored rollups and reports are not in the log. */
+  #needsCopy(partition: number, replica: MovedReplica): boolean {
+    return replica.lostUntil !== undefined || this.#isMove(partition);
+  }
+
+  #isMove(partition: number): boolean {
+    const { state, self } = this.options;
+    return state().copiesOf(partition).get(self) !== 'complete';
+  }
+
+  #copyOf(partition: number, replica: MovedReplica): PartitionCopy | undefined {
+    const copy = this.#copies.get(partition);
+    return copy?.isOf(replica) === true ? copy : undefined;
+  }
+
+  /** Aborts outdated copies, and starts the attempt that has been due the longest. */
+  #check(): void {
+    const { clock } = this.options;
+    if (this.#isStopped || this.options.store === undefined) return;
+    const open = new Map(this.#open);
+    for (const [partition, copy] of this.#copies) {
+      if (copy.isOf(open.get(partition))) continue;
+      copy.abort();
+      this.#copies.delete(partition);
+    }
+    const due: (readonly [number, PartitionCopy])[] = [];
+    let isWaiting = false;
+    for (const [partition, replica] of open) {
+      if (!this.#needsCopy(partition, replica)) continue;
+      const copy = replica.knowsTarget ? this.#copyTo(partition, replica) : undefined;
+      isWaiting ||= copy?.isComplete !== true;
+      if (copy === undefined || (copy.isComplete && replica.lostUntil === undefined)) continue;
+      if (copy.dueAtMs <= clock.monotonicMs()) due.push([partition, copy]);
+    }
+    const [next] = due.sort(([, a], [, b]) => a.dueAtMs - b.dueAtMs);
+    if (next !== undefined)
+      this.#running ??= next[1].attempt(this.#sourcesOf(next[0])).then(() => {
+        this.#running = undefined;
+        this.#checkAfter(0);
+      });
+    this.#checkAfter(isWaiting && this.#running === undefined ? CHECK_EVERY_MS.busy : CHECK_EVERY_MS.idle);
+  }
+
+  #checkAfter(delayMs: number): void {
+    this.#cancelCheck();
+    if (!this.#isStopped) this.#cancelCheck = this.options.clock.after(delayMs, () => this.#check());
+  }
+
+  #copyTo(partition: number, replica: MovedReplica): PartitionCopy {
+    const { state, call, clock, logger } = this.options;
+    const copy =
+      this.#copies.get(partition) ??
+      new PartitionCopy({
+        partition,
+        replica,
+        store: this.options.store as EmbeddedPartitions,
+        call,
+        clock,
+        logger,
+        failedAtMs: this.#failedAtMs,
+        isMove: () => this.#isMove(partition),
+        bytesPerSecond: () => state().copyBytesPerSecond,
+      });
+    this.#copies.set(partition, copy);
+    return copy;
+  }
+
+  /** The addresses of the other complete copies. The first one varies by partition, which spreads the load. */
+  #sourcesOf(partition: number): string[] {
+    const { self } = this.options;
+    const state = this.options.state();
+    const holders = [...state.copiesOf(partition)].flatMap(([id, copy]) =>
+      id !== self && copy === 'complete' ? (state.members.get(id) ?? []) : [],
+    );
+    holders.push(...holders.splice(0, partition % holders.length));
+    holders.sort((a, b) => Number(a.state === 'down') - Number(b.state === 'down'));
+    return holders.map(({ addresses }) => addresses.grpc);
   }
 }

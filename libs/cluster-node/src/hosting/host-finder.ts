@@ -9,7 +9,7 @@ import type { PartitionState } from '@ringwatch/partition';
 import type { Partitions } from './partitions.ts';
 
 export interface HostFinderOptions {
-  readonly partitions: Pick<Partitions, 'replicas' | 'partitionOf' | 'submitHere'>;
+  readonly partitions: Pick<Partitions, 'local' | 'partitionOf' | 'submitHere'>;
   /** Returns the stores to search. */
   readonly stores: () => readonly MetricsStore[];
   readonly clock: Clock;
@@ -53,9 +53,12 @@ export class HostFinder {
 
   async #searchStores(): Promise<void> {
     const { partitions, stores, logger } = this.#options;
-    for (const [partition, { isLeading, state }] of partitions.replicas.entries())
-      if (isLeading && !this.#searched.has(partition) && this.#isNewLog(state))
-        this.#searched.set(partition, new Set());
+    for (const partition of this.#searched.keys())
+      if (!partitions.local.has(partition)) this.#searched.delete(partition);
+    // An embedded store knows its progress only after an interrupted drop of the partition has finished.
+    for (const [partition, { replica }] of partitions.local)
+      if (replica.isLeading && replica.knowsTarget && !this.#searched.has(partition))
+        if (this.#isNewLog(replica.state)) this.#searched.set(partition, new Set());
     for (const store of stores()) {
       const lost = [...this.#searched].flatMap(([partition, known]) => (known.has(store) ? [] : [partition]));
       if (lost.length === 0) continue;
@@ -92,11 +95,13 @@ export class HostFinder {
   async #find(hostId: string, store: MetricsStore, lost: ReadonlySet<number>): Promise<boolean> {
     const { partitions } = this.#options;
     const partition = partitions.partitionOf(hostId);
-    const { hosts, forgotten } = (partitions.replicas[partition] as Partitions['replicas'][number]).state;
-    const isKnown = (): boolean => hosts.get(hostId) !== undefined || forgotten.has(hostId);
-    if (!lost.has(partition) || isKnown()) return false;
+    const isMissing = (): boolean => {
+      const state = partitions.local.get(partition)?.replica.state;
+      return state !== undefined && state.hosts.get(hostId) === undefined && !state.forgotten.has(hostId);
+    };
+    if (!lost.has(partition) || !isMissing()) return false;
     const latest = (await store.host(hostId))?.latest;
-    if (latest === undefined || isKnown()) return false;
+    if (latest === undefined || !isMissing()) return false;
     const block = new Block(encodeBlock([latest]));
     await partitions.submitHere(partition, { block, schemas: [latest.schema], records: [block.start] });
     return true;

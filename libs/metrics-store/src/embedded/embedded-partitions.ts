@@ -5,7 +5,6 @@ import type { EmbeddedStore } from './embedded-store.ts';
 import { tablesOf, type EmbeddedTables } from './embedded-tables.ts';
 import { HistoryPieces, pieceBytes, type PieceBatch } from './history-pieces.ts';
 import { PartitionDrops } from './partition-drops.ts';
-import type { PartitionFence } from './partition-fences.ts';
 import { importPieces, type ImportOptions } from './piece-import.ts';
 import { compact, COMPACTION_DUE } from './store-compaction.ts';
 
@@ -63,17 +62,13 @@ export class EmbeddedPartitions {
     return this.#sizes.bytes.get(partition) ?? 0;
   }
 
-  /** Returns the permission to write a partition until it is next dropped. */
-  fenceOf(partition: number): PartitionFence {
-    return this.#tables.fences.of(partition);
-  }
-
   /**
    * Writes pieces that another broker sent. With `isMove`, it stops before the store would evict anything.
    * @throws {Fault} `resource_exhausted`, with the reason `disk_full` or `store_full`.
    */
   async write(batch: PieceBatch, options: Omit<ImportOptions, 'bytesMax'> & { isMove: boolean }) {
     const tables = this.#tables;
+    const fence = tables.fences.of(options.partition);
     const bytes = batch.pieces.reduce((sum, piece) => sum + pieceBytes(piece), 0);
     const shortBytes = Math.ceil(bytes - (await this.#spareBytes()));
     if (shortBytes > 0) {
@@ -81,7 +76,7 @@ export class EmbeddedPartitions {
       throw new Fault('resource_exhausted', detail, { reason: 'disk_full' });
     }
     const bytesMax = options.isMove ? Math.floor(tables.bytesMax * MOVE_FILL_MAX) : Infinity;
-    await importPieces(tables, batch, { ...options, bytesMax });
+    await fence.run(() => importPieces(tables, batch, { ...options, bytesMax }));
   }
 
   /** Resolves when everything that was written is on disk. */

@@ -106,8 +106,10 @@ export class EmbeddedTables {
 
   /** Resolves when all notes and committed transactions are on disk. lmdb syncs after a commit resolves. */
   async sync(): Promise<void> {
+    // A transaction that succeeds makes `flushed` forget one that failed earlier.
+    this.notes.set('synced', String(this.clock.nowMs()));
     await this.saveNotes();
-    await this.transactions.pause(async () => void (await this.root.flushed));
+    await this.root.flushed;
   }
 }
 

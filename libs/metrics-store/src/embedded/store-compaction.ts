@@ -41,7 +41,9 @@ export function compact(tables: EmbeddedTables, spareBytes: () => Promise<number
       throw new Fault('resource_exhausted', `${detail}; free some space`, { reason: 'disk_full' });
     }
     const begunMs = clock.monotonicMs();
+    const { root } = tables;
     await transactions.pause(() => replaceFile(tables));
+    await root.close();
     const tookMs = Math.round(clock.monotonicMs() - begunMs);
     logger.info({ fromBytes: fileBytes, bytes, tookMs }, 'compacted the embedded store');
   });
@@ -52,7 +54,6 @@ async function replaceFile(tables: EmbeddedTables): Promise<void> {
   const copy = join(folder, COMPACTION_FOLDER);
   try {
     await mkdir(copy, { recursive: true });
-    await root.flushed;
     await root.backup(copy, true);
     await syncPath(join(copy, 'data.mdb'));
     checkLmdbFile(copy);
@@ -66,7 +67,6 @@ async function replaceFile(tables: EmbeddedTables): Promise<void> {
       tables.transactions.markBroken(toFault(error, 'unavailable'));
       throw error;
     }
-    await root.close();
   } finally {
     await rm(copy, { recursive: true, force: true });
   }

@@ -41,6 +41,8 @@ const PROBE_EVERY_MS = 2_000;
 export type FlusherState = 'ok' | 'failing';
 
 export class Flusher {
+  /** How often the target was found to lack trimmed entries. A backfill that began earlier is outdated. */
+  losses = 0;
   #progress = new FlushProgress(0, 0);
   #identity: StoreIdentity | undefined;
   #needsResync = true;
@@ -189,6 +191,7 @@ export class Flusher {
       logger.warn(from, 'the store has changed; rewriting reports from the log');
     this.#identity = identity;
     this.#lostUntil = mark.lostUntil;
+    if (hasLost) this.losses++;
     this.#carried = mark.carried ?? 0;
     this.#progress = new FlushProgress(mark.flushed, mark.believed);
     this.#watermark = undefined;

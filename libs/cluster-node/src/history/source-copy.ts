@@ -1,0 +1,183 @@
+/**
+ * Copies a partition's history from one source broker, in two passes over the source's listing of pieces. A
+ * piece is a host's chunks of one window, or its rollups of one day.
+ *
+ * 1. A piece whose digest equals the local one is not transferred, so a restart does not repeat the copy.
+ * 2. Any other piece is fetched, compared report by report, written if it adds anything, and read back.
+ * 3. The second pass verifies the whole copy in the same way, and repairs what has changed since the first.
+ * 4. The source has flushed every entry that the target's log lacks. All later changes, including late
+ *    reports and deletions, reach the target through its own log.
+ */
+import type { HistoryKey, HistoryPage, HistoryPiece, HistoryRequest } from '@ringwatch/contracts';
+import { Fault, TimeSlices } from '@ringwatch/kernel';
+import { schemaOf } from '@ringwatch/metrics';
+import {
+  digestOf,
+  type EmbeddedPartitions,
+  type Piece,
+  type PieceBatch,
+} from '@ringwatch/metrics-store/internal';
+import { pace, type CopyPace } from './copy-pace.ts';
+import type { HistoryCall } from './history-rpc.ts';
+import { storedIncarnation, type MovedReplica } from './moved-replica.ts';
+
+export interface CopyTarget extends CopyPace {
+  readonly partition: number;
+  readonly replica: MovedReplica;
+  readonly store: EmbeddedPartitions;
+  readonly call: HistoryCall;
+  /** True while the replica is a new copy. It then must not make the store evict anything. */
+  readonly isMove: () => boolean;
+  /** Aborted when the replica is closed or replaced. */
+  readonly signal: AbortSignal;
+}
+
+/** The bytes in one response, unless a single piece is larger. A low rate limit makes responses smaller. */
+const FETCH_BYTES = { min: 4 * 1024, max: 512 * 1024 };
+/** The size of a listed piece on the wire, without its host id. */
+const LISTED_BYTES = 36;
+
+export class SourceCopy {
+  phase: 'history' | 'verifying' | 'done' = 'history';
+  bytesDone = 0;
+  bytesTotal = 0;
+  /** The end of the largest gap that the source has reported, in Unix seconds. */
+  gapUntil = Number.NEGATIVE_INFINITY;
+  /** Whether the source has left out unreadable values. */
+  hasCorrupt = false;
+  /** Where the current pass continues; undefined at its beginning. */
+  #from: HistoryKey | undefined;
+  /** The bytes of the pieces before `#from`. */
+  #bytesBefore = 0;
+  readonly #flushedIndex: number;
+
+  constructor(
+    private readonly target: CopyTarget,
+    private readonly address: string,
+  ) {
+    this.#flushedIndex = target.replica.state.firstIndex - 1;
+  }
+
+  /** Runs both passes. After a failure, the next call continues at the listing that failed. */
+  async run(): Promise<void> {
+    const { store, clock, signal } = this.target;
+    while (this.phase !== 'done') {
+      const begunMs = clock.monotonicMs();
+      const { pieces, next } = await this.#request({ from: this.#from, wanted: [] });
+      const different = await this.#filter(pieces, (piece) => {
+        const key = piece.key as HistoryKey;
+        return this.#wants(piece) && !digestOf(store.pieces.valuesOf(key)).equals(piece.digest);
+      });
+      const listedBytes = pieces.reduce((sum, { key }) => sum + LISTED_BYTES + (key?.hostId.length ?? 0), 0);
+      await pace(this.target, listedBytes, begunMs, signal);
+      this.bytesDone = this.#bytesBefore;
+      this.#count(bytesOf(pieces) - bytesOf(different));
+      while (different.length > 0) await this.#fetch(different.splice(0, this.#fetchCount(different)));
+      this.#bytesBefore = this.bytesDone;
+      this.#from = next;
+      if (next === undefined) this.phase = this.phase === 'history' ? 'verifying' : 'done';
+      if (this.phase !== 'history') this.bytesTotal = this.bytesDone;
+    }
+  }
+
+  /** Whether the source now reports a smaller gap than it did during the copy. */
+  async hasImproved(): Promise<boolean> {
+    const { gapUntil = Number.NEGATIVE_INFINITY } = await this.#request({ from: undefined, wanted: [] });
+    return gapUntil < this.gapUntil;
+  }
+
+  async #request(part: Pick<HistoryRequest, 'from' | 'wanted'>): Promise<HistoryPage> {
+    const { partition, call, signal } = this.target;
+    signal.throwIfAborted();
+    const page = await call(this.address, { partition, flushedIndex: this.#flushedIndex, ...part }, signal);
+    if (this.phase === 'done') return page;
+    this.gapUntil = Math.max(this.gapUntil, page.gapUntil ?? Number.NEGATIVE_INFINITY);
+    this.hasCorrupt ||= page.corrupt > 0;
+    if (this.phase === 'history') this.bytesTotal = Math.max(page.bytesTotal, this.bytesDone);
+    return page;
+  }
+
+  #fetchCount(pieces: readonly HistoryPiece[]): number {
+    const rate = this.target.bytesPerSecond() || Infinity;
+    let leftBytes = Math.min(Math.max(rate / 4, FETCH_BYTES.min), FETCH_BYTES.max);
+    const tooMany = pieces.findIndex(({ bytes }) => (leftBytes -= bytes) < 0);
+    return tooMany < 0 ? pieces.length : Math.max(1, tooMany);
+  }
+
+  async #fetch(listed: readonly HistoryPiece[]): Promise<void> {
+    const { clock, signal } = this.target;
+    const begunMs = clock.monotonicMs();
+    const page = await this.#request({ from: undefined, wanted: listed.map(({ key }) => key as HistoryKey) });
+    try {
+      await this.#store(page);
+      this.#count(bytesOf(listed));
+    } finally {
+      const bytes = page.schemas.reduce((sum, keys) => sum + keys.length, bytesOf(page.pieces));
+      await pace(this.target, bytes, begunMs, signal);
+    }
+  }
+
+  async #store(page: HistoryPage): Promise<void> {
+    const { partition, replica, store, isMove, signal } = this.target;
+    if (page.pieces.some(({ values, digest }) => !digestOf(values).equals(digest)))
+      throw new Fault('data_loss', `history from ${this.address} does not match its digest`);
+    const schemas: PieceBatch['schemas'] = new Map(
+      page.schemas.map((keys) => schemaOf(keys === '' ? [] : keys.split('\n'))).map((one) => [one.hash, one]),
+    );
+    const lacks = (one: HistoryPiece): boolean =>
+      this.#wants(one) && !store.pieces.covers(pieceOf(one), schemas);
+    const lacking = await this.#filter(page.pieces, lacks);
+    if (lacking.length === 0) return;
+    const incarnations = new Map(lacking.map(({ key, sinceIndex }) => [key?.hostId, sinceIndex]));
+    const options = {
+      partition,
+      isMove: isMove(),
+      accepts: (hostId: string) =>
+        !signal.aborted && storedIncarnation(replica, hostId) === incarnations.get(hostId),
+      onWritten: (reports: readonly { readonly timestamp: number }[]) => replica.revisions.backfilled(reports),
+    };
+    signal.throwIfAborted();
+    await store.write({ pieces: lacking.map(pieceOf), schemas }, options);
+    signal.throwIfAborted();
+    const [lost] = await this.#filter(lacking, lacks);
+    if (lost !== undefined) {
+      const what = `host ${JSON.stringify(lost.key?.hostId)} at ${lost.key?.start}`;
+      throw new Fault('data_loss', `the copied history of ${what} differs from that of ${this.address}`);
+    }
+  }
+
+  /** A replica that only fills a gap skips the windows that its own store has evicted. */
+  #wants({ key, sinceIndex }: HistoryPiece): boolean {
+    const { replica, store, isMove } = this.target;
+    if (key === undefined || storedIncarnation(replica, key.hostId) !== sinceIndex) return false;
+    return key.isRollups || key.start >= store.keptSince || isMove();
+  }
+
+  /** Filters in time slices, because the test reads the store. */
+  async #filter(
+    pieces: readonly HistoryPiece[],
+    test: (piece: HistoryPiece) => boolean,
+  ): Promise<HistoryPiece[]> {
+    const slices = new TimeSlices(this.target.clock);
+    const passed: HistoryPiece[] = [];
+    for (const piece of pieces) {
+      if (test(piece)) passed.push(piece);
+      await slices.pause();
+    }
+    return passed;
+  }
+
+  #count(bytes: number): void {
+    if (this.phase !== 'history') return;
+    this.bytesDone += bytes;
+    this.bytesTotal = Math.max(this.bytesTotal, this.bytesDone);
+  }
+}
+
+function pieceOf({ key, values }: HistoryPiece): Piece {
+  return { ...(key as HistoryKey), values };
+}
+
+function bytesOf(pieces: readonly HistoryPiece[]): number {
+  return pieces.reduce((sum, { bytes }) => sum + bytes, 0);
+}
