@@ -134,7 +134,16 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const shared = { process: service, ...parts, readPath, loads: openLoads(service, opened, others) };
   const ruleListing = startEvaluation({ ...shared, ...identity, reader });
   const running = await bootstrap({
-    module: BrokerModule.of({ ...shared, history: opened.history, ...identity, ruleListing, settings, status, clock, httpPort }),
+    module: BrokerModule.of({
+      ...shared,
+      history: opened.history,
+      ...identity,
+      ruleListing,
+      settings,
+      status,
+      clock,
+      httpPort,
+    }),
     config,
     logger,
     lifecycle,

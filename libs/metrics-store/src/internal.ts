@@ -1,6 +1,12 @@
 /** For ringwatch's own packages. This entry point carries no compatibility promise. */
 export { EmbeddedPartitions } from './embedded/embedded-partitions.ts';
-export { digestOf, pieceBytes, type Piece, type PieceBatch, type PieceKey } from './embedded/history-pieces.ts';
+export {
+  digestOf,
+  pieceBytes,
+  type Piece,
+  type PieceBatch,
+  type PieceKey,
+} from './embedded/history-pieces.ts';
 export { checkLmdbFile } from './embedded/lmdb-file.ts';
 export { hasRawReports } from './embedded/raw-reports.ts';
 export type { FormerCluster } from './policy/ports.ts';

@@ -85,7 +85,9 @@ export class HistoryMover implements PartitionHistory {
     return this.#open.flatMap(([partition, replica]): MoveProgress[] => {
       if (this.#isComplete(partition, replica) || !this.#needsCopy(partition, replica)) return [];
       const phase = replica.knowsTarget ? 'history' : 'log';
-      return [this.#copyOf(partition, replica)?.progress ?? { partition, phase, bytesDone: 0, bytesTotal: 0 }];
+      return [
+        this.#copyOf(partition, replica)?.progress ?? { partition, phase, bytesDone: 0, bytesTotal: 0 },
+      ];
     });
   }
 
@@ -102,11 +104,12 @@ export class HistoryMover implements PartitionHistory {
    * @throws {Fault} `unavailable` / `partition_not_hosted` unless this broker holds a complete copy.
    */
   read(request: HistoryRequest): HistoryPage {
-    const { store, clock } = this.options;
+    const { store, clock, self, state } = this.options;
     const { partition } = request;
     if (partition === undefined) throw new Fault('invalid_argument', 'the request names no partition');
     const replica = this.#replicas?.local.get(partition)?.replica;
-    if (store === undefined || replica === undefined || this.#isStopped || this.#isMove(partition)) {
+    const isHeld = state().copiesOf(partition).get(self) === 'complete';
+    if (store === undefined || replica === undefined || this.#isStopped || !isHeld) {
       const detail = `this broker has no complete copy of partition ${partition} in an embedded store`;
       throw new Fault('unavailable', detail, { reason: 'partition_not_hosted' });
     }
@@ -132,7 +135,7 @@ export class HistoryMover implements PartitionHistory {
 
   #isMove(partition: number): boolean {
     const { state, self } = this.options;
-    return state().copiesOf(partition).get(self) !== 'complete';
+    return state().copiesOf(partition).get(self) === 'copying';
   }
 
   #copyOf(partition: number, replica: MovedReplica): PartitionCopy | undefined {

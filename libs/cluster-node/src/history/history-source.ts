@@ -67,7 +67,13 @@ function valuesOf({ replica, store }: HistorySource, wanted: readonly HistoryKey
     schemas: Array.from(schemas.values(), ({ keys }) => keys.join('\n')),
     pieces: pieces.map(({ values, ...key }): HistoryPiece => {
       const sinceIndex = storedIncarnation(replica, key.hostId) as number;
-      return { key, sinceIndex, digest: digestOf(values), bytes: pieceBytes({ values }), values: [...values] };
+      return {
+        key,
+        sinceIndex,
+        digest: digestOf(values),
+        bytes: pieceBytes({ values }),
+        values: [...values],
+      };
     }),
   };
 }

@@ -2,7 +2,10 @@
 import type { PartitionState } from '@ringwatch/partition';
 import type { Replica } from '@ringwatch/replica';
 
-export interface MovedReplica extends Pick<Replica, 'lostUntil' | 'knowsTarget' | 'filled' | 'retentionMsOf'> {
+export interface MovedReplica extends Pick<
+  Replica,
+  'lostUntil' | 'knowsTarget' | 'filled' | 'retentionMsOf'
+> {
   readonly state: Pick<PartitionState, 'hosts' | 'forgotten' | 'firstIndex'>;
   readonly flusher: Pick<Replica['flusher'], 'flushed' | 'losses'>;
   readonly revisions: Pick<Replica['revisions'], 'backfilled'>;

@@ -134,7 +134,8 @@ export class SourceCopy {
       isMove: isMove(),
       accepts: (hostId: string) =>
         !signal.aborted && storedIncarnation(replica, hostId) === incarnations.get(hostId),
-      onWritten: (reports: readonly { readonly timestamp: number }[]) => replica.revisions.backfilled(reports),
+      onWritten: (reports: readonly { readonly timestamp: number }[]) =>
+        replica.revisions.backfilled(reports),
     };
     signal.throwIfAborted();
     await store.write({ pieces: lacking.map(pieceOf), schemas }, options);

@@ -288,7 +288,8 @@ export class EmbeddedStore implements MetricsStore {
   async makeRoom(): Promise<void> {
     while (!this.#closed && this.#chunks.bytes > this.#tables.bytesMax) {
       const next = await this.#transactions.run((isOver) => {
-        const dropped = this.#chunks.bytes > this.#tables.bytesMax ? this.#chunks.dropOldest(isOver) : undefined;
+        const dropped =
+          this.#chunks.bytes > this.#tables.bytesMax ? this.#chunks.dropOldest(isOver) : undefined;
         // A late report may have recreated a window that was already dropped.
         const since = dropped && Math.max(dropped, this.#tables.keptSince);
         if (since !== undefined) this.#tables.putKeptSince(since);
@@ -296,7 +297,10 @@ export class EmbeddedStore implements MetricsStore {
       });
       if (next === undefined) return;
       if (next > this.#tables.keptSince)
-        this.#tables.logger.warn({ keptSince: next }, 'the embedded store is full; dropping its oldest reports');
+        this.#tables.logger.warn(
+          { keptSince: next },
+          'the embedded store is full; dropping its oldest reports',
+        );
       this.#tables.keptSince = next;
     }
   }
@@ -305,7 +309,9 @@ export class EmbeddedStore implements MetricsStore {
   async #packRawReports(): Promise<void> {
     const decode = (hostId: string, columns: Buffer): Report => this.#schemas.decode(hostId, columns);
     const lifetime = { retentionMs: DEFAULT_RETENTION.historyMs };
-    const packed = await packRawReports(this.#tables.root, decode, (reports) => this.write(reports, lifetime));
+    const packed = await packRawReports(this.#tables.root, decode, (reports) =>
+      this.write(reports, lifetime),
+    );
     if (packed > 0) this.#tables.logger.info({ packed }, 'packed the raw reports of an earlier release');
   }
 

@@ -81,7 +81,10 @@ export class EmbeddedSummaries implements SummaryValues {
 
   /** The days from `start` on that have rollups of a host, ascending. */
   daysOf(hostId: string, start: number): number[] {
-    return Array.from(this.#days.getKeys({ start: [hostId, start], end: [hostId, Infinity] }), (key) => key[1]);
+    return Array.from(
+      this.#days.getKeys({ start: [hostId, start], end: [hostId, Infinity] }),
+      (key) => key[1],
+    );
   }
 
   /** Replaces a day of rollups. Must run inside a transaction. */
@@ -111,7 +114,9 @@ export class EmbeddedSummaries implements SummaryValues {
   }
 
   #keysOf(partition: number, limit: number): DatabaseKey[] {
-    return Array.from(this.#summaries.getKeys({ start: [partition, 0, 0], end: [partition + 1, 0, 0], limit }));
+    return Array.from(
+      this.#summaries.getKeys({ start: [partition, 0, 0], end: [partition + 1, 0, 0], limit }),
+    );
   }
 
   get(place: SummaryKey): Buffer | undefined {

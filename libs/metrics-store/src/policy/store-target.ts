@@ -52,11 +52,12 @@ function withSummaries(
 ): Required<Pick<PartitionTarget, 'write' | 'summaries'>> {
   const summaries = (): Summaries => store.summariesOf(partition, `${clusterId}/${partitions}`);
   return {
-    write: (reports, options) => fence.run(async () => {
-      const outcomes = await store.write(reports, options);
-      await summaries().changed(reports.filter((_, i) => outcomes[i] !== 'expired'));
-      return outcomes;
-    }),
+    write: (reports, options) =>
+      fence.run(async () => {
+        const outcomes = await store.write(reports, options);
+        await summaries().changed(reports.filter((_, i) => outcomes[i] !== 'expired'));
+        return outcomes;
+      }),
     summaries: {
       windowSeconds: store.windowSeconds,
       missing: (windows) => summaries().missing(windows),
@@ -116,13 +117,14 @@ export function targetOf({ store, slots }: OpenTier, scope: TargetScope): Partit
     ...shared,
     ...packed(store),
     scope: 'local',
-    recall: (logId) => fence.run(async () => {
-      const note = store.recall(keyOf(logId, partition));
-      return note === '' ? undefined : (JSON.parse(note) as StoredMark);
-    }),
+    recall: (logId) =>
+      fence.run(async () => {
+        const note = store.recall(keyOf(logId, partition));
+        return note === '' ? undefined : (JSON.parse(note) as StoredMark);
+      }),
     remember: (logId, mark) => {
- if (!fence.isDropped) store.remember(keyOf(logId, partition), JSON.stringify(mark));
-},
+      if (!fence.isDropped) store.remember(keyOf(logId, partition), JSON.stringify(mark));
+    },
   };
 }
 

@@ -99,6 +99,58 @@ export interface PartOutcome {
   readonly leader?: number | undefined;
 }
 
+/** Lists the pieces of a partition's history, or reads the pieces in `wanted`. */
+export interface HistoryRequest {
+  /** Required. */
+  readonly partition?:
+    | number
+    | undefined;
+  /** The called broker must have flushed the log up to this index. */
+  readonly flushedIndex: number;
+  /** Where the listing continues; absent for its first page. */
+  readonly from?: HistoryKey | undefined;
+  readonly wanted: readonly HistoryKey[];
+}
+
+/** Identifies a piece: a host's chunks of one window, or its hourly rollups of one day. */
+export interface HistoryKey {
+  readonly hostId: string;
+  readonly isRollups: boolean;
+  /** Start of the window or day, Unix seconds. */
+  readonly start: number;
+}
+
+export interface HistoryPiece {
+  readonly key:
+    | HistoryKey
+    | undefined;
+  /** The log index that created the host. It distinguishes a deleted host from its successor. */
+  readonly sinceIndex: number;
+  /** The first 12 bytes of the SHA-256 of the concatenated values, and their total size. */
+  readonly digest: Buffer;
+  readonly bytes: number;
+  /** The values as they are stored (docs/internals/formats). Empty in a listing. */
+  readonly values: readonly Buffer[];
+}
+
+export interface HistoryPage {
+  readonly pieces: readonly HistoryPiece[];
+  /** The keys of each schema that the values use, joined by newlines. */
+  readonly schemas: readonly string[];
+  /** Where the listing continues; absent on its last page. */
+  readonly next?:
+    | HistoryKey
+    | undefined;
+  /** The store may lack reports up to this time, Unix seconds. */
+  readonly gapUntil?:
+    | number
+    | undefined;
+  /** An estimate of the partition's size. */
+  readonly bytesTotal: number;
+  /** The number of unreadable values that were left out. */
+  readonly corrupt: number;
+}
+
 export interface GetRollupsRequest {
   readonly hostId: string;
   /** The first hour, Unix seconds. */
@@ -726,6 +778,344 @@ export const PartOutcome: MessageFns<PartOutcome> = {
   },
 };
 
+function createBaseHistoryRequest(): HistoryRequest {
+  return { partition: undefined, flushedIndex: 0, from: undefined, wanted: [] };
+}
+
+export const HistoryRequest: MessageFns<HistoryRequest> = {
+  encode(message: HistoryRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.partition !== undefined) {
+      writer.uint32(8).uint32(message.partition);
+    }
+    if (message.flushedIndex !== 0) {
+      writer.uint32(16).uint64(message.flushedIndex);
+    }
+    if (message.from !== undefined) {
+      HistoryKey.encode(message.from, writer.uint32(26).fork()).join();
+    }
+    for (const v of message.wanted) {
+      HistoryKey.encode(v!, writer.uint32(34).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): HistoryRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseHistoryRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.partition = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.flushedIndex = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.from = HistoryKey.decode(reader, reader.uint32());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.wanted.push(HistoryKey.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseHistoryKey(): HistoryKey {
+  return { hostId: "", isRollups: false, start: 0 };
+}
+
+export const HistoryKey: MessageFns<HistoryKey> = {
+  encode(message: HistoryKey, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.hostId !== "") {
+      writer.uint32(10).string(message.hostId);
+    }
+    if (message.isRollups !== false) {
+      writer.uint32(16).bool(message.isRollups);
+    }
+    if (message.start !== 0) {
+      writer.uint32(25).double(message.start);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): HistoryKey {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseHistoryKey() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.hostId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.isRollups = reader.bool();
+            continue;
+          }
+          case 3: {
+            if (tag !== 25) {
+              break;
+            }
+
+            message.start = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseHistoryPiece(): HistoryPiece {
+  return { key: undefined, sinceIndex: 0, digest: Buffer.alloc(0), bytes: 0, values: [] };
+}
+
+export const HistoryPiece: MessageFns<HistoryPiece> = {
+  encode(message: HistoryPiece, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.key !== undefined) {
+      HistoryKey.encode(message.key, writer.uint32(10).fork()).join();
+    }
+    if (message.sinceIndex !== 0) {
+      writer.uint32(16).uint64(message.sinceIndex);
+    }
+    if (message.digest.length !== 0) {
+      writer.uint32(26).bytes(message.digest);
+    }
+    if (message.bytes !== 0) {
+      writer.uint32(32).uint32(message.bytes);
+    }
+    for (const v of message.values) {
+      writer.uint32(42).bytes(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): HistoryPiece {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseHistoryPiece() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.key = HistoryKey.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.sinceIndex = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.digest = Buffer.from(reader.bytes());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.bytes = reader.uint32();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.values.push(Buffer.from(reader.bytes()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseHistoryPage(): HistoryPage {
+  return { pieces: [], schemas: [], next: undefined, gapUntil: undefined, bytesTotal: 0, corrupt: 0 };
+}
+
+export const HistoryPage: MessageFns<HistoryPage> = {
+  encode(message: HistoryPage, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.pieces) {
+      HistoryPiece.encode(v!, writer.uint32(10).fork()).join();
+    }
+    for (const v of message.schemas) {
+      writer.uint32(18).string(v!);
+    }
+    if (message.next !== undefined) {
+      HistoryKey.encode(message.next, writer.uint32(26).fork()).join();
+    }
+    if (message.gapUntil !== undefined) {
+      writer.uint32(33).double(message.gapUntil);
+    }
+    if (message.bytesTotal !== 0) {
+      writer.uint32(40).uint64(message.bytesTotal);
+    }
+    if (message.corrupt !== 0) {
+      writer.uint32(48).uint32(message.corrupt);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): HistoryPage {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseHistoryPage() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.pieces.push(HistoryPiece.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.schemas.push(reader.string());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.next = HistoryKey.decode(reader, reader.uint32());
+            continue;
+          }
+          case 4: {
+            if (tag !== 33) {
+              break;
+            }
+
+            message.gapUntil = reader.double();
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.bytesTotal = longToNumber(reader.uint64());
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.corrupt = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
 function createBaseGetRollupsRequest(): GetRollupsRequest {
   return { hostId: "", start: 0 };
 }
@@ -950,6 +1340,16 @@ export const PeerServiceService = {
     responseSerialize: (value: GetRollupsReply): Buffer => Buffer.from(GetRollupsReply.encode(value).finish()),
     responseDeserialize: (value: Buffer): GetRollupsReply => GetRollupsReply.decode(value),
   },
+  /** One HistoryPage, encoded and split into frames, from the called broker's embedded store. */
+  readHistory: {
+    path: "/ringwatch.v1.PeerService/ReadHistory" as const,
+    requestStream: false as const,
+    responseStream: true as const,
+    requestSerialize: (value: HistoryRequest): Buffer => Buffer.from(HistoryRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): HistoryRequest => HistoryRequest.decode(value),
+    responseSerialize: (value: ReadFrame): Buffer => Buffer.from(ReadFrame.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ReadFrame => ReadFrame.decode(value),
+  },
   /** Reads partitions for a query that another broker coordinates. Any replica can serve it. */
   read: {
     path: "/ringwatch.v1.PeerService/Read" as const,
@@ -990,6 +1390,8 @@ export interface PeerServiceServer extends UntypedServiceImplementation {
   deleteHost: handleUnaryCall<DeleteHostRequest, DeleteHostReply>;
   /** One page of the hourly rollups of a host, from the called broker's store. Any member answers. */
   getRollups: handleUnaryCall<GetRollupsRequest, GetRollupsReply>;
+  /** One HistoryPage, encoded and split into frames, from the called broker's embedded store. */
+  readHistory: handleServerStreamingCall<HistoryRequest, ReadFrame>;
   /** Reads partitions for a query that another broker coordinates. Any replica can serve it. */
   read: handleServerStreamingCall<ReadRequest, ReadFrame>;
   /** Lists the partitions that the called broker leads. Since cluster version 7. */
@@ -1050,6 +1452,13 @@ export interface PeerServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: GetRollupsReply) => void,
   ): ClientUnaryCall;
+  /** One HistoryPage, encoded and split into frames, from the called broker's embedded store. */
+  readHistory(request: HistoryRequest, options?: Partial<CallOptions>): ClientReadableStream<ReadFrame>;
+  readHistory(
+    request: HistoryRequest,
+    metadata?: Metadata,
+    options?: Partial<CallOptions>,
+  ): ClientReadableStream<ReadFrame>;
   /** Reads partitions for a query that another broker coordinates. Any replica can serve it. */
   read(request: ReadRequest, options?: Partial<CallOptions>): ClientReadableStream<ReadFrame>;
   read(request: ReadRequest, metadata?: Metadata, options?: Partial<CallOptions>): ClientReadableStream<ReadFrame>;

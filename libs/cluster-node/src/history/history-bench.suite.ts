@@ -1,0 +1,208 @@
+/** Brokers with real embedded stores and history movers, over a model of one partition's log. */
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { HistoryPage, type HistoryRequest } from '@ringwatch/contracts';
+import { Fault, Semaphore, type Clock } from '@ringwatch/kernel';
+import { MemoryLogger } from '@ringwatch/kernel/fake';
+import { systemClock } from '@ringwatch/kernel/system';
+import { summaryOf, type Report, type Summary } from '@ringwatch/metrics';
+import { EmbeddedStore, type EmbeddedStoreOptions } from '@ringwatch/metrics-store';
+import { EmbeddedPartitions, targetOf } from '@ringwatch/metrics-store/internal';
+import { PartitionState, type HostRecord } from '@ringwatch/partition';
+import { HistoryMover, type HistoryMoverOptions } from './history-mover.ts';
+import { framesOf } from './history-rpc.ts';
+import type { MovedReplica } from './moved-replica.ts';
+
+export const PARTITION = 1;
+export const RETENTION_MS = 30 * 86_400_000;
+/** The start of a day in the past, in Unix seconds. */
+export const DAY = Math.floor(systemClock.nowMs() / 86_400_000 - 3) * 86_400;
+
+export type Entry = { readonly reports: readonly Report[] } | { readonly deleted: string };
+
+/** Hosts whose id begins with "other" are in partition 0. */
+const partitionOf = (hostId: string): number => (hostId.startsWith('other') ? 0 : PARTITION);
+
+export class HistoryBench {
+  readonly log: Entry[] = [];
+  readonly brokers = new Map<string, BenchBroker>();
+  readonly copies = new Map<string, 'copying' | 'complete'>();
+  bytesPerSecond = 0;
+  /** The bytes of values that sources have sent. */
+  sentBytes = 0;
+  /** Runs before each request. It may throw, or return a changed request. */
+  onRequest = async (request: HistoryRequest, _address: string): Promise<HistoryRequest> => request;
+  onPage = (page: HistoryPage): HistoryPage => page;
+  #nowMs = 0;
+  /** Each reading advances it, so pages and time slices end after a fixed number of steps. */
+  readonly clock: Clock = {
+    nowMs: () => systemClock.nowMs(),
+    monotonicMs: () => ++this.#nowMs,
+    after: (delayMs, run) => {
+      const dueMs = this.#nowMs + delayMs;
+      return systemClock.after(Math.min(delayMs / 100, 5), () => {
+        this.#nowMs = Math.max(this.#nowMs, dueMs);
+        run();
+      });
+    },
+  };
+
+  async add(id: string, options: Partial<EmbeddedStoreOptions> = {}): Promise<BenchBroker> {
+    const folder = await mkdtemp(join(tmpdir(), 'ringwatch-history-'));
+    const broker = new BenchBroker(this, id, { folder, ...options });
+    this.brokers.set(id, broker);
+    this.copies.set(id, 'complete');
+    await broker.open();
+    return broker;
+  }
+
+  readonly state: HistoryMoverOptions['state'] = () => ({
+    clusterVersion: 7,
+    copyBytesPerSecond: this.bytesPerSecond,
+    copiesOf: () => this.copies,
+    members: new Map([...this.copies.keys()].map((id) => [id, { addresses: { grpc: id } } as never])),
+  });
+
+  readonly call: HistoryMoverOptions['call'] = async (address, asked) => {
+    const request = await this.onRequest(asked, address);
+    const source = this.brokers.get(address);
+    if (source === undefined) throw new Fault('unavailable', 'connection refused');
+    const frames = Array.from(framesOf(source.mover.read(request)), ({ bytes }) => bytes);
+    const page = HistoryPage.decode(Buffer.concat(frames));
+    for (const { values } of page.pieces) for (const { length } of values) this.sentBytes += length;
+    return this.onPage(page);
+  };
+
+  async close(): Promise<void> {
+    for (const broker of this.brokers.values()) await broker.mover.stop();
+    for (const broker of this.brokers.values()) {
+      await broker.store.close();
+      await rm(broker.options.folder, { recursive: true });
+    }
+  }
+}
+
+export class BenchBroker {
+  readonly logger = new MemoryLogger();
+  readonly state = new PartitionState({ newHostsPerHourMax: 1, newSchemasPerHostHourMax: 1 });
+  readonly flusher = { flushed: 0, losses: 0 };
+  applied = 0;
+  firstIndex = 1;
+  lostUntil: number | undefined;
+  spareBytes = Infinity;
+  /** Replaces the deletions that the mover sees. */
+  forgotten: Map<string, number> = this.state.forgotten;
+  store!: EmbeddedStore;
+  partitions!: EmbeddedPartitions;
+  target!: ReturnType<typeof targetOf>;
+  mover!: HistoryMover;
+
+  constructor(
+    private readonly bench: HistoryBench,
+    readonly id: string,
+    public options: EmbeddedStoreOptions,
+  ) {}
+
+  async open(): Promise<void> {
+    const { state, call, clock } = this.bench;
+    this.store = await EmbeddedStore.open(this.options);
+    this.partitions = new EmbeddedPartitions(this.store, {
+      partitionOf,
+      spareBytes: async () => this.spareBytes,
+    });
+    this.target = this.targetOf(PARTITION);
+    const { logger, id: self } = this;
+    this.mover = new HistoryMover({ store: this.partitions, self, state, call, clock, logger });
+  }
+
+  targetOf(partition: number): ReturnType<typeof targetOf> {
+    const settings = { rawRetentionMsOf: () => RETENTION_MS, historyRetentionMsOf: () => RETENTION_MS };
+    const scope = { partition, partitions: 2, clusterId: 'c', logBytesMax: 1e6, settings };
+    return targetOf({ store: this.store, slots: new Semaphore(2) }, scope);
+  }
+
+  start(): void {
+    const { state, flusher, firstIndex, forgotten } = this;
+    const lostUntil = (): number | undefined => this.lostUntil;
+    const replica: MovedReplica = {
+      state: { hosts: state.hosts, forgotten, firstIndex },
+      flusher,
+      knowsTarget: true,
+      revisions: { backfilled: () => undefined },
+      retentionMsOf: () => RETENTION_MS,
+      filled: async (_, stillUntil) => void (this.lostUntil = stillUntil),
+      get lostUntil() {
+        return lostUntil();
+      },
+    };
+    this.mover.start({ local: new Map([[PARTITION, { replica }]]), onChange: () => () => undefined });
+  }
+
+  /** Interrupts all work, and opens the store with a new mover. */
+  async restart(): Promise<void> {
+    await this.mover.stop();
+    await this.store.close();
+    await this.open();
+  }
+
+  /** Starts as a new replica does: from a snapshot of the whole log so far, with an empty store. */
+  restoreSnapshot(): void {
+    this.apply(Infinity);
+    this.flusher.flushed = this.applied;
+    this.firstIndex = this.applied + 1;
+    const reports = this.bench.log.flatMap((entry) => ('reports' in entry ? entry.reports : []));
+    this.lostUntil = Math.max(...reports.map(({ timestamp }) => timestamp));
+  }
+
+  apply(count: number): void {
+    const { hosts, forgotten } = this.state;
+    for (const entry of this.bench.log.slice(this.applied, this.applied + count)) {
+      const sinceIndex = ++this.applied;
+      if ('deleted' in entry) {
+        hosts.remove(entry.deleted);
+        forgotten.set(entry.deleted, sinceIndex);
+      } else
+        for (const { hostId } of entry.reports)
+          if (hosts.get(hostId) === undefined) hosts.add({ hostId, sinceIndex } as HostRecord);
+    }
+  }
+
+  /** Applies all entries, and flushes `count` of them. */
+  async flush(count = Infinity): Promise<void> {
+    this.apply(Infinity);
+    const { flushed } = this.flusher;
+    for (const entry of this.bench.log.slice(flushed, flushed + count)) {
+      if ('deleted' in entry) await this.target.forget([entry.deleted]);
+      else await this.target.write(entry.reports, { retentionMs: RETENTION_MS });
+      this.flusher.flushed++;
+    }
+  }
+
+  /** Stores a rollup of the first hour of a day, as a restore from a backup does. */
+  async addRollup(report: Report, day: number): Promise<void> {
+    await this.target.summaries?.mergeRollups(
+      report.hostId,
+      day,
+      new Map([[0, summaryOf([report]) as Summary]]),
+    );
+  }
+
+  async reportsOf(hostId: string): Promise<readonly Report[]> {
+    return (await this.store.range(hostId, 0, Infinity, Infinity)).reports;
+  }
+
+  get isComplete(): boolean {
+    return this.mover.isComplete(PARTITION);
+  }
+}
+
+export async function until(isTrue: () => boolean): Promise<void> {
+  const endMs = systemClock.monotonicMs() + 60_000;
+  while (!isTrue()) {
+    if (systemClock.monotonicMs() > endMs)
+      throw new Fault('deadline_exceeded', `not true: ${String(isTrue)}`);
+    await delay(2);
+  }
+}
