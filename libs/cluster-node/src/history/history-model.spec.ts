@@ -20,7 +20,7 @@ const ROLLUP_DAY = DAY - 100 * 86_400;
 const BUGS = {
   'the source may be behind': (bench: HistoryBench): void => {
     const { onRequest } = bench;
-    bench.onRequest = async (...call) => ({ ...(await onRequest(...call)), flushedIndex: 0 });
+    bench.onRequest = (request, address) => onRequest({ ...request, flushedIndex: 0 }, address);
   },
   'rollups are not listed': (bench: HistoryBench): void => {
     bench.onPage = (page) => ({ ...page, pieces: page.pieces.filter(({ key }) => key?.isRollups !== true) });
@@ -69,7 +69,9 @@ async function move(bench: HistoryBench, seed: number, plant?: (bench: HistoryBe
       return request;
     }
     if (below(2) === 0) append(0.4);
-    await source.flush(source.flusher.flushed < request.flushedIndex ? 2 : below(2));
+    // A source that is behind the snapshot flushes only while the target waits for it.
+    if (source.flusher.flushed < request.flushedIndex) await source.flush(2);
+    else if (source.flusher.flushed >= target.firstIndex - 1) await source.flush(below(2));
     await target.flush(below(4));
     if (below(6) === 0) await source.store.merge();
     if (below(8) === 0) await source.restart().then(() => source.start());
