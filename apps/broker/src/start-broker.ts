@@ -107,7 +107,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   if (hasOthers(config)) exitOnRollback(membership, onBroken);
   const opening = { config, certificates, membership, legacyFolder, settings, clock, logger, onBroken };
   const opened = await openStorage(service, opening);
-  const { partitions, control, store, raft, peers, migration } = opened;
+  const { partitions, control, store, history, raft, peers, migration } = opened;
   commitSettings(service, settings, control, consul);
   const name = processNameOf(config, certificates?.current.member.name);
   const status = new BrokerStatus(name, partitions, store, settings);
@@ -130,20 +130,12 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const parts = { partitions, control, view, recovery, snapshots, clients, reporters, findConfigSync };
   const retention = await openRetentionHistory({ dataDir, settings, clock, logger });
   const identity = { self: member.id, credentials: channelCredentials(certificates) };
-  const readPath = new ReadPath({ process: service, ...parts, retention, clock });
-  const shared = { process: service, ...parts, readPath, loads: openLoads(service, opened, others) };
+  const historyBytes = (partition: number): number => history.historyBytes(partition);
+  const readPath = new ReadPath({ process: service, ...parts, retention, historyBytes, clock });
+  const shared = { process: service, ...parts, history, readPath, loads: openLoads(service, opened, others) };
   const ruleListing = startEvaluation({ ...shared, ...identity, reader });
   const running = await bootstrap({
-    module: BrokerModule.of({
-      ...shared,
-      history: opened.history,
-      ...identity,
-      ruleListing,
-      settings,
-      status,
-      clock,
-      httpPort,
-    }),
+    module: BrokerModule.of({ ...shared, ...identity, ruleListing, settings, status, clock, httpPort }),
     config,
     logger,
     lifecycle,

@@ -167,7 +167,7 @@ test('a copy invalidates the summaries that were made without it, and a drop rem
   expect(await target.reportsOf('a')).toHaveLength(1);
 });
 
-test('a drop shrinks the file once the disk has room for the copy, while reads and writes go on', async () => {
+test('a drop shrinks the file once the disk has room, while reads and writes continue', async () => {
   const broker = await bench.add('broker');
   const { folder } = broker.options;
   const allocated = (): number => statSync(join(folder, 'data.mdb')).blocks * 512;

@@ -195,7 +195,7 @@ export class HistoryMover implements PartitionHistory {
     return copy;
   }
 
-  /** The addresses of the other complete copies. The first one varies by partition, which spreads the load. */
+  /** The addresses of the other complete copies. Their order varies by partition, to spread load. */
   #sourcesOf(partition: number): string[] {
     const { self } = this.options;
     const state = this.options.state();
