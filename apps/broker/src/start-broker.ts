@@ -86,7 +86,7 @@ const MIGRATION_POLL_MS = 50;
  */
 export async function startBroker(service: ServiceProcess<BrokerConfig>): Promise<RunningApp> {
   const { config, logger, lifecycle, metrics, readiness } = service;
-  const { redisUrl, dataDir, restore, offlineAfterMs: offlineMs } = config;
+  const { dataDir, restore, offlineAfterMs: offlineMs } = config;
   const clock = systemClock;
   const legacyFolder = await lockFolder(service);
   const certificates = processCertificates(config.certificates, 'broker', service, clock);
@@ -95,9 +95,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   if (legacyFolder !== undefined) await legacyFolder.begin();
   else if (restore !== undefined) await restoreSnapshot(restore, dataDir, certificates?.current.member.name);
   const consul = observeConsul(metrics, consulLoginOf(config, certificates));
-  const reader = await followConfiguration(service, consul);
-  const settings = new SettingsHolder(reader, redisUrl !== undefined);
-  startVersionReports(service, settings, consul, certificates);
+  const { reader, settings } = await followConfiguration(service, consul, certificates);
   const onBroken = (fault: Fault): void => exitImmediately(logger, fault);
   const directory = openDirectory(service, consul);
   if (directory !== undefined) lifecycle.on('close', 'directory', () => directory.close());
@@ -198,7 +196,8 @@ async function openStorage(
 async function followConfiguration(
   service: ServiceProcess<BrokerConfig>,
   consul: ConsulLogin | undefined,
-): Promise<ConfigReader> {
+  certificates: Certificates | undefined,
+): Promise<{ readonly reader: ConfigReader; readonly settings: SettingsHolder }> {
   const { config, logger, lifecycle, metrics } = service;
   const folder = foldersOf(config.dataDir).config;
   const reader = await openConfigReader({ consul, redisUrl: configRedisUrlOf(config), folder, logger });
@@ -207,7 +206,9 @@ async function followConfiguration(
   followAccess(service.access, reader);
   const credentials = credentialsCheck(reader, ['storage-clusters'], config.credentialsDir, systemClock);
   if (config.redisUrl !== undefined) service.readiness.watchProblem('credentials', credentials);
-  return reader;
+  const settings = new SettingsHolder(reader, config.redisUrl !== undefined);
+  startVersionReports(service, settings, consul, certificates);
+  return { reader, settings };
 }
 
 /** The Redis copy of the configuration defaults to the reports' Redis, unless that is a Redis Cluster. */
