@@ -111,7 +111,10 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const status = new BrokerStatus(name, partitions, store, settings);
   status.publish(metrics, readiness);
   const { member, others, foundBy, nodeId, before, clearFormerCluster } = membership;
-  const view = new ClusterView(member.id, control, partitions, others, foundBy);
+  const retention = await openRetentionHistory({ dataDir, settings, clock, logger });
+  const identity = { self: member.id, credentials: channelCredentials(certificates) };
+  const readPath = new ReadPath({ process: service, ...opened, ...identity, retention, clock });
+  const view = new ClusterView(member.id, control, readPath, others, foundBy);
   publishCluster({ view, control, others, peers, offlineMs }, metrics, readiness);
   let port = 0;
   const httpPort = (): number => port;
@@ -126,10 +129,6 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const reporters = new Reporters(clients, certificates !== undefined);
   const findConfigSync = async (): Promise<string | undefined> => directory?.findConfigSync(formatHostPort);
   const parts = { partitions, control, view, recovery, snapshots, clients, reporters, findConfigSync };
-  const retention = await openRetentionHistory({ dataDir, settings, clock, logger });
-  const identity = { self: member.id, credentials: channelCredentials(certificates) };
-  const historyBytes = (partition: number): number => history.historyBytes(partition);
-  const readPath = new ReadPath({ process: service, ...parts, retention, historyBytes, clock });
   const shared = { process: service, ...parts, history, readPath, loads: openLoads(service, opened, others) };
   const ruleListing = startEvaluation({ ...shared, ...identity, reader });
   const running = await bootstrap({

@@ -64,7 +64,12 @@ export type SubscriptionEvent =
       readonly partial?: true;
     }
   /** A heartbeat. With `reached`, a partition has advanced over log entries that cause no event. */
-  | { readonly kind: 'idle'; readonly reached?: { readonly partition: number; readonly index: number } }
+  | {
+      readonly kind: 'idle';
+      readonly reached?: { readonly partition: number; readonly index: number };
+      /** A partition without a reachable replica. Its next event or `reached` shows that it is back. */
+      readonly unreachable?: number;
+    }
   /** These hosts were deleted, with all their reports before this index. */
   | {
       readonly kind: 'forgotten';
@@ -204,6 +209,8 @@ class Connection {
         return { kind: 'applied', partition, index, reports, ...(!complete && { partial: true }) };
       }
       case 'idle': {
+        const { unreachablePartition: unreachable } = event.value;
+        if (unreachable !== undefined) return { kind: 'idle', unreachable };
         if (event.value.cursor === undefined) return { kind: 'idle' };
         const { partition, fromIndex } = event.value.cursor;
         this.#advanceCursor(partition, fromIndex);

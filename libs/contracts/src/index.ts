@@ -103,6 +103,7 @@ export {
   PeerServiceService,
   ReadFrame,
   ReadRequest,
+  RelayRequest,
   type PeerServiceServer,
 } from './gen/ringwatch/v1/peer.ts';
 export { ItemFault, Report, Schema } from './gen/ringwatch/v1/report.ts';

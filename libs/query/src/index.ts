@@ -6,9 +6,17 @@ export { readPartitionStatus, type PartitionStatus, type PartitionStatuses } fro
 export { queryEvents } from './promql/query-events.ts';
 export { servePeerRead } from './routing/peer-source.ts';
 export { RoutedReader, type RoutedReaderOptions } from './routing/routed-reader.ts';
+export { StatusCache } from './routing/status-cache.ts';
+export { checkReachable } from './routing/unreachable.ts';
 export { batchEvents } from './stream/batch-events.ts';
 export { withHeartbeats } from './stream/heartbeats.ts';
 export { metricsEvents } from './stream/metrics-events.ts';
+export { relayEvents } from './subscription/relay-events.ts';
+export {
+  serveSubscription,
+  SubscriptionLimit,
+  type SubscriptionSource,
+} from './subscription/subscription-stream.ts';
 export { QueryThread, workerAt } from './thread/query-thread.ts';
 export { Monitor } from './typed/monitor.ts';
 export { isExpiryGap } from './retention/expiry.ts';

@@ -4,10 +4,14 @@ import {
   type ControlGroup,
   type Membership,
   type OtherBrokers,
-  type Partitions,
 } from '@ringwatch/cluster-node';
 import type { Cluster, ClusterMember } from '@ringwatch/contracts';
+import type { DeletedHost } from '@ringwatch/partition';
+import { checkReachable, readPartitionStatus } from '@ringwatch/query';
 import type { NodeId } from '@ringwatch/raft';
+import type { ReadPath } from '../query/read-path.ts';
+
+const DELETIONS_TIMEOUT_MS = 30_000;
 
 /** This broker's view of the cluster. */
 export class ClusterView {
@@ -15,7 +19,7 @@ export class ClusterView {
     /** Id of this broker. */
     readonly self: string,
     private readonly control: ControlGroup,
-    private readonly partitions: Partitions,
+    private readonly reads: Pick<ReadPath, 'partitionCount' | 'reader' | 'served' | 'statuses'>,
     private readonly others: OtherBrokers,
     private readonly foundBy: Membership['foundBy'],
   ) {}
@@ -25,10 +29,30 @@ export class ClusterView {
    * @throws {Fault} `unavailable` without a quorum.
    */
   async readConsistent(): Promise<Cluster> {
-    await this.control.group.readIndex();
+    await Promise.all([this.control.group.readIndex(), this.reads.statuses.refresh()]);
     return this.read();
   }
 
+  /**
+   * The audit records of deleted hosts, from all partitions.
+   * @throws {Fault} `unavailable` if a partition has no reachable replica.
+   */
+  async readDeletions(): Promise<DeletedHost[]> {
+    const [request, signal] = [
+      { needsDeletions: true, allowsStale: true },
+      AbortSignal.timeout(DELETIONS_TIMEOUT_MS),
+    ];
+    const { statuses, gaps } = await readPartitionStatus(
+      this.reads.reader,
+      this.#partitions,
+      signal,
+      request,
+    );
+    checkReachable(gaps);
+    return statuses.flatMap(({ deletions = [] }) => deletions);
+  }
+
+  /** It waits for no other broker. The partitions of other brokers have their last known status. */
   read(): Cluster {
     const { clusterId, clusterVersion, members, map, places, arePaused, settings } = this.control.state;
     const { silentMs, lacksUntil } = this.others;
@@ -52,13 +76,25 @@ export class ClusterView {
         lacksUntil: lacksUntil[member.id],
         problem: this.others.isRolledBack(member.id) ? ROLLBACK_PROBLEM : undefined,
       })),
-      partitions: this.partitions.hosted.map(({ leader, replica }, partition) => ({
-        leader: idOf(leader),
-        replicas: [...(places[partition]?.replicas ?? [])],
-        wanted: [...(map.replicas[partition] ?? [])],
-        hosts: replica.hostRetention.listedCount,
-      })),
+      partitions: this.#partitions.map((partition) => {
+        const { leader, hosts } = this.#summaryOf(partition);
+        const [replicas, wanted] = [
+          [...(places[partition]?.replicas ?? [])],
+          [...(map.replicas[partition] ?? [])],
+        ];
+        return { leader: idOf(leader), replicas, wanted, hosts };
+      }),
     };
+  }
+
+  get #partitions(): number[] {
+    return Array.from({ length: this.reads.partitionCount }, (_, partition) => partition);
+  }
+
+  #summaryOf(partition: number): { readonly leader: NodeId; readonly hosts: number } {
+    const hosted = this.reads.served.tenureOf(partition);
+    if (hosted === undefined) return this.reads.statuses.summaryOf(partition);
+    return { leader: hosted.leader, hosts: hosted.replica.hostRetention.listedCount };
   }
 }
 

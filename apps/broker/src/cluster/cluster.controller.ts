@@ -7,7 +7,7 @@ import {
   type ControlEntry,
   type NamedChange,
 } from '@ringwatch/cluster';
-import { ClusterLoads, ControlGroup, Partitions, sizePlan, type SizedPlan } from '@ringwatch/cluster-node';
+import { ClusterLoads, ControlGroup, sizePlan, type SizedPlan } from '@ringwatch/cluster-node';
 import type { Cluster } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import type { DeletedHost } from '@ringwatch/partition';
@@ -30,7 +30,6 @@ export class ClusterController {
     private readonly view: ClusterView,
     private readonly loads: ClusterLoads,
     private readonly clients: Clients,
-    private readonly partitions: Partitions,
   ) {}
 
   @Get()
@@ -53,10 +52,8 @@ export class ClusterController {
 
   /** Lists the changes that clients requested, newest first. */
   @Get('changes')
-  changes(): readonly (NamedChange | DeletedHost)[] {
-    const deletions = this.partitions.replicas.flatMap(({ state }) =>
-      state.deletions.map((deletion) => ({ kind: 'delete-host', ...deletion })),
-    );
+  async changes(): Promise<readonly (NamedChange | DeletedHost)[]> {
+    const deletions = (await this.view.readDeletions()).map((one) => ({ kind: 'delete-host', ...one }));
     return [...this.control.state.changes, ...deletions].sort((a, b) => b.timeMs - a.timeMs);
   }
 

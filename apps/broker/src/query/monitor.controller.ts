@@ -4,7 +4,7 @@ import type { Metadata, ServerUnaryCall, ServerWritableStream } from '@grpc/grpc
 import { ClusterLoads, ControlGroup } from '@ringwatch/cluster-node';
 import type * as wire from '@ringwatch/contracts';
 import { ReporterLimits } from '@ringwatch/ingest';
-import { Monitor } from '@ringwatch/query';
+import { Monitor, serveSubscription, SubscriptionLimit, type SubscriptionSource } from '@ringwatch/query';
 import { Lifecycle } from '@ringwatch/service';
 import { Observable } from 'rxjs';
 import { ClusterView } from '../cluster/cluster-view.ts';
@@ -12,7 +12,6 @@ import { MemberGuard } from '../cluster/member-guard.ts';
 import { Reporters } from '../ingest/reporters.ts';
 import { HostAdmin } from './host-admin.ts';
 import { cancellationOf } from './server-stream.ts';
-import { serveSubscription, SubscriptionLimit, type SubscriptionSource } from './subscription-stream.ts';
 
 type UnaryCall = ServerUnaryCall<unknown, unknown>;
 

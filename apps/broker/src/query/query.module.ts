@@ -37,7 +37,7 @@ export class QueryModule {
       imports: [ingest],
       controllers: [HostsController, MonitorController, QueryController, StreamController],
       providers: [
-        { provide: SUBSCRIPTION_SOURCE, useValue: { partitions, httpPort } },
+        { provide: SUBSCRIPTION_SOURCE, useValue: { ...readPath.feeds, httpPort } },
         { provide: ReadPath, useValue: readPath },
         { provide: Monitor, useValue: readPath.monitor },
         { provide: HostAdmin, useValue: new HostAdmin(partitions) },

@@ -1,5 +1,12 @@
-/** Wires the broker's read path: the read port and the query thread. */
-import { ServedPartitions, type ControlGroup, type Partitions } from '@ringwatch/cluster-node';
+/** Wires the broker's read path: the read port, the feeds of subscriptions and the query thread. */
+import type { ChannelCredentials } from '@grpc/grpc-js';
+import {
+  PeerChannels,
+  ServedPartitions,
+  type ControlGroup,
+  type HistoryMover,
+  type Partitions,
+} from '@ringwatch/cluster-node';
 import type { Clock } from '@ringwatch/kernel';
 import {
   ChunkCache,
@@ -7,9 +14,11 @@ import {
   Monitor,
   QueryThread,
   RoutedReader,
+  StatusCache,
   workerAt,
   type PartitionReader,
   type RetentionHistory,
+  type SubscriptionSource,
 } from '@ringwatch/query';
 import type { ServiceProcess } from '@ringwatch/service';
 import { durationHistogram, publishCacheUsage } from '@ringwatch/service/internal';
@@ -24,8 +33,8 @@ export interface ReadPathOptions {
   readonly partitions: Partitions;
   readonly control: ControlGroup;
   readonly retention: RetentionHistory;
-  /** Returns the estimated size of a partition's embedded history. */
-  readonly historyBytes?: (partition: number) => number;
+  readonly history: Pick<HistoryMover, 'historyBytes'>;
+  readonly credentials: ChannelCredentials;
   readonly clock: Clock;
 }
 
@@ -35,18 +44,24 @@ export class ReadPath {
   readonly served: ServedPartitions;
   /** The reader of this broker's queries, which reaches every partition of the cluster. */
   readonly reader: PartitionReader;
+  readonly feeds: Omit<SubscriptionSource, 'httpPort'>;
+  readonly statuses: StatusCache;
   readonly thread: QueryThread;
   readonly monitor: Monitor;
   readonly partitionCount: number;
   readonly clock: Clock;
 
-  constructor({ process, partitions, control, retention, historyBytes = () => 0, clock }: ReadPathOptions) {
+  constructor({ process, partitions, control, retention, history, credentials, clock }: ReadPathOptions) {
     const { config, logger, lifecycle, metrics } = process;
     this.clock = clock;
     this.partitionCount = partitions.count;
     const { queryChunkCacheBytes, queryResultCacheBytes: resultCacheBytes } = config;
     const chunkCache = queryChunkCacheBytes > 0 ? new ChunkCache(queryChunkCacheBytes, clock) : undefined;
-    this.served = new ServedPartitions(partitions, () => control.state, historyBytes);
+    this.served = new ServedPartitions(
+      partitions,
+      () => control.state,
+      (partition) => history.historyBytes(partition),
+    );
     this.local = new LocalReader(this.served, clock, setImmediate, retention, chunkCache);
     const usesLocal = config.querySource === 'local';
     this.reader = new RoutedReader({
@@ -59,7 +74,22 @@ export class ReadPath {
         peerStream(address, () => partitions.channels.clientOf(address).read(request), signal),
       clock,
     });
-    const { reader, partitionCount } = this;
+    const { reader, partitionCount, served } = this;
+    // Relays have connections of their own, so that they cannot use up the HTTP/2 streams of reads.
+    const relays = new PeerChannels(credentials, { 'grpc.use_local_subchannel_pool': 1 });
+    lifecycle.on('close', 'relays', () => relays.close());
+    this.feeds = {
+      partitionCount,
+      feedOf: (partition) => served.feedOf(partition),
+      servesAll: () => served.servesAll,
+      replicasOf: (partition) => partitions.directory.replicasOf(partition),
+      relay: (address, cursor, signal) =>
+        peerStream(address, () => relays.clientOf(address).relay({ cursor }), signal),
+      clock,
+    };
+    this.statuses = new StatusCache(reader, () => served.remote, clock);
+    this.statuses.start();
+    lifecycle.on('stop-accepting', 'partition statuses', () => this.statuses.close());
     const [limits, spawn] = [queryLimitsOf(config), workerAt(QUERY_WORKER)];
     const onFinished = durationHistogram(metrics, 'ringwatch_query_duration_seconds', 'Duration of a query');
     const settings = { partitionCount, limits, resultCacheBytes };

@@ -3,8 +3,8 @@ import { Controller, Inject, Logger, UseGuards } from '@nestjs/common';
 import { GrpcMethod } from '@nestjs/microservices';
 import { ControlGroup } from '@ringwatch/cluster-node';
 import type * as wire from '@ringwatch/contracts';
-import type { Fault } from '@ringwatch/kernel';
-import { batchEvents, metricsEvents, withHeartbeats } from '@ringwatch/query';
+import { Fault } from '@ringwatch/kernel';
+import { batchEvents, metricsEvents, relayEvents, withHeartbeats } from '@ringwatch/query';
 import { faultToProblem, isInternal, Lifecycle } from '@ringwatch/service';
 import type { Observable } from 'rxjs';
 import { MemberGuard } from '../cluster/member-guard.ts';
@@ -13,16 +13,19 @@ import { ReadPath } from './read-path.ts';
 
 const STREAMS_MAX = 128;
 const BATCHES_MAX = 128;
+/** One relay per subscription and partition: 32 subscriptions of 256 partitions. */
+const RELAYS_MAX = 8_192;
 const STALL_MS = 60_000;
 const HEARTBEAT: wire.StreamMetricsEvent = { schemas: [], reports: [], completeness: undefined, end: false };
 
-/** The gRPC methods for batches of queries and for streams of reports. */
+/** The gRPC methods for batches of queries, for streams of reports, and for the relays of subscriptions. */
 @Controller()
 @UseGuards(MemberGuard)
 export class StreamController {
   readonly #logger = new Logger(StreamController.name);
   readonly #streams: BoundedStreams;
   readonly #batches: BoundedStreams;
+  readonly #relays: BoundedStreams;
 
   constructor(
     @Inject(ReadPath) private readonly path: ReadPath,
@@ -33,6 +36,7 @@ export class StreamController {
     const common = { stallMs: STALL_MS, clock: path.clock, stopping };
     this.#streams = new BoundedStreams({ ...common, name: 'streams', streamsMax: STREAMS_MAX });
     this.#batches = new BoundedStreams({ ...common, name: 'batches', streamsMax: BATCHES_MAX });
+    this.#relays = new BoundedStreams({ ...common, name: 'relays', streamsMax: RELAYS_MAX });
   }
 
   @GrpcMethod('MonitorService', 'StreamMetrics')
@@ -56,6 +60,18 @@ export class StreamController {
     const { monitor, thread, clock } = this.path;
     const source = { monitor, thread, clock, toPublicFault: (fault: Fault) => this.#toPublicFault(fault) };
     return this.#batches.serve(call, (signal) => batchEvents(source, request, signal));
+  }
+
+  @GrpcMethod('PeerService', 'Relay')
+  relay(
+    { cursor }: wire.RelayRequest,
+    _metadata: Metadata,
+    call: ServerWritableStream<wire.RelayRequest, wire.SubscribeEvent>,
+  ): Observable<never> {
+    return this.#relays.serve(call, (signal) => {
+      if (cursor === undefined) throw new Fault('invalid_argument', 'the relay has no cursor; set `cursor`');
+      return relayEvents(this.path.feeds, cursor, signal);
+    });
   }
 
   #toPublicFault(fault: Fault): Omit<wire.ItemFault, 'index'> {

@@ -51,6 +51,7 @@ const CALLERS: Readonly<Record<(typeof APPS)[number], Readonly<Record<string, re
     'PeerService/GetRollups': ['broker'],
     'PeerService/Read': ['broker'],
     'PeerService/ReadHistory': ['broker'],
+    'PeerService/Relay': ['broker'],
     'RoutingService/GetLeaders': ALL,
     'SelfReportService/Store': ['gateway', 'config-sync'],
     'SignOutService/Exchange': ['broker', 'gateway'],

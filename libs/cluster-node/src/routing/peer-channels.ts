@@ -1,5 +1,5 @@
 /** One shared gRPC channel per peer, for unary calls and reads. Forwarded reports have their own channels. */
-import type { ChannelCredentials } from '@grpc/grpc-js';
+import type { ChannelCredentials, ClientOptions } from '@grpc/grpc-js';
 import { CHANNEL_OPTIONS } from '@ringwatch/broker-client';
 import { PeerServiceClient } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
@@ -12,7 +12,10 @@ export class PeerChannels {
   readonly #clients = new Map<string, PeerServiceClient>();
   #isClosed = false;
 
-  constructor(private readonly credentials: ChannelCredentials) {}
+  constructor(
+    private readonly credentials: ChannelCredentials,
+    private readonly options: ClientOptions = {},
+  ) {}
 
   /**
    * Returns the client for a gRPC `host:port`. The caller must neither close it nor keep it between calls.
@@ -21,7 +24,8 @@ export class PeerChannels {
   clientOf(address: string): PeerServiceClient {
     if (this.#isClosed) throw new Fault('unavailable', 'this broker is stopping');
     const client =
-      this.#clients.get(address) ?? new PeerServiceClient(address, this.credentials, CHANNEL_OPTIONS);
+      this.#clients.get(address) ??
+      new PeerServiceClient(address, this.credentials, { ...CHANNEL_OPTIONS, ...this.options });
     this.#clients.delete(address);
     this.#clients.set(address, client);
     for (const [oldest, unused] of this.#clients) {

@@ -2,6 +2,7 @@
 import { PARTIAL_PLACEMENT_VERSION, type ControlState } from '@ringwatch/cluster';
 import type { NodeId } from '@ringwatch/raft';
 import type { Missing, Replica } from '@ringwatch/replica';
+import type { HostedPartition } from '../hosting/hosted-partition.ts';
 import type { Partitions } from '../hosting/partitions.ts';
 
 export class ServedPartitions {
@@ -19,8 +20,20 @@ export class ServedPartitions {
   }
 
   /** The same object while this broker serves the partition, and undefined while it does not. */
-  tenureOf(partition: number): object | undefined {
+  tenureOf(partition: number): HostedPartition | undefined {
     return this.#isReadHere(partition) ? this.partitions.local.get(partition) : undefined;
+  }
+
+  /** The partitions that only other brokers can describe. */
+  get remote(): number[] {
+    const all = Array.from({ length: this.partitions.count }, (_, partition) => partition);
+    return all.filter((partition) => !this.#isReadHere(partition));
+  }
+
+  /** Undefined if a subscription must use another broker's replica. */
+  feedOf(partition: number): Replica['feed'] | undefined {
+    if (this.partitions.failed.has(partition) && !this.servesAll) return undefined;
+    return this.tenureOf(partition)?.replica.feed;
   }
 
   /** @throws {Fault} if the partition has stopped, or is not open. */

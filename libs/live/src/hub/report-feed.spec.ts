@@ -188,3 +188,18 @@ test("hosts beyond the table's limit are reported as missing", async () => {
   await events.push({ kind: 'forgotten', partition: 0, index: 2, hostIds: ['a'] });
   expect(feed.status).toMatchObject({ state: 'live', partial: false, missing: [] });
 });
+
+test('an unreachable partition is named as missing, and does not hold back the others', async () => {
+  await events.push({ ...reset('log', [report('a', 1)]), partitions: 2 } as FeedEvent);
+  expect(feed.primed).toBe(false);
+  await events.push({ kind: 'idle', unreachable: 1 });
+  expect([feed.primed, snapshots]).toEqual([true, 1]);
+  const missing = ['partition 1 has no reachable replica'];
+  expect(feed.status).toMatchObject({ state: 'live', partial: true, missing });
+  await events.push({ ...reset('log', [report('b', 1)]), partition: 1, partitions: 2 } as FeedEvent);
+  expect([feed.status.partial, snapshots]).toEqual([false, 2]);
+  await events.push({ kind: 'idle', unreachable: 1 });
+  expect(feed.status.missing).toEqual(missing);
+  await events.push({ kind: 'idle', reached: { partition: 1, index: 1 } });
+  expect(feed.status.missing).toEqual([]);
+});

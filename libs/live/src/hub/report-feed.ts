@@ -1,7 +1,8 @@
 /**
  * Follows the reports that brokers apply, over one subscription for any number of viewers.
  *
- * 1. Viewers get no snapshot until every partition has sent its hosts once.
+ * 1. Viewers get no snapshot until every partition has sent its hosts once, or is unreachable. The status
+ *    names the unreachable partitions.
  * 2. A stream is stale after SILENT_MS of silence, and unavailable after UNAVAILABLE_AFTER_MS without a
  *    connection. Viewers and readiness learn both states, and the last known reports are kept.
  * 3. A reset from another log clears the table immediately. A reset from the same log replaces the
@@ -35,7 +36,7 @@ export type FeedEvent =
     })
   | (LogEvent & { readonly kind: 'applied'; readonly reports: readonly Report[]; readonly partial?: true })
   | (LogEvent & { readonly kind: 'forgotten'; readonly hostIds: readonly string[] })
-  | { readonly kind: 'idle'; readonly reached?: LogEvent }
+  | { readonly kind: 'idle'; readonly reached?: LogEvent; readonly unreachable?: number }
   | { readonly kind: 'disconnected'; readonly broker: string; readonly fault: Fault };
 
 /** The interval of a broker's heartbeats. */
@@ -82,10 +83,13 @@ export class ReportFeed {
   /** The last applied index of each partition; undefined until its reset is complete. */
   #indexes: (number | undefined)[] = [];
   #position: Position | undefined;
+  /** The partitions without a reachable replica, as the connected broker reports them. */
+  readonly #unreachable = new Set<number>();
   #lastEventMs: number | undefined;
   /** The cause and start of the current outage; undefined while connected. */
   #down: { readonly why: string; readonly sinceMs: number } | undefined;
   #status: SourceStatus;
+  #liveProblems = '';
   #disconnects = 0;
   #cancelCheck = (): void => undefined;
 
@@ -108,6 +112,12 @@ export class ReportFeed {
 
   get #isLoaded(): boolean {
     return this.#indexes.length > 0 && !this.#indexes.includes(undefined);
+  }
+
+  get #hasAllReachable(): boolean {
+    const isSettled = (index: number | undefined, partition: number): boolean =>
+      index !== undefined || this.#unreachable.has(partition);
+    return this.#indexes.length > 0 && this.#indexes.every(isSettled);
   }
 
   /** The `host:port` of the connected broker's HTTP ingest API; undefined until the broker reports it. */
@@ -147,6 +157,7 @@ export class ReportFeed {
       // An interrupted reset or entry starts over.
       this.#listed.clear();
       this.#parts.clear();
+      this.#unreachable.clear();
       this.#down = { why, sinceMs: this.#down?.sinceMs ?? clock.monotonicMs() };
       return;
     }
@@ -162,7 +173,14 @@ export class ReportFeed {
       this.#advance({ partition: own.partition, index: own.index, reports: [], deleted: own.hostIds });
     } else if (own.kind === 'idle' && own.reached)
       this.#advance({ ...own.reached, reports: [], deleted: [] });
+    this.#trackReachability(event);
     this.#check();
+  }
+
+  #trackReachability(event: Exclude<FeedEvent, { kind: 'disconnected' }>): void {
+    if (event.kind === 'idle' && event.unreachable !== undefined) this.#unreachable.add(event.unreachable);
+    else this.#unreachable.delete((event.kind === 'idle' ? event.reached : event)?.partition ?? -1);
+    if (!this.#primed && this.#hasAllReachable) this.#complete();
   }
 
   #apply({ partition, index, reports: part, partial }: Extract<FeedEvent, { kind: 'applied' }>): void {
@@ -201,6 +219,7 @@ export class ReportFeed {
     }
     this.#logId = logId;
     this.#parts.delete(partition);
+    this.#unreachable.delete(partition);
     this.#setIndex(partition, undefined);
     const listed = this.#listed.get(partition) ?? new Set<string>();
     this.#listed.set(partition, listed);
@@ -217,7 +236,7 @@ export class ReportFeed {
     this.#hosts.set(partition, listed);
     this.#setIndex(partition, index);
     replay?.reset(partition, index);
-    if (this.#isLoaded) this.#complete();
+    if (this.#hasAllReachable) this.#complete();
   }
 
   /** Waiting viewers get the feed's status first, and then the snapshot. */
@@ -257,13 +276,15 @@ export class ReportFeed {
     if (this.#lastEventMs === undefined) return;
     if (this.ageMs > SILENT_MS)
       this.#setState('stale', [`the brokers have sent no event for ${SILENT_MS / 1_000} s`]);
-    else if (this.#primed) this.#setState('live', []);
+    else if (this.#primed) this.#setState('live', unreachableTexts(this.#unreachable));
   }
 
   #setState(state: SourceState, problems: readonly string[]): void {
     const { limit } = this.#options.latest;
     const { state: stateBefore, limited: limitBefore } = this.#status;
-    if (state === stateBefore && limit?.total === limitBefore?.total) return;
+    const isSameGap = state !== 'live' || problems.join() === this.#liveProblems;
+    if (state === stateBefore && limit?.total === limitBefore?.total && isSameGap) return;
+    this.#liveProblems = problems.join();
     const { clock } = this.#options;
     const sinceMs = state === stateBefore ? this.#status.sinceMs : clock.nowMs();
     const missing = limit === undefined ? problems : [...problems, limitText(limit)];
@@ -288,6 +309,13 @@ function narrow(event: FeedEvent, inScope: (hostId: string) => boolean): FeedEve
 function isEmpty(event: FeedEvent): boolean {
   if (event.kind === 'forgotten') return event.hostIds.length === 0;
   return event.kind === 'applied' ? event.reports.length === 0 : event.kind === 'idle';
+}
+
+function unreachableTexts(partitions: ReadonlySet<number>): string[] {
+  if (partitions.size === 0) return [];
+  const numbers = [...partitions].sort((a, b) => a - b).join(', ');
+  const subject = partitions.size === 1 ? `partition ${numbers} has` : `partitions ${numbers} have`;
+  return [`${subject} no reachable replica`];
 }
 
 function limitText({ hosts, total }: HostLimit): string {

@@ -14,7 +14,7 @@ export function unreachableGap(partitions: readonly number[]): Missing {
 }
 
 /**
- * Call it in a query of one host, which has no useful partial result without the host's partition.
+ * Call it if a response is useless without its partitions, or has no field for gaps.
  * @throws {Fault} `unavailable` with the reason `partition_unreachable`. Its detail is the gap's `why`.
  */
 export function checkReachable(gaps: readonly Missing[]): void {

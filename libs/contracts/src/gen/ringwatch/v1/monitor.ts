@@ -771,7 +771,7 @@ export interface SubscribeEvent {
 
 export interface Reset {
   readonly partition: number;
-  /** Number of partitions that this broker serves. Without cursors, each starts with a reset. */
+  /** The number of partitions of the cluster. Without cursors, each starts with a reset. */
   readonly partitions: number;
   readonly logId: string;
   /** The snapshot reflects all entries up to this index. */
@@ -810,7 +810,14 @@ export interface Idle {
    * Set if `blocks` was requested and a partition has advanced over entries without events. It replaces the
    * partition's cursor, which would otherwise fall behind the retained log.
    */
-  readonly cursor?: Cursor | undefined;
+  readonly cursor?:
+    | Cursor
+    | undefined;
+  /**
+   * A partition that has no reachable replica, repeated about every second. It is reachable again from its next
+   * event or cursor on. Never set in a merged stream.
+   */
+  readonly unreachablePartition?: number | undefined;
 }
 
 /**
@@ -5920,7 +5927,7 @@ export const Applied: MessageFns<Applied> = {
 };
 
 function createBaseIdle(): Idle {
-  return { index: undefined, cursor: undefined };
+  return { index: undefined, cursor: undefined, unreachablePartition: undefined };
 }
 
 export const Idle: MessageFns<Idle> = {
@@ -5930,6 +5937,9 @@ export const Idle: MessageFns<Idle> = {
     }
     if (message.cursor !== undefined) {
       Cursor.encode(message.cursor, writer.uint32(18).fork()).join();
+    }
+    if (message.unreachablePartition !== undefined) {
+      writer.uint32(24).uint32(message.unreachablePartition);
     }
     return writer;
   },
@@ -5961,6 +5971,14 @@ export const Idle: MessageFns<Idle> = {
             }
 
             message.cursor = Cursor.decode(reader, reader.uint32());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.unreachablePartition = reader.uint32();
             continue;
           }
         }

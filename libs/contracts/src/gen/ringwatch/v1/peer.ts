@@ -19,12 +19,17 @@ import {
   type ServiceError,
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
-import { BrokerLoad, DeleteHostReply, DeleteHostRequest } from "./monitor.ts";
+import { BrokerLoad, Cursor, DeleteHostReply, DeleteHostRequest, SubscribeEvent } from "./monitor.ts";
 import { ItemFault } from "./report.ts";
 
 export const protobufPackage = "ringwatch.v1";
 
 export const protobufFileName = "ringwatch/v1/peer.proto";
+
+export interface RelayRequest {
+  /** Required. An empty `log_id` requests a reset. */
+  readonly cursor: Cursor | undefined;
+}
 
 export interface ReadRequest {
   /** The kind of read, such as "scan". An unknown kind is UNIMPLEMENTED. */
@@ -171,6 +176,52 @@ export interface RollupRecord {
   readonly schemas: readonly string[];
   readonly data: Buffer;
 }
+
+function createBaseRelayRequest(): RelayRequest {
+  return { cursor: undefined };
+}
+
+export const RelayRequest: MessageFns<RelayRequest> = {
+  encode(message: RelayRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.cursor !== undefined) {
+      Cursor.encode(message.cursor, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RelayRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRelayRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.cursor = Cursor.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
 
 function createBaseReadRequest(): ReadRequest {
   return { kind: "", partitions: [], request: Buffer.alloc(0), routing: undefined };
@@ -1380,6 +1431,19 @@ export const PeerServiceService = {
     responseSerialize: (value: DescribeHostReply): Buffer => Buffer.from(DescribeHostReply.encode(value).finish()),
     responseDeserialize: (value: Buffer): DescribeHostReply => DescribeHostReply.decode(value),
   },
+  /**
+   * Streams one partition's events, as blocks, for a subscription that another broker serves. The stream ends
+   * with UNAVAILABLE when the called broker does not serve the partition.
+   */
+  relay: {
+    path: "/ringwatch.v1.PeerService/Relay" as const,
+    requestStream: false as const,
+    responseStream: true as const,
+    requestSerialize: (value: RelayRequest): Buffer => Buffer.from(RelayRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): RelayRequest => RelayRequest.decode(value),
+    responseSerialize: (value: SubscribeEvent): Buffer => Buffer.from(SubscribeEvent.encode(value).finish()),
+    responseDeserialize: (value: Buffer): SubscribeEvent => SubscribeEvent.decode(value),
+  },
 } as const;
 
 export interface PeerServiceServer extends UntypedServiceImplementation {
@@ -1398,6 +1462,11 @@ export interface PeerServiceServer extends UntypedServiceImplementation {
   getLeadership: handleUnaryCall<GetLeadershipRequest, GetLeadershipReply>;
   /** Describes how a host is stored. Only a broker that flushes the host's partition responds. */
   describeHost: handleUnaryCall<DescribeHostRequest, DescribeHostReply>;
+  /**
+   * Streams one partition's events, as blocks, for a subscription that another broker serves. The stream ends
+   * with UNAVAILABLE when the called broker does not serve the partition.
+   */
+  relay: handleServerStreamingCall<RelayRequest, SubscribeEvent>;
 }
 
 export interface PeerServiceClient extends Client {
@@ -1494,6 +1563,16 @@ export interface PeerServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: DescribeHostReply) => void,
   ): ClientUnaryCall;
+  /**
+   * Streams one partition's events, as blocks, for a subscription that another broker serves. The stream ends
+   * with UNAVAILABLE when the called broker does not serve the partition.
+   */
+  relay(request: RelayRequest, options?: Partial<CallOptions>): ClientReadableStream<SubscribeEvent>;
+  relay(
+    request: RelayRequest,
+    metadata?: Metadata,
+    options?: Partial<CallOptions>,
+  ): ClientReadableStream<SubscribeEvent>;
 }
 
 export const PeerServiceClient = makeGenericClientConstructor(

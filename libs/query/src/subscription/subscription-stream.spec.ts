@@ -1,7 +1,5 @@
 import { EventEmitter } from 'node:events';
-import type { ServerWritableStream } from '@grpc/grpc-js';
-import type { Partitions } from '@ringwatch/cluster-node';
-import type { SubscribeEvent, SubscribeRequest } from '@ringwatch/contracts';
+import type { SubscribeEvent } from '@ringwatch/contracts';
 import { Fault } from '@ringwatch/kernel';
 import { SeededRandom, settle } from '@ringwatch/kernel/fake';
 import {
@@ -17,6 +15,7 @@ import { reportsEntry } from '@ringwatch/partition';
 import { EntryCache } from '@ringwatch/replica';
 import { ReplicaBench } from '@ringwatch/replica/fake';
 import { afterEach, expect, test } from 'vitest';
+import { soleSource } from './feed-source.suite.ts';
 import { serveSubscription } from './subscription-stream.ts';
 
 const open: ReplicaBench[] = [];
@@ -55,26 +54,14 @@ function newBenches(count: number): ReplicaBench[] {
   return benches;
 }
 
-/** Serves `call` from the first entry of each partition. All partitions are marked as stopped. */
+/** Serves `call` from the first entry of each partition. */
 function serve(
   call: FakeCall,
   benches: readonly ReplicaBench[],
   cursors = benches.map((_, partition) => ({ partition, logId: 'memory', fromIndex: 1 })),
 ): Promise<void> {
-  const partitions = {
-    count: benches.length,
-    replicas: benches.map(({ replica }) => replica),
-    replica: () => {
-      throw new Fault('unavailable', 'this partition has stopped on this broker');
-    },
-  } as unknown as Partitions;
-  const stream = call as unknown as ServerWritableStream<SubscribeRequest, SubscribeEvent>;
-  return serveSubscription(
-    { cursors, blocks: true },
-    stream,
-    { partitions, httpPort: () => 0 },
-    new AbortController().signal,
-  );
+  const source = soleSource(() => benches.map(({ replica }) => replica));
+  return serveSubscription({ cursors, blocks: true }, call, source, new AbortController().signal);
 }
 
 function reportOf(hostId: string, timestamp: number, key: string): Report {
@@ -165,12 +152,10 @@ test('a lagging subscriber continues on the replica of an installed snapshot', a
     throw new Fault('out_of_range', 'the log begins later');
   };
   const replicas = [before.replica];
-  const partitions = { count: 1, replicas } as unknown as Partitions;
   const call = new FakeCall();
   const cursors = [{ partition: 0, logId: 'memory', fromIndex: 1 }];
-  const stream = call as unknown as ServerWritableStream<SubscribeRequest, SubscribeEvent>;
-  const source = { partitions, httpPort: () => 0 };
-  const served = serveSubscription({ cursors, blocks: true }, stream, source, new AbortController().signal);
+  const source = soleSource(() => replicas);
+  const served = serveSubscription({ cursors, blocks: true }, call, source, new AbortController().signal);
   await settle();
   replicas[0] = after.replica;
   const stopped = before.replica.stop(0);

@@ -1,14 +1,16 @@
-import type { Partitions } from '@ringwatch/cluster-node';
-import { settle } from '@ringwatch/kernel/fake';
+import { FakeClock, settle } from '@ringwatch/kernel/fake';
 import { packValues, schemaOf } from '@ringwatch/metrics';
 import { reportsOf, type FeedEvent } from '@ringwatch/replica';
 import { ReplicaBench } from '@ringwatch/replica/fake';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { soleSource } from './feed-source.suite.ts';
 import { readMergedFeed } from './merged-feed.ts';
+import type { FeedSource } from './partition-feed.ts';
 
 let benches: [ReplicaBench, ReplicaBench, ReplicaBench];
 let stop: AbortController;
-let feed: AsyncGenerator<FeedEvent>;
+let source: FeedSource;
+let feed: ReturnType<typeof readMergedFeed>;
 
 function submit(bench: ReplicaBench, hostId: string): Promise<number[]> {
   const report = { hostId, timestamp: bench.now, intervalMs: 0, labels: undefined, late: false };
@@ -27,12 +29,8 @@ async function readSnapshot(): Promise<string[]> {
 beforeEach(async () => {
   benches = [new ReplicaBench(), new ReplicaBench(), new ReplicaBench()];
   stop = new AbortController();
-  const partitions = {
-    get replicas() {
-      return benches.map(({ replica }) => replica);
-    },
-  };
-  feed = readMergedFeed(partitions as unknown as Partitions, stop.signal);
+  source = soleSource(() => benches.map(({ replica }) => replica));
+  feed = readMergedFeed(source, stop.signal);
   await submit(benches[0], 'a');
   await submit(benches[1], 'b');
 });
@@ -59,13 +57,27 @@ test('one snapshot covers all partitions, and entries follow in turn with a risi
   expect(indexes).toEqual([...new Set(indexes)].toSorted((x, y) => x - y));
 });
 
-test('a replaced replica resets the whole feed', async () => {
+test('the replica of an installed snapshot continues the feed', async () => {
   await readSnapshot();
   const replaced = benches[1];
   benches[1] = new ReplicaBench();
-  await submit(benches[1], 'b2');
+  for (const hostId of ['b', 'b2']) await submit(benches[1], hostId);
   await replaced.close();
-  expect(await readSnapshot()).toEqual(['a', 'b2']);
+  let event = await next();
+  while (event.kind === 'idle') event = await next();
+  expect(event.kind === 'applied' && reportsOf(event.entry)).toMatchObject([{ hostId: 'b2' }]);
+});
+
+test('a reset omits an unreachable partition, and the whole feed resets when it returns', async () => {
+  const [clock, missing] = [new FakeClock(), new Set([1, 2])];
+  const feedOf = (partition: number) => (missing.has(partition) ? undefined : source.feedOf(partition));
+  feed = readMergedFeed({ ...source, feedOf, servesAll: () => false, clock }, stop.signal);
+  expect(await readSnapshot()).toEqual(['a']);
+  await submit(benches[0], 'a2');
+  expect(await next()).toMatchObject({ kind: 'applied' });
+  missing.clear();
+  await clock.advance(1_000);
+  expect(await readSnapshot()).toEqual(['a', 'a2', 'b']);
 });
 
 test('a stopped partition ends the feed with a fault instead of an incomplete snapshot', async () => {

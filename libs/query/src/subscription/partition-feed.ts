@@ -1,0 +1,140 @@
+/**
+ * The events of one partition, from this broker's replica or relayed from another broker's.
+ *
+ * 1. All replicas have the same log indexes, so the feed resumes at its cursor when a replica fails or moves.
+ *    It has no gaps and no duplicates, or else a reset.
+ * 2. A relay is one `PeerService.Relay` stream, which is read only at the subscriber's pace.
+ * 3. While no replica is reachable, the feed yields heartbeats and retries every second.
+ */
+import type { Cursor, SubscribeEvent } from '@ringwatch/contracts';
+import { Fault, sleep, type Clock } from '@ringwatch/kernel';
+import { decodeBlock, LIMITS_CEILING, SchemaTable, type Report } from '@ringwatch/metrics';
+import type { FeedCursor, FeedEvent, Replica } from '@ringwatch/replica';
+import type { ReplicaAddress } from '../routing/replica-choice.ts';
+import { untilSilent } from '../routing/silence.ts';
+
+export const FROM_RESET: FeedCursor = { logId: '', fromIndex: 0 };
+const RETRY_MS = 1_000;
+
+export type PartitionEvent =
+  | FeedEvent
+  /** As `applied`, for an entry of another broker's replica. */
+  | { readonly kind: 'relayed'; readonly index: number; readonly reports: readonly Report[] }
+  /** As `idle`, after every replica has failed. */
+  | { readonly kind: 'unreachable'; readonly index: number };
+
+export interface LocalFeeds {
+  /** Returns undefined unless this broker serves the partition. A snapshot restore replaces the feed. */
+  readonly feedOf: (partition: number) => Replica['feed'] | undefined;
+}
+
+export interface FeedSource extends LocalFeeds {
+  readonly partitionCount: number;
+  /** Whether this broker serves every partition. It then uses no relay. */
+  readonly servesAll: () => boolean;
+  /** Returns the replicas that are fit to serve, the preferred replica first. */
+  readonly replicasOf: (partition: number) => readonly ReplicaAddress[];
+  /** Calls `PeerService.Relay`. It throws a `Fault` if the call fails, and stops when the signal aborts. */
+  readonly relay: (address: string, cursor: Cursor, signal: AbortSignal) => AsyncIterable<SubscribeEvent>;
+  readonly clock: Clock;
+}
+
+/** Returns the position after an event. */
+export function cursorAfter({ logId }: FeedCursor, event: PartitionEvent): FeedCursor {
+  if (event.kind !== 'reset') return { logId, fromIndex: event.index + 1 };
+  return event.complete ? { logId: event.logId, fromIndex: event.index + 1 } : FROM_RESET;
+}
+
+/** Yields this broker's own events, until its replica stops or no longer serves the partition. */
+export async function* readLocalFeed(
+  { feedOf }: LocalFeeds,
+  partition: number,
+  from: FeedCursor,
+  signal: AbortSignal,
+): AsyncGenerator<FeedEvent> {
+  let [cursor, feed] = [from, feedOf(partition)];
+  while (feed !== undefined && !signal.aborted) {
+    for await (const event of feed.read(cursor, signal)) {
+      // A replica that has left its group only idles.
+      if (event.kind === 'idle' && feedOf(partition) === undefined) return;
+      cursor = cursorAfter(cursor, event);
+      yield event;
+    }
+    const next = feedOf(partition);
+    feed = next === feed ? undefined : next;
+  }
+}
+
+/**
+ * Yields events until `signal` aborts, or until the partition stops on a broker that serves all partitions.
+ * @throws {Fault} `unavailable` if a relay fails during a reset, which a subscriber must then start over.
+ */
+export async function* readPartitionFeed(
+  source: FeedSource,
+  partition: number,
+  from: FeedCursor,
+  signal: AbortSignal,
+): AsyncGenerator<PartitionEvent> {
+  let cursor = from;
+  /** The peers that have failed since the last event. */
+  const failed = new Set<string>();
+  while (!signal.aborted) {
+    for await (const event of readLocalFeed(source, partition, cursor, signal)) {
+      cursor = cursorAfter(cursor, event);
+      yield event;
+    }
+    if (signal.aborted || source.servesAll()) return;
+    const peer = source.replicasOf(partition).find(({ id, isLocal }) => !isLocal && !failed.has(id));
+    if (peer === undefined) {
+      yield { kind: 'unreachable', index: cursor.fromIndex - 1 };
+      await sleep(source.clock, RETRY_MS, signal);
+      failed.clear();
+      continue;
+    }
+    for await (const event of readRelay(source, peer.address, { ...cursor, partition }, signal)) {
+      failed.clear();
+      cursor = cursorAfter(cursor, event);
+      yield event;
+    }
+    failed.add(peer.id);
+  }
+}
+
+/** Yields the events of one relay until it ends or fails. The parts of an entry are joined. */
+async function* readRelay(
+  { relay, clock }: FeedSource,
+  address: string,
+  from: Cursor,
+  signal: AbortSignal,
+): AsyncGenerator<PartitionEvent> {
+  const schemas = new SchemaTable();
+  const reportsIn = ({ block }: { readonly block?: Buffer | undefined }): readonly Report[] =>
+    block === undefined ? [] : decodeBlock(block, schemas, LIMITS_CEILING);
+  let [index, isInReset, parts] = [from.fromIndex - 1, false, [] as (readonly Report[])[]];
+  try {
+    for await (const { event } of untilSilent((until) => relay(address, from, until), clock, signal)) {
+      if (event?.$case === 'reset') {
+        const { logId, complete } = event.value;
+        const reports = reportsIn(event.value);
+        [index, isInReset] = [event.value.index, !complete];
+        yield { kind: 'reset', logId, index, reports, complete };
+      } else if (event?.$case === 'applied') {
+        parts.push(reportsIn(event.value));
+        if (!event.value.complete) continue;
+        ({ index } = event.value);
+        yield { kind: 'relayed', index, reports: parts.splice(0).flat() };
+      } else if (event?.$case === 'forgotten') {
+        ({ index } = event.value);
+        yield { kind: 'forgotten', index, hostIds: event.value.hostIds };
+      } else if (event?.$case === 'idle' && !isInReset) {
+        index = (event.value.cursor?.fromIndex ?? index + 1) - 1;
+        yield { kind: 'idle', index };
+      }
+    }
+  } catch (error) {
+    if (!signal.aborted && !(error instanceof Fault)) throw error;
+  }
+  if (!isInReset || signal.aborted) return;
+  const detail = `broker ${address} failed during the reset of partition ${from.partition}; subscribe again`;
+  throw new Fault('unavailable', detail, { reason: 'reset_interrupted', retryAfterMs: 100 });
+}

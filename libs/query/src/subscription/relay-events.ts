@@ -1,0 +1,35 @@
+/** The server side of `PeerService.Relay`: one partition's events from this broker's replica. */
+import type { Cursor, SubscribeEvent } from '@ringwatch/contracts';
+import { Fault } from '@ringwatch/kernel';
+import { withHeartbeats } from '../stream/heartbeats.ts';
+import { IDLE, idleAt, messagesOf, SentSchemas } from './feed-messages.ts';
+import { cursorAfter, readLocalFeed, type FeedSource } from './partition-feed.ts';
+
+/**
+ * Yields messages until `signal` aborts.
+ * @throws {Fault} `unavailable` / `partition_not_hosted` as soon as this broker does not serve the partition.
+ */
+export function relayEvents(
+  source: Pick<FeedSource, 'feedOf' | 'partitionCount' | 'clock'>,
+  from: Cursor,
+  signal: AbortSignal,
+): AsyncGenerator<SubscribeEvent> {
+  const { partition } = from;
+  const messages = async function* (): AsyncGenerator<SubscribeEvent> {
+    const [sent, resetFields] = [
+      new SentSchemas(),
+      { partition, partitions: source.partitionCount, httpPort: 0 },
+    ];
+    let cursor = from;
+    for await (const event of readLocalFeed(source, partition, from, signal)) {
+      cursor = { ...cursorAfter(cursor, event), partition };
+      if (event.kind === 'idle') yield idleAt(cursor);
+      else yield* messagesOf(event, sent, resetFields, true);
+    }
+    if (signal.aborted) return;
+    const detail = `this broker does not serve partition ${partition}; use another replica`;
+    throw new Fault('unavailable', detail, { reason: 'partition_not_hosted' });
+  };
+  // Frequent entries without reports would suppress the feed's own heartbeats.
+  return withHeartbeats(messages(), IDLE, source.clock);
+}

@@ -1,0 +1,119 @@
+/**
+ * One gateway's subscription: the events of all partitions on one stream, with backpressure. A slow reader
+ * delays only its own cursors. If a cursor falls behind the retained log, its partition gets a reset.
+ */
+import { once, type EventEmitter } from 'node:events';
+import type { SubscribeEvent, SubscribeRequest } from '@ringwatch/contracts';
+import { Fault } from '@ringwatch/kernel';
+import { IDLE_MS, type FeedCursor } from '@ringwatch/replica';
+import { IDLE, idleAt, messagesOf, SentSchemas, unreachableAt } from './feed-messages.ts';
+import { readMergedFeed } from './merged-feed.ts';
+import { cursorAfter, FROM_RESET, readPartitionFeed, type FeedSource } from './partition-feed.ts';
+
+/** Limit on concurrent subscriptions. Each may buffer one or two unread messages. */
+const SUBSCRIPTIONS_MAX = 64;
+
+/** Counts the subscriptions of one broker. */
+export class SubscriptionLimit {
+  #open = 0;
+
+  /**
+   * Runs `serve` in a subscription slot.
+   * @throws {Fault} `resource_exhausted` / `too_many_subscriptions`.
+   */
+  async hold(serve: () => Promise<void>): Promise<void> {
+    if (this.#open >= SUBSCRIPTIONS_MAX) {
+      const detail = `this broker has reached its limit of ${SUBSCRIPTIONS_MAX} subscriptions`;
+      throw new Fault('resource_exhausted', detail, {
+        reason: 'too_many_subscriptions',
+        retryAfterMs: 5_000,
+      });
+    }
+    this.#open++;
+    try {
+      await serve();
+    } finally {
+      this.#open--;
+    }
+  }
+}
+
+/** The server side of a gRPC stream. It emits `drain` and `cancelled`. */
+export interface SubscriberCall extends EventEmitter {
+  /** @returns false if the caller must wait for `drain`. */
+  write(message: SubscribeEvent): boolean;
+}
+
+export interface SubscriptionSource extends FeedSource {
+  /** Returns the port of this broker's HTTP listener, for display; 0 before it listens. */
+  readonly httpPort: () => number;
+}
+
+/**
+ * Serves until the client disconnects.
+ * @throws {Fault} `unavailable` / `draining` on shutdown, or as {@link readPartitionFeed}.
+ */
+export async function serveSubscription(
+  { cursors, blocks }: SubscribeRequest,
+  call: SubscriberCall,
+  source: SubscriptionSource,
+  draining: AbortSignal,
+): Promise<void> {
+  const { partitionCount, httpPort, clock } = source;
+  const gone = new AbortController();
+  call.once('cancelled', () => gone.abort());
+  const signal = AbortSignal.any([gone.signal, draining]);
+  const sent = new SentSchemas();
+  let drained = Promise.resolve();
+  let lastMs = -Infinity;
+  const write = async (messages: Iterator<SubscribeEvent>): Promise<void> => {
+    for (;;) {
+      // All partitions wait for the same drain event, then continue one at a time.
+      for (let before = drained; ; before = drained) {
+        await before;
+        if (before === drained) break;
+      }
+      if (signal.aborted) return;
+      // Encode just before sending, so that any schema keys that the message omits were already sent.
+      const next = messages.next();
+      if (next.done === true) return;
+      lastMs = clock.monotonicMs();
+      if (!call.write(next.value)) drained = once(call, 'drain', { signal }).then(noop, noop);
+    }
+  };
+  const isQuiet = (): boolean => clock.monotonicMs() - lastMs >= IDLE_MS;
+  const serve = async (partition: number): Promise<void> => {
+    let cursor: FeedCursor = cursors.find((one) => one.partition === partition) ?? FROM_RESET;
+    const resetFields = { partition, partitions: partitionCount, httpPort: httpPort() };
+    let wasUnreachable = false;
+    // A stopped partition sends the events that it has, and the other partitions continue.
+    for await (const event of readPartitionFeed(source, partition, cursor, signal)) {
+      const next = cursorAfter(cursor, event);
+      const hasNews = next.fromIndex > cursor.fromIndex || (wasUnreachable && next.fromIndex > 0);
+      if (event.kind === 'unreachable') await write([unreachableAt(partition)].values());
+      else if (event.kind !== 'idle') await write(messagesOf(event, sent, resetFields, blocks));
+      else if (blocks && hasNews) await write([idleAt({ ...next, partition })].values());
+      else if (isQuiet()) await write([IDLE].values());
+      [cursor, wasUnreachable] = [next, event.kind === 'unreachable'];
+    }
+  };
+  const serveMerged = async (): Promise<void> => {
+    const resetFields = { partition: 0, partitions: 1, httpPort: httpPort() };
+    for await (const event of readMergedFeed(source, signal)) {
+      const idle = { $case: 'idle', value: { index: event.index } } as const;
+      if (event.kind !== 'idle') await write(messagesOf(event, sent, resetFields, blocks));
+      else if (isQuiet()) await write([{ event: idle }].values());
+    }
+  };
+  // Clients of release 529322a send this request, and expect every reset to cover all hosts.
+  const served =
+    cursors.length === 0 && !blocks
+      ? [serveMerged()]
+      : Array.from({ length: partitionCount }, (_, partition) => serve(partition));
+  // The failure of one feed ends the others.
+  await Promise.all(served).finally(() => gone.abort());
+  if (draining.aborted)
+    throw new Fault('unavailable', 'this broker is stopping', { reason: 'draining', retryAfterMs: 100 });
+}
+
+const noop = (): void => undefined;
