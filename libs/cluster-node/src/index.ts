@@ -27,7 +27,7 @@ export {
   type ClusterFile,
 } from './membership/cluster-file.ts';
 export { ConsulDirectory } from './membership/consul-directory.ts';
-export { ControlGroup } from './membership/control-group.ts';
+export { CONTROL_GROUP_ID, ControlGroup } from './membership/control-group.ts';
 export { checkGreeting, checkGreetingRequest, checkProposal } from './membership/greeting-checks.ts';
 export type {
   Answer,
@@ -48,6 +48,7 @@ export { ROLLBACK_PROBLEM } from './membership/rollback-guard.ts';
 export { numberOf } from './node-id.ts';
 
 export type { HostDescriptions } from './routing/local-writes.ts';
+export { LeaderFinder, Redirect } from './routing/leader-finder.ts';
 export { PartitionDirectory, type ReplicaLocation } from './routing/partition-directory.ts';
 export { PeerChannels } from './routing/peer-channels.ts';
 export { Peers } from './routing/peers.ts';

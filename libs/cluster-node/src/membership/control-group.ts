@@ -20,15 +20,21 @@ import type { NodeId } from '@ringwatch/raft';
 import type { RaftThread, ThreadGroup } from '@ringwatch/raft-node';
 import type { GreetingRequest, Proposal } from './greeting-protocol.ts';
 import type { Membership } from './membership.ts';
+import type { RollbackGuard } from './rollback-guard.ts';
 
 export interface ControlGroupOptions {
-  readonly membership: Membership;
+  readonly membership: Pick<
+    Membership,
+    'founding' | 'nodeId' | 'member' | 'others' | 'greeter' | 'attach'
+  > & {
+    readonly guard: Pick<RollbackGuard, 'checkFault'>;
+  };
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
 /** Far above the partitions' group ids, which start at 1. */
-const GROUP_ID = 1_000_000;
+export const CONTROL_GROUP_ID = 1_000_000;
 const REPLAY_POLL_MS = 5;
 
 export class ControlGroup implements ControlPort {
@@ -57,12 +63,12 @@ export class ControlGroup implements ControlPort {
     this.#machine = new ControlMachine(founding, onChange, this.#fail);
   }
 
-  static async open(raft: RaftThread, options: ControlGroupOptions): Promise<ControlGroup> {
+  static async open(raft: Pick<RaftThread, 'open'>, options: ControlGroupOptions): Promise<ControlGroup> {
     const control = new ControlGroup(options);
     const { founding, nodeId, attach } = options.membership;
     const members = initialGroupMembers(founding, nodeId, controlVotersOf(control.state));
     control.#group = await raft.open({
-      id: GROUP_ID,
+      id: CONTROL_GROUP_ID,
       machine: control.#machine,
       ...(members && { members }),
       onRole: (group) => control.#roleChanged(group.lead === nodeId),

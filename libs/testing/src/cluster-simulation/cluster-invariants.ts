@@ -6,10 +6,11 @@ import {
   type MemberChange,
   type WorkOptions,
 } from '@ringwatch/cluster';
-import type { PartitionMap } from '@ringwatch/hash-ring';
+import { xxh32, type PartitionMap } from '@ringwatch/hash-ring';
 import type { NodeId } from '@ringwatch/raft';
 import type { GroupId, RaftGroup } from '@ringwatch/raft-node';
-import { Violation } from '../raft-simulation/raft-invariants.ts';
+import type { CopyInvariants } from './copy-invariants.ts';
+import { Violation, type RaftInvariants } from '../raft-simulation/raft-invariants.ts';
 import type { SimulatedBroker } from './simulated-broker.ts';
 
 export type ClusterSettings = Required<Pick<WorkOptions, 'offlineMs' | 'holdDownMs' | 'forgetMs' | 'lagMax'>>;
@@ -19,9 +20,13 @@ export interface InvariantsWorld {
   readonly control: GroupId;
   readonly partitions: readonly GroupId[];
   readonly brokers: ReadonlyMap<NodeId, SimulatedBroker>;
+  readonly controlInvariants: RaftInvariants;
+  readonly copies: CopyInvariants;
   /** The newest cluster state that any broker has. */
   readonly state: () => ControlState;
+  /** The brokers' wall clock. */
   readonly nowMs: () => number;
+  readonly virtualMs: () => number;
 }
 
 /** A voter of the control group is not demoted if that would leave fewer voters than this. */
@@ -31,6 +36,9 @@ const REPLICAS = 3;
 const ENTRY_MS = 500;
 /** Number of entries that may commit between a lag check and the resulting membership change. */
 const LAG_SLACK = 3;
+const PARTITIONS_PER_COMPARISON = 8;
+/** A heartbeat may need this long to reach the control group's leader in another member's report. */
+const REPORT_MS = 2_500;
 
 export class ClusterInvariants {
   /** Stored instead of thrown, because violations are detected inside the code under test. */
@@ -40,6 +48,8 @@ export class ClusterInvariants {
    * Nodes whose machines are destroyed. They may remain members if they are marked down and are not voters.
    */
   readonly destroyed = new Set<NodeId>();
+  /** Nodes whose machines are destroyed, and which the cluster must remove. */
+  readonly lost = new Set<NodeId>();
   /** The serialized partition map of each epoch. */
   readonly #maps: string[] = [];
   /** Time of the last entry that marked a broker down. */
@@ -56,31 +66,52 @@ export class ClusterInvariants {
       const { partitions, state } = this.world;
       const wanted = state().map.replicas[partitions.indexOf(raft.id)]?.length ?? VOTERS_MIN;
       if (left < Math.min(wanted, voters.length))
-        this.#fail(`demoting ${nodeId} in group ${raft.id} leaves only ${left} voters`);
+        this.fail(`demoting ${nodeId} in group ${raft.id} leaves only ${left} voters`);
       return;
     }
     this.promotions++;
     const learner = this.world.brokers.get(nodeId)?.node.group(raft.id);
     const lag = raft.committed - (learner?.lastIndex ?? raft.committed);
     if (lag > this.world.settings.lagMax + LAG_SLACK)
-      this.#fail(`${nodeId} is promoted in group ${raft.id} while ${lag} entries behind`);
+      this.fail(`${nodeId} is promoted in group ${raft.id} while ${lag} entries behind`);
+  }
+
+  /** Called when a broker has applied a batch of control entries. */
+  applied(
+    node: NodeId,
+    before: { members: readonly ClusterMember[]; map: PartitionMap },
+    state: ControlState,
+  ): void {
+    // The states of large clusters are compared at intervals, because each comparison serializes them.
+    if (state.appliedIndex % Math.ceil(state.placements.length / PARTITIONS_PER_COMPARISON) === 0)
+      this.world.controlInvariants.applied(node, state.appliedIndex, xxh32(JSON.stringify(state.snapshot())));
+    for (const was of before.members) {
+      const member = state.members.get(was.id);
+      if (member === undefined) this.#isForgotten(was);
+      else if (member.state === 'down' && was.state !== 'down') this.#isDown(member);
+    }
+    if (state.map === before.map) return;
+    this.#isMapped(state.map);
+    this.world.copies.mapped(state);
   }
 
   /** Called when a broker applies an entry that marks a member down. */
-  isDown({ id, sinceMs }: ClusterMember): void {
-    const { brokers, state, settings, nowMs } = this.world;
+  #isDown({ id, sinceMs }: ClusterMember): void {
+    const { brokers, state, settings, nowMs, virtualMs } = this.world;
     // Skip repeats by other brokers, and old entries: the member may have returned while they were in flight.
     if (sinceMs <= this.#downMs || nowMs() - sinceMs > ENTRY_MS) return;
     this.#downMs = sinceMs;
     const others = Array.from(state().members.keys()).filter((other) => other !== id);
-    const hearing = Array.from(brokers.values()).filter(({ member, silentMs }) => {
-      return others.includes(member.id) && (silentMs.get(id) ?? Infinity) < settings.offlineMs / 2;
+    const hearing = Array.from(brokers.values()).filter(({ member, contacts }) => {
+      const silences = (contacts.get(id) ?? []).map((atMs) => virtualMs() - atMs);
+      const isHeard = silences.some((ms) => ms > REPORT_MS && ms < settings.offlineMs / 2);
+      return isHeard && others.includes(member.id);
     });
-    if (hearing.length > others.length / 2) this.#fail(`${id} is marked down although most others reach it`);
+    if (hearing.length > others.length / 2) this.fail(`${id} is marked down although most others reach it`);
   }
 
   /** Called when a broker applies the removal of a member and stops connecting to it. */
-  isForgotten({ id, nodeId, state }: ClusterMember): void {
+  #isForgotten({ id, nodeId, state }: ClusterMember): void {
     const { control, partitions } = this.world;
     // A member that was down was not voting anyway.
     for (const group of state === 'leaving' ? [control, ...partitions] : partitions) {
@@ -88,7 +119,7 @@ export class ClusterInvariants {
       // Use the highest term, because an isolated old leader does not know that it was deposed.
       const [leader] = groups.filter(({ isLeader }) => isLeader).toSorted((a, b) => b.term - a.term);
       if (leader?.status().confState.voters.includes(nodeId) === true)
-        this.#fail(`${id} is removed but still a voter of group ${group}`);
+        this.fail(`${id} is removed but still a voter of group ${group}`);
     }
   }
 
@@ -96,15 +127,14 @@ export class ClusterInvariants {
   isPlanned({ replicas }: Pick<PartitionMap, 'replicas'>, { members }: ControlState): void {
     const able = Array.from(members.values()).filter(({ state }) => state === 'active').length;
     const short = replicas.findIndex((ids) => ids.length < Math.min(able, REPLICAS));
-    if (short >= 0)
-      this.#fail(`partition ${short} gets too few replicas although ${able} brokers are active`);
+    if (short >= 0) this.fail(`partition ${short} gets too few replicas although ${able} brokers are active`);
   }
 
   /** Called when a broker applies a map. */
-  isMapped({ epoch, replicas }: PartitionMap): void {
+  #isMapped({ epoch, replicas }: PartitionMap): void {
     const text = JSON.stringify(replicas);
     this.#maps[epoch] ??= text;
-    if (this.#maps[epoch] !== text) this.#fail(`there are two maps of epoch ${epoch}`);
+    if (this.#maps[epoch] !== text) this.fail(`there are two maps of epoch ${epoch}`);
   }
 
   /** Returns the reason why the cluster has not converged, or undefined if it has. */
@@ -123,8 +153,8 @@ export class ClusterInvariants {
     const nodesOf = (ids: readonly string[] = []): string =>
       sorted(ids.map((id) => members.get(id)?.nodeId ?? 0));
     for (const [partition, group] of partitions.entries()) {
-      const groups = Array.from(brokers.values(), ({ node }) => node.group(group));
-      const leader = groups.find((raft) => raft?.isLeader === true);
+      const groups = Array.from(brokers.values(), ({ node }) => node.group(group) ?? []).flat();
+      const [leader] = groups.filter(({ isLeader }) => isLeader).toSorted((a, b) => b.term - a.term);
       if (leader === undefined) return `group ${group} has no leader`;
       const wanted = nodesOf(map.replicas[partition]);
       const { voters, learners } = leader.status().confState;
@@ -132,11 +162,17 @@ export class ClusterInvariants {
       const able = (map.replicas[partition] ?? []).flatMap((id) => members.get(id) ?? []);
       const first = (able.find(({ inMaintenance }) => inMaintenance !== true) ?? able[0])?.nodeId;
       if (leader.lead !== first) return `group ${group} is led by ${leader.lead}, not by ${first}`;
-      if (voters.length + learners.length !== members.size) return `group ${group} lacks some members`;
+      const copies = state.copiesOf(partition).size;
+      if (voters.length + learners.length !== copies) return `group ${group} does not have ${copies} members`;
       if (nodesOf(places[partition]?.replicas) !== wanted)
         return `the placement of group ${group} is not published`;
+      const why = state.copies && this.world.copies.pendingReason(state, partition);
+      if (why !== undefined) return why;
     }
-    return this.#controlPendingReason();
+    const why = this.#controlPendingReason();
+    if (why === undefined)
+      this.world.copies.converged(state, ({ node }) => this.destroyed.has(node.id) || this.lost.has(node.id));
+    return why;
   }
 
   /** The control group has converged when it would survive the loss of one more machine. */
@@ -151,7 +187,7 @@ export class ClusterInvariants {
       : `node ${dead} is destroyed and still a voter of the control group`;
   }
 
-  #fail(message: string): void {
+  fail(message: string): void {
     this.violation ??= new Violation(message);
   }
 }

@@ -2,12 +2,19 @@ import { systemClock } from '@ringwatch/kernel/system';
 import { expect, test } from 'vitest';
 import { simulateCluster } from './simulate-cluster.ts';
 
-const SEEDS = Array.from({ length: 6 }, (_, i) => i + 1);
+const SEEDS = Array.from({ length: 8 }, (_, i) => i + 1);
 
-test.each(SEEDS)('the cluster invariants hold under membership changes, seed %i', async (seed) => {
-  const { violation, counters } = await simulateCluster({ seed, clock: systemClock });
-  expect(violation).toBeUndefined();
-  expect(counters.operations).toBeGreaterThan(300);
-  // Every third seed replaces all three machines.
-  expect(counters.replaced).toBe(seed % 3 === 0 ? 3 : 0);
-});
+test.each(SEEDS)(
+  'the cluster invariants hold while brokers join, leave and move partitions, seed %i',
+  { timeout: 180_000 },
+  async (seed) => {
+    const { violation, counters } = await simulateCluster({ seed, clock: systemClock });
+    expect(violation).toBeUndefined();
+    expect(counters.operations).toBeGreaterThan(50);
+    expect(counters.writes).toBeGreaterThan(100);
+    expect(counters.completeReads).toBeGreaterThan(20);
+    // Every third seed replaces all three machines, and every fourth seed starts with an old cluster.
+    expect(counters.replaced).toBe(seed % 3 === 0 ? 3 : 0);
+    expect(counters.finalised).toBe(seed % 4 === 1 ? 1 : 0);
+  },
+);

@@ -1,187 +1,106 @@
 /**
- * One broker of a simulated cluster: the production cluster-management code over a simulated node's Raft
- * groups. Messages between brokers outside Raft arrive instantly or not at all.
+ * One broker of a simulated cluster: its machine, which outlives processes, and its calls to other brokers.
  */
-import {
-  ClusterReconciler,
-  ControlMachine,
-  encodeControl,
-  type ControlEntry,
-  type Founding,
-  type MemberProfile,
-  type MovedGroup,
-  type LivenessReport,
-} from '@ringwatch/cluster';
-import { Fault, type Clock } from '@ringwatch/kernel';
-import type { GroupId, RaftGroup } from '@ringwatch/raft-node';
-import type { ClusterInvariants, ClusterSettings } from './cluster-invariants.ts';
+import type { ControlState, Founding, MemberProfile } from '@ringwatch/cluster';
+import { Fault, type Random } from '@ringwatch/kernel';
+import type { NodeId } from '@ringwatch/raft';
+import type { GroupId } from '@ringwatch/raft-node';
+import type { RaftInvariants } from '../raft-simulation/raft-invariants.ts';
+import type { SimulatedNetwork } from '../raft-simulation/simulated-network.ts';
 import type { SimulatedNode } from '../raft-simulation/simulated-node.ts';
-import type { ProcessLife } from '../raft-simulation/simulated-process.ts';
+import type { VirtualTime } from '../raft-simulation/virtual-time.ts';
+import type { BrokerProcess } from './broker-process.ts';
+import type { ClusterInvariants, ClusterSettings } from './cluster-invariants.ts';
+import type { CopyInvariants } from './copy-invariants.ts';
+import type { HistoryCopy } from './simulated-history.ts';
 
 /** State shared by all brokers of a run. */
 export interface BrokerWorld {
   readonly founding: Founding;
-  readonly control: GroupId;
-  readonly partitions: readonly GroupId[];
   readonly settings: ClusterSettings;
-  readonly nowMs: () => number;
-  /** Returns the brokers that `from` can currently reach in both directions, including itself. */
-  readonly heardBy: (from: SimulatedBroker) => readonly SimulatedBroker[];
+  readonly time: VirtualTime;
+  readonly random: Random;
+  readonly network: SimulatedNetwork;
+  readonly brokers: ReadonlyMap<NodeId, SimulatedBroker>;
+  readonly raftInvariants: ReadonlyMap<GroupId, RaftInvariants>;
   readonly rules: ClusterInvariants;
-  /** Decides whether a new map is proposed again later. */
+  readonly copies: CopyInvariants;
+  /** Decides whether a proposal arrives a second time, later. */
   readonly isRepeated: () => boolean;
 }
 
-const TURN_EVERY_MS = 500;
-const ANSWER_TIMEOUT_MS = 10_000;
-const REPEATED_MS = 15_000;
+const CONTACTS_MAX = 10;
+const CALL_DELAY_MS_MAX = 20;
+const CALL_TIMEOUT_MS = 3_000;
 
 export class SimulatedBroker {
-  machine: ControlMachine | undefined;
-  /** Virtual time of the last contact with each other broker, by ID. */
-  readonly heardMs = new Map<string, number>();
-  #clock: Clock | undefined;
+  /** The embedded store, by partition. */
+  readonly copies = new Map<number, HistoryCopy>();
+  /** Returns the control state of the current or the last process. */
+  state: (() => ControlState) | undefined;
+  /** The virtual times of the latest heartbeats from each other broker, by id. */
+  readonly contacts = new Map<string, number[]>();
+  /** Undefined until a process has opened its replicas, and after it has exited. */
+  process: BrokerProcess | undefined;
 
   constructor(
     readonly node: SimulatedNode,
     readonly member: MemberProfile,
-    private readonly world: BrokerWorld,
+    readonly world: BrokerWorld,
   ) {}
 
-  /** Creates the control group's state machine for the next process. */
-  newMachine(onApplied: (index: number, hash: number) => void): ControlMachine {
-    const fail = (fault: Fault): void => {
-      throw fault;
+  recordContact(id: string): void {
+    const times = this.contacts.get(id) ?? [];
+    if (times.push(this.world.time.nowMs) > CONTACTS_MAX) times.shift();
+    this.contacts.set(id, times);
+  }
+
+  /** Whether a request to `other` would get a response now. */
+  reaches({ node }: SimulatedBroker): boolean {
+    const { network } = this.world;
+    if (!node.isUp || node.isPaused || !this.node.isUp || this.node.isPaused) return false;
+    return (
+      node === this.node || !(network.isCut(this.node.id, node.id) || network.isCut(node.id, this.node.id))
+    );
+  }
+
+  /** Returns the broker that has a `host:port`. The host is its id, which contains its node id. */
+  at(address: string): SimulatedBroker | undefined {
+    return this.world.brokers.get(Number.parseInt(address.slice(1), 10));
+  }
+
+  /**
+   * Runs `handle` in the process of another broker. The request and the response are delayed, and either
+   * may be lost.
+   * @throws {Fault} the handler's fault, `unavailable` if no process listens, or `deadline_exceeded`.
+   */
+  call<T>(to: SimulatedBroker | undefined, handle: (process: BrokerProcess) => Promise<T>): Promise<T> {
+    const { time, random } = this.world;
+    const [own, target] = [this.process, to?.process];
+    if (to === undefined || target === undefined)
+      return Promise.reject(new Fault('unavailable', 'the connection was refused'));
+    const send = (receiver: BrokerProcess | undefined, arrive: () => void): void => {
+      const isLost = !this.reaches(to) || to.process !== target;
+      if (!isLost) time.after(random.next() * CALL_DELAY_MS_MAX, () => receiver?.life.enter(arrive));
     };
-    const machine = new ControlMachine(this.world.founding, () => undefined, fail);
-    this.machine = machine;
-    const apply = machine.apply.bind(machine);
-    machine.apply = (entries, done) => {
-      const before = machine.state.members;
-      const known = [...before.values()];
-      apply(entries, () => {
-        onApplied(machine.state.appliedIndex, hashOf(JSON.stringify(machine.state.snapshot())));
-        for (const was of known) {
-          const member = machine.state.members.get(was.id);
-          if (member === undefined) this.world.rules.isForgotten(was);
-          else if (member.state === 'down' && was.state !== 'down') this.world.rules.isDown(member);
-        }
-        this.world.rules.isMapped(machine.state.map);
-        done();
+    return new Promise((resolve, reject) => {
+      const cancel = own?.clock.after(CALL_TIMEOUT_MS, () => {
+        reject(new Fault('deadline_exceeded', 'the broker did not respond'));
       });
-    };
-    return machine;
-  }
-
-  /** Runs cluster management in a newly started process, until that process exits. */
-  start(life: ProcessLife, clock: Clock): void {
-    this.#clock = clock;
-    this.heardMs.clear();
-    this.silentMs = new Map();
-    const { control, partitions, settings } = this.world;
-    const machine = this.machine as ControlMachine;
-    const work = new ClusterReconciler({
-      ...settings,
-      member: this.member,
-      control: {
-        get state() {
-          return machine.state;
-        },
-        group: this.#port(control),
-        timeMs: this.world.nowMs,
-        propose: (entry) => this.propose(entry),
-      },
-      partitions: partitions.map((id) => this.#port(id)),
-      sights: () => this.#sights(),
-      clock,
-    });
-    const schedule = (): void => {
-      clock.after(TURN_EVERY_MS, () => {
-        void work
-          .turn()
-          .catch(giveUpFaults)
-          .then(() => life.enter(schedule));
+      send(target, () => {
+        const response = handle(target);
+        const respond = (): void =>
+          send(own, () => {
+            cancel?.();
+            resolve(response);
+          });
+        response.then(respond, respond);
       });
-    };
-    schedule();
-  }
-
-  /** Forwards a proposal to the control group's leader, as a real broker does. */
-  async propose(entry: ControlEntry): Promise<void> {
-    if (entry.kind === 'map') this.world.rules.isPlanned(entry, (this.machine as ControlMachine).state);
-    const lead = this.node.group(this.world.control)?.lead;
-    const leader = this.world.heardBy(this).find(({ node }) => node.id === lead);
-    if (leader === undefined) throw new Fault('unavailable', 'no known leader');
-    await new Promise<void>((resolve, reject) => {
-      this.#clock?.after(ANSWER_TIMEOUT_MS, () => reject(new Fault('deadline_exceeded', 'no answer')));
-      leader.node.enter(() => void leader.#proposeHere(entry).then(resolve, reject));
     });
-  }
-
-  async #proposeHere(entry: ControlEntry): Promise<void> {
-    const group = this.node.group(this.world.control) as RaftGroup;
-    const machine = this.machine as ControlMachine;
-    const { index } = await group.propose(encodeControl(entry, this.world.nowMs()));
-    if (entry.kind === 'map' && this.world.isRepeated())
-      this.#clock?.after(REPEATED_MS, () => void this.#repeat(entry));
-    const refusal = machine.refusalOf(index);
-    if (refusal !== undefined) throw refusal;
-  }
-
-  /** Repeats a proposal, as a leader does after a timeout. */
-  async #repeat(entry: ControlEntry): Promise<void> {
-    const group = this.node.group(this.world.control);
-    await group?.propose(encodeControl(entry, this.world.nowMs())).catch(giveUpFaults);
-  }
-
-  #sights(): ReadonlyMap<string, LivenessReport> {
-    const atMs = (this.#clock as Clock).monotonicMs();
-    return new Map(this.world.heardBy(this).map(({ member, silentMs }) => [member.id, { atMs, silentMs }]));
-  }
-
-  /** Time since the last contact with each other broker. The simulation keeps it current. */
-  silentMs: ReadonlyMap<string, number> = new Map();
-
-  /** Binds to the current process's group, so that code of an exited process gets no response. */
-  #port(id: GroupId): MovedGroup {
-    const group = this.node.group(id) as RaftGroup;
-    const { rules } = this.world;
-    return {
-      get isLeader() {
-        return group.isLeader;
-      },
-      get lead() {
-        return group.lead;
-      },
-      get term() {
-        return group.term;
-      },
-      get members() {
-        return group.status().confState;
-      },
-      status: async () => {
-        const { hardState, progress } = group.status();
-        const members = Array.from(progress, ([member, { match, state, recentActive }]) => {
-          return { id: member, match, state, isActive: recentActive };
-        });
-        return { hardState, progress: members };
-      },
-      changeMembers: (change) => {
-        rules.changes(group, change);
-        return group.changeMembers({ ...change, context: new Uint8Array(0) });
-      },
-      transferLeadership: async (to) => group.transferLeadership(to),
-    };
   }
 }
 
 /** Ignores faults, because the operation is retried. Any other error is a bug. */
-function giveUpFaults(error: unknown): void {
+export function ignoreFault(error: unknown): void {
   if (!(error instanceof Fault)) throw error;
-}
-
-function hashOf(text: string): number {
-  let hash = 0;
-  for (let i = 0; i < text.length; i++) hash = (Math.imul(hash, 31) + text.charCodeAt(i)) >>> 0;
-  return hash;
 }

@@ -1,19 +1,36 @@
 /** The operator of a simulated cluster, and the machine failures that the operator responds to. */
-import type { ControlEntry, ControlState, MemberProfile } from '@ringwatch/cluster';
-import { profileOf } from '@ringwatch/cluster/fake';
-import { Fault, randomBelow, type Random } from '@ringwatch/kernel';
+import {
+  CLUSTER_VERSION,
+  type ControlEntry,
+  type ControlState,
+  type MemberProfile,
+} from '@ringwatch/cluster';
+import { randomBelow, type Random } from '@ringwatch/kernel';
 import type { NodeId } from '@ringwatch/raft';
 import type { SimulatedNetwork } from '../raft-simulation/simulated-network.ts';
 import type { SimulatedNode } from '../raft-simulation/simulated-node.ts';
 import type { VirtualTime } from '../raft-simulation/virtual-time.ts';
 import type { ClusterInvariants, ClusterSettings } from './cluster-invariants.ts';
-import type { SimulatedBroker } from './simulated-broker.ts';
+import { profileFor, type Scenario } from './scenario.ts';
+import { ignoreFault, type SimulatedBroker } from './simulated-broker.ts';
 
 /** `away` counts brokers that returned, `lost` those that did not, `replaced` those with a successor. */
-const COUNTS = { joins: 0, leaves: 0, away: 0, lost: 0, replaced: 0, reweights: 0, rests: 0, cuts: 0 };
+const COUNTS = {
+  joins: 0,
+  leaves: 0,
+  away: 0,
+  lost: 0,
+  replaced: 0,
+  reweights: 0,
+  rests: 0,
+  cuts: 0,
+  moveCrashes: 0,
+  finalised: 0,
+};
 export type OperatorCounts = Readonly<typeof COUNTS>;
 
 export interface OperatorWorld {
+  readonly scenario: Scenario;
   readonly settings: ClusterSettings;
   readonly time: VirtualTime;
   readonly random: Random;
@@ -23,16 +40,17 @@ export interface OperatorWorld {
   /** The newest state that any broker has. */
   readonly state: () => ControlState;
   /** Starts a broker on an empty disk. */
-  readonly add: (id: NodeId, member: MemberProfile) => void;
+  readonly add: (id: NodeId) => void;
 }
 
 const MEMBERS_MIN = 3;
-const MEMBERS_MAX = 6;
 const OPERATE_MEAN_MS = 12_000;
 /** A broker that stays away for longer may be removed from the cluster. */
 const AWAY_MS_MAX = 35_000;
 /** A replacement starts within this time: before or after its predecessor is marked down. */
 const REPLACE_MS_MAX = 25_000;
+const FINALISE_MS_MAX = 120_000;
+const MOVE_CRASH_MEAN_MS = 4_000;
 const POLL_MS = 1_000;
 
 export class SimulatedOperator {
@@ -45,14 +63,54 @@ export class SimulatedOperator {
 
   constructor(private readonly world: OperatorWorld) {}
 
-  /** Adds, removes, reweights, disconnects and kills brokers until {@link stop}. */
-  operateAtRandom(): void {
+  /** Operates the cluster as the scenario prescribes, until {@link stop}. */
+  start(): void {
+    const { scenario, time, random } = this.world;
+    if (scenario.isOld) time.after(random.next() * FINALISE_MS_MAX, () => this.#finalise());
+    this.#crashMoves();
+    if (scenario.isReplacing) this.#replaceAll();
+    else this.#grow();
+  }
+
+  #grow(): void {
+    const { scenario, brokers, time } = this.world;
+    if (brokers.size >= scenario.growsTo) return this.#operateAtRandom();
+    this.#join();
+    time.after(POLL_MS, () => this.#grow());
+  }
+
+  #finalise(): void {
+    if (this.world.state().clusterVersion === CLUSTER_VERSION) return void this.counts.finalised++;
+    this.#propose({ kind: 'version', version: CLUSTER_VERSION });
+    this.world.time.after(POLL_MS, () => this.#finalise());
+  }
+
+  /** Crashes brokers that are the target or the source of a move. */
+  #crashMoves(): void {
+    const { time, random, brokers } = this.world;
+    time.after(-Math.log(1 - random.next()) * MOVE_CRASH_MEAN_MS, () => {
+      if (this.#isStopped) return;
+      const state = this.world.state();
+      const partition = randomBelow(random, state.placements.length);
+      const moving = [...brokers.values()].filter(({ member: { id }, copies }) => {
+        const isSource = copies.has(partition) && state.copies?.isAssigned(partition, id) === false;
+        return isSource || state.copiesOf(partition).get(id) === 'copying';
+      });
+      const node = moving[randomBelow(random, moving.length)]?.node;
+      if (node?.isUp === true) this.counts.moveCrashes++;
+      node?.crash();
+      this.#crashMoves();
+    });
+  }
+
+  /** Adds, removes, reweights, disconnects and kills brokers. */
+  #operateAtRandom(): void {
     const { time, random } = this.world;
     time.after(-Math.log(1 - random.next()) * OPERATE_MEAN_MS, () => {
       if (this.#isStopped) return;
       this.#stopRemoved();
       this.#operateOnce();
-      this.operateAtRandom();
+      this.#operateAtRandom();
     });
   }
 
@@ -61,13 +119,14 @@ export class SimulatedOperator {
   }
 
   /** Destroys each current broker and starts an empty one, each time the cluster is at rest. */
-  replaceAll(): void {
+  #replaceAll(): void {
     this.#toReplace = this.#nodes;
     this.#replaceNext();
   }
 
-  /** The unfinished work of {@link replaceAll}; undefined when there is none. */
+  /** Returns the operator's unfinished work, or undefined if there is none. */
   pending(): string | undefined {
+    if (this.world.state().clusterVersion < CLUSTER_VERSION) return 'the cluster is not finalised yet';
     const { length } = this.#toReplace;
     return length === 0 ? undefined : `${length} brokers are not replaced yet`;
   }
@@ -105,7 +164,8 @@ export class SimulatedOperator {
     const one = members[randomBelow(random, members.length)];
     const node = brokers.get(one?.nodeId ?? 0)?.node;
     const chance = random.next();
-    if (this.#joining !== undefined || (chance < 0.35 && members.length < MEMBERS_MAX)) this.#join();
+    if (this.#joining !== undefined || (chance < 0.35 && members.length < this.world.scenario.membersMax))
+      this.#join();
     else if (one === undefined || node === undefined) return;
     else if (chance < 0.5 && staying.length > MEMBERS_MIN) {
       this.counts.leaves++;
@@ -123,6 +183,7 @@ export class SimulatedOperator {
       const isLost = chance > 0.85 && staying.length > MEMBERS_MIN;
       this.counts[isLost ? 'lost' : 'away']++;
       this.absent.add(node);
+      if (isLost) rules.lost.add(node.id);
       node.kill();
       if (!isLost) time.after(random.next() * AWAY_MS_MAX, () => this.#bringBack(node));
     }
@@ -162,7 +223,7 @@ export class SimulatedOperator {
 
   /** One attempt of a new broker to join. @returns true when it was admitted and has started. */
   #join(): boolean {
-    const member = (this.#joining ??= profileOf(`b${this.world.brokers.size + 1}`));
+    const member = (this.#joining ??= profileFor(this.world.brokers.size + 1, this.world.scenario));
     const nodeId = this.world.state().members.get(member.id)?.nodeId;
     if (nodeId === undefined) {
       this.#propose({ kind: 'join', member });
@@ -170,17 +231,13 @@ export class SimulatedOperator {
     }
     this.#joining = undefined;
     this.counts.joins++;
-    this.world.add(nodeId, member);
+    this.world.add(nodeId);
     return true;
   }
 
   #propose(entry: ControlEntry): void {
-    const up = [...this.world.brokers.values()].filter(({ node }) => node.isUp);
-    const broker = up[randomBelow(this.world.random, up.length)];
-    broker?.node.enter(() => {
-      void broker.propose(entry).catch((error: unknown) => {
-        if (!(error instanceof Fault)) throw error;
-      });
-    });
+    const up = [...this.world.brokers.values()].flatMap(({ process }) => process ?? []);
+    const process = up[randomBelow(this.world.random, up.length)];
+    process?.life.enter(() => void process.propose(entry).catch(ignoreFault));
   }
 }

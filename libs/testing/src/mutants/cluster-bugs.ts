@@ -1,4 +1,4 @@
-/** Bugs planted in cluster management: membership changes and partition placement. */
+/** Bugs planted in cluster management: membership changes, partition moves and routed reads. */
 import type { PlantedBug } from './planted-bug.ts';
 
 const MOVE = 'libs/cluster/src/partition-move.ts';
@@ -7,6 +7,11 @@ const WORK = 'libs/cluster/src/cluster-reconciler.ts';
 const STATE = 'libs/cluster/src/control-state.ts';
 const DUTIES = 'libs/cluster/src/duties.ts';
 const DETECTOR = 'libs/cluster/src/failure-detector.ts';
+const COPIES = 'libs/cluster/src/copy-table.ts';
+const REPLICAS = 'libs/cluster-node/src/hosting/replica-reconciler.ts';
+const FAN_OUT = 'libs/query/src/routing/fan-out.ts';
+const LOCAL_READER = 'libs/query/src/port/local-reader.ts';
+const MULTI_RAFT = 'libs/raft-node/src/multi-raft.ts';
 
 export const CLUSTER_BUGS: readonly PlantedBug[] = [
   {
@@ -86,7 +91,11 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
         find: 'if (this.holders.has(id)) return',
         replace: 'if (false) return',
       },
-      { file: DUTIES, find: 'if (isRemovable && !holders.has(id))', replace: 'if (isRemovable)' },
+      {
+        file: DUTIES,
+        find: 'isRemovable && !holders.has(id) && !awaitsRelease(state, id)',
+        replace: 'isRemovable',
+      },
     ],
   },
   {
@@ -131,5 +140,69 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
     title: 'a member that is down keeps its vote in the control group',
     why: 'After one machine was replaced, the loss of a second one leaves the group without a quorum.',
     edits: [{ file: DUTIES, find: 'Math.max(up.length, CONTROL_VOTERS_MIN)', replace: 'members.length' }],
+  },
+  {
+    id: 'M12',
+    title: 'a copy is reported complete before its history is copied',
+    why: 'The source deletes history that its replacement lacks.',
+    edits: [
+      {
+        file: REPLICAS,
+        find: '!host.isDiskFull && history.isComplete(partition)',
+        replace: '!host.isDiskFull',
+      },
+    ],
+  },
+  {
+    id: 'M13',
+    title: 'a copy is released without regard to its replacements',
+    why: 'A voter that is still copying replaces a complete copy.',
+    edits: [
+      {
+        file: COPIES,
+        find: "copies.get(other) === 'complete' && voters.includes(other)",
+        replace: 'voters.includes(other)',
+      },
+    ],
+  },
+  {
+    id: 'M14',
+    title: 'a broker drops a replica as soon as the map omits it',
+    why: 'The copy is deleted before its move has finished.',
+    edits: [
+      {
+        file: REPLICAS,
+        find: 'isOpen && !isHeld && state.copies?.isAssigned(partition, self) !== true',
+        replace: 'isOpen && state.copies?.isAssigned(partition, self) === false',
+      },
+    ],
+  },
+  {
+    id: 'M15',
+    title: 'a read omits an unreachable partition without a gap',
+    why: 'A partial response looks complete.',
+    edits: [{ file: FAN_OUT, find: 'if (this.#unreachable.size > 0)', replace: 'if (false)' }],
+  },
+  {
+    id: 'M16',
+    title: 'a read from a lagging replica reports no gap',
+    why: 'Acknowledged writes are silently missing.',
+    edits: [
+      { file: LOCAL_READER, find: 'const gaps = read.lastResortGaps ?? [];', replace: 'const gaps = [];' },
+    ],
+  },
+  {
+    id: 'M17',
+    title: 'a read continues after its replica was dropped',
+    why: 'Deleted history looks like a host without data.',
+    edits: [{ file: LOCAL_READER, find: 'if (lost === undefined) return;', replace: 'if (true) return;' }],
+  },
+  {
+    id: 'M18',
+    title: 'a dropped replica leaves no tombstone',
+    why: 'A broker that gets the partition back has lost its vote, and may vote twice in a term.',
+    edits: [
+      { file: MULTI_RAFT, find: 'writeTombstone(this.#options.wal, id);', replace: 'void writeTombstone;' },
+    ],
   },
 ];

@@ -3,8 +3,8 @@
  * in its own scratch copy and must be found within ten minutes, by a simulated run (whose seed is printed) or
  * by a conformance scenario. An unmodified copy must pass first.
  *
- * Options: `--bug ID` runs one bug, `--minutes M` sets the time limit, `--seeds N` sets the number of seeds
- * for the unmodified copy, and `--keep` keeps the copies.
+ * Options: `--bug ID,ID` selects bugs, `--minutes M` sets the time limit, `--seeds N` sets the number of
+ * seeds for the unmodified copy, and `--keep` keeps the copies.
  */
 import { exit, stdout } from 'node:process';
 import { parseArgs } from 'node:util';
@@ -68,7 +68,7 @@ function named(failing: readonly string[]): string {
   return rest > 0 ? `${shown} and ${rest} more` : shown;
 }
 
-const bugs = subject.bugs.filter(({ id }) => values.bug === undefined || id === values.bug);
+const bugs = subject.bugs.filter(({ id }) => values.bug === undefined || values.bug.split(',').includes(id));
 if (bugs.length === 0) throw new Error(`unknown bug ID ${values.bug}`);
 
 let failed = 0;

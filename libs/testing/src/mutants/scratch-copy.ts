@@ -10,7 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { rolldown } from 'rolldown';
 import { edited, type PlantedBug } from './planted-bug.ts';
@@ -48,7 +48,7 @@ export class ScratchCopy {
     const bundle = await rolldown({
       input: join(this.folder, entry),
       platform: 'node',
-      external: [/^node:/, ...this.#others],
+      external: [/^node:/, ...Array.from(this.#others, (name) => new RegExp(`^${name}(/|$)`))],
       resolve: { conditionNames: ['@ringwatch/source', 'node', 'import'] },
     });
     await bundle.write({ file, format: 'esm' });
@@ -71,9 +71,11 @@ export class ScratchCopy {
     symlinkSync(to, join(this.folder, 'node_modules/@ringwatch', name));
     const manifest = JSON.parse(readFileSync(join(to, 'package.json'), 'utf8')) as Manifest;
     for (const other of Object.keys(manifest.dependencies ?? {})) {
-      if (other.startsWith('@') || this.#others.has(other)) continue;
+      if (other.startsWith('@ringwatch/') || this.#others.has(other)) continue;
       this.#others.add(other);
-      symlinkSync(join(root, 'node_modules', other), join(this.folder, 'node_modules', other));
+      const link = join(this.folder, 'node_modules', other);
+      mkdirSync(dirname(link), { recursive: true });
+      symlinkSync(join(root, 'node_modules', other), link);
     }
   }
 }
@@ -81,4 +83,15 @@ export class ScratchCopy {
 /** Reads the unmodified source file, to which every edit must apply. */
 export function workspaceText(file: string): string {
   return readFileSync(join(root, file), 'utf8');
+}
+
+/** Returns the packages together with every workspace package that they depend on. */
+export function withDependencies(packages: readonly string[]): readonly string[] {
+  const all = new Set(packages);
+  for (const name of all) {
+    const { dependencies = {} } = JSON.parse(workspaceText(`libs/${name}/package.json`)) as Manifest;
+    for (const other of Object.keys(dependencies))
+      if (other.startsWith('@ringwatch/')) all.add(other.slice('@ringwatch/'.length));
+  }
+  return [...all];
 }

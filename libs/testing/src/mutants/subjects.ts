@@ -7,6 +7,7 @@ import { CLUSTER_BUGS } from './cluster-bugs.ts';
 import { CONSUL_BUGS } from './consul-bugs.ts';
 import type { PlantedBug } from './planted-bug.ts';
 import { REPLICA_BUGS } from './replica-bugs.ts';
+import { withDependencies } from './scratch-copy.ts';
 import { SOAK_BUGS } from './soak-bugs.ts';
 
 export interface Subject {
@@ -40,7 +41,7 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
     cleanSeeds: 300,
   },
   cluster: {
-    packages: ['kernel', 'hash-ring', 'raft', 'raft-node', 'cluster', 'testing'],
+    packages: withDependencies(['testing']),
     bugs: CLUSTER_BUGS,
     simulator: {
       file: 'libs/testing/src/cluster-simulation/simulate-cluster.ts',

@@ -23,6 +23,8 @@ export interface Shadow {
   /** The configuration at the last change of the commit index, and after the last applied entry. */
   confState: ConfState | undefined;
   members: ConfState | undefined;
+  /** The end of a log that the node deleted. The node does not vote for a candidate that is behind it. */
+  deletedLog: { readonly index: number; readonly term: number } | undefined;
 }
 
 /** A log change that is not durable yet. */
@@ -54,6 +56,8 @@ export function hasDurably({ durableTerms, durableLast }: Shadow, index: number,
 /** True if `voter` would vote for `candidate`, judging by their durable logs only (Raft §5.4.1). */
 export function mayLead(candidate: Shadow, voter: Shadow): boolean {
   const [own, its] = [lastTerm(candidate), lastTerm(voter)];
+  const { term, index } = voter.deletedLog ?? { term: 0, index: 0 };
+  if (own < term || (own === term && candidate.durableLast < index)) return false;
   return own > its || (own === its && candidate.durableLast >= voter.durableLast);
 }
 

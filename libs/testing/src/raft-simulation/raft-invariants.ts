@@ -8,7 +8,8 @@
  * 4. State machine safety: nodes at the same applied index have the same state.
  * 5. A committed entry is durable on a majority of the committing leader's voters, and on every node that
  *    could be elected afterwards.
- * 6. A node's last acknowledgement and its vote survive every crash.
+ * 6. A node's last acknowledgement and its vote survive every crash. Its vote also survives the deletion
+ *    of its log.
  * 7. Terms, commit indices and applied indices never decrease; applied <= committed <= last; applied entries
  *    are durable; a leader's `next` exceeds `match`; there is no gap between snapshot and log.
  * 8. A read is served at or after the index that was committed when it began.
@@ -37,6 +38,8 @@ export class RaftInvariants {
   readonly #leaders = new Map<number, NodeId>();
   /** Each node's vote, by term. */
   readonly #votes = new Map<number, Map<NodeId, NodeId>>();
+  /** The last vote of each node that has deleted its log. */
+  readonly #votesAtRemoval = new Map<NodeId, Shadow['voted']>();
   /** Every entry that was ever written anywhere, by index and term. */
   readonly #entries = new Map<number, Known>();
   /** Terms of the committed entries, by index, and the terms in which they were committed. */
@@ -84,10 +87,29 @@ export class RaftInvariants {
       applied: FIRST_INDEX,
       confState: undefined,
       members: undefined,
+      deletedLog: before?.deletedLog,
     };
     if (before !== undefined) checkDurability(id, log, shadow);
     this.#shadows.set(id, shadow);
     this.#intercept(log, shadow);
+  }
+
+  isWatching(id: NodeId): boolean {
+    return this.#shadows.has(id);
+  }
+
+  /** Called when a node has opened the group. A node that deleted its log must still know its last vote. */
+  opened(id: NodeId, log: GroupLog, deletedLog: Shadow['deletedLog']): void {
+    this.#of(id).deletedLog = deletedLog;
+    const voted = this.#votesAtRemoval.get(id);
+    if (voted !== undefined) checkVote(id, log, voted);
+  }
+
+  /** Records that a node deletes its log. */
+  removed(id: NodeId): void {
+    const { voted } = this.#of(id);
+    if (voted.term > 0) this.#votesAtRemoval.set(id, voted);
+    this.#shadows.delete(id);
   }
 
   /** Starts a flush of the staged changes. The returned function records whether they became durable. */
@@ -121,9 +143,9 @@ export class RaftInvariants {
     if (message.type === 'MsgVoteResp') {
       const { term, to } = message;
       const { voted } = shadow;
-      if (voted.term === term && voted.vote !== to) fail(`${message.from} voted twice in term ${term}`);
       if (term > voted.term) shadow.voted = { term, vote: to };
       const votes = this.#votes.get(term) ?? new Map<NodeId, NodeId>();
+      if ((votes.get(message.from) ?? to) !== to) fail(`${message.from} voted twice in term ${term}`);
       this.#votes.set(term, votes.set(message.from, to));
     }
   }
@@ -334,6 +356,10 @@ function checkDurability(id: NodeId, log: GroupLog, { acknowledged, voted }: Sha
   if (!compacted && own !== acknowledged.term && lastTerm <= acknowledged.term) {
     fail(`${id} has lost entry ${acknowledged.index} of term ${acknowledged.term}, which it acknowledged`);
   }
+  checkVote(id, log, voted);
+}
+
+function checkVote(id: NodeId, log: GroupLog, voted: Shadow['voted']): void {
   const { term, vote } = log.hardState;
   if (term < voted.term || (term === voted.term && vote !== voted.vote)) {
     fail(`${id} has lost its vote for ${voted.vote} in term ${voted.term}`);

@@ -11,8 +11,9 @@ import {
   type GroupId,
   type GroupOptions,
   type RaftGroup,
+  type TimingOptions,
 } from '@ringwatch/raft-node';
-import { SimulatedCrash, SimulatedLogDisk } from '@ringwatch/raft-node/internal';
+import { SimulatedCrash, SimulatedLogDisk, TOMBSTONE_BASE } from '@ringwatch/raft-node/internal';
 import { KeyValueMachine } from './key-value-machine.ts';
 import { Violation, type RaftInvariants } from './raft-invariants.ts';
 import { SimulatedTransport, type SimulatedNetwork } from './simulated-network.ts';
@@ -34,18 +35,10 @@ export interface NodeWorld {
   readonly limits: GroupLimits;
   /** Called when a process exits, so that the run can restart it. */
   readonly onCrash: (node: SimulatedNode) => void;
-  /** Called when a process has started and opened its groups. */
-  readonly onStart?: (node: SimulatedNode, process: Pick<Process, 'life' | 'clock'>) => void;
-  /** Overrides the options of a group that has its own members or state machine. */
-  readonly optionsOf?: (
-    node: NodeId,
-    group: GroupId,
-    onApplied: OnApplied,
-  ) => Partial<Pick<GroupOptions, 'machine' | 'members'>>;
+  readonly timing?: TimingOptions;
+  /** Opens the groups of a new process. By default, a process opens every group with a key-value machine. */
+  readonly openGroups?: (node: SimulatedNode, life: ProcessLife) => void;
 }
-
-/** Receives the hash of all entries up to an index. */
-type OnApplied = (index: number, hash: number) => void;
 
 /** The flow-control limits of a group. */
 export type GroupLimits = Pick<GroupOptions, 'messageBytesMax' | 'inflightMessagesMax' | 'applyingBytesMax'>;
@@ -55,7 +48,9 @@ interface Process {
   readonly clock: SimulatedClock;
   readonly raft: MultiRaft;
   readonly wal: Wal;
-  readonly machines: ReadonlyMap<GroupId, KeyValueMachine>;
+  readonly machines: Map<GroupId, KeyValueMachine>;
+  /** The invariants of the groups that have a log on this node. */
+  readonly watched: Map<GroupId, RaftInvariants>;
 }
 
 const SEGMENT_BYTES = 32 * 1024;
@@ -94,6 +89,15 @@ export class SimulatedNode {
 
   get isPaused(): boolean {
     return this.#process?.life.isPaused ?? false;
+  }
+
+  get isDiskFull(): boolean {
+    return this.#process?.raft.isDiskFull ?? false;
+  }
+
+  /** The groups that have a log. */
+  get logs(): readonly GroupId[] {
+    return this.#process?.raft.stored.logs ?? [];
   }
 
   group(id: GroupId): RaftGroup | undefined {
@@ -192,21 +196,19 @@ export class SimulatedNode {
       clock,
       onBroken: () => undefined,
     });
-    this.#watchFlushes(wal);
-    const machines = new Map<GroupId, KeyValueMachine>();
-    const options = new Map<GroupId, Pick<GroupOptions, 'machine' | 'members'>>();
+    // The logs of earlier processes are checked now, whether or not their groups are opened again.
+    const watched = new Map<GroupId, RaftInvariants>();
     for (const [group, invariants] of world.invariants) {
+      if (!invariants.isWatching(id)) continue;
       invariants.watch(id, wal.group(group));
-      const onApplied = (index: number, hash: number): void => invariants.applied(id, index, hash);
-      const machine = new KeyValueMachine(onApplied, (work) => this.#later(life, work));
-      machines.set(group, machine);
-      const own = world.optionsOf?.(id, group, onApplied) ?? (this.members && { members: this.members });
-      options.set(group, { machine, ...own });
+      watched.set(group, invariants);
     }
+    this.#watchFlushes(wal, watched);
     const transport = new SimulatedTransport(world.network, id, life, (message, group) =>
       world.invariants.get(group)?.sent(message),
     );
     const raft = new MultiRaft({
+      ...world.timing,
       nodeId: id,
       wal,
       snapshots: new SnapshotFiles(disk, 'raft/snapshots'),
@@ -216,24 +218,52 @@ export class SimulatedNode {
       defer: (run) => void world.time.after(world.random.next() * TURN_MS_MAX, () => life.enter(run)),
       onBroken: () => world.time.after(0, () => this.#broken(life)),
     });
-    this.#process = { life, clock, raft, wal, machines };
-    for (const [group, own] of options) {
-      // Every second group holds back log compaction itself, like an application that reads the log.
-      const holds = group % 2 === 0;
-      const open = raft.open({
-        id: group,
-        ...own,
-        ...world.limits,
-        snapshotEveryBytes: SNAPSHOT_EVERY_BYTES,
-        ...(!holds && { retainFrom: (index) => index - RETAINED_ENTRIES + 1 }),
-        holds,
-        onApplied: (index) => {
-          if (holds) open.hold(index - RETAINED_ENTRIES + 1);
-        },
-        onFailed: (fault) => this.#groupFailed(fault),
-      });
+    this.#process = { life, clock, raft, wal, machines: new Map(), watched };
+    if (world.openGroups !== undefined) return world.openGroups(this, life);
+    for (const [group, invariants] of world.invariants) {
+      const onApplied = (index: number, hash: number): void => invariants.applied(id, index, hash);
+      const machine = new KeyValueMachine(onApplied, (work) => this.#later(life, work));
+      this.open({ id: group, machine, ...(this.members && { members: this.members }) });
     }
-    world.onStart?.(this, { life, clock });
+  }
+
+  /** Opens a group in the running process. */
+  open(options: Pick<GroupOptions, 'id' | 'machine' | 'members' | 'onRole' | 'onMembers'>): RaftGroup {
+    const { raft, wal, machines, watched } = this.#process as Process;
+    const { id: group, machine } = options;
+    const invariants = this.world.invariants.get(group) as RaftInvariants;
+    if (!watched.has(group)) invariants.watch(this.id, wal.group(group));
+    watched.set(group, invariants);
+    if (machine instanceof KeyValueMachine) machines.set(group, machine);
+    // Every second group holds back log compaction itself, like an application that reads the log.
+    const holds = group % 2 === 0;
+    const open = raft.open({
+      ...options,
+      ...this.world.limits,
+      snapshotEveryBytes: SNAPSHOT_EVERY_BYTES,
+      ...(!holds && { retainFrom: (index) => index - RETAINED_ENTRIES + 1 }),
+      holds,
+      onApplied: (index) => {
+        if (holds) open.hold(index - RETAINED_ENTRIES + 1);
+      },
+      onFailed: (fault) => this.#groupFailed(fault),
+    });
+    invariants.opened(this.id, wal.group(group), wal.group(TOMBSTONE_BASE + group).snapshotMeta);
+    return open;
+  }
+
+  /** Stops a group in the running process, and keeps its log. */
+  stop(group: GroupId): void {
+    this.#process?.raft.stop(group);
+  }
+
+  /** Deletes a group's log in the running process. Resolves when the deletion is durable. */
+  retire(group: GroupId): Promise<void> {
+    const { raft, machines, watched } = this.#process as Process;
+    watched.get(group)?.removed(this.id);
+    watched.delete(group);
+    machines.delete(group);
+    return raft.retire(group);
   }
 
   /** Creates a process lifetime that ends on an injected crash and checks the invariants after every step. */
@@ -276,7 +306,7 @@ export class SimulatedNode {
   }
 
   #check(): void {
-    for (const [group, invariants] of this.world.invariants) {
+    for (const [group, invariants] of this.#process?.watched ?? []) {
       const raft = this.group(group);
       if (raft !== undefined && raft.failed === undefined) invariants.check(this.id, raft);
     }
@@ -287,14 +317,14 @@ export class SimulatedNode {
     if (fault.reason === 'raft_log_lost') throw fault;
   }
 
-  #watchFlushes(wal: Wal): void {
+  #watchFlushes(wal: Wal, watched: ReadonlyMap<GroupId, RaftInvariants>): void {
     const flush = wal.flush.bind(wal);
     wal.flush = (done) => {
-      const ends = [...this.world.invariants.values()].map((invariants) => invariants.flushBegins(this.id));
+      const ends = Array.from(watched.values(), (invariants) => invariants.flushBegins(this.id));
       flush((fault) => {
         for (const end of ends) end(fault === undefined);
         if (fault === undefined && !wal.needsFlush) {
-          for (const invariants of this.world.invariants.values()) invariants.allDurable(this.id);
+          for (const invariants of watched.values()) invariants.allDurable(this.id);
         }
         done(fault);
       });

@@ -18,6 +18,11 @@ export class VirtualTime {
     return this.#nowMs;
   }
 
+  /** The time of the next event, which may have been cancelled. */
+  get nextMs(): number {
+    return this.#heap[0]?.atMs ?? Infinity;
+  }
+
   /** Calls `run` after `delayMs`. The returned function cancels the call. */
   after(delayMs: number, run: () => void): () => void {
     const event = { atMs: this.#nowMs + Math.max(0, delayMs), order: this.#order++, run, cancelled: false };
