@@ -74,5 +74,9 @@ async function replaceFile(tables: EmbeddedTables): Promise<void> {
 
 async function syncPath(path: string): Promise<void> {
   const file = await open(path, 'r');
-  await file.sync().finally(() => file.close());
+  try {
+    await file.sync();
+  } finally {
+    await file.close();
+  }
 }
