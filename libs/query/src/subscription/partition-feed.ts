@@ -110,7 +110,8 @@ async function* readRelay(
   const schemas = new SchemaTable();
   const reportsIn = ({ block }: { readonly block?: Buffer | undefined }): readonly Report[] =>
     block === undefined ? [] : decodeBlock(block, schemas, LIMITS_CEILING);
-  let [index, isInReset, parts] = [from.fromIndex - 1, false, [] as (readonly Report[])[]];
+  const parts: (readonly Report[])[] = [];
+  let [index, isInReset] = [from.fromIndex - 1, false];
   try {
     for await (const { event } of untilSilent((until) => relay(address, from, until), clock, signal)) {
       if (event?.$case === 'reset') {

@@ -27,7 +27,9 @@ export class ExactSum {
     const remainder = new ExactSum();
     remainder.#parts = [...this.#parts];
     remainder.add(-high);
-    return [high, remainder.#nearest()];
+    const low = remainder.#nearest();
+    // A remainder that was rounded up to half a unit would round the sum a second time.
+    return [high, high + low === high ? low : 0];
   }
 
   #nearest(): number {

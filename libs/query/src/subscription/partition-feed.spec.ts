@@ -1,0 +1,121 @@
+/** Subscriptions under crashes, hangs and moves: every report arrives once and in order. */
+import { EventEmitter } from 'node:events';
+import { isDeepStrictEqual } from 'node:util';
+import type { Cursor, SubscribeEvent } from '@ringwatch/contracts';
+import { settle } from '@ringwatch/kernel/fake';
+import { decodeBlock, LIMITS_CEILING, SchemaTable } from '@ringwatch/metrics';
+import { loadReport, ReplicaBench } from '@ringwatch/replica/fake';
+import { expect, test } from 'vitest';
+import { BROKERS, FaultyCluster } from '../routing/faulty-cluster.suite.ts';
+import { relayEvents } from './relay-events.ts';
+import { serveSubscription, type SubscriptionSource } from './subscription-stream.ts';
+
+const PARTITIONS = 3;
+const SEEDS = 20;
+const TIMEOUT = { timeout: 120_000 };
+
+class Subscriber extends EventEmitter {
+  readonly hostIds = Array.from({ length: PARTITIONS }, (): string[] => []);
+  readonly unreachable = new Set<number>();
+  isSlow = false;
+  readonly #schemas = new SchemaTable();
+
+  write({ event }: SubscribeEvent): boolean {
+    if (event?.$case === 'idle' && event.value.unreachablePartition !== undefined)
+      this.unreachable.add(event.value.unreachablePartition);
+    if (event?.$case === 'applied' || event?.$case === 'reset')
+      for (const { hostId } of decodeBlock(event.value.block as Buffer, this.#schemas, LIMITS_CEILING))
+        this.hostIds[event.value.partition]?.push(hostId);
+    return !this.isSlow;
+  }
+}
+
+function subscribeTo(cluster: FaultyCluster, tamper = (cursor: Cursor): Cursor => cursor) {
+  const benches = Array.from(
+    { length: PARTITIONS },
+    () => new ReplicaBench({ clock: cluster.clock, defer: queueMicrotask }),
+  );
+  const brokerOf = (id: string) => ({
+    partitionCount: PARTITIONS,
+    clock: cluster.clock,
+    feedOf: (at: number) => (cluster.tenures[at]?.has(id) === true ? benches[at]?.replica.feed : undefined),
+  });
+  const source: SubscriptionSource = {
+    ...brokerOf('self'),
+    servesAll: () => false,
+    replicasOf: cluster.replicasOf,
+    relay: (id, cursor, signal) => cluster.transmit(id, relayEvents(brokerOf(id), tamper(cursor), signal)),
+    httpPort: () => 0,
+  };
+  const [subscriber, sent] = [new Subscriber(), benches.map((): string[] => [])];
+  const served = serveSubscription(
+    { cursors: [], blocks: true },
+    subscriber,
+    source,
+    new AbortController().signal,
+  );
+  const send = async (partition: number): Promise<void> => {
+    const hostId = `host-${partition}-${sent[partition]?.length}`;
+    sent[partition]?.push(hostId);
+    await cluster.finish(
+      (benches[partition] as ReplicaBench).send(loadReport(hostId, cluster.clock.nowMs() / 1_000)),
+    );
+  };
+  const close = async (): Promise<void> => {
+    subscriber.emit('cancelled');
+    await cluster.finish(Promise.all([served, ...benches.map((bench) => bench.close())]));
+  };
+  return { subscriber, sent, send, close };
+}
+
+/** @returns the first seed with a lost, repeated or reordered report. */
+async function simulate(tamper?: (cursor: Cursor) => Cursor): Promise<number | undefined> {
+  for (let seed = 0; seed < SEEDS; seed++) {
+    const cluster = new FaultyCluster(seed, PARTITIONS);
+    const { subscriber, sent, send, close } = subscribeTo(cluster, tamper);
+    await settle();
+    cluster.faultRate = 0.05;
+    const steps: (() => unknown)[] = [
+      () => cluster.move(cluster.pick([0, 1, 2]), cluster.pick(BROKERS)),
+      () => cluster.failures.delete(cluster.pick(BROKERS)),
+      () => (subscriber.isSlow = !subscriber.isSlow) || subscriber.emit('drain'),
+      () => cluster.clock.advance(1_500),
+    ];
+    for (let step = 0; step < 40; step++) {
+      await send(cluster.pick([0, 1, 2]));
+      await cluster.pick(steps)();
+    }
+    [cluster.faultRate, subscriber.isSlow] = [0, false];
+    cluster.failures.clear();
+    subscriber.emit('drain');
+    await cluster.clock.advance(10_000);
+    await close();
+    if (!isDeepStrictEqual(subscriber.hostIds, sent)) return seed;
+  }
+  return undefined;
+}
+
+test('every report arrives once and in order', TIMEOUT, async () => {
+  expect(await simulate()).toBeUndefined();
+});
+
+test.for<[string, number]>([
+  ['a relay resumes one entry late', 1],
+  ['a relay resumes one entry early', -1],
+])('the simulation finds the planted bug: %s', TIMEOUT, async ([, offset]) => {
+  const tamper = (cursor: Cursor) => ({
+    ...cursor,
+    fromIndex: cursor.fromIndex && cursor.fromIndex + offset,
+  });
+  expect(await simulate(tamper)).toBeDefined();
+});
+
+test('an unreachable partition is named, and the other partitions continue', async () => {
+  const cluster = new FaultyCluster(1, PARTITIONS);
+  cluster.tenures[0]?.clear();
+  const { subscriber, send, close } = subscribeTo(cluster);
+  for (const partition of [0, 1, 2]) await send(partition);
+  await close();
+  expect([...subscriber.unreachable]).toEqual([0]);
+  expect(subscriber.hostIds).toEqual([[], ['host-1-0'], ['host-2-0']]);
+});
