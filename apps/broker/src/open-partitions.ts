@@ -12,6 +12,8 @@ import {
   Peers,
   startReconciliation,
   type HistoryMover,
+  takeOverControlGroup,
+  withRestartGap,
   type Membership,
   type Reconciliation,
 } from '@ringwatch/cluster-node';
@@ -103,7 +105,8 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       nodeId,
       self: membership.member.id,
       routing: { peers, channels, addressOf, state: () => control.state },
-      target: (partition) => targetAt(main, partition),
+      target: (partition) =>
+        withRestartGap(targetAt(main, partition), () => control.state.copies?.restartedAtMs(partition)),
       otherTarget: (partition, place) => targetAt(clusters?.get(place) ?? main, partition),
       settings: () =>
         migrationSettings(
@@ -170,6 +173,9 @@ async function openLog(options: OpenPartitionsOptions): Promise<RaftThread> {
 async function openControl(raft: RaftThread, options: OpenPartitionsOptions): Promise<ControlGroup> {
   try {
     const control = await ControlGroup.open(raft, options);
+    const { before, member, nodeId } = options.membership;
+    if (before !== undefined)
+      await takeOverControlGroup(control, member.id, { nodeId, clock: options.clock });
     // Partitions open afterwards, so they never flush with the defaults or with superseded settings.
     options.settings.inForce.follow(control);
     return control;
@@ -188,15 +194,8 @@ function reconcile(
   }: Pick<OpenedPartitions, 'control' | 'partitions' | 'history' | 'migration'>,
   { config, membership, clock, logger }: OpenPartitionsOptions,
 ): Reconciliation {
-  // A restored control state describes the former cluster until its other members are removed.
-  let isRestoring = membership.before !== undefined;
-  const isAlone = (): boolean =>
-    [...control.state.members.values()].every(
-      ({ id, state }) => id === membership.member.id || state === 'leaving',
-    );
   return startReconciliation({
     member: () => {
-      isRestoring &&= !isAlone();
       const { member } = membership;
       return migration?.isFinished === true ? { ...member, isMigrating: undefined } : member;
     },
@@ -204,7 +203,7 @@ function reconcile(
     host: partitions,
     history,
     // A migration reads the old history of all partitions from the store, so a drop would lose reports.
-    mayDrop: () => !isRestoring && !control.hasFailed && migration?.isFinished !== false,
+    mayDrop: () => !control.hasFailed && migration?.isFinished !== false,
     sights: () => membership.others.sights,
     offlineMs: config.offlineAfterMs,
     holdDownMs: config.holdDownMs,

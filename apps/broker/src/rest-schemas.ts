@@ -270,13 +270,30 @@ export const recoveryAnswer = z
         z.object({
           partition,
           term: count,
-          lastIndex: logIndex.meta({ description: 'Last index on this broker; any later entries are lost' }),
-          lastMs: milliseconds.meta({ description: 'Time of that entry, Unix milliseconds' }),
+          lastIndex: logIndex.meta({
+            description: 'Last index on the recovering broker; any later entries are lost',
+          }),
+          lastMs: milliseconds.meta({ description: 'Time of the last applied entry, Unix milliseconds' }),
+          broker: memberId
+            .optional()
+            .meta({ description: 'The survivor with the longest log; from cluster version 7' }),
         }),
       )
       .meta({ description: 'Partitions that have lost their quorum' }),
+    withoutReplica: z.array(partition).optional().meta({ description: 'Partitions that no survivor holds' }),
+    unreachable: z
+      .array(memberId)
+      .optional()
+      .meta({ description: 'Brokers that neither respond nor count as lost' }),
   })
   .meta({ id: 'Recovery' });
+export const recoveryQuery = z.object({
+  restartEmpty: z
+    .string()
+    .regex(/^\d+(,\d+)*$/)
+    .optional()
+    .meta({ description: 'Partitions that may restart empty if no replica survives, such as `3,7`' }),
+});
 export type RecoveryAnswer = z.output<typeof recoveryAnswer>;
 
 export const snapshotAnswer = z

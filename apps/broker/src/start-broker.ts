@@ -4,7 +4,14 @@
  */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ConsulDirectory, type ControlGroup, type Membership } from '@ringwatch/cluster-node';
+import {
+  Recovery,
+  recoverLocalPartitions,
+  restoreSnapshot,
+  ConsulDirectory,
+  type ControlGroup,
+  type Membership,
+} from '@ringwatch/cluster-node';
 import { followAccess, openConfigReader, type ConfigReader } from '@ringwatch/config-store';
 import { credentialsCheck } from '@ringwatch/config-store/internal';
 import { PACKAGE, packageDefinition } from '@ringwatch/contracts';
@@ -52,11 +59,10 @@ import { openPartitions, type OpenedPartitions, type OpenPartitionsOptions } fro
 import { withProgress } from './progress-log.ts';
 import { ReadPath } from './query/read-path.ts';
 import { openRetentionHistory } from './query/retention-file.ts';
-import { Recovery } from './cluster/recovery.ts';
 import { Reporters } from './ingest/reporters.ts';
 import { startVersionReports } from './report-versions.ts';
 import { commitSettings, SettingsHolder } from './settings.ts';
-import { restoreSnapshot, Snapshots } from './backup/snapshots.ts';
+import { openBackup } from './backup/open-backup.ts';
 
 /** Returns the certificate roles that may call a gRPC method. */
 function rolesOf(path: string): readonly Role[] {
@@ -93,7 +99,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   readiness.set(STARTING, 'failed', 'waiting for the other brokers');
   const stopProbes = await serveProbes(service, httpsOf(config.https, certificates));
   if (legacyFolder !== undefined) await legacyFolder.begin();
-  else if (restore !== undefined) await restoreSnapshot(restore, dataDir, certificates?.current.member.name);
+  else if (restore !== undefined) await restoreSnapshot(restore, config, certificates?.current.member.name);
   const consul = observeConsul(metrics, consulLoginOf(config, certificates));
   const { reader, settings } = await followConfiguration(service, consul, certificates);
   const onBroken = (fault: Fault): void => exitImmediately(logger, fault);
@@ -105,7 +111,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   if (hasOthers(config)) exitOnRollback(membership, onBroken);
   const opening = { config, certificates, membership, legacyFolder, settings, clock, logger, onBroken };
   const opened = await openStorage(service, opening);
-  const { partitions, control, store, history, raft, peers, migration } = opened;
+  const { partitions, control, store, history, peers, migration } = opened;
   commitSettings(service, settings, control, consul);
   const name = processNameOf(config, certificates?.current.member.name);
   const status = new BrokerStatus(name, partitions, store, settings);
@@ -120,15 +126,15 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
   const httpPort = (): number => port;
   const recovery = new Recovery({ nodeId, control, partitions, others, clock, offlineMs });
   if (before !== undefined) {
-    await recovery.removeOtherMembers();
+    await recoverLocalPartitions(partitions, (node) => node !== nodeId, { nodeId, clock });
     await clearFormerCluster();
   }
   await watchMigration(service, control, migration);
-  const snapshots = new Snapshots({ dataDir, partitions, raft, store });
+  const backup = await openBackup(dataDir, member.id, opened);
   const clients = new Clients(service.access, new TrustedProxies(config.trustedProxies));
   const reporters = new Reporters(clients, certificates !== undefined);
   const findConfigSync = async (): Promise<string | undefined> => directory?.findConfigSync(formatHostPort);
-  const parts = { partitions, control, view, recovery, snapshots, clients, reporters, findConfigSync };
+  const parts = { partitions, control, view, recovery, ...backup, clients, reporters, findConfigSync };
   const shared = { process: service, ...parts, history, readPath, loads: openLoads(service, opened, others) };
   const ruleListing = startEvaluation({ ...shared, ...identity, reader });
   const running = await bootstrap({

@@ -28,8 +28,14 @@ export interface Recovery {
   /** True if a group has no leader but it is too early to declare brokers lost. */
   readonly isOpen: boolean;
   readonly isClusterStuck: boolean;
+  /** The partitions that no surviving broker holds. */
+  readonly withoutReplica?: readonly number[];
+  /** The brokers that neither respond nor count as lost. */
+  readonly unreachable?: readonly string[];
   readonly partitions: readonly {
     readonly partition: number;
+    /** The survivor with the longest log. Absent below cluster version 7. */
+    readonly broker?: string;
     readonly term: number;
     readonly lastIndex: number;
     /** Unix milliseconds. */
@@ -93,7 +99,7 @@ const TIMEOUT_MS = 15_000;
 /** A stopped broker must not delay a command for long. */
 const PROBE_MS = 3_000;
 /** A recovery waits for leader elections. */
-const RECOVERY_MS = 60_000;
+const RECOVERY_MS = 90_000;
 /** The duration of a snapshot depends on the disk. */
 const SNAPSHOT_MS = 3_600_000;
 
@@ -230,8 +236,9 @@ export class BrokerApi {
   }
 
   /** Recovers from quorum loss. The broker accepts this request only from its own machine. */
-  async recover(): Promise<Recovery> {
-    return (await this.#request('POST', 'recovery', RECOVERY_MS)) as Recovery;
+  async recover(restartEmpty?: string): Promise<Recovery> {
+    const query = restartEmpty === undefined ? '' : `?restartEmpty=${encodeURIComponent(restartEmpty)}`;
+    return (await this.#request('POST', `recovery${query}`, RECOVERY_MS)) as Recovery;
   }
 
   /** Saves a snapshot. The broker accepts this request only from its own machine. */

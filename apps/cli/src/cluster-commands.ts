@@ -108,13 +108,15 @@ function addLifecycleCommands(program: Command, { api, print }: CommandContext):
 
   program
     .command('recover')
-    .description(
-      'show the groups that have lost their quorum; run it on the machine of each surviving broker',
-    )
+    .description("show the groups that have lost their quorum; run it on a surviving broker's machine")
     .option('--unsafe', 'permanently drop the lost brokers; data that only they had is lost')
-    .action(async ({ unsafe = false }: { readonly unsafe?: boolean }) => {
-      const recovery = unsafe ? await api().recover() : await api().planRecovery();
-      print(recovery, recoveryText(recovery));
+    .option('--restart-empty <partitions>', 'with --unsafe: accept the loss of these partitions, such as 3,7')
+    .action(async (options: { readonly unsafe?: boolean; readonly restartEmpty?: string }) => {
+      const { unsafe = false, restartEmpty } = options;
+      if (restartEmpty !== undefined && !(unsafe && /^\d+(,\d+)*$/.test(restartEmpty)))
+        throw new Failure('usage: "recover --unsafe --restart-empty 3,7"', EXIT.usage);
+      const recovery = unsafe ? await api().recover(restartEmpty) : await api().planRecovery();
+      print(recovery, recoveryText(recovery, unsafe));
     });
 
   program

@@ -137,19 +137,30 @@ function loadCells({ brokers }: ClusterLoad, id: string): readonly string[] {
 }
 
 /** Describes the data that a recovery from quorum loss discards, or would discard. */
-export function recoveryText({ gone, isOpen, isClusterStuck, partitions }: Recovery): string {
-  if (!isClusterStuck && partitions.length === 0)
+export function recoveryText(recovery: Recovery, isDone = false): string {
+  const { gone, isOpen, isClusterStuck, partitions, withoutReplica = [], unreachable = [] } = recovery;
+  if (!isClusterStuck && partitions.length === 0 && withoutReplica.length === 0) {
+    const silent =
+      unreachable.length === 0 ? '' : `no response from ${unreachable.map(shortId).join(', ')}\n`;
     return isOpen
-      ? 'too early to tell which brokers are lost; retry shortly\n'
+      ? `too early to tell which brokers are lost; retry shortly\n${silent}`
       : 'every group has a quorum: nothing to recover\n';
-  const rows = partitions.map(({ partition, term, lastIndex, lastMs }) => {
-    return [String(partition), String(lastIndex), String(term), new Date(lastMs).toISOString()];
+  }
+  const rows = partitions.map(({ partition, term, lastIndex, lastMs, broker }) => {
+    const where = broker === undefined ? 'this broker' : shortId(broker);
+    return [String(partition), String(lastIndex), String(term), new Date(lastMs).toISOString(), where];
   });
-  return [
-    `lost brokers: ${gone.map(shortId).join(', ')}\n`,
-    'reports after these log positions are lost if only those brokers had them:\n',
-    table([['partition', 'last index', 'term', 'written at'], ...rows]),
-  ].join('');
+  const lines = [`lost brokers: ${gone.map(shortId).join(', ')}\n`];
+  if (isClusterStuck) lines.push(`the control group ${isDone ? 'was recovered' : 'has lost its quorum'}\n`);
+  if (rows.length > 0)
+    lines.push(
+      'reports after these log positions are lost if only those brokers had them:\n',
+      table([['partition', 'last index', 'term', 'written at', 'recovers on'], ...rows]),
+    );
+  const list = withoutReplica.join(',');
+  const outcome = isDone ? 'restarted empty' : `to restart them empty, add --unsafe --restart-empty ${list}`;
+  if (list !== '') lines.push(`partitions without a surviving replica: ${list}; ${outcome}\n`);
+  return lines.join('');
 }
 
 /** Lists the cluster's problems, including the groups that would lose their quorum without `stopped`. */

@@ -47,6 +47,10 @@ export { ROLLBACK_PROBLEM } from './membership/rollback-guard.ts';
 
 export { numberOf } from './node-id.ts';
 
+export { Recovery } from './recovery/recovery.ts';
+export { recoverLocalPartitions, takeOverControlGroup } from './recovery/remove-members.ts';
+export { withRestartGap } from './recovery/restart-gap.ts';
+
 export type { HostDescriptions } from './routing/local-writes.ts';
 export { LeaderFinder, Redirect } from './routing/leader-finder.ts';
 export { PartitionDirectory, type ReplicaLocation } from './routing/partition-directory.ts';
@@ -56,3 +60,8 @@ export { ServedPartitions } from './routing/served-partitions.ts';
 
 export { SettingsCommitter } from './settings/settings-committer.ts';
 export { SettingsHolder } from './settings/settings-holder.ts';
+
+export { ClusterRollups } from './snapshots/cluster-rollups.ts';
+export { peerSources } from './snapshots/peer-sources.ts';
+export { restoreSnapshot } from './snapshots/restore-snapshot.ts';
+export { Snapshots } from './snapshots/snapshots.ts';

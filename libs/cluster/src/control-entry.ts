@@ -39,6 +39,14 @@ export interface MemberProfile {
  */
 export type CopyState = 'copying' | 'unverified' | 'complete';
 
+/** The replica on which a partition continues after a recovery or a restore. */
+export interface RecoveredCopy {
+  readonly partition: number;
+  readonly id: string;
+  /** True if no replica survived, so that the partition restarts empty. */
+  readonly isEmpty?: boolean | undefined;
+}
+
 export type ControlEntry = ControlChange & {
   /** The name of the client that requested the change, if known. Absent for changes that brokers propose. */
   readonly by?: string | undefined;
@@ -84,6 +92,8 @@ type ControlChange =
     }
   /** Allows a member to delete its copies. Refused while any of them is still needed. */
   | { readonly kind: 'release'; readonly id: string; readonly partitions: readonly number[] }
+  /** Forces the `lost` members out, whatever they hold, and records where their partitions continue. */
+  | { readonly kind: 'recover'; readonly lost: readonly string[]; readonly copies: readonly RecoveredCopy[] }
   /** Pauses or resumes replica moves. Leadership still changes during a pause. */
   | { readonly kind: 'moves'; readonly arePaused: boolean }
   /** Limits the rate at which each member copies history. With 0, copying uses at most half of its time. */
@@ -127,6 +137,7 @@ const KINDS: Readonly<Record<ControlEntry['kind'], number>> = {
   settings: COMMITTED_SETTINGS_VERSION,
   copy: PARTIAL_PLACEMENT_VERSION,
   release: PARTIAL_PLACEMENT_VERSION,
+  recover: PARTIAL_PLACEMENT_VERSION,
 };
 
 /** Returns the cluster version required to write `entry`, or Infinity for an unknown kind. */

@@ -24,7 +24,13 @@ import {
   type MemberProfile,
 } from './control-entry.ts';
 import { copiesOn, CopyTable, FULL_COPY_MEMBERS_MAX, refusal, type CopiesSnapshot } from './copy-table.ts';
-import { joinRefusal, lastCopyRefusal, leaveRefusal, maintenanceRefusal } from './member-refusals.ts';
+import {
+  joinRefusal,
+  lastCopyRefusal,
+  leaveRefusal,
+  maintenanceRefusal,
+  recoveryRefusal,
+} from './member-refusals.ts';
 
 export interface ClusterMember extends MemberProfile {
   /** The Raft node id, starting at 1. */
@@ -277,6 +283,8 @@ export class ControlState {
         if (this.#copies === undefined)
           return refusal('old_cluster_version', 'copies need cluster version 7; run ringwatch finalise');
         return entry.kind === 'copy' ? this.#copies.report(entry) : this.#copies.release(entry);
+      case 'recover':
+        return recoveryRefusal(this, entry) ?? this.#recover(entry, timeMs);
       case 'moves':
         this.#arePaused = entry.arePaused;
         return undefined;
@@ -329,6 +337,13 @@ export class ControlState {
       sinceMs: state === entry.state ? sinceMs : timeMs,
       ...((isForced || isForcedOut === true) && { isForcedOut: isLeaving }),
     }));
+  }
+
+  #recover(entry: ControlEntry & { kind: 'recover' }, sinceMs: number): undefined {
+    for (const id of entry.lost) this.#change(id, () => ({ state: 'leaving', sinceMs, isForcedOut: true }));
+    // The recovered group may continue at a lower term than its last leader reported.
+    for (const { partition, id } of entry.copies) this.#placements[partition] = { term: 0, replicas: [id] };
+    this.#copies?.recover(entry, sinceMs);
   }
 
   #recordPlacement(entry: ControlEntry & { kind: 'moved' }): Fault | undefined {

@@ -22,6 +22,8 @@ export interface CopiesSnapshot {
   readonly partitions: readonly (readonly (readonly [id: string, state: CopyState])[])[];
   /** The log index of the latest release or reassignment. */
   readonly fenceIndex: number;
+  /** The partitions that a recovery restarted empty, with the time in Unix milliseconds. */
+  readonly restarts?: readonly (readonly [partition: number, timeMs: number])[];
 }
 
 type Cluster = Pick<ControlState, 'members' | 'map' | 'placements' | 'appliedIndex'>;
@@ -30,6 +32,7 @@ const NONE: ReadonlyMap<string, CopyState> = new Map();
 
 export class CopyTable {
   readonly #copies: Map<string, CopyState>[];
+  readonly #restarts: Map<number, number>;
   #fenceIndex: number;
 
   constructor(
@@ -38,6 +41,7 @@ export class CopyTable {
   ) {
     this.#copies = snapshot.partitions.map((copies) => new Map(copies));
     this.#fenceIndex = snapshot.fenceIndex;
+    this.#restarts = new Map(snapshot.restarts);
   }
 
   /** Returns the copies of a partition by member id. */
@@ -140,6 +144,23 @@ export class CopyTable {
     return undefined;
   }
 
+  /** Returns the time at which a recovery last restarted the partition empty, in Unix milliseconds. */
+  restartedAtMs(partition: number): number | undefined {
+    return this.#restarts.get(partition);
+  }
+
+  /** Applies a recovery. A recovered copy becomes complete unless another complete copy survives. */
+  recover({ lost, copies }: ControlEntry & { kind: 'recover' }, timeMs: number): void {
+    for (const id of lost) this.removeMember(id);
+    for (const { partition, id, isEmpty = false } of copies) {
+      const known = this.of(partition);
+      const hasComplete = !isEmpty && [...known.values()].includes('complete');
+      this.#copies[partition]?.set(id, hasComplete ? (known.get(id) ?? 'unverified') : 'complete');
+      if (isEmpty) this.#restarts.set(partition, timeMs);
+    }
+    this.fence();
+  }
+
   /** Removes the copies of a member that was removed. */
   removeMember(id: string): void {
     for (const copies of this.#copies) copies.delete(id);
@@ -151,7 +172,12 @@ export class CopyTable {
   }
 
   snapshot(): CopiesSnapshot {
-    return { partitions: this.#copies.map((copies) => [...copies]), fenceIndex: this.#fenceIndex };
+    const restarts = this.#restarts.size > 0 && { restarts: [...this.#restarts] };
+    return {
+      partitions: this.#copies.map((copies) => [...copies]),
+      fenceIndex: this.#fenceIndex,
+      ...restarts,
+    };
   }
 
   #partitionsWhere(test: (partition: number) => boolean): readonly number[] {

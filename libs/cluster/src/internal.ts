@@ -15,6 +15,6 @@ export {
   type SettingsDocument,
   type SettingsSnapshot,
 } from './settings-table.ts';
-export type { CopyState } from './control-entry.ts';
+export type { CopyState, RecoveredCopy } from './control-entry.ts';
 export { FULL_COPY_MEMBERS_MAX, type CopyTable } from './copy-table.ts';
 export { BROKERS_MAX } from './member-refusals.ts';

@@ -41,6 +41,20 @@ export function lastCopyRefusal({ copies, members }: ControlState, id: string): 
   return refusal('last_complete_copy', detail);
 }
 
+export function recoveryRefusal(
+  { members, placements, copies: table }: ControlState,
+  { lost, copies }: ControlEntry & { kind: 'recover' },
+): Fault | undefined {
+  if (table === undefined)
+    return refusal('old_cluster_version', 'this recovery needs cluster version 7; run ringwatch finalise');
+  const survives = (id: string): boolean => members.has(id) && !lost.includes(id);
+  if (![...members.values()].some(({ id, state }) => survives(id) && state !== 'leaving'))
+    return refusal('last_member', 'a recovery cannot remove the last broker');
+  const invalid = copies.find(({ partition, id }) => placements[partition] === undefined || !survives(id));
+  if (invalid === undefined) return undefined;
+  return refusal('no_copy', `cannot recover partition ${invalid.partition} on ${invalid.id}; plan again`);
+}
+
 export function maintenanceRefusal(
   state: ControlState,
   { id, isOn }: ControlEntry & { kind: 'maintenance' },

@@ -106,5 +106,15 @@ export {
   RelayRequest,
   type PeerServiceServer,
 } from './gen/ringwatch/v1/peer.ts';
+export type {
+  CopyReplicasRequest,
+  GroupReplica,
+  InspectGroupsReply,
+  InspectGroupsRequest,
+  MergeRollupsRequest,
+  RecoverGroupRequest,
+  ReplicaCopy,
+  ReplicaCopyFrame,
+} from './gen/ringwatch/v1/peer.ts';
 export { ItemFault, Report, Schema } from './gen/ringwatch/v1/report.ts';
 export { PACKAGE, packageDefinition } from './package-definition.ts';

@@ -7,6 +7,7 @@ export {
   type PieceBatch,
   type PieceKey,
 } from './embedded/history-pieces.ts';
+export { importPartitions } from './embedded/import-partitions.ts';
 export { checkLmdbFile } from './embedded/lmdb-file.ts';
 export { hasRawReports } from './embedded/raw-reports.ts';
 export type { FormerCluster } from './policy/ports.ts';

@@ -13,7 +13,8 @@ const SCAN_BYTES = 1024 * 1024;
  */
 export function campaign(raft: Raft, kind: Campaign): void {
   if (raft.isLeader() || !raft.promotable || hasUnappliedConfChange(raft)) return;
-  if (isBehindDeletedLog(raft, raft.log.lastIndex, raft.log.lastTerm)) return;
+  // A node with an empty log is a voter only if a recovery has forced it to restart the group.
+  if (raft.log.lastIndex > 0 && isBehindDeletedLog(raft, raft.log.lastIndex, raft.log.lastTerm)) return;
   requestVotes(raft, kind);
 }
 

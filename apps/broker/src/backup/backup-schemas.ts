@@ -38,12 +38,17 @@ const storage = {
 export const backupAnswer = z.strictObject({
   ...storage,
   hasConfiguration: z.boolean().meta({ description: 'True when this broker follows a configuration store' }),
+  forwardsRollups: z.boolean().meta({
+    description: 'True if rollups posted to this broker reach every store; otherwise post them to each',
+  }),
   configSync: z.string().optional().meta({ description: 'The likely `host:port` of config-sync' }),
 });
 
 export const restoreModeAnswer = z.strictObject({
   ...storage,
-  isReady: z.boolean().meta({ description: 'True once every partition has lifted its quotas' }),
+  isReady: z
+    .boolean()
+    .meta({ description: 'True once every partition on this broker has lifted its quotas' }),
   documents: z.array(z.string()).meta({ description: 'The settings and routes in force, as `family/key`' }),
 });
 

@@ -1,5 +1,5 @@
 import { Body, Controller, Delete, Get, HttpCode, Inject, Post, Put, Query } from '@nestjs/common';
-import { partOf, Partitions } from '@ringwatch/cluster-node';
+import { ClusterRollups, partOf, Partitions } from '@ringwatch/cluster-node';
 import { Fault } from '@ringwatch/kernel';
 import { checkHostId, LIMITS_CEILING } from '@ringwatch/metrics';
 import { rollupRecordFromJson, rollupRecordToJson } from '@ringwatch/metrics/internal';
@@ -25,6 +25,7 @@ export type ConfigSyncFinder = () => Promise<string | undefined>;
 export class BackupController {
   constructor(
     @Inject(Partitions) private readonly partitions: Partitions,
+    @Inject(ClusterRollups) private readonly rollups: ClusterRollups,
     @Inject(SettingsHolder) private readonly settings: SettingsHolder,
     @Inject(RestoreMode) private readonly restoreMode: RestoreMode,
     @Inject(CONFIG_SYNC_FINDER) private readonly findConfigSync: ConfigSyncFinder,
@@ -33,15 +34,20 @@ export class BackupController {
   @Get()
   async describe(): Promise<BackupAnswer> {
     const { isShared, retention, hasSource: hasConfiguration } = this.settings;
-    return { isShared, retention, hasConfiguration, configSync: await this.findConfigSync() };
+    const configSync = await this.findConfigSync();
+    return {
+      isShared,
+      retention,
+      hasConfiguration,
+      configSync,
+      forwardsRollups: this.rollups.reachesAllStores,
+    };
   }
 
   @Get('rollups')
   async readRollups(@Query() query: unknown): Promise<RollupsAnswer> {
     const { hostId, start } = parse(rollupsQuery, query);
-    const { records, corruptDays, next } = await this.partitions
-      .replicaOf(hostId)
-      .rollups.read(hostId, start);
+    const { records, corruptDays, next } = await this.rollups.read(hostId, start);
     const encoded = records.map(rollupRecordToJson).map((one) => ({ ...one, schemas: [...one.schemas] }));
     return { records: encoded, corruptDays: [...corruptDays], next };
   }
@@ -50,7 +56,7 @@ export class BackupController {
   @HttpCode(204)
   async mergeRollups(@Body() body: unknown): Promise<void> {
     const { hostId, records } = parse(rollupsBody, body);
-    await this.partitions.replicaOf(hostId).rollups.merge(hostId, records.map(rollupRecordFromJson));
+    await this.rollups.merge(hostId, records.map(rollupRecordFromJson));
   }
 
   @Put('restore-mode')
@@ -58,7 +64,10 @@ export class BackupController {
     this.restoreMode.renew();
     const { isShared, retention, documents, current } = this.settings;
     const wanted = partOf(current.limits, this.partitions.count);
-    const isReady = this.partitions.replicas.every(({ state: { settings } }) => {
+    // The client polls every broker, so each checks only the replicas that it serves.
+    const served = [...this.partitions.local].filter(([partition]) => this.partitions.serves(partition));
+    const isReady = served.every(([, { replica }]) => {
+      const { settings } = replica.state;
       const { newHostsPerHourMax: hosts, newSchemasPerHostHourMax: schemas } = settings;
       return hosts === wanted.newHostsPerHourMax && schemas === wanted.newSchemasPerHostHourMax;
     });

@@ -1,8 +1,8 @@
 import { Controller, Get, Inject, Param, Post, Req } from '@nestjs/common';
+import { Snapshots } from '@ringwatch/cluster-node';
 import type { FastifyRequest } from 'fastify';
 import { checkLocal } from '../check-local.ts';
 import type { SnapshotAnswer } from '../rest-schemas.ts';
-import { Snapshots } from './snapshots.ts';
 
 /** Snapshots on this broker's disk. They cost disk space and time, so only local requests are allowed. */
 @Controller('api/v1/snapshots')

@@ -1,11 +1,11 @@
 import { Module, type DynamicModule } from '@nestjs/common';
+import { Recovery } from '@ringwatch/cluster-node';
 import type { RouteRights } from '@ringwatch/service/nest';
 import { ClusterController } from './cluster.controller.ts';
 import { HistoryController } from './history.controller.ts';
 import { LoadController } from './load.controller.ts';
 import { PeerController } from './peer.controller.ts';
-import { RecoveryController } from './recovery.controller.ts';
-import { Recovery } from './recovery.ts';
+import { RecoveryController, RecoveryPeerController } from './recovery.controller.ts';
 
 /** The right that each route of this module requires. */
 export const CLUSTER_RIGHTS: RouteRights = {
@@ -21,7 +21,10 @@ export const CLUSTER_RIGHTS: RouteRights = {
 };
 
 /** The query parameters of mutating routes. Administrative routes reject all other parameters. */
-export const QUERY_PARAMETERS = { 'POST /api/v1/cluster/members/:id/leave': ['force'] };
+export const QUERY_PARAMETERS = {
+  'POST /api/v1/cluster/members/:id/leave': ['force'],
+  'POST /api/v1/recovery': ['restartEmpty'],
+};
 
 export interface ClusterModuleParts {
   readonly recovery: Recovery;
@@ -33,7 +36,14 @@ export class ClusterModule {
   static of({ recovery }: ClusterModuleParts): DynamicModule {
     return {
       module: ClusterModule,
-      controllers: [ClusterController, HistoryController, LoadController, RecoveryController, PeerController],
+      controllers: [
+        ClusterController,
+        HistoryController,
+        LoadController,
+        RecoveryController,
+        RecoveryPeerController,
+        PeerController,
+      ],
       providers: [{ provide: Recovery, useValue: recovery }],
     };
   }

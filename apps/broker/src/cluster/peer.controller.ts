@@ -40,8 +40,14 @@ export class PeerController {
 
   @GrpcMethod('PeerService', 'GetRollups')
   async getRollups({ hostId, start }: GetRollupsRequest): Promise<GetRollupsReply> {
-    const { records, next } = await this.partitions.replicaOf(hostId).rollups.read(hostId, start);
-    return { records: records.map((record) => ({ ...record, schemas: [...record.schemas] })), next };
+    const { records, corruptDays, next } = await this.partitions
+      .replicaOf(hostId)
+      .rollups.read(hostId, start);
+    return {
+      records: records.map((record) => ({ ...record, schemas: [...record.schemas] })),
+      corruptDays: [...corruptDays],
+      next,
+    };
   }
 
   @GrpcMethod('PeerService', 'GetLeadership')

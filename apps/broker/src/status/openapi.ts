@@ -15,6 +15,7 @@ import {
   planAnswer,
   problem,
   recoveryAnswer,
+  recoveryQuery,
   refusedAnswer,
   report,
   reportsAnswer,
@@ -151,7 +152,10 @@ function recoveryPaths(): ZodOpenApiPathsObject {
   return {
     '/api/v1/recovery': {
       get: operation('planRecovery', 'Lists the Raft groups that have lost their quorum', recoveryAnswer),
-      post: operation('recover', 'Permanently removes lost brokers to restore the quorum', recoveryAnswer),
+      post: {
+        ...operation('recover', 'Permanently removes lost brokers to restore the quorum', recoveryAnswer),
+        requestParams: { query: recoveryQuery },
+      },
     },
     '/api/v1/snapshots': {
       post: operation('saveSnapshot', "Saves a cluster snapshot on this broker's disk", snapshotAnswer),
@@ -177,7 +181,7 @@ function backupPaths(): ZodOpenApiPathsObject {
         requestParams: { query: rollupsQuery },
       },
       post: {
-        ...operation('mergeRollups', "Adds hourly rollups to this broker's store; idempotent"),
+        ...operation('mergeRollups', "Adds hourly rollups to the stores of the host's partition; idempotent"),
         requestBody: { required: true, content: { 'application/json': { schema: rollupsBody } } },
       },
     },

@@ -12,6 +12,8 @@ export interface SystemDescription {
   readonly isShared: boolean;
   readonly retention: Retention;
   readonly hasConfiguration: boolean;
+  /** True if rollups that are sent to one broker reach every store. */
+  readonly forwardsRollups?: boolean;
   /** The likely `host:port` of config-sync. */
   readonly configSync?: string;
 }

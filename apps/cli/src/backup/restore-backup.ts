@@ -56,7 +56,7 @@ export async function restoreBackup(
     ? await readAll<ConfigDocument>(folder, backup.parts?.configuration)
     : [];
   const configuration = await restoreDocuments(broker, system, documents, options);
-  const session = await RestoreSession.open(broker, system.isShared);
+  const session = await RestoreSession.open(broker, system);
   try {
     const keptMs = retentionOf(await session.ready(system.hasConfiguration ? configuration.restored : []));
     for await (const page of readPart<HostRollups>(folder, backup.parts?.rollups))

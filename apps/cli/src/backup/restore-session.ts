@@ -2,7 +2,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { EXIT, Failure, type BrokerApi } from '../broker-api.ts';
 import { isReplaced, shortId } from '../cluster-view.ts';
-import { BackupRoutes, type HostRollups, type Retention } from './backup-routes.ts';
+import { BackupRoutes, type HostRollups, type Retention, type SystemDescription } from './backup-routes.ts';
 
 /** A broker's lease lasts 60 s; a restarted broker is back in the mode after this time. */
 const RENEW_EVERY_MS = 2_000;
@@ -13,14 +13,14 @@ export class RestoreSession {
   /** One sentence for each part of the backup that could not be stored. */
   readonly gaps = new Set<string>();
   readonly #brokers: readonly BackupRoutes[];
-  /** One broker for each store. */
+  /** The brokers that must receive the rollups. */
   readonly #stores: readonly BackupRoutes[];
   readonly #timer: NodeJS.Timeout;
   #renewal: Promise<unknown> = Promise.resolve();
 
-  private constructor(brokers: readonly BackupRoutes[], isShared: boolean) {
+  private constructor(brokers: readonly BackupRoutes[], isOneEnough: boolean) {
     this.#brokers = brokers;
-    this.#stores = isShared ? brokers.slice(0, 1) : brokers;
+    this.#stores = isOneEnough ? brokers.slice(0, 1) : brokers;
     this.#timer = setInterval(() => {
       const renewals = brokers.map((broker) => broker.renewRestoreMode());
       this.#renewal = Promise.allSettled([this.#renewal, ...renewals]).then(() => undefined);
@@ -28,14 +28,15 @@ export class RestoreSession {
   }
 
   /** The caller must {@link close} the session. */
-  static async open(broker: BrokerApi, isShared: boolean): Promise<RestoreSession> {
+  static async open(broker: BrokerApi, system: SystemDescription): Promise<RestoreSession> {
+    const { isShared, forwardsRollups = isShared } = system;
     const { members } = await broker.cluster();
     const active = members.filter(({ state }) => state === 'active');
     // A single broker may be reachable only at the address that the operator gave.
     const brokers = members.length === 1 ? [broker] : active.map((member) => broker.member(member));
     const session = new RestoreSession(
       brokers.map((one) => new BackupRoutes(one)),
-      isShared,
+      forwardsRollups,
     );
     for (const member of isShared ? [] : members) {
       if (member.state !== 'down' || isReplaced(member, members)) continue;

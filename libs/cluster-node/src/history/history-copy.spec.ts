@@ -70,7 +70,7 @@ async function brokerWith(
         reply: (error: null, value: GetRollupsReply) => void,
       ) => {
         const [day = 0, next] = rollupDays.filter((one) => one >= request.start);
-        reply(null, { records: [{ day, schemas: [], data: Buffer.of() }], next });
+        reply(null, { records: [{ day, schemas: [], data: Buffer.of() }], corruptDays: [], next });
       },
     });
   const port = await new Promise<number>((resolve) => {

@@ -25,13 +25,16 @@ export interface OpenRaftOptions extends Pick<
 
 /** Opens the log that all groups of this broker share. @throws {Fault} as `RaftThread.start`. */
 export function openRaft({ dataDir, logBytesMax, ...options }: OpenRaftOptions): Promise<RaftThread> {
-  // Segments are multiples of 8 bytes.
-  const segmentBytes = Math.min(SEGMENT_BYTES_MAX, Math.floor((logBytesMax * SEGMENT_PART) / 8) * 8);
   return RaftThread.start({
     ...options,
     folder: join(dataDir, 'raft'),
     limitBytes: logBytesMax,
-    segmentBytes,
+    segmentBytes: segmentBytesOf(logBytesMax),
     readTimeoutMs: READ_TIMEOUT_MS,
   });
+}
+
+/** Returns the segment size for a log limit. Segments are multiples of 8 bytes. */
+export function segmentBytesOf(logBytesMax: number): number {
+  return Math.min(SEGMENT_BYTES_MAX, Math.floor((logBytesMax * SEGMENT_PART) / 8) * 8);
 }

@@ -62,6 +62,11 @@ const entry = z.discriminatedUnion('kind', [
     state: z.enum(['copying', 'unverified', 'complete']),
     afterIndex: count,
   }),
+  z.looseObject({
+    kind: z.literal('recover'),
+    lost: ids,
+    copies: z.array(z.looseObject({ partition: count, id, isEmpty: z.boolean().optional() })).max(1_024),
+  }),
   z.looseObject({ kind: z.literal('moves'), arePaused: z.boolean() }),
   z.looseObject({ kind: z.literal('copying'), bytesPerSecond: count }),
   z.looseObject({ kind: z.literal('version'), version: count }),

@@ -1,6 +1,7 @@
 import { NO_DATA } from '@ringwatch/raft';
 import type { RaftGroup } from '../group/raft-group.ts';
 import type { GroupId } from '../peers/peer-transport.ts';
+import type { Wal } from '../wal/wal.ts';
 import type { Command, ThreadStatus } from './thread-protocol.ts';
 
 type GroupCommand = Exclude<
@@ -9,7 +10,7 @@ type GroupCommand = Exclude<
 >;
 
 /** Executes a command from the main thread on an open group. */
-export function runGroupCommand(group: RaftGroup, command: GroupCommand): unknown {
+export function runGroupCommand(group: RaftGroup, command: GroupCommand, wal: Wal): unknown {
   switch (command.kind) {
     case 'snapshot':
       return group.takeSnapshot();
@@ -26,7 +27,14 @@ export function runGroupCommand(group: RaftGroup, command: GroupCommand): unknow
       const members = [...progress].map(([id, { match, state, recentActive: isActive }]) => {
         return { id, match, state, isActive };
       });
-      return { ...status, progress: members } satisfies ThreadStatus;
+      const log = wal.group(group.id);
+      const { lastIndex } = log;
+      return {
+        ...status,
+        progress: members,
+        lastIndex,
+        lastTerm: log.term(lastIndex) ?? 0,
+      } satisfies ThreadStatus;
     }
   }
 }

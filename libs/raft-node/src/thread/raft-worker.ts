@@ -295,7 +295,7 @@ class RaftWorker {
         this.#stopMachine(command.group);
         return raft[command.kind](command.group);
       default:
-        return runGroupCommand(this.#existing(command.group), command);
+        return runGroupCommand(this.#existing(command.group), command, this.#wal as Wal);
     }
   }
 

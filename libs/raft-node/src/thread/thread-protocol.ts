@@ -103,6 +103,9 @@ export type CommandBody = WithoutId<Command>;
 
 /** A group's state, for monitoring. `progress` is empty unless this node is the leader. */
 export interface ThreadStatus extends Omit<Status, 'progress'> {
+  /** The position of the last entry in this node's log, committed or not. */
+  readonly lastIndex: number;
+  readonly lastTerm: number;
   readonly progress: readonly {
     readonly id: NodeId;
     readonly match: number;

@@ -78,6 +78,85 @@ export interface DescribeHostReply {
 export interface GetLoadRequest {
 }
 
+export interface CopyReplicasRequest {
+  readonly clusterId: string;
+  readonly partitions: readonly number[];
+}
+
+/** The first frame has `copy`. The others carry its files in order; a frame never spans two files. */
+export interface ReplicaCopyFrame {
+  readonly copy?: ReplicaCopy | undefined;
+  readonly data: Buffer;
+}
+
+export interface ReplicaCopy {
+  /** The requested partitions for which the copy has every acknowledged report. */
+  readonly partitions: readonly CopiedPartition[];
+  /** Why a requested partition was left out although the broker has a replica. */
+  readonly problem: string;
+  /** The window width of the embedded store; 0 with Redis. */
+  readonly windowSeconds: number;
+  readonly files: readonly CopiedFile[];
+}
+
+export interface CopiedPartition {
+  readonly partition: number;
+  readonly lastIndex: number;
+  /** The end of the gap in the store's history, Unix seconds. */
+  readonly lostUntil?: number | undefined;
+}
+
+export interface CopiedFile {
+  /** Relative to the data directory. */
+  readonly path: string;
+  readonly bytes: number;
+  readonly sha256: string;
+}
+
+export interface MergeRollupsRequest {
+  readonly hostId: string;
+  readonly records: readonly RollupRecord[];
+}
+
+export interface MergeRollupsReply {
+}
+
+export interface InspectGroupsRequest {
+  readonly clusterId: string;
+}
+
+export interface InspectGroupsReply {
+  readonly replicas: readonly GroupReplica[];
+}
+
+/** One broker's replica of a Raft group. */
+export interface GroupReplica {
+  /** Absent for the control group. */
+  readonly partition?:
+    | number
+    | undefined;
+  /** The position of the last log entry, committed or not. */
+  readonly lastIndex: number;
+  readonly lastTerm: number;
+  /** The time of the last applied entry, Unix milliseconds. */
+  readonly timeMs: number;
+  readonly voters: readonly number[];
+  readonly isLeader: boolean;
+}
+
+export interface RecoverGroupRequest {
+  readonly clusterId: string;
+  /** Absent for the control group. */
+  readonly partition?:
+    | number
+    | undefined;
+  /** The surviving nodes that have a replica. All other voters are removed. */
+  readonly holders: readonly number[];
+}
+
+export interface RecoverGroupReply {
+}
+
 export interface Part {
   readonly sequence: number;
   readonly partition: number;
@@ -165,7 +244,11 @@ export interface GetRollupsRequest {
 export interface GetRollupsReply {
   readonly records: readonly RollupRecord[];
   /** The start of the next page; absent on the last page. */
-  readonly next?: number | undefined;
+  readonly next?:
+    | number
+    | undefined;
+  /** The days whose rollups cannot be read, Unix seconds. */
+  readonly corruptDays: readonly number[];
 }
 
 /** Some or all hours of one day (docs/internals/formats/summary.md). */
@@ -644,6 +727,765 @@ export const GetLoadRequest: MessageFns<GetLoadRequest> = {
     try {
       const end = length === undefined ? reader.len : reader.pos + length;
       const message = createBaseGetLoadRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseCopyReplicasRequest(): CopyReplicasRequest {
+  return { clusterId: "", partitions: [] };
+}
+
+export const CopyReplicasRequest: MessageFns<CopyReplicasRequest> = {
+  encode(message: CopyReplicasRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.clusterId !== "") {
+      writer.uint32(10).string(message.clusterId);
+    }
+    if (message.partitions.length !== 0) {
+      writer.uint32(18).fork();
+      for (const v of message.partitions) {
+        writer.uint32(v);
+      }
+      writer.join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CopyReplicasRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCopyReplicasRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.clusterId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag === 16) {
+              message.partitions.push(reader.uint32());
+
+              continue;
+            }
+
+            if (tag === 18) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.partitions.push(reader.uint32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseReplicaCopyFrame(): ReplicaCopyFrame {
+  return { copy: undefined, data: Buffer.alloc(0) };
+}
+
+export const ReplicaCopyFrame: MessageFns<ReplicaCopyFrame> = {
+  encode(message: ReplicaCopyFrame, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.copy !== undefined) {
+      ReplicaCopy.encode(message.copy, writer.uint32(10).fork()).join();
+    }
+    if (message.data.length !== 0) {
+      writer.uint32(18).bytes(message.data);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReplicaCopyFrame {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReplicaCopyFrame() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.copy = ReplicaCopy.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.data = Buffer.from(reader.bytes());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseReplicaCopy(): ReplicaCopy {
+  return { partitions: [], problem: "", windowSeconds: 0, files: [] };
+}
+
+export const ReplicaCopy: MessageFns<ReplicaCopy> = {
+  encode(message: ReplicaCopy, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.partitions) {
+      CopiedPartition.encode(v!, writer.uint32(10).fork()).join();
+    }
+    if (message.problem !== "") {
+      writer.uint32(18).string(message.problem);
+    }
+    if (message.windowSeconds !== 0) {
+      writer.uint32(24).uint32(message.windowSeconds);
+    }
+    for (const v of message.files) {
+      CopiedFile.encode(v!, writer.uint32(34).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ReplicaCopy {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseReplicaCopy() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.partitions.push(CopiedPartition.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.problem = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.windowSeconds = reader.uint32();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.files.push(CopiedFile.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseCopiedPartition(): CopiedPartition {
+  return { partition: 0, lastIndex: 0, lostUntil: undefined };
+}
+
+export const CopiedPartition: MessageFns<CopiedPartition> = {
+  encode(message: CopiedPartition, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.partition !== 0) {
+      writer.uint32(8).uint32(message.partition);
+    }
+    if (message.lastIndex !== 0) {
+      writer.uint32(16).uint64(message.lastIndex);
+    }
+    if (message.lostUntil !== undefined) {
+      writer.uint32(25).double(message.lostUntil);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CopiedPartition {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCopiedPartition() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.partition = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.lastIndex = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 25) {
+              break;
+            }
+
+            message.lostUntil = reader.double();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseCopiedFile(): CopiedFile {
+  return { path: "", bytes: 0, sha256: "" };
+}
+
+export const CopiedFile: MessageFns<CopiedFile> = {
+  encode(message: CopiedFile, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.path !== "") {
+      writer.uint32(10).string(message.path);
+    }
+    if (message.bytes !== 0) {
+      writer.uint32(16).uint64(message.bytes);
+    }
+    if (message.sha256 !== "") {
+      writer.uint32(26).string(message.sha256);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CopiedFile {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCopiedFile() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.path = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.bytes = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.sha256 = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseMergeRollupsRequest(): MergeRollupsRequest {
+  return { hostId: "", records: [] };
+}
+
+export const MergeRollupsRequest: MessageFns<MergeRollupsRequest> = {
+  encode(message: MergeRollupsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.hostId !== "") {
+      writer.uint32(10).string(message.hostId);
+    }
+    for (const v of message.records) {
+      RollupRecord.encode(v!, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): MergeRollupsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseMergeRollupsRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.hostId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.records.push(RollupRecord.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseMergeRollupsReply(): MergeRollupsReply {
+  return {};
+}
+
+export const MergeRollupsReply: MessageFns<MergeRollupsReply> = {
+  encode(_: MergeRollupsReply, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): MergeRollupsReply {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseMergeRollupsReply() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseInspectGroupsRequest(): InspectGroupsRequest {
+  return { clusterId: "" };
+}
+
+export const InspectGroupsRequest: MessageFns<InspectGroupsRequest> = {
+  encode(message: InspectGroupsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.clusterId !== "") {
+      writer.uint32(10).string(message.clusterId);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): InspectGroupsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseInspectGroupsRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.clusterId = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseInspectGroupsReply(): InspectGroupsReply {
+  return { replicas: [] };
+}
+
+export const InspectGroupsReply: MessageFns<InspectGroupsReply> = {
+  encode(message: InspectGroupsReply, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.replicas) {
+      GroupReplica.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): InspectGroupsReply {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseInspectGroupsReply() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.replicas.push(GroupReplica.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseGroupReplica(): GroupReplica {
+  return { partition: undefined, lastIndex: 0, lastTerm: 0, timeMs: 0, voters: [], isLeader: false };
+}
+
+export const GroupReplica: MessageFns<GroupReplica> = {
+  encode(message: GroupReplica, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.partition !== undefined) {
+      writer.uint32(8).uint32(message.partition);
+    }
+    if (message.lastIndex !== 0) {
+      writer.uint32(16).uint64(message.lastIndex);
+    }
+    if (message.lastTerm !== 0) {
+      writer.uint32(24).uint64(message.lastTerm);
+    }
+    if (message.timeMs !== 0) {
+      writer.uint32(33).double(message.timeMs);
+    }
+    if (message.voters.length !== 0) {
+      writer.uint32(42).fork();
+      for (const v of message.voters) {
+        writer.uint32(v);
+      }
+      writer.join();
+    }
+    if (message.isLeader !== false) {
+      writer.uint32(48).bool(message.isLeader);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GroupReplica {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGroupReplica() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.partition = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.lastIndex = longToNumber(reader.uint64());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.lastTerm = longToNumber(reader.uint64());
+            continue;
+          }
+          case 4: {
+            if (tag !== 33) {
+              break;
+            }
+
+            message.timeMs = reader.double();
+            continue;
+          }
+          case 5: {
+            if (tag === 40) {
+              message.voters.push(reader.uint32());
+
+              continue;
+            }
+
+            if (tag === 42) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.voters.push(reader.uint32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.isLeader = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseRecoverGroupRequest(): RecoverGroupRequest {
+  return { clusterId: "", partition: undefined, holders: [] };
+}
+
+export const RecoverGroupRequest: MessageFns<RecoverGroupRequest> = {
+  encode(message: RecoverGroupRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.clusterId !== "") {
+      writer.uint32(10).string(message.clusterId);
+    }
+    if (message.partition !== undefined) {
+      writer.uint32(16).uint32(message.partition);
+    }
+    if (message.holders.length !== 0) {
+      writer.uint32(26).fork();
+      for (const v of message.holders) {
+        writer.uint32(v);
+      }
+      writer.join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RecoverGroupRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRecoverGroupRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.clusterId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.partition = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag === 24) {
+              message.holders.push(reader.uint32());
+
+              continue;
+            }
+
+            if (tag === 26) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.holders.push(reader.uint32());
+              }
+
+              continue;
+            }
+
+            break;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseRecoverGroupReply(): RecoverGroupReply {
+  return {};
+}
+
+export const RecoverGroupReply: MessageFns<RecoverGroupReply> = {
+  encode(_: RecoverGroupReply, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): RecoverGroupReply {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseRecoverGroupReply() as any;
       while (reader.pos < end) {
         const tag = reader.uint32();
         switch (tag >>> 3) {
@@ -1225,7 +2067,7 @@ export const GetRollupsRequest: MessageFns<GetRollupsRequest> = {
 };
 
 function createBaseGetRollupsReply(): GetRollupsReply {
-  return { records: [], next: undefined };
+  return { records: [], next: undefined, corruptDays: [] };
 }
 
 export const GetRollupsReply: MessageFns<GetRollupsReply> = {
@@ -1235,6 +2077,13 @@ export const GetRollupsReply: MessageFns<GetRollupsReply> = {
     }
     if (message.next !== undefined) {
       writer.uint32(17).double(message.next);
+    }
+    if (message.corruptDays.length !== 0) {
+      writer.uint32(26).fork();
+      for (const v of message.corruptDays) {
+        writer.double(v);
+      }
+      writer.join();
     }
     return writer;
   },
@@ -1267,6 +2116,24 @@ export const GetRollupsReply: MessageFns<GetRollupsReply> = {
 
             message.next = reader.double();
             continue;
+          }
+          case 3: {
+            if (tag === 25) {
+              message.corruptDays.push(reader.double());
+
+              continue;
+            }
+
+            if (tag === 26) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.corruptDays.push(reader.double());
+              }
+
+              continue;
+            }
+
+            break;
           }
         }
         if ((tag & 7) === 4 || tag === 0) {
@@ -1381,6 +2248,46 @@ export const PeerServiceService = {
     responseSerialize: (value: DeleteHostReply): Buffer => Buffer.from(DeleteHostReply.encode(value).finish()),
     responseDeserialize: (value: Buffer): DeleteHostReply => DeleteHostReply.decode(value),
   },
+  /** Streams a consistent copy of the called broker's log and embedded store, for a cluster snapshot. */
+  copyReplicas: {
+    path: "/ringwatch.v1.PeerService/CopyReplicas" as const,
+    requestStream: false as const,
+    responseStream: true as const,
+    requestSerialize: (value: CopyReplicasRequest): Buffer => Buffer.from(CopyReplicasRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): CopyReplicasRequest => CopyReplicasRequest.decode(value),
+    responseSerialize: (value: ReplicaCopyFrame): Buffer => Buffer.from(ReplicaCopyFrame.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ReplicaCopyFrame => ReplicaCopyFrame.decode(value),
+  },
+  /** Merges hourly rollups into the called broker's store. Idempotent. */
+  mergeRollups: {
+    path: "/ringwatch.v1.PeerService/MergeRollups" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: MergeRollupsRequest): Buffer => Buffer.from(MergeRollupsRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): MergeRollupsRequest => MergeRollupsRequest.decode(value),
+    responseSerialize: (value: MergeRollupsReply): Buffer => Buffer.from(MergeRollupsReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): MergeRollupsReply => MergeRollupsReply.decode(value),
+  },
+  /** Describes the called broker's Raft groups, for a recovery plan. */
+  inspectGroups: {
+    path: "/ringwatch.v1.PeerService/InspectGroups" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: InspectGroupsRequest): Buffer => Buffer.from(InspectGroupsRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): InspectGroupsRequest => InspectGroupsRequest.decode(value),
+    responseSerialize: (value: InspectGroupsReply): Buffer => Buffer.from(InspectGroupsReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): InspectGroupsReply => InspectGroupsReply.decode(value),
+  },
+  /** Restores a group's quorum on the called broker. A group that has a quorum is not changed. */
+  recoverGroup: {
+    path: "/ringwatch.v1.PeerService/RecoverGroup" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: RecoverGroupRequest): Buffer => Buffer.from(RecoverGroupRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): RecoverGroupRequest => RecoverGroupRequest.decode(value),
+    responseSerialize: (value: RecoverGroupReply): Buffer => Buffer.from(RecoverGroupReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): RecoverGroupReply => RecoverGroupReply.decode(value),
+  },
   /** One page of the hourly rollups of a host, from the called broker's store. Any member answers. */
   getRollups: {
     path: "/ringwatch.v1.PeerService/GetRollups" as const,
@@ -1452,6 +2359,14 @@ export interface PeerServiceServer extends UntypedServiceImplementation {
   /** Forwards reports. Each part holds reports of one partition and receives one outcome, in any order. */
   forward: handleBidiStreamingCall<Part, PartOutcome>;
   deleteHost: handleUnaryCall<DeleteHostRequest, DeleteHostReply>;
+  /** Streams a consistent copy of the called broker's log and embedded store, for a cluster snapshot. */
+  copyReplicas: handleServerStreamingCall<CopyReplicasRequest, ReplicaCopyFrame>;
+  /** Merges hourly rollups into the called broker's store. Idempotent. */
+  mergeRollups: handleUnaryCall<MergeRollupsRequest, MergeRollupsReply>;
+  /** Describes the called broker's Raft groups, for a recovery plan. */
+  inspectGroups: handleUnaryCall<InspectGroupsRequest, InspectGroupsReply>;
+  /** Restores a group's quorum on the called broker. A group that has a quorum is not changed. */
+  recoverGroup: handleUnaryCall<RecoverGroupRequest, RecoverGroupReply>;
   /** One page of the hourly rollups of a host, from the called broker's store. Any member answers. */
   getRollups: handleUnaryCall<GetRollupsRequest, GetRollupsReply>;
   /** One HistoryPage, encoded and split into frames, from the called broker's embedded store. */
@@ -1504,6 +2419,61 @@ export interface PeerServiceClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: DeleteHostReply) => void,
+  ): ClientUnaryCall;
+  /** Streams a consistent copy of the called broker's log and embedded store, for a cluster snapshot. */
+  copyReplicas(request: CopyReplicasRequest, options?: Partial<CallOptions>): ClientReadableStream<ReplicaCopyFrame>;
+  copyReplicas(
+    request: CopyReplicasRequest,
+    metadata?: Metadata,
+    options?: Partial<CallOptions>,
+  ): ClientReadableStream<ReplicaCopyFrame>;
+  /** Merges hourly rollups into the called broker's store. Idempotent. */
+  mergeRollups(
+    request: MergeRollupsRequest,
+    callback: (error: ServiceError | null, response: MergeRollupsReply) => void,
+  ): ClientUnaryCall;
+  mergeRollups(
+    request: MergeRollupsRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: MergeRollupsReply) => void,
+  ): ClientUnaryCall;
+  mergeRollups(
+    request: MergeRollupsRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: MergeRollupsReply) => void,
+  ): ClientUnaryCall;
+  /** Describes the called broker's Raft groups, for a recovery plan. */
+  inspectGroups(
+    request: InspectGroupsRequest,
+    callback: (error: ServiceError | null, response: InspectGroupsReply) => void,
+  ): ClientUnaryCall;
+  inspectGroups(
+    request: InspectGroupsRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: InspectGroupsReply) => void,
+  ): ClientUnaryCall;
+  inspectGroups(
+    request: InspectGroupsRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: InspectGroupsReply) => void,
+  ): ClientUnaryCall;
+  /** Restores a group's quorum on the called broker. A group that has a quorum is not changed. */
+  recoverGroup(
+    request: RecoverGroupRequest,
+    callback: (error: ServiceError | null, response: RecoverGroupReply) => void,
+  ): ClientUnaryCall;
+  recoverGroup(
+    request: RecoverGroupRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: RecoverGroupReply) => void,
+  ): ClientUnaryCall;
+  recoverGroup(
+    request: RecoverGroupRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: RecoverGroupReply) => void,
   ): ClientUnaryCall;
   /** One page of the hourly rollups of a host, from the called broker's store. Any member answers. */
   getRollups(
