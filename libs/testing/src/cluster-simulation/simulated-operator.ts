@@ -138,7 +138,9 @@ export class SimulatedOperator {
   #replaceNext(): void {
     const { time, random, rules } = this.world;
     const node = this.#toReplace[randomBelow(random, this.#toReplace.length)] as SimulatedNode;
-    if (rules.pendingReason() !== undefined) {
+    // A member that is destroyed before it announces its upgrade blocks finalisation until it is removed.
+    const isUpgrading = [...this.world.state().members.values()].some((one) => one.version < CLUSTER_VERSION);
+    if (isUpgrading || rules.pendingReason() !== undefined) {
       time.after(POLL_MS, () => this.#replaceNext());
       return;
     }

@@ -28,8 +28,10 @@ export interface ReadResponse {
 
 type PeerCall = RoutedReaderOptions['call'];
 
-/** A store read takes long enough for a drop to overtake it. */
-const STORE_READ_MS_MAX = 800;
+const STORE_READ_MS_MAX = 100;
+/** Some store reads take long enough for a move to finish and drop the replica. */
+const SLOW_READ_MS_MAX = 10_000;
+const SLOW_READ_RATIO = 0.1;
 const REPORT = {
   intervalMs: 1_000,
   labels: {},
@@ -124,7 +126,9 @@ export class SimulatedReads {
 
   async #readStore(partition: number, copy: HistoryCopy): Promise<RangeAnswer> {
     const { broker, clock } = this.options;
-    await sleep(clock, broker.world.random.next() ** 3 * STORE_READ_MS_MAX);
+    const { random } = broker.world;
+    const msMax = random.next() < SLOW_READ_RATIO ? SLOW_READ_MS_MAX : STORE_READ_MS_MAX;
+    await sleep(clock, random.next() * msMax);
     const hostId = `${partition}`;
     const reports = Array.from(copy.records, (timestamp): Report => ({ ...REPORT, hostId, timestamp }));
     const gap = {

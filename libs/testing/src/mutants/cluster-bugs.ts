@@ -185,11 +185,9 @@ export const CLUSTER_BUGS: readonly PlantedBug[] = [
   },
   {
     id: 'M16',
-    title: 'a read from a lagging replica reports no gap',
+    title: 'a replica serves a read without catching up',
     why: 'Acknowledged writes are silently missing.',
-    edits: [
-      { file: LOCAL_READER, find: 'const gaps = read.lastResortGaps ?? [];', replace: 'const gaps = [];' },
-    ],
+    edits: [{ file: LOCAL_READER, find: ': this.partitions.catchUp(partition);', replace: ': [];' }],
   },
   {
     id: 'M17',
