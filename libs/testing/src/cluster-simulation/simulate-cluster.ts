@@ -14,7 +14,7 @@
  * 7. The client history of the first partitions is linearizable.
  * 8. Every machine can be replaced by an empty one, in sequence, without an operator command.
  */
-import { ControlState } from '@ringwatch/cluster';
+import { ControlState, type MemberProfile } from '@ringwatch/cluster';
 import { CONTROL_GROUP_ID, groupIdOf } from '@ringwatch/cluster-node';
 import type { Clock } from '@ringwatch/kernel';
 import { SeededRandom } from '@ringwatch/kernel/fake';
@@ -123,9 +123,9 @@ class Simulation {
       },
       openGroups: (node, life) => this.#startProcess(node, life),
     };
-    const add = (id: NodeId): void => this.#add(id);
+    const add = (id: NodeId, member: MemberProfile): void => this.#add(id, member);
     this.#operator = new SimulatedOperator({ ...world, scenario, state: () => this.#state, add });
-    for (let id = 1; id <= scenario.founders; id++) this.#add(id);
+    for (let id = 1; id <= scenario.founders; id++) this.#add(id, profileFor(id, scenario));
     for (let partition = 0; partition < Math.min(scenario.partitions, LINEARIZED_PARTITIONS); partition++)
       this.#addClients(groupIdOf(partition));
     this.#workload = new SimulatedWorkload(world, scenario.writeEveryMs);
@@ -272,10 +272,10 @@ class Simulation {
     return this.#brokers.get(id) as SimulatedBroker;
   }
 
-  #add(id: NodeId): void {
+  #add(id: NodeId, member: MemberProfile): void {
     const node = new SimulatedNode(id, this.#nodeWorld, undefined);
     this.#nodes.push(node);
-    this.#brokers.set(id, new SimulatedBroker(node, profileFor(id, this.#scenario), this.#world));
+    this.#brokers.set(id, new SimulatedBroker(node, member, this.#world));
     node.start();
   }
 

@@ -64,9 +64,10 @@ export class SimulatedBroker {
     );
   }
 
-  /** Returns the broker that has a `host:port`. The host is its id, which contains its node id. */
+  /** Returns the broker that has a `host:port`. The host is its id. */
   at(address: string): SimulatedBroker | undefined {
-    return this.world.brokers.get(Number.parseInt(address.slice(1), 10));
+    const id = address.slice(0, address.indexOf(':'));
+    return [...this.world.brokers.values()].find(({ member }) => member.id === id);
   }
 
   /**

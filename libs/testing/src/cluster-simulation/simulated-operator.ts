@@ -40,7 +40,7 @@ export interface OperatorWorld {
   /** The newest state that any broker has. */
   readonly state: () => ControlState;
   /** Starts a broker on an empty disk. */
-  readonly add: (id: NodeId) => void;
+  readonly add: (id: NodeId, member: MemberProfile) => void;
 }
 
 const MEMBERS_MIN = 3;
@@ -233,7 +233,7 @@ export class SimulatedOperator {
     }
     this.#joining = undefined;
     this.counts.joins++;
-    this.world.add(nodeId);
+    this.world.add(nodeId, member);
     return true;
   }
 
