@@ -117,5 +117,6 @@ function statusOf(raft: RaftGroup): ThreadStatus {
   const progress = Array.from(status.progress, ([id, { match, state, recentActive }]) => {
     return { id, match, state, isActive: recentActive };
   });
-  return { ...status, progress };
+  const { lastIndex } = raft;
+  return { ...status, progress, lastIndex, lastTerm: raft.entryTerm(lastIndex) ?? 0 };
 }
