@@ -74,9 +74,13 @@ export class CopyInvariants {
     const active = [...this.world.brokers.values()].filter(({ member }) => {
       return members.get(member.id)?.state === 'active';
     });
-    const holders = active.filter(({ copies }) => copies.has(partition));
-    const ids = holders.map(({ member }) => member.id).toSorted();
     const wanted = (map.replicas[partition] ?? []).toSorted();
+    // A copy that was abandoned before it received anything has left nothing on the disk.
+    const holders = active.filter(({ copies, member }) => {
+      const copy = copies.get(partition);
+      return copy !== undefined && (copy.watermark > 0 || wanted.includes(member.id));
+    });
+    const ids = holders.map(({ member }) => member.id).toSorted();
     if (ids.join() !== wanted.join() || ids.length !== Math.min(REPLICAS, active.length))
       return `partition ${partition} is stored on ${ids.join()}, and assigned to ${wanted.join()}`;
     const zonesOf = (brokers: readonly CopyHolder[]): number => new Set(brokers.map(zoneOf)).size;
