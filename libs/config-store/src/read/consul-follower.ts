@@ -2,14 +2,15 @@
  * Follows families in the source of truth. ringwatch's own families share one watch if all of them are
  * followed. Any other family has its own: on its head for a query family, and otherwise on its prefix.
  *
- * Tested by config-reader.spec.ts and query-families.spec.ts.
+ * Tested by config-reader.spec.ts, query-families.spec.ts and family-listing.spec.ts.
  */
 import { watchPrefix, type KvListing, type KvStore } from '@ringwatch/consul-client';
-import type { Clock, Fault, Random } from '@ringwatch/kernel';
+import { sleep, type Clock, type Fault, type Random } from '@ringwatch/kernel';
 import { verifiedListing } from '../config-listing.ts';
 import { decodeEpoch, decodeListing, META_KEY, type ConfigDocument } from '../document.ts';
 import { FAMILIES, isQueryFamily, type Family } from '../families.ts';
 import { CONFIG_PREFIX, headKeyOf } from '../layout.ts';
+import { listingBackoffMs, listingOptions } from './family-listing.ts';
 import { entryAt, FamilyMirror } from './family-mirror.ts';
 import type { ViewListener } from './family-view.ts';
 import type { SourceState } from './source-state.ts';
@@ -79,9 +80,10 @@ export class ConsulFollower {
   }
 
   #followFamily(family: Family, epoch: number | undefined, signal: AbortSignal): Promise<void> {
-    const { kv, state, onView, clock } = this.options;
+    const { kv, state, onView, clock, random } = this.options;
     const mirror = new FamilyMirror(family);
     let listedAtMs = -Infinity;
+    let failedListings = 0;
     const followHead = async (
       key: string,
       listing: KvListing,
@@ -89,7 +91,12 @@ export class ConsulFollower {
       const head = entryAt(listing, key);
       const keys = clock.monotonicMs() - listedAtMs < RELIST_MS ? mirror.changedKeys(head) : undefined;
       if (keys !== undefined) return mirror.fetch(kv, keys, head, signal);
-      mirror.replace((await kv.list(mirror.prefix, { signal })).entries, epoch, head);
+      const pauseMs = listingBackoffMs(head, failedListings, random);
+      if (pauseMs > 0) await sleep(clock, pauseMs, signal);
+      failedListings++; // Until the listing succeeds.
+      const { entries } = await kv.list(mirror.prefix, { ...listingOptions(head), signal });
+      failedListings = 0;
+      mirror.replace(entries, epoch, head);
       listedAtMs = clock.monotonicMs();
       return undefined;
     };
@@ -121,13 +128,9 @@ export class ConsulFollower {
     signal: AbortSignal,
   ): Promise<void> {
     const { kv, clock, random } = this.options;
-    const verified = verifiedListing(kv);
-    const list: KvStore['list'] = async (_, options) => {
-      const listing = await verified.list(prefix, options);
-      if (options?.signal?.aborted !== true) await onListing(listing);
-      return listing;
-    };
-    return watchPrefix({ list }, prefix, { onListing: () => undefined, onFault }, { signal, clock, random });
+    const deliver: typeof onListing = (listing) => (signal.aborted ? undefined : onListing(listing));
+    const listener = { onListing: deliver, onUnchanged: deliver, onFault };
+    return watchPrefix(verifiedListing(kv), prefix, listener, { signal, clock, random });
   }
 
   #markRead(family: Family): void {

@@ -139,6 +139,17 @@ test('a blocking list may wait longer than the request timeout', async () => {
   expect((await kv.list('p/', { index: 4, waitMs: 200 })).index).toBe(4);
 });
 
+test('minTimeoutMs raises the timeout of one listing, and never lowers it', async () => {
+  const slow: RequestListener = (_, response) => {
+    setTimeout(() => response.writeHead(200, consul).end(JSON.stringify([ITEM])), 300);
+  };
+  const kv = await clientOf(slow);
+  expect((await kv.list('p/', { minTimeoutMs: 60_000 })).entries).toHaveLength(1);
+  await expect(kv.list('p/')).rejects.toMatchObject({ code: 'unavailable' });
+  const patient = await clientOf(slow, 60_000);
+  expect((await patient.list('p/', { minTimeoutMs: 1 })).entries).toHaveLength(1);
+});
+
 test.each([0, -1, NaN, 2 ** 31, '5', null])('the timeout %j is refused', (timeoutMs) => {
   expect(() => new ConsulKv({ url: 'http://127.0.0.1:1', timeoutMs: timeoutMs as number })).toThrow(
     expect.objectContaining({ code: 'invalid_argument' }),

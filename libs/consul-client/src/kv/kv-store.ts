@@ -50,6 +50,8 @@ export interface KvListOptions {
   readonly index?: number;
   /** How long to wait for a change, milliseconds. */
   readonly waitMs?: number;
+  /** Raises the client's request timeout to this many milliseconds, for a listing of many entries. */
+  readonly minTimeoutMs?: number;
   readonly signal?: AbortSignal;
 }
 
@@ -74,7 +76,8 @@ export interface KvRefusal {
   readonly detail: string;
 }
 
-const RANGES = { cas: {}, flags: {}, index: {}, waitMs: { max: TIMER_MAX_MS } };
+const DURATION = { max: TIMER_MAX_MS };
+const RANGES = { cas: {}, flags: {}, index: {}, waitMs: DURATION, minTimeoutMs: DURATION };
 
 /**
  * Validates the numeric options of a call. Every implementation calls this first.

@@ -14,6 +14,8 @@ const WATCHDOG_MIN_MS = 3_000;
 export interface KvListener {
   /** Called with the first result and with each change. It is awaited before the next query. */
   readonly onListing: (listing: KvListing) => void | Promise<void>;
+  /** Like `onListing`, for a response without changes. */
+  readonly onUnchanged?: (listing: KvListing) => void | Promise<void>;
   /** Called after every successful query, whether or not anything changed. */
   readonly onContact?: () => void;
   /** Called when a query fails. The watch continues. */
@@ -37,7 +39,7 @@ export interface WatchOptions {
 export async function watchPrefix(
   kv: Pick<KvStore, 'list'> & Partial<KvStore>,
   prefix: string,
-  { onListing, onContact, onFault }: KvListener,
+  { onListing, onUnchanged, onContact, onFault }: KvListener,
   options: WatchOptions,
 ): Promise<void> {
   checkIntegers(options, { waitMs: { min: 1, max: TIMER_MAX_MS / WATCHDOG_FACTOR } });
@@ -48,7 +50,12 @@ export async function watchPrefix(
   };
   await follow(
     { ask, isSame: (a, b) => sameEntries(a.entries, b.entries) },
-    { onState: ({ value }) => onListing(value), onContact, onFault },
+    {
+      onState: ({ value }) => onListing(value),
+      onUnchanged: onUnchanged && (({ value }) => onUnchanged(value)),
+      onContact,
+      onFault,
+    },
     { signal, clock, random },
   );
 }

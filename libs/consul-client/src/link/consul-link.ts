@@ -64,6 +64,8 @@ export interface CallOptions {
   /** Consul blocks until there is a change after this index, for at most `waitMs`. */
   readonly index?: number | string | undefined;
   readonly waitMs?: number | undefined;
+  /** Raises the timeout of this request. A value below the link's timeout has no effect. */
+  readonly minTimeoutMs?: number | undefined;
   /** Pins the request to the address with this index in `urls`. */
   readonly at?: number | undefined;
 }
@@ -222,8 +224,9 @@ export class ConsulLink {
   }
 
   async #callWithRetries(send: Send, call: Call): Promise<ConsulAnswer> {
-    const { signal, waitMs = 0, isRead } = call;
-    const { timeoutMs: longestMs, clock, random } = this.#options;
+    const { signal, waitMs = 0, minTimeoutMs = 0, isRead } = call;
+    const { clock, random } = this.#options;
+    const longestMs = Math.max(this.#options.timeoutMs, minTimeoutMs);
     const count = call.at === undefined ? this.#addresses.length : 1;
     const wholeMs = waitMs * (1 + WAIT_JITTER) + longestMs;
     const untilMs = clock.monotonicMs() + wholeMs;

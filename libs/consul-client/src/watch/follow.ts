@@ -7,8 +7,8 @@
  * 3. Only the signal stops the loop.
  * 4. Retries use jittered backoff of at most 2 s, and an unchanged response is followed by a pause. A value
  *    that changes constantly is delivered about 20 times a second.
- * 5. If `onState` throws, the attempt fails and the state is redelivered. Other callbacks' errors are
- * ignored.
+ * 5. If `onState` or `onUnchanged` throws, the attempt fails and the state is redelivered. Other callbacks'
+ *    errors are ignored.
  *
  * Tested by libs/consul-client/src/kv/watch-prefix.spec.ts.
  */
@@ -47,6 +47,8 @@ export interface Query<T> {
 export interface FollowListener<T> {
   /** Called with the first result and with each change. It is awaited before the next query. */
   readonly onState: (state: Answer<T>) => void | Promise<void>;
+  /** Like `onState`, for a result that equals the last delivered state. */
+  readonly onUnchanged?: ((state: Answer<T>) => void | Promise<void>) | undefined;
   /** Called after every successful query, whether or not anything changed. */
   readonly onContact?: (() => void) | undefined;
   /** Called when a query fails. The watch continues. */
@@ -90,7 +92,7 @@ export async function follow<T>(
         const nowMs = clock.monotonicMs();
         deliveries.take(1, nowMs);
         pauseMs = Math.round(deliveries.waitMs(nowMs));
-      }
+      } else if (listener.onUnchanged !== undefined) await listener.onUnchanged(answer);
       if (pauseMs > 0) await sleep(clock, pauseMs, signal);
       index = wentBack ? undefined : Math.max(1, answer.index); // Index 0 would not block.
       failures = 0;
