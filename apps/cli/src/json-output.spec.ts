@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import { afterAll, expect, test, vi } from 'vitest';
+import { afterAll, afterEach, expect, test, vi } from 'vitest';
 import { clusterAt, ringwatch, serve } from './command-line.suite.ts';
 import { PROCESS_COMMANDS } from './process-commands.ts';
 import { createProgram } from './program.ts';
@@ -96,6 +96,8 @@ writeFileSync(join(folder, 'rules.yaml'), 'groups: [{ name: g, rules: [{ alert: 
 mkdirSync(join(folder, 'documents/brokers'), { recursive: true });
 writeFileSync(join(folder, 'documents/brokers/settings.json'), '{}');
 afterAll(() => rmSync(folder, { recursive: true }));
+// The specs of a worker share its environment.
+afterEach(() => void vi.unstubAllEnvs());
 
 const RULE = { family: 'alert-rules', key: 'mine', version: '1-1', value: { expression: 'up' } };
 const EMPTY_LISTS =

@@ -1,4 +1,4 @@
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { BrokerApi } from '../broker-api.ts';
 import { ringwatch, serve } from '../command-line.suite.ts';
 import { checkSameCluster } from './gateway-flag.ts';
@@ -18,6 +18,7 @@ test('the default gateway is used only if it serves the cluster of a broker on a
 
 test('hosts delete asks for --gateway if the cluster of --broker is unknown', async () => {
   vi.stubEnv('RINGWATCH_GATEWAY', undefined);
+  onTestFinished(() => void vi.unstubAllEnvs());
   const { address } = await serve(() => ({ status: 403 }));
   const { error } = await ringwatch('hosts', 'delete', 'web-1', '--broker', address);
   expect(error?.message).toContain(`--broker ${address}; set the gateway's address with --gateway`);
