@@ -10,11 +10,10 @@ import {
 import { partitionOf } from '@ringwatch/hash-ring';
 import { FakeClock, SeededRandom } from '@ringwatch/kernel/fake';
 import { Block, packValues, schemaOf } from '@ringwatch/metrics';
-import { afterEach, expect, test, vi } from 'vitest';
+import { afterEach, expect, test } from 'vitest';
 import { IngestStream, type IngestStreamOptions } from './ingest-stream.ts';
 import { leaderMapOf } from './leader-map.ts';
 
-vi.setConfig({ testTimeout: 60_000 });
 const SOON = { timeout: 30_000 };
 /** One host in each of two partitions. */
 const [A, B] = [0, 1].map((partition) =>

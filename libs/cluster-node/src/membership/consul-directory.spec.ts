@@ -120,9 +120,9 @@ test.each([400, 403, 501])(
     directory.enter(profileOf('a'), false);
     void directory.keep(foundingOf('ours'));
     const checks = (): string[] => [...readiness.names].sort();
-    await expect.poll(checks, { timeout: 10_000 }).toEqual(['bootstrap', 'discovery']);
+    await expect.poll(checks).toEqual(['bootstrap', 'discovery']);
     isRefusing = false;
-    await expect.poll(checks, { timeout: 10_000 }).toEqual([]);
+    await expect.poll(checks).toEqual([]);
   },
 );
 
@@ -142,8 +142,8 @@ test('a broker registers once its token becomes valid, and is degraded until the
   directories.push(directory);
   directory.enter(profileOf('a'), true);
   const checks = (): string[] => [...readiness.names].sort();
-  await expect.poll(checks, { timeout: 15_000 }).toEqual(['discovery', 'registration']);
+  await expect.poll(checks).toEqual(['discovery', 'registration']);
   isDenying = false;
-  await expect.poll(checks, { timeout: 15_000 }).toEqual([]);
+  await expect.poll(checks).toEqual([]);
   expect(registered).toHaveLength(1);
-}, 40_000);
+});

@@ -126,9 +126,7 @@ async function simulateAll(): Promise<void> {
     await simulate(seed).catch((cause: Error) => Promise.reject(new Error(`seed ${seed}: ${cause.message}`)));
 }
 
-const TIMEOUT = { timeout: 60_000 };
-
-test('a request reaches any reachable leader, and visits no node twice', TIMEOUT, async () => {
+test('a request reaches any reachable leader, and visits no node twice', async () => {
   await expect(simulateAll()).resolves.toBeUndefined();
 });
 
@@ -155,11 +153,7 @@ const BUGS: Readonly<Record<string, readonly [plant: () => unknown, symptom: Reg
 };
 const run = Reflect.get(LeaderFinder.prototype, 'run');
 
-test.each(Object.entries(BUGS))(
-  'the model test finds a planted bug: %s',
-  TIMEOUT,
-  async (_, [plant, symptom]) => {
-    plant();
-    await expect(simulateAll()).rejects.toThrow(symptom);
-  },
-);
+test.each(Object.entries(BUGS))('the model test finds a planted bug: %s', async (_, [plant, symptom]) => {
+  plant();
+  await expect(simulateAll()).rejects.toThrow(symptom);
+});

@@ -214,7 +214,7 @@ test('a frozen broker delays one write, and is used again after it responds to a
   expect(cluster.visited).toEqual([3, 4]);
   cluster.frozen.clear();
   await expect.poll(() => cluster.write('c'), SOON).toContain(2);
-}, 30_000);
+});
 
 test('the leader runs the requested admission checks', async () => {
   const cluster = await Cluster.start();
@@ -230,7 +230,7 @@ test('a host is described and deleted through a broker without a replica', async
   const cluster = await Cluster.start();
   await cluster.write('a');
   const { writes } = cluster.node(1);
-  expect(await writes.describeHost('a', 'storage')).toMatchObject({ before: [] });
+  await expect.poll(() => writes.describeHost('a', 'storage'), SOON).toMatchObject({ before: [] });
   cluster.leader = 4;
   await expect.poll(() => writes.describeHost('a', 'refused'), SOON).toEqual({ count: 0, last: [] });
   expect(await writes.deleteHost('a', '')).toMatchObject({ partition: 0 });

@@ -9,7 +9,6 @@ import { SettingsHolder } from './settings-holder.ts';
 
 const DAY_MS = 86_400_000;
 const PATIENCE = { timeout: 20_000 };
-vi.setConfig({ testTimeout: 60_000 });
 
 /** A control group whose brokers share one state. */
 class Control {
