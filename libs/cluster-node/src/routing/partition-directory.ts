@@ -18,7 +18,8 @@ export interface ReplicaLocation {
 
 /** This broker's knowledge of the cluster. */
 export interface ClusterLocator {
-  readonly state: () => Pick<ControlState, 'members' | 'placements' | 'map' | 'clusterVersion'>;
+  readonly state: () => Pick<ControlState, 'members' | 'placements' | 'map' | 'clusterVersion'> &
+    Partial<Pick<ControlState, 'copies'>>;
   /** Returns the gRPC address from a node's latest heartbeat, which overrides the control state. */
   readonly addressOf: (node: NodeId) => string | undefined;
 }
@@ -44,14 +45,18 @@ export class PartitionDirectory {
   constructor(private readonly options: PartitionDirectoryOptions) {}
 
   /**
-   * Returns the replicas that are fit to serve: the voters, and the local replica if it serves. Members that
-   * are down come last. Otherwise the leader is first, and the order is stable.
+   * Returns the replicas that are fit to serve: the voters, the other copies that are still needed, and the
+   * local replica if it serves. A needed copy may have history that the voters lack. Members that are down
+   * come last. Otherwise the leader is first, and the order is stable.
    */
   replicasOf(partition: number): readonly ReplicaLocation[] {
     const { state, nodeId, serves } = this.options;
-    const voters = this.#membersOf(state().placements[partition]?.replicas ?? []);
+    const { placements, copies } = state();
+    const ids = new Set(placements[partition]?.replicas);
+    for (const [id, copy] of copies?.of(partition) ?? [])
+      if (copy !== 'copying' && copies?.isNeeded(partition, id) === true) ids.add(id);
     const self = serves(partition) ? this.#memberOf(nodeId) : undefined;
-    const fit = voters.filter((member) => member.nodeId !== nodeId || self !== undefined);
+    const fit = this.#membersOf([...ids]).filter((member) => member.nodeId !== nodeId || self !== undefined);
     if (self !== undefined && !fit.includes(self)) fit.push(self);
     return this.#ordered(fit, this.leaderOf(partition)?.nodeId);
   }
