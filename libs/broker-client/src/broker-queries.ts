@@ -69,6 +69,8 @@ export interface QueryOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
+/** Identifies the gap of partitions that a response omits. */
+const UNREACHABLE = 'no reachable replica';
 const DEADLINE_MS = 3_000;
 /** The brokers' default query timeout of 30 s, plus a margin, so that their own error comes first. */
 const QUERY_DEADLINE_MS = 35_000;
@@ -153,14 +155,22 @@ export class BrokerQueries {
     return streamMetrics(request, this.#streamLink, AbortSignal.any(signals));
   }
 
-  /** Iterates over the matching hosts in id order, page by page. @throws as {@link getMetrics}. */
+  /**
+   * Iterates over the matching hosts in id order, page by page.
+   * @throws {Fault} `unavailable` / `partition_unreachable` after the last host, if the hosts of a partition
+   * were omitted; and as {@link getMetrics}.
+   */
   async *hosts(wanted: HostSelector = {}, options?: QueryOptions): AsyncGenerator<PlainHost> {
+    let gap: string | undefined;
     for (let request = hostsRequest(wanted); ;) {
-      const { hosts, nextAfter } = await this.listHosts(request, options);
+      const { hosts, nextAfter, completeness } = await this.listHosts(request, options);
+      gap ??= completeness?.missing.find(({ why }) => why.includes(UNREACHABLE))?.why;
       for (const host of hosts) yield plainHost(host);
-      if (nextAfter === '') return;
+      if (nextAfter === '') break;
       request = { ...request, after: nextAfter };
     }
+    if (gap !== undefined)
+      throw new Fault('unavailable', `cannot list all hosts: ${gap}`, { reason: 'partition_unreachable' });
   }
 
   /** @throws as {@link getMetrics}. */

@@ -140,6 +140,19 @@ describe('queries', () => {
     expect(broker.asked.wanted[0]).toMatchObject({ labels: { rack: 'r7' }, status: HostStatus.UNSPECIFIED });
   });
 
+  test('fail after the last host if a page omitted an unreachable partition', async () => {
+    const missing = [{ what: 'recent', why: 'partition 3 has no reachable replica' }];
+    const host = { firstSeenMs: 0, lastSeenMs: 0, intervalMs: 0, labels: {}, latestTimestamp: 1 };
+    const hosts = [{ ...host, hostId: 'h0', status: HostStatus.ONLINE }];
+    const completeness = { partial: true, missing, stalenessMs: 0 };
+    const broker = await brokerThat({
+      listHosts: (answer) => answer(null, { ...REPLY, hosts, nextAfter: '', completeness }),
+    });
+    const listed = queriesTo([broker]).hosts();
+    expect((await listed.next()).value).toMatchObject({ hostId: 'h0' });
+    await expect(listed.next()).rejects.toMatchObject({ reason: 'partition_unreachable' });
+  });
+
   test('a frozen broker costs a third of a short deadline', async () => {
     // The kernel accepts connections for a stopped process, which then never responds.
     const frozen = createServer((socket) => opened.push(() => socket.destroy())).listen(0, '127.0.0.1');
