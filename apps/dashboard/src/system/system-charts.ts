@@ -128,6 +128,8 @@ function lag({ over }: Series): SystemChart[] {
 }
 
 function connections({ last, over, rate }: Series): SystemChart[] {
+  // Each broker counts the hosts of its own replicas, so the sum counts a host once per replica.
+  const replicas = `sum(${last('ringwatch_partitions_hosted')}) / max(${last('ringwatch_partitions')})`;
   return [
     {
       id: 'disconnected',
@@ -147,7 +149,7 @@ function connections({ last, over, rate }: Series): SystemChart[] {
       unit: 'number',
       queries: [
         {
-          expr: `max by (status) (${last('ringwatch_hosts_by_status')})`,
+          expr: `round(sum by (status) (${last('ringwatch_hosts_by_status')}) / scalar(${replicas}))`,
           legend: ({ status = '' }) => status,
         },
         { expr: `sum(${last('ringwatch_live_viewers')})`, legend: 'viewers' },
