@@ -30,6 +30,7 @@ import {
 } from './clusters.ts';
 import { consulOutage } from './consul-outage.ts';
 import { eio, fullDisk, fullStore, powerLoss, readOnly } from './disks.ts';
+import { lostPartition } from './lost-partition.ts';
 import { cutOff } from './networks.ts';
 import { packedHistory } from './packed-history.ts';
 import { kill, pause, redisOutage, stops } from './processes.ts';
@@ -76,6 +77,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   resize,
   'scale-out': scaleOut,
   'scale-upgrade': scaleUpgrade,
+  'lost-partition': lostPartition,
   'damaged-log': damagedLog,
   'cluster-full-disk': clusterFullDisk,
   'redis-servers': redisServers,
