@@ -81,6 +81,7 @@ export class ReadPath {
     this.feeds = {
       partitionCount,
       feedOf: (partition) => served.feedOf(partition),
+      isLeaderless: (partition) => served.tenureOf(partition)?.leader === 0,
       servesAll: () => served.servesAll,
       replicasOf: (partition) => partitions.directory.replicasOf(partition),
       relay: (address, cursor, signal) =>

@@ -16,6 +16,8 @@ export class FaultyCluster {
   /** The brokers that have crashed or hung at some time. */
   readonly everFailed = new Set<string>();
   readonly failures = new Map<string, 'crashed' | 'hung'>();
+  /** The brokers that respond, but whose replicas know no leader. */
+  readonly cutOff = new Set<string>();
   /** By partition and broker: an object that stands for an uninterrupted period of serving. */
   readonly tenures: Map<string, object>[];
   /** The probability of a fault or a move at each message. */

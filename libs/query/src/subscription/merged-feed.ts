@@ -5,7 +5,8 @@
  * 2. The index is the sum of the partitions' indexes. It rises with every applied entry.
  * 3. A sum does not identify a position in each log, so the feed cannot resume. Its log id matches no
  *    partition's, and a cursor that names it gets a reset.
- * 4. A reset omits the hosts of unreachable partitions. The feed resets again when one of them returns.
+ * 4. A reset omits the hosts of unreachable partitions, and heartbeats name those partitions. The feed
+ *    resets again when one of them returns.
  */
 import { Fault } from '@ringwatch/kernel';
 import { FROM_RESET, readPartitionFeed, type FeedSource, type PartitionEvent } from './partition-feed.ts';
@@ -13,7 +14,10 @@ import { FROM_RESET, readPartitionFeed, type FeedSource, type PartitionEvent } f
 const STOPPED_RETRY_MS = 1_000;
 
 type FeedReader = AsyncGenerator<PartitionEvent>;
-type MergedEvents = AsyncGenerator<Exclude<PartitionEvent, { kind: 'unreachable' }>>;
+type MergedEvents = AsyncGenerator<
+  | Exclude<PartitionEvent, { kind: 'unreachable' }>
+  | { readonly kind: 'unreachable'; readonly index: number; readonly partition: number }
+>;
 
 /** Events until `signal` aborts. @throws {Fault} `unavailable` when a partition has stopped here. */
 export async function* readMergedFeed(source: FeedSource, signal: AbortSignal): MergedEvents {
@@ -84,7 +88,7 @@ async function* readUntilReset(readers: readonly FeedReader[], indexes: number[]
     const event = next.value;
     indexes[partition] = Math.max(0, event.index);
     yield event.kind === 'unreachable'
-      ? { kind: 'idle', index: sum(indexes) }
+      ? { kind: 'unreachable', index: sum(indexes), partition }
       : { ...event, index: sum(indexes) };
     // The partition moves to the end of the map, so that a busy partition cannot starve the others.
     pending.delete(partition);

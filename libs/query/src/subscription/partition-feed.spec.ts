@@ -23,14 +23,17 @@ class Subscriber extends EventEmitter {
   write({ event }: SubscribeEvent): boolean {
     if (event?.$case === 'idle' && event.value.unreachablePartition !== undefined)
       this.unreachable.add(event.value.unreachablePartition);
-    if (event?.$case === 'applied' || event?.$case === 'reset')
-      for (const { hostId } of decodeBlock(event.value.block as Buffer, this.#schemas, LIMITS_CEILING))
+    if ((event?.$case === 'applied' || event?.$case === 'reset') && event.value.block !== undefined)
+      for (const { hostId } of decodeBlock(event.value.block, this.#schemas, LIMITS_CEILING))
         this.hostIds[event.value.partition]?.push(hostId);
     return !this.isSlow;
   }
 }
 
-function subscribeTo(cluster: FaultyCluster, tamper = (cursor: Cursor): Cursor => cursor) {
+function subscribeTo(cluster: FaultyCluster, tamper = (cursor: Cursor): Cursor => cursor, blocks = true) {
+  const { cutOff } = cluster;
+  /** The replica of a broker that is cut off stays at the start of the log. */
+  const stale = new ReplicaBench({ clock: cluster.clock, defer: queueMicrotask });
   const benches = Array.from(
     { length: PARTITIONS },
     () => new ReplicaBench({ clock: cluster.clock, defer: queueMicrotask }),
@@ -38,7 +41,11 @@ function subscribeTo(cluster: FaultyCluster, tamper = (cursor: Cursor): Cursor =
   const brokerOf = (id: string) => ({
     partitionCount: PARTITIONS,
     clock: cluster.clock,
-    feedOf: (at: number) => (cluster.tenures[at]?.has(id) === true ? benches[at]?.replica.feed : undefined),
+    feedOf: (at: number) =>
+      cluster.tenures[at]?.has(id) === true
+        ? (cutOff.has(id) ? stale : benches[at])?.replica.feed
+        : undefined,
+    isLeaderless: () => cutOff.has(id),
   });
   const source: SubscriptionSource = {
     ...brokerOf('self'),
@@ -48,12 +55,7 @@ function subscribeTo(cluster: FaultyCluster, tamper = (cursor: Cursor): Cursor =
     httpPort: () => 0,
   };
   const [subscriber, sent] = [new Subscriber(), benches.map((): string[] => [])];
-  const served = serveSubscription(
-    { cursors: [], blocks: true },
-    subscriber,
-    source,
-    new AbortController().signal,
-  );
+  const served = serveSubscription({ cursors: [], blocks }, subscriber, source, new AbortController().signal);
   const send = async (partition: number): Promise<void> => {
     const hostId = `host-${partition}-${sent[partition]?.length}`;
     sent[partition]?.push(hostId);
@@ -63,7 +65,7 @@ function subscribeTo(cluster: FaultyCluster, tamper = (cursor: Cursor): Cursor =
   };
   const close = async (): Promise<void> => {
     subscriber.emit('cancelled');
-    await cluster.finish(Promise.all([served, ...benches.map((bench) => bench.close())]));
+    await cluster.finish(Promise.all([served, ...[stale, ...benches].map((bench) => bench.close())]));
   };
   return { subscriber, sent, send, close };
 }
@@ -118,4 +120,29 @@ test('an unreachable partition is named, and the other partitions continue', asy
   await close();
   expect([...subscriber.unreachable]).toEqual([0]);
   expect(subscriber.hostIds).toEqual([[], ['host-1-0'], ['host-2-0']]);
+});
+
+test.for([
+  { holders: ['b', 'c', 'd'], cutOff: ['b', 'c'], hostIds: ['host-0-0'], unreachable: [] },
+  { holders: ['self', 'c', 'd'], cutOff: ['self'], hostIds: ['host-0-0'], unreachable: [] },
+  { holders: ['self', 'c'], cutOff: ['self', 'c'], hostIds: [], unreachable: [0] },
+])('a feed leaves the replicas $cutOff, which have no leader', async ({ holders, cutOff, ...expected }) => {
+  const cluster = new FaultyCluster(1, PARTITIONS);
+  cluster.tenures.fill(new Map([['e', {}]]))[0] = new Map(holders.map((id) => [id, {}]));
+  for (const id of cutOff) cluster.cutOff.add(id);
+  const { subscriber, send, close } = subscribeTo(cluster);
+  await send(0);
+  await cluster.clock.advance(5_000);
+  await close();
+  expect({ hostIds: subscriber.hostIds[0], unreachable: [...subscriber.unreachable] }).toEqual(expected);
+});
+
+test('the merged stream names an unreachable partition', async () => {
+  const cluster = new FaultyCluster(1, PARTITIONS);
+  cluster.tenures[1]?.clear();
+  const { subscriber, close } = subscribeTo(cluster, undefined, false);
+  await settle();
+  await cluster.clock.advance(3_000);
+  await close();
+  expect([...subscriber.unreachable]).toEqual([1]);
 });

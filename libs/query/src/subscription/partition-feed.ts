@@ -5,6 +5,7 @@
  *    It has no gaps and no duplicates, or else a reset.
  * 2. A relay is one `PeerService.Relay` stream, which is read only at the subscriber's pace.
  * 3. While no replica is reachable, the feed yields heartbeats and retries every second.
+ * 4. A replica that knows no leader receives no entries. It serves a reset, and then counts as unreachable.
  */
 import type { Cursor, SubscribeEvent } from '@ringwatch/contracts';
 import { Fault, sleep, type Clock } from '@ringwatch/kernel';
@@ -26,6 +27,8 @@ export type PartitionEvent =
 export interface LocalFeeds {
   /** Returns undefined unless this broker serves the partition. A snapshot restore replaces the feed. */
   readonly feedOf: (partition: number) => Replica['feed'] | undefined;
+  /** Whether this broker's replica knows no leader. Default: false. */
+  readonly isLeaderless?: (partition: number) => boolean;
 }
 
 export interface FeedSource extends LocalFeeds {
@@ -45,18 +48,19 @@ export function cursorAfter({ logId }: FeedCursor, event: PartitionEvent): FeedC
   return event.complete ? { logId: event.logId, fromIndex: event.index + 1 } : FROM_RESET;
 }
 
-/** Yields this broker's own events, until its replica stops or no longer serves the partition. */
+/** Yields this broker's own events, until its replica stops, loses its leader or no longer serves. */
 export async function* readLocalFeed(
-  { feedOf }: LocalFeeds,
+  { feedOf, isLeaderless = () => false }: LocalFeeds,
   partition: number,
   from: FeedCursor,
   signal: AbortSignal,
 ): AsyncGenerator<FeedEvent> {
+  if (from.fromIndex > 0 && isLeaderless(partition)) return;
   let [cursor, feed] = [from, feedOf(partition)];
   while (feed !== undefined && !signal.aborted) {
     for await (const event of feed.read(cursor, signal)) {
-      // A replica that has left its group only idles.
-      if (event.kind === 'idle' && feedOf(partition) === undefined) return;
+      // A replica that has left its group, or is cut off from it, only idles.
+      if (event.kind === 'idle' && (feedOf(partition) === undefined || isLeaderless(partition))) return;
       cursor = cursorAfter(cursor, event);
       yield event;
     }
@@ -78,8 +82,13 @@ export async function* readPartitionFeed(
   let cursor = from;
   /** The peers that have failed since the last event. */
   const failed = new Set<string>();
+  const local: LocalFeeds = {
+    feedOf: source.feedOf,
+    // A broker that uses no relay has no better source than its own replica.
+    isLeaderless: (at) => source.isLeaderless?.(at) === true && !source.servesAll(),
+  };
   while (!signal.aborted) {
-    for await (const event of readLocalFeed(source, partition, cursor, signal)) {
+    for await (const event of readLocalFeed(local, partition, cursor, signal)) {
       cursor = cursorAfter(cursor, event);
       yield event;
     }

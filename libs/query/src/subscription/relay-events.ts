@@ -7,10 +7,11 @@ import { cursorAfter, readLocalFeed, type FeedSource } from './partition-feed.ts
 
 /**
  * Yields messages until `signal` aborts.
- * @throws {Fault} `unavailable` / `partition_not_hosted` as soon as this broker does not serve the partition.
+ * @throws {Fault} `unavailable` / `partition_not_hosted` as soon as this broker does not serve the partition,
+ * or its replica knows no leader.
  */
 export function relayEvents(
-  source: Pick<FeedSource, 'feedOf' | 'partitionCount' | 'clock'>,
+  source: Pick<FeedSource, 'feedOf' | 'isLeaderless' | 'partitionCount' | 'clock'>,
   from: Cursor,
   signal: AbortSignal,
 ): AsyncGenerator<SubscribeEvent> {
@@ -27,7 +28,7 @@ export function relayEvents(
       else yield* messagesOf(event, sent, resetFields, true);
     }
     if (signal.aborted) return;
-    const detail = `this broker does not serve partition ${partition}; use another replica`;
+    const detail = `this broker has no current replica of partition ${partition}; use another replica`;
     throw new Fault('unavailable', detail, { reason: 'partition_not_hosted' });
   };
   // Frequent entries without reports would suppress the feed's own heartbeats.

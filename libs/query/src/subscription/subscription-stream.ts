@@ -100,9 +100,11 @@ export async function serveSubscription(
   const serveMerged = async (): Promise<void> => {
     const resetFields = { partition: 0, partitions: 1, httpPort: httpPort() };
     for await (const event of readMergedFeed(source, signal)) {
-      const idle = { $case: 'idle', value: { index: event.index } } as const;
-      if (event.kind !== 'idle') await write(messagesOf(event, sent, resetFields, blocks));
-      else if (isQuiet()) await write([{ event: idle }].values());
+      const gap = event.kind === 'unreachable' && { unreachablePartition: event.partition };
+      const idle = { $case: 'idle', value: { index: event.index, ...gap } } as const;
+      if (event.kind !== 'idle' && event.kind !== 'unreachable')
+        await write(messagesOf(event, sent, resetFields, blocks));
+      else if (gap !== false || isQuiet()) await write([{ event: idle }].values());
     }
   };
   // Clients of release 529322a send this request, and expect every reset to cover all hosts.
