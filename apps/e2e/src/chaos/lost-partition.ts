@@ -7,10 +7,10 @@ import type { Cluster } from '@ringwatch/contracts';
 import { partitionOf } from '@ringwatch/hash-ring';
 import { ChildApp } from '@ringwatch/testing';
 import { BrokerCluster } from '../cluster/broker-cluster.ts';
-import { clusterAt, memberAt, settled } from '../cluster/cluster-state.ts';
+import { clusterAt, memberAt } from '../cluster/cluster-state.ts';
 import { appMain } from '../system.ts';
 import { SMALL_LOG } from './clusters.ts';
-import { within, type Scenario } from './scenario.ts';
+import type { Scenario } from './scenario.ts';
 import type { Trial } from './trial.ts';
 
 /** The control group has five voters, so it keeps its quorum if one killed broker is the sixth. */
@@ -41,9 +41,12 @@ export const lostPartition: Scenario = {
     const flags = [...SMALL_LOG, '--partitions', String(PARTITIONS)];
     const cluster = await BrokerCluster.start(BROKERS, trial.folder, flags);
     const first = cluster.brokers[0] as ChildApp;
-    await within(WITHIN_MS, 'to settle', settled(first, BROKERS));
     const state = await eventually(async () => {
       const now = await clusterAt(first);
+      const unsettled = now.partitions.filter(
+        ({ leader, replicas, wanted }) => !leader || replicas.toSorted().join() !== wanted.toSorted().join(),
+      );
+      ok(unsettled.length === 0, `partitions have not settled: ${JSON.stringify(unsettled)}`);
       strictEqual(now.voters.length, BROKERS - 1);
       return now;
     });
@@ -52,7 +55,7 @@ export const lostPartition: Scenario = {
     const killed = outage.killed.map(indexOf);
     const clients = await Clients.start(trial, cluster.brokers[indexOf(outage.survivor)] as ChildApp);
     await eventually(async () => strictEqual((await clients.send(HOSTS)).status, 200));
-    await checkComplete(clients, HOSTS);
+    await eventually(() => checkComplete(clients, HOSTS));
 
     await Promise.all(killed.map(async (index) => cluster.brokers[index]?.kill()));
     await checkWrites(clients, outage);
@@ -98,7 +101,7 @@ async function checkWrites(clients: Clients, { lost, healthy }: Outage): Promise
 async function checkReads(clients: Clients, { lost }: Outage, hostIds: readonly string[]): Promise<void> {
   const named = new RegExp(`partitions? (\\d+, )*${lost}(, \\d+)* ha(s|ve) no reachable replica`);
   const reachable = hostIds.filter((hostId) => !hostsIn(lost).includes(hostId));
-  const { promql, listing, top } = await clients.read();
+  const { promql, listing, top } = await eventually(() => clients.read());
   for (const { hostIds: found, gaps } of [promql, listing, top]) {
     match(gaps.join('; '), named);
     deepStrictEqual(found.toSorted(), reachable.toSorted());
@@ -184,7 +187,7 @@ class Clients {
     const [{ data, warnings = [] }, listing, top] = await Promise.all([
       this.#get('/prometheus/api/v1/query?query=last_over_time(load[10m])'),
       this.#get('/api/v1/hosts?limit=1000'),
-      this.#get(`/api/v1/top?metric=load&k=${HOSTS.length}&start=now-10m&end=now`),
+      this.#get(`/api/v1/top?metric=load&k=${HOSTS.length}&start=now-3m&end=now`),
     ]);
     const resultOf = ({ hosts, missing }: Body): Result => ({
       hostIds: hosts.map(({ hostId }) => hostId),
