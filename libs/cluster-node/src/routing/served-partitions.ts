@@ -6,6 +6,9 @@ import type { HostedPartition } from '../hosting/hosted-partition.ts';
 import type { Partitions } from '../hosting/partitions.ts';
 
 export class ServedPartitions {
+  /** The result of each replica's last wait for the read index, if that wait ended without a leader. */
+  readonly #leaderless = new WeakMap<HostedPartition, { term: number; gaps: readonly Missing[] }>();
+
   constructor(
     private readonly partitions: Partitions,
     private readonly state: () => Pick<ControlState, 'clusterVersion'>,
@@ -41,8 +44,20 @@ export class ServedPartitions {
     return this.partitions.replica(partition);
   }
 
+  /**
+   * A query makes many reads, and a partition without a quorum would delay each of them by a timeout. So a
+   * broker that routes reads waits once, and repeats the gap until it sees a leader or a new term.
+   */
   async catchUp(partition: number): Promise<readonly Missing[]> {
-    return this.partitions.local.has(partition) ? this.partitions.catchUp(partition) : [];
+    const hosted = this.partitions.local.get(partition);
+    if (hosted === undefined) return [];
+    const last = this.#leaderless.get(hosted);
+    if (hosted.leader === 0 && last?.term === hosted.group.term && !this.servesAll) return last.gaps;
+    const { term } = hosted.group;
+    const gaps = await this.partitions.catchUp(partition);
+    if (hosted.leader === 0 && gaps.length > 0) this.#leaderless.set(hosted, { term, gaps });
+    else this.#leaderless.delete(hosted);
+    return gaps;
   }
 
   hostingOf(partition: number): { leader: NodeId; term: number; historyBytes: number } {

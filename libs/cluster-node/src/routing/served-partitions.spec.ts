@@ -1,0 +1,24 @@
+import { PARTIAL_PLACEMENT_VERSION } from '@ringwatch/cluster';
+import { expect, test } from 'vitest';
+import type { Partitions } from '../hosting/partitions.ts';
+import { ServedPartitions } from './served-partitions.ts';
+
+test('a replica without a leader delays one read per term, and every read names the gap', async () => {
+  const hosted = { leader: 0, group: { term: 1 } };
+  const gaps = [{ what: 'recent', why: 'no leader' }];
+  let waits = 0;
+  const partitions = {
+    count: 2,
+    local: new Map([[0, hosted]]),
+    failed: new Map(),
+    serves: (partition: number) => partition === 0,
+    catchUp: async () => (waits++, hosted.leader === 0 ? gaps : []),
+  } as unknown as Partitions;
+  const state = { clusterVersion: PARTIAL_PLACEMENT_VERSION };
+  const served = new ServedPartitions(partitions, () => state, Number);
+  expect([await served.catchUp(0), await served.catchUp(0), waits]).toEqual([gaps, gaps, 1]);
+  hosted.group.term++;
+  expect([await served.catchUp(0), waits]).toEqual([gaps, 2]);
+  hosted.leader = 2;
+  expect([await served.catchUp(0), waits]).toEqual([[], 3]);
+});
