@@ -107,7 +107,9 @@ async function checkReads(clients: Clients, { lost }: Outage, hostIds: readonly 
     deepStrictEqual(found.toSorted(), reachable.toSorted());
   }
   await rejects(clients.queries.getHost({ hostId: hostsIn(lost)[0] as string }), named);
-  await rejects(Array.fromAsync(clients.queries.hosts()), named);
+  await rejects(async () => {
+    for await (const { hostId } of clients.queries.hosts()) ok(reachable.includes(hostId));
+  }, named);
   await eventually(async () => ok(clients.unreachable.has(lost), 'the subscription names the partition'));
 }
 

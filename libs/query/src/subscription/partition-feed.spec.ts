@@ -128,7 +128,8 @@ test.for([
   { holders: ['self', 'c'], cutOff: ['self', 'c'], hostIds: [], unreachable: [0] },
 ])('a feed leaves the replicas $cutOff, which have no leader', async ({ holders, cutOff, ...expected }) => {
   const cluster = new FaultyCluster(1, PARTITIONS);
-  cluster.tenures.fill(new Map([['e', {}]]))[0] = new Map(holders.map((id) => [id, {}]));
+  for (const tenure of cluster.tenures) tenure.set('e', {});
+  cluster.tenures[0] = new Map(holders.map((id) => [id, {}]));
   for (const id of cutOff) cluster.cutOff.add(id);
   const { subscriber, send, close } = subscribeTo(cluster);
   await send(0);
