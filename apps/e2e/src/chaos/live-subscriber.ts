@@ -12,13 +12,16 @@ const POLL_MS = 500;
 const idOf = ({ hostId, timestamp }: ReportKey): string => `${hostId}@${timestamp}`;
 
 export class LiveSubscriber {
+  readonly #trial: Trial;
   readonly #over = new AbortController();
   readonly #delivered = new Set<string>();
   readonly #started = new Set<number>();
   /** Resets after the first of each partition, which may skip reports. */
   #resets = 0;
 
-  private constructor(private readonly trial: Trial) {}
+  private constructor(trial: Trial) {
+    this.#trial = trial;
+  }
 
   /** Resolves when every partition has delivered its first snapshot. */
   static async start(trial: Trial, { grpc }: ChildApp): Promise<LiveSubscriber> {
@@ -30,14 +33,14 @@ export class LiveSubscriber {
 
   /** Ends the subscription. @throws if an acknowledged report was not delivered. */
   async check(): Promise<void> {
-    const acknowledged = this.trial.acknowledged().map(idOf);
+    const acknowledged = this.#trial.acknowledged().map(idOf);
     const missing = (): number => acknowledged.filter((id) => !this.#delivered.has(id)).length;
     const untilMs = performance.now() + DELIVERED_WITHIN_MS;
     while (missing() > 0 && performance.now() < untilMs) await delay(POLL_MS);
     this.#over.abort();
     const line = `the subscription missed ${missing()} of ${acknowledged.length} reports, with ${this.#resets} resets`;
     if (missing() > 0 || acknowledged.length === 0) throw new Error(line);
-    this.trial.say(line);
+    this.#trial.say(line);
   }
 
   async #read(broker: string, onStarted: () => void): Promise<void> {
