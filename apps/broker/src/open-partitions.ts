@@ -1,6 +1,5 @@
 /** Opens the broker's store, its log and its Raft groups, and applies their logs. */
 import { existsSync } from 'node:fs';
-import { mkdir } from 'node:fs/promises';
 import { PACKED_HISTORY_VERSION, ROUNDING_VERSION, STORAGE_ROUTES_VERSION } from '@ringwatch/cluster';
 import {
   ControlGroup,
@@ -14,27 +13,24 @@ import {
   type HistoryMover,
   takeOverControlGroup,
   withRestartGap,
-  type Membership,
   type Reconciliation,
 } from '@ringwatch/cluster-node';
-import { MAIN_STORAGE_KEY } from '@ringwatch/config-store';
-import { Semaphore, toFault, type Clock, type Fault, type Logger } from '@ringwatch/kernel';
-import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
-import { adoptMarks, StorageClusters, targetOf, WRITES_MAX } from '@ringwatch/metrics-store/internal';
+import { toFault, type Clock } from '@ringwatch/kernel';
+import type { MetricsStore } from '@ringwatch/metrics-store';
+import type { StorageClusters } from '@ringwatch/metrics-store/internal';
 import { migrationGap, migrationSettings, type LegacyFolder, type Migration } from '@ringwatch/migration';
 import type { PartitionSettings } from '@ringwatch/partition';
 import type { RaftThread } from '@ringwatch/raft-node';
-import type { Missing, StorageTarget } from '@ringwatch/replica';
+import type { Missing } from '@ringwatch/replica';
 import type { Certificates } from '@ringwatch/tls';
 import { channelCredentials } from '@ringwatch/tls/grpc';
-import { foldersOf, hasOthers, type BrokerConfig } from './config.ts';
+import { hasOthers } from './config.ts';
+import { openStores, type OpenStoresOptions } from './open-stores.ts';
 import type { SettingsHolder } from './settings.ts';
-import type { StorageMetrics } from './status/storage-metrics.ts';
 import { startMigration } from './start-migration.ts';
 
 /** A bundled broker has its worker files beside it. Otherwise the library uses its own worker. */
 const WORKER = new URL('./raft-worker.js', import.meta.url);
-const PACK_WORKER = new URL('./pack-worker.js', import.meta.url);
 
 export interface OpenedPartitions {
   readonly partitions: Partitions;
@@ -52,17 +48,10 @@ export interface OpenedPartitions {
   close(): Promise<void>;
 }
 
-export interface OpenPartitionsOptions {
-  readonly config: BrokerConfig;
+export interface OpenPartitionsOptions extends OpenStoresOptions {
   readonly certificates: Certificates | undefined;
-  readonly membership: Membership;
   readonly legacyFolder: LegacyFolder | undefined;
-  readonly settings: SettingsHolder;
-  readonly storageMetrics: Pick<StorageMetrics, 'observe'>;
   readonly clock: Clock;
-  readonly logger: Logger;
-  /** Called when the log or the embedded store can no longer be written. The process should exit. */
-  readonly onBroken: (fault: Fault) => void;
 }
 
 /**
@@ -71,19 +60,8 @@ export interface OpenPartitionsOptions {
 export async function openPartitions(options: OpenPartitionsOptions): Promise<OpenedPartitions> {
   const { config, membership, legacyFolder, settings, clock, logger } = options;
   const { logBytesMax, cacheBytesMax, retainedMs, hostRetentionMs } = config;
-  const { founding, nodeId, recordLogExists, others, before } = membership;
-  const clusters = openClusters(options);
-  const main = clusters?.get(MAIN_STORAGE_KEY) ?? {
-    store: await openEmbedded(options),
-    slots: new Semaphore(WRITES_MAX),
-  };
-  const { store } = main;
-  const closeStores = (): Promise<void> => clusters?.close() ?? store.close();
-  if (before !== undefined && store instanceof EmbeddedStore) adoptMarks(store, before, founding.clusterId);
-  const { clusterId } = founding;
-  const scope = { partitions: founding.partitions, clusterId, logBytesMax, settings, before };
-  const targetAt = (tier: Parameters<typeof targetOf>[0], partition: number): StorageTarget =>
-    options.storageMetrics.observe(targetOf(tier, { ...scope, partition }));
+  const { founding, nodeId, recordLogExists, others } = membership;
+  const { store, clusters, targetAt, closeStores } = await openStores(options);
   const credentials = channelCredentials(options.certificates);
   const addressOf = (node: number): string | undefined => others.addressOf(node, 'grpc');
   const [peers, channels] = [new Peers({ clock, addressOf, credentials }), new PeerChannels(credentials)];
@@ -106,8 +84,8 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       self: membership.member.id,
       routing: { peers, channels, addressOf, state: () => control.state },
       target: (partition) =>
-        withRestartGap(targetAt(main, partition), () => control.state.copies?.restartedAtMs(partition)),
-      otherTarget: (partition, place) => targetAt(clusters?.get(place) ?? main, partition),
+        withRestartGap(targetAt(partition), () => control.state.copies?.restartedAtMs(partition)),
+      otherTarget: targetAt,
       settings: () =>
         migrationSettings(
           partitionSettings(settings, clusters !== undefined, control.state.clusterVersion),
@@ -210,27 +188,6 @@ function reconcile(
     clock,
     logger,
   });
-}
-
-/** Returns undefined if the broker uses the embedded store. */
-function openClusters({ config, settings, logger }: OpenPartitionsOptions): StorageClusters | undefined {
-  const { redisUrl: url, redisCodec: codec, historyWindowSeconds: windowSeconds } = config;
-  if (url === undefined) return undefined;
-  return new StorageClusters({
-    url,
-    credentialsDir: config.credentialsDir,
-    codec,
-    windowSeconds,
-    settings,
-    logger,
-  });
-}
-
-async function openEmbedded({ config, logger, onBroken }: OpenPartitionsOptions): Promise<EmbeddedStore> {
-  const folder = foldersOf(config.dataDir).store;
-  await mkdir(folder, { recursive: true });
-  const { historyWindowSeconds: windowSeconds, storeBytesMax: bytesMax } = config;
-  return EmbeddedStore.open({ folder, logger, onBroken, windowSeconds, bytesMax, workerUrl: PACK_WORKER });
 }
 
 /**

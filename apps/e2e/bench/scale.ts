@@ -3,11 +3,12 @@
  * costs at full load.
  *
  * 1. Each size is a new cluster with embedded stores, under the same steady load.
- * 2. Figures are the mean over the brokers, and the median over the rounds. They include a broker's idle cost.
+ * 2. Figures are the mean over the brokers, and the median over the rounds. They include the idle cost.
  * 3. Disk is the bytes that a broker writes. Network is the bytes that it sends and receives.
  * 4. The full-load figures come from the `ingest` benchmark, which prints its own lines.
  *
- * usage: npm run bench -- scale [rounds, default 3] [sizes, default 3,6,9] [scenarios, default load,replication]
+ * usage: npm run bench -- scale [rounds, default 3] [sizes, default 3,6,9]
+ *        [scenarios, default load,replication]
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Cluster } from '@ringwatch/contracts';

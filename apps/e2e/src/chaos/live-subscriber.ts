@@ -38,7 +38,8 @@ export class LiveSubscriber {
     const untilMs = performance.now() + DELIVERED_WITHIN_MS;
     while (missing() > 0 && performance.now() < untilMs) await delay(POLL_MS);
     this.#over.abort();
-    const line = `the subscription missed ${missing()} of ${acknowledged.length} reports, with ${this.#resets} resets`;
+    const counts = `${missing()} of ${acknowledged.length} reports, with ${this.#resets} resets`;
+    const line = `the subscription missed ${counts}`;
     if (missing() > 0 || acknowledged.length === 0) throw new Error(line);
     this.#trial.say(line);
   }

@@ -1,4 +1,4 @@
-/** Scenarios in which partitions move between brokers, and brokers drop the copies that they no longer need. */
+/** Scenarios in which partitions move between brokers, and brokers drop their surplus copies. */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -15,7 +15,7 @@ import { SeededHistory } from './seeded-history.ts';
 import type { Trial } from './trial.ts';
 import { buildBroker, finalise } from './upgrade.ts';
 
-/** The short retained log forces a move to copy history. It still outlasts a restart, for the subscription. */
+/** The short retained log forces a move to copy history. It still outlasts a broker's restart. */
 const FLAGS = [...SMALL_LOG, '--hold-down-ms', '1000', '--retained-ms', '30000'];
 const RELEASE = '3ab8ab0';
 const REPORTS_PER_SECOND = 200;

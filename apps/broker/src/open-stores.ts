@@ -1,0 +1,74 @@
+/** Opens the broker's embedded store or its Redis storage clusters, and makes the partitions' targets. */
+import { mkdir } from 'node:fs/promises';
+import type { Membership } from '@ringwatch/cluster-node';
+import { MAIN_STORAGE_KEY } from '@ringwatch/config-store';
+import { Semaphore, type Fault, type Logger } from '@ringwatch/kernel';
+import { EmbeddedStore, type MetricsStore } from '@ringwatch/metrics-store';
+import { adoptMarks, StorageClusters, targetOf, WRITES_MAX } from '@ringwatch/metrics-store/internal';
+import type { StorageTarget } from '@ringwatch/replica';
+import { foldersOf, type BrokerConfig } from './config.ts';
+import type { SettingsHolder } from './settings.ts';
+import type { StorageMetrics } from './status/storage-metrics.ts';
+
+const PACK_WORKER = new URL('./pack-worker.js', import.meta.url);
+
+export interface OpenStoresOptions {
+  readonly config: BrokerConfig;
+  readonly membership: Membership;
+  readonly settings: SettingsHolder;
+  readonly storageMetrics: Pick<StorageMetrics, 'observe'>;
+  readonly logger: Logger;
+  /** Called when the log or the embedded store can no longer be written. The process should exit. */
+  readonly onBroken: (fault: Fault) => void;
+}
+
+export interface OpenedStores {
+  /** The main store. */
+  readonly store: MetricsStore;
+  /** Undefined if the broker uses the embedded store. */
+  readonly clusters: StorageClusters | undefined;
+  /** Returns a partition's target in a storage tier, by default the main tier. */
+  readonly targetAt: (partition: number, tier?: string) => StorageTarget;
+  readonly closeStores: () => Promise<void>;
+}
+
+/** @throws {Fault} `unavailable` if the embedded store cannot be opened. */
+export async function openStores(options: OpenStoresOptions): Promise<OpenedStores> {
+  const { config, membership, settings, storageMetrics } = options;
+  const { founding, before } = membership;
+  const { clusterId, partitions } = founding;
+  const clusters = openClusters(options);
+  const main = clusters?.get(MAIN_STORAGE_KEY) ?? {
+    store: await openEmbedded(options),
+    slots: new Semaphore(WRITES_MAX),
+  };
+  const { store } = main;
+  if (before !== undefined && store instanceof EmbeddedStore) adoptMarks(store, before, clusterId);
+  const scope = { partitions, clusterId, logBytesMax: config.logBytesMax, settings, before };
+  const targetAt = (partition: number, tier?: string): StorageTarget => {
+    const opened = tier === undefined ? main : (clusters?.get(tier) ?? main);
+    return storageMetrics.observe(targetOf(opened, { ...scope, partition }));
+  };
+  return { store, clusters, targetAt, closeStores: () => clusters?.close() ?? store.close() };
+}
+
+/** Returns undefined if the broker uses the embedded store. */
+function openClusters({ config, settings, logger }: OpenStoresOptions): StorageClusters | undefined {
+  const { redisUrl: url, redisCodec: codec, historyWindowSeconds: windowSeconds } = config;
+  if (url === undefined) return undefined;
+  return new StorageClusters({
+    url,
+    credentialsDir: config.credentialsDir,
+    codec,
+    windowSeconds,
+    settings,
+    logger,
+  });
+}
+
+async function openEmbedded({ config, logger, onBroken }: OpenStoresOptions): Promise<EmbeddedStore> {
+  const folder = foldersOf(config.dataDir).store;
+  await mkdir(folder, { recursive: true });
+  const { historyWindowSeconds: windowSeconds, storeBytesMax: bytesMax } = config;
+  return EmbeddedStore.open({ folder, logger, onBroken, windowSeconds, bytesMax, workerUrl: PACK_WORKER });
+}
