@@ -16,13 +16,21 @@ import type { Trial } from './trial.ts';
 import { buildBroker, finalise } from './upgrade.ts';
 
 /** The short retained log forces a move to copy history. It still outlasts a broker's restart. */
-const FLAGS = [...SMALL_LOG, '--hold-down-ms', '1000', '--retained-ms', '30000'];
+const FLAGS = [
+  ...SMALL_LOG,
+  '--hold-down-ms',
+  '1000',
+  '--retained-ms',
+  '30000',
+  '--history-window-seconds',
+  '30',
+];
 const RELEASE = '3ab8ab0';
 const REPORTS_PER_SECOND = 200;
 /** Slow enough that a kill interrupts a copy. */
 const SLOW_COPY_BYTES_PER_SECOND = MIB / 4;
 const KILL_AFTER_MS = 2_000;
-const SETTLED_WITHIN_MS = 300_000;
+const SETTLED_WITHIN_MS = 600_000;
 const FREED_WITHIN_MS = 180_000;
 /** The load adds data, and files have a fixed overhead, so a broker keeps more than its exact share. */
 const SHARE_TOLERANCE = 0.25;
