@@ -136,3 +136,15 @@ test('a commit index is resent if its message may have been lost', () => {
   progress.acknowledged(7);
   expect(progress.canBumpCommit(7)).toBe(true);
 });
+
+test.each([
+  { isLearner: true, match: 0, next: 1 },
+  { isLearner: false, match: 7, next: 8 },
+])('a rejection of an acknowledged index resets only a learner: %o', ({ isLearner, match, next }) => {
+  const progress = new Progress(10, isLearner, LIMITS);
+  progress.acknowledged(7);
+  progress.becomeReplicate();
+  progress.becomeProbe();
+  expect(progress.rejected(7, 0)).toBe(true);
+  expect(progress).toMatchObject({ match, next });
+});

@@ -96,6 +96,9 @@ export class Progress {
     } else {
       // Probes are sent one at a time, so a rejection of any message but the last probe is stale.
       if (this.next - 1 !== rejected) return false;
+      // A learner that was added again has an empty log, but a delayed response of its deleted log may have
+      // raised `match`. No probe could then succeed. A learner's `match` counts towards no quorum.
+      if (this.isLearner && this.state === 'StateProbe' && rejected === this.match) this.match = 0;
       this.next = Math.max(Math.min(rejected, hint + 1), this.match + 1);
       this.paused = false;
     }
