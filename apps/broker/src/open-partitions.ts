@@ -97,7 +97,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
     await recordLogExists();
     const migration = legacyFolder && (await startMigration(legacyFolder, { ...options, partitions, store }));
     const reconciliation = reconcile({ control, partitions, history, migration }, options);
-    others.setGapSource(() => partitions.lacksUntil);
+    others.setGapSource(() => partitions.lacksUntil(history));
     copying.start(partitions);
     // A migration adds the hosts itself, with their reports in order.
     const stores = (): readonly MetricsStore[] => (clusterGap() ? [] : (clusters?.stores ?? [store]));
@@ -182,6 +182,7 @@ function reconcile(
     history,
     // A migration reads the old history of all partitions from the store, so a drop would lose reports.
     mayDrop: () => !control.hasFailed && migration?.isFinished !== false,
+    hasImported: () => migration?.isFinished === true,
     sights: () => membership.others.sights,
     offlineMs: config.offlineAfterMs,
     holdDownMs: config.holdDownMs,

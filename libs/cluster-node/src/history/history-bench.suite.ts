@@ -29,6 +29,10 @@ export class HistoryBench {
   readonly log: Entry[] = [];
   readonly brokers = new Map<string, BenchBroker>();
   readonly copies = new Map<string, 'copying' | 'complete'>();
+  /** The brokers to which the map assigns the partition. */
+  assigned: readonly string[] = [];
+  /** The time at which each broker went down, in Unix milliseconds. */
+  readonly downSinceMs = new Map<string, number>();
   bytesPerSecond = 0;
   /** The bytes of values that sources have sent. */
   sentBytes = 0;
@@ -62,7 +66,14 @@ export class HistoryBench {
     clusterVersion: 7,
     copyBytesPerSecond: this.bytesPerSecond,
     copiesOf: () => this.copies,
-    members: new Map([...this.copies.keys()].map((id) => [id, { addresses: { grpc: id } } as never])),
+    map: { epoch: 1, replicas: [[], this.assigned] },
+    members: new Map(
+      Array.from(this.copies.keys(), (id) => {
+        const sinceMs = this.downSinceMs.get(id);
+        const state = sinceMs === undefined ? 'active' : 'down';
+        return [id, { addresses: { grpc: id }, state, sinceMs } as never];
+      }),
+    ),
   });
 
   readonly call: HistoryMoverOptions['call'] = async (address, asked) => {

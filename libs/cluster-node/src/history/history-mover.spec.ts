@@ -5,6 +5,7 @@ import { SeededRandom } from '@ringwatch/kernel/fake';
 import { MetricSelection, type Report } from '@ringwatch/metrics';
 import { loadReport } from '@ringwatch/replica/fake';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { FAILED_AFTER_MS } from './copy-sources.ts';
 import {
   DAY,
   HistoryBench,
@@ -132,6 +133,37 @@ test('a move stops at the store limit, evicts nothing, and continues when a drop
   expect([target.mover.problem, (await target.reportsOf('a')).length]).toEqual([undefined, 12_000]);
 });
 
+test('a rebuild evicts the oldest history of a full store, once the lost broker has failed', async () => {
+  bench.log.push({ reports: reportsOf('a', 20, DAY + 86_400) });
+  const source = await addSource('source');
+  const target = await addTarget({ bytesMax: source.store.historyBytes * 1.7 });
+  await target.store.write(reportsOf('other', 20), LIFETIME);
+  bench.assigned = ['source', 'target'];
+  bench.copies.set('lost', 'complete');
+  bench.downSinceMs.set('lost', bench.clock.nowMs());
+  target.start();
+  await until(() => isStopped(target));
+  bench.downSinceMs.set('lost', bench.clock.nowMs() - FAILED_AFTER_MS);
+  await until(() => target.isComplete);
+  await target.store.makeRoom();
+  expect(await target.reportsOf('a')).toHaveLength(12_000);
+  expect((await target.store.range('other', 0, Infinity, Infinity)).keptSince).toBeGreaterThan(DAY);
+});
+
+test('the only copy of a partition is complete despite its gap, and can be moved', async () => {
+  bench.log.push({ reports: reportsOf('a', 1) });
+  const source = await bench.add('source');
+  await source.flush();
+  source.lostUntil = DAY - 1;
+  const target = await addTarget();
+  source.start();
+  await until(() => source.isComplete);
+  expect([source.lostUntil, source.mover.problem]).toEqual([DAY - 1, undefined]);
+  target.start();
+  await until(() => target.isComplete);
+  expect([target.lostUntil, (await target.reportsOf('a')).length]).toEqual([DAY - 1, 600]);
+});
+
 test('a move stops on a full disk, and continues when there is space', async () => {
   bench.log.push({ reports: reportsOf('a', 1) });
   await addSource('source');
@@ -157,6 +189,8 @@ test('a copy invalidates the summaries that were made without it, and a drop rem
   expect(await summaries.missing([DAY])).toEqual([DAY]);
   await summaries.make(request);
   await target.addRollup(loadReport('rollups-only', DAY), DAY);
+  // The replica stays open here, so a `copying` copy would start again after the drop.
+  bench.copies.set('target', 'complete');
   await target.mover.drop(PARTITION);
   expect(await summaries.read([DAY], new MetricSelection([]))).toEqual([undefined]);
   expect((await summaries.readRollups('rollups-only', [DAY])).size).toBe(0);

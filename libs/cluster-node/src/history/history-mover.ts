@@ -10,6 +10,7 @@ import type { HistoryPage, HistoryRequest } from '@ringwatch/contracts';
 import { Fault, type Clock, type Logger } from '@ringwatch/kernel';
 import type { EmbeddedPartitions } from '@ringwatch/metrics-store/internal';
 import type { PartitionHistory } from '../hosting/partition-history.ts';
+import { isRebuild, sourcesOf, type CopyPlacement } from './copy-sources.ts';
 import type { HistoryCall } from './history-rpc.ts';
 import { readHistory } from './history-source.ts';
 import type { MoveProgress } from './move-progress.ts';
@@ -21,7 +22,7 @@ export interface HistoryMoverOptions {
   readonly store: EmbeddedPartitions | undefined;
   /** This broker's member id. */
   readonly self: string;
-  readonly state: () => Pick<ControlState, 'clusterVersion' | 'copiesOf' | 'members' | 'copyBytesPerSecond'>;
+  readonly state: () => CopyPlacement & Pick<ControlState, 'clusterVersion' | 'copyBytesPerSecond'>;
   readonly call: HistoryCall;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -145,7 +146,7 @@ export class HistoryMover implements PartitionHistory {
 
   /** Aborts outdated copies, and starts the attempt that has been due the longest. */
   #check(): void {
-    const { clock } = this.options;
+    const { clock, state, self } = this.options;
     if (this.#isStopped || this.options.store === undefined) return;
     const open = new Map(this.#open);
     for (const [partition, copy] of this.#copies) {
@@ -164,7 +165,7 @@ export class HistoryMover implements PartitionHistory {
     }
     const [next] = due.sort(([, a], [, b]) => a.dueAtMs - b.dueAtMs);
     if (next !== undefined)
-      this.#running ??= next[1].attempt(this.#sourcesOf(next[0])).then(() => {
+      this.#running ??= next[1].attempt(sourcesOf(state(), next[0], self)).then(() => {
         this.#running = undefined;
         this.#checkAfter(0);
       });
@@ -177,7 +178,7 @@ export class HistoryMover implements PartitionHistory {
   }
 
   #copyTo(partition: number, replica: MovedReplica): PartitionCopy {
-    const { state, call, clock, logger } = this.options;
+    const { state, self, call, clock, logger } = this.options;
     const copy =
       this.#copies.get(partition) ??
       new PartitionCopy({
@@ -188,22 +189,10 @@ export class HistoryMover implements PartitionHistory {
         clock,
         logger,
         failedAtMs: this.#failedAtMs,
-        isMove: () => this.#isMove(partition),
+        isMove: () => this.#isMove(partition) && !isRebuild(state(), partition, self, clock.nowMs()),
         bytesPerSecond: () => state().copyBytesPerSecond,
       });
     this.#copies.set(partition, copy);
     return copy;
-  }
-
-  /** The addresses of the other complete copies. Their order varies by partition, to spread load. */
-  #sourcesOf(partition: number): string[] {
-    const { self } = this.options;
-    const state = this.options.state();
-    const holders = [...state.copiesOf(partition)].flatMap(([id, copy]) =>
-      id !== self && copy === 'complete' ? (state.members.get(id) ?? []) : [],
-    );
-    holders.push(...holders.splice(0, partition % holders.length));
-    holders.sort((a, b) => Number(a.state === 'down') - Number(b.state === 'down'));
-    return holders.map(({ addresses }) => addresses.grpc);
   }
 }

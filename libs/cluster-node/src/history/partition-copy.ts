@@ -3,11 +3,13 @@
  *
  * 1. One verified copy from a source without a gap completes the replica.
  * 2. Otherwise every source is copied, and the replica keeps the smallest of their gaps. A source that does
- *    not respond is awaited for {@link SOURCE_WAIT_MS}, provided that another one was copied.
+ *    not respond is awaited for {@link SOURCE_WAIT_MS}, provided that another one was copied. The only
+ *    copy of a partition is complete at once, and keeps its gap.
  * 3. The copy is on disk before the gap shrinks or the replica counts as complete.
  * 4. A failure never completes the replica. The next attempt continues where this one stopped.
  */
 import { toFault, type Fault, type Logger } from '@ringwatch/kernel';
+import type { CopySources } from './copy-sources.ts';
 import type { MoveProgress } from './move-progress.ts';
 import { SourceCopy, type CopyTarget } from './source-copy.ts';
 
@@ -62,12 +64,12 @@ export class PartitionCopy {
     this.#abort.abort();
   }
 
-  /** Copies from the brokers at `sources` until the replica is complete or all were tried. Never rejects. */
-  async attempt(sources: readonly string[]): Promise<void> {
+  /** Copies from the sources until the replica is complete or all were tried. Never rejects. */
+  async attempt({ addresses, isOnlyCopy }: CopySources): Promise<void> {
     const { clock, failedAtMs } = this.options;
     const failures: string[] = [];
     const lastFailure = (address: string): number => failedAtMs.get(address) ?? -1;
-    for (const address of sources.toSorted((a, b) => lastFailure(a) - lastFailure(b))) {
+    for (const address of addresses.toSorted((a, b) => lastFailure(a) - lastFailure(b))) {
       try {
         const { gapUntil, hasCorrupt } = await this.#copyFrom(address);
         failedAtMs.delete(address);
@@ -81,7 +83,7 @@ export class PartitionCopy {
       }
     }
     const hasWaited = clock.monotonicMs() - (this.#failing?.sinceMs ?? Infinity) >= SOURCE_WAIT_MS;
-    if (this.#verified.length > 0 && (failures.length === 0 || hasWaited || this.isComplete))
+    if (isOnlyCopy || this.isComplete || (this.#verified.length > 0 && (failures.length === 0 || hasWaited)))
       await this.#finish().catch((error: unknown) => this.#fail(toFault(error).detail));
     else this.#fail(failures.join('; ') || 'no other broker has a complete copy');
   }
@@ -121,7 +123,7 @@ export class PartitionCopy {
     await store.sync();
     this.isComplete = true;
     this.#failing = this.#problem = undefined;
-    if (this.#verified.every(({ hasCorrupt }) => hasCorrupt))
+    if (this.#verified.length > 0 && this.#verified.every(({ hasCorrupt }) => hasCorrupt))
       logger.warn({ partition }, 'every source has corrupt history, which was not copied');
     logger.info({ partition, stillUntil }, 'history copy is complete');
   }

@@ -26,7 +26,7 @@ export interface CopyTarget extends CopyPace {
   readonly replica: MovedReplica;
   readonly store: EmbeddedPartitions;
   readonly call: HistoryCall;
-  /** True while the replica is a new copy. It then must not make the store evict anything. */
+  /** True for a new copy that is not a rebuild. It must not make the store evict anything. */
   readonly isMove: () => boolean;
   /** Aborted when the replica is closed or replaced. */
   readonly signal: AbortSignal;

@@ -19,6 +19,7 @@ import { EntryCache, Replica, type Missing, type Outcome, type StorageTarget } f
 import { HostedPartition } from './hosted-partition.ts';
 import { bootstrapMembers, groupIdOf, initialPartitions } from './initial-replicas.ts';
 import { retainedShare, snapshotEveryBytes } from './log-share.ts';
+import type { PartitionHistory } from './partition-history.ts';
 import { isServing, type ReplicaHost } from './replica-reconciler.ts';
 import { createRouting, type Routing, type RoutingOptions } from '../routing/routing.ts';
 
@@ -118,11 +119,6 @@ export class Partitions implements ReplicaHost {
   /** The target time span of the retained log. */
   get retainedMs(): number {
     return this.#options.retainedMs;
-  }
-
-  /** The open replicas, in partition order. Not indexed by partition. */
-  get hosted(): readonly HostedPartition[] {
-    return [...this.#local.values()];
   }
 
   get replicas(): readonly Replica[] {
@@ -243,21 +239,22 @@ export class Partitions implements ReplicaHost {
     await Promise.all(this.replicas.map((replica) => replica.stop(0)));
   }
 
-  /** The end of the gap in this broker's embedded store, in Unix seconds; undefined if it has no gap. */
-  get lostUntil(): number | undefined {
-    const lost = this.replicas.flatMap(({ lostUntil }) => lostUntil ?? []);
-    return lost.length === 0 ? undefined : Math.max(...lost);
-  }
-
-  /** Like {@link lostUntil}, but returns the current time until the state of each assigned copy is known. */
-  get lacksUntil(): number | undefined {
+  /**
+   * Returns the end of the gaps that this broker is still copying, in Unix seconds, or the current time until
+   * the state of each assigned copy is known. A gap that no other copy can fill does not count.
+   */
+  lacksUntil(history: Pick<PartitionHistory, 'isComplete'>): number | undefined {
     const { self, routing } = this.#options;
     const { copies, members, placements } = routing.state();
     const isAwaited = (partition: number): boolean =>
       !this.#local.has(partition) && (!members.has(self) || copies?.isAssigned(partition, self) === true);
     const isKnown =
       ![...placements.keys()].some(isAwaited) && this.replicas.every(({ knowsTarget }) => knowsTarget);
-    return isKnown ? this.lostUntil : this.#options.clock.nowMs() / 1_000;
+    if (!isKnown) return this.#options.clock.nowMs() / 1_000;
+    const ends = [...this.#local].flatMap(([partition, { replica }]) =>
+      history.isComplete(partition) ? [] : (replica.lostUntil ?? []),
+    );
+    return ends.length === 0 ? undefined : Math.max(...ends);
   }
 
   /**

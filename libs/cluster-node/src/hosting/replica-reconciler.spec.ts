@@ -18,7 +18,7 @@ const founding = {
 };
 
 /** Returns the broker `self` of a cluster whose partitions are all assigned to move from a to d. */
-function brokerOf(self: string) {
+function brokerOf(self: string, hasImported = (): boolean => false) {
   const state = ControlState.founded(founding);
   const propose = async (entry: ControlEntry): Promise<void> => {
     const refusal = state.apply(state.appliedIndex + 1, encodeControl(entry, 0));
@@ -40,7 +40,15 @@ function brokerOf(self: string) {
   };
   const clock = new FakeClock();
   const control = { state, propose };
-  const reconciler = new ReplicaReconciler({ self, control, host, history, clock, logger: silentLogger });
+  const reconciler = new ReplicaReconciler({
+    self,
+    control,
+    host,
+    history,
+    hasImported,
+    clock,
+    logger: silentLogger,
+  });
   const turn = async (): Promise<void> => {
     await reconciler.turn();
     await clock.advance(1);
@@ -149,4 +157,15 @@ test('a complete copy that gets a gap no longer counts as complete', async () =>
   local.set(0, { ...CAUGHT_UP, hasGap: true });
   await turn();
   expect(state.copies?.of(0).get('b')).toBe('unverified');
+});
+
+test('after an import, the history of partitions without a replica is deleted once', async () => {
+  let hasImported = false;
+  const { calls, turn } = brokerOf('d', () => hasImported);
+  await turn();
+  expect(calls).toEqual([]);
+  hasImported = true;
+  await turn();
+  await turn();
+  expect(calls).toEqual(['history 4', 'history 5', 'history 6', 'history 7']);
 });

@@ -45,6 +45,8 @@ export interface ReplicaReconcilerOptions {
   readonly history: PartitionHistory;
   /** Returns false while the control state may not describe this broker's data. Default: always true. */
   readonly mayDrop?: () => boolean;
+  /** Returns true after an import, which leaves history of every partition in this broker's store. */
+  readonly hasImported?: () => boolean;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -59,6 +61,8 @@ export class ReplicaReconciler {
   readonly #inFlight = new Map<number, Promise<void>>();
   /** The partitions whose drop has begun. A failed drop is retried before the partition is opened again. */
   readonly #dropping = new Set<number>();
+  /** The partitions without a replica whose imported history was deleted. */
+  readonly #cleared = new Set<number>();
   /** The monotonic start time of each move whose log has not caught up yet. */
   readonly #receivingSinceMs = new Map<number, number>();
   /** The last logged failure of each partition, to suppress repeats. */
@@ -100,7 +104,7 @@ export class ReplicaReconciler {
   }
 
   #openAndDrop(state: ControlState): void {
-    const { self, host, mayDrop = () => true } = this.options;
+    const { self, host, mayDrop = () => true, hasImported } = this.options;
     // A broker that was forced out keeps its data, which may be the only copy.
     const member = state.members.get(self);
     const isDroppable = member !== undefined && member.isForcedOut !== true && mayDrop();
@@ -113,7 +117,14 @@ export class ReplicaReconciler {
       if (this.#dropping.has(partition) || (isReleased && isDroppable))
         this.#run(partition, 'drop', this.#drop(partition));
       else if (isHeld && !isOpen) this.#run(partition, 'open', host.openReplica(partition));
+      else if (!isOpen && isDroppable && hasImported?.() === true && !this.#cleared.has(partition))
+        this.#run(partition, 'drop', this.#clearImported(partition));
     }
+  }
+
+  async #clearImported(partition: number): Promise<void> {
+    await this.options.history.drop(partition);
+    this.#cleared.add(partition);
   }
 
   async #drop(partition: number): Promise<void> {

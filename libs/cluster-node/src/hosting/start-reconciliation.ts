@@ -16,6 +16,8 @@ export interface ReconciliationOptions extends Omit<ReconcilerOptions, 'member' 
   readonly history: PartitionHistory;
   /** See `ReplicaReconcilerOptions.mayDrop`. */
   readonly mayDrop?: () => boolean;
+  /** See `ReplicaReconcilerOptions.hasImported`. */
+  readonly hasImported?: () => boolean;
   readonly logger: Logger;
 }
 

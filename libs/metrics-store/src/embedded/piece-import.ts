@@ -55,7 +55,7 @@ export async function importPieces(
     if (until === from) {
       const detail =
         `the embedded store has ${tables.chunks.bytes} bytes, and a move may fill it up to ` +
-        `${options.bytesMax}; raise --store-bytes-max or shorten the retention`;
+        `${options.bytesMax}; raise --store-bytes-max, shorten the retention or lower this broker's weight`;
       throw new Fault('resource_exhausted', detail, { reason: 'store_full' });
     }
     from = until;
