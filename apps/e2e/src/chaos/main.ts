@@ -48,6 +48,7 @@ import {
   sentinelPause,
 } from './redis-groups.ts';
 import { renewal } from './renewal.ts';
+import { scaleFullDisk } from './scale-full-disk.ts';
 import { scaleOut, scaleUpgrade } from './scale.ts';
 import { within, type Scenario } from './scenario.ts';
 import { deadCluster, routeChange, storeMove } from './storage-routes.ts';
@@ -78,6 +79,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'scale-out': scaleOut,
   'scale-upgrade': scaleUpgrade,
   'lost-partition': lostPartition,
+  'scale-full-disk': scaleFullDisk,
   'damaged-log': damagedLog,
   'cluster-full-disk': clusterFullDisk,
   'redis-servers': redisServers,

@@ -161,7 +161,7 @@ async function pendingMove({ brokers }: BrokerCluster): Promise<Move> {
   }
 }
 
-async function put({ http }: ChildApp, path: string, method = 'PUT'): Promise<void> {
+export async function put({ http }: ChildApp, path: string, method = 'PUT'): Promise<void> {
   const response = await fetch(`${http}/api/v1/cluster/${path}`, { method });
   if (!response.ok) throw new Error(`${method} ${path} failed: ${await response.text()}`);
 }
