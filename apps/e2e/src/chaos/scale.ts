@@ -26,7 +26,7 @@ const FLAGS = [
   '30',
 ];
 const RELEASE = '3ab8ab0';
-const REPORTS_PER_SECOND = 200;
+const REPORTS_PER_SECOND = 100;
 /** Slow enough that a kill interrupts a copy. */
 const SLOW_COPY_BYTES_PER_SECOND = MIB / 4;
 const KILL_AFTER_MS = 2_000;

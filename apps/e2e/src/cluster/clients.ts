@@ -13,7 +13,9 @@ import { clientCredentials, tokenCredentials } from '../client-credentials.ts';
 
 const HOSTS = 500;
 const REPORTS_PER_BATCH = 20;
-const QUERIES_PER_SECOND = 50;
+const QUERIES_PER_SECOND_MAX = 50;
+/** A light load also has fewer queries. */
+const REPORTS_PER_QUERY_MIN = 10;
 /** Maximum number of in-flight or queued batches. Further batches are skipped. */
 const WAITING_MAX = 1_000;
 const TICK_MS = 2;
@@ -148,7 +150,7 @@ setInterval(() => {
 const asked: Promise<void>[] = [];
 while (!over.signal.aborted) {
   asked.push(askOnce());
-  await delay(1_000 / QUERIES_PER_SECOND);
+  await delay(1_000 / Math.min(QUERIES_PER_SECOND_MAX, Number(perSecond) / REPORTS_PER_QUERY_MIN));
 }
 await Promise.all([sending, ...asked]);
 process.stdout.write(JSON.stringify(seen satisfies ClientFigures));
