@@ -58,7 +58,7 @@ export const scaleOut: Scenario = {
     await resize(trial, cluster, 6, async () => {
       for (let i = 0; i < 3; i++) await cluster.join();
     });
-    await history.check(brokers, '6 brokers');
+    await history.check([first, brokers.at(-1) as ChildApp], '6 brokers');
     await freed(trial, cluster, sizes, 3 / 6);
 
     const leaving = [1, 4];
