@@ -43,7 +43,7 @@ export class SeededHistory {
       const { refusals } = await stream.send(history.#row(row));
       if (refusals[0] !== undefined) throw refusals[0].fault;
     }
-    await stream.close();
+    stream.close();
     return history;
   }
 
