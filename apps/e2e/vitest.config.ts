@@ -19,6 +19,7 @@ const LONG = [
 const ALONE = [
   'src/timed/',
   'src/chaos/agent.',
+  'src/cluster/certificates.',
   'src/raft/raft.',
   'src/install/serve.',
   'src/prometheus/differential.',
