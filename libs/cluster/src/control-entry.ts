@@ -119,6 +119,8 @@ export const ALERTING_VERSION = 7;
 export const COMMITTED_SETTINGS_VERSION = 7;
 /** The first version in which a broker holds only the partitions that the map assigns to it. */
 export const PARTIAL_PLACEMENT_VERSION = 7;
+/** The cluster version from which the log and the stores hold imported samples. */
+export const SAMPLES_VERSION = 7;
 
 const FORMAT = 1;
 /** The cluster version that introduced each kind of entry. */

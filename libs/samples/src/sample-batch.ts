@@ -1,0 +1,51 @@
+/** Samples on their way to the log, grouped by host. Every input format is decoded into a batch. */
+
+/** The samples of one host in arrival order. The arrays are parallel: they have one element per sample. */
+export class HostSamples {
+  /** Canonical series keys, with all labels. */
+  readonly keys: string[] = [];
+  /** Whole Unix milliseconds. */
+  readonly timesMs: number[] = [];
+  /** NaN and the infinities are ordinary values. */
+  readonly values: number[] = [];
+  /** The positions of staleness markers. JavaScript does not preserve the NaN payload that identifies them. */
+  stale: Set<number> | undefined;
+
+  constructor(readonly hostId: string) {}
+
+  get size(): number {
+    return this.keys.length;
+  }
+
+  add(key: string, timeMs: number, value: number, isStale = false): void {
+    if (isStale) (this.stale ??= new Set()).add(this.keys.length);
+    this.keys.push(key);
+    this.timesMs.push(timeMs);
+    this.values.push(isStale ? Number.NaN : value);
+  }
+
+  isStaleAt(position: number): boolean {
+    return this.stale?.has(position) === true;
+  }
+}
+
+export class SampleBatch {
+  readonly #hosts = new Map<string, HostSamples>();
+  #last: HostSamples | undefined;
+
+  get hosts(): readonly HostSamples[] {
+    return [...this.#hosts.values()];
+  }
+
+  get size(): number {
+    return this.hosts.reduce((sum, { size }) => sum + size, 0);
+  }
+
+  /** Returns the samples of a host, which are empty at first. Consecutive calls for one host are cheap. */
+  of(hostId: string): HostSamples {
+    if (this.#last?.hostId === hostId) return this.#last;
+    this.#last = this.#hosts.get(hostId);
+    if (this.#last === undefined) this.#hosts.set(hostId, (this.#last = new HostSamples(hostId)));
+    return this.#last;
+  }
+}
