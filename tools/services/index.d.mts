@@ -120,6 +120,11 @@ export function startNodeExporter(
 ): Promise<(Server & { readonly version: string }) | Missing>;
 /** The server accepts samples at `/api/v1/write`. */
 export function startPrometheus(options?: { readonly configuration?: string }): Promise<Server | Missing>;
+export function startVmagent(options: {
+  /** The text of a prometheus.yml. */
+  readonly configuration: string;
+  readonly writeUrl: string;
+}): Promise<Server | Missing>;
 export function startVmalert(options: {
   readonly datasourceUrl: string;
   /** Rule groups, as in a rule file. */

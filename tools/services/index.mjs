@@ -26,6 +26,7 @@ export { freePort } from './server-process.mjs';
 export { testServer } from './test-server.mjs';
 export { startVictoriaMetrics } from './victoria-metrics.mjs';
 export { startAlertmanager } from './alertmanager.mjs';
+export { startVmagent } from './vmagent.mjs';
 export { startVmalert } from './vmalert.mjs';
 
 /**

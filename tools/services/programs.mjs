@@ -28,9 +28,12 @@ const ETCD_VERSION = '3.4';
  */
 const UNSTABLE_SUITE = 'sid';
 
-/** They are unpacked, because installing them would start services. `victoria-metrics` contains vmalert. */
+/**
+ * They are unpacked, because installing them would start services. `victoria-metrics` contains vmalert and
+ * vmagent.
+ */
 const UNSTABLE_PACKAGES = ['prometheus', 'promtool', 'victoria-metrics'];
-const PROMETHEUS_PROGRAMS = [...UNSTABLE_PACKAGES, 'vmalert'];
+const PROMETHEUS_PROGRAMS = [...UNSTABLE_PACKAGES, 'vmalert', 'vmagent'];
 
 /** Alternative servers that users may run: the newest fork, and an unsupported old version. */
 const OTHER_REDIS = {

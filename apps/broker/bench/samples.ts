@@ -7,6 +7,7 @@
 import { Batch } from '@ringwatch/contracts';
 import { Block, encodeBlock, type Report } from '@ringwatch/metrics';
 import { madeUpReports, madeUpSchema, METRICS } from '@ringwatch/metrics/fake';
+import { patchedRequest } from './remote-write-request.ts';
 
 export { METRICS };
 export const HOSTS = 10_000;
@@ -84,59 +85,16 @@ function pushRequest(hostIds: readonly string[], sequence: number): PushRequest 
   return { bytes, advance, sentBy };
 }
 
-/** The size of a current millisecond timestamp as a varint. */
-const TIME_BYTES = 6;
-/** The tag of a Snappy literal with a three-byte length. */
-const LONG_LITERAL = 62 << 2;
-
 function remoteWriteRequest(hostIds: readonly string[], sequence: number): ReportRequest {
-  const series = hostIds.flatMap((hostId) => schema.keys.map((key, i) => timeSeries(nameOf(key, i), hostId)));
-  const message = Buffer.concat(series);
-  // Snappy's block format without compression, so that timestamps have fixed offsets.
-  const literal = Buffer.alloc(4, LONG_LITERAL);
-  literal.writeUIntLE(message.length - 1, 1, 3);
-  const header = Buffer.concat([varint(message.length), literal]);
-  const bytes = Buffer.concat([header, message]);
-  const places: number[] = [];
-  let end = header.length;
-  for (const { length } of series) places.push((end += length) - TIME_BYTES);
+  const series = hostIds.flatMap((host) => schema.keys.map((key, i) => ({ __name__: nameOf(key, i), host })));
   const next = valuesOf(sequence);
-  const advance = (timeMs: number): void => {
-    const time = varint(timeMs);
+  return patchedRequest(series, () => {
     const valuesAt = next();
-    for (const [n, at] of places.entries()) {
-      for (let i = 0; i < TIME_BYTES; i++) bytes[at + i] = time[i] as number;
-      const column = n % METRICS;
-      // The timestamp's tag lies between the value and the timestamp.
-      valuesAt((n - column) / METRICS).copy(bytes, at - 9, column * 8, column * 8 + 8);
-    }
-  };
-  return { bytes, advance };
+    return (n) => valuesAt(Math.floor(n / METRICS)).readDoubleLE((n % METRICS) * 8);
+  });
 }
 
 /** A name without labels. */
 function nameOf(key: string, i: number): string {
   return `${key.replace(/\{.*/, '')}_${i}`;
-}
-
-/** The field `timeseries` of a WriteRequest with one sample, whose time is last. */
-function timeSeries(name: string, host: string): Buffer {
-  const sample = Buffer.alloc(1 + 8 + 1 + TIME_BYTES);
-  sample[0] = (1 << 3) | 1;
-  sample[9] = 2 << 3;
-  const label = (key: string, text: string): Buffer =>
-    field(1, field(1, Buffer.from(key)), field(2, Buffer.from(text)));
-  return field(1, label('__name__', name), label('host', host), field(2, sample));
-}
-
-/** Encodes a length-delimited protobuf field. */
-function field(number: number, ...parts: readonly Buffer[]): Buffer {
-  const content = Buffer.concat(parts);
-  return Buffer.concat([varint((number << 3) | 2), varint(content.length), content]);
-}
-
-function varint(value: number): Buffer {
-  const bytes: number[] = [];
-  for (; value >= 128; value = Math.floor(value / 128)) bytes.push((value % 128) | 128);
-  return Buffer.from([...bytes, value]);
 }

@@ -37,6 +37,8 @@ interface Listeners {
 interface OurServer extends TargetServer {
   /** The gRPC `host:port`. */
   readonly address: string;
+  /** Sends SIGTERM and waits for the exit. The folder stays until `stop`. */
+  shutDown(): Promise<void>;
 }
 
 /** The reason why a server is unavailable. */
@@ -61,6 +63,15 @@ export function startMemoryBroker(): Promise<TargetServer> {
 
 export function startBroker(): Promise<TargetServer> {
   return startBrokerWith(FREE_PORTS);
+}
+
+/** Starts a broker whose connections send remote write requests. */
+export async function startBrokerForRemoteWrite(
+  args: readonly string[] = [],
+): Promise<OurServer & { url: string }> {
+  const broker = await startBrokerWith([...FREE_PORTS, ...args]);
+  const { http: url } = broker.listeners as Listeners;
+  return { ...broker, url, connect: () => connectRemoteWrite(url) };
 }
 
 /** Starts a broker with mutual TLS. */
@@ -213,5 +224,9 @@ async function startOurs(
   });
   const connect = () => connectPush(address, credentials);
   const answering = http === undefined ? {} : { listeners: { http, grpc: address } };
-  return { address, connect, ...answering, pids: { server: child.pid as number }, stop };
+  const shutDown = async (): Promise<void> => {
+    child.kill();
+    await once(child, 'close');
+  };
+  return { address, connect, ...answering, pids: { server: child.pid as number }, stop, shutDown };
 }

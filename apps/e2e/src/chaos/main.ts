@@ -47,6 +47,7 @@ import {
   sentinelKill,
   sentinelPause,
 } from './redis-groups.ts';
+import { remoteWrite } from './remote-write.ts';
 import { renewal } from './renewal.ts';
 import { scaleFullDisk } from './scale-full-disk.ts';
 import { scaleOut, scaleUpgrade } from './scale.ts';
@@ -80,6 +81,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'scale-upgrade': scaleUpgrade,
   'lost-partition': lostPartition,
   'scale-full-disk': scaleFullDisk,
+  'remote-write': remoteWrite,
   'damaged-log': damagedLog,
   'cluster-full-disk': clusterFullDisk,
   'redis-servers': redisServers,
