@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { Client, credentials, type ClientReadableStream, type MethodDefinition } from '@grpc/grpc-js';
 import { loadSync } from '@grpc/proto-loader';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
@@ -63,7 +64,14 @@ function subscribe(request: object): () => Promise<SubscribeEvent> {
   call.on('error', () => undefined); // Cancelling the call raises an error.
   onTestFinished(() => call.cancel());
   const events = call[Symbol.asyncIterator]();
-  return async () => (await events.next()).value as SubscribeEvent;
+  return async () => (await events.next().catch(withBrokerErrors)).value as SubscribeEvent;
+}
+
+/** Only the broker's log names the cause of an internal error. */
+async function withBrokerErrors(error: Error): Promise<never> {
+  await delay(1_000);
+  const logged = broker.log.filter((line) => line.includes('"level":"error"')).join('\n');
+  throw new Error(`${error.message}\n${logged.replaceAll('\\n', '\n')}`, { cause: error });
 }
 
 /** Reads up to the first complete reset, which for this client covers all hosts. */

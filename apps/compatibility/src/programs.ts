@@ -16,6 +16,8 @@ export interface RunningApp {
   readonly http: string;
   /** `host:port` of the gRPC listener, if the app has one. */
   readonly grpc: string | undefined;
+  /** The lines that the app has logged so far. */
+  readonly log: readonly string[];
   stop(): Promise<void>;
 }
 
@@ -50,11 +52,14 @@ export async function startApp(
     await exited;
   };
   const log: string[] = [];
-  for await (const line of createInterface(child.stdout)) {
-    log.push(line);
-    if (!line.includes('"msg":"listening"')) continue;
-    const { http, grpc } = JSON.parse(line) as { http: string; grpc?: string };
-    return { http, grpc, stop };
-  }
-  throw new Error(`${app} exited before it listened:\n${log.join('\n')}`);
+  // The output is read to its end, because a full pipe would block the app.
+  return new Promise((resolve, reject) => {
+    const lines = createInterface(child.stdout).on('line', (line) => {
+      log.push(line);
+      if (!line.includes('"msg":"listening"')) return;
+      const { http, grpc } = JSON.parse(line) as { http: string; grpc?: string };
+      resolve({ http, grpc, log, stop });
+    });
+    lines.on('close', () => reject(new Error(`${app} exited before it listened:\n${log.join('\n')}`)));
+  });
 }
