@@ -26,6 +26,8 @@ const hostsIn = (partition: number): string[] =>
 interface Outage {
   /** The partition whose replicas are killed. */
   readonly lost: number;
+  /** All partitions that have the same replicas as `lost`. */
+  readonly allLost: readonly number[];
   /** A partition that keeps its quorum, and has no replica on `survivor`. */
   readonly healthy: number;
   /** Member ids. */
@@ -76,10 +78,13 @@ export const lostPartition: Scenario = {
 function planOutage({ partitions, voters, members }: Cluster): Outage {
   for (const [lost, { replicas: killed }] of partitions.entries()) {
     if (killed.every((id) => voters.includes(id))) continue;
+    const allLost = [...partitions.keys()].filter((at) =>
+      partitions[at]?.replicas.every((id) => killed.includes(id)),
+    );
     for (const [healthy, { replicas }] of partitions.entries()) {
       const survivor = members.find(({ id }) => !killed.includes(id) && !replicas.includes(id))?.id;
       if (survivor !== undefined && replicas.filter((id) => killed.includes(id)).length === 1)
-        return { lost, healthy, killed, survivor };
+        return { lost, allLost, healthy, killed, survivor };
     }
   }
   throw new Error('no partition can be lost while the control group and another partition keep a quorum');
@@ -98,9 +103,13 @@ async function checkWrites(clients: Clients, { lost, healthy }: Outage): Promise
   await rejects(clients.queries.deleteHost({ hostId: lostHost }), named);
 }
 
-async function checkReads(clients: Clients, { lost }: Outage, hostIds: readonly string[]): Promise<void> {
+async function checkReads(
+  clients: Clients,
+  { lost, allLost }: Outage,
+  hostIds: readonly string[],
+): Promise<void> {
   const named = new RegExp(`partitions? (\\d+, )*${lost}(, \\d+)* ha(s|ve) no reachable replica`);
-  const reachable = hostIds.filter((hostId) => !hostsIn(lost).includes(hostId));
+  const reachable = hostIds.filter((hostId) => !allLost.includes(partitionOf(hostId, PARTITIONS)));
   const { promql, listing, top } = await eventually(() => clients.read());
   for (const { hostIds: found, gaps } of [promql, listing, top]) {
     match(gaps.join('; '), named);
