@@ -1,5 +1,6 @@
 /** Opens the broker's store, its log and its Raft groups, and applies their logs. */
 import { existsSync } from 'node:fs';
+import { statfs } from 'node:fs/promises';
 import { PACKED_HISTORY_VERSION, ROUNDING_VERSION, STORAGE_ROUTES_VERSION } from '@ringwatch/cluster';
 import {
   ControlGroup,
@@ -180,6 +181,7 @@ function reconcile(
     control,
     host: partitions,
     history,
+    freeBytes: () => statfs(config.dataDir).then(({ bavail, bsize }) => bavail * bsize),
     // A migration reads the old history of all partitions from the store, so a drop would lose reports.
     mayDrop: () => !control.hasFailed && migration?.isFinished !== false,
     hasImported: () => migration?.isFinished === true,

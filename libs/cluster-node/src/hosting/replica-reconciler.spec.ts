@@ -4,7 +4,13 @@ import { silentLogger } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { expect, test } from 'vitest';
 import { bootstrapMembers, initialPartitions } from './initial-replicas.ts';
-import { isServing, MOVES_MAX, ReplicaReconciler, type PlacedReplica } from './replica-reconciler.ts';
+import {
+  isServing,
+  FREE_BYTES_MIN,
+  MOVES_MAX,
+  ReplicaReconciler,
+  type PlacedReplica,
+} from './replica-reconciler.ts';
 
 const PARTITIONS = 8;
 const NEW: PlacedReplica = { hasCaughtUp: false, hasGap: true, logBytes: 0 };
@@ -30,6 +36,7 @@ function brokerOf(self: string, hasImported = (): boolean => false) {
   const host = {
     local,
     isDiskFull: false,
+    freeBytes: FREE_BYTES_MIN,
     openReplica: async (partition: number) => void local.set(partition, NEW),
     stopReplica: async (partition: number) => void local.delete(partition),
     deleteLog: async (partition: number) => void calls.push(`log ${partition}`),
@@ -46,6 +53,7 @@ function brokerOf(self: string, hasImported = (): boolean => false) {
     host,
     history,
     hasImported,
+    freeBytes: async () => host.freeBytes,
     clock,
     logger: silentLogger,
   });
@@ -118,6 +126,16 @@ test('moves onto a full disk stop, name the reason and resume', async () => {
   host.isDiskFull = false;
   await turn();
   expect([reconciler.problem, state.copiesOf(0).get('d')]).toEqual([undefined, 'complete']);
+});
+
+test('no move starts on a disk without free space, although the log still has room', async () => {
+  const { local, host, reconciler, turn } = brokerOf('d');
+  host.freeBytes = FREE_BYTES_MIN - 1;
+  await turn();
+  expect([local.size, reconciler.problem]).toEqual([0, expect.stringContaining('disk is full')]);
+  host.freeBytes = FREE_BYTES_MIN;
+  await turn();
+  expect([local.size, reconciler.problem]).toEqual([MOVES_MAX, undefined]);
 });
 
 test('a replica is dropped only after its release, and keeps its log until its history is gone', async () => {

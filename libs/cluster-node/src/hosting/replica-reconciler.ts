@@ -47,6 +47,8 @@ export interface ReplicaReconcilerOptions {
   readonly mayDrop?: () => boolean;
   /** Returns true after an import, which leaves history of every partition in this broker's store. */
   readonly hasImported?: () => boolean;
+  /** Measures the free space of the log's disk. The log preallocates, so it notices a full disk late. */
+  readonly freeBytes?: () => Promise<number>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -55,6 +57,8 @@ export interface ReplicaReconcilerOptions {
 export const MOVES_MAX = 4;
 /** A move whose log has not caught up after this long no longer counts towards MOVES_MAX. */
 const STUCK_MS = 60_000;
+/** With less free space, a disk counts as full for incoming moves. */
+export const FREE_BYTES_MIN = 16 * 1024 * 1024;
 
 export class ReplicaReconciler {
   /** The partitions that are being opened or dropped. */
@@ -81,11 +85,14 @@ export class ReplicaReconciler {
 
   /** Runs one pass. Opens and drops continue in the background. Rejects if a report must be retried. */
   async turn(): Promise<void> {
+    const { freeBytes } = this.options;
+    const isMeasured = freeBytes !== undefined && this.#incoming(this.options.control.state).length > 0;
+    const isShortOfSpace = isMeasured && (await freeBytes()) < FREE_BYTES_MIN;
     const { state } = this.options.control;
     this.#openAndDrop(state);
     if (state.copies === undefined) return;
     this.#trackTransfers(state, state.copies);
-    this.#checkDisk(state, state.copies);
+    this.#reportStopped(isShortOfSpace || this.options.host.isDiskFull ? this.#incoming(state) : []);
     const reports = this.#reportsDue(state, state.copies);
     const { self: id, control } = this.options;
     const proposals = reports.flatMap(([copy, partitions]) => {
@@ -169,11 +176,17 @@ export class ReplicaReconciler {
     if (state.copyBytesPerSecond === 0) this.#nextMoveMs = 0;
   }
 
-  #checkDisk(state: ControlState, copies: CopyTable): void {
-    const { self, host, logger } = this.options;
+  /** Returns the partitions that are moving onto this broker, or waiting to. */
+  #incoming({ placements, copies }: ControlState): readonly number[] {
+    const { self } = this.options;
     const isIncoming = (partition: number): boolean =>
-      copies.isAssigned(partition, self) && (copies.of(partition).get(self) ?? 'copying') === 'copying';
-    const stopped = host.isDiskFull ? [...state.placements.keys()].filter(isIncoming) : [];
+      copies?.isAssigned(partition, self) === true &&
+      (copies.of(partition).get(self) ?? 'copying') === 'copying';
+    return [...placements.keys()].filter(isIncoming);
+  }
+
+  #reportStopped(stopped: readonly number[]): void {
+    const { logger } = this.options;
     if (stopped.length > 0 && this.#problem === undefined)
       logger.error({ partitions: stopped }, "moves onto this broker have stopped: the log's disk is full");
     const remedy = "the log's disk is full; free space or lower this broker's weight";
@@ -197,7 +210,8 @@ export class ReplicaReconciler {
       } else if (copy === 'complete') {
         if (replica?.hasGap === true && !history.isComplete(partition)) unverified.push(partition);
       } else if (replica?.hasCaughtUp === true && !host.isDiskFull && history.isComplete(partition)) {
-        if (!copies.isAwaitingSource(partition)) complete.push(partition);
+        const isStopped = copy === 'copying' && this.#problem !== undefined;
+        if (!isStopped && !copies.isAwaitingSource(partition)) complete.push(partition);
       }
     }
     return [
@@ -209,9 +223,10 @@ export class ReplicaReconciler {
 
   /** Chooses among the `assigned` partitions. Those with the fewest voters that are up come first. */
   #movesToStart(state: ControlState, copies: CopyTable, assigned: readonly number[]): readonly number[] {
-    const { self, host, clock } = this.options;
+    const { self, clock } = this.options;
     const nowMs = clock.monotonicMs();
-    if (assigned.length === 0 || state.arePaused || host.isDiskFull || nowMs < this.#nextMoveMs) return [];
+    const isHeldBack = state.arePaused || this.#problem !== undefined || nowMs < this.#nextMoveMs;
+    if (assigned.length === 0 || isHeldBack) return [];
     const running = [...state.placements.keys()].filter((partition) => {
       if (copies.of(partition).get(self) !== 'copying' || copies.isAwaitingSource(partition)) return false;
       return nowMs - (this.#receivingSinceMs.get(partition) ?? nowMs) < STUCK_MS;

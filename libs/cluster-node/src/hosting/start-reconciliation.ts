@@ -18,6 +18,8 @@ export interface ReconciliationOptions extends Omit<ReconcilerOptions, 'member' 
   readonly mayDrop?: () => boolean;
   /** See `ReplicaReconcilerOptions.hasImported`. */
   readonly hasImported?: () => boolean;
+  /** See `ReplicaReconcilerOptions.freeBytes`. */
+  readonly freeBytes?: () => Promise<number>;
   readonly logger: Logger;
 }
 
