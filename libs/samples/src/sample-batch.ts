@@ -8,7 +8,7 @@ export class HostSamples {
   readonly timesMs: number[] = [];
   /** NaN and the infinities are ordinary values. */
   readonly values: number[] = [];
-  /** The positions of staleness markers. JavaScript does not preserve the NaN payload that identifies them. */
+  /** The positions of staleness markers. JavaScript does not preserve their NaN payload. */
   stale: Set<number> | undefined;
 
   constructor(readonly hostId: string) {}

@@ -17,7 +17,7 @@ export interface HostSeries {
   readonly series: readonly SampleSeries[];
 }
 
-/** Joins the parts of one series, of which there is at least one. The first part that has a timestamp wins. */
+/** Joins one or more parts of one series. The first part that has a timestamp wins. */
 export function mergeSeries(parts: readonly SampleSeries[]): SampleSeries {
   const [first] = parts as [SampleSeries];
   if (parts.length === 1) return first;

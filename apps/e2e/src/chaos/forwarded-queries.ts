@@ -79,11 +79,11 @@ function resultOf({ body }: ApiResponse): readonly ResultSeries[] {
 /** Removes the external label, and sorts the series without it. */
 function normalised(response: ApiResponse): ApiResponse {
   if (response.body.data === undefined) return response;
-  const result = resultOf(response).map(({ metric: { sender: _, ...metric }, ...points }) => ({
-    ...points,
-    metric,
-    order: JSON.stringify(Object.entries(metric).toSorted(([a], [b]) => (a < b ? -1 : 1))),
-  }));
+  const result = resultOf(response).map((series) => {
+    const labels = Object.entries(series.metric).filter(([name]) => name !== 'sender');
+    const order = JSON.stringify(labels.toSorted(([a], [b]) => (a < b ? -1 : 1)));
+    return { ...series, metric: Object.fromEntries(labels), order };
+  });
   result.sort((a, b) => (a.order < b.order ? -1 : 1));
   return { ...response, body: { ...response.body, data: { ...(response.body.data as object), result } } };
 }

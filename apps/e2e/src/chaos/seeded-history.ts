@@ -89,7 +89,9 @@ export class SeededHistory {
       const response = await fetch(`${gateway.http}/prometheus/api/v1/query_range?${search}`);
       const body = (await response.json()) as { data?: { result: unknown[] }; warnings?: string[] };
       if ((body.data?.result.length ?? 0) === 0 || body.warnings !== undefined)
-        throw new Error(`${query} is empty or partial: ${JSON.stringify(body).slice(0, 500)}`);
+        throw new Error(
+          `${query} is empty or partial: ${JSON.stringify(body.warnings ?? body).slice(0, 900)}`,
+        );
       results.push(JSON.stringify(body.data));
     }
     await gateway.stop();
