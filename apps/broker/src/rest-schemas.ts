@@ -126,7 +126,7 @@ const settings = z.object({
   intervalMs: milliseconds,
   limits: z.object(
     Object.fromEntries(Object.keys(DEFAULT_LIMITS).map((name) => [name, z.number()])) as {
-      readonly [name in keyof Limits]: z.ZodNumber;
+      readonly [name in keyof Limits]-?: z.ZodNumber;
     },
   ),
   source: z.enum(['authority', 'redis', 'snapshot', 'log', 'none']).meta({

@@ -52,6 +52,8 @@ const limits = z.strictObject({
   futureMaxMs: limit('futureMaxMs', SECOND_MS),
   newHostsPerHourMax: limit('newHostsPerHourMax'),
   newSchemasPerHostHourMax: limit('newSchemasPerHostHourMax'),
+  seriesPerHostMax: limit('seriesPerHostMax'),
+  seriesPerPartitionMax: limit('seriesPerPartitionMax'),
 } satisfies Record<keyof Limits, z.ZodNumber>);
 
 /**

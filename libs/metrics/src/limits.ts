@@ -29,9 +29,13 @@ export interface Limits {
   readonly newHostsPerHourMax: number;
   /** New schemas per host and hour. */
   readonly newSchemasPerHostHourMax: number;
+  /** Active imported series of one host. A series is active while the retained log has one of its samples. */
+  readonly seriesPerHostMax?: number;
+  /** Active imported series of one partition. */
+  readonly seriesPerPartitionMax?: number;
 }
 
-export const DEFAULT_LIMITS: Limits = {
+export const DEFAULT_LIMITS: Required<Limits> = {
   hostIdBytesMax: 255,
   metricsPerReportMax: 2_000,
   seriesKeyBytesMax: 512,
@@ -45,10 +49,12 @@ export const DEFAULT_LIMITS: Limits = {
   futureMaxMs: 5 * 60_000,
   newHostsPerHourMax: 10_000,
   newSchemasPerHostHourMax: 100,
+  seriesPerHostMax: 200_000,
+  seriesPerPartitionMax: 1_000_000,
 };
 
 /** The highest configurable value of each limit, bounded by the storage and wire formats. */
-export const LIMITS_CEILING: Limits = {
+export const LIMITS_CEILING: Required<Limits> = {
   hostIdBytesMax: 1_024,
   metricsPerReportMax: 20_000,
   seriesKeyBytesMax: 4_096,
@@ -62,6 +68,8 @@ export const LIMITS_CEILING: Limits = {
   futureMaxMs: 24 * 3_600_000,
   newHostsPerHourMax: 1_000_000,
   newSchemasPerHostHourMax: 1_000_000,
+  seriesPerHostMax: 2_000_000,
+  seriesPerPartitionMax: 10_000_000,
 };
 
 /**

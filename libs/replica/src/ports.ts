@@ -5,6 +5,7 @@
 import type { Hours, MetricSelection, Report, SummarisedHosts, SummarisedHour } from '@ringwatch/metrics';
 import type { ChunkRange, StoredChunks } from '@ringwatch/metrics/internal';
 import type { StoreIdentity } from '@ringwatch/partition';
+import type { HostSeries, PageRange, SampleCounts, StoredPages } from '@ringwatch/samples';
 
 /** A log entry that was read back. */
 export interface LogEntry {
@@ -176,6 +177,13 @@ export interface StorageTarget {
   ): Promise<StoredRange>;
   /** Packed history only: one page of a host's chunks, undecoded. Without it, scans use {@link range}. */
   chunks?(hostId: string, range: ChunkRange): Promise<StoredChunks>;
+  /**
+   * Packed history only. Writes samples idempotently, and rejects as {@link write} does. {@link forget} also
+   * deletes a host's samples.
+   */
+  writeSamples?(hosts: readonly HostSeries[], options: TargetWrite): Promise<SampleCounts>;
+  /** Packed history only: a bounded part of a host's pages of samples, undecoded. */
+  pages?(hostId: string, range: PageRange): Promise<StoredPages>;
   /**
    * Shared targets only. Reads the target's own record of the index up to which it has log `logId`, which
    * reveals a restore from an older copy. Returns 0 if it has nothing, or undefined if it cannot tell.

@@ -26,7 +26,7 @@ export interface Settings {
   readonly historyRetentionMs: number;
   /** How often agents should report, milliseconds. */
   readonly intervalMs: number;
-  readonly limits: Limits;
+  readonly limits: Required<Limits>;
 }
 
 export interface DescribedSettings extends Settings {
@@ -198,12 +198,12 @@ function withDefaults(document: BrokerSettings): Settings {
   const { rawRetentionMs = DEFAULT_RETENTION.rawMs, intervalMs = INTERVAL_MS } = document;
   const { historyRetentionMs = DEFAULT_RETENTION.historyMs } = document;
   const given = Object.entries(document.limits ?? {}).filter(([, limit]) => limit !== undefined);
-  const limits: Limits = { ...DEFAULT_LIMITS, ...Object.fromEntries(given) };
+  const limits: Required<Limits> = { ...DEFAULT_LIMITS, ...Object.fromEntries(given) };
   return { rawRetentionMs, historyRetentionMs, intervalMs, limits };
 }
 
 /** The limits on parsing and on future timestamps stay: no restore needs more of them. */
-function lifted({ jsonDepthMax, inflatedBytesMax, futureMaxMs }: Limits): Limits {
+function lifted({ jsonDepthMax, inflatedBytesMax, futureMaxMs }: Limits): Required<Limits> {
   return {
     ...LIMITS_CEILING,
     pastMaxMs: Number.MAX_SAFE_INTEGER,
