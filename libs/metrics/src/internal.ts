@@ -18,3 +18,4 @@ export { SeriesSelector } from './series-selector.ts';
 export { AGGREGATIONS, type Aggregation } from './aggregations/aggregation.ts';
 export { Sum } from './sum.ts';
 export { addGaugeSum } from './summary/gauge-stats.ts';
+export { hasControls, preview } from './plain-text.ts';

@@ -14,9 +14,9 @@ export function hasControls(text: string): boolean {
   return false;
 }
 
-/** Quotes `text` for an error message: truncated to 80 characters, with control characters escaped. */
-export function preview(text: string): string {
-  const shown = JSON.stringify(text.length > 80 ? `${text.slice(0, 80)}…` : text);
+/** Quotes `text` for an error message: truncated to `charsMax`, with control characters escaped. */
+export function preview(text: string, charsMax = 80): string {
+  const shown = JSON.stringify(text.length > charsMax ? `${text.slice(0, charsMax)}…` : text);
   if (!hasControls(shown)) return shown;
   return Array.from(shown, (char) => {
     const c = char.charCodeAt(0);

@@ -1,6 +1,14 @@
 export type { MetricMetadata } from './metric-metadata.ts';
 export { HostSamples, SampleBatch } from './sample-batch.ts';
-export type { SampleRequest, UnsupportedKind } from './sample-request.ts';
+export {
+  keyTooLongFault,
+  RequestBudget,
+  SAMPLE_KEY_BYTES_MAX,
+  type SampleRequest,
+  type UnsupportedKind,
+} from './sample-request.ts';
 export { inTimeOrder, mergeSeries, type HostSeries, type SampleSeries } from './sample-series.ts';
 export type { PageRange, SampleCounts, StoredPage, StoredPages } from './sample-store.ts';
 export { hostOfSeries, type LabelLookup } from './series-host.ts';
+export { decodeSampleBatch, encodeSampleBatch } from './sample-wire.ts';
+export { splitSamples, type SamplePortion } from './split-samples.ts';

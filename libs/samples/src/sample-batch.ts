@@ -32,6 +32,9 @@ export class HostSamples {
 export class SampleBatch {
   readonly #hosts = new Map<string, HostSamples>();
   #last: HostSamples | undefined;
+  /** The order of arrival: the host of each run of samples, and that host's size when the run ended. */
+  readonly #runHosts: HostSamples[] = [];
+  readonly #runEnds: number[] = [];
 
   get hosts(): readonly HostSamples[] {
     return [...this.#hosts.values()];
@@ -44,8 +47,30 @@ export class SampleBatch {
   /** Returns the samples of a host, which are empty at first. Consecutive calls for one host are cheap. */
   of(hostId: string): HostSamples {
     if (this.#last?.hostId === hostId) return this.#last;
+    if (this.#last !== undefined) this.#runEnds.push(this.#last.size);
     this.#last = this.#hosts.get(hostId);
     if (this.#last === undefined) this.#hosts.set(hostId, (this.#last = new HostSamples(hostId)));
+    this.#runHosts.push(this.#last);
     return this.#last;
+  }
+
+  /**
+   * Finds the marked sample that arrived first, provided that each sample was added right after {@link of}.
+   * @param positionOf returns the position of a host's first marked sample, if it has one.
+   * @returns the sample's host, and the number of samples that arrived before it.
+   */
+  earliest(
+    positionOf: (hostId: string) => number | undefined,
+  ): { hostId: string; arrival: number } | undefined {
+    const starts = new Map<HostSamples, number>();
+    let arrival = 0;
+    for (const [run, host] of this.#runHosts.entries()) {
+      const [from, to] = [starts.get(host) ?? 0, this.#runEnds[run] ?? host.size];
+      const position = positionOf(host.hostId) ?? Infinity;
+      if (position < to) return { hostId: host.hostId, arrival: arrival + position - from };
+      arrival += to - from;
+      starts.set(host, to);
+    }
+    return undefined;
   }
 }

@@ -1,5 +1,7 @@
 /** The result of decoding one request of any input format. */
-import type { Fault } from '@ringwatch/kernel';
+import { Fault } from '@ringwatch/kernel';
+import { LIMITS_CEILING } from '@ringwatch/metrics';
+import { preview } from '@ringwatch/metrics/internal';
 import type { MetricMetadata } from './metric-metadata.ts';
 import type { SampleBatch } from './sample-batch.ts';
 
@@ -10,7 +12,40 @@ export interface SampleRequest {
   /** Samples with well-formed keys. Their hosts, sizes and timestamps are not checked yet. */
   readonly batch: SampleBatch;
   readonly metadata: readonly MetricMetadata[];
-  /** The samples of malformed series, and the fault of the first such series. */
-  readonly invalid: { readonly count: number; readonly first: Fault } | undefined;
+  /**
+   * The samples of malformed series, and the fault of the first such series. `arrival` is the number of valid
+   * samples before that series; the default is 0.
+   */
+  readonly invalid: { readonly count: number; readonly first: Fault; readonly arrival?: number } | undefined;
   readonly unsupported: Readonly<Partial<Record<UnsupportedKind, number>>>;
+}
+
+/** The limit on a canonical series key, in bytes of UTF-8. */
+export const SAMPLE_KEY_BYTES_MAX = LIMITS_CEILING.seriesKeyBytesMax;
+const REQUEST_SAMPLES_MAX = 500_000;
+const REQUEST_KEY_BYTES_MAX = 64 * 1024 * 1024;
+
+/** @param key the key, or its beginning. */
+export function keyTooLongFault(key: string): Fault {
+  const problem = `the name and labels exceed ${SAMPLE_KEY_BYTES_MAX} bytes; drop or shorten a label`;
+  return new Fault('invalid_argument', `series ${preview(key)}: ${problem}`, {
+    reason: 'series_key_too_long',
+  });
+}
+
+/** Bounds the memory of a decoded request, which can be many times larger than its body. */
+export class RequestBudget {
+  #samples = 0;
+  #keyBytes = 0;
+
+  /** @throws {Fault} `invalid_argument` / `too_many_samples`. */
+  charge(samples: number, keyBytes: number): void {
+    this.#samples += samples;
+    this.#keyBytes += keyBytes;
+    if (this.#samples <= REQUEST_SAMPLES_MAX && this.#keyBytes <= REQUEST_KEY_BYTES_MAX) return;
+    const limits = `${REQUEST_SAMPLES_MAX} samples or ${REQUEST_KEY_BYTES_MAX} bytes of series keys`;
+    throw new Fault('invalid_argument', `the request has more than ${limits}; send smaller requests`, {
+      reason: 'too_many_samples',
+    });
+  }
 }

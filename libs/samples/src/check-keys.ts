@@ -1,0 +1,65 @@
+/** Validates series keys that a client sent as text. */
+import { Fault } from '@ringwatch/kernel';
+import { formatSeriesKey, parseSeriesKey } from '@ringwatch/metrics';
+import { SampleBatch } from './sample-batch.ts';
+import { keyTooLongFault, SAMPLE_KEY_BYTES_MAX, type SampleRequest } from './sample-request.ts';
+import { hostOfSeries } from './series-host.ts';
+
+interface Series {
+  readonly key: string;
+  readonly hostId: string;
+}
+
+/** A name or label without quotes, escapes or a reserved name, and the delimiter that follows it. */
+const PLAIN_NAME = /^(?!__)[a-zA-Z_:][\w:]*\{/;
+const PLAIN_LABEL = /(?!__)([a-zA-Z_]\w*)="([^"\\\n]+)"(?:,(?!$)|\}$)/y;
+
+/** Returns the samples with canonical keys, under the hosts that their labels determine. */
+export function checkSampleKeys(sent: SampleBatch): Pick<SampleRequest, 'batch' | 'invalid'> {
+  const batch = new SampleBatch();
+  let first: { readonly first: Fault; readonly arrival: number } | undefined;
+  let count = 0;
+  for (const host of sent.hosts) {
+    let series: Series | Fault | undefined;
+    for (const [i, text] of host.keys.entries()) {
+      if (series === undefined || text !== host.keys[i - 1]) series = seriesOf(text);
+      if (series instanceof Fault) {
+        first ??= { first: series, arrival: batch.size };
+        count++;
+      } else {
+        const [timeMs, value] = [host.timesMs[i] as number, host.values[i] as number];
+        batch.of(series.hostId).add(series.key, timeMs, value, host.isStaleAt(i));
+      }
+    }
+  }
+  return { batch, invalid: first && { ...first, count } };
+}
+
+function seriesOf(text: string): Series | Fault {
+  if (text.length > SAMPLE_KEY_BYTES_MAX) return keyTooLongFault(text);
+  const plain = plainLabelsOf(text);
+  if (plain !== undefined) return { key: text, hostId: hostOfSeries((name) => plain.get(name)) };
+  try {
+    const parsed = parseSeriesKey(text);
+    const labels = Object.fromEntries(parsed.labels);
+    return { key: formatSeriesKey(parsed.name, labels), hostId: hostOfSeries((name) => labels[name]) };
+  } catch (error) {
+    if (error instanceof Fault) return error;
+    throw error;
+  }
+}
+
+/** The fast path for the usual key. @returns its labels, or undefined if it needs the full parser. */
+function plainLabelsOf(key: string): Map<string, string> | undefined {
+  PLAIN_LABEL.lastIndex = PLAIN_NAME.exec(key)?.[0].length ?? 0;
+  if (PLAIN_LABEL.lastIndex === 0) return undefined;
+  const labels = new Map<string, string>();
+  let previous = '';
+  do {
+    const [, name = '', value = ''] = PLAIN_LABEL.exec(key) ?? [];
+    if (name <= previous) return undefined;
+    labels.set(name, value);
+    previous = name;
+  } while (PLAIN_LABEL.lastIndex < key.length);
+  return labels;
+}

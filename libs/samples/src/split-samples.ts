@@ -1,0 +1,49 @@
+import type { MetricMetadata } from './metric-metadata.ts';
+import { HostSamples } from './sample-batch.ts';
+
+export interface SamplePortion {
+  readonly hosts: HostSamples[];
+  readonly metadata: MetricMetadata[];
+}
+
+/** A character needs up to three bytes, so a portion fits a log entry of 2 MiB and a gRPC message. */
+const PORTION_CHARS_MAX = 512 * 1024;
+/** An upper bound on the encoded size of a sample, a host or a description, without its text. */
+const OVERHEAD = 24;
+
+/** Splits samples and metadata, in order, into portions that each fit one message and one log entry. */
+export function splitSamples(
+  hosts: readonly HostSamples[],
+  metadata: readonly MetricMetadata[],
+): SamplePortion[] {
+  const portions: SamplePortion[] = [];
+  let chars = PORTION_CHARS_MAX;
+  const portionWithRoom = (): SamplePortion => {
+    if (chars >= PORTION_CHARS_MAX) {
+      portions.push({ hosts: [], metadata: [] });
+      chars = 0;
+    }
+    return portions.at(-1) as SamplePortion;
+  };
+  for (const item of metadata) {
+    portionWithRoom().metadata.push(item);
+    chars += OVERHEAD + item.name.length + item.type.length + item.help.length + item.unit.length;
+  }
+  for (const host of hosts) {
+    for (let from = 0, to = 0; from < host.size; from = to) {
+      const portion = portionWithRoom();
+      chars += OVERHEAD + host.hostId.length;
+      do chars += OVERHEAD + (host.keys[to++] as string).length;
+      while (to < host.size && chars < PORTION_CHARS_MAX);
+      portion.hosts.push(to - from === host.size ? host : sliceOf(host, from, to));
+    }
+  }
+  return portions;
+}
+
+function sliceOf(host: HostSamples, from: number, to: number): HostSamples {
+  const slice = new HostSamples(host.hostId);
+  for (let i = from; i < to; i++)
+    slice.add(host.keys[i] as string, host.timesMs[i] as number, host.values[i] as number, host.isStaleAt(i));
+  return slice;
+}
