@@ -1,0 +1,143 @@
+/** Collects the series of one request. Both protocol versions read into it. */
+import { Fault } from '@ringwatch/kernel';
+import { preview } from '@ringwatch/metrics/internal';
+import {
+  RequestBudget,
+  SAMPLE_KEY_BYTES_MAX,
+  SampleBatch,
+  type MetricMetadata,
+  type SampleRequest,
+} from '@ringwatch/samples';
+import { describeLabels, generalSeriesOf, type Refusal } from './general-series.ts';
+import type { HostCache } from './host-cache.ts';
+import type { LabelSpans } from './label-spans.ts';
+import { plainKeyOf } from './plain-key.ts';
+import { fieldsOf, FIXED64, tagOf, VARINT, type ProtoReader } from './proto-reader.ts';
+
+const VALUE = tagOf(1, FIXED64);
+const TIMESTAMP = tagOf(2, VARINT);
+const SAMPLE_FIELDS = fieldsOf(1, 2);
+/** The two halves of the NaN that marks a series as stale. */
+const STALE_HIGH = 0x7ff00000;
+const STALE_LOW = 2;
+/** By the value of the enum `MetricType`, which both versions share. */
+const TYPES = ['unknown', 'counter', 'gauge', 'histogram', 'gaugehistogram', 'summary', 'info', 'stateset'];
+
+export function metricTypeOf(value: number): string {
+  return TYPES[value] ?? 'unknown';
+}
+
+export class RequestBuilder {
+  readonly budget = new RequestBudget();
+  readonly metadata: MetricMetadata[] = [];
+  histograms = 0;
+  exemplars = 0;
+  readonly #batch = new SampleBatch();
+  #invalid: { count: number; readonly first: Fault; readonly arrival: number } | undefined;
+  #seriesNumber = 0;
+  /** The samples of the current series: their timestamps, and the offsets of their values or -1 for 0. */
+  readonly #timesMs: number[] = [];
+  readonly #valueOffsets: number[] = [];
+  #samples = 0;
+
+  constructor(
+    readonly reader: ProtoReader,
+    readonly labels: LabelSpans,
+    private readonly hosts: HostCache,
+  ) {}
+
+  beginSeries(): void {
+    this.labels.clear();
+    this.#samples = 0;
+    this.#seriesNumber++;
+  }
+
+  /** Reads a `Sample` field of the current series. */
+  readSample(): void {
+    const { reader } = this;
+    const outerEnd = reader.enter();
+    let valueOffset = -1;
+    let timeMs = 0;
+    while (reader.hasField) {
+      const tag = reader.varint();
+      if (tag === VALUE) valueOffset = reader.fixed(8);
+      else if (tag === TIMESTAMP) timeMs = reader.varint();
+      else reader.skip(tag, SAMPLE_FIELDS);
+    }
+    reader.leave(outerEnd);
+    this.budget.charge(1, 0);
+    this.#timesMs[this.#samples] = timeMs;
+    this.#valueOffsets[this.#samples++] = valueOffset;
+  }
+
+  /**
+   * Adds the current series, or refuses it. A protobuf error inside the series is cleared, because the
+   * series' length still locates the next one.
+   * @returns whether the series is valid.
+   */
+  endSeries(): boolean {
+    const { reader, labels } = this;
+    const { bytes, problem } = reader;
+    this.budget.charge(this.#samples === 0 ? 1 : 0, Math.min(labels.size, SAMPLE_KEY_BYTES_MAX));
+    if (problem !== undefined) {
+      reader.problem = undefined;
+      return this.#refuse(() => {
+        const shown = labels.end === 0 ? '' : ` ${preview(describeLabels(bytes, labels), 300)}`;
+        return malformedFault(`series ${this.#seriesNumber}${shown}`, problem);
+      });
+    }
+    const key = labels.size <= SAMPLE_KEY_BYTES_MAX ? plainKeyOf(bytes, labels) : undefined;
+    if (key !== undefined) return this.#add(key, this.hosts.hostOf(bytes, labels));
+    const series = generalSeriesOf(bytes, labels);
+    return typeof series === 'function' ? this.#refuse(series) : this.#add(series.key, series.hostId);
+  }
+
+  /** Records and clears a protobuf error outside a series. @returns whether there was one. */
+  takeProblem(subject: string): boolean {
+    const { problem } = this.reader;
+    if (problem === undefined) return false;
+    this.reader.problem = undefined;
+    this.#samples = 0;
+    this.#refuse(() => malformedFault(subject, problem));
+    return true;
+  }
+
+  finish(): SampleRequest {
+    this.takeProblem(
+      this.#seriesNumber === 0 ? 'the request' : `the request after series ${this.#seriesNumber}`,
+    );
+    const unsupported = {
+      ...(this.histograms > 0 && { native_histogram: this.histograms }),
+      ...(this.exemplars > 0 && { exemplar: this.exemplars }),
+    };
+    return { batch: this.#batch, metadata: this.metadata, invalid: this.#invalid, unsupported };
+  }
+
+  #add(key: string, hostId: string): true {
+    if (this.#samples === 0) return true;
+    const { view } = this.reader;
+    const host = this.#batch.of(hostId);
+    for (let i = 0; i < this.#samples; i++) {
+      const at = this.#valueOffsets[i] as number;
+      const value = at < 0 ? 0 : view.getFloat64(at, true);
+      const isStale =
+        Number.isNaN(value) &&
+        view.getInt32(at, true) === STALE_LOW &&
+        view.getInt32(at + 4, true) === STALE_HIGH;
+      host.add(key, this.#timesMs[i] as number, value, isStale);
+    }
+    return true;
+  }
+
+  #refuse(refusal: Refusal): false {
+    this.#invalid ??= { count: 0, first: refusal(), arrival: this.#batch.size };
+    this.#invalid.count += this.#samples;
+    return false;
+  }
+}
+
+function malformedFault(subject: string, problem: string): Fault {
+  return new Fault('invalid_argument', `${subject} is not valid protobuf: ${problem}`, {
+    reason: 'malformed_protobuf',
+  });
+}

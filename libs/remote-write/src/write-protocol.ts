@@ -1,0 +1,70 @@
+/** The HTTP rules of remote_write: content negotiation, and the status and headers of a response. */
+import { Fault } from '@ringwatch/kernel';
+import { preview } from '@ringwatch/metrics/internal';
+import type { SampleRequest } from '@ringwatch/samples';
+
+export type WriteVersion = 1 | 2;
+
+/** The limit on a body as received. vmagent sends up to 8 MB before compression. */
+export const WRITE_BODY_BYTES_MAX = 16 * 1024 * 1024;
+
+const MEDIA_TYPE = 'application/x-protobuf';
+const MESSAGES = ['prometheus.WriteRequest', 'io.prometheus.write.v2.Request'];
+
+/**
+ * Returns the protocol version of a request. A missing header has its 1.0 value. vmagent tries zstd first,
+ * and sends the same data with snappy after a 415 response.
+ * @throws {Fault} `invalid_argument` / `unsupported_media_type`.
+ */
+export function writeVersionOf(headers: {
+  readonly 'content-type'?: string | undefined;
+  readonly 'content-encoding'?: string | undefined;
+}): WriteVersion {
+  const { 'content-type': contentType = MEDIA_TYPE, 'content-encoding': encoding = 'snappy' } = headers;
+  if (encoding.trim().toLowerCase() !== 'snappy')
+    throw unsupported(`the Content-Encoding ${preview(encoding)} is not supported; send snappy`);
+  const [mediaType = '', ...parameters] = contentType.split(';').map((part) => part.trim());
+  const message = parameters.find((text) => /^proto=/i.test(text))?.replaceAll(/^proto=|"/gi, '');
+  const version = message === undefined ? 1 : MESSAGES.indexOf(message) + 1;
+  if (mediaType.toLowerCase() === MEDIA_TYPE && version !== 0) return version as WriteVersion;
+  const remedy = `send ${MEDIA_TYPE}, with proto=${MESSAGES.join(' or proto=')}`;
+  throw unsupported(`the Content-Type ${preview(contentType)} is not supported; ${remedy}`);
+}
+
+/** The headers of every response. A 2.0 sender counts the samples as failed without them. */
+export function writtenHeaders(samples: number): Record<string, string> {
+  return {
+    'x-prometheus-remote-write-samples-written': String(samples),
+    'x-prometheus-remote-write-histograms-written': '0',
+    'x-prometheus-remote-write-exemplars-written': '0',
+  };
+}
+
+/**
+ * Returns the permanent error for a request whose valid samples were stored, or undefined for success.
+ *
+ * A partial write is always 400, because vmagent retries a 403 forever. Version 2.0 forbids success if any
+ * data was dropped. A 1.0 sender would count all samples of a 400 as failed, so it is not told.
+ */
+export function writeFaultOf(
+  version: WriteVersion,
+  { unsupported: dropped }: Pick<SampleRequest, 'unsupported'>,
+  result: { readonly written: number; readonly refused: number; readonly firstFault?: Fault | undefined },
+): Fault | undefined {
+  const { written, refused, firstFault } = result;
+  if (firstFault !== undefined) {
+    const code =
+      written > 0 && firstFault.code === 'permission_denied' ? 'invalid_argument' : firstFault.code;
+    const detail = `${firstFault.detail} (samples stored: ${written}, refused: ${refused})`;
+    return new Fault(code, detail, { reason: firstFault.reason });
+  }
+  const { native_histogram: histograms = 0, exemplar: exemplars = 0 } = dropped;
+  if (version === 1 || histograms + exemplars === 0) return undefined;
+  const counts = `samples stored: ${written}, dropped: ${histograms} histograms and ${exemplars} exemplars`;
+  const detail = `native histograms and exemplars are not supported; stop sending them (${counts})`;
+  return new Fault('invalid_argument', detail, { reason: 'unsupported_data' });
+}
+
+function unsupported(detail: string): Fault {
+  return new Fault('invalid_argument', detail, { reason: 'unsupported_media_type' });
+}
