@@ -53,7 +53,7 @@ import { QUERY_PARAMETERS } from './cluster/cluster.module.ts';
 import { ClusterView } from './cluster/cluster-view.ts';
 import { openLoads } from './cluster/open-loads.ts';
 import { foldersOf, hasOthers, type BrokerConfig } from './config.ts';
-import { useReportBodyParsers } from './ingest/json-body.ts';
+import { useIngestBodyParsers } from './ingest/json-body.ts';
 import { joinCluster } from './cluster/join-cluster.ts';
 import { openPartitions, type OpenedPartitions, type OpenPartitionsOptions } from './open-partitions.ts';
 import { withProgress } from './progress-log.ts';
@@ -74,9 +74,8 @@ function rolesOf(path: string): readonly Role[] {
 
 /** The methods that an agent needs. They apply a certificate's host limit through `Reporters`. */
 const enforcesHostLimit = (path: string): boolean =>
-  /\.(IngestService\/(Push|Upload)|RoutingService\/GetLeaders|MonitorService\/(GetMetrics|GetLatest))$/.test(
-    path,
-  );
+  /\.(IngestService\/(Push|PushSamples|Upload)|RoutingService\/GetLeaders)$/.test(path) ||
+  /\.MonitorService\/(GetMetrics|GetLatest)$/.test(path);
 
 /** The readiness check that fails until the broker accepts reports. */
 const STARTING = 'start';
@@ -152,7 +151,7 @@ export async function startBroker(service: ServiceProcess<BrokerConfig>): Promis
     configure: async (app) => {
       readiness.clear(STARTING);
       await stopProbes();
-      useReportBodyParsers(app, () => settings.current.limits);
+      useIngestBodyParsers(app, () => settings.current.limits);
     },
   });
   port = Number(new URL(running.http).port);

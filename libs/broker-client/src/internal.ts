@@ -1,3 +1,4 @@
 /** Exports for ringwatch's own packages. They carry no compatibility promise. */
 export { BATCH_CONCURRENCY, BATCH_QUERIES_MAX, checkBatchSize, runBatch, type Sized } from './run-batch.ts';
 export { SelfReportClient } from './self-report-client.ts';
+export { SampleClient, type PushedSamples } from './sample-client.ts';

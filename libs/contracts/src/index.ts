@@ -4,6 +4,8 @@ export {
   GetLeadersReply,
   GetLeadersRequest,
   LogPosition,
+  PushSamplesReply,
+  PushSamplesRequest,
   UploadReply,
   IngestServiceClient,
   IngestServiceService,
@@ -108,6 +110,8 @@ export {
 } from './gen/ringwatch/v1/peer.ts';
 export type {
   CopyReplicasRequest,
+  ForwardSamplesReply,
+  ForwardSamplesRequest,
   GroupReplica,
   InspectGroupsReply,
   InspectGroupsRequest,

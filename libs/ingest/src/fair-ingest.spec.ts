@@ -21,7 +21,7 @@ function opened(brokers = 1) {
     return { sequence, accepted: reports.length, duplicates: 0, late: 0, faults: [], applied: [] };
   };
   const storeJson = () => Promise.reject(new Error('no JSON here'));
-  const ingest = { storeBatch, storeJson, checkCount: () => undefined };
+  const ingest = { storeBatch, storeJson, storeSamples: storeJson, checkCount: () => undefined };
   const limits = new ReporterLimits({ clock, brokers: () => brokers });
   const fair = new FairIngest({ ingest, clock, limits });
   return { clock, fair, stored: () => stored };

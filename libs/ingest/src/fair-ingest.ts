@@ -10,13 +10,15 @@
 import type { Batch, BatchAck } from '@ringwatch/contracts';
 import { CLIENT_QUEUE_FULL, FairQueue, Fault, sleep, toFault, type Clock } from '@ringwatch/kernel';
 import { Block, BLOCK_HEADER_BYTES, RECORD_HEADER_BYTES } from '@ringwatch/metrics';
+import type { SampleRequest } from '@ringwatch/samples';
 import type { Ingest, IngestResult } from './ingest.ts';
 import { toItemFault } from './item-fault.ts';
 import type { Amounts, Reporter, ReporterLimits } from './reporter-limits.ts';
 import type { HostPolicy } from './request-writer.ts';
+import { toUnavailable, type SampleResult } from './sample-writer.ts';
 
 export interface FairIngestOptions {
-  readonly ingest: Pick<Ingest, 'storeBatch' | 'storeJson' | 'checkCount'>;
+  readonly ingest: Pick<Ingest, 'storeBatch' | 'storeJson' | 'storeSamples' | 'checkCount'>;
   readonly limits: ReporterLimits;
   readonly clock: Clock;
   /** Called with the time that each request spent in the queue and in storage, without throttling. */
@@ -29,6 +31,8 @@ const QUEUE_LIMITS = { capacity: 8 * MIB, turn: 256 * 1024, waitingMax: 32 * MIB
 const WAIT_MS_MAX = 5_000;
 /** The assumed size of a JSON report in the fair queue. */
 const JSON_REPORT_BYTES = 1_024;
+/** The assumed size of a sample with its key. */
+const SAMPLE_BYTES = 64;
 
 export class FairIngest {
   readonly #options: FairIngestOptions;
@@ -70,6 +74,29 @@ export class FairIngest {
     if (overLimit !== undefined) throw overLimit;
     const work = (): Promise<IngestResult> => ingest.storeJson(body, this.#policyOf(reporter));
     return hidePositions(await this.#enqueue(reporter.id, count * JSON_REPORT_BYTES, work), reporter);
+  }
+
+  /**
+   * Stores the valid samples of a request. For rate limits, each host of the request counts as one report.
+   * @param options.isDerived the samples are results of rules, and do not make their hosts count as alive.
+   * @throws {Fault} `unavailable` for every temporary failure, including a rate limit. The sender must retry
+   *   the whole request.
+   */
+  async storeSamples(
+    request: SampleRequest,
+    reporter: Reporter,
+    options?: { readonly isDerived?: boolean },
+  ): Promise<SampleResult> {
+    const { hosts, size } = request.batch;
+    const overLimit = await this.#throttle(reporter, { reports: hosts.length, samples: () => size });
+    if (overLimit !== undefined) throw toUnavailable(overLimit);
+    const store = (): Promise<SampleResult> =>
+      this.#options.ingest.storeSamples(request, this.#policyOf(reporter), options?.isDerived);
+    try {
+      return await this.#enqueue(reporter.id, (size + request.metadata.length + 1) * SAMPLE_BYTES, store);
+    } catch (error) {
+      throw toUnavailable(toFault(error));
+    }
   }
 
   async #enqueue<T>(client: string, bytes: number, store: () => Promise<T>): Promise<T> {

@@ -28,9 +28,11 @@ import {
   type Report,
 } from '@ringwatch/metrics';
 import { CLOCK_JUMP_MS, LeaderClock } from '@ringwatch/replica';
+import type { SampleRequest } from '@ringwatch/samples';
 import { toItemFault, type ItemRefusal } from './item-fault.ts';
 import type { IngestPartitions, IngestSettings } from './ports.ts';
-import { RequestWriter, type Checked, type HostPolicy } from './request-writer.ts';
+import { RequestWriter, reservedHostFault, type Checked, type HostPolicy } from './request-writer.ts';
+import { SampleWriter, type SampleResult } from './sample-writer.ts';
 
 export interface IngestResult {
   /** Reports stored for the first time. */
@@ -53,6 +55,8 @@ export interface IngestOptions {
   readonly clock: Clock;
   /** Called with the outcome of each request. */
   readonly onResult: (result: IngestResult) => void;
+  /** Called with the outcome of each request with samples. */
+  readonly onSamples?: (result: SampleResult, request: SampleRequest) => void;
   readonly acceptsSystemHosts?: boolean;
 }
 
@@ -67,6 +71,7 @@ export class Ingest {
   /** A clock that ignores wall clock jumps unless the senders' timestamps confirm them. */
   readonly #steady: LeaderClock;
   readonly #highestIndexes: Float64Array;
+  readonly #samples: SampleWriter;
 
   constructor(private readonly options: IngestOptions) {
     const { clock, partitions } = options;
@@ -76,6 +81,7 @@ export class Ingest {
       (_, i) => partitions.writes.stateOf(i)?.timeMs ?? 0,
     );
     this.#steady = new LeaderClock(clock, Math.max(...times));
+    this.#samples = new SampleWriter(partitions, clock);
     this.#json = new JsonReportDecoder(this.#schemas, () => options.settings.current.limits);
   }
 
@@ -115,6 +121,25 @@ export class Ingest {
     const result = await this.#storeReports(reports, policy);
     const first = result.refusals[0];
     if (first !== undefined && result.refusals.length === items.length) throw first.fault;
+    return result;
+  }
+
+  /**
+   * Stores the valid samples of a request.
+   * @throws {Fault} `unavailable` / `old_cluster_version` before the cluster is finalised, or as
+   *   {@link SampleWriter.write}.
+   */
+  async storeSamples(request: SampleRequest, policy?: HostPolicy, isDerived = false): Promise<SampleResult> {
+    const { partitions, settings, clock, onSamples } = this.options;
+    if (!partitions.writes.acceptsSamples) {
+      const detail = 'samples need cluster version 7; upgrade all brokers and run ringwatch finalise';
+      throw new Fault('unavailable', detail, { reason: 'old_cluster_version', retryAfterMs: 5_000 });
+    }
+    const nowMs = clock.nowMs();
+    const retentionNowMs = Math.min(nowMs, this.#steady.nowMs());
+    const options = { limits: this.#limits(nowMs), settings, nowMs, retentionNowMs, policy, isDerived };
+    const result = await this.#samples.write(request, options);
+    onSamples?.(result, request);
     return result;
   }
 
@@ -232,11 +257,6 @@ export class Ingest {
 function hasSystemPrefix(hostId: Buffer): boolean {
   for (let i = 0; i < SYSTEM_PREFIX_BYTES.length; i++) if (hostId[i] !== SYSTEM_PREFIX_BYTES[i]) return false;
   return true;
-}
-
-function reservedHostFault(): Fault {
-  const message = `the host id prefix ${SYSTEM_HOST_PREFIX} is reserved for ringwatch; use another host id`;
-  return new Fault('permission_denied', message, { reason: 'host_reserved' });
 }
 
 export function surplusFault(reportsMax: number): Fault {

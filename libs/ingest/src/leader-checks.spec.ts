@@ -3,7 +3,7 @@ import { Block, encodeBlock, packValues } from '@ringwatch/metrics';
 import { ReportStatus } from '@ringwatch/partition';
 import { afterEach, expect, test, vi } from 'vitest';
 import { Ingest } from './ingest.ts';
-import { LeaderCheck, submitChecked } from './leader-checks.ts';
+import { LeaderCheck, submitChecked, submitSamplesChecked } from './leader-checks.ts';
 import { MemoryIngest, schema, SETTINGS } from './memory-ingest.suite.ts';
 import type { HostPolicy } from './request-writer.ts';
 
@@ -28,6 +28,8 @@ function brokerWith(hosted: Set<number>) {
             throw new Fault('unavailable', 'down', { reason: 'partition_unavailable' });
           return submitChecked(replicaOf(partition), selection, checks);
         },
+        acceptsSamples: true,
+        submitSamples: (partition, write) => submitSamplesChecked(replicaOf(partition), write, 0),
       },
     },
     settings: SETTINGS,

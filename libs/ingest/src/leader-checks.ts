@@ -2,9 +2,11 @@
  * The admission checks that need a partition's state. A broker without a replica of the partition requests
  * them with the reports, and the leader runs them. The values below are part of the peer protocol.
  */
+import { Fault } from '@ringwatch/kernel';
 import type { Schema, Selection } from '@ringwatch/metrics';
 import { ReportStatus, type PartitionState } from '@ringwatch/partition';
-import type { Outcome } from '@ringwatch/replica';
+import type { Outcome, Replica } from '@ringwatch/replica';
+import type { SampleOutcome, SampleWrite } from './ports.ts';
 
 /** The bits of a request for checks. */
 export const LeaderCheck = {
@@ -18,6 +20,9 @@ export const LeaderCheck = {
 
 /** The statuses of rejected reports, beyond the range of `ReportStatus`. They never appear in a log. */
 export const CheckStatus = { schemasFull: 255, hostUnknown: 254 } as const;
+
+/** The reason with which `knownHost` returns the samples of a host. Clients never see it. */
+export const HOST_UNKNOWN = 'host_unknown';
 
 export interface CheckedReplica {
   readonly state: Pick<PartitionState, 'appliedIndex' | 'hosts' | 'schemas' | 'forgotten'>;
@@ -39,6 +44,26 @@ export async function submitChecked(
       : await leader.submit({ ...selection, records });
   let next = 0;
   return { index, statuses: Uint8Array.from(rejected, (status) => status ?? (statuses[next++] as number)) };
+}
+
+/** Submits the samples of the hosts that pass `checks`. Only `knownHost` applies to samples. */
+export async function submitSamplesChecked(
+  leader: Pick<Replica, 'state'> & { submitSamples?(write: SampleWrite): Promise<SampleOutcome> },
+  write: SampleWrite,
+  checks: number,
+): Promise<SampleOutcome> {
+  if (leader.submitSamples === undefined) throw new Fault('unavailable', 'the log does not accept samples');
+  if (!(checks & LeaderCheck.knownHost)) return leader.submitSamples(write);
+  const isKnown = (hostId: string): boolean => leader.state.hosts.get(hostId) !== undefined;
+  const fault = new Fault('not_found', 'the host is new', { reason: HOST_UNKNOWN });
+  const returned = write.hosts.flatMap(({ hostId, size }) =>
+    isKnown(hostId) ? [] : { hostId, count: size, fault },
+  );
+  const hosts = write.hosts.filter(({ hostId }) => isKnown(hostId));
+  if (hosts.length + write.metadata.length === 0)
+    return { index: leader.state.appliedIndex, accepted: 0, refusals: returned };
+  const outcome = await leader.submitSamples({ ...write, hosts });
+  return { ...outcome, refusals: [...outcome.refusals, ...returned] };
 }
 
 function statusOf(

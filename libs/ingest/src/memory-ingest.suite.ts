@@ -7,6 +7,7 @@ import { PartitionState } from '@ringwatch/partition';
 import { EntryCache, Replica } from '@ringwatch/replica';
 import { MemoryReplicaLog, MemoryTarget } from '@ringwatch/replica/fake';
 import { Ingest, type IngestResult } from './ingest.ts';
+import { submitSamplesChecked } from './leader-checks.ts';
 import type { IngestPartitions, IngestSettings } from './ports.ts';
 
 export const schema = schemaOf(['load1', 'mem']);
@@ -51,6 +52,8 @@ export class MemoryIngest {
         stateOf: () => replica.state,
         appliedIndexOf: () => replica.state.appliedIndex,
         submit: (_, selection) => replica.submit(selection),
+        acceptsSamples: true,
+        submitSamples: (_, write, checks) => submitSamplesChecked(replica, write, checks),
       },
     };
     this.partitions = partitions;

@@ -1,7 +1,21 @@
 /** The interfaces that the write path needs from its host process. */
+import type { Fault } from '@ringwatch/kernel';
 import type { Limits, Selection } from '@ringwatch/metrics';
 import type { PartitionState } from '@ringwatch/partition';
 import type { Outcome } from '@ringwatch/replica';
+import type { HostSamples, MetricMetadata } from '@ringwatch/samples';
+
+export interface SampleWrite {
+  readonly hosts: readonly HostSamples[];
+  readonly metadata: readonly MetricMetadata[];
+  readonly isDerived?: boolean;
+}
+
+export interface SampleOutcome {
+  readonly index: number;
+  readonly accepted: number;
+  readonly refusals: readonly { readonly hostId: string; readonly count: number; readonly fault: Fault }[];
+}
 
 /** The part of a partition's replicated state that admission checks read. */
 export type IngestState = Pick<PartitionState, 'timeMs' | 'hosts' | 'schemas'>;
@@ -20,6 +34,10 @@ export interface IngestPartitions {
      * @param checks the `LeaderCheck` bits that the leader must apply first.
      */
     submit(partition: number, selection: Selection, checks: number): Promise<Outcome>;
+    /** False until the cluster version allows samples in the log. */
+    readonly acceptsSamples: boolean;
+    /** As `submit`, for samples. */
+    submitSamples(partition: number, write: SampleWrite, checks: number): Promise<SampleOutcome>;
   };
 }
 

@@ -8,7 +8,7 @@
  * Tested by ingest.spec.ts and leader-checks.spec.ts.
  */
 import type { LogPosition } from '@ringwatch/contracts';
-import { Fault, toFault } from '@ringwatch/kernel';
+import { Fault, SYSTEM_HOST_PREFIX, toFault } from '@ringwatch/kernel';
 import { selectRecords, type Block, type Schema } from '@ringwatch/metrics';
 import { ReportStatus, statusFault } from '@ringwatch/partition';
 import { CheckStatus, LeaderCheck } from './leader-checks.ts';
@@ -153,7 +153,7 @@ function splitSelection(selection: Selected): readonly Selected[] {
 }
 
 /** Maps a failed log to `unavailable`: the client should retry, possibly on another broker. */
-function toClientFault(fault: Fault): Fault {
+export function toClientFault(fault: Fault): Fault {
   if (fault.code !== 'data_loss') return fault;
   return new Fault('unavailable', 'the log cannot be written', { cause: fault, reason: 'log_broken' });
 }
@@ -162,4 +162,9 @@ function toClientFault(fault: Fault): Fault {
 function schemasFullFault(): Fault {
   const message = "the partition's schema table is full; retry in 60 s or reduce series churn";
   return new Fault('resource_exhausted', message, { reason: 'schemas_full', retryAfterMs: 60_000 });
+}
+
+export function reservedHostFault(): Fault {
+  const message = `the host id prefix ${SYSTEM_HOST_PREFIX} is reserved for ringwatch; use another host id`;
+  return new Fault('permission_denied', message, { reason: 'host_reserved' });
 }

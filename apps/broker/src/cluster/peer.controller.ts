@@ -7,6 +7,8 @@ import type {
   DeleteHostRequest,
   DescribeHostReply,
   DescribeHostRequest,
+  ForwardSamplesReply,
+  ForwardSamplesRequest,
   GetLeadershipReply,
   GetRollupsReply,
   GetRollupsRequest,
@@ -31,6 +33,11 @@ export class PeerController {
     const answer = (part: Part): Promise<PartOutcome> =>
       this.partitions.writes.local.storePart(part, schemas);
     return serveInOrder(call, { answer, bytesOf: ({ block }) => block.length }, this.lifecycle.signal);
+  }
+
+  @GrpcMethod('PeerService', 'ForwardSamples')
+  forwardSamples(request: ForwardSamplesRequest): Promise<ForwardSamplesReply> {
+    return this.partitions.writes.local.storeForwardedSamples(request);
   }
 
   @GrpcMethod('PeerService', 'DeleteHost')

@@ -1,9 +1,22 @@
 import { Controller } from '@nestjs/common';
-import { GrpcStreamCall } from '@nestjs/microservices';
-import type { sendUnaryData, ServerDuplexStream, ServerReadableStream } from '@grpc/grpc-js';
-import type { Batch, BatchAck, UploadReply } from '@ringwatch/contracts';
-import { FairIngest } from '@ringwatch/ingest';
+import { GrpcMethod, GrpcStreamCall } from '@nestjs/microservices';
+import type {
+  Metadata,
+  sendUnaryData,
+  ServerDuplexStream,
+  ServerReadableStream,
+  ServerUnaryCall,
+} from '@grpc/grpc-js';
+import type {
+  Batch,
+  BatchAck,
+  PushSamplesReply,
+  PushSamplesRequest,
+  UploadReply,
+} from '@ringwatch/contracts';
+import { FairIngest, toItemFault } from '@ringwatch/ingest';
 import { Fault } from '@ringwatch/kernel';
+import { decodeSampleBatch } from '@ringwatch/samples';
 import { Lifecycle } from '@ringwatch/service';
 import { Reporters } from './reporters.ts';
 import { servePushStream } from './push-stream.ts';
@@ -11,7 +24,7 @@ import { servePushStream } from './push-stream.ts';
 /** Limit on the batches of one Upload, whose acknowledgements are returned in a single message. */
 const UPLOAD_BATCHES_MAX = 10_000;
 
-/** The gRPC methods for reports. */
+/** The gRPC methods for reports and samples. */
 @Controller()
 export class IngestController {
   constructor(
@@ -42,5 +55,16 @@ export class IngestController {
       acks.push(await this.ingest.storeBatch(batch, caller));
     }
     answer(null, { acks });
+  }
+
+  @GrpcMethod('IngestService', 'PushSamples')
+  async pushSamples(
+    { batch }: PushSamplesRequest,
+    _metadata: Metadata,
+    call: ServerUnaryCall<PushSamplesRequest, PushSamplesReply>,
+  ): Promise<PushSamplesReply> {
+    const caller = this.reporters.ofCall(call);
+    const { written, refused, firstFault } = await this.ingest.storeSamples(decodeSampleBatch(batch), caller);
+    return { written, refused, firstFault: firstFault && toItemFault({ index: 0, fault: firstFault }) };
   }
 }

@@ -8,13 +8,16 @@ import type { RouteRights } from '@ringwatch/service/nest';
 import type { SettingsHolder } from '../settings.ts';
 import { IngestController } from './ingest.controller.ts';
 import { IngestMetrics } from './ingest-metrics.ts';
+import { RemoteWriteController } from './remote-write.controller.ts';
 import { ReportsController } from './reports.controller.ts';
 import { RoutingController } from './routing.controller.ts';
+import { sampleCounter } from './sample-metrics.ts';
 import { SelfReportController } from './self-report.controller.ts';
 
 /** The right that each route of this module requires. */
 export const INGEST_RIGHTS: RouteRights = {
   'POST /api/v1/reports': 'report',
+  'POST /api/v1/write': 'report',
   'CALL /ringwatch.v1.IngestService/*': 'report',
   'CALL /ringwatch.v1.RoutingService/*': 'report',
   'CALL /ringwatch.v1.SelfReportService/*': 'member',
@@ -28,7 +31,10 @@ export interface IngestParts {
   readonly clock: Clock;
 }
 
-/** Accepts reports over HTTP and gRPC. Exports the clients' usage of their limits. */
+/**
+ * Accepts reports and samples over HTTP and gRPC. Exports the write path and the clients' usage of their
+ * limits.
+ */
 @Module({})
 export class IngestModule {
   static of({ process, partitions, control, settings, clock }: IngestParts): DynamicModule {
@@ -38,6 +44,7 @@ export class IngestModule {
       settings,
       clock,
       onResult: (result) => metrics.count(result),
+      onSamples: sampleCounter(process.metrics),
       onAcknowledged: metrics.recordAcknowledgement,
       brokers: () => countLive(control.state.members.values()),
     });
@@ -46,14 +53,20 @@ export class IngestModule {
     const isSupported = (): boolean => control.state.clusterVersion >= ALERTING_VERSION;
     return {
       module: IngestModule,
-      controllers: [IngestController, ReportsController, RoutingController, SelfReportController],
+      controllers: [
+        IngestController,
+        RemoteWriteController,
+        ReportsController,
+        RoutingController,
+        SelfReportController,
+      ],
       providers: [
         { provide: Partitions, useValue: partitions },
         { provide: FairIngest, useValue: ingest },
         { provide: ReporterLimits, useValue: limits },
         { provide: SystemIngest, useValue: new SystemIngest({ partitions, settings, clock, isSupported }) },
       ],
-      exports: [ReporterLimits],
+      exports: [FairIngest, ReporterLimits],
     };
   }
 }

@@ -12,6 +12,7 @@ import { Fault } from '@ringwatch/kernel';
 import { decodeText, parseJson, parseJsonLines, type JsonLimits } from '@ringwatch/kernel/internal/text';
 import { LIMITS_CEILING, type Limits } from '@ringwatch/metrics';
 import type { FastifyRequest } from 'fastify';
+import { useBinaryBodies } from './binary-body.ts';
 
 const gunzipAsync = promisify(gunzip);
 const source = 'the request body';
@@ -26,7 +27,8 @@ const PARSERS = {
 /** A report has three objects. The fourth lets a report with a nested value be rejected individually. */
 const CONTAINERS_PER_REPORT = 4;
 
-export function useReportBodyParsers(app: NestFastifyApplication, limits: () => Limits): void {
+export function useIngestBodyParsers(app: NestFastifyApplication, limits: () => Limits): void {
+  useBinaryBodies(app);
   for (const [type, parse] of Object.entries(PARSERS)) {
     app.useBodyParser(type, {}, (request: FastifyRequest, body: Buffer) =>
       parseJsonBody(body, request.headers['content-encoding'], limits(), parse),

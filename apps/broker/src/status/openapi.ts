@@ -53,6 +53,12 @@ export function openApiDocument(): object {
           },
         },
       },
+      '/api/v1/write': {
+        post: {
+          ...operation('remoteWrite', 'Stores samples: Prometheus remote_write 1.0 or 2.0, with snappy'),
+          requestBody: { required: true, content: { 'application/x-protobuf': {} } },
+        },
+      },
       '/api/v1/hosts/{hostId}': {
         delete: {
           ...operation('deleteHost', 'Deletes a host with its reports and history'),

@@ -28,6 +28,7 @@ const ALL: readonly Role[] = ['broker', 'gateway', 'config-sync', 'agent', 'oper
 const CALLERS: Readonly<Record<(typeof APPS)[number], Readonly<Record<string, readonly Role[]>>>> = {
   broker: {
     'IngestService/Push': ALL,
+    'IngestService/PushSamples': ALL,
     'IngestService/Upload': ALL,
     'MonitorService/AggregateHosts': ALL,
     'MonitorService/BatchQuery': ALL,
@@ -47,6 +48,7 @@ const CALLERS: Readonly<Record<(typeof APPS)[number], Readonly<Record<string, re
     'PeerService/DeleteHost': ['broker'],
     'PeerService/DescribeHost': ['broker'],
     'PeerService/Forward': ['broker'],
+    'PeerService/ForwardSamples': ['broker'],
     'PeerService/GetLeadership': ['broker'],
     'PeerService/GetLoad': ['broker'],
     'PeerService/GetRollups': ['broker'],

@@ -1,6 +1,18 @@
 /** Serves writes and host descriptions from this broker's replicas. It never forwards a request. */
-import type { GetLeadershipReply, Part, PartOutcome } from '@ringwatch/contracts';
-import { submitChecked, toItemFault } from '@ringwatch/ingest';
+import type {
+  ForwardSamplesReply,
+  ForwardSamplesRequest,
+  GetLeadershipReply,
+  Part,
+  PartOutcome,
+} from '@ringwatch/contracts';
+import {
+  submitChecked,
+  submitSamplesChecked,
+  toItemFault,
+  type SampleOutcome,
+  type SampleWrite,
+} from '@ringwatch/ingest';
 import { Fault, toFault } from '@ringwatch/kernel';
 import {
   Block,
@@ -14,6 +26,7 @@ import {
 import type { NodeId } from '@ringwatch/raft';
 import type { HostStorage, Outcome, Replica } from '@ringwatch/replica';
 import type { HostDeletion } from '../hosting/partitions.ts';
+import { toForwardReply, writeOfRequest } from './forwarded-samples.ts';
 
 /** The part of `Partitions` that routing uses. */
 export interface LocalPartitions {
@@ -69,6 +82,25 @@ export class LocalWrites {
       const fault = toItemFault({ index: 0, fault: toFault(error) });
       const leader = fault.reason === 'not_leader' ? this.#leaderOf(partition) : 0;
       return { sequence, index: 0, statuses: Buffer.alloc(0), fault, ...(leader !== 0 && { leader }) };
+    }
+  }
+
+  /** As {@link submit}, for samples. */
+  async submitSamples(partition: number, write: SampleWrite, checks: number): Promise<SampleOutcome> {
+    const replica = this.partitions.replica(partition);
+    if (checks !== 0 && this.#leaderOf(partition) !== this.nodeId) throw notLeader(partition);
+    return submitSamplesChecked(replica, write, checks);
+  }
+
+  /** Stores forwarded samples. A broker that is not the leader names the leader, if it knows one. */
+  async storeForwardedSamples(request: ForwardSamplesRequest): Promise<ForwardSamplesReply> {
+    const { partition, checks } = request;
+    try {
+      return toForwardReply(await this.submitSamples(partition, writeOfRequest(request), checks));
+    } catch (error) {
+      const leader = toFault(error).reason === 'not_leader' ? this.#leaderOf(partition) : 0;
+      if (leader === 0) throw error;
+      return { index: 0, accepted: 0, refusals: [], leader };
     }
   }
 

@@ -13,6 +13,8 @@ import {
   PeerServiceClient,
   type DeleteHostReply,
   type DescribeHostReply,
+  type ForwardSamplesReply,
+  type ForwardSamplesRequest,
   type Part,
   type PartOutcome,
 } from '@ringwatch/contracts';
@@ -53,6 +55,10 @@ export class Peers {
    */
   async forward(leader: NodeId, partition: number, selection: Selection, checks = 0): Promise<Outcome> {
     return this.#to(leader).forward(partition, selection, checks);
+  }
+
+  async forwardSamples(leader: NodeId, request: ForwardSamplesRequest): Promise<ForwardSamplesReply> {
+    return this.#to(leader).call((client, ...rest) => client.forwardSamples(request, ...rest));
   }
 
   async deleteHost(leader: NodeId, hostId: string, by: string): Promise<DeleteHostReply> {

@@ -11,6 +11,7 @@ import {
   PeerServiceService,
   type DeleteHostRequest,
   type DescribeHostRequest,
+  type ForwardSamplesRequest,
   type Part,
   type PartOutcome,
 } from '@ringwatch/contracts';
@@ -89,7 +90,8 @@ class Cluster {
     const refuse = (reason: string): never => {
       throw new Fault('unavailable', reason, { reason });
     };
-    const follower = { submit: () => refuse('not_leader'), deleteHost: () => refuse('not_leader') };
+    const redirect = (): never => refuse('not_leader');
+    const follower = { submit: redirect, submitSamples: redirect, deleteHost: redirect };
     const replica = (): Replica => {
       if (!this.hosting.has(nodeId)) refuse('partition_not_hosted');
       return this.leader === nodeId ? this.replica : (follower as unknown as Replica);
@@ -140,6 +142,7 @@ class Cluster {
       },
       deleteHost: unary(({ hostId }: DeleteHostRequest) => local.deleteHost(hostId, '')),
       ...(!isOld && {
+        forwardSamples: unary((request: ForwardSamplesRequest) => local.storeForwardedSamples(request)),
         getLeadership: unary(() => local.leadership()),
         describeHost: unary(({ hostId, topic }: DescribeHostRequest) => {
           return { json: JSON.stringify(local.describeHost(hostId, topic)) };

@@ -1,17 +1,19 @@
 /** Sends writes and host administration to the leaders of their partitions: this broker, or any other. */
-import { PARTIAL_PLACEMENT_VERSION } from '@ringwatch/cluster';
+import { PARTIAL_PLACEMENT_VERSION, SAMPLES_VERSION } from '@ringwatch/cluster';
+import type { SampleOutcome, SampleWrite } from '@ringwatch/ingest';
 import { Fault, toFault } from '@ringwatch/kernel';
 import type { Selection } from '@ringwatch/metrics';
 import type { PartitionState } from '@ringwatch/partition';
 import type { Outcome } from '@ringwatch/replica';
 import type { HostDeletion } from '../hosting/partitions.ts';
+import { outcomeOfReply, toForwardRequest } from './forwarded-samples.ts';
 import { LeaderFinder, type LeaderFinderOptions } from './leader-finder.ts';
 import { LocalWrites, type HostDescriptions, type LocalPartitions } from './local-writes.ts';
 import type { Peers } from './peers.ts';
 
 export interface WriteRouterOptions extends Omit<LeaderFinderOptions, 'probe'> {
   readonly partitions: LocalPartitions;
-  readonly peers: Pick<Peers, 'forward' | 'deleteHost' | 'describeHost' | 'probe'>;
+  readonly peers: Pick<Peers, 'forward' | 'forwardSamples' | 'deleteHost' | 'describeHost' | 'probe'>;
 }
 
 /** Reasons which guarantee that a request had no effect. */
@@ -56,6 +58,21 @@ export class WriteRouter {
       node === nodeId
         ? this.local.submit(partition, selection, checks)
         : peers.forward(node, partition, selection, checks),
+    );
+  }
+
+  /** Whether every broker of the cluster can read samples in the log. */
+  get acceptsSamples(): boolean {
+    return this.options.state().clusterVersion >= SAMPLES_VERSION;
+  }
+
+  /** As {@link submit}, for samples. */
+  submitSamples(partition: number, write: SampleWrite, checks = 0): Promise<SampleOutcome> {
+    const { nodeId, peers } = this.options;
+    return this.#finder.run(partition, async (node) =>
+      node === nodeId
+        ? this.local.submitSamples(partition, write, checks)
+        : outcomeOfReply(await peers.forwardSamples(node, toForwardRequest(partition, write, checks))),
     );
   }
 

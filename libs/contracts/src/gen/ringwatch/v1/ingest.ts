@@ -90,6 +90,19 @@ export interface UploadReply {
   readonly acks: readonly BatchAck[];
 }
 
+export interface PushSamplesRequest {
+  /** Samples and metadata, encoded as docs/internals/formats/sample-batch.md describes. */
+  readonly batch: Buffer;
+}
+
+export interface PushSamplesReply {
+  /** Samples that are durable, including repeats of stored samples. */
+  readonly written: number;
+  readonly refused: number;
+  /** The fault of the first refused series. A retry would be refused too. */
+  readonly firstFault?: ItemFault | undefined;
+}
+
 function createBaseGetLeadersRequest(): GetLeadersRequest {
   return {};
 }
@@ -502,6 +515,120 @@ export const UploadReply: MessageFns<UploadReply> = {
   },
 };
 
+function createBasePushSamplesRequest(): PushSamplesRequest {
+  return { batch: Buffer.alloc(0) };
+}
+
+export const PushSamplesRequest: MessageFns<PushSamplesRequest> = {
+  encode(message: PushSamplesRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.batch.length !== 0) {
+      writer.uint32(10).bytes(message.batch);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PushSamplesRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePushSamplesRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.batch = Buffer.from(reader.bytes());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBasePushSamplesReply(): PushSamplesReply {
+  return { written: 0, refused: 0, firstFault: undefined };
+}
+
+export const PushSamplesReply: MessageFns<PushSamplesReply> = {
+  encode(message: PushSamplesReply, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.written !== 0) {
+      writer.uint32(8).uint32(message.written);
+    }
+    if (message.refused !== 0) {
+      writer.uint32(16).uint32(message.refused);
+    }
+    if (message.firstFault !== undefined) {
+      ItemFault.encode(message.firstFault, writer.uint32(26).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PushSamplesReply {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePushSamplesReply() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.written = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.refused = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.firstFault = ItemFault.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
 /**
  * Ingests reports. An acknowledged batch is durable on disk. Every batch receives exactly one
  * acknowledgement, in the order in which the batches were sent.
@@ -528,6 +655,19 @@ export const IngestServiceService = {
     responseSerialize: (value: BatchAck): Buffer => Buffer.from(BatchAck.encode(value).finish()),
     responseDeserialize: (value: Buffer): BatchAck => BatchAck.decode(value),
   },
+  /**
+   * Stores samples of imported series. Idempotent. Every temporary failure is UNAVAILABLE, also before the
+   * cluster has version 7.
+   */
+  pushSamples: {
+    path: "/ringwatch.v1.IngestService/PushSamples" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: PushSamplesRequest): Buffer => Buffer.from(PushSamplesRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): PushSamplesRequest => PushSamplesRequest.decode(value),
+    responseSerialize: (value: PushSamplesReply): Buffer => Buffer.from(PushSamplesReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): PushSamplesReply => PushSamplesReply.decode(value),
+  },
 } as const;
 
 export interface IngestServiceServer extends UntypedServiceImplementation {
@@ -535,6 +675,11 @@ export interface IngestServiceServer extends UntypedServiceImplementation {
   upload: handleClientStreamingCall<Batch, UploadReply>;
   /** Bidirectional streaming: each batch is acknowledged as soon as it is durable. */
   push: handleBidiStreamingCall<Batch, BatchAck>;
+  /**
+   * Stores samples of imported series. Idempotent. Every temporary failure is UNAVAILABLE, also before the
+   * cluster has version 7.
+   */
+  pushSamples: handleUnaryCall<PushSamplesRequest, PushSamplesReply>;
 }
 
 export interface IngestServiceClient extends Client {
@@ -557,6 +702,25 @@ export interface IngestServiceClient extends Client {
   push(): ClientDuplexStream<Batch, BatchAck>;
   push(options: Partial<CallOptions>): ClientDuplexStream<Batch, BatchAck>;
   push(metadata: Metadata, options?: Partial<CallOptions>): ClientDuplexStream<Batch, BatchAck>;
+  /**
+   * Stores samples of imported series. Idempotent. Every temporary failure is UNAVAILABLE, also before the
+   * cluster has version 7.
+   */
+  pushSamples(
+    request: PushSamplesRequest,
+    callback: (error: ServiceError | null, response: PushSamplesReply) => void,
+  ): ClientUnaryCall;
+  pushSamples(
+    request: PushSamplesRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: PushSamplesReply) => void,
+  ): ClientUnaryCall;
+  pushSamples(
+    request: PushSamplesRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: PushSamplesReply) => void,
+  ): ClientUnaryCall;
 }
 
 export const IngestServiceClient = makeGenericClientConstructor(

@@ -26,6 +26,30 @@ export const protobufPackage = "ringwatch.v1";
 
 export const protobufFileName = "ringwatch/v1/peer.proto";
 
+export interface ForwardSamplesRequest {
+  readonly partition: number;
+  /** Encoded as docs/internals/formats/sample-batch.md describes. */
+  readonly batch: Buffer;
+  /** As `Part.checks`. Only bit 2 applies: the samples of an unknown host are refused as "host_unknown". */
+  readonly checks: number;
+  /** The samples are results of rules, and do not make their hosts count as alive. */
+  readonly derived: boolean;
+}
+
+export interface ForwardSamplesReply {
+  readonly index: number;
+  readonly accepted: number;
+  readonly refusals: readonly SampleRefusal[];
+  /** Set if the called broker is not the leader: the node to call instead. */
+  readonly leader?: number | undefined;
+}
+
+export interface SampleRefusal {
+  readonly hostId: string;
+  readonly count: number;
+  readonly fault: ItemFault | undefined;
+}
+
 export interface RelayRequest {
   /** Required. An empty `log_id` requests a reset. */
   readonly cursor: Cursor | undefined;
@@ -259,6 +283,232 @@ export interface RollupRecord {
   readonly schemas: readonly string[];
   readonly data: Buffer;
 }
+
+function createBaseForwardSamplesRequest(): ForwardSamplesRequest {
+  return { partition: 0, batch: Buffer.alloc(0), checks: 0, derived: false };
+}
+
+export const ForwardSamplesRequest: MessageFns<ForwardSamplesRequest> = {
+  encode(message: ForwardSamplesRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.partition !== 0) {
+      writer.uint32(8).uint32(message.partition);
+    }
+    if (message.batch.length !== 0) {
+      writer.uint32(18).bytes(message.batch);
+    }
+    if (message.checks !== 0) {
+      writer.uint32(24).uint32(message.checks);
+    }
+    if (message.derived !== false) {
+      writer.uint32(32).bool(message.derived);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ForwardSamplesRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseForwardSamplesRequest() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.partition = reader.uint32();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.batch = Buffer.from(reader.bytes());
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.checks = reader.uint32();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.derived = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseForwardSamplesReply(): ForwardSamplesReply {
+  return { index: 0, accepted: 0, refusals: [], leader: undefined };
+}
+
+export const ForwardSamplesReply: MessageFns<ForwardSamplesReply> = {
+  encode(message: ForwardSamplesReply, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.index !== 0) {
+      writer.uint32(8).uint64(message.index);
+    }
+    if (message.accepted !== 0) {
+      writer.uint32(16).uint32(message.accepted);
+    }
+    for (const v of message.refusals) {
+      SampleRefusal.encode(v!, writer.uint32(26).fork()).join();
+    }
+    if (message.leader !== undefined) {
+      writer.uint32(32).uint32(message.leader);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ForwardSamplesReply {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseForwardSamplesReply() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.index = longToNumber(reader.uint64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.accepted = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.refusals.push(SampleRefusal.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.leader = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
+
+function createBaseSampleRefusal(): SampleRefusal {
+  return { hostId: "", count: 0, fault: undefined };
+}
+
+export const SampleRefusal: MessageFns<SampleRefusal> = {
+  encode(message: SampleRefusal, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.hostId !== "") {
+      writer.uint32(10).string(message.hostId);
+    }
+    if (message.count !== 0) {
+      writer.uint32(16).uint32(message.count);
+    }
+    if (message.fault !== undefined) {
+      ItemFault.encode(message.fault, writer.uint32(26).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SampleRefusal {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSampleRefusal() as any;
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.hostId = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.count = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.fault = ItemFault.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+};
 
 function createBaseRelayRequest(): RelayRequest {
   return { cursor: undefined };
@@ -2239,6 +2489,17 @@ export const PeerServiceService = {
     responseSerialize: (value: PartOutcome): Buffer => Buffer.from(PartOutcome.encode(value).finish()),
     responseDeserialize: (value: Buffer): PartOutcome => PartOutcome.decode(value),
   },
+  /** Forwards validated samples of one partition. Since cluster version 7. */
+  forwardSamples: {
+    path: "/ringwatch.v1.PeerService/ForwardSamples" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ForwardSamplesRequest): Buffer =>
+      Buffer.from(ForwardSamplesRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ForwardSamplesRequest => ForwardSamplesRequest.decode(value),
+    responseSerialize: (value: ForwardSamplesReply): Buffer => Buffer.from(ForwardSamplesReply.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ForwardSamplesReply => ForwardSamplesReply.decode(value),
+  },
   deleteHost: {
     path: "/ringwatch.v1.PeerService/DeleteHost" as const,
     requestStream: false as const,
@@ -2358,6 +2619,8 @@ export interface PeerServiceServer extends UntypedServiceImplementation {
   getLoad: handleUnaryCall<GetLoadRequest, BrokerLoad>;
   /** Forwards reports. Each part holds reports of one partition and receives one outcome, in any order. */
   forward: handleBidiStreamingCall<Part, PartOutcome>;
+  /** Forwards validated samples of one partition. Since cluster version 7. */
+  forwardSamples: handleUnaryCall<ForwardSamplesRequest, ForwardSamplesReply>;
   deleteHost: handleUnaryCall<DeleteHostRequest, DeleteHostReply>;
   /** Streams a consistent copy of the called broker's log and embedded store, for a cluster snapshot. */
   copyReplicas: handleServerStreamingCall<CopyReplicasRequest, ReplicaCopyFrame>;
@@ -2405,6 +2668,22 @@ export interface PeerServiceClient extends Client {
   forward(): ClientDuplexStream<Part, PartOutcome>;
   forward(options: Partial<CallOptions>): ClientDuplexStream<Part, PartOutcome>;
   forward(metadata: Metadata, options?: Partial<CallOptions>): ClientDuplexStream<Part, PartOutcome>;
+  /** Forwards validated samples of one partition. Since cluster version 7. */
+  forwardSamples(
+    request: ForwardSamplesRequest,
+    callback: (error: ServiceError | null, response: ForwardSamplesReply) => void,
+  ): ClientUnaryCall;
+  forwardSamples(
+    request: ForwardSamplesRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ForwardSamplesReply) => void,
+  ): ClientUnaryCall;
+  forwardSamples(
+    request: ForwardSamplesRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ForwardSamplesReply) => void,
+  ): ClientUnaryCall;
   deleteHost(
     request: DeleteHostRequest,
     callback: (error: ServiceError | null, response: DeleteHostReply) => void,

@@ -1,0 +1,41 @@
+import { Body, Controller, HttpCode, Post, Req, Res } from '@nestjs/common';
+import { FairIngest } from '@ringwatch/ingest';
+import {
+  WRITE_BODY_BYTES_MAX,
+  WriteDecoder,
+  writeFaultOf,
+  writeVersionOf,
+  writtenHeaders,
+} from '@ringwatch/remote-write';
+import type { FastifyReply, FastifyRequest } from 'fastify';
+import { BinaryBody } from './binary-body.ts';
+import { Reporters } from './reporters.ts';
+
+/** Accepts Prometheus remote_write 1.0 and 2.0. */
+@Controller('api/v1/write')
+export class RemoteWriteController {
+  /** Created by the first request, because it holds buffers. */
+  #decoder: WriteDecoder | undefined;
+
+  constructor(
+    private readonly ingest: FairIngest,
+    private readonly reporters: Reporters,
+  ) {}
+
+  @Post()
+  @HttpCode(204)
+  @BinaryBody(WRITE_BODY_BYTES_MAX)
+  async post(
+    @Body() body: Buffer,
+    @Req() { raw }: FastifyRequest,
+    @Res({ passthrough: true }) reply: FastifyReply,
+  ): Promise<void> {
+    void reply.headers(writtenHeaders(0));
+    const version = writeVersionOf(raw.headers);
+    const request = (this.#decoder ??= new WriteDecoder()).decode(body, version);
+    const result = await this.ingest.storeSamples(request, this.reporters.of(raw));
+    void reply.headers(writtenHeaders(result.written));
+    const fault = writeFaultOf(version, request, result);
+    if (fault !== undefined) throw fault;
+  }
+}

@@ -1,0 +1,130 @@
+/**
+ * Validates the samples of a request, and submits them to the leaders of their partitions.
+ *
+ * 1. An invalid or refused series does not affect the other series of its request.
+ * 2. A temporary failure of any partition fails the whole request. The sender retries it, which is idempotent
+ *    because (series, timestamp) is the key.
+ * 3. Quotas on series and hosts are permanent faults: senders retry in order, so a retry would block all
+ *    their other series.
+ *
+ * Tested by sample-writer.spec.ts.
+ */
+import { Fault, toFault, type Clock } from '@ringwatch/kernel';
+import {
+  splitSamples,
+  type HostSamples,
+  type MetricMetadata,
+  type SamplePortion,
+  type SampleRequest,
+} from '@ringwatch/samples';
+import { FreshMetadata } from './fresh-metadata.ts';
+import { HOST_UNKNOWN, LeaderCheck } from './leader-checks.ts';
+import type { IngestPartitions } from './ports.ts';
+import { toClientFault } from './request-writer.ts';
+import { validSamplesOf, type SampleCheckOptions } from './sample-checks.ts';
+import { SampleRefusals } from './sample-refusals.ts';
+
+export interface SampleResult {
+  /** Samples that are durable, including repeats of stored samples. */
+  readonly written: number;
+  readonly refused: number;
+  /** The fault of the first refused series. A retry would be refused too. */
+  readonly firstFault?: Fault | undefined;
+}
+
+/** The state of one request. */
+interface Progress {
+  readonly options: SampleCheckOptions;
+  readonly refusals: SampleRefusals;
+  written: number;
+}
+
+export class SampleWriter {
+  readonly #metadata: FreshMetadata;
+
+  constructor(
+    private readonly partitions: IngestPartitions,
+    clock: Clock,
+  ) {
+    this.#metadata = new FreshMetadata(clock);
+  }
+
+  /** @throws {Fault} if a partition did not confirm its samples. */
+  async write(request: SampleRequest, options: SampleCheckOptions): Promise<SampleResult> {
+    const refusals = new SampleRefusals(request);
+    const hosts = request.batch.hosts.flatMap((host) =>
+      host.size === 0 ? [] : (validSamplesOf(host, options, refusals) ?? []),
+    );
+    const progress = { options, refusals, written: 0 };
+    const shares = this.#byPartition(hosts, this.#metadata.select(request.metadata));
+    // Every submission settles first, so that the fair queue accounts for all work in flight.
+    const outcomes = await Promise.allSettled(
+      Array.from(shares, ([partition, share]) => this.#writeShare(partition, share, progress)),
+    );
+    const failure = outcomes.find((outcome) => outcome.status === 'rejected');
+    if (failure !== undefined) throw toClientFault(toFault(failure.reason));
+    return { written: progress.written, refused: refusals.count, firstFault: refusals.first };
+  }
+
+  /** Samples belong to the partition of their host, and metadata to the partition of its metric name. */
+  #byPartition(
+    hosts: readonly HostSamples[],
+    metadata: readonly MetricMetadata[],
+  ): Map<number, SamplePortion> {
+    const shares = new Map<number, SamplePortion>();
+    const shareOf = (name: string): SamplePortion => {
+      const partition = this.partitions.partitionOfBytes(Buffer.from(name));
+      if (!shares.has(partition)) shares.set(partition, { hosts: [], metadata: [] });
+      return shares.get(partition) as SamplePortion;
+    };
+    for (const host of hosts) shareOf(host.hostId).hosts.push(host);
+    for (const item of metadata) shareOf(item.name).metadata.push(item);
+    return shares;
+  }
+
+  async #writeShare(partition: number, share: SamplePortion, progress: Progress): Promise<void> {
+    const newHostFault = progress.options.policy?.newHostFault;
+    const checks = newHostFault === undefined ? 0 : LeaderCheck.knownHost;
+    for (const portion of splitSamples(share.hosts, share.metadata)) {
+      const unknown = await this.#submit(partition, portion, checks, progress);
+      this.#metadata.markStored(portion.metadata);
+      const hosts = portion.hosts.filter(({ hostId, size }) => {
+        if (!unknown.has(hostId)) return false;
+        const fault = newHostFault?.(hostId);
+        if (fault !== undefined) progress.refusals.add(hostId, size, () => toPermanent(fault));
+        return fault === undefined;
+      });
+      if (hosts.length > 0) await this.#submit(partition, { hosts, metadata: [] }, 0, progress);
+    }
+  }
+
+  /** @returns the hosts that the leader returned because it does not know them. */
+  async #submit(
+    partition: number,
+    portion: SamplePortion,
+    checks: number,
+    progress: Progress,
+  ): Promise<ReadonlySet<string>> {
+    const write = { ...portion, isDerived: progress.options.isDerived };
+    const { accepted, refusals } = await this.partitions.writes.submitSamples(partition, write, checks);
+    progress.written += accepted;
+    const unknown = new Set<string>();
+    for (const { hostId, count, fault } of refusals) {
+      if (fault.reason === HOST_UNKNOWN) unknown.add(hostId);
+      else if (fault.retryable && fault.code !== 'resource_exhausted') throw fault;
+      else progress.refusals.add(hostId, count, () => toPermanent(fault));
+    }
+    return unknown;
+  }
+}
+
+function toPermanent(fault: Fault): Fault {
+  return fault.retryable ? new Fault('failed_precondition', fault.detail, { reason: fault.reason }) : fault;
+}
+
+/** Maps every temporary failure to `unavailable`: Prometheus drops the samples of a 429 response. */
+export function toUnavailable(fault: Fault): Fault {
+  if (fault.code === 'unavailable' || !(fault.retryable || fault.code === 'deadline_exceeded')) return fault;
+  const { detail, reason, retryAfterMs } = fault;
+  return new Fault('unavailable', detail, { reason, cause: fault, ...(retryAfterMs && { retryAfterMs }) });
+}
