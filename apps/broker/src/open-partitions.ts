@@ -87,6 +87,7 @@ export async function openPartitions(options: OpenPartitionsOptions): Promise<Op
       target: (partition) =>
         withRestartGap(targetAt(partition), () => control.state.copies?.restartedAtMs(partition)),
       otherTarget: targetAt,
+      seriesLimits: () => settings.current.limits,
       settings: () =>
         migrationSettings(
           partitionSettings(settings, clusters !== undefined, control.state.clusterVersion),

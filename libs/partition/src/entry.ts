@@ -4,10 +4,12 @@
  *     entry    u8 version = 2 | u8 kind | u16 0 | u32 0 | f64 leader's time, Unix ms | body
  *     reports  a block (docs/internals/formats/block.md)
  *     carried  f64 index | a block
+ *     samples  a block of samples (samples/sample-block.ts)
  *     others   JSON text
  */
 import { Fault } from '@ringwatch/kernel';
 import { Block, gatherBlock, type GatherOptions, type Selection } from '@ringwatch/metrics';
+import { SampleBlock } from './samples/sample-block.ts';
 
 /** How a storage cluster stores reports: one key per report (`raw`), 10-minute chunks (`packed`), or both. */
 export type Layout = 'raw' | 'packed' | 'raw+packed';
@@ -97,6 +99,7 @@ export type ControlKind = keyof ControlBodies;
 
 export type Entry =
   | { readonly kind: 'reports'; readonly timeMs: number; readonly block: Block }
+  | { readonly kind: 'samples'; readonly timeMs: number; readonly block: SampleBlock }
   | {
       /** Re-logs reports that a storage target still needs, so that their original entries can be trimmed. */
       readonly kind: 'carried';
@@ -114,7 +117,7 @@ export type Entry =
     }[ControlKind];
 
 const VERSION = 2;
-const KINDS = ['reports', 'settings', 'forget', 'watermark', 'trim', 'clock', 'carried'] as const;
+const KINDS = ['reports', 'settings', 'forget', 'watermark', 'trim', 'clock', 'carried', 'samples'] as const;
 /** A multiple of 8, so that offsets in a block keep their alignment in the entry. */
 export const ENTRY_HEADER_BYTES = 16;
 const AS_OF_BYTES = 8;
@@ -179,7 +182,7 @@ function entryOf(kind: Entry['kind'], body: Buffer, timeMs: number): Buffer {
   return entry;
 }
 
-function writeEntryHeader(entry: Buffer, kind: Entry['kind'], timeMs: number): void {
+export function writeEntryHeader(entry: Buffer, kind: Entry['kind'], timeMs: number): void {
   entry.fill(0, 0, ENTRY_HEADER_BYTES);
   entry.writeUInt8(VERSION, 0);
   entry.writeUInt8(KINDS.indexOf(kind), 1);
@@ -199,6 +202,7 @@ export function readEntry(bytes: Buffer): Entry {
   const body = bytes.subarray(ENTRY_HEADER_BYTES);
   try {
     if (kind === 'reports') return { kind, timeMs, block: new Block(body) };
+    if (kind === 'samples') return { kind, timeMs, block: new SampleBlock(body) };
     if (kind === 'carried')
       return { kind, timeMs, asOf: body.readDoubleLE(0), block: new Block(body.subarray(AS_OF_BYTES)) };
     const value = JSON.parse(body.toString()) as never;

@@ -21,6 +21,19 @@ const UNSTATED_INTERVAL_MS = 60_000;
 /** Tolerated clock skew. Within it, an out-of-order report counts as an older report, not a clock jump. */
 const CLOCK_SLACK_MS = 1_000;
 
+/** The times of a host's imported samples, in Unix milliseconds. */
+export interface HostSampleTimes {
+  /** The oldest and newest timestamps of any sample. */
+  firstMs: number;
+  lastMs: number;
+  /** When samples last showed that the host was running, or 0 if they never did. */
+  aliveMs: number;
+  /** When the host's last report arrived, if it has reports. Samples also advance `lastSeenMs`. */
+  reportedMs: number;
+  /** True while the host has no data except results of rules. Such a host is not listed. */
+  isDerived: boolean;
+}
+
 export interface HostRecord {
   readonly hostId: string;
   /** Index of the entry that created this record. It distinguishes a deleted host from its successor. */
@@ -40,6 +53,8 @@ export interface HostRecord {
   /** Hashes of the schemas that the host used in that hour, plus the last schema it used before. */
   hourSchemas: string[];
   timeline: Timeline;
+  /** Undefined until the host has samples. */
+  samples?: HostSampleTimes | undefined;
 }
 
 export function newHost(hostId: string, seenMs: number, index: number): HostRecord {
@@ -57,6 +72,7 @@ export function newHost(hostId: string, seenMs: number, index: number): HostReco
     schemaHour: 0,
     hourSchemas: [],
     timeline: new Timeline(),
+    samples: undefined,
   };
 }
 
@@ -73,6 +89,10 @@ export function observe(
 ): boolean {
   const timestamp = block.timestampAt(at);
   host.lastSeenMs = Math.max(host.lastSeenMs, seenMs);
+  if (host.samples !== undefined) {
+    host.samples.reportedMs = host.lastSeenMs;
+    host.samples.isDerived = false;
+  }
   recordArrival(host, timestamp);
   host.intervalMs = block.intervalMsAt(at) || host.intervalMs;
   const clockWentBack = !isLate && host.latestTimestamp * 1_000 > seenMs + CLOCK_SLACK_MS;
@@ -86,6 +106,15 @@ export function observe(
   setLatestSchema(host, schema);
   host.latestValues = copyInto(host.latestValues, block.bytes, valuesAt, block.next(at));
   return isRelabelled;
+}
+
+/** Moves the times at which the host was seen back to `timeMs`, after the clock was set back. */
+export function clampTimes(host: HostRecord, timeMs: number): void {
+  const { samples } = host;
+  host.lastSeenMs = Math.min(host.lastSeenMs, timeMs);
+  if (samples === undefined) return;
+  samples.aliveMs = Math.min(samples.aliveMs, timeMs);
+  samples.reportedMs = Math.min(samples.reportedMs, timeMs);
 }
 
 /** @returns true if the record's labels differ from the host's. */
@@ -132,10 +161,14 @@ export function latestOf(host: HostRecord): Report | undefined {
 
 /**
  * A host is online up to 1.5 intervals after its last report, then late, and offline from 3 intervals on.
- * `unstatedMs` is the interval of a host that does not state one.
+ * `unstatedMs` is the interval of a host that does not state one, and of samples. A host with
+ * both reports and samples has the better of their statuses.
  */
 export function statusOf(host: HostRecord, nowMs: number, unstatedMs = UNSTATED_INTERVAL_MS): HostStatus {
-  const intervals = (nowMs - runningAtMs(host)) / (host.intervalMs || unstatedMs);
+  const intervals = Math.min(
+    (nowMs - runningAtMs(host)) / (host.intervalMs || unstatedMs),
+    (nowMs - (host.samples?.aliveMs ?? Number.NEGATIVE_INFINITY)) / unstatedMs,
+  );
   if (intervals >= OFFLINE_AFTER_INTERVALS) return 'offline';
   return intervals > LATE_AFTER_INTERVALS ? 'late' : 'online';
 }

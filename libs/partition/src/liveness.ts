@@ -13,6 +13,7 @@ const DELIVERY_LAG_MS_MAX = 60_000;
 interface SeenHost {
   readonly lastSeenMs: number;
   readonly latestTimestamp: number;
+  readonly samples?: { readonly reportedMs: number } | undefined;
 }
 
 /** Unix milliseconds. Of several reports that arrive together, the last one counts. */
@@ -34,16 +35,22 @@ export function recordArrival(host: SeenHost, timestamp: number): void {
   oldArrivals.set(host, { last: { seenMs, datedMs }, previous });
 }
 
-/** Returns when the host was last known to be running, in Unix milliseconds. */
+/** Returns when a report last showed that the host was running, in Unix milliseconds. */
 export function runningAtMs(host: SeenHost): number {
   const latestMs = host.latestTimestamp * 1_000;
-  const isRecent = host.lastSeenMs - latestMs <= DELIVERY_LAG_MS_MAX;
-  return isRecent || advancesInRealTime(host) ? host.lastSeenMs : latestMs;
+  const seenMs = host.samples?.reportedMs ?? host.lastSeenMs;
+  const isRecent = seenMs - latestMs <= DELIVERY_LAG_MS_MAX;
+  return isRecent || advancesInRealTime(host, seenMs) ? seenMs : latestMs;
 }
 
-function advancesInRealTime(host: SeenHost): boolean {
+/** Returns when a sample that arrived at `seenMs` shows its host running. All times are Unix milliseconds. */
+export function sampleAliveAtMs(datedMs: number, seenMs: number): number {
+  return seenMs - datedMs <= DELIVERY_LAG_MS_MAX ? seenMs : datedMs;
+}
+
+function advancesInRealTime(host: SeenHost, seenMs: number): boolean {
   const { last, previous } = oldArrivals.get(host) ?? {};
-  if (last?.seenMs !== host.lastSeenMs || previous === undefined) return false;
+  if (last?.seenMs !== seenMs || previous === undefined) return false;
   const elapsedMs = last.seenMs - previous.seenMs;
   return Math.abs(last.datedMs - previous.datedMs - elapsedMs) <= elapsedMs / 2;
 }

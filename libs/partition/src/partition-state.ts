@@ -13,6 +13,7 @@
  * 4. Only a clock entry can move time backwards. Quotas are counted per hour of entry time.
  * 5. An entry may reference a known schema by hash alone. If the schema is unknown, its reports are rejected,
  *    but the entry is still applied.
+ * 6. Samples follow the rules in samples/active-series.ts.
  *
  * Tested against a model in partition-state.spec.ts. Hot path: the state is mutated in place.
  */
@@ -28,25 +29,17 @@ import {
   type Watermark,
 } from './entry.ts';
 import { recordFingerprint, seedOf } from './fingerprint.ts';
-import { newHost, observe, setLatestSchema, type HostRecord } from './host.ts';
+import { clampTimes, newHost, observe, setLatestSchema, type HostRecord } from './host.ts';
 import { HostTable } from './host-table.ts';
+import { ReportStatus } from './report-status.ts';
+import { ActiveSeries } from './samples/active-series.ts';
+import { MetadataTable } from './samples/metadata-table.ts';
+import type { SampleBlock } from './samples/sample-block.ts';
 import { LoggedSchemas, type KnownSchema } from './schema-table.ts';
 import { MAIN_CLUSTER, StorageRoutes } from './storage-routes.ts';
 import type { ReportLocation } from './timeline.ts';
 
-/** The outcome of one report. The numeric values are not persisted. */
-export const ReportStatus = {
-  accepted: 0,
-  duplicate: 1,
-  conflict: 2,
-  late: 3,
-  hostQuota: 4,
-  schemaQuota: 5,
-  schemaLost: 6,
-  /** The report was not logged because the flush backlog of its storage cluster is too large. */
-  storeBehind: 7,
-} as const;
-export type ReportStatus = (typeof ReportStatus)[keyof typeof ReportStatus];
+export { ReportStatus };
 
 /** The outcome of deleting one host: `forgotten` means deleted. */
 export const DeleteStatus = { forgotten: 0, kept: 1 } as const;
@@ -55,7 +48,7 @@ export const DeleteStatus = { forgotten: 0, kept: 1 } as const;
 export interface AppliedEntry {
   readonly index: number;
   readonly entry: Entry;
-  /** One {@link ReportStatus} per report or one {@link DeleteStatus} per host to delete; otherwise empty. */
+  /** One {@link ReportStatus} per report or group of samples, or one {@link DeleteStatus} per host. */
   readonly statuses: Uint8Array;
 }
 
@@ -83,6 +76,9 @@ const NEW_TARGET = { identity: { server: '', data: '' }, flushed: 0, believed: 0
 export class PartitionState {
   readonly hosts = new HostTable();
   readonly schemas = new LoggedSchemas();
+  /** The imported series that have samples in the retained log. */
+  readonly series: ActiveSeries = new ActiveSeries(this);
+  readonly metadata = new MetadataTable();
   /** The current and previous routes of hosts to storage clusters. */
   routes = new StorageRoutes();
   /** The watermark of each storage target. */
@@ -137,6 +133,8 @@ export class PartitionState {
     switch (entry.kind) {
       case 'reports':
         return this.#applyReports(index, entry.block);
+      case 'samples':
+        return this.#applySamples(index, entry.block);
       case 'forget':
         return this.#deleteHosts(index, entry.body);
       case 'carried':
@@ -162,7 +160,7 @@ export class PartitionState {
     for (const host of this.hosts.values()) {
       if (host.lastSeenMs <= this.timeMs) continue;
       this.beforeChange?.(host);
-      host.lastSeenMs = this.timeMs;
+      clampTimes(host, this.timeMs);
     }
   }
 
@@ -228,9 +226,9 @@ export class PartitionState {
     return host.timeline.retainedAfter;
   }
 
-  /** Returns the highest timestamp of any trimmed report (Unix seconds), or -Infinity if none was trimmed. */
+  /** Returns the highest timestamp of any trimmed report or sample (Unix seconds), or -Infinity. */
   forgottenUntil(): number {
-    let until = Number.NEGATIVE_INFINITY;
+    let until = this.series.trimmedUntil;
     for (const host of this.hosts.values()) {
       this.#beforeUse(host);
       until = Math.max(until, host.timeline.forgotten);
@@ -241,6 +239,7 @@ export class PartitionState {
   #trim({ before, target, keepsRoutes = false }: TrimLog): void {
     this.firstIndex = Math.max(this.firstIndex, Math.min(before, this.trimMax(target)));
     this.schemas.trim(this.firstIndex);
+    this.series.trim(this.appliedIndex);
     if (!keepsRoutes)
       this.routes.trim(this.firstIndex, this.timeMs - (this.settings.storage?.historyMs ?? 0));
     const unheard = this.#minWatermark(target, ({ flushed }) => flushed) + 1;
@@ -260,6 +259,7 @@ export class PartitionState {
       if (host === undefined || host.lastSeenMs >= silentBeforeMs) return DeleteStatus.kept;
       this.beforeChange?.(host);
       setLatestSchema(host, undefined);
+      this.series.remove(host);
       this.hosts.remove(hostId);
       this.forgotten.delete(hostId);
       this.forgotten.set(hostId, index);
@@ -278,6 +278,14 @@ export class PartitionState {
         named === undefined ? ReportStatus.schemaLost : this.#applyReport(index, block, at, named);
     }
     return statuses;
+  }
+
+  #applySamples(index: number, block: SampleBlock): Uint8Array {
+    const hour = Math.floor(this.timeMs / HOUR_MS);
+    this.metadata.apply(block.metadata());
+    return this.series.apply(index, block, (hostId) =>
+      this.#admitsHost(hour) ? this.#addHost(hostId, index) : undefined,
+    );
   }
 
   #schemasOf(index: number, block: Block): (EntrySchema | undefined)[] {

@@ -13,18 +13,24 @@
  *     schema  JSON
  *     host    u32 bytes of the JSON | JSON | values of the newest report | f64 timestamp, fingerprint, index
  *     end     empty; last
+ *
+ * samples/sample-frames.ts describes the frames `series` and `metadata`.
  */
 import { Fault } from '@ringwatch/kernel';
 import type { PartitionSettings, Watermark } from './entry.ts';
 import { newHost, setLatestSchema, type HostRecord } from './host.ts';
 import { PartitionState, type DeletedHost } from './partition-state.ts';
+import type { SampleStep } from './samples/active-series.ts';
+import { metadataBodies, readMetadata, readSeries, seriesBody } from './samples/sample-frames.ts';
 import { StorageRoutes, type RoutePeriod } from './storage-routes.ts';
 import type { KnownSchema } from './schema-table.ts';
 import { SAVED_BYTES, Timeline } from './timeline.ts';
 
 const VERSION = 2;
+/** Written only once the partition has had samples or metadata, so that older builds can read all others. */
+const VERSION_WITH_SAMPLES = 3;
 const FRAME_HEADER_BYTES = 5;
-const KINDS = ['header', 'schema', 'host', 'end'] as const;
+const KINDS = ['header', 'schema', 'host', 'end', 'series', 'metadata'] as const;
 type Kind = (typeof KINDS)[number];
 /** A part is yielded once it reaches this size, which takes less than a millisecond. */
 const PART_BYTES = 64 * 1024;
@@ -43,6 +49,8 @@ interface Header {
   readonly deletions?: readonly DeletedHost[];
   /** Omitted if no routes were ever configured. */
   readonly routes?: readonly RoutePeriod[];
+  /** Omitted if the partition has never had samples. */
+  readonly sampleSteps?: readonly SampleStep[];
 }
 
 interface SavedHost {
@@ -71,23 +79,8 @@ export function* writeSnapshot(
   state: PartitionState,
   partBytes = PART_BYTES,
 ): Generator<Buffer, void, undefined> {
-  const { appliedIndex, firstIndex, timeMs, conflicts, newHosts, settings } = state;
-  const [targets, forgotten] = [[...state.targets.values()], [...state.forgotten]];
-  const header: Header = {
-    version: VERSION,
-    appliedIndex,
-    firstIndex,
-    timeMs,
-    conflicts,
-    newHosts: { ...newHosts },
-    settings,
-    targets,
-    forgotten,
-    ...(state.deletions.length > 0 && { deletions: state.deletions }),
-    ...(state.routes.periods.some(({ routes, layout }) => routes.length > 0 || layout) && {
-      routes: state.routes.periods,
-    }),
-  };
+  const { appliedIndex, firstIndex } = state;
+  const metadata = [...state.metadata.values()];
   const schemas = Array.from(state.schemas.values(), ({ hash, keys, lastIndex }) => ({
     hash,
     keys,
@@ -95,7 +88,7 @@ export function* writeSnapshot(
   }));
   /** Filled incrementally: listing all hosts up front would exceed the time budget of one part. */
   const written = new Set<HostRecord>();
-  const frames = frame('header', json(header));
+  const frames = frame('header', json(headerOf(state)));
   /**
    * Hosts that changed while schemas were being written. They must follow the schemas that they reference.
    */
@@ -113,6 +106,8 @@ export function* writeSnapshot(
     if (host.sinceIndex > appliedIndex || written.has(host)) return;
     written.add(host);
     add('host', hostBody(host, firstIndex, appliedIndex), to);
+    const series = seriesBody(state, host, appliedIndex);
+    if (series !== undefined) add('series', series, to);
   };
   state.beforeChange = (host) => writeHost(host, early);
   try {
@@ -126,11 +121,37 @@ export function* writeSnapshot(
       writeHost(host);
       if (bytes >= partBytes) yield drainFrames();
     }
+    for (const body of metadataBodies(metadata)) {
+      add('metadata', body);
+      if (bytes >= partBytes) yield drainFrames();
+    }
     add('end', Buffer.alloc(0));
     yield drainFrames();
   } finally {
     state.beforeChange = undefined;
   }
+}
+
+function headerOf(state: PartitionState): Header {
+  const { appliedIndex, firstIndex, timeMs, conflicts, newHosts, settings } = state;
+  const [targets, forgotten] = [[...state.targets.values()], [...state.forgotten]];
+  const { steps } = state.series;
+  return {
+    version: steps.length > 0 || state.metadata.size > 0 ? VERSION_WITH_SAMPLES : VERSION,
+    appliedIndex,
+    firstIndex,
+    timeMs,
+    conflicts,
+    newHosts: { ...newHosts },
+    settings,
+    targets,
+    forgotten,
+    ...(state.deletions.length > 0 && { deletions: state.deletions }),
+    ...(state.routes.periods.some(({ routes, layout }) => routes.length > 0 || layout) && {
+      routes: state.routes.periods,
+    }),
+    ...(steps.length > 0 && { sampleSteps: steps }),
+  };
 }
 
 function frame(kind: Kind, body: Buffer): Buffer[] {
@@ -204,6 +225,8 @@ export class SnapshotReader {
       else if (kind === 'schema')
         this.#state?.schemas.restore({ ...(JSON.parse(body.toString()) as KnownSchema), hosts: 0 });
       else if (kind === 'host') readHost(this.#state as PartitionState, body);
+      else if (kind === 'series') readSeries(this.#state as PartitionState, body);
+      else if (kind === 'metadata') readMetadata(this.#state as PartitionState, body);
       else this.#ended = true;
     } catch (error) {
       if (error instanceof Fault) throw error;
@@ -213,10 +236,11 @@ export class SnapshotReader {
 }
 
 function stateOf(header: Header): PartitionState {
-  if (header.version !== VERSION) {
+  if (header.version !== VERSION && header.version !== VERSION_WITH_SAMPLES) {
     throw new Fault(
       'unimplemented',
-      `cannot read a partition snapshot of version ${header.version}: this build reads version ${VERSION}`,
+      `cannot read a partition snapshot of version ${header.version}: ` +
+        `this build reads versions ${VERSION} and ${VERSION_WITH_SAMPLES}`,
     );
   }
   const state = new PartitionState(header.settings);
@@ -227,6 +251,7 @@ function stateOf(header: Header): PartitionState {
   for (const [hostId, index] of header.forgotten) state.forgotten.set(hostId, index);
   state.deletions = header.deletions ?? [];
   state.routes = new StorageRoutes(header.routes);
+  state.series.steps = [...(header.sampleSteps ?? [])];
   return state;
 }
 

@@ -152,6 +152,18 @@ export class StorageRoutes {
     return this.#tableAt(index).destinationOf(hostId).tiers;
   }
 
+  /**
+   * Returns the packed tier that stores the host's samples at log `index`. If its route is raw by then, the
+   * entry holds copies of earlier samples, which stay with the host's previous packed tier.
+   */
+  sampleTierAt(hostId: string, index: number): string | undefined {
+    for (let at = this.#tables.indexOf(this.#tableAt(index)); at >= 0; at--) {
+      const { cluster, history } = (this.#tables[at] as RouteTable).destinationOf(hostId);
+      if (history !== cluster) return history;
+    }
+    return undefined;
+  }
+
   /** @deprecated Use {@link tiersAt}. */
   placesAt(hostId: string, index: number): readonly string[] {
     return this.tiersAt(hostId, index);

@@ -8,7 +8,8 @@ import { PartitionState } from '@ringwatch/partition';
 import { EntryCache } from './log/entry-cache.ts';
 import type { FeedEvent } from './read/feed.ts';
 import type { LogEntry, ReplicaLog, StorageTarget, StoredRange, StoreOutcome } from './ports.ts';
-import { Replica, type ReplicaOptions } from './replica.ts';
+import { Replica } from './replica.ts';
+import type { ReplicaOptions } from './replica-options.ts';
 
 /** An in-memory log whose entries are applied as soon as they are proposed. */
 export class MemoryReplicaLog implements ReplicaLog {

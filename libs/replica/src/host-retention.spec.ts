@@ -1,7 +1,7 @@
 import type { HostRecord } from '@ringwatch/partition';
 import { afterEach, expect, test } from 'vitest';
 import { loadReport, MemoryTarget, ReplicaBench } from './fake.ts';
-import type { ReplicaOptions } from './replica.ts';
+import type { ReplicaOptions } from './replica-options.ts';
 
 const DAY_MS = 86_400_000;
 

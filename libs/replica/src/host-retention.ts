@@ -3,7 +3,7 @@
  * last hourly rollup has expired. With an explicit retention it stays listed until it is deleted.
  *
  * Listing is computed at read time and is not part of the replicated state. Only deletions are logged. System
- * hosts are never listed.
+ * hosts, and hosts that have only results of rules, are never listed.
  */
 import { isSystemHost } from '@ringwatch/kernel';
 import type { HostRecord, PartitionState } from '@ringwatch/partition';
@@ -40,14 +40,13 @@ export class HostRetention {
   get listedCount(): number {
     const sinceMs = this.options.nowMs() - this.listedMs;
     let count = 0;
-    for (const { hostId, lastSeenMs } of this.options.state.hosts.values())
-      if (lastSeenMs >= sinceMs && !isSystemHost(hostId)) count++;
+    for (const host of this.options.state.hosts.values()) if (isListedSince(host, sinceMs)) count++;
     return count;
   }
 
   /** Returns true if the host appears in listings, counts and live snapshots. */
-  isListed({ hostId, lastSeenMs }: HostRecord): boolean {
-    return lastSeenMs >= this.options.nowMs() - this.listedMs && !isSystemHost(hostId);
+  isListed(host: HostRecord): boolean {
+    return isListedSince(host, this.options.nowMs() - this.listedMs);
   }
 
   /** Returns true if the host is due for deletion at `nowMs`. */
@@ -56,4 +55,8 @@ export class HostRetention {
     const silentMs = nowMs - lastSeenMs;
     return silentMs > this.keptMs && (explicitMs !== undefined || silentMs > historyMsOf(hostId) + MARGIN_MS);
   }
+}
+
+function isListedSince({ hostId, lastSeenMs, samples }: HostRecord, sinceMs: number): boolean {
+  return lastSeenMs >= sinceMs && samples?.isDerived !== true && !isSystemHost(hostId);
 }

@@ -1,4 +1,6 @@
-export { Replica, type ReplicaOptions } from './replica.ts';
+export { Replica } from './replica.ts';
+export type { ReplicaOptions } from './replica-options.ts';
+export type { SampleOutcome, SampleRefusal, SampleWrite } from './log/sample-submissions.ts';
 export { PartitionMachine, type CommittedEntry, type SnapshotParts } from './partition-machine.ts';
 export { Submissions, type Outcome } from './log/submissions.ts';
 export { CLOCK_JUMP_MS, LeaderClock } from './log/leader-clock.ts';

@@ -8,7 +8,7 @@ import {
 } from '@ringwatch/partition';
 import { afterEach, expect, test } from 'vitest';
 import { loadReport as report, MemoryTarget, ReplicaBench } from './fake.ts';
-import type { ReplicaOptions } from './replica.ts';
+import type { ReplicaOptions } from './replica-options.ts';
 
 const HOUR_MS = 3_600_000;
 

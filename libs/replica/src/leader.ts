@@ -1,6 +1,6 @@
 /**
- * The leader's duties in a partition: accepting reports, and proposing trims, watermarks and host deletions.
- * Every entry is validated again when it is applied, so the state does not depend on who leads.
+ * The leader's duties in a partition: accepting reports and samples, and proposing trims, watermarks and host
+ * deletions. Every entry is validated again when it is applied, so the state does not depend on who leads.
  *
  * 1. The log is trimmed by age up to the target's `believed` index. Beyond its share, it is trimmed by size
  * up to the target's `flushed` index.
@@ -24,10 +24,14 @@ import {
   type PartitionState,
   type Watermark,
 } from '@ringwatch/partition';
+import type { SampleGroup } from '@ringwatch/partition/internal';
 import type { HostRetention } from './host-retention.ts';
 import { CLOCK_JUMP_MS, type LeaderClock } from './log/leader-clock.ts';
 import type { ReplicaLog } from './ports.ts';
 import type { RetainedLog } from './log/retained-log.ts';
+import { SampleProposer } from './log/sample-proposer.ts';
+import { SampleSubmissions } from './log/sample-submissions.ts';
+import type { SeriesLimits } from './log/series-quota.ts';
 import { Submissions, type Outcome } from './log/submissions.ts';
 import type { Targets } from './flush/targets.ts';
 
@@ -38,13 +42,14 @@ export interface LeaderOptions {
   readonly retained: RetainedLog;
   readonly clock: LeaderClock;
   /** The flush progress that limits trimming. */
-  readonly targets: Pick<Targets, 'trimMax' | 'watermarks'>;
+  readonly targets: Pick<Targets, 'trimMax' | 'watermarks' | 'storesSamples'>;
   /** The ID of the main target in the log, or undefined if the target is local. */
   readonly sharedTarget: string | undefined;
   /** Allocates the buffer for an entry. */
   readonly allocate: (bytes: number) => Buffer;
   readonly defer: (run: () => void) => void;
   readonly settings: () => PartitionSettings;
+  readonly seriesLimits: () => SeriesLimits;
   /** The retention of the log, in milliseconds. */
   readonly retainedMs: number;
   readonly hostRetention: Pick<HostRetention, 'keptMs' | 'isExpired'>;
@@ -62,7 +67,9 @@ const FORGET_HOSTS_MAX = 1_000;
 
 export class Leader {
   readonly submissions: Submissions;
+  readonly samples: SampleSubmissions;
   readonly #options: LeaderOptions;
+  readonly #proposer: SampleProposer;
   #submitted = 0;
   /** The first retained index once all trims in flight are applied. */
   #trimmingTo = 0;
@@ -76,6 +83,20 @@ export class Leader {
     this.#options = options;
     this.submissions = new Submissions({
       store: (selections) => this.#store(selections),
+      defer: options.defer,
+    });
+    this.#proposer = new SampleProposer({
+      ...options,
+      nowMs: () => this.nowMs,
+      storesSamples: (hostId) => options.targets.storesSamples(hostId),
+      areRoutesChanging: () => this.#areSettingsDue(),
+    });
+    this.samples = new SampleSubmissions({
+      store: async (slices, metadata) => {
+        // A host's route decides whether its samples can be stored.
+        await this.#changing;
+        return this.#proposer.store(slices, metadata);
+      },
       defer: options.defer,
     });
   }
@@ -110,6 +131,11 @@ export class Leader {
     return log.propose(carriedEntry(selections, asOf, clock.nowMs(), { knows }), true);
   }
 
+  /** See {@link SampleProposer.carry}. */
+  carrySamples(groups: readonly SampleGroup[], asOf: number, copiedFrom: number): Promise<void> {
+    return this.#proposer.carry(groups, asOf, copiedFrom);
+  }
+
   async #store(selections: readonly Selection[]): Promise<Outcome> {
     const { log, clock, allocate, retained, state } = this.#options;
     // Invariant 4.
@@ -142,15 +168,20 @@ export class Leader {
   }
 
   async #maintain(shareBytes: number): Promise<void> {
-    const { state, clock, settings } = this.#options;
+    const { state, clock } = this.#options;
     const nowMs = clock.nowMs();
     if (nowMs < state.timeMs - CLOCK_JUMP_MS) await this.propose('clock', {});
-    // Each route change is kept for a while, and their number is limited.
-    const isTaken = state.routes.periods.length < PERIODS_MAX;
-    if (isTaken && JSON.stringify(settings()) !== JSON.stringify(state.settings)) await this.#change();
+    if (this.#areSettingsDue()) await this.#change();
     await this.#logWatermarks(nowMs);
     await this.#trim(nowMs, shareBytes);
     await this.#forgetSilentHosts(nowMs);
+  }
+
+  #areSettingsDue(): boolean {
+    const { state, settings } = this.#options;
+    // Each route change is kept for a while, and their number is limited.
+    const isTaken = state.routes.periods.length < PERIODS_MAX;
+    return isTaken && JSON.stringify(settings()) !== JSON.stringify(state.settings);
   }
 
   async #change(): Promise<void> {

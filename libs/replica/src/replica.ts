@@ -11,17 +11,11 @@
  *
  * Tested by the simulation in libs/testing/src/replica-simulation.
  */
-import { checkIntegers, Fault, sleep, type Clock, type Logger, type Random } from '@ringwatch/kernel';
-import type { Report, Selection } from '@ringwatch/metrics';
-import {
-  MAIN_CLUSTER,
-  type AppliedEntry,
-  type HostRecord,
-  type PartitionSettings,
-  type PartitionState,
-} from '@ringwatch/partition';
-import { admit, FILL_MAX, paceMsOf } from './log/admission.ts';
-import type { EntryCache } from './log/entry-cache.ts';
+import { checkIntegers, Fault } from '@ringwatch/kernel';
+import { DEFAULT_LIMITS, type Report, type Selection } from '@ringwatch/metrics';
+import { MAIN_CLUSTER, type AppliedEntry, type HostRecord, type PartitionState } from '@ringwatch/partition';
+import type { SampleSeries } from '@ringwatch/samples';
+import { admit, admitSamples, FILL_MAX, logFull, paced } from './log/admission.ts';
 import { Feed } from './read/feed.ts';
 import { FleetQuery } from './read/fleet-query.ts';
 import type { Flusher } from './flush/flusher.ts';
@@ -32,7 +26,10 @@ import { HostRetention } from './host-retention.ts';
 import { Leader } from './leader.ts';
 import { LeaderClock } from './log/leader-clock.ts';
 import { LoggedSpans } from './log/logged-spans.ts';
-import type { History, ReplicaLog, StorageTarget } from './ports.ts';
+import type { History, TargetWrite } from './ports.ts';
+import type { ReplicaOptions } from './replica-options.ts';
+import { SampleScanner, type SamplePart, type SampleScan } from './read/sample-scan.ts';
+import type { SampleOutcome, SampleWrite } from './log/sample-submissions.ts';
 import { PartitionScan } from './read/partition-scan.ts';
 import type { Scan, ScanPart } from './read/scan.ts';
 import { RecentQuery, type RecentQueryOptions } from './read/recent-query.ts';
@@ -44,34 +41,7 @@ import type { Outcome } from './log/submissions.ts';
 import { SummaryMaker } from './flush/summary-maker.ts';
 import { Targets } from './flush/targets.ts';
 
-export interface ReplicaOptions {
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
-  /** The state restored from a snapshot, or a new state. */
-  readonly state: PartitionState;
-  readonly log: ReplicaLog;
-  /** The target of the main storage cluster. */
-  readonly target: StorageTarget;
-  /** Returns the target of another cluster that the routes name. Used only if the main target is shared. */
-  readonly otherTarget?: (cluster: string) => StorageTarget;
-  /** Shared by the partitions of a process. */
-  readonly cache: EntryCache;
-  /** Calls `run` at the end of the event-loop tick, like `setImmediate`. */
-  readonly defer: (run: () => void) => void;
-  readonly settings: () => PartitionSettings;
-  /** The retention of the log, in milliseconds. Default 15 min. */
-  readonly retainedMs?: number;
-  /**
-   * Milliseconds of silence after which a host is deleted. By default, a host leaves the listings after 15
-   * days and is deleted when its hourly rollups have expired.
-   */
-  readonly hostRetentionMs?: number | undefined;
-}
-
 const RETAINED_MS = 15 * 60_000;
-const RETRY_BASE_MS = 5_000;
-const RETRY_SPREAD_MS = 10_000;
 
 export class Replica {
   readonly feed: Feed;
@@ -233,15 +203,34 @@ export class Replica {
     return new PartitionScan(this.#sources, scan).parts();
   }
 
+  /** Like {@link scan}, for imported samples. */
+  scanSamples(scan: SampleScan): AsyncGenerator<SamplePart, void, undefined> {
+    return new SampleScanner(this.#sources, scan).parts();
+  }
+
   /** Backfills the target with older reports of one host, unless the host has been deleted meanwhile. */
-  async fill({ hostId, sinceIndex }: HostRecord, reports: readonly Report[]): Promise<void> {
+  fill(host: HostRecord, reports: readonly Report[]): Promise<void> {
+    const { target } = this.#options;
+    return this.#backfill(host, async (options) => {
+      await target.write(reports, options).finally(() => this.revisions.backfilled(reports));
+      this.#summaries.written(target, reports);
+    });
+  }
+
+  /** Like {@link fill}, for imported samples. */
+  fillSamples(host: HostRecord, series: readonly SampleSeries[]): Promise<void> {
+    return this.#backfill(host, async (options) => {
+      const written = this.#options.target.writeSamples?.([{ hostId: host.hostId, series }], options);
+      await written?.finally(() => this.revisions.backfilledSamples(series));
+    });
+  }
+
+  async #backfill(host: HostRecord, write: (options: TargetWrite) => Promise<void>): Promise<void> {
     const { target, state } = this.#options;
     const { turn = (work) => work() } = target;
     await turn(async () => {
-      if (state.hosts.get(hostId)?.sinceIndex !== sinceIndex) return;
-      const options = { retentionMs: target.retentionMs, nowMs: this.#certainMs };
-      await target.write(reports, options).finally(() => this.revisions.backfilled(reports));
-      this.#summaries.written(target, reports);
+      if (state.hosts.get(host.hostId)?.sinceIndex !== host.sinceIndex) return;
+      await write({ retentionMs: target.retentionMs, nowMs: this.#certainMs });
     });
   }
 
@@ -291,7 +280,7 @@ export class Replica {
   lead(): void {
     if (this.#leader !== undefined || this.#stopFault !== undefined) return;
     const { clock, state, log, target, logger, defer, settings, cache } = this.#options;
-    const { retainedMs = RETAINED_MS } = this.#options;
+    const { retainedMs = RETAINED_MS, seriesLimits = () => DEFAULT_LIMITS } = this.#options;
     this.#leader = new Leader({
       logger,
       state,
@@ -299,6 +288,7 @@ export class Replica {
       defer,
       allocate: (bytes) => cache.allocate(bytes),
       settings,
+      seriesLimits,
       retainedMs,
       hostRetention: this.hostRetention,
       retained: this.#retained,
@@ -319,10 +309,7 @@ export class Replica {
 
   /** Stops accepting reports, because this node is no longer the leader. */
   async follow(): Promise<void> {
-    await this.#resign(
-      new Fault('unavailable', 'this node does not lead the partition', { reason: 'not_leader' }),
-      0,
-    );
+    await this.#resign(notLeader(), 0);
   }
 
   /** Flushes for at most `drainMs`, then stops all work. */
@@ -338,6 +325,7 @@ export class Replica {
     if (leader === undefined) return;
     this.#leader = undefined;
     leader.submissions.stop(why);
+    leader.samples.stop(why);
     await this.targets.resign(drainMs);
   }
 
@@ -351,16 +339,21 @@ export class Replica {
     const { taken, fill, outcomeOf } = admit(selection, this.state.routes, (cluster) =>
       this.targets.fillOf(cluster),
     );
-    if (taken === undefined) {
-      const retryAfterMs = RETRY_BASE_MS + this.#options.random.next() * RETRY_SPREAD_MS;
-      const options = { reason: 'log_full', retryAfterMs };
-      return Promise.reject(new Fault('unavailable', 'the store is too far behind', options));
-    }
+    if (taken === undefined) return Promise.reject(logFull(this.#options.random));
     const submitted = this.#leader.submit(taken);
-    const outcome = outcomeOf === undefined ? submitted : submitted.then(outcomeOf);
-    const paceMs = paceMsOf(fill);
-    if (paceMs === 0) return outcome;
-    return outcome.then((result) => sleep(this.#options.clock, paceMs).then(() => result));
+    return paced(outcomeOf === undefined ? submitted : submitted.then(outcomeOf), fill, this.#options.clock);
+  }
+
+  /**
+   * Stores imported samples, and resolves when they are committed and applied. The cluster version must allow
+   * samples. @throws {Fault} as {@link submit}. A part may have been stored, and a retry is idempotent.
+   */
+  submitSamples(write: SampleWrite): Promise<SampleOutcome> {
+    const leader = this.#leader;
+    if (leader === undefined) return Promise.reject(this.#stopFault ?? notLeader());
+    const fillOf = (hostId: string): number =>
+      this.targets.fillOf(this.state.routes.clusterAt(hostId, Infinity));
+    return admitSamples(write, fillOf, (admitted) => leader.samples.submit(admitted), this.#options);
   }
 
   /**
@@ -371,8 +364,7 @@ export class Replica {
    */
   async deleteHost(hostId: string, by = ''): Promise<number> {
     if (this.#leader === undefined) throw this.#stopFault ?? notLeader();
-    const before = this.state.hosts.get(hostId);
-    if (before === undefined) throw hostNotFound(hostId);
+    if (this.state.hosts.get(hostId) === undefined) throw hostNotFound(hostId);
     return this.#leader.propose('forget', { hostIds: [hostId], by });
   }
 

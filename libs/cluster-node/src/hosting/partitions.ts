@@ -15,7 +15,14 @@ import type { Selection } from '@ringwatch/metrics';
 import type { PartitionSettings } from '@ringwatch/partition';
 import type { NodeId } from '@ringwatch/raft';
 import type { RaftThread } from '@ringwatch/raft-node';
-import { EntryCache, Replica, type Missing, type Outcome, type StorageTarget } from '@ringwatch/replica';
+import {
+  EntryCache,
+  Replica,
+  type Missing,
+  type Outcome,
+  type ReplicaOptions,
+  type StorageTarget,
+} from '@ringwatch/replica';
 import { HostedPartition } from './hosted-partition.ts';
 import { bootstrapMembers, groupIdOf, initialPartitions } from './initial-replicas.ts';
 import { retainedShare, snapshotEveryBytes } from './log-share.ts';
@@ -41,6 +48,7 @@ export interface PartitionsOptions {
   readonly otherTarget?: (partition: number, cluster: string) => StorageTarget;
   /** Returns the cluster-wide settings, before quotas are divided among partitions. */
   readonly settings: () => PartitionSettings;
+  readonly seriesLimits?: ReplicaOptions['seriesLimits'];
   /** Returns a temporary gap that affects every partition, if there is one. */
   readonly clusterGap?: () => Missing | undefined;
   /** Called when a partition stops permanently on this broker. */
@@ -313,6 +321,7 @@ export class Partitions implements ReplicaHost {
           ...(otherTarget && { otherTarget: (cluster) => otherTarget(partition, cluster) }),
           defer: (run) => this.#defer(run),
           settings,
+          seriesLimits: this.#options.seriesLimits,
           retainedMs,
           hostRetentionMs,
         }),

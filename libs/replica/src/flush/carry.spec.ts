@@ -48,6 +48,7 @@ async function overThreeReports({ refusals = 0, failing = ['raw', 'packed'] } = 
     state,
     tiersAt: (hostId) => (hostId === 'a' ? ['raw'] : ['raw', 'packed']),
     failing: () => failing,
+    logSamples: async () => undefined,
     log: async (selections) => {
       if (left-- > 0) throw new Error('the log is full');
       copies.push(selections.flatMap(({ records }) => records).length);

@@ -8,24 +8,29 @@
  * 3. The tiers of a cluster share one copy. If several copies exist, as after a leader change, only one is
  * carried forward.
  * 4. Reports that belong only to a tier that keeps up are not copied.
+ * 5. Samples are copied like reports, in whole groups.
  *
  * Tested by carry.spec.ts, targets.spec.ts and the simulation in libs/testing/src/replica-simulation.
  */
 import type { Selection } from '@ringwatch/metrics';
 import type { PartitionState } from '@ringwatch/partition';
+import { fingerprintOf, type SampleGroup } from '@ringwatch/partition/internal';
+import { acceptedGroups } from '../log/sample-index.ts';
 import type { FlushMark } from '../ports.ts';
 import { lossOf } from './resumption.ts';
-import { countedRecords, type RetainedLog, type TakesHost } from '../log/retained-log.ts';
+import { countedRecords, type RetainedEntry, type RetainedLog, type TakesHost } from '../log/retained-log.ts';
 
 export interface CarrierOptions {
   readonly retained: RetainedLog;
-  readonly state: Pick<PartitionState, 'appliedIndex' | 'forgottenUntil' | 'hosts'>;
+  readonly state: Pick<PartitionState, 'appliedIndex' | 'forgottenUntil' | 'hosts' | 'routes'>;
   /** Returns the tiers to which a host's reports at a log index are routed. */
   readonly tiersAt: (hostId: string, index: number) => readonly string[];
   /** Returns the tiers of the cluster that are currently failing. */
   readonly failing: () => readonly string[];
   /** Appends copies of reports whose hosts existed at index `asOf`. */
   readonly log: (selections: readonly Selection[], asOf: number) => Promise<unknown>;
+  /** Likewise for groups of samples, the oldest of which is in entry `copiedFrom`. */
+  readonly logSamples: (groups: readonly SampleGroup[], asOf: number, copiedFrom: number) => Promise<void>;
 }
 
 /** The mark of a target that has not responded yet. */
@@ -36,6 +41,7 @@ type Remember = (mark: FlushMark) => Promise<void>;
 /** One target's share of the reports, when there are several targets. */
 export interface OwnReports {
   readonly takes: TakesHost;
+  readonly takesSamples: TakesHost;
   /** See {@link Carrier.carry}. */
   readonly carry: (mark: FlushMark, remember: Remember) => Promise<void>;
   /** True while this target alone keeps the log from trimming a large part that other targets have. */
@@ -49,7 +55,7 @@ interface Span {
   readonly until: number;
   /** Entries up to this index have been copied. */
   done: number;
-  /** Keys of the reports copied so far, for deduplication. Cleared when the span is complete. */
+  /** Keys of the reports and groups copied so far, for deduplication. Cleared when the span is complete. */
   readonly logged: Set<string>;
 }
 
@@ -126,7 +132,8 @@ export class Carrier {
   }
 
   /** @returns the index of the last entry that was copied. */
-  async #copyPart({ tiers, done, until, logged }: Span): Promise<number> {
+  async #copyPart(span: Span): Promise<number> {
+    const { tiers, done, until, logged } = span;
     const { retained, state, tiersAt, log } = this.options;
     // Later entries include the copies that were just appended.
     const entries = (await retained.read(done + 1)).filter(({ index }) => index <= until);
@@ -145,7 +152,29 @@ export class Carrier {
       .map((all) => ({ ...all, records: all.records.filter((at) => isFirst(all, at)) }))
       .filter(({ records }) => records.length > 0);
     if (selections.length > 0) await log(selections, state.appliedIndex);
+    await this.#copySamples(entries, span);
     return entries.at(-1)?.index ?? until;
+  }
+
+  /** Equal groups of a host hold equal samples, because series numbers are stable in the retained log. */
+  async #copySamples(entries: readonly RetainedEntry[], { tiers, logged }: Span): Promise<void> {
+    const { state, logSamples } = this.options;
+    const groups: SampleGroup[] = [];
+    let copiedFrom = Number.POSITIVE_INFINITY;
+    for (const entry of entries) {
+      for (const group of acceptedGroups(entry)) {
+        const { hostId, view, at, byteLength } = group;
+        const sinceIndex = state.hosts.get(hostId)?.sinceIndex ?? Infinity;
+        if (sinceIndex > entry.index || !tiers.has(state.routes.sampleTierAt(hostId, entry.index) ?? ''))
+          continue;
+        const key = `samples ${sinceIndex} ${fingerprintOf(view, at, at + byteLength, 0)} ${hostId}`;
+        if (logged.has(key)) continue;
+        logged.add(key);
+        groups.push(group);
+        copiedFrom = Math.min(copiedFrom, entry.index);
+      }
+    }
+    if (groups.length > 0) await logSamples(groups, state.appliedIndex, copiedFrom);
   }
 }
 

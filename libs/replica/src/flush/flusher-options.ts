@@ -13,7 +13,10 @@ export interface FlusherOptions {
   readonly logger: Logger;
   readonly retained: RetainedLog;
   readonly target: StorageTarget;
-  readonly state: Pick<PartitionState, 'appliedIndex' | 'forgottenUntil' | 'forgotten'>;
+  readonly state: Pick<
+    PartitionState,
+    'appliedIndex' | 'firstIndex' | 'forgottenUntil' | 'forgotten' | 'hosts' | 'series'
+  >;
   /** Returns this target's share of the reports, or undefined if it is the only target. */
   readonly own: () => OwnReports | undefined;
   /** Records the reports that the target permanently rejects. They stay in the log until it is trimmed. */

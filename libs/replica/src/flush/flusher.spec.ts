@@ -6,7 +6,7 @@ import { loadReport as report, MemoryTarget, ReplicaBench } from '../fake.ts';
 import type { FlusherOptions } from './flusher-options.ts';
 import { Flusher } from './flusher.ts';
 import type { FlushMark, StorageTarget } from '../ports.ts';
-import type { ReplicaOptions } from '../replica.ts';
+import type { ReplicaOptions } from '../replica-options.ts';
 
 const open: ReplicaBench[] = [];
 afterEach(async () => {

@@ -3,8 +3,8 @@
  * a process flush concurrently.
  *
  * 1. The log is the queue and the flusher is a cursor over it, so a crash loses nothing.
- * 2. A write contains all reports of its entries, and is retried with backoff until it succeeds. Writes are
- * idempotent.
+ * 2. A write contains all reports and samples of its entries, and is retried with backoff until it succeeds.
+ * Writes are idempotent.
  * 3. The target's identity is compared with the persisted one before every write. A different server gets
  * everything after its own watermark again, and a target with different data gets the whole retained log. The
  * lower index is persisted first.
@@ -23,6 +23,7 @@ import { assert, backoffMs, Fault, sleep, TimeSlices, toFault } from '@ringwatch
 import type { Report } from '@ringwatch/metrics';
 import { NEVER_REACHED } from './carry.ts';
 import { FlushProgress } from './flush-progress.ts';
+import { flushSamples } from './flush-samples.ts';
 import type { FlusherOptions } from './flusher-options.ts';
 import { WriteBatcher, WRITE_BYTES } from './batching.ts';
 import type { StoreIdentity } from '@ringwatch/partition';
@@ -331,13 +332,14 @@ export class Flusher {
     const logged = this.#positionOf(index);
     const to = this.#identity as StoreIdentity;
     if (hostIds.length > 0) await target.forget(hostIds, logged, to);
+    const isUrgent = () => this.#isUrgent();
+    const options = { retentionMs: target.retentionMs, nowMs: nowMs(), logged, to, isUrgent };
     if (reports.length > 0) {
-      const isUrgent = () => this.#isUrgent();
-      const options = { retentionMs: target.retentionMs, nowMs: nowMs(), logged, to, isUrgent };
       const outcomes = await target.write(reports, options);
       this.#countRefused(outcomes, reports);
       this.options.onWritten(reports.filter((_, i) => outcomes[i] !== 'expired'));
     }
+    await flushSamples(written, this.options, options, new TimeSlices(this.options.clock, isUrgent));
     this.#setState('ok');
     this.#progress.acknowledged(index);
     if (this.mark !== undefined) this.options.onFlushed(this.mark);

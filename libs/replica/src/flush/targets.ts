@@ -8,47 +8,22 @@
  * 3. The unflushed reports of all clusters share the log's capacity. When it is exhausted, reports are
  * refused for the clusters that use more than an equal share.
  */
-import { Fault, type Clock, type Logger, type Random } from '@ringwatch/kernel';
+import { Fault } from '@ringwatch/kernel';
 import {
   clusterOf,
   MAIN_CLUSTER,
   targetOf,
   type AppliedEntry,
-  type PartitionState,
   type RoutePeriod,
   type Watermark,
 } from '@ringwatch/partition';
-import type { Report } from '@ringwatch/metrics';
-import { Carrier, NEVER_REACHED, type CarrierOptions, type OwnReports } from './carry.ts';
+import { Carrier, NEVER_REACHED, type OwnReports } from './carry.ts';
 import { Flusher } from './flusher.ts';
 import type { HostStorage } from './host-storage.ts';
 import { TierBytes } from './tier-bytes.ts';
 import { logNameOf, type FlushMark, type History, type StorageTarget } from '../ports.ts';
-import type { RefusedReports } from './refused-reports.ts';
-import type { RetainedLog } from '../log/retained-log.ts';
+import type { TargetLeader, TargetsOptions } from './targets-options.ts';
 import { writtenTier, type WrittenTier } from './summary-maker.ts';
-
-export interface TargetsOptions {
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly logger: Logger;
-  readonly state: PartitionState;
-  readonly logId: string;
-  readonly main: StorageTarget;
-  /** Returns the target of any other tier. Absent if there are no others. */
-  readonly others?: ((tier: string) => StorageTarget) | undefined;
-  readonly retained: RetainedLog;
-  readonly refused: RefusedReports;
-  /** The time by which stored reports expire, Unix milliseconds. */
-  readonly nowMs: () => number;
-  readonly onWritten: (target: StorageTarget, reports: readonly Report[]) => void;
-}
-
-/** The leader operations that shared targets need. */
-export interface TargetLeader {
-  propose(kind: 'watermark', body: Watermark): Promise<number>;
-  carry: CarrierOptions['log'];
-}
 
 /** Writes become urgent when this fraction of the log share is unflushed, because backpressure is near. */
 const URGENT_PART = 0.4;
@@ -183,6 +158,12 @@ export class Targets {
     const log = logNameOf(this.#options.logId, ends);
     const settled = index >= routes.since ? { log, index, appliedIndex } : undefined;
     return { cluster, identity, before, settled, digits: routes.digitsAt(hostId, Infinity) };
+  }
+
+  /** True if the host's current route has a target for samples. */
+  storesSamples(hostId: string): boolean {
+    const tiers = this.isShared ? this.#options.state.routes.tiersAt(hostId, Infinity) : [MAIN_CLUSTER];
+    return tiers.some((tier) => this.#targetOf(tier).writeSamples !== undefined);
   }
 
   /** @deprecated Use {@link soleHistoryOf}. */
@@ -338,6 +319,10 @@ export class Targets {
 
   #carrierOf(cluster: string): Carrier {
     const { retained, state } = this.#options;
+    const leader = (): TargetLeader => {
+      if (this.#leader === undefined) throw new Fault('unavailable', 'another broker leads this partition');
+      return this.#leader;
+    };
     const carrier =
       this.#carriers.get(cluster) ??
       new Carrier({
@@ -345,11 +330,8 @@ export class Targets {
         state,
         tiersAt: (hostId, index) => state.routes.tiersAt(hostId, index),
         failing: () => this.#tiersOf(cluster).filter((tier) => this.#isFailing(tier)),
-        log: async (selections, asOf) => {
-          if (this.#leader === undefined)
-            throw new Fault('unavailable', 'another broker leads this partition');
-          await this.#leader.carry(selections, asOf);
-        },
+        log: async (...copies) => leader().carry(...copies),
+        logSamples: async (...copies) => leader().carrySamples(...copies),
       });
     this.#carriers.set(cluster, carrier);
     return carrier;
@@ -364,6 +346,7 @@ export class Targets {
     const carrier = this.#carrierOf(clusterOf(tier));
     const own: OwnReports = {
       takes: (hostId, index) => state.routes.tiersAt(hostId, index).includes(tier),
+      takesSamples: (hostId, index) => state.routes.sampleTierAt(hostId, index) === tier,
       carry: (mark, remember) => carrier.carry(tier, mark, remember),
       isInTheWay: () => this.#blocksTrimming(tier, carrier),
     };

@@ -4,6 +4,7 @@
 import { MAIN_CLUSTER, ReportStatus, type AppliedEntry, type PartitionState } from '@ringwatch/partition';
 import { Ledger } from '../log/ledger.ts';
 import { blockIn } from '../log/retained-log.ts';
+import { acceptedGroups } from '../log/sample-index.ts';
 
 export class TierBytes {
   /**
@@ -18,18 +19,23 @@ export class TierBytes {
   ) {}
 
   /** Records how many bytes of an entry belong to each tier. */
-  count({ entry, index, statuses }: AppliedEntry): void {
+  count(applied: AppliedEntry): void {
+    const { entry, index, statuses } = applied;
     const { routes, timeMs } = this.state;
-    const block = blockIn(entry);
-    if (block === undefined || routes.isUniform) return;
+    if (routes.isUniform) return;
     const noted = new Map<string, number>();
-    for (let at = block.start, i = 0; at < block.end; at = block.next(at), i++) {
-      if (statuses[i] !== ReportStatus.accepted && statuses[i] !== ReportStatus.late) continue;
-      const own = routes.tiersAt(block.hostIdAt(at), index);
+    const note = (own: readonly (string | undefined)[], bytes: number): void => {
       for (const tier of routes.tiers)
-        if (own.includes(tier) !== (tier === MAIN_CLUSTER))
-          noted.set(tier, (noted.get(tier) ?? 0) + block.next(at) - at);
+        if (own.includes(tier) !== (tier === MAIN_CLUSTER)) noted.set(tier, (noted.get(tier) ?? 0) + bytes);
+    };
+    const block = blockIn(entry);
+    if (block !== undefined) {
+      for (let at = block.start, i = 0; at < block.end; at = block.next(at), i++)
+        if (statuses[i] === ReportStatus.accepted || statuses[i] === ReportStatus.late)
+          note(routes.tiersAt(block.hostIdAt(at), index), block.next(at) - at);
     }
+    for (const { hostId, byteLength } of acceptedGroups(applied))
+      note([routes.sampleTierAt(hostId, index)], byteLength);
     for (const [tier, bytes] of noted) {
       const ledger = this.#ledgers.get(tier) ?? new Ledger();
       this.#ledgers.set(tier, ledger);

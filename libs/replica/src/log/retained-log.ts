@@ -24,6 +24,7 @@ import {
 } from '@ringwatch/partition';
 import type { EntryCache } from './entry-cache.ts';
 import { Ledger } from './ledger.ts';
+import { SampleIndex } from './sample-index.ts';
 import type { LogEntry, ReplicaLog } from '../ports.ts';
 
 /** The default size of one read. It is small because the reader creates an object for every report. */
@@ -38,6 +39,7 @@ export interface RetainedEntry extends AppliedEntry {
 
 export class RetainedLog {
   readonly ledger = new Ledger();
+  readonly samples: SampleIndex;
   #newestReports = 0;
   /** The newest entries, without gaps, by index. */
   readonly #cached = new Map<number, { readonly entry: RetainedEntry; readonly bytes: number }>();
@@ -52,6 +54,7 @@ export class RetainedLog {
     private readonly cache: EntryCache,
   ) {
     this.#cachedFrom = state.appliedIndex + 1;
+    this.samples = new SampleIndex(state);
   }
 
   /** First index that is retained. */
@@ -59,7 +62,7 @@ export class RetainedLog {
     return this.state.firstIndex;
   }
 
-  /** Index of the newest entry that has reports. */
+  /** Index of the newest entry that has reports or samples. */
   get newestReports(): number {
     return this.#newestReports;
   }
@@ -68,7 +71,8 @@ export class RetainedLog {
   add(applied: AppliedEntry, bytes: number): RetainedEntry {
     const entry = { ...applied, schemas: this.#schemasOf(applied) };
     this.ledger.append(applied.index, this.state.timeMs, bytes);
-    if (blockIn(applied.entry) !== undefined) this.#newestReports = applied.index;
+    if ('block' in applied.entry) this.#newestReports = applied.index;
+    this.samples.add(applied);
     if (applied.statuses.some((status) => status !== 0)) this.#statuses.set(applied.index, applied.statuses);
     this.#cached.set(applied.index, { entry, bytes });
     this.cache.add(this, bytes);
@@ -79,6 +83,10 @@ export class RetainedLog {
   /** Returns the report statuses of a retained entry, or undefined if all were accepted. */
   statusesOf(index: number): Uint8Array | undefined {
     return this.#statuses.get(index);
+  }
+
+  isCached(index: number): boolean {
+    return index >= this.#cachedFrom;
   }
 
   /** Evicts the oldest cached entry, for `EntryCache`. @returns its size in bytes, or 0 if there is none. */
@@ -119,7 +127,7 @@ export class RetainedLog {
 
   #restored({ index, data }: LogEntry): RetainedEntry {
     const entry = readEntry(data);
-    const count = blockIn(entry)?.count ?? 0;
+    const count = 'block' in entry ? entry.block.count : 0;
     const applied = { index, entry, statuses: this.statusesOf(index) ?? new Uint8Array(count) };
     return { ...applied, schemas: this.#schemasOf(applied) };
   }
@@ -134,6 +142,7 @@ export class RetainedLog {
 
   #dropTrimmed(): void {
     this.ledger.dropBefore(this.firstIndex);
+    this.samples.trim(this.firstIndex);
     for (const index of this.#statuses.keys()) {
       if (index >= this.firstIndex) break;
       this.#statuses.delete(index);
@@ -142,7 +151,7 @@ export class RetainedLog {
 }
 
 /** The fault for a read that raced with a trim. The reader must check the retained range again. */
-function gone(index: number): Fault {
+export function gone(index: number): Fault {
   return new Fault('out_of_range', `entry ${index} is not retained any more`, { reason: 'not_retained' });
 }
 

@@ -102,7 +102,7 @@ export class LogTail {
  * The log index up to which a scan prefers the store: chunks of a local store are cheaper to read than log
  * records. For a shared store it is 0, so that recent data stays available while that store is down.
  */
-function locallyFlushed([history, second]: readonly History[], start: number): number {
+export function locallyFlushed([history, second]: readonly History[], start: number): number {
   if (second !== undefined || history?.target.scope !== 'local' || history.target.chunks === undefined)
     return 0;
   const { flushed = 0, lostUntil = Number.NEGATIVE_INFINITY } = history.mark() ?? {};

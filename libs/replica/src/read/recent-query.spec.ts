@@ -5,7 +5,7 @@ import { EntryCache } from '../log/entry-cache.ts';
 import { loadReport as report, ReplicaBench } from '../fake.ts';
 import { LateReports } from '../log/late-reports.ts';
 import { RecentQuery } from './recent-query.ts';
-import type { ReplicaOptions } from '../replica.ts';
+import type { ReplicaOptions } from '../replica-options.ts';
 
 const open: ReplicaBench[] = [];
 afterEach(async () => {

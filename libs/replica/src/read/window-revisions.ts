@@ -1,9 +1,11 @@
 /**
- * Records when the reports of each 10-minute window last changed on this replica, so that caches can be
- * validated. Revisions are neither replicated nor persisted: compare only those of one `generation`.
+ * Records when the reports or samples of each 10-minute window last changed on this replica, so that caches
+ * can be validated. Revisions are neither replicated nor persisted: compare only those of one `generation`.
  *
  * Tested by the model test in libs/query/src/cache.
  */
+import type { SampleBlock } from '@ringwatch/partition/internal';
+import type { SampleSeries } from '@ringwatch/samples';
 import { blockIn, type RetainedEntry } from '../log/retained-log.ts';
 
 export const REVISION_SECONDS = 600;
@@ -33,17 +35,38 @@ export class WindowRevisions {
 
   /** Hot path. It is optimised for entries whose reports fall in a single window. */
   add({ entry, index }: Pick<RetainedEntry, 'entry' | 'index'>): void {
+    if (entry.kind === 'samples') this.#addSamples(entry.block, index);
     const block = blockIn(entry);
     if (block === undefined) return;
     this.#lastIndex = index;
     let previous = Number.NaN;
     for (let at = block.start; at < block.end; at = block.next(at)) {
       const window = Math.floor(block.timestampAt(at) / REVISION_SECONDS);
-      if (window === previous) continue;
-      const state = this.#raise((previous = window));
-      state.index = index;
-      this.#retained.add(state);
+      if (window !== previous) this.#raiseLogged((previous = window), index);
     }
+  }
+
+  #addSamples(block: SampleBlock, index: number): void {
+    if (block.count === 0) return;
+    this.#lastIndex = index;
+    const windows = new Set([windowOfMs(block.firstMs), windowOfMs(block.lastMs)]);
+    if (block.lastMs - block.firstMs > REVISION_SECONDS * 1_000)
+      for (const group of block.groups())
+        for (let i = 0; i < group.count; i++) windows.add(windowOfMs(group.timeAt(i)));
+    for (const window of windows) this.#raiseLogged(window, index);
+  }
+
+  #raiseLogged(window: number, index: number): void {
+    const state = this.#raise(window);
+    state.index = index;
+    this.#retained.add(state);
+  }
+
+  /** Records samples that reach the store without passing through the log. */
+  backfilledSamples(series: readonly SampleSeries[]): void {
+    const windows = new Set<number>();
+    for (const { timestamps } of series) for (const timeMs of timestamps) windows.add(windowOfMs(timeMs));
+    for (const window of windows) this.#raise(window);
   }
 
   /** Records reports that reach the store without passing through the log. */
@@ -94,4 +117,8 @@ export class WindowRevisions {
     this.#windows.clear();
     this.#retained.clear();
   }
+}
+
+function windowOfMs(timeMs: number): number {
+  return Math.floor(timeMs / (REVISION_SECONDS * 1_000));
 }

@@ -64,6 +64,7 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
       'redis-client',
       'redis-keyspace',
       'replica',
+      'samples',
       'testing',
     ],
     bugs: REPLICA_BUGS,
@@ -74,7 +75,7 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
     cleanSeeds: 30,
   },
   soak: {
-    packages: ['kernel', 'metrics', 'partition', 'raft', 'raft-node', 'replica', 'testing'],
+    packages: ['kernel', 'metrics', 'partition', 'raft', 'raft-node', 'replica', 'samples', 'testing'],
     bugs: SOAK_BUGS,
     simulator: { file: 'libs/testing/src/replica-soak/soak-replica.ts', simulate: 'soakHalfDay' },
     cleanSeeds: 5,

@@ -1,0 +1,7 @@
+/** For ringwatch's own packages. This entry point carries no compatibility promise. */
+export { fingerprintOf } from './fingerprint.ts';
+export { gatherSeries } from './samples/gather-series.ts';
+export { KEY_BYTES_MAX } from './samples/key-list.ts';
+export type { SampleBlock, SampleGroup } from './samples/sample-block.ts';
+export { SampleEntryWriter, type SampleSlice } from './samples/sample-entry-writer.ts';
+export type { SeriesTable } from './samples/series-table.ts';

@@ -1,0 +1,161 @@
+/**
+ * The imported series of a partition, and the rules by which `samples` entries are applied.
+ *
+ * 1. A group is rejected as outdated if its series numbers or its host's route may have changed since the
+ *    leader encoded it. The leader then encodes it again. No assumption about who leads is needed.
+ * 2. A copied group is accepted only while its original is retained, which keeps its numbers valid.
+ * 3. No state is kept per sample: readers and stores drop repeats.
+ */
+import type { HostRecord } from '../host.ts';
+import { sampleAliveAtMs } from '../liveness.ts';
+import type { PartitionState } from '../partition-state.ts';
+import { ReportStatus } from '../report-status.ts';
+import { GroupFlag, type SampleBlock, type SampleGroup } from './sample-block.ts';
+import { SeriesTable } from './series-table.ts';
+
+/** From entry `index` on, the log has samples dated up to `until` (whole Unix seconds). */
+export type SampleStep = readonly [index: number, until: number];
+
+type State = Pick<PartitionState, 'hosts' | 'routes' | 'firstIndex' | 'timeMs' | 'beforeChange'>;
+
+export class ActiveSeries {
+  /** Ascending in both fields. Only the first step can be before the retained log. */
+  steps: SampleStep[] = [];
+  /** The table of every host that has had samples. */
+  readonly #tables = new Map<HostRecord, SeriesTable>();
+  #size = 0;
+  #keyLength = 0;
+
+  constructor(private readonly state: State) {}
+
+  /** The number of active series in the partition. */
+  get size(): number {
+    return this.#size;
+  }
+
+  /** The total length of their keys, in UTF-16 code units. */
+  get keyLength(): number {
+    return this.#keyLength;
+  }
+
+  /** No trimmed sample is newer than this time, in Unix seconds. -Infinity if none was trimmed. */
+  get trimmedUntil(): number {
+    const [index, until] = this.steps[0] ?? [Number.POSITIVE_INFINITY, 0];
+    return index < this.state.firstIndex ? until : Number.NEGATIVE_INFINITY;
+  }
+
+  /** Returns the number of a host's active series. */
+  countOf(hostId: string): number {
+    return this.tableOf(this.state.hosts.get(hostId))?.size ?? 0;
+  }
+
+  /** Returns the keys of a host's active series. */
+  keysOf(hostId: string): string[] {
+    return this.tableOf(this.state.hosts.get(hostId))?.keys() ?? [];
+  }
+
+  /** Returns undefined for a host that has had no samples, or has been deleted. */
+  tableOf(host: HostRecord | undefined): SeriesTable | undefined {
+    return host && this.#tables.get(host);
+  }
+
+  /**
+   * Applies a block, and returns a `ReportStatus` per group.
+   * @param addHost creates a host's record, or returns undefined if the quota of new hosts is used up.
+   */
+  apply(index: number, block: SampleBlock, addHost: (hostId: string) => HostRecord | undefined): Uint8Array {
+    const statuses = new Uint8Array(block.count);
+    for (const [i, group] of block.groups().entries()) {
+      const { hostId } = group;
+      const known = this.state.hosts.get(hostId);
+      statuses[i] = this.#statusOf(block, group, known);
+      if (statuses[i] !== ReportStatus.accepted) continue;
+      const host = known ?? addHost(hostId);
+      if (host === undefined) statuses[i] = ReportStatus.hostQuota;
+      else this.#applyGroup(index, group, host, block.copiedFrom > 0);
+    }
+    return statuses;
+  }
+
+  /** Frees the series that the retained log no longer uses. `index` is the trim entry's. */
+  trim(index: number): void {
+    const { firstIndex } = this.state;
+    for (const [host, table] of this.#tables) {
+      if (!table.hasSeriesBefore(firstIndex)) continue;
+      this.state.beforeChange?.(host);
+      this.#count(table, -1);
+      table.trim(firstIndex, index);
+      this.#count(table, 1);
+    }
+    const last = this.steps.findLastIndex(([since]) => since < firstIndex);
+    if (last > 0) this.steps.splice(0, last);
+  }
+
+  /** Adds the table of a host that has none. */
+  add(host: HostRecord, table: SeriesTable): SeriesTable {
+    this.#tables.set(host, table);
+    this.#count(table, 1);
+    return table;
+  }
+
+  /** Drops the series of a deleted host. */
+  remove(host: HostRecord): void {
+    const table = this.#tables.get(host);
+    if (table !== undefined) this.#count(table, -1);
+    this.#tables.delete(host);
+  }
+
+  #statusOf({ asOf, copiedFrom }: SampleBlock, group: SampleGroup, host?: HostRecord): ReportStatus {
+    const isSameHost = host !== undefined && host.sinceIndex <= asOf;
+    if (copiedFrom > 0) {
+      if (!isSameHost) return ReportStatus.duplicate;
+      return copiedFrom < this.state.firstIndex ? ReportStatus.schemaLost : ReportStatus.accepted;
+    }
+    if (this.state.routes.since > asOf) return ReportStatus.schemaLost;
+    if (!group.has(GroupFlag.numbered)) return ReportStatus.accepted;
+    const freedIndex = this.tableOf(host)?.freedIndex ?? Number.POSITIVE_INFINITY;
+    return isSameHost && freedIndex <= asOf ? ReportStatus.accepted : ReportStatus.schemaLost;
+  }
+
+  #applyGroup(index: number, group: SampleGroup, host: HostRecord, isCopy: boolean): void {
+    this.state.beforeChange?.(host);
+    const table = this.#tables.get(host) ?? this.add(host, new SeriesTable());
+    this.#count(table, -1);
+    table.apply(group, index);
+    this.#count(table, 1);
+    if (isCopy) return;
+    observeSamples(host, group, this.state.timeMs);
+    const until = Math.ceil(group.lastMs / 1_000);
+    const [lastIndex, lastUntil] = this.steps.at(-1) ?? [0, Number.NEGATIVE_INFINITY];
+    if (until <= lastUntil) return;
+    if (lastIndex === index) this.steps.pop();
+    this.steps.push([index, until]);
+  }
+
+  #count(table: SeriesTable, sign: 1 | -1): void {
+    this.#size += sign * table.size;
+    this.#keyLength += sign * table.keyLength;
+  }
+}
+
+/**
+ * Updates a host's times. Derived samples postpone the expiry only of a host that has no other data, so that
+ * an alert about a silent host does not keep that host forever.
+ */
+function observeSamples(host: HostRecord, group: SampleGroup, seenMs: number): void {
+  const { firstMs, lastMs } = group;
+  const samples = (host.samples ??= {
+    firstMs,
+    lastMs,
+    aliveMs: 0,
+    reportedMs: host.lastSeenMs,
+    isDerived: host.latestSchema === undefined,
+  });
+  samples.firstMs = Math.min(samples.firstMs, firstMs);
+  samples.lastMs = Math.max(samples.lastMs, lastMs);
+  const isDerived = group.has(GroupFlag.derived);
+  samples.isDerived &&= isDerived;
+  if (!isDerived || samples.isDerived) host.lastSeenMs = Math.max(host.lastSeenMs, seenMs);
+  if (!isDerived && !group.has(GroupFlag.down))
+    samples.aliveMs = Math.max(samples.aliveMs, sampleAliveAtMs(lastMs, seenMs));
+}

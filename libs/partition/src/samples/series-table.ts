@@ -1,0 +1,178 @@
+/**
+ * The active series of one host: those that have a sample in the retained log. Entries refer to them by
+ * number.
+ *
+ * 1. A new series gets the lowest free number when its entry is applied, so all replicas agree.
+ * 2. Only a trim frees a number, and only if no retained entry uses it. A number therefore means the same
+ *    series in all retained entries.
+ *
+ * Hot path: the table is mutated in place, and has no object per series besides its key.
+ */
+import { ByteReader, ByteWriter } from '@ringwatch/metrics/internal';
+import { readKeys, writeKeys } from './key-list.ts';
+import { viewOf, type SampleGroup } from './sample-block.ts';
+
+const GROWTH = 1.25;
+const VARINT_BYTES_MAX = 8;
+const NO_NUMBERS: readonly number[] = [];
+
+let codes = new Int32Array(4_096);
+const out = new ByteWriter();
+
+export class SeriesTable {
+  /** The index of the trim entry that last freed a number. Numbers that were read before it may be wrong. */
+  freedIndex = 0;
+  #keyLength = 0;
+  /** By number. Undefined for a free number. */
+  readonly #keys: (string | undefined)[] = [];
+  readonly #numbers = new Map<string, number>();
+  /** By number, the index of the newest entry that uses it. */
+  #lastIndexes = new Float64Array(0);
+  /** The free numbers below {@link capacity}, highest first. */
+  #free: number[] = [];
+  /** The encoded keys, which snapshots reuse until a series is added or freed. */
+  #savedKeys: Buffer | undefined;
+
+  get size(): number {
+    return this.#numbers.size;
+  }
+
+  /** All numbers are below this. */
+  get capacity(): number {
+    return this.#keys.length;
+  }
+
+  /** The total length of the keys, in UTF-16 code units. */
+  get keyLength(): number {
+    return this.#keyLength;
+  }
+
+  numberOf(key: string): number | undefined {
+    return this.#numbers.get(key);
+  }
+
+  keyOf(number: number): string | undefined {
+    return this.#keys[number];
+  }
+
+  /** Returns the keys in the order of their numbers. */
+  keys(): string[] {
+    return this.#keys.filter((key) => key !== undefined);
+  }
+
+  /** Adds the new series of a group, and records that entry `index` uses all its series. */
+  apply(group: SampleGroup, index: number): void {
+    const { keyList, count } = group;
+    const numbers = keyList && readKeys(keyList).map((key) => this.#numbers.get(key) ?? this.#add(key));
+    if (codes.length < count) codes = new Int32Array(count);
+    group.readCodes(numbers ?? NO_NUMBERS, codes, 0);
+    const lastIndexes = this.#lastIndexes;
+    for (let i = 0; i < count; i++) lastIndexes[(codes[i] as number) >> 1] = index;
+  }
+
+  /** Calls `SampleGroup.readCodes` for a group of a retained entry. */
+  readCodes(group: SampleGroup, into: Int32Array, start: number): void {
+    const { keyList } = group;
+    const numbers = keyList && readKeys(keyList).map((key) => this.#numbers.get(key) as number);
+    group.readCodes(numbers ?? NO_NUMBERS, into, start);
+  }
+
+  /**
+   * Replaces the table's copy of a key by the caller's equal string. Decoders reuse their strings, so the key
+   * is then in memory once, and lookups compare it by identity. The replicated state does not change.
+   */
+  share(key: string): void {
+    const number = this.#numbers.get(key);
+    if (number === undefined) return;
+    this.#numbers.delete(key);
+    this.#numbers.set(key, number);
+    this.#keys[number] = key;
+  }
+
+  /** Returns true if {@link trim} would free a series. */
+  hasSeriesBefore(firstIndex: number): boolean {
+    const [keys, lastIndexes] = [this.#keys, this.#lastIndexes];
+    for (let number = 0; number < keys.length; number++)
+      if ((lastIndexes[number] as number) < firstIndex && keys[number] !== undefined) return true;
+    return false;
+  }
+
+  /** Frees the series that only entries before `firstIndex` use. `index` is the trim entry's. */
+  trim(firstIndex: number, index: number): void {
+    for (const [number, key] of this.#keys.entries()) {
+      if (key === undefined || (this.#lastIndexes[number] as number) >= firstIndex) continue;
+      this.#numbers.delete(key);
+      this.#keys[number] = undefined;
+      this.#keyLength -= key.length;
+    }
+    this.freedIndex = index;
+    this.#savedKeys = undefined;
+    this.#listFreeNumbers();
+  }
+
+  /**
+   * Serializes the table: varint capacity | per number, varint 0 if it is free and otherwise 1 plus the age
+   * of its last use in entries before `appliedIndex` | the key list.
+   */
+  save(appliedIndex: number): Buffer {
+    if (this.#savedKeys === undefined) {
+      out.at = 0;
+      writeKeys(out, this.keys());
+      this.#savedKeys = Buffer.allocUnsafeSlow(out.at);
+      this.#savedKeys.set(out.bytes.subarray(0, out.at));
+    }
+    const [keys, lastIndexes] = [this.#keys, this.#lastIndexes];
+    out.at = 0;
+    out.reserve((keys.length + 1) * VARINT_BYTES_MAX);
+    out.varint(keys.length);
+    for (let number = 0; number < keys.length; number++)
+      out.varint(keys[number] === undefined ? 0 : 1 + appliedIndex - (lastIndexes[number] as number));
+    return Buffer.concat([out.bytes.subarray(0, out.at), this.#savedKeys]);
+  }
+
+  /** Restores the output of {@link save}. @throws if it is corrupt. */
+  static restore(bytes: Buffer, appliedIndex: number, freedIndex: number): SeriesTable {
+    const reader = new ByteReader(viewOf(bytes), 0);
+    const capacity = reader.varint();
+    if (capacity > bytes.length) throw new RangeError(`a series table cannot have ${capacity} numbers`);
+    const ages = Array.from({ length: capacity }, () => reader.varint());
+    const keys = readKeys(bytes.subarray(reader.at));
+    const table = new SeriesTable();
+    table.freedIndex = freedIndex;
+    table.#lastIndexes = Float64Array.from(ages, (age) => 1 + appliedIndex - age);
+    let next = 0;
+    for (const age of ages) {
+      const key = age === 0 ? undefined : keys[next++];
+      if (key === undefined) table.#keys.push(undefined);
+      else table.#add(key);
+    }
+    if (next !== keys.length) throw new RangeError(`${keys.length} keys do not match ${next} numbers`);
+    table.#listFreeNumbers();
+    return table;
+  }
+
+  #add(key: string): number {
+    const number = this.#free.pop() ?? this.#keys.length;
+    if (number === this.#lastIndexes.length) this.#resize(Math.ceil(number * GROWTH) + 8);
+    this.#keys[number] = key;
+    this.#numbers.set(key, number);
+    this.#keyLength += key.length;
+    this.#savedKeys = undefined;
+    return number;
+  }
+
+  #listFreeNumbers(): void {
+    const keys = this.#keys;
+    keys.length = keys.findLastIndex((key) => key !== undefined) + 1;
+    if (keys.length * 2 < this.#lastIndexes.length) this.#resize(keys.length);
+    this.#free = [];
+    for (let number = keys.length - 1; number >= 0; number--)
+      if (keys[number] === undefined) this.#free.push(number);
+  }
+
+  #resize(length: number): void {
+    const lastIndexes = new Float64Array(length);
+    lastIndexes.set(this.#lastIndexes.subarray(0, length));
+    this.#lastIndexes = lastIndexes;
+  }
+}

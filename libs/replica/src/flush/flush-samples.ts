@@ -1,0 +1,47 @@
+/** Writes the samples of log entries to a target, as one column per series. */
+import type { TimeSlices } from '@ringwatch/kernel';
+import type { HostRecord } from '@ringwatch/partition';
+import { gatherSeries, type SampleGroup } from '@ringwatch/partition/internal';
+import type { HostSeries } from '@ringwatch/samples';
+import { gone, type RetainedEntry } from '../log/retained-log.ts';
+import { acceptedGroups } from '../log/sample-index.ts';
+import type { TargetWrite } from '../ports.ts';
+import type { FlusherOptions } from './flusher-options.ts';
+
+/**
+ * Samples of hosts that have been deleted since are skipped: their series numbers are gone, and the target
+ * receives the deletion anyway.
+ * @throws {Fault} `out_of_range` if the entries are trimmed before they are decoded; or the target's fault.
+ */
+export async function flushSamples(
+  entries: readonly RetainedEntry[],
+  { state, target, own, logger }: FlusherOptions,
+  write: TargetWrite,
+  slices: TimeSlices,
+): Promise<void> {
+  const first = entries.find(({ entry }) => entry.kind === 'samples');
+  if (first === undefined || target.writeSamples === undefined) return;
+  const byHost = new Map<HostRecord, SampleGroup[]>();
+  for (const entry of entries) {
+    for (const group of acceptedGroups(entry)) {
+      const host = state.hosts.get(group.hostId);
+      if (host === undefined || host.sinceIndex > entry.index) continue;
+      if (own()?.takesSamples(host.hostId, entry.index) === false) continue;
+      const groups = byHost.get(host);
+      if (groups === undefined) byHost.set(host, [group]);
+      else groups.push(group);
+    }
+    await slices.pause();
+  }
+  const hosts: HostSeries[] = [];
+  for (const [host, groups] of byHost) {
+    if (first.index < state.firstIndex) throw gone(first.index);
+    const table = state.series.tableOf(host);
+    if (table !== undefined) hosts.push({ hostId: host.hostId, series: gatherSeries(groups, table) });
+    await slices.pause();
+  }
+  if (hosts.length === 0) return;
+  const { conflicts } = await target.writeSamples(hosts, write);
+  if (conflicts > 0)
+    logger.warn({ count: conflicts }, 'the store kept its earlier values for samples with equal timestamps');
+}

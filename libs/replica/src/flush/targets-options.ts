@@ -1,0 +1,31 @@
+/** The dependencies of a partition's storage targets. */
+import type { Clock, Logger, Random } from '@ringwatch/kernel';
+import type { Report } from '@ringwatch/metrics';
+import type { PartitionState, Watermark } from '@ringwatch/partition';
+import type { RetainedLog } from '../log/retained-log.ts';
+import type { StorageTarget } from '../ports.ts';
+import type { CarrierOptions } from './carry.ts';
+import type { RefusedReports } from './refused-reports.ts';
+
+export interface TargetsOptions {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  readonly state: PartitionState;
+  readonly logId: string;
+  readonly main: StorageTarget;
+  /** Returns the target of any other tier. Absent if there are no others. */
+  readonly others?: ((tier: string) => StorageTarget) | undefined;
+  readonly retained: RetainedLog;
+  readonly refused: RefusedReports;
+  /** The time by which stored reports expire, Unix milliseconds. */
+  readonly nowMs: () => number;
+  readonly onWritten: (target: StorageTarget, reports: readonly Report[]) => void;
+}
+
+/** The leader operations that shared targets need. */
+export interface TargetLeader {
+  propose(kind: 'watermark', body: Watermark): Promise<number>;
+  carry: CarrierOptions['log'];
+  carrySamples: CarrierOptions['logSamples'];
+}

@@ -1,0 +1,33 @@
+/** The dependencies and settings of a replica. */
+import type { Clock, Logger, Random } from '@ringwatch/kernel';
+import type { PartitionSettings, PartitionState } from '@ringwatch/partition';
+import type { EntryCache } from './log/entry-cache.ts';
+import type { SeriesLimits } from './log/series-quota.ts';
+import type { ReplicaLog, StorageTarget } from './ports.ts';
+
+export interface ReplicaOptions {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly logger: Logger;
+  /** The state restored from a snapshot, or a new state. */
+  readonly state: PartitionState;
+  readonly log: ReplicaLog;
+  /** The target of the main storage cluster. */
+  readonly target: StorageTarget;
+  /** Returns the target of another cluster that the routes name. Used only if the main target is shared. */
+  readonly otherTarget?: (cluster: string) => StorageTarget;
+  /** Shared by the partitions of a process. */
+  readonly cache: EntryCache;
+  /** Calls `run` at the end of the event-loop tick, like `setImmediate`. */
+  readonly defer: (run: () => void) => void;
+  readonly settings: () => PartitionSettings;
+  /** Returns the current limits on active series. Default: `DEFAULT_LIMITS`. */
+  readonly seriesLimits?: (() => SeriesLimits) | undefined;
+  /** The retention of the log, in milliseconds. Default 15 min. */
+  readonly retainedMs?: number;
+  /**
+   * Milliseconds of silence after which a host is deleted. By default, a host leaves the listings after 15
+   * days and is deleted when its hourly rollups have expired.
+   */
+  readonly hostRetentionMs?: number | undefined;
+}
