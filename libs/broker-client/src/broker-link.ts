@@ -145,8 +145,9 @@ export function cancelledFault(signal: AbortSignal | undefined): Fault {
   return new Fault('cancelled', 'the caller cancelled the query', { cause: signal?.reason });
 }
 
-/** False for an invalid query, and for a slow query on a broker that responds. */
-function isBrokerFailure({ code }: Fault, wasSilent: boolean): boolean {
+/** False for an invalid query, a slow query on a broker that responds, and the outage of one partition. */
+function isBrokerFailure({ code, reason }: Fault, wasSilent: boolean): boolean {
+  if (reason === 'partition_unreachable') return false;
   if (code === 'deadline_exceeded') return wasSilent;
   return code === 'unavailable' || code === 'internal' || code === 'unknown';
 }

@@ -113,6 +113,14 @@ describe.each([
     expect(Object.values(queries.states)).toEqual(['closed', 'closed', 'closed']);
   });
 
+  test('opens no breaker when one partition is unreachable', async () => {
+    const error = grpcError(status.UNAVAILABLE, 'partition_unreachable');
+    const { queries, run } = clusterOf(1, { error });
+    for (let i = 0; i < 10; i++)
+      expect((await run(call(queries))).outcome).toMatchObject({ reason: 'partition_unreachable' });
+    expect(Object.values(queries.states)).toEqual(['closed']);
+  });
+
   test.each([0, 10_000])('moves on within 2 s from a broker that freezes after %i ms', async (afterMs) => {
     const { queries, run, counts, first, clock } = clusterOf(3);
     first.durationMs = 20_000;
