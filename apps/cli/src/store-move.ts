@@ -67,7 +67,7 @@ export async function moveHosts(options: MoveOptions): Promise<Moved> {
       { from: packed, to: packedTo, retentionMs: historyRetentionMs },
       { from, to, retentionMs: rawRetentionMs },
     ];
-    const hostIds = (await allHosts(from)).filter(compileGlob(options.hosts));
+    const hostIds = (await allHosts(from, packed)).filter(compileGlob(options.hosts));
     const moved = { hosts: 0, reports: 0, staying: [] as string[], passedOver: 0 };
     const others = new Set<string>();
     const pace = (reports: number): Promise<void> => delay((reports * 1_000) / rate);
@@ -93,16 +93,17 @@ export async function moveHosts(options: MoveOptions): Promise<Moved> {
   }
 }
 
-/** Newest first. */
-async function allHosts(store: RedisStore): Promise<string[]> {
-  const hostIds: string[] = [];
-  for (
-    let page = await store.hostIds(0, PAGE);
-    page.length > 0;
-    page = await store.hostIds(hostIds.length, PAGE)
-  )
-    hostIds.push(...page);
-  return [...new Set(hostIds)];
+/** Hosts with reports, newest first, and then hosts that have only samples. */
+async function allHosts(raw: RedisStore, packed: RedisHistory): Promise<string[]> {
+  const hostIds = new Set<string>();
+  for (const list of [raw.hostIds.bind(raw), packed.pageHostIds.bind(packed)]) {
+    for (let offset = 0, isMore = true; isMore; offset += PAGE) {
+      const page = await list(offset, PAGE);
+      for (const hostId of page) hostIds.add(hostId);
+      isMore = page.length === PAGE;
+    }
+  }
+  return [...hostIds];
 }
 
 /**

@@ -10,9 +10,10 @@ export {
 } from './summary/rollup-record.ts';
 export { upgradeMetrics, upgradeReport, upgradeSeriesKey } from './legacy-keys.ts';
 export type { ChunkRange, StoredChunks, WindowCache } from './chunk/stored-chunks.ts';
-export { chunkSchemaHashes, declaredRows, haveSameSchema } from './chunk/chunk.ts';
 export { ByteReader } from './chunk/byte-reader.ts';
 export { ByteWriter } from './chunk/byte-writer.ts';
+export { chunkSchemaHashes, declaredRows, haveSameSchema, OWN_COLUMNS } from './chunk/chunk.ts';
+export { SAMPLES_MAX } from './chunk/chunk-table.ts';
 export { ROWS_MAX } from './chunk/column-format.ts';
 export { SeriesSelector } from './series-selector.ts';
 export { AGGREGATIONS, type Aggregation } from './aggregations/aggregation.ts';

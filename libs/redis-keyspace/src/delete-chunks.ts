@@ -15,7 +15,8 @@ import { lifetimeMsOf, type Retention } from './retention.ts';
 import type { Script, ScriptCall } from './script.ts';
 import { REPORTS_PER_CALL_MAX } from './write-reports.ts';
 
-// KEYS: host, chunks … ARGV: host ttl, log, index, last.
+// KEYS: host, then the chunks, pages and page schemas to delete.
+// ARGV: host ttl, log, index, last.
 export const DELETE_CHUNKS: Script = {
   name: 'ringwatchForgetChunks',
   lua: `

@@ -3,6 +3,7 @@ export {
   BEACONS,
   CONFIG_STREAM_LENGTH_MAX,
   HOST_FIELDS,
+  PAGE_FIELDS,
   REPORT_FIELDS,
   type KeyKind,
   type KeyRef,
@@ -81,3 +82,10 @@ export {
   type Watermark,
   type WriteOutcome,
 } from './deprecated.ts';
+export {
+  readWritePages,
+  WRITE_PAGES,
+  writePagesCall,
+  type HostPages,
+  type WritePagesOutcome,
+} from './write-pages.ts';

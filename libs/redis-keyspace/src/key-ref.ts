@@ -12,6 +12,12 @@ export type KeyRef =
   | { readonly kind: 'chunk'; readonly hostId: string; readonly windowStart: number }
   /** String: the series keys of a schema. */
   | { readonly kind: 'schema'; readonly hash: string }
+  /** Hash {@link PAGE_FIELDS}: the pages of one host in one window. */
+  | { readonly kind: 'pages'; readonly hostId: string; readonly windowStart: number }
+  /** Hash {@link PAGE_FIELDS}: the series keys of some of a host's pages. */
+  | { readonly kind: 'page-schema'; readonly hostId: string; readonly hash: string }
+  /** Sorted set, member = host id (not encoded), score = about when its last pages expire. */
+  | { readonly kind: 'page-hosts' }
   /** Hash, field = start of the UTC day, value = packed chunk of hourly rollups. */
   | { readonly kind: 'rollup'; readonly hostId: string }
   /**
@@ -54,6 +60,12 @@ export const BEACONS = 64;
 
 /** Fields of a report's hash. */
 export const REPORT_FIELDS = { data: 'data', codec: 'codec' } as const;
+
+/**
+ * A window of pages has the field `directory`, and the fields 0, 1, … for its pages. A page schema has the
+ * fields `keys` and `uses`, the number of windows that use it.
+ */
+export const PAGE_FIELDS = { directory: 'directory', keys: 'keys', uses: 'uses' } as const;
 
 /** Fields of a host's hash. `latest*`, `labels` and `schema` describe the newest report. */
 export const HOST_FIELDS = {

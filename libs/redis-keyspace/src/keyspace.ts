@@ -83,6 +83,21 @@ export class Keyspace {
     return `${this.#prefix}monitor:schema:${encodeName(hash)}`;
   }
 
+  /** `monitor:pages:{host}:{windowStart}` */
+  pages(hostId: string, windowStart: number): string {
+    return `${this.#prefix}monitor:pages:${this.#host(hostId)}:${formatSeconds(windowStart)}`;
+  }
+
+  /** `monitor:page-schema:{host}:{hash}` */
+  pageSchema(hostId: string, hash: string): string {
+    return `${this.#prefix}monitor:page-schema:${this.#host(hostId)}:${encodeName(hash)}`;
+  }
+
+  /** `monitor:page-hosts` */
+  pageHosts(): string {
+    return `${this.#prefix}monitor:page-hosts`;
+  }
+
   /** @deprecated Pass only the host id: only hourly rollups exist. */
   rollup(resolution: RollupResolution, hostId: string): string;
   /** `monitor:aggregation:1h:{host}` */
@@ -159,6 +174,12 @@ export class Keyspace {
         return this.chunk(ref.hostId, ref.windowStart);
       case 'schema':
         return this.schema(ref.hash);
+      case 'pages':
+        return this.pages(ref.hostId, ref.windowStart);
+      case 'page-schema':
+        return this.pageSchema(ref.hostId, ref.hash);
+      case 'page-hosts':
+        return this.pageHosts();
       case 'rollup':
         return this.rollup(ref.hostId);
       case 'summary':
@@ -232,6 +253,13 @@ function grammarOf(profile: KeyProfile): readonly Rule[] {
       named(host, (hostId) => timed(time, (windowStart) => ({ kind: 'chunk', hostId, windowStart }))),
     ),
     rule(`monitor:schema:${NAME}`, (hash) => named(hash, (hash) => ({ kind: 'schema', hash }))),
+    rule(`monitor:pages:${host}:${TIME}`, (host, time) =>
+      named(host, (hostId) => timed(time, (windowStart) => ({ kind: 'pages', hostId, windowStart }))),
+    ),
+    rule(`monitor:page-schema:${host}:${NAME}`, (host, hash) =>
+      named(host, (hostId) => named(hash, (hash) => ({ kind: 'page-schema', hostId, hash }))),
+    ),
+    rule('monitor:page-hosts', () => ({ kind: 'page-hosts' })),
     rule(`monitor:aggregation:1h:${host}`, (host) => named(host, (hostId) => ({ kind: 'rollup', hostId }))),
     rule(`monitor:summary:${NUMBER}:${TIME}:(\\d{1,15}|1h)`, (partition, time, part) =>
       timed(time, (windowStart) => ({

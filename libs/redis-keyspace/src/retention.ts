@@ -39,12 +39,15 @@ export function lifetimeMsOf(kind: KeyKind, { rawMs, historyMs }: Retention): nu
     case 'report-index':
       return rawMs;
     case 'chunk':
+    case 'pages':
     case 'summary':
     case 'watermark':
       return historyMs;
     case 'schema': // Schemas and host metadata outlive the history that needs them by one day.
     case 'host':
     case 'hosts':
+    case 'page-schema':
+    case 'page-hosts':
       return historyMs + DAY_MS;
     case 'rollup':
       return ROLLUP_MS;

@@ -12,3 +12,16 @@ export type { PageRange, SampleCounts, StoredPage, StoredPages } from './sample-
 export { hostOfSeries, type LabelLookup } from './series-host.ts';
 export { decodeSampleBatch, encodeSampleBatch } from './sample-wire.ts';
 export { splitSamples, type SamplePortion } from './split-samples.ts';
+export { MemoryPages } from './pages/memory-pages.ts';
+export { describePage, readPage, type EncodedPage } from './pages/page.ts';
+export type {
+  ChangeOutcome,
+  CommitChanges,
+  PageBackend,
+  ReplicaRead,
+  SchemaRef,
+  WindowChange,
+  WindowRef,
+} from './pages/page-backend.ts';
+export { decodePageDirectory, decodePageSchema, expiryMsOf, type PageEntry } from './pages/page-directory.ts';
+export { PageStore } from './pages/page-store.ts';

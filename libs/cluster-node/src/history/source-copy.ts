@@ -1,9 +1,9 @@
 /**
  * Copies a partition's history from one source broker, in two passes over the source's listing of pieces. A
- * piece is a host's chunks of one window, or its rollups of one day.
+ * piece is a host's chunks or pages of one window, or its rollups of one day.
  *
  * 1. A piece whose digest equals the local one is not transferred, so a restart does not repeat the copy.
- * 2. Any other piece is fetched, compared report by report, written if it adds anything, and read back.
+ * 2. Any other piece is fetched, compared by its content, written if it adds anything, and read back.
  * 3. The second pass verifies the whole copy in the same way, and repairs what has changed since the first.
  * 4. The source has flushed every entry that the target's log lacks. All later changes, including late
  *    reports and deletions, reach the target through its own log.
@@ -124,8 +124,9 @@ export class SourceCopy {
     const schemas: PieceBatch['schemas'] = new Map(
       page.schemas.map((keys) => schemaOf(keys === '' ? [] : keys.split('\n'))).map((one) => [one.hash, one]),
     );
-    const lacks = (one: HistoryPiece): boolean =>
-      this.#wants(one) && !store.pieces.covers(pieceOf(one), schemas);
+    // The host may be deleted while its pages are compared.
+    const lacks = async (one: HistoryPiece): Promise<boolean> =>
+      this.#wants(one) && !(await store.covers(pieceOf(one), schemas)) && this.#wants(one);
     const lacking = await this.#filter(page.pieces, lacks);
     if (lacking.length === 0) return;
     const incarnations = new Map(lacking.map(({ key, sinceIndex }) => [key?.hostId, sinceIndex]));
@@ -157,12 +158,12 @@ export class SourceCopy {
   /** Filters in time slices, because the test reads the store. */
   async #filter(
     pieces: readonly HistoryPiece[],
-    test: (piece: HistoryPiece) => boolean,
+    test: (piece: HistoryPiece) => boolean | Promise<boolean>,
   ): Promise<HistoryPiece[]> {
     const slices = new TimeSlices(this.target.clock);
     const passed: HistoryPiece[] = [];
     for (const piece of pieces) {
-      if (test(piece)) passed.push(piece);
+      if (await test(piece)) passed.push(piece);
       await slices.pause();
     }
     return passed;

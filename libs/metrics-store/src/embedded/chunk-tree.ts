@@ -256,19 +256,12 @@ export class ChunkTree {
     return first?.[0];
   }
 
-  /**
-   * Removes chunks of the oldest window until `isOver`. A window that is still open is never removed.
-   * @returns the start of the next window in Unix seconds, or undefined if nothing was removed.
-   */
-  dropOldest(isOver: () => boolean): number | undefined {
-    const { clock, windowSeconds } = this.options;
-    const next = (this.oldestWindow ?? Infinity) + windowSeconds;
-    if (next * 1_000 > clock.nowMs()) return undefined;
-    for (const key of Array.from(this.#chunks.getKeys({ end: [next] as unknown as ChunkKey, limit: PAGE }))) {
+  /** Removes chunks of the windows that start before `end` (Unix seconds), until `isOver`. */
+  dropBefore(end: number, isOver: () => boolean): void {
+    for (const key of Array.from(this.#chunks.getKeys({ end: [end] as unknown as ChunkKey, limit: PAGE }))) {
       this.#chunks.removeSync(key);
       if (isOver()) break;
     }
-    return next;
   }
 
   /** The exclusive upper bound of the windows that can be merged. */

@@ -3,7 +3,15 @@ import { statfs } from 'node:fs/promises';
 import { Fault, toFault } from '@ringwatch/kernel';
 import type { EmbeddedStore } from './embedded-store.ts';
 import { tablesOf, type EmbeddedTables } from './embedded-tables.ts';
-import { HistoryPieces, pieceBytes, type PieceBatch } from './history-pieces.ts';
+import {
+  digestOf,
+  HistoryPieces,
+  pieceBytes,
+  reportSchemasOf,
+  type Piece,
+  type PieceBatch,
+} from './history-pieces.ts';
+import { coversPages, importPages } from './page-pieces.ts';
 import { PartitionDrops } from './partition-drops.ts';
 import { importPieces, type ImportOptions } from './piece-import.ts';
 import { compact, COMPACTION_DUE } from './store-compaction.ts';
@@ -54,7 +62,7 @@ export class EmbeddedPartitions {
     return this.#tables.keptSince;
   }
 
-  /** Estimates a partition's size from the report size and the stored time span of each host. */
+  /** Estimates a partition's size from each host's pages, report size and stored time span. */
   bytesOf(partition: number): number {
     const nowMs = this.#tables.clock.monotonicMs();
     if (this.#sizes === undefined || nowMs - this.#sizes.atMs > SIZES_FRESH_MS)
@@ -76,7 +84,21 @@ export class EmbeddedPartitions {
       throw new Fault('resource_exhausted', detail, { reason: 'disk_full' });
     }
     const bytesMax = options.isMove ? Math.floor(tables.bytesMax * MOVE_FILL_MAX) : Infinity;
-    await fence.run(() => importPieces(tables, batch, { ...options, bytesMax }));
+    const only = (isPages: boolean): PieceBatch => {
+      return { ...batch, pieces: batch.pieces.filter((piece) => (piece.isPages === true) === isPages) };
+    };
+    await fence.run(async () => {
+      const reports = only(false);
+      await importPieces(tables, { ...reports, schemas: reportSchemasOf(reports) }, { ...options, bytesMax });
+      await importPages(tables, only(true), { ...options, bytesMax });
+    });
+  }
+
+  /** Whether the store has the content of a piece. @throws {Fault} `data_loss` if the piece is corrupt. */
+  async covers(piece: Piece, schemas: PieceBatch['schemas']): Promise<boolean> {
+    if (piece.isPages !== true) return this.pieces.covers(piece, schemas);
+    const isIdentical = digestOf(this.pieces.valuesOf(piece)).equals(digestOf(piece.values));
+    return isIdentical || coversPages(this.#tables, piece, schemas);
   }
 
   /** Resolves when everything that was written is on disk. */
@@ -130,7 +152,7 @@ export class EmbeddedPartitions {
   }
 
   #estimateSizes(): Map<number, number> {
-    const { chunks, summaries, inMemory, windowSeconds } = this.#tables;
+    const { chunks, pages, summaries, inMemory, windowSeconds } = this.#tables;
     const oldest = chunks.oldestWindow ?? 0;
     const weights = new Map<number, number>();
     let total = 0;
@@ -143,7 +165,14 @@ export class EmbeddedPartitions {
       total += spanSeconds * known.latest.length;
     }
     const bytes = chunks.bytes + summaries.fileBytes;
-    return new Map(Array.from(weights, ([one, weight]) => [one, Math.round((bytes * weight) / total)]));
+    const sizes = new Map(
+      Array.from(weights, ([one, weight]) => [one, Math.round((bytes * weight) / total)]),
+    );
+    for (const { key: hostId, value } of pages.hosts()) {
+      const partition = this.#partitionOf(hostId);
+      sizes.set(partition, (sizes.get(partition) ?? 0) + value.bytes);
+    }
+    return sizes;
   }
 }
 

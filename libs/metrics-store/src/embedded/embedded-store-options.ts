@@ -8,8 +8,8 @@ export interface EmbeddedStoreOptions {
   /** The window width of packed history, in seconds. An existing database keeps its original width. */
   readonly windowSeconds?: number;
   /**
-   * The size limit of packed reports; beyond it, the oldest are dropped. The file is slightly larger.
-   * Default: no limit.
+   * The size limit of packed reports and samples; beyond it, the oldest are dropped. The file is slightly
+   * larger. Default: no limit.
    */
   readonly bytesMax?: number;
   /**

@@ -1,6 +1,6 @@
 /**
  * The in-process store for deployments without Redis, built on lmdb. Reports are packed into chunks
- * (docs/internals/formats/chunk.md), a few for each host and window.
+ * (docs/internals/formats/chunk.md), a few for each host and window. For samples, see page-tree.ts.
  *
  *     chunks    [window, hostId, serial]      → a chunk; serials grow
  *     unmerged  [window, hostId]              → ''; the window may have several small chunks
@@ -26,9 +26,11 @@ import { type Clock, Fault } from '@ringwatch/kernel';
 import type { MetricSelection, Report, Schema } from '@ringwatch/metrics';
 import { upgradeReport, type ChunkRange, type StoredChunks } from '@ringwatch/metrics/internal';
 import { chunkWindowStart, DEFAULT_RETENTION } from '@ringwatch/redis-keyspace';
+import type { HostSeries, PageRange, SampleCounts, StoredPages } from '@ringwatch/samples';
 import type { RootDatabase } from 'lmdb';
 import type { ChunkTree } from './chunk-tree.ts';
 import { EmbeddedTables } from './embedded-tables.ts';
+import { evictOldest } from './eviction.ts';
 import { afterReports, encodeHost, finderOf, type HostEntry, type KnownHost } from './known-host.ts';
 import { checkLmdbFile } from './lmdb-file.ts';
 import type { LmdbTransactions } from './lmdb-transactions.ts';
@@ -103,9 +105,9 @@ export class EmbeddedStore implements MetricsStore {
     this.#scheduleMaintenance();
   }
 
-  /** The size of the chunks on disk, which `bytesMax` limits. */
+  /** The size of the chunks and pages on disk, which `bytesMax` limits. */
   get historyBytes(): number {
-    return this.#chunks.bytes;
+    return this.#tables.historyBytes;
   }
 
   /**
@@ -126,7 +128,16 @@ export class EmbeddedStore implements MetricsStore {
   }
 
   write(reports: readonly Report[], options: WriteOptions): Promise<readonly WriteOutcome[]> {
-    const written = this.#deleted.then(() => this.#write(reports, options));
+    return this.#afterDeletions(() => this.#write(reports, options));
+  }
+
+  /** Writes samples idempotently: the first value of a series and timestamp wins. */
+  writeSamples(hosts: readonly HostSeries[], options: WriteOptions): Promise<SampleCounts> {
+    return this.#afterDeletions(() => this.#tables.samples.write(hosts, options));
+  }
+
+  #afterDeletions<T>(write: () => Promise<T>): Promise<T> {
+    const written = this.#deleted.then(write);
     const ended = written.then(noop, noop).then(() => void this.#writing.delete(ended));
     this.#writing.add(ended);
     return written;
@@ -166,6 +177,7 @@ export class EmbeddedStore implements MetricsStore {
         from = await this.#transactions.run((isOver) => this.#chunks.forget(hostId, at, isOver));
       }
       this.#tables.inMemory.forget(hostId);
+      await this.#tables.samples.forget(hostId);
     }
   }
 
@@ -224,6 +236,18 @@ export class EmbeddedStore implements MetricsStore {
     };
   }
 
+  /** Reads one part of a host's pages without decoding them. */
+  async pages(hostId: string, range: PageRange): Promise<StoredPages> {
+    const part = await this.#tables.samples.store.read(hostId, range);
+    const { keptSince } = this.#tables;
+    return range.start < keptSince ? { ...part, keptSince } : part;
+  }
+
+  /** Returns some of the hosts that have pages. */
+  async pageHostIds(offset: number, limit: number): Promise<string[]> {
+    return this.#tables.pages.hostIds(offset, limit);
+  }
+
   async host(hostId: string): Promise<StoredHost | undefined> {
     const known = this.#tables.inMemory.get(hostId)?.known;
     return known && { hostId, ...known, latest: this.#schemas.decode(hostId, known.latest) };
@@ -265,7 +289,7 @@ export class EmbeddedStore implements MetricsStore {
     await this.#tables.withFile(() => this.#tables.root.close());
   }
 
-  /** Deletes expired reports; resolves with their number. */
+  /** Deletes expired reports and samples; resolves with the number of reports. */
   async sweep(): Promise<number> {
     let swept = 0;
     for (let isMore = this.#chunks.isSweepDue(); isMore && !this.#closed;) {
@@ -275,34 +299,21 @@ export class EmbeddedStore implements MetricsStore {
       swept += step.swept;
       isMore = step.isMore;
     }
+    while (!this.#closed && (await this.#tables.samples.sweep()));
     return swept;
   }
 
-  /** Merges the chunks of windows that have ended. */
+  /** Merges the chunks and pages of windows that have ended. */
   async merge(): Promise<void> {
     for (let isMore = this.#chunks.isMergeDue(); isMore && !this.#closed;)
       isMore = await this.#transactions.run((isOver) => this.#chunks.merge(isOver));
+    // Merging the pages of a large store takes long, and must not suspend the size limit.
+    while (!this.#closed && (await this.#tables.samples.merge())) await this.makeRoom();
   }
 
   /** Drops the oldest windows while the store exceeds its size limit. Safe to call concurrently. */
   async makeRoom(): Promise<void> {
-    while (!this.#closed && this.#chunks.bytes > this.#tables.bytesMax) {
-      const next = await this.#transactions.run((isOver) => {
-        const dropped =
-          this.#chunks.bytes > this.#tables.bytesMax ? this.#chunks.dropOldest(isOver) : undefined;
-        // A late report may have recreated a window that was already dropped.
-        const since = dropped && Math.max(dropped, this.#tables.keptSince);
-        if (since !== undefined) this.#tables.putKeptSince(since);
-        return since;
-      });
-      if (next === undefined) return;
-      if (next > this.#tables.keptSince)
-        this.#tables.logger.warn(
-          { keptSince: next },
-          'the embedded store is full; dropping its oldest reports',
-        );
-      this.#tables.keptSince = next;
-    }
+    while (!this.#closed && (await evictOldest(this.#tables)));
   }
 
   /** Migrates the raw reports of an earlier release to packed history, with the history retention. */

@@ -3,11 +3,13 @@ import { silentLogger, type Clock, type Logger } from '@ringwatch/kernel';
 import type { Database, RootDatabase } from 'lmdb';
 import { expiryClock } from '../expiry-clock.ts';
 import { ChunkTree } from './chunk-tree.ts';
+import { EmbeddedPages } from './embedded-pages.ts';
 import type { EmbeddedStoreOptions } from './embedded-store-options.ts';
 import { EmbeddedSummaries } from './embedded-summaries.ts';
 import { decodeHost, HostMemory, type HostDocument } from './known-host.ts';
 import { isFull } from './lmdb-failure.ts';
 import { LmdbTransactions } from './lmdb-transactions.ts';
+import { PageTree } from './page-tree.ts';
 import { PartitionFences } from './partition-fences.ts';
 import { StoredSchemas } from './stored-schemas.ts';
 import { WaitingNotes } from './waiting-notes.ts';
@@ -33,13 +35,15 @@ export class EmbeddedTables {
   readonly schemas: StoredSchemas;
   readonly summaries: EmbeddedSummaries;
   readonly chunks: ChunkTree;
+  readonly pages: PageTree;
+  readonly samples: EmbeddedPages;
   readonly inMemory = new HostMemory();
   readonly fences = new PartitionFences();
   readonly notes = new WaitingNotes((key, note) => this.root.putSync(NOTE + key, note));
   /** Compaction replaces both handles, so callers must not keep them across an `await`. */
   root: Root;
   hosts: Database<HostDocument, string>;
-  /** Older reports were dropped for lack of space, in Unix seconds. */
+  /** Older reports and samples were dropped for lack of space, in Unix seconds. */
   keptSince: number;
   #fileUser: Promise<unknown> = Promise.resolve();
 
@@ -61,17 +65,29 @@ export class EmbeddedTables {
     this.schemas = new StoredSchemas(root);
     this.summaries = new EmbeddedSummaries(root, this.transactions, this.schemas);
     this.chunks = new ChunkTree({ root, clock, schemaOf: (hash) => this.schemas.get(hash), windowSeconds });
+    this.pages = new PageTree(root, windowSeconds);
+    this.samples = new EmbeddedPages({
+      tree: this.pages,
+      transactions: this.transactions,
+      clock,
+      windowSeconds,
+    });
     this.hosts = openHosts(root);
     for (const { key: hostId, value } of this.hosts.getRange())
       this.inMemory.restore(hostId, decodeHost(value));
     TABLES.set(store, this);
   }
 
+  /** The disk space of the chunks, the pages and the pages' schemas, which {@link bytesMax} limits. */
+  get historyBytes(): number {
+    return this.chunks.bytes + this.pages.bytes;
+  }
+
   /** Switches to another database with the same content. No transaction may be running. */
   switchTo(root: Root): void {
     this.root = root;
     this.hosts = openHosts(root);
-    for (const table of [this.schemas, this.summaries, this.chunks]) table.switchTo(root);
+    for (const table of [this.schemas, this.summaries, this.chunks, this.pages]) table.switchTo(root);
   }
 
   /** Runs work that needs the database file to stay open, such as a copy, after all earlier such work. */

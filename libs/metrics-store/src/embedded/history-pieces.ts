@@ -1,21 +1,31 @@
 /** Reads a host's history as it is stored, in the pieces in which brokers compare and copy it. */
 import { createHash } from 'node:crypto';
 import { Fault } from '@ringwatch/kernel';
-import { decodeDay, hoursOf, openChunk, sameReport, type Hours, type Schema } from '@ringwatch/metrics';
+import {
+  chunkSchemaHash,
+  decodeDay,
+  hoursOf,
+  openChunk,
+  sameReport,
+  type Hours,
+  type Schema,
+} from '@ringwatch/metrics';
 import { chunkWindowStart } from '@ringwatch/redis-keyspace';
+import { decodePageDirectory, decodePageSchema, describePage, expiryMsOf } from '@ringwatch/samples';
 import { expirySecondsOf, PackedWindow } from '../packed-reports.ts';
 import type { EmbeddedTables } from './embedded-tables.ts';
 
-/** Identifies a host's chunks of one window, or its hourly rollups of one day. */
+/** Identifies a host's chunks or pages of one window, or its hourly rollups of one day. */
 export interface PieceKey {
   readonly hostId: string;
   readonly isRollups: boolean;
+  readonly isPages?: boolean | undefined;
   /** The start of the window or day, in Unix seconds. */
   readonly start: number;
 }
 
 export interface Piece extends PieceKey {
-  /** The chunks in the order of their precedence, or the one value of a day. */
+  /** The chunks or pages in the order of their precedence, or the one value of a day. */
   readonly values: readonly Buffer[];
 }
 
@@ -26,6 +36,8 @@ export interface PieceBatch {
 }
 
 const DIGEST_BYTES = 12;
+/** Stands for a lost page. It is not a valid page. */
+const LOST = Buffer.of(0);
 
 export function digestOf(values: readonly Buffer[]): Buffer {
   const hash = createHash('sha256');
@@ -46,11 +58,31 @@ export function schemaLookup(schemas: PieceBatch['schemas']): (hash: string) => 
   };
 }
 
+/** Returns the schemas of a batch of chunks and rollups. The others belong to pages, and expire with them. */
+export function reportSchemasOf({ pieces, schemas }: PieceBatch): PieceBatch['schemas'] {
+  const schemaOf = schemaLookup(schemas);
+  const used = pieces.flatMap(({ isRollups, values }) =>
+    values.flatMap((value) =>
+      isRollups
+        ? Array.from(hoursOf(decodeDay(value), schemaOf).values(), ({ schema }) => schema.hash)
+        : [chunkSchemaHash(value)],
+    ),
+  );
+  return new Map(used.map((hash) => [hash, schemaOf(hash)]));
+}
+
 export class HistoryPieces {
   constructor(private readonly tables: EmbeddedTables) {}
 
-  /** Yields the keys of a host's pieces, beginning at `from`: first rollups, then windows, each ascending. */
-  *keysFrom({ hostId, isRollups, start }: PieceKey): Generator<PieceKey, void, undefined> {
+  /** Yields the keys of a host's pieces, beginning at `from`: rollups, chunks and pages, each ascending. */
+  *keysFrom(from: PieceKey): Generator<PieceKey, void, undefined> {
+    const { hostId, isPages = false, start } = from;
+    if (!isPages) yield* this.#reportKeysFrom(from);
+    for (const window of this.tables.pages.windowsOf(hostId, isPages ? start : 0, Infinity))
+      yield { hostId, isRollups: false, isPages: true, start: window };
+  }
+
+  *#reportKeysFrom({ hostId, isRollups, start }: PieceKey): Generator<PieceKey, void, undefined> {
     const { summaries, chunks, inMemory } = this.tables;
     if (isRollups) for (const day of summaries.daysOf(hostId, start)) yield { hostId, isRollups, start: day };
     const known = inMemory.get(hostId)?.known;
@@ -60,7 +92,13 @@ export class HistoryPieces {
       yield { hostId, isRollups: false, start: window };
   }
 
-  valuesOf({ hostId, isRollups, start }: PieceKey): Buffer[] {
+  valuesOf({ hostId, isRollups, isPages, start }: PieceKey): Buffer[] {
+    if (isPages === true) {
+      const { pages } = this.tables;
+      const ref = { hostId, window: start };
+      const { entries, hasLoss } = decodePageDirectory(pages.directory(ref));
+      return [...entries.map((entry) => pages.page(ref, entry) ?? LOST), ...(hasLoss ? [LOST] : [])];
+    }
     if (!isRollups) return this.tables.chunks.stored(hostId, start);
     const value = this.tables.summaries.get({ hostId, day: start });
     return value === undefined ? [] : [value];
@@ -72,8 +110,15 @@ export class HistoryPieces {
     const schemas = new Map<string, Schema>();
     const use = (hash: string): void => void schemas.set(hash, this.tables.schemas.get(hash));
     let corrupt = 0;
-    const isUsable = (value: Buffer, isRollups: boolean): boolean => {
+    const pageSchemaOf = (hostId: string, hash: string): Schema => {
+      const schema = schemas.get(hash) ?? decodePageSchema(hash, this.tables.pages.schema({ hostId, hash }));
+      if (schema !== undefined) schemas.set(hash, schema);
+      return schemaLookup(schemas)(hash);
+    };
+    const isUsable = (value: Buffer, { hostId, isRollups, isPages }: PieceKey): boolean => {
       try {
+        if (isPages === true)
+          return expiryMsOf(describePage(value, (hash) => pageSchemaOf(hostId, hash))) > nowSeconds * 1_000;
         if (isRollups) {
           for (const { schema } of this.hoursIn(value).values()) use(schema.hash);
           return true;
@@ -87,7 +132,7 @@ export class HistoryPieces {
       }
     };
     const pieces = keys.map((key) => {
-      return { ...key, values: this.valuesOf(key).filter((value) => isUsable(value, key.isRollups)) };
+      return { ...key, values: this.valuesOf(key).filter((value) => isUsable(value, key)) };
     });
     return { pieces: pieces.filter(({ values }) => values.length > 0), schemas, corrupt };
   }

@@ -27,7 +27,7 @@ const VALUE_OVERHEAD_BYTES = 256;
 
 /**
  * Copies the history, rollups, hosts and flush marks of the partitions. It blocks the event loop.
- * @returns the bytes of the copied chunks.
+ * @returns the bytes of the copied chunks and pages.
  * @throws {Fault} `data_loss` if the source is corrupt, `failed_precondition` if the window widths differ.
  */
 export async function importPartitions(options: PartitionImport): Promise<number> {
@@ -65,14 +65,17 @@ export async function importPartitions(options: PartitionImport): Promise<number
   }
 }
 
-/** @returns the bytes of the copied chunks. */
+/** @returns the bytes of the copied chunks and pages. */
 function copyHosts(source: Root, target: Root, isWanted: (hostId: string) => boolean): number {
   const hasHostAt = (field: number) => (key: Key) => isWanted((key as readonly Key[])[field] as string);
   copyTree(source, target, 'schemas', () => true);
   copyTree(source, target, 'hosts', (key) => isWanted(key as string));
   copyTree(source, target, 'rollups', hasHostAt(0));
   copyTree(source, target, 'unmerged', hasHostAt(1));
-  return copyTree(source, target, 'chunks', hasHostAt(1));
+  copyTree(source, target, 'page-hosts', (key) => isWanted(key as string));
+  copyTree(source, target, 'page-schemas', hasHostAt(0));
+  copyTree(source, target, 'page-tasks', (key) => isWanted((key as readonly Key[]).at(-1) as string));
+  return copyTree(source, target, 'chunks', hasHostAt(1)) + copyTree(source, target, 'pages', hasHostAt(1));
 }
 
 /** @returns the bytes of the copied values. */

@@ -30,7 +30,7 @@ export function openRoot(folder: string): RootDatabase<string, string> {
   return open<string, string>({
     path: folder,
     noSubdir: isSingleFile(folder),
-    maxDbs: 10,
+    maxDbs: 16,
     encoding: 'string',
     eventTurnBatching: false,
   });

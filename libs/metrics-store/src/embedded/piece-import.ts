@@ -19,7 +19,7 @@ export interface ImportOptions {
   readonly partition: number;
   /** Whether the host's history is still wanted. It is called inside the transaction. */
   readonly accepts: (hostId: string) => boolean;
-  /** The size of the store's chunks that the import must not exceed. */
+  /** The size of the store's history that the import must not exceed. */
   readonly bytesMax: number;
   /** Called after each commit, with the timestamps of the reports that it wrote. */
   readonly onWritten: (reports: readonly { readonly timestamp: number }[]) => void;
@@ -33,7 +33,7 @@ interface Extent {
 }
 
 /** A chunk may occupy up to this multiple of its size in lmdb's pages. */
-const PAGE_OVERHEAD = 2;
+export const PAGE_OVERHEAD = 2;
 
 /**
  * Imports a batch whose pieces have passed {@link HistoryPieces.covers}, which validates them.
@@ -52,14 +52,16 @@ export async function importPieces(
     notesSaved();
     for (const [hostId, known] of hosts) tables.inMemory.of(hostId).known = known;
     options.onWritten(step.written);
-    if (until === from) {
-      const detail =
-        `the embedded store has ${tables.chunks.bytes} bytes, and a move may fill it up to ` +
-        `${options.bytesMax}; raise --store-bytes-max, shorten the retention or lower this broker's weight`;
-      throw new Fault('resource_exhausted', detail, { reason: 'store_full' });
-    }
+    if (until === from) throw storeFullFault(tables, options.bytesMax);
     from = until;
   }
+}
+
+export function storeFullFault({ historyBytes }: EmbeddedTables, bytesMax: number): Fault {
+  const detail =
+    `the embedded store has ${historyBytes} bytes, and a move may fill it up to ` +
+    `${bytesMax}; raise --store-bytes-max, shorten the retention or lower this broker's weight`;
+  return new Fault('resource_exhausted', detail, { reason: 'store_full' });
 }
 
 /** One transaction of an import. */
@@ -75,7 +77,7 @@ class ImportStep {
 
   run(from: number, isOver: () => boolean) {
     const { tables, batch, options } = this;
-    let spareBytes = options.bytesMax - tables.chunks.bytes;
+    let spareBytes = options.bytesMax - tables.historyBytes;
     let until = from;
     do {
       const piece = batch.pieces[until] as Piece;

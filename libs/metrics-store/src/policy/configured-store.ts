@@ -87,11 +87,22 @@ export class ConfiguredStore implements MetricsStore {
     return (this.#open as MetricsStore).range(...request);
   }
 
-  /** @throws {Fault} `unimplemented` for the raw tier, which has no chunks. */
   chunks(...request: Parameters<RedisHistory['chunks']>): ReturnType<RedisHistory['chunks']> {
-    const store = this.#open;
-    if (store instanceof RedisHistory) return store.chunks(...request);
-    throw new Fault('unimplemented', 'the raw tier has no chunks');
+    return this.#packed('chunks').chunks(...request);
+  }
+
+  writeSamples(
+    ...request: Parameters<RedisHistory['writeSamples']>
+  ): ReturnType<RedisHistory['writeSamples']> {
+    return this.#packed('pages').writeSamples(...request);
+  }
+
+  pages(...request: Parameters<RedisHistory['pages']>): ReturnType<RedisHistory['pages']> {
+    return this.#packed('pages').pages(...request);
+  }
+
+  async pageHostIds(offset: number, limit: number): Promise<string[]> {
+    return this.isPacked ? this.#packed('pages').pageHostIds(offset, limit) : [];
   }
 
   host(hostId: string): Promise<StoredHost | undefined> {
@@ -152,6 +163,13 @@ export class ConfiguredStore implements MetricsStore {
       this.#store = this.#openAt(settings.storageCluster(cluster));
     if (this.#store instanceof Fault) throw this.#store;
     return this.#store;
+  }
+
+  /** @throws {Fault} `unimplemented` for the raw tier. */
+  #packed(content: string): RedisHistory {
+    const store = this.#open;
+    if (store instanceof RedisHistory) return store;
+    throw new Fault('unimplemented', `the raw tier has no ${content}`);
   }
 
   #follow(): void {

@@ -71,6 +71,8 @@ export interface PartitionTarget extends Pick<
   readonly turn: <T>(work: () => Promise<T>) => Promise<T>;
   readonly summaries?: TargetSummaries;
   readonly chunks?: EmbeddedStore['chunks'];
+  readonly writeSamples?: EmbeddedStore['writeSamples'];
+  readonly pages?: EmbeddedStore['pages'];
   readonly readWatermark?: (logId: string) => Promise<number | undefined>;
   readonly keepWatermark?: (logId: string, index: number) => boolean;
   readonly recall?: (logId: string) => Promise<StoredMark | undefined>;

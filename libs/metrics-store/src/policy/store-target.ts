@@ -82,6 +82,8 @@ export function targetOf({ store, slots }: OpenTier, scope: TargetScope): Partit
   const packed = (store: SummarisedStore): Partial<PartitionTarget> => ({
     ...withSummaries(store, scope, fence),
     chunks: (hostId, range) => store.chunks(hostId, range),
+    writeSamples: (hosts, options) => fence.run(() => store.writeSamples(hosts, options)),
+    pages: (hostId, range) => store.pages(hostId, range),
     writeBytes:
       (logBytesMax / partitions) * PACKED_FRACTION[store instanceof EmbeddedStore ? 'local' : 'shared'],
     gatherMs: store.windowSeconds * 1_000,

@@ -3,7 +3,7 @@
  * point.
  *
  * 1. The source is deleted only after all data has been read back from the destination and compared by
- * checksum. If the destination rejects any report, the host stays in the source.
+ * checksum. If the destination rejects any report or sample, the host stays in the source.
  * 2. A host that is deleted during the move stays deleted, because each copy carries its log position.
  *
  * Tested by libs/metrics-store/src/redis/move-host.contract.spec.ts.
@@ -13,6 +13,7 @@ import type { Report } from '@ringwatch/metrics';
 import type { LogPosition } from '@ringwatch/redis-keyspace';
 import { copyRollups } from '../summaries/copy-rollups.ts';
 import type { StoredRange } from '../metrics-store.ts';
+import { copyPages } from './copy-pages.ts';
 import type { RedisHistory } from './redis-history.ts';
 import type { RedisStore } from './redis-store.ts';
 
@@ -37,8 +38,8 @@ export interface MovedHost {
   /** The number of reports that the destination did not have yet. */
   readonly copied: number;
   /**
-   * The number of reports that could not be moved, and that keep the host in the source. They conflict with
-   * the destination, are older than the current retention, or are unreadable.
+   * The number of reports and samples that could not be moved, and that keep the host in the source. They
+   * conflict with the destination, are older than the current retention, or are unreadable.
    */
   readonly staying: number;
 }
@@ -60,8 +61,10 @@ export async function moveHost(hostId: string, options: MoveHostOptions): Promis
   let [copied, staying] = [0, 0];
   for (const store of stores) {
     const { from, to } = store;
-    if ('summaryValues' in from && 'summaryValues' in to)
+    if ('summaryValues' in from && 'summaryValues' in to) {
       await copyRollups(hostId, from.summaryValues, to.summaryValues, options.nowMs());
+      staying += await copyPages(hostId, { ...store, from, to }, options);
+    }
     for (const span of await spansOf(hostId, from)) {
       const moved = await copyReports(hostId, span, store, options);
       copied += moved.copied;

@@ -26,6 +26,7 @@ import {
   type KeyRef,
   type Keyspace,
 } from '@ringwatch/redis-keyspace';
+import { arePagesIntact } from './audit-pages.ts';
 import { isSummaryIntact } from './audit-summaries.ts';
 
 /**
@@ -141,9 +142,11 @@ class Audit {
     await this.#checkReports(known);
     await this.#checkHosts(known);
     for (const { key, ref } of known) if (ref.kind === 'chunk') await this.#checkWindow(key, ref);
+    const ask = (commands: readonly KeyedCommand[]): Promise<readonly unknown[]> => this.#ask(commands);
     for (const { key, ref } of known) {
+      if (ref.kind === 'pages' && !(await arePagesIntact(ref, this.#options.keyspace, ask)))
+        this.#add('damaged', key);
       if (ref.kind !== 'summary' && ref.kind !== 'rollup') continue;
-      const ask = (commands: readonly KeyedCommand[]): Promise<readonly unknown[]> => this.#ask(commands);
       if (!(await isSummaryIntact(key, ref, this.#options.keyspace, ask))) this.#add('damaged', key);
     }
     for (const { key, ref } of known)

@@ -21,6 +21,7 @@ import {
   REPORTS_PER_CALL_MAX,
   type LogPosition,
 } from '@ringwatch/redis-keyspace';
+import type { HostSeries, PageRange, SampleCounts, StoredPages } from '@ringwatch/samples';
 import { expiryClock } from '../expiry-clock.ts';
 import type {
   MetricsStore,
@@ -33,6 +34,7 @@ import type {
 import { batchesOf, type Batch } from '../packed-reports.ts';
 import { RedisHosts } from './redis-hosts.ts';
 import { RedisLink, type HistoryLink, type RedisLinkOptions } from './redis-link.ts';
+import { RedisPages } from './redis-pages.ts';
 import { RedisSummaries } from './redis-summaries.ts';
 import { RedisWindows } from './redis-windows.ts';
 import { ReportCodec } from './report-codec.ts';
@@ -73,6 +75,7 @@ export class RedisHistory implements MetricsStore {
   readonly #link: HistoryLink;
   readonly #hosts: RedisHosts;
   readonly #windows: RedisWindows;
+  readonly #pages: RedisPages;
   readonly #ranges = new SharedReads<StoredRange>();
 
   /** Access to the encoded summaries and rollups. */
@@ -86,6 +89,7 @@ export class RedisHistory implements MetricsStore {
     this.#link = link;
     this.#hosts = new RedisHosts(link, new ReportCodec(() => 'columns', link.schemas));
     this.#windows = new RedisWindows(link, windowSeconds);
+    this.#pages = new RedisPages(link, windowSeconds, (...range) => this.#windowsOf(...range));
     this.summaryValues = new RedisSummaries(link);
   }
 
@@ -106,6 +110,21 @@ export class RedisHistory implements MetricsStore {
     const writtenMs = clock.monotonicMs();
     await this.#windows.merge(options, writtenMs + (writtenMs - startedMs) * MERGE_PART);
     return call.outcomes;
+  }
+
+  /** Writes samples idempotently: the first value of a series and timestamp wins. */
+  writeSamples(hosts: readonly HostSeries[], options: WriteOptions): Promise<SampleCounts> {
+    return this.#pages.write(hosts, options);
+  }
+
+  /** Reads one part of a host's pages without decoding them. */
+  pages(hostId: string, range: PageRange): Promise<StoredPages> {
+    return this.#pages.store.read(hostId, range);
+  }
+
+  /** Returns some of the hosts that may have pages. */
+  pageHostIds(offset: number, limit: number): Promise<string[]> {
+    return this.#pages.hostIds(offset, limit);
   }
 
   /** Returns the summaries of a partition's packed history. See {@link SummariesOptions}. */
@@ -169,10 +188,12 @@ export class RedisHistory implements MetricsStore {
 
   async forget(hostIds: readonly string[], deleted?: LogPosition, to?: StoreIdentity): Promise<void> {
     for (const hostId of hostIds) {
-      const unlink = async (some: readonly number[], isLast: boolean): Promise<unknown> => {
+      const unlink = async (some: readonly number[], isLast: boolean, more: readonly string[] = []) => {
         this.#link.state.check(to);
         const call = forgetChunksCall(this.#link.keys, DEFAULT_RETENTION, hostId, some, isLast, deleted);
-        return this.#link.client.call(scriptCommand(FORGET_CHUNKS, call));
+        return this.#link.client.call(
+          scriptCommand(FORGET_CHUNKS, { ...call, keys: [...call.keys, ...more] }),
+        );
       };
       // After this call, no earlier write can create a window. A reply of -1 means that newer data exists.
       let reply = await unlink([], false);
@@ -180,8 +201,12 @@ export class RedisHistory implements MetricsStore {
       for (let isLast = false; !isLast && reply !== -1;) {
         const some = windows.splice(0, REPORTS_PER_CALL_MAX);
         isLast = windows.length === 0;
+        // Schemas go before their windows, through which an interrupted deletion finds them again.
+        const pageKeys = await this.#pages.keysOf(hostId, some);
+        while (pageKeys.length > 0) await unlink([], false, pageKeys.splice(0, REPORTS_PER_CALL_MAX));
         reply = await unlink(some, isLast);
       }
+      if (reply !== -1) await this.#pages.unlist(hostId);
       if (reply === 1) await this.#hosts.unlist([hostId]);
     }
   }

@@ -11,6 +11,7 @@ import {
   testServer,
 } from '../../../../tools/services/index.mjs';
 import { describeMetricsStore, FOR_A_MINUTE } from '../metrics-store.suite.ts';
+import { describePageStore, redisPageStore } from '../page-store.suite.ts';
 import { reportOf } from '@ringwatch/metrics/internal';
 
 /** Writes must resume within this time after a primary is killed: three times the documented bound. */
@@ -44,6 +45,8 @@ describe.skipIf(!available).each([
     await vi.waitFor(() => store.identity(), { timeout: 10_000 });
     return store;
   });
+
+  describePageStore(`redis ${name}`, (clock) => redisPageStore(group.url, profile, clock), 3);
 
   test('stores watermarks, and detects that a single server was emptied', async () => {
     const store = await open('state');

@@ -226,6 +226,8 @@ export interface HistoryKey {
   readonly isRollups: boolean;
   /** Start of the window or day, Unix seconds. */
   readonly start: number;
+  /** The window's pages of samples instead of its chunks. */
+  readonly isPages?: boolean | undefined;
 }
 
 export interface HistoryPiece {
@@ -2001,7 +2003,7 @@ export const HistoryRequest: MessageFns<HistoryRequest> = {
 };
 
 function createBaseHistoryKey(): HistoryKey {
-  return { hostId: "", isRollups: false, start: 0 };
+  return { hostId: "", isRollups: false, start: 0, isPages: undefined };
 }
 
 export const HistoryKey: MessageFns<HistoryKey> = {
@@ -2014,6 +2016,9 @@ export const HistoryKey: MessageFns<HistoryKey> = {
     }
     if (message.start !== 0) {
       writer.uint32(25).double(message.start);
+    }
+    if (message.isPages !== undefined) {
+      writer.uint32(32).bool(message.isPages);
     }
     return writer;
   },
@@ -2053,6 +2058,14 @@ export const HistoryKey: MessageFns<HistoryKey> = {
             }
 
             message.start = reader.double();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.isPages = reader.bool();
             continue;
           }
         }

@@ -1,0 +1,43 @@
+/**
+ * Compares and imports the pages of a host and window that another broker sent. Replicas flush at different
+ * times and so cut their pages differently, which is why they are compared sample by sample.
+ */
+import { describePage, type EncodedPage } from '@ringwatch/samples';
+import type { EmbeddedTables } from './embedded-tables.ts';
+import { pieceBytes, schemaLookup, type Piece, type PieceBatch } from './history-pieces.ts';
+import { PAGE_OVERHEAD, storeFullFault, type ImportOptions } from './piece-import.ts';
+
+/**
+ * Whether the store has every unexpired sample of a piece, with the same value.
+ * @throws {Fault} `data_loss` if the piece is corrupt.
+ */
+export async function coversPages(
+  { samples }: EmbeddedTables,
+  piece: Piece,
+  schemas: PieceBatch['schemas'],
+): Promise<boolean> {
+  return (await samples.store.countMissing(piece.hostId, pagesOf(piece, schemas))) === 0;
+}
+
+/** @throws {Fault} `resource_exhausted` / `store_full` at the first piece that does not fit. */
+export async function importPages(
+  tables: EmbeddedTables,
+  { pieces, schemas }: PieceBatch,
+  { accepts, bytesMax, onWritten }: ImportOptions,
+): Promise<void> {
+  const { samples } = tables;
+  let spareBytes = bytesMax - tables.historyBytes;
+  const wanted = pieces.filter(({ hostId }) => accepts(hostId));
+  const fitting = wanted.filter((piece) => (spareBytes -= PAGE_OVERHEAD * pieceBytes(piece)) >= 0);
+  const copies = fitting.map((piece) => ({ hostId: piece.hostId, pages: pagesOf(piece, schemas) }));
+  await samples.store.import(copies, (changes) =>
+    samples.commit(changes, { accepts: ({ hostId }) => accepts(hostId) }),
+  );
+  const timesMs = copies.flatMap(({ pages }) => pages.flatMap(({ firstMs, lastMs }) => [firstMs, lastMs]));
+  if (timesMs.length > 0) onWritten(timesMs.map((timeMs) => ({ timestamp: timeMs / 1_000 })));
+  if (fitting.length < wanted.length) throw storeFullFault(tables, bytesMax);
+}
+
+function pagesOf({ values }: Piece, schemas: PieceBatch['schemas']): EncodedPage[] {
+  return values.map((bytes) => describePage(bytes, schemaLookup(schemas)));
+}

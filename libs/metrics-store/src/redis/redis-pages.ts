@@ -1,0 +1,210 @@
+/**
+ * Samples in Redis: a `PageStore` on the keys `monitor:pages:{host}:{window}` and
+ * `monitor:page-schema:{host}:{hash}`.
+ *
+ * 1. Pages share the host's fence and range of windows with its chunks, so one deletion covers both.
+ * 2. Writes merge the windows that have ended. The queue of those windows is in memory, so the first write of
+ *    a window also queues the window before it, which a previous leader may have left fragmented.
+ *
+ * Tested by redis-pages.contract.spec.ts.
+ */
+import { Fault, TimeSlices } from '@ringwatch/kernel';
+import { isWrongType, redisFault, scriptCommand, type KeyedCommand } from '@ringwatch/redis-client';
+import {
+  DEFAULT_RETENTION,
+  lifetimeMsOf,
+  PAGE_FIELDS,
+  readWritePages,
+  retentionFor,
+  WRITE_PAGES,
+  writePagesCall,
+} from '@ringwatch/redis-keyspace';
+import {
+  decodePageDirectory,
+  PageStore,
+  type ChangeOutcome,
+  type HostSeries,
+  type PageBackend,
+  type ReplicaRead,
+  type SampleCounts,
+  type WindowChange,
+  type WindowRef,
+} from '@ringwatch/samples';
+import type { WriteOptions } from '../metrics-store.ts';
+import { lifetimeOf } from '../packed-reports.ts';
+import { ignoreWrongType } from './redis-hosts.ts';
+import type { HistoryLink } from './redis-link.ts';
+
+/** A window is merged this long after it ends, by which time most late samples have arrived. */
+const SETTLED_SECONDS = 60;
+/** A window is not merged within this time of a write, so that a backfill does not merge it repeatedly. */
+const QUIET_MS = 10_000;
+/** The maximum number of windows queued for merging. Further windows stay fragmented. */
+const UNMERGED_MAX = 200_000;
+/** Windows per merge round. A write merges one round more than twice the windows that it wrote. */
+const MERGED_TOGETHER = 16;
+/** Stands for a value of the wrong type, which readers then report as corrupt. */
+const WRONG_TYPE = Buffer.alloc(0);
+
+export class RedisPages {
+  readonly store: PageStore;
+  /** The windows to merge, by Redis key. */
+  readonly #unmerged = new Map<string, WindowRef & { readonly dueMs: number }>();
+
+  constructor(
+    private readonly link: HistoryLink,
+    private readonly windowSeconds: number,
+    windows: PageBackend['windows'],
+  ) {
+    const { keys, clock } = link;
+    const field = (key: string, name: string): KeyedCommand => {
+      return { key, name: 'hget', args: [key, name], isBinary: true };
+    };
+    const backend: PageBackend = {
+      windowSeconds,
+      windows,
+      directories: (refs, read) =>
+        this.#get(
+          refs.map(({ hostId, window }) => field(keys.pages(hostId, window), PAGE_FIELDS.directory)),
+          read,
+        ),
+      pages: (pages, read) =>
+        this.#get(
+          pages.map((one) => field(keys.pages(one.hostId, one.window), String(one.entry.index))),
+          read,
+        ),
+      schemas: (refs) =>
+        this.#get(refs.map(({ hostId, hash }) => field(keys.pageSchema(hostId, hash), PAGE_FIELDS.keys))),
+      hasSchemas: async (refs) => {
+        const uses = refs.map(({ hostId, hash }) => field(keys.pageSchema(hostId, hash), PAGE_FIELDS.uses));
+        return (await this.#get(uses)).map((value) => value !== undefined);
+      },
+    };
+    const pauses = () => {
+      const slices = new TimeSlices(clock, () => true);
+      return () => slices.pause();
+    };
+    this.store = new PageStore({ backend, clock, pauses });
+  }
+
+  async write(hosts: readonly HostSeries[], options: WriteOptions): Promise<SampleCounts> {
+    const nowMs = this.link.clock.nowMs();
+    let windows = 0;
+    this.link.state.check(options.to);
+    const counts = await this.store.write(
+      hosts,
+      (hostId) => lifetimeOf(hostId, options, nowMs),
+      async (changes) => {
+        // The host is listed first: a retry of this write finds duplicates, and commits nothing.
+        await this.#list(changes);
+        windows += changes.length;
+        const outcomes = await this.#commit(changes, options);
+        for (const [i, change] of changes.entries()) if (outcomes[i] === 'written') this.#queue(change);
+        return outcomes;
+      },
+    );
+    await this.#merge(options, 2 * windows + MERGED_TOGETHER);
+    return counts;
+  }
+
+  /** Returns hosts that have had pages, newest first. Their pages may have expired or been deleted. */
+  async hostIds(offset: number, limit: number): Promise<string[]> {
+    const key = this.link.keys.pageHosts();
+    const args = [key, offset, offset + limit - 1];
+    return (await this.link.client.call({ key, name: 'zrevrange', args }).catch(ignoreWrongType)) as string[];
+  }
+
+  async unlist(hostId: string): Promise<void> {
+    const key = this.link.keys.pageHosts();
+    await this.link.client.call({ key, name: 'zrem', args: [key, hostId] }).catch(ignoreWrongType);
+  }
+
+  /** Returns the keys of those of `windows` that have pages, after the keys of their schemas. */
+  async keysOf(hostId: string, windows: readonly number[]): Promise<string[]> {
+    const { keys } = this.link;
+    const names = windows.map((window) => keys.pages(hostId, window));
+    const stored = await this.#get(
+      names.map((key) => ({ key, name: 'hget', args: [key, PAGE_FIELDS.directory], isBinary: true })),
+    );
+    const hashes = new Set(
+      stored.flatMap((one) => decodePageDirectory(one).entries.map((e) => e.schemaHash)),
+    );
+    const schemas = Array.from(hashes, (hash) => keys.pageSchema(hostId, hash));
+    return [...schemas, ...names.filter((_, i) => stored[i] !== undefined)];
+  }
+
+  async #get(commands: readonly KeyedCommand[], read?: ReplicaRead): Promise<(Buffer | undefined)[]> {
+    if (commands.length === 0) return [];
+    const { client } = this.link;
+    const { replies, stalenessMs } = read
+      ? await client.read(commands)
+      : { replies: await client.send(commands), stalenessMs: 0 };
+    if (read) read.stalenessMs = Math.max(read.stalenessMs, stalenessMs);
+    return replies.map(([error, value]) => {
+      if (error === null) return (value as Buffer | null) ?? undefined;
+      if (isWrongType(error)) return WRONG_TYPE;
+      throw redisFault(error);
+    });
+  }
+
+  async #commit(changes: readonly WindowChange[], options: WriteOptions): Promise<ChangeOutcome[]> {
+    const { client, keys, clock, state } = this.link;
+    const { windowSeconds } = this;
+    state.check(options.to);
+    const nowMs = clock.nowMs();
+    const commands = changes.map((change) => {
+      const lifetimeSeconds = lifetimeOf(change.hostId, options, nowMs);
+      const write = { ...change, windowSeconds, lifetimeSeconds, leftMs: change.expiryMs - nowMs };
+      const call = writePagesCall(keys, { ...write, keptPages: change.kept.count, logged: options.logged });
+      return scriptCommand(WRITE_PAGES, call);
+    });
+    return (await client.send(commands)).map(([error, reply], i) => {
+      if (error !== null) throw redisFault(error);
+      const outcome = readWritePages(reply);
+      if (outcome !== 'other windows') return outcome;
+      const { hostId } = changes[i] as WindowChange;
+      const detail = `the packed history of ${hostId} has a window width other than ${windowSeconds} s`;
+      throw new Fault('unavailable', detail, { reason: 'history_window' });
+    });
+  }
+
+  async #list(changes: readonly WindowChange[]): Promise<void> {
+    const { client, keys, clock } = this.link;
+    const created = changes.filter(({ expected }) => expected === undefined);
+    if (created.length === 0) return;
+    const key = keys.pageHosts();
+    const leftMs = created.reduce((most, { expiryMs }) => Math.max(most, expiryMs - clock.nowMs()), 0);
+    const retention = leftMs > DEFAULT_RETENTION.historyMs ? retentionFor(leftMs) : DEFAULT_RETENTION;
+    const scores = created.flatMap(({ hostId, expiryMs }) => [Math.ceil(expiryMs / 1_000), hostId]);
+    const replies = await client.send([
+      { key, name: 'zadd', args: [key, 'GT', ...scores] },
+      { key, name: 'zremrangebyscore', args: [key, '-inf', clock.nowMs() / 1_000 - this.windowSeconds] },
+      { key, name: 'pexpire', args: [key, Math.ceil(lifetimeMsOf('page-hosts', retention) as number)] },
+    ]);
+    for (const [error] of replies) if (error !== null) this.link.passOver(error);
+  }
+
+  #queue({ hostId, window: written, isFragmented }: WindowChange): void {
+    const window = isFragmented ? written : written - this.windowSeconds;
+    if (window < 0 || this.#unmerged.size >= UNMERGED_MAX) return;
+    const settledMs = (window + this.windowSeconds + SETTLED_SECONDS) * 1_000;
+    const dueMs = Math.max(settledMs, this.link.clock.nowMs() + QUIET_MS);
+    const key = this.link.keys.pages(hostId, window);
+    if (isFragmented || !this.#unmerged.has(key)) this.#unmerged.set(key, { hostId, window, dueMs });
+  }
+
+  async #merge(options: WriteOptions, limit: number): Promise<void> {
+    const nowMs = this.link.clock.nowMs();
+    const due: WindowRef[] = [];
+    for (const [key, window] of this.#unmerged) {
+      if (window.dueMs > nowMs) continue;
+      this.#unmerged.delete(key);
+      if (due.push(window) === limit) break;
+    }
+    // No log position is sent, because the windows may belong to another partition. A window that was deleted
+    // in the meantime fails the compare-and-swap.
+    const commit = (changes: readonly WindowChange[]) =>
+      this.#commit(changes, { ...options, logged: undefined });
+    while (due.length > 0) await this.store.merge(due.splice(0, MERGED_TOGETHER), commit);
+  }
+}

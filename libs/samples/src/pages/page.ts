@@ -1,0 +1,217 @@
+/**
+ * A page stores samples of up to {@link PAGE_SERIES_MAX} series of one host: a chunk, and a list of the NaN
+ * values and staleness markers, which a chunk would read as absent (docs/internals/formats/page.md).
+ *
+ * Tested by page.spec.ts.
+ */
+import { crc32 } from 'node:zlib';
+import { Fault } from '@ringwatch/kernel';
+import { encodeChunkTable, openChunk, type Chunk, type Schema } from '@ringwatch/metrics';
+import { ByteReader, ByteWriter, OWN_COLUMNS, SAMPLES_MAX } from '@ringwatch/metrics/internal';
+import type { SampleSeries } from '../sample-series.ts';
+import type { StoredPage } from '../sample-store.ts';
+
+export const PAGE_SERIES_MAX = 256;
+const VERSION = 1;
+const CHECKSUM_BYTES = 4;
+/** The offset of the chunk's length field in the page. */
+const CHUNK_LENGTH_AT = 5;
+const NAN = 1;
+const STALE = 2;
+
+/** The input of a page. */
+export interface PageTable {
+  readonly schema: Schema;
+  /** The page's rows. Samples of `series` between the first and the last row must be on a row. */
+  readonly timestamps: Float64Array;
+  /** In the order of the schema's keys. */
+  readonly series: readonly SampleSeries[];
+}
+
+export interface EncodedPage extends StoredPage {
+  /** The retention of each sample, counted from its timestamp. */
+  readonly lifetimeSeconds: number;
+}
+
+let scratch: { cells: Float64Array; readonly runs: ByteWriter } | undefined;
+
+export function encodePage({ schema, timestamps, series }: PageTable, lifetimeSeconds: number): EncodedPage {
+  const [rows, width] = [timestamps.length, OWN_COLUMNS + series.length];
+  scratch ??= { cells: new Float64Array(0), runs: new ByteWriter() };
+  if (scratch.cells.length < rows * width) scratch.cells = new Float64Array(rows * width);
+  const { cells, runs } = scratch;
+  cells.fill(Number.NaN, 0, rows * width);
+  for (let row = 0; row < rows; row++) {
+    cells[row * width] = timestamps[row] as number;
+    cells[row * width + 1] = cells[row * width + 2] = 0;
+  }
+  let kinds: Uint8Array | undefined;
+  for (let column = 0; column < series.length; column++) {
+    const { timestamps: times, values, stale } = series[column] as SampleSeries;
+    for (let i = firstAfter(times, (timestamps[0] as number) - 1), row = 0; i < times.length; i++, row++) {
+      while (row < rows && timestamps[row] !== times[i]) row++;
+      if (row === rows) break;
+      const value = values[i] as number;
+      if (!Number.isNaN(value)) cells[row * width + OWN_COLUMNS + column] = value;
+      else (kinds ??= new Uint8Array(rows * series.length))[column * rows + row] = stale?.[i] ? STALE : NAN;
+    }
+  }
+  const table = { schemaHash: schema.hash, rows, columns: series.length, from: 0, labels: [] };
+  const chunk = encodeChunkTable(table, cells, lifetimeSeconds);
+  runs.at = 0;
+  if (kinds !== undefined) writeRuns(runs, kinds);
+  const end = 1 + chunk.length + runs.at;
+  const bytes = Buffer.allocUnsafe(end + CHECKSUM_BYTES);
+  bytes[0] = VERSION;
+  bytes.set(chunk, 1);
+  bytes.set(runs.bytes.subarray(0, runs.at), 1 + chunk.length);
+  bytes.writeUInt32LE(crc32(bytes.subarray(1 + chunk.length - CHECKSUM_BYTES, end)), end);
+  const [firstMs, lastMs] = [timestamps[0] as number, timestamps[rows - 1] as number];
+  return { schema, firstMs, lastMs, lifetimeSeconds, bytes };
+}
+
+function writeRuns(to: ByteWriter, kinds: Uint8Array): void {
+  for (let at = 0, end = 0; at < kinds.length;) {
+    const [start, kind] = [at, kinds[at]];
+    while (kinds[at] === kind) at++;
+    if (kind === 0) continue;
+    to.reserve(16);
+    to.varint(start - end);
+    to.varint(2 * (at - start) + (kind === STALE ? 1 : 0));
+    end = at;
+  }
+}
+
+/**
+ * Decodes the samples of a page that are unexpired at `nowMs`. A series without such a sample is left out.
+ * @param columns positions in the page's schema; undefined for all.
+ * @throws {Fault} `data_loss` if the page is corrupt, `unimplemented` if its version is unknown.
+ */
+export function readPage(
+  { schema, bytes }: Pick<StoredPage, 'schema' | 'bytes'>,
+  columns: readonly number[] | undefined,
+  nowMs: number,
+): SampleSeries[] {
+  const { chunk, kinds } = openPage(bytes);
+  checkSchema(chunk, schema);
+  const { rows } = chunk;
+  const all = timestampsOf(chunk);
+  const from = firstAfter(all, nowMs - chunk.lifetimeSeconds * 1_000);
+  if (from === rows) return [];
+  const timestamps = all.subarray(from);
+  const count = columns?.length ?? chunk.columns;
+  const cells = new Float64Array(count * rows);
+  const series: SampleSeries[] = [];
+  for (let i = 0; i < count; i++) {
+    const column = columns?.[i] ?? i;
+    const decoded = chunk.column(column, cells.subarray(i * rows, (i + 1) * rows));
+    const values = from === 0 ? decoded : decoded.subarray(from);
+    const one = { key: schema.keys[column] as string, timestamps, values };
+    const present = values.includes(Number.NaN)
+      ? withoutAbsent(one, kinds?.subarray(column * rows + from))
+      : one;
+    if (present.values.length > 0) series.push(present);
+  }
+  return series;
+}
+
+/**
+ * Verifies the checksums of a page, and returns it with its header fields.
+ * @param schemaOf returns the schema with a hash, or throws.
+ * @throws {Fault} as {@link readPage}.
+ */
+export function describePage(bytes: Uint8Array, schemaOf: (hash: string) => Schema): EncodedPage {
+  const { chunk } = openPage(bytes);
+  const schema = schemaOf(chunk.schemaHash);
+  checkSchema(chunk, schema);
+  const timestamps = timestampsOf(chunk);
+  const [firstMs, lastMs] = [timestamps[0] as number, timestamps.at(-1) as number];
+  return { schema, firstMs, lastMs, lifetimeSeconds: chunk.lifetimeSeconds, bytes };
+}
+
+/** The last four bytes of a page, which depend on all its content. */
+export function checksumOf(bytes: Uint8Array): number {
+  if (bytes.length < CHECKSUM_BYTES) return -1;
+  return viewOf(bytes).getUint32(bytes.length - CHECKSUM_BYTES, true);
+}
+
+/** Returns the position of the first timestamp that is greater than `timeMs`. */
+export function firstAfter(timestamps: Float64Array, timeMs: number): number {
+  let [low, high] = [0, timestamps.length];
+  if ((timestamps[0] as number) > timeMs) return 0;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((timestamps[middle] as number) <= timeMs) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+function withoutAbsent(column: SampleSeries, kinds: Uint8Array | undefined): SampleSeries {
+  const { key, values } = column;
+  const timestamps = new Float64Array(values.length);
+  let stale: Uint8Array | undefined;
+  let size = 0;
+  for (let row = 0; row < values.length; row++) {
+    const kind = kinds?.[row] ?? 0;
+    if (kind === 0 && Number.isNaN(values[row])) continue;
+    if (kind === STALE) (stale ??= new Uint8Array(values.length))[size] = 1;
+    timestamps[size] = column.timestamps[row] as number;
+    values[size++] = kind === 0 ? (values[row] as number) : Number.NaN;
+  }
+  const series = { key, timestamps: timestamps.subarray(0, size), values: values.subarray(0, size) };
+  return stale === undefined ? series : { ...series, stale: stale.subarray(0, size) };
+}
+
+/** `kinds` has one element per cell, column after column, unless the page has no special value. */
+function openPage(bytes: Uint8Array): { readonly chunk: Chunk; readonly kinds: Uint8Array | undefined } {
+  if (bytes.length < CHUNK_LENGTH_AT + 4) throw corruptPage('it is shorter than its header');
+  if (bytes[0] !== VERSION)
+    throw new Fault('unimplemented', `unsupported page version ${bytes[0]} (expected ${VERSION})`);
+  const [runsAt, end] = [1 + viewOf(bytes).getUint32(CHUNK_LENGTH_AT, true), bytes.length - CHECKSUM_BYTES];
+  if (runsAt > end) throw corruptPage('it is truncated');
+  const chunk = openChunk(bytes.subarray(1, runsAt));
+  if (checksumOf(bytes) !== crc32(bytes.subarray(runsAt - CHECKSUM_BYTES, end)))
+    throw corruptPage('checksum mismatch');
+  const cells = chunk.rows * chunk.columns;
+  if (cells > SAMPLES_MAX) throw corruptPage(`it has ${cells} cells (limit ${SAMPLES_MAX})`);
+  return { chunk, kinds: runsAt === end ? undefined : readRuns(bytes.subarray(runsAt, end), cells) };
+}
+
+function readRuns(bytes: Uint8Array, cells: number): Uint8Array {
+  const kinds = new Uint8Array(cells);
+  const from = new ByteReader(viewOf(bytes), 0);
+  let end = 0;
+  try {
+    while (from.at < bytes.length && end <= cells) {
+      const [start, run] = [end + from.varint(), from.varint()];
+      end = start + Math.floor(run / 2);
+      kinds.fill(run % 2 === 1 ? STALE : NAN, start, end);
+    }
+  } catch {
+    throw corruptPage('its list of special values is truncated');
+  }
+  if (end > cells) throw corruptPage('a special value lies outside its columns');
+  return kinds;
+}
+
+function timestampsOf(chunk: Chunk): Float64Array {
+  const timestamps = chunk.timestamps();
+  for (let row = 0, before = -1; row < timestamps.length; before = timestamps[row++] as number)
+    if (!Number.isSafeInteger(timestamps[row]) || (timestamps[row] as number) <= before)
+      throw corruptPage('its timestamps are not ascending whole milliseconds');
+  return timestamps;
+}
+
+function checkSchema(chunk: Chunk, schema: Schema): void {
+  if (chunk.schemaHash !== schema.hash || chunk.columns !== schema.keys.length)
+    throw corruptPage('it was written with a different schema');
+}
+
+export function viewOf(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+}
+
+export function corruptPage(why: string): Fault {
+  return new Fault('data_loss', `a page is corrupt: ${why}`, { reason: 'chunk_damaged' });
+}
