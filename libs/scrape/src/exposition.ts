@@ -1,0 +1,177 @@
+/**
+ * Parses the Prometheus text format and OpenMetrics 1.0.
+ *
+ * 1. Parsing has two steps. {@link parseExposition} returns each series as the text that the target wrote,
+ *    and {@link parseSeries} validates that text. A scraper caches the second step between scrapes.
+ * 2. The parser accepts CRLF line ends, a byte order mark and extra blanks. It does not check that the
+ *    samples of a family agree with its type, and it skips exemplars.
+ * 3. OpenMetrics must end with `# EOF`, which detects a truncated response.
+ * 4. Every pattern runs in linear time.
+ */
+import { Fault } from '@ringwatch/kernel';
+import { parseSeriesKey, type SeriesKey } from '@ringwatch/metrics';
+
+export type ExpositionFormat = 'text' | 'openmetrics';
+
+export interface ExposedSample {
+  readonly kind: 'sample';
+  /** The metric name and labels, as written. */
+  readonly series: string;
+  readonly value: number;
+  /** Unix milliseconds, if the target states a timestamp. */
+  readonly timeMs: number | undefined;
+  readonly line: number;
+}
+
+/** A `# HELP`, `# TYPE` or `# UNIT` line. */
+export interface ExposedDescriptor {
+  readonly kind: 'help' | 'type' | 'unit';
+  readonly name: string;
+  readonly text: string;
+}
+
+/** Maximum characters in a line. */
+export const LINE_LENGTH_MAX = 65_536;
+const EXCERPT_LENGTH = 60;
+
+const NAME = String.raw`[a-zA-Z_:][\w:]*`;
+const QUOTED = String.raw`"[^"\\]*(?:\\.[^"\\]*)*"`;
+const BRACES = String.raw`\{[^"{}]*(?:${QUOTED}[^"{}]*)*\}`;
+const SERIES = new RegExp(String.raw`^(?:(?:${NAME}[ \t]*)?${BRACES}|${NAME}(?=[ \t]))`, 's');
+const DESCRIPTOR = new RegExp(String.raw`^#[ \t]+(HELP|TYPE|UNIT)[ \t]+(${NAME}|${QUOTED})(?:[ \t]|$)`, 's');
+const EXEMPLAR = new RegExp(String.raw`^#[ \t]+${BRACES}[ \t]+\S+(?:[ \t]+\S+)?$`, 's');
+const QUOTED_OR_TAB = new RegExp(String.raw`${QUOTED}|\t`, 'gs');
+const BLANKS = /[ \t]+/;
+const DECIMAL = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i;
+const NOT_FINITE = /^[+-]?(?:nan|inf|infinity)$/i;
+const INTEGER = /^-?\d+$/;
+const TYPES = new Set([
+  'counter',
+  'gauge',
+  'histogram',
+  'gaugehistogram',
+  'summary',
+  'info',
+  'stateset',
+  'unknown',
+]);
+
+/** @throws {Fault} `invalid_argument` with the reason `exposition_malformed` and the line number. */
+export function* parseExposition(
+  text: string,
+  format: ExpositionFormat,
+): Generator<ExposedSample | ExposedDescriptor> {
+  let isEnded = false;
+  let number = 0;
+  for (let start = 0; start < text.length;) {
+    const feed = text.indexOf('\n', start);
+    const end = feed < 0 ? text.length : feed;
+    number++;
+    if (end - start > LINE_LENGTH_MAX)
+      throw malformedLine(number, `it has ${end - start} characters (limit ${LINE_LENGTH_MAX})`);
+    const line = text.slice(start, end).trim();
+    start = end + 1;
+    if (line === '') continue;
+    if (isEnded) throw malformedLine(number, 'there is data after "# EOF"');
+    if (line[0] !== '#') yield parseSample(line, number, format);
+    else if (format === 'openmetrics' && line === '# EOF') isEnded = true;
+    else {
+      const descriptor = parseDescriptor(line, number, format);
+      if (descriptor !== undefined) yield descriptor;
+    }
+  }
+  if (format === 'openmetrics' && !isEnded)
+    throw malformedLine(number, 'OpenMetrics must end with "# EOF"; the response may be truncated');
+}
+
+/** Returns the name and labels of a sample. @throws {Fault} as {@link parseExposition}. */
+export function parseSeries({ series, line }: ExposedSample): SeriesKey {
+  const brace = series.indexOf('{');
+  if (brace < 0 && series !== '__proto__') return { name: series, labels: [] };
+  const cut = brace < 0 ? series.length : brace;
+  const braces = series.slice(cut);
+  const strict = /[\t\\]/.test(braces) ? braces.replace(QUOTED_OR_TAB, toKeySyntax) : braces;
+  try {
+    return parseSeriesKey(series.slice(0, cut).trimEnd() + strict);
+  } catch (error) {
+    throw error instanceof Fault ? malformedLine(line, error.detail) : error;
+  }
+}
+
+/** Parses a number as Prometheus does. Returns undefined for other text, and for a number out of range. */
+export function parseNumber(text: string): number | undefined {
+  if (DECIMAL.test(text)) {
+    const value = Number(text);
+    return Number.isFinite(value) ? value : undefined;
+  }
+  if (!NOT_FINITE.test(text)) return undefined;
+  if (/nan/i.test(text)) return Number.NaN;
+  return text[0] === '-' ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
+}
+
+/** As in Prometheus, a backslash that starts no escape sequence stands for itself. */
+function toKeySyntax(token: string): string {
+  if (token === '\t') return ' ';
+  return token.replace(/\\(.)/gs, (pair, char: string) => ('\\"n'.includes(char) ? pair : `\\${pair}`));
+}
+
+function parseSample(text: string, line: number, format: ExpositionFormat): ExposedSample {
+  const series = SERIES.exec(text)?.[0];
+  if (series === undefined)
+    throw malformedLine(line, `expected a sample such as name{label="value"} 1, got ${excerpt(text)}`);
+  let rest = text.slice(series.length);
+  const hash = format === 'openmetrics' ? rest.indexOf(' #') : -1;
+  if (hash >= 0) {
+    if (!EXEMPLAR.test(rest.slice(hash + 1)))
+      throw malformedLine(line, `${excerpt(rest.slice(hash + 1))} is not an exemplar`);
+    rest = rest.slice(0, hash);
+  }
+  const fields = rest.trim().split(BLANKS, 3);
+  const value = parseNumber(fields[0] as string);
+  if (value === undefined)
+    throw malformedLine(line, `the value ${excerpt(fields[0] as string)} is not a 64-bit float`);
+  if (fields[2] !== undefined) throw malformedLine(line, `${excerpt(fields[2])} follows the timestamp`);
+  const timeMs = fields[1] === undefined ? undefined : parseTimestamp(fields[1], line, format);
+  return { kind: 'sample', series, value, timeMs, line };
+}
+
+function parseTimestamp(text: string, line: number, format: ExpositionFormat): number {
+  const isSeconds = format === 'openmetrics';
+  const timeMs = Math.round(Number(text) * (isSeconds ? 1_000 : 1));
+  if ((isSeconds ? DECIMAL : INTEGER).test(text) && Number.isSafeInteger(timeMs)) return timeMs;
+  const unit = isSeconds ? 'seconds' : 'whole milliseconds';
+  throw malformedLine(line, `the timestamp ${excerpt(text)} is not a Unix time in ${unit}`);
+}
+
+/** Returns undefined for an ordinary comment. */
+function parseDescriptor(
+  comment: string,
+  line: number,
+  format: ExpositionFormat,
+): ExposedDescriptor | undefined {
+  const match = DESCRIPTOR.exec(comment);
+  if (match === null) return undefined;
+  const [head, keyword, written] = match as unknown as [string, string, string];
+  const name = written[0] === '"' ? unescapeText(written.slice(1, -1), true) : written;
+  const text = comment.slice(head.length).trimStart();
+  if (keyword === 'HELP') return { kind: 'help', name, text: unescapeText(text, format === 'openmetrics') };
+  if (keyword === 'UNIT') return format === 'openmetrics' ? { kind: 'unit', name, text } : undefined;
+  const type = text === 'untyped' ? 'unknown' : text;
+  if (!TYPES.has(type)) throw malformedLine(line, `${excerpt(text)} is not a metric type`);
+  return { kind: 'type', name, text: type };
+}
+
+function unescapeText(text: string, hasEscapedQuotes: boolean): string {
+  const escapes = hasEscapedQuotes ? /\\([\\n"])/g : /\\([\\n])/g;
+  return text.replace(escapes, (_, char: string) => (char === 'n' ? '\n' : char));
+}
+
+function excerpt(text: string): string {
+  return JSON.stringify(text.length > EXCERPT_LENGTH ? `${text.slice(0, EXCERPT_LENGTH)}…` : text);
+}
+
+function malformedLine(line: number, problem: string): Fault {
+  return new Fault('invalid_argument', `cannot parse line ${line} of the response: ${problem}`, {
+    reason: 'exposition_malformed',
+  });
+}

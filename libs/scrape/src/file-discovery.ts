@@ -1,0 +1,108 @@
+/**
+ * Discovers targets in files, and polls the files for changes.
+ *
+ * 1. A change takes effect when two consecutive polls see it, so a file that is being rewritten is not used.
+ * 2. A file that becomes invalid or unreadable keeps its previous targets. A deleted file loses them.
+ */
+import { readdir, readFile, stat } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { compileGlob, sleep, toFault, type Clock } from '@ringwatch/kernel';
+import { parseTargetFile } from './target-file.ts';
+import type { Discovery, TargetDefaults } from './target.ts';
+
+export interface FileDiscoveryOptions {
+  /** A path. Its last segment may contain `*`. */
+  readonly pattern: string;
+  readonly defaults: TargetDefaults;
+  readonly clock: Clock;
+  readonly onChange: (discovery: Discovery) => void;
+}
+
+/** The content of each file, or the reason why it cannot be read. */
+type Contents = ReadonlyMap<string, Buffer | string>;
+
+export const POLL_MS = 1_000;
+const FILE_BYTES_MAX = 4 * 1024 * 1024;
+const FILES_MAX = 1_000;
+
+/** Runs until `signal` aborts. */
+export async function discoverFiles(options: FileDiscoveryOptions, signal: AbortSignal): Promise<void> {
+  const { pattern, defaults, clock, onChange } = options;
+  let files: ReadonlyMap<string, Discovery> = new Map();
+  let applied: Contents | undefined;
+  let previous: Contents | undefined;
+  for (; !signal.aborted; await sleep(clock, POLL_MS, signal)) {
+    const contents = await readFiles(pattern, [...files.keys()]);
+    const isStable = previous === undefined || isDeepStrictEqual(contents, previous);
+    previous = contents;
+    if (!isStable || isDeepStrictEqual(contents, applied)) continue;
+    applied = contents;
+    files = await parseFiles(contents, files, defaults);
+    const found = [...files.values()];
+    const isMissing = contents.size === 0 && !basename(pattern).includes('*');
+    onChange({
+      targets: found.flatMap(({ targets }) => targets),
+      problems: isMissing
+        ? [`the target file ${pattern} does not exist; create it or correct the path`]
+        : found.flatMap(({ problems }) => problems),
+    });
+  }
+}
+
+async function parseFiles(
+  contents: Contents,
+  previous: ReadonlyMap<string, Discovery>,
+  defaults: TargetDefaults,
+): Promise<ReadonlyMap<string, Discovery>> {
+  const files = new Map<string, Discovery>();
+  for (const [path, content] of contents) {
+    try {
+      if (typeof content === 'string') throw new Error(content);
+      files.set(path, await parseTargetFile(path, content, defaults));
+    } catch (error) {
+      files.set(path, { targets: previous.get(path)?.targets ?? [], problems: [toFault(error).detail] });
+    }
+  }
+  return files;
+}
+
+/** @param known the files that keep their targets if the folder cannot be listed. */
+async function readFiles(pattern: string, known: readonly string[]): Promise<Contents> {
+  const contents = new Map<string, Buffer | string>();
+  try {
+    for (const path of await listFiles(pattern)) {
+      const content = await readContent(path);
+      if (content !== undefined) contents.set(path, content);
+    }
+  } catch (error) {
+    const problem = `cannot list the target files ${pattern}: ${toFault(error).detail}`;
+    for (const path of [pattern, ...known]) contents.set(path, problem);
+  }
+  return contents;
+}
+
+async function listFiles(pattern: string): Promise<readonly string[]> {
+  if (!basename(pattern).includes('*')) return [pattern];
+  const matches = compileGlob(basename(pattern));
+  const all = await readdir(dirname(pattern));
+  const names = all.filter((name) => !name.startsWith('.') && matches(name));
+  if (names.length > FILES_MAX)
+    throw new Error(`${names.length} files match (limit ${FILES_MAX}); merge them`);
+  return names.sort().map((name) => join(dirname(pattern), name));
+}
+
+/** Returns undefined if the file does not exist. */
+async function readContent(path: string): Promise<Buffer | string | undefined> {
+  try {
+    const stats = await stat(path);
+    // Reading a pipe could block forever.
+    if (!stats.isFile()) throw new Error('it is not a regular file; for a folder, use FOLDER/*.json');
+    if (stats.size > FILE_BYTES_MAX)
+      throw new Error(`it has ${stats.size} bytes (limit ${FILE_BYTES_MAX}); split it`);
+    return await readFile(path);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    return `cannot read the target file ${path}: ${toFault(error).detail}`;
+  }
+}

@@ -1,0 +1,81 @@
+/** Runs one scrape loop for each distinct target of several discovery sources. */
+import { ScrapeLoop, type ScrapeOptions, type TargetHealth } from './scrape-loop.ts';
+import { redactUrl, type Discovery, type Target } from './target.ts';
+
+/** Maximum targets of one scraper. */
+export const TARGETS_MAX = 10_000;
+/** Maximum discovery problems that are kept and logged at a time. */
+const PROBLEMS_MAX = 20;
+
+export class Scraper {
+  readonly #options: ScrapeOptions;
+  readonly #sources = new Map<string, Discovery>();
+  readonly #loops = new Map<string, ScrapeLoop>();
+  #problems: readonly string[] = [];
+  #isClosed = false;
+
+  constructor(options: ScrapeOptions) {
+    this.#options = options;
+  }
+
+  /** The reasons why some configured targets are not scraped. Each is logged when it first occurs. */
+  get problems(): readonly string[] {
+    return this.#problems;
+  }
+
+  countTargets(health: TargetHealth): number {
+    return [...this.#loops.values()].filter((loop) => loop.health === health).length;
+  }
+
+  /** Replaces the targets of `source`. A target that no source lists any more is marked as stale. */
+  setTargets(source: string, discovery: Discovery): void {
+    if (this.#isClosed) return;
+    this.#sources.set(source, discovery);
+    const { targets, problems } = mergeDiscoveries([...this.#sources.values()]);
+    const { logger } = this.#options;
+    let [added, removed] = [0, 0];
+    for (const [id, loop] of this.#loops) {
+      if (targets.has(id)) continue;
+      this.#loops.delete(id);
+      loop.remove();
+      removed++;
+    }
+    for (const [id, target] of targets) {
+      this.#loops.get(id)?.update(target);
+      if (this.#loops.has(id)) continue;
+      this.#loops.set(id, new ScrapeLoop(target, this.#options));
+      added++;
+    }
+    if (added + removed > 0)
+      logger.info({ source, added, removed, targets: targets.size }, 'scrape targets changed');
+    for (const detail of problems)
+      if (!this.#problems.includes(detail)) logger.warn({ detail }, 'target discovery has a problem');
+    this.#problems = problems;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const loop of this.#loops.values()) loop.stop();
+  }
+}
+
+function mergeDiscoveries(sources: readonly Discovery[]): {
+  targets: ReadonlyMap<string, Target>;
+  problems: readonly string[];
+} {
+  const targets = new Map<string, Target>();
+  const problems = sources.flatMap((source) => source.problems);
+  for (const target of sources.flatMap((source) => source.targets)) {
+    const first = targets.get(target.id);
+    if (first === undefined && targets.size === TARGETS_MAX) {
+      problems.unshift(`only the first ${TARGETS_MAX} targets are scraped; divide them among several agents`);
+      break;
+    }
+    if (first === undefined) targets.set(target.id, target);
+    else if (first.url !== target.url) {
+      const [url, other] = [redactUrl(target.url), redactUrl(first.url)];
+      problems.push(`${url} is not scraped: it has the same labels as ${other}; give it another job`);
+    }
+  }
+  return { targets, problems: [...new Set(problems)].slice(0, PROBLEMS_MAX) };
+}

@@ -1,0 +1,88 @@
+/**
+ * Parses a target file in the format of Prometheus' `file_sd_configs`: a list of groups, each with `targets`
+ * and optional `labels`. An invalid structure fails the whole file; an invalid target is only skipped.
+ */
+import { parse as parsePath } from 'node:path';
+import { Fault } from '@ringwatch/kernel';
+import { decodeText, parseJson } from '@ringwatch/kernel/internal/text';
+import type { Labels } from '@ringwatch/metrics';
+import { targetOfAddress, type Discovery, type Target, type TargetDefaults } from './target.ts';
+
+const EXAMPLE = '[{"targets": ["host:9100"], "labels": {"job": "node"}}]';
+/** Enough for one group with 30 labels for each of the most targets that a scraper accepts. */
+const JSON_LIMITS = { depthMax: 8, itemsMax: 400_000, containersMax: 40_000, lengthMax: 100_000 };
+
+/**
+ * A `.json` file is JSON, and any other is YAML. The default job is the file's name without its extension.
+ * @throws {Fault} `invalid_argument`.
+ */
+export async function parseTargetFile(
+  path: string,
+  bytes: Uint8Array,
+  defaults: TargetDefaults,
+): Promise<Discovery> {
+  const { name: job, ext } = parsePath(path);
+  const text = decodeText(bytes, { source: path });
+  const isJson = ext.toLowerCase() === '.json';
+  const groups = isJson
+    ? parseJson(text, { source: path, limits: JSON_LIMITS })
+    : await parseYaml(text, path);
+  if (groups !== null && !Array.isArray(groups))
+    throw invalid(path, `expected a list of target groups, such as ${EXAMPLE}`);
+  const [targets, problems]: [Target[], string[]] = [[], []];
+  for (const [i, group] of ((groups ?? []) as unknown[]).entries()) {
+    const where = `${path}, group ${i + 1}`;
+    const { addresses, labels } = readGroup(group, where);
+    for (const address of addresses) {
+      try {
+        targets.push(targetOfAddress(address, { ...labels, job: labels['job'] || job }, defaults));
+      } catch (error) {
+        if (!(error instanceof Fault)) throw error;
+        problems.push(`${where}: ${error.detail}`);
+      }
+    }
+  }
+  return { targets, problems };
+}
+
+/** Scalars other than null stay text, so that the label `version: 1.10` keeps its zero. */
+async function parseYaml(text: string, path: string): Promise<unknown> {
+  const { parseAllDocuments } = await import('yaml');
+  const options = { schema: 'failsafe', customTags: ['null' as const], merge: true };
+  try {
+    const values = parseAllDocuments(text.replaceAll(/\r\n?/g, '\n'), options).map((document): unknown => {
+      const [problem] = [...document.errors, ...document.warnings];
+      if (problem !== undefined) throw problem;
+      return document.toJS();
+    });
+    const [first = null, second] = values.filter((value) => value !== null);
+    if (second !== undefined) throw new Error('it has several documents; merge them into one list');
+    return first;
+  } catch (error) {
+    throw invalid(path, `invalid YAML: ${(error as Error).message.replace(/:?\n.*/s, '')}`);
+  }
+}
+
+function readGroup(group: unknown, where: string): { addresses: readonly string[]; labels: Labels } {
+  if (!isMapping(group)) throw invalid(where, `expected "targets" and "labels", as in ${EXAMPLE}`);
+  const unknown = Object.keys(group).find((key) => key !== 'targets' && key !== 'labels');
+  if (unknown !== undefined)
+    throw invalid(where, `unknown key ${JSON.stringify(unknown)}; use "targets" and "labels"`);
+  const [addresses, labels] = [group['targets'] ?? [], group['labels'] ?? {}];
+  if (!Array.isArray(addresses) || !addresses.every((address) => typeof address === 'string'))
+    throw invalid(where, '"targets" must be a list of strings, such as ["host:9100"]');
+  if (!isMapping(labels)) throw invalid(where, '"labels" must be a mapping, such as {"job": "node"}');
+  const pairs = Object.entries(labels).map(([name, value]): [string, string] => {
+    if (value === null || typeof value === 'string') return [name, value ?? ''];
+    throw invalid(where, `the label ${JSON.stringify(name)} must be a string; put its value in quotes`);
+  });
+  return { addresses: addresses.map((address) => address.trim()), labels: Object.fromEntries(pairs) };
+}
+
+function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+function invalid(where: string, problem: string): Fault {
+  return new Fault('invalid_argument', `${where}: ${problem}`, { reason: 'target_file_malformed' });
+}

@@ -1,0 +1,109 @@
+import { expect, test } from 'vitest';
+import { Fault, randomBelow } from '@ringwatch/kernel';
+import { SeededRandom } from '@ringwatch/kernel/fake';
+import { formatSeriesKey } from '@ringwatch/metrics';
+import { HostSamples } from '@ringwatch/samples';
+import { parseExposition, parseSeries } from './exposition.ts';
+import { loadWithBug, type PlantedBug } from './planted-bug.suite.ts';
+import { storedSeriesKey } from './series-labels.ts';
+import { METADATA_INTERVAL_MS, TargetSeries, type Scrape } from './target-series.ts';
+
+const TARGET = { hostId: 'web-1', labels: { job: 'j' } };
+
+async function scrape(series: TargetSeries, text: string, timeMs: number): Promise<Scrape> {
+  const reading = await series.read({ text, format: 'text' }, timeMs, 10).catch(() => undefined);
+  return series.commit(reading, timeMs, 250);
+}
+
+function linesOf({ samples }: Scrape): string[] {
+  return samples.keys.map(
+    (key, i) => `${key} ${samples.isStaleAt(i) ? 'stale' : samples.values[i]} ${samples.timesMs[i]}`,
+  );
+}
+
+test('a scrape has the first sample of each series, and the series that describe the scrape', async () => {
+  expect(linesOf(await scrape(new TargetSeries(TARGET), 'a 1\na{b=""} 2\nup 7\nc 3 5\nc 4 6', 9))).toEqual([
+    'a{job="j"} 1 9',
+    'c{job="j"} 3 5',
+    'c{job="j"} 4 6',
+    'up{job="j"} 1 9',
+    'scrape_duration_seconds{job="j"} 0.25 9',
+    'scrape_samples_scraped{job="j"} 5 9',
+    'scrape_samples_post_metric_relabeling{job="j"} 5 9',
+    'scrape_series_added{job="j"} 4 9',
+  ]);
+});
+
+test('exposed labels cannot replace the labels or the host of the target', async () => {
+  const text = 'a{job="x",exported_job="y",host_name="other"} 1';
+  expect((await scrape(new TargetSeries(TARGET), text, 1)).samples.keys[0]).toBe(
+    'a{exported_exported_job="x",exported_host_name="other",exported_job="y",job="j"}',
+  );
+});
+
+test('a response with too many samples is refused with the limit and the flag', async () => {
+  const reading = new TargetSeries(TARGET).read({ text: 'a 1\nb 1', format: 'text' }, 1, 1);
+  await expect(reading).rejects.toThrow(/more than 1 samples.*--scrape-samples-max/);
+});
+
+test('metadata is sent when it changes, and repeated at an interval', async () => {
+  const series = new TargetSeries(TARGET);
+  const text = '# HELP a Apples.\n# TYPE a gauge\na 1';
+  const metadata = [{ name: 'a', type: 'gauge', help: 'Apples.', unit: '' }];
+  expect((await scrape(series, text, 1)).metadata).toEqual(metadata);
+  expect((await scrape(series, text, 2)).metadata).toEqual([]);
+  expect((await scrape(series, text, 1 + METADATA_INTERVAL_MS)).metadata).toEqual(metadata);
+  expect((await scrape(series, `# TYPE b counter\n${text}`, 2 + METADATA_INTERVAL_MS)).metadata).toHaveLength(
+    2,
+  );
+});
+
+/**
+ * Replays random scrapes into a model of a query: a series is visible from its sample until its marker.
+ * Returns the first seed at which the visible series differ from the exposed ones.
+ */
+async function findWrongStaleness(Series: typeof TargetSeries): Promise<number | undefined> {
+  for (let seed = 1; seed <= 100; seed++) {
+    const random = new SeededRandom(seed);
+    const series = new Series(TARGET);
+    const newest = new Map<string, { timeMs: number; isStale: boolean }>();
+    const apply = ({ samples }: Scrape): boolean =>
+      samples.keys.every((key, i) => {
+        const [known, timeMs, isStale] = [
+          newest.get(key),
+          samples.timesMs[i] as number,
+          samples.isStaleAt(i),
+        ];
+        if (key.startsWith('dated')) return !isStale;
+        newest.set(key, { timeMs, isStale });
+        return timeMs > (known?.timeMs ?? 0) && !(isStale && (known?.isStale ?? true));
+      });
+    const visible = (): string[] => [...newest].filter(([, { isStale }]) => !isStale).map(([key]) => key);
+    for (let timeMs = 1; timeMs <= 12; timeMs++) {
+      const names = ['a', 'b', 'c', 'dated'].filter(() => randomBelow(random, 3) > 0);
+      const fails = randomBelow(random, 4) === 0;
+      const lines = names.map((name) => `${name}${random.next() < 0.5 ? '{}' : ''} 1${name[1] ? ' 1' : ''}`);
+      if (!apply(await scrape(series, [...lines, fails ? '!' : ''].join('\n'), timeMs))) return seed;
+      const expected = fails ? [] : names.filter((name) => name !== 'dated');
+      const shown = visible().flatMap((key) => (key[1] === '{' ? [key.charAt(0)] : []));
+      if (shown.sort().join() !== expected.join()) return seed;
+    }
+    if (!apply(series.end(12) as Scrape) || visible().length > 0) return seed;
+  }
+  return undefined;
+}
+
+test('a series gets one marker when it disappears, its scrape fails or its target is removed', async () => {
+  expect(await findWrongStaleness(TargetSeries)).toBeUndefined();
+});
+
+test.each<PlantedBug>([
+  ['a failed scrape marks nothing', 'reading?.live ?? new Set()', 'reading?.live ?? this.#live'],
+  ['markers are repeated', 'this.#live = live;', 'this.#live = new Set([...this.#live, ...live]);'],
+  ['a sample with a timestamp gets a marker', 'if (entry.timeMs === undefined)', 'if (true)'],
+  ['the last markers collide with the last scrape', 'this.#lastMs + 1', 'this.#lastMs'],
+])('the model finds a planted bug: %s', async (...bug) => {
+  const imports = { Fault, formatSeriesKey, HostSamples, parseExposition, parseSeries, storedSeriesKey };
+  const planted = loadWithBug('target-series.ts', bug, imports) as { TargetSeries: typeof TargetSeries };
+  expect(await findWrongStaleness(planted.TargetSeries)).toBeDefined();
+});

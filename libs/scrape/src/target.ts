@@ -1,0 +1,139 @@
+/** Scrape targets, and the rules that derive a target's URL, labels and host from what discovery found. */
+import { Fault } from '@ringwatch/kernel';
+import { canonicalSeriesKey, checkHostId, DEFAULT_LIMITS, formatSeriesKey } from '@ringwatch/metrics';
+import type { Labels } from '@ringwatch/metrics';
+import { hostOfSeries } from '@ringwatch/samples';
+
+export interface Target {
+  /** The key of the target's `up` series. Targets with equal ids would write the same series. */
+  readonly id: string;
+  /** May contain credentials. Log it with {@link redactUrl}. */
+  readonly url: string;
+  /** The labels that every series gets, including `job` and `instance`. */
+  readonly labels: Labels;
+  /** The host to which all series of the target belong. */
+  readonly hostId: string;
+  readonly intervalMs: number;
+  readonly timeoutMs: number;
+}
+
+export interface TargetDefaults {
+  /** The id of the host that scrapes. It replaces a loopback address in `instance`. */
+  readonly hostId: string;
+  readonly intervalMs: number;
+  readonly timeoutMs: number;
+}
+
+/** The current result of one source of targets. */
+export interface Discovery {
+  readonly targets: readonly Target[];
+  /** One message for each target or file that could not be used. */
+  readonly problems: readonly string[];
+}
+
+const DEFAULT_JOB = 'scrape';
+const DEFAULT_PATH = '/metrics';
+const PARAM_PREFIX = '__param_';
+const DURATION_MIN_MS = 100;
+const DURATION_MAX_MS = 86_400_000;
+const DURATION = /^(?:(\d+)d)?(?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)?(?:(\d+)ms)?$/;
+const DURATION_UNITS_MS = [86_400_000, 3_600_000, 60_000, 1_000, 1];
+/** Host names, as `URL` normalizes them, that mean "this machine" on every machine. */
+const LOOPBACK_NAME =
+  /^(?:(?:.+\.)?localhost|localhost[46]?(?:\.localdomain6?)?|ip6-(?:localhost|loopback))\.?$/;
+const LOOPBACK_ADDRESS = /^(?:127(?:\.\d+){3}|0\.0\.0\.0|\[::1?\]|\[::ffff:7f\w\w:\w+\])$/;
+
+/**
+ * Parses `URL` or `JOB=URL`. A URL without a path gets `/metrics`.
+ * @throws {Fault} `invalid_argument`.
+ */
+export function targetOfUrl(text: string, defaults: TargetDefaults): Target {
+  const [, job = DEFAULT_JOB, address = ''] = /^(?:([^=/]+)=)?(.*)$/s.exec(text) ?? [];
+  const url = /^https?:\/\//i.test(address) ? URL.parse(address) : null;
+  if (url === null) throw invalid(redactUrl(text), 'expected a URL such as http://localhost:9100/metrics');
+  if (/^\w+:\/\/[^/?]*(?:\?|$)/.test(address)) url.pathname = DEFAULT_PATH;
+  const instance = `${url.hostname}:${url.port || (url.protocol === 'https:' ? 443 : 80)}`;
+  return completeTarget(url, { job, instance }, defaults);
+}
+
+/**
+ * Builds a target from `host:port` and labels in Prometheus' conventions. Labels that start with `__`
+ * configure the request, and are not stored.
+ * @throws {Fault} `invalid_argument`.
+ */
+export function targetOfAddress(address: string, labels: Labels, defaults: TargetDefaults): Target {
+  const scheme = labels['__scheme__'] || 'http';
+  if (scheme !== 'http' && scheme !== 'https')
+    throw invalid(address, `__scheme__ is ${JSON.stringify(scheme)}; use http or https`);
+  const hostPort = /^:\d+$/.test(address) ? `localhost${address}` : address;
+  const url = /[\s/\\?#@]|:$/.test(hostPort) ? null : URL.parse(`${scheme}://${hostPort}`);
+  if (url === null) {
+    const remedy = 'set the scheme and the path with the labels __scheme__ and __metrics_path__';
+    throw invalid(redactUrl(address), `expected host:port; ${remedy}`);
+  }
+  url.pathname = labels['__metrics_path__'] || DEFAULT_PATH;
+  for (const [name, value] of Object.entries(labels))
+    if (name.startsWith(PARAM_PREFIX)) url.searchParams.set(name.slice(PARAM_PREFIX.length), value);
+  const durationMs = (name: string, fallback: number): number =>
+    labels[name] ? parseDurationMs(address, name, labels[name]) : fallback;
+  const stored = Object.entries(labels).filter(([name, value]) => value !== '' && !name.startsWith('__'));
+  return completeTarget(
+    url,
+    { job: DEFAULT_JOB, instance: hostPort, ...Object.fromEntries(stored) },
+    {
+      hostId: defaults.hostId,
+      intervalMs: durationMs('__scrape_interval__', defaults.intervalMs),
+      timeoutMs: durationMs('__scrape_timeout__', defaults.timeoutMs),
+    },
+  );
+}
+
+/** Returns the labels that assign the target at `port` to the host `hostId`. */
+export function labelsOfHost(hostId: string, port: number | string): Labels {
+  const instance = port === '' ? hostId : `${hostId}:${port}`;
+  // A host id that contains a colon cannot be recovered from `instance`.
+  return hostOf({ instance }) === hostId ? { instance } : { instance, host_name: hostId };
+}
+
+/** Removes the credentials and the query, which may contain secrets. */
+export function redactUrl(url: string): string {
+  return url.replace(/(^|\/\/)[^/]*@/, '$1').replace(/\?.*/s, '');
+}
+
+function completeTarget(url: URL, given: Labels, defaults: TargetDefaults): Target {
+  const { instance = '', ...others } = given;
+  const port = /:(\d+)$/.exec(instance)?.[1] ?? '';
+  const labels = isLoopback(instance) ? { ...labelsOfHost(defaults.hostId, port), ...others } : given;
+  const hostId = hostOf(labels);
+  try {
+    const fault = checkHostId(hostId, DEFAULT_LIMITS);
+    if (fault !== undefined) throw fault;
+    const id = canonicalSeriesKey(formatSeriesKey('up', labels));
+    const { intervalMs, timeoutMs } = defaults;
+    return { id, url: url.href, labels, hostId, intervalMs, timeoutMs: Math.min(timeoutMs, intervalMs) };
+  } catch (error) {
+    throw error instanceof Fault ? invalid(redactUrl(url.href), error.detail) : error;
+  }
+}
+
+function hostOf(labels: Labels): string {
+  return hostOfSeries((name) => labels[name]);
+}
+
+function isLoopback(instance: string): boolean {
+  const hostname = URL.parse(`http://${instance}`)?.hostname ?? '';
+  return LOOPBACK_NAME.test(hostname) || LOOPBACK_ADDRESS.test(hostname);
+}
+
+function parseDurationMs(address: string, name: string, text: string): number {
+  const parts = DURATION.exec(text) ?? [];
+  const totalMs = DURATION_UNITS_MS.reduce((sum, unitMs, i) => sum + unitMs * Number(parts[i + 1] ?? 0), 0);
+  if (totalMs >= DURATION_MIN_MS && totalMs <= DURATION_MAX_MS) return totalMs;
+  throw invalid(address, `${name} is ${JSON.stringify(text)}; use a duration from 100ms to 1d, such as 30s`);
+}
+
+function invalid(target: string, problem: string): Fault {
+  return new Fault('invalid_argument', `invalid scrape target ${JSON.stringify(target)}: ${problem}`, {
+    reason: 'scrape_target_invalid',
+  });
+}
