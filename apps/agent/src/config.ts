@@ -4,6 +4,7 @@ import { commonFields, consulTokenFields, durationMsField, urlsField } from '@ri
 import { configFileFields } from '@ringwatch/service/internal';
 import { z } from 'zod';
 import { OPTIONAL_SOURCES } from './extra/slow-sources.ts';
+import { scrapeFields } from './scraping/scrape-fields.ts';
 
 const MIB = 1024 * 1024;
 const address = z.string().regex(/^[^\s:]+:\d{1,5}$|^\[[0-9a-f:]+\]:\d{1,5}$/i, 'expected host:port');
@@ -37,7 +38,7 @@ export const agentConfig = z.object({
   }),
   consulUrl: urlsField(
     ['http', 'https'],
-    'URL of Consul, or of config-sync with embedded Consul, for discovering brokers',
+    'URL of Consul, or of config-sync with embedded Consul, for discovering brokers and scrape targets',
   ),
   ...consulTokenFields(),
   hostId: z
@@ -78,6 +79,7 @@ export const agentConfig = z.object({
     .default([])
     .describe(`Source of metrics to turn off: ${OPTIONAL_SOURCES.join(', ')}`),
   intervalMs: durationMsField(1_000, 'Interval between measurements', { minMs: 100, maxMs: 3_600_000 }),
+  ...scrapeFields(),
   demo: z
     .number()
     .int()
@@ -89,14 +91,14 @@ export const agentConfig = z.object({
     minMs: 0,
     maxMs: DEFAULT_LIMITS.pastMaxMs,
   }),
-  dataDir: z.string().min(1).default('.ringwatch/agent').describe('Folder for the report buffer'),
+  dataDir: z.string().min(1).default('.ringwatch/agent').describe('Folder for the disk buffers'),
   bufferBytesMax: z
     .number()
     .int()
     .min(MIB)
     .default(64 * MIB)
-    .describe('Maximum bytes of unsent reports on disk; beyond it the oldest are dropped'),
-  bufferAgeMaxMs: durationMsField(DEFAULT_LIMITS.pastMaxMs, 'Age at which a buffered report is dropped', {
+    .describe('Maximum bytes on disk of unsent reports, and again of unsent samples; the oldest are dropped'),
+  bufferAgeMaxMs: durationMsField(DEFAULT_LIMITS.pastMaxMs, 'Age at which buffered data is dropped', {
     minMs: 1_000,
   }),
 });

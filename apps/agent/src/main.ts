@@ -20,6 +20,7 @@ import { channelCredentials, tokenCredentials } from '@ringwatch/tls/grpc';
 import { Agent } from './agent.ts';
 import { agentConfig } from './config.ts';
 import { endProcess } from './end-process.ts';
+import { needsScraping, scrapesConsul } from './scraping/scrape-fields.ts';
 
 const NO_BROKERS = 'Consul is unreachable or lists no broker; using the fallback address meanwhile';
 let agent: Agent | undefined;
@@ -43,9 +44,11 @@ await runService(service, async () => {
   await mkdir(dataDir, { recursive: true });
   lifecycle.on('close', 'lock', acquireFileLock(join(dataDir, 'lock')));
   const certificates = processCertificates(config.certificates, 'agent', service, systemClock);
+  const usesConsul = config.brokers === undefined || scrapesConsul(config);
+  const consul = usesConsul ? observeConsul(metrics, consulLoginOf(config, certificates)) : undefined;
   const addresses = await ServiceAddresses.open({
     given: config.brokers,
-    consul: config.brokers ? undefined : observeConsul(metrics, consulLoginOf(config, certificates)),
+    consul,
     service: BROKER_SERVICE,
     fallback: BROKERS_DEFAULT,
     readiness,
@@ -58,7 +61,15 @@ await runService(service, async () => {
     tokenFile === undefined
       ? channelCredentials(certificates)
       : tokenCredentials({ tokenFile, authority, clock: systemClock, logger });
-  const started = new Agent({ config, brokers: addresses.list, credentials, clock: systemClock, logger });
+  const options = { config, brokers: addresses.list, credentials, clock: systemClock, logger };
+  if (needsScraping(config)) {
+    // Loaded on demand, so that an agent without targets does not pay for it in memory.
+    const { Scraping } = await import('./scraping/scraping.ts');
+    const scraping = new Scraping({ ...options, consul });
+    lifecycle.on('drain', 'scraping', () => scraping.close());
+    scraping.publish(metrics, readiness);
+  }
+  const started = new Agent(options);
   agent = started;
   started.publish(metrics, readiness);
   const health = await HealthServer.listen({ ...service, https }, listen, httpPort);

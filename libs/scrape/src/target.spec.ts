@@ -80,7 +80,7 @@ test.each([
 
 test('messages contain no credentials and no query', () => {
   expect(redactUrl('https://user:secret@db-1/m?token=secret')).toBe('https://db-1/m');
-  expect(() => targetOfUrl('ftp://user:secret@db-1', DEFAULTS)).toThrow(
+  expect(() => targetOfUrl('ftp://user:sec/ret@db-1', DEFAULTS)).toThrow(
     'target "ftp://db-1": expected a URL',
   );
 });

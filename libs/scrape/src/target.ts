@@ -50,7 +50,11 @@ const LOOPBACK_ADDRESS = /^(?:127(?:\.\d+){3}|0\.0\.0\.0|\[::1?\]|\[::ffff:7f\w\
 export function targetOfUrl(text: string, defaults: TargetDefaults): Target {
   const [, job = DEFAULT_JOB, address = ''] = /^(?:([^=/]+)=)?(.*)$/s.exec(text) ?? [];
   const url = /^https?:\/\//i.test(address) ? URL.parse(address) : null;
-  if (url === null) throw invalid(redactUrl(text), 'expected a URL such as http://localhost:9100/metrics');
+  if (url === null) {
+    // An unescaped character in the password may be the cause, so everything before the host is hidden.
+    const shown = redactUrl(text.replace(/\/\/.*@/s, '//'));
+    throw invalid(shown, 'expected a URL such as http://localhost:9100/metrics');
+  }
   if (/^\w+:\/\/[^/?]*(?:\?|$)/.test(address)) url.pathname = DEFAULT_PATH;
   const instance = `${url.hostname}:${url.port || (url.protocol === 'https:' ? 443 : 80)}`;
   return completeTarget(url, { job, instance }, defaults);

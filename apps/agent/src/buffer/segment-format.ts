@@ -1,28 +1,25 @@
 /**
- * The binary format of a buffer segment. This module does no I/O.
- *
- * ```
- * file    magic "RWBUF" 0 0, version u8 = 2 (8 bytes), then records
- * record  length u32 | crc32 u32 | time f64 | reports u32 | payload (length bytes)
- * ```
- * All little-endian. `crc32` covers time, reports and payload; `time` is when the record was written, in
- * milliseconds. The payload is a block (docs/internals/formats/block.md), with the keys of a schema in the
- * first record of the segment that uses it. In version 1, which release 529322a wrote, the payload is
- * a protobuf `Batch`.
+ * The binary format of a buffer segment, which docs/internals/formats/agent-buffer.md specifies. This module
+ * does no I/O.
  *
  * 1. A record is atomic: the first bad length or checksum ends the segment (a torn write).
- * 2. Version 1 is read but never written. A segment of any other version is refused.
+ * 2. Earlier versions are read but never written. A segment of a later version is refused.
  *
  * Tested by disk-buffer.spec.ts.
  */
 import { crc32 } from 'node:zlib';
 import { Fault } from '@ringwatch/kernel';
 
-export const SEGMENT_VERSION = 2;
-/** The version whose payload is a protobuf `Batch`. */
-export const BATCH_VERSION = 1;
-const MAGIC = Buffer.from('RWBUF\0\0');
-export const SEGMENT_HEADER = Buffer.from([...MAGIC, SEGMENT_VERSION]);
+export interface SegmentKind {
+  /** Seven ASCII characters. */
+  readonly magic: string;
+  /** The version that is written. */
+  readonly version: number;
+  /** The plural noun for the items, for messages. */
+  readonly noun: string;
+}
+
+export const HEADER_BYTES = 8;
 const RECORD_HEADER_BYTES = 20;
 const CHECKED_FROM = 8;
 /** Maximum size of a record. A record holds one measurement, so a larger length means corruption. */
@@ -30,18 +27,22 @@ export const RECORD_BYTES_MAX = 16 * 1024 * 1024;
 
 export interface SegmentRecord {
   readonly timeMs: number;
-  /** Number of reports in the payload. */
-  readonly reports: number;
+  /** Number of reports or samples in the payload. */
+  readonly items: number;
   /** The payload's offset in the file. */
   readonly offset: number;
   readonly length: number;
 }
 
-export function encodeRecord(timeMs: number, reports: number, payload: Uint8Array): Buffer {
+export function segmentHeader({ magic, version }: SegmentKind): Buffer {
+  return Buffer.from([...Buffer.from(magic), version]);
+}
+
+export function encodeRecord(timeMs: number, items: number, payload: Uint8Array): Buffer {
   const record = Buffer.allocUnsafe(RECORD_HEADER_BYTES + payload.length);
   record.writeUInt32LE(payload.length, 0);
   record.writeDoubleLE(timeMs, 8);
-  record.writeUInt32LE(reports, 16);
+  record.writeUInt32LE(items, 16);
   record.set(payload, RECORD_HEADER_BYTES);
   record.writeUInt32LE(crc32(record.subarray(CHECKED_FROM)), 4);
   return record;
@@ -51,7 +52,7 @@ export function encodeRecord(timeMs: number, reports: number, payload: Uint8Arra
 export function placeRecord(record: Buffer, at: number): SegmentRecord {
   return {
     timeMs: record.readDoubleLE(8),
-    reports: record.readUInt32LE(16),
+    items: record.readUInt32LE(16),
     offset: at + RECORD_HEADER_BYTES,
     length: record.readUInt32LE(0),
   };
@@ -64,26 +65,23 @@ export function placeRecord(record: Buffer, at: number): SegmentRecord {
 export function scanSegment(
   bytes: Buffer,
   path: string,
+  kind: SegmentKind,
 ): {
   readonly version: number;
   readonly records: readonly SegmentRecord[];
   readonly end: number;
 } {
-  if (bytes.length < SEGMENT_HEADER.length) return { version: SEGMENT_VERSION, records: [], end: 0 };
-  const version = bytes[MAGIC.length] as number;
-  if (
-    !bytes.subarray(0, MAGIC.length).equals(MAGIC) ||
-    version < BATCH_VERSION ||
-    version > SEGMENT_VERSION
-  ) {
-    const problem = `it is not a buffer segment of version ${BATCH_VERSION} to ${SEGMENT_VERSION}`;
-    const remedy = 'run the agent that wrote it, or move the file away to start without its reports';
+  if (bytes.length < HEADER_BYTES) return { version: kind.version, records: [], end: 0 };
+  const version = bytes[HEADER_BYTES - 1] as number;
+  if (bytes.toString('latin1', 0, HEADER_BYTES - 1) !== kind.magic || version < 1 || version > kind.version) {
+    const problem = `it is not a buffer segment of version ${kind.version > 1 ? '1 to ' : ''}${kind.version}`;
+    const remedy = `run the agent that wrote it, or move the file away to start without its ${kind.noun}`;
     throw new Fault('failed_precondition', `cannot read ${path}: ${problem}; ${remedy}`, {
       reason: 'buffer_version',
     });
   }
   const records: SegmentRecord[] = [];
-  let at = SEGMENT_HEADER.length;
+  let at = HEADER_BYTES;
   while (bytes.length - at >= RECORD_HEADER_BYTES) {
     const record = placeRecord(bytes.subarray(at), at);
     const end = record.offset + record.length;

@@ -1,0 +1,243 @@
+/**
+ * A disk queue of unacknowledged items, which survives a restart of the agent or the brokers. An item is a
+ * report or a sample, and a record holds several.
+ *
+ * 1. Size and age are limited. The oldest segment is deleted first, and its items count as dropped.
+ * 2. Records are read oldest first, and a segment is deleted once all its records are acknowledged. A restart
+ *    therefore resends at most one segment, and brokers discard the duplicates.
+ * 3. Writes are not fsynced, so a power failure can lose the last few seconds.
+ * 4. A torn tail is ignored at startup. Segments of an earlier process are never appended to.
+ *
+ * I/O is deliberately synchronous: it is a few kilobytes per second, and no state can change between a check
+ * and a write.
+ */
+import {
+  closeSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readSync,
+  unlinkSync,
+  writeSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { Fault, type Clock } from '@ringwatch/kernel';
+import {
+  encodeRecord,
+  HEADER_BYTES,
+  placeRecord,
+  scanSegment,
+  segmentHeader,
+  type SegmentKind,
+  type SegmentRecord,
+} from './segment-format.ts';
+
+export interface SegmentQueueOptions {
+  readonly folder: string;
+  readonly bytesMax: number;
+  readonly ageMaxMs: number;
+  readonly clock: Clock;
+  /** Default 256 KiB. */
+  readonly segmentBytes?: number;
+}
+
+/** Converts the payloads of one segment. It may keep state between the segment's records. */
+export interface PayloadCodec<T> {
+  encode(content: T): Uint8Array;
+  decode(payload: Buffer): T;
+}
+
+export interface SegmentFormat<T> extends SegmentKind {
+  codecOf(version: number): PayloadCodec<T>;
+}
+
+/** Records handed out for sending. Call `done` when their outcome is known, so that they can be deleted. */
+export interface TakenRecords<T> {
+  readonly contents: readonly T[];
+  /** The number of items in the records. */
+  readonly items: number;
+  /** True once the size or age limit has deleted the records. */
+  isDropped(): boolean;
+  done(): void;
+}
+
+interface Entry {
+  readonly record: SegmentRecord;
+  state: 'waiting' | 'taken' | 'done';
+}
+
+interface Segment<T> {
+  readonly path: string;
+  readonly fd: number;
+  bytes: number;
+  readonly entries: Entry[];
+  readonly codec: PayloadCodec<T>;
+}
+
+const SEGMENT_BYTES = 256 * 1024;
+const SUFFIX = '.segment';
+
+export class SegmentQueue<T> {
+  readonly #format: SegmentFormat<T>;
+  readonly #options: SegmentQueueOptions;
+  /** Oldest first. The last segment is the active one, if this process created it. */
+  readonly #segments: Segment<T>[] = [];
+  #active: Segment<T> | undefined;
+  #nextId = 1;
+  #dropped = 0;
+
+  /** Recovers existing segments. @throws {Fault} `failed_precondition` for an unsupported format version. */
+  constructor(format: SegmentFormat<T>, options: SegmentQueueOptions) {
+    this.#format = format;
+    this.#options = options;
+    mkdirSync(options.folder, { recursive: true });
+    for (const name of readdirSync(options.folder)
+      .filter((each) => each.endsWith(SUFFIX))
+      .sort()) {
+      this.#nextId = Number.parseInt(name, 10) + 1;
+      this.#recover(join(options.folder, name));
+    }
+    this.#enforceBounds();
+  }
+
+  /** Bytes on disk. */
+  get bytes(): number {
+    return this.#segments.reduce((sum, segment) => sum + segment.bytes, 0);
+  }
+
+  /** The number of unacknowledged items. */
+  get waiting(): number {
+    return this.#segments.reduce((sum, segment) => sum + itemsLeft(segment.entries), 0);
+  }
+
+  /** The number of items dropped since startup because of the size or age limit. */
+  get dropped(): number {
+    return this.#dropped;
+  }
+
+  /** Appends one record. @throws the disk error; a partial record is never read back. */
+  appendRecord(content: T, items: number): void {
+    const { clock, segmentBytes = SEGMENT_BYTES } = this.#options;
+    if (this.#active === undefined || this.#active.bytes >= segmentBytes) this.#active = this.#openSegment();
+    const segment = this.#active;
+    const record = encodeRecord(clock.nowMs(), items, segment.codec.encode(content));
+    try {
+      writeAll(segment.fd, record, segment.bytes);
+    } catch (error) {
+      this.#active = undefined; // The next write starts a new segment; recovery ignores the torn tail.
+      throw error;
+    }
+    segment.entries.push({ record: placeRecord(record, segment.bytes), state: 'waiting' });
+    segment.bytes += record.length;
+    this.#enforceBounds();
+  }
+
+  /**
+   * Returns the oldest waiting records up to the limits, but at least one, or undefined if none is waiting.
+   */
+  takeRecords(itemsMax: number, bytesMax: number): TakenRecords<T> | undefined {
+    this.#enforceBounds();
+    for (const segment of this.#segments) {
+      const entries: Entry[] = [];
+      let count = 0;
+      let bytes = 0;
+      for (const entry of segment.entries) {
+        if (entry.state !== 'waiting') continue;
+        count += entry.record.items;
+        bytes += entry.record.length;
+        if (entries.length > 0 && (count > itemsMax || bytes > bytesMax)) break;
+        entries.push(entry);
+      }
+      if (entries.length === 0) continue;
+      // Mark the records first, so that an unreadable record is not retried forever.
+      for (const entry of entries) entry.state = 'taken';
+      return {
+        contents: entries.map((entry) => read(segment, entry.record)),
+        items: itemsLeft(entries),
+        isDropped: () => !this.#segments.includes(segment),
+        done: () => this.#done(segment, entries),
+      };
+    }
+    return undefined;
+  }
+
+  /** Closes the files, and deletes segments that are fully acknowledged. */
+  close(): void {
+    this.#active = undefined;
+    for (const segment of this.#segments.slice()) {
+      if (isAcknowledged(segment)) this.#remove(segment);
+      else closeSync(segment.fd);
+    }
+    this.#segments.length = 0;
+  }
+
+  #done(segment: Segment<T>, entries: readonly Entry[]): void {
+    for (const entry of entries) entry.state = 'done';
+    if (segment !== this.#active && isAcknowledged(segment)) this.#remove(segment);
+  }
+
+  #recover(path: string): void {
+    const { version, records, end } = scanSegment(readFileSync(path), path, this.#format);
+    const segment = newSegment(path, openSync(path, 'r'), end, this.#format.codecOf(version));
+    for (const record of records) segment.entries.push({ record, state: 'waiting' });
+    this.#segments.push(segment);
+    if (records.length === 0) this.#remove(segment);
+  }
+
+  #openSegment(): Segment<T> {
+    const previous = this.#active;
+    const path = join(this.#options.folder, `${String(this.#nextId++).padStart(12, '0')}${SUFFIX}`);
+    const codec = this.#format.codecOf(this.#format.version);
+    const segment = newSegment(path, openSync(path, 'wx+'), HEADER_BYTES, codec);
+    writeAll(segment.fd, segmentHeader(this.#format), 0);
+    this.#segments.push(segment);
+    if (previous !== undefined && isAcknowledged(previous)) this.#remove(previous);
+    return segment;
+  }
+
+  /** Drops the oldest segments while the size or age limit is exceeded, and counts their items. */
+  #enforceBounds(): void {
+    const { bytesMax, ageMaxMs, clock } = this.#options;
+    for (let oldest = this.#segments[0]; oldest !== undefined; oldest = this.#segments[0]) {
+      const newestMs = oldest.entries.at(-1)?.record.timeMs ?? Number.POSITIVE_INFINITY;
+      const tooOld = newestMs < clock.nowMs() - ageMaxMs;
+      if (!tooOld && (this.bytes <= bytesMax || oldest === this.#active)) return;
+      this.#dropped += itemsLeft(oldest.entries);
+      this.#remove(oldest);
+    }
+  }
+
+  #remove(segment: Segment<T>): void {
+    if (segment === this.#active) this.#active = undefined;
+    const at = this.#segments.indexOf(segment);
+    if (at < 0) return; // The segment was dropped while its records were in flight.
+    this.#segments.splice(at, 1);
+    closeSync(segment.fd);
+    unlinkSync(segment.path);
+  }
+}
+
+function newSegment<T>(path: string, fd: number, bytes: number, codec: PayloadCodec<T>): Segment<T> {
+  return { path, fd, bytes, entries: [], codec };
+}
+
+function isAcknowledged({ entries }: Segment<unknown>): boolean {
+  return entries.every(({ state }) => state === 'done');
+}
+
+function itemsLeft(entries: readonly Entry[]): number {
+  return entries.reduce((sum, { record, state }) => sum + (state === 'done' ? 0 : record.items), 0);
+}
+
+function read<T>(segment: Segment<T>, record: SegmentRecord): T {
+  const payload = Buffer.allocUnsafe(record.length);
+  const length = readSync(segment.fd, payload, 0, record.length, record.offset);
+  if (length !== record.length)
+    throw new Fault('data_loss', `the buffer segment ${segment.path} was truncated`);
+  return segment.codec.decode(payload);
+}
+
+function writeAll(fd: number, bytes: Buffer, position: number): void {
+  for (let at = 0; at < bytes.length;) at += writeSync(fd, bytes, at, bytes.length - at, position + at);
+}

@@ -1,0 +1,134 @@
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { Fault } from '@ringwatch/kernel';
+import { FakeClock, MemoryLogger } from '@ringwatch/kernel/fake';
+import { decodeSampleBatch, HostSamples } from '@ringwatch/samples';
+import type { Scrape } from '@ringwatch/scrape';
+import { SampleBuffer } from './sample-buffer.ts';
+import { REFUSAL_SHOWN_MS, RETRY_MAX_MS, SampleShipper } from './sample-shipper.ts';
+
+const AGE_MAX_MS = 600_000;
+
+function scrapeAt(timeMs: number, series = 1): Scrape {
+  const samples = new HostSamples('web-1');
+  for (let i = 0; i < series; i++) samples.add(`a{i="${i}",instance="web-1:1"}`, timeMs, i);
+  return { samples, metadata: [] };
+}
+
+function freshFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'ringwatch-samples-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  return folder;
+}
+
+function setUp(folder = freshFolder()) {
+  const [clock, logger] = [new FakeClock(), new MemoryLogger()];
+  const buffer = new SampleBuffer({ folder, bytesMax: 1e7, ageMaxMs: AGE_MAX_MS, clock });
+  const broker = {
+    failure: undefined as Fault | undefined,
+    refusal: undefined as Fault | undefined,
+    stored: [] as HostSamples[],
+    async send(bytes: Buffer) {
+      if (this.failure !== undefined) throw this.failure;
+      const { batch } = decodeSampleBatch(bytes);
+      if (this.refusal !== undefined) return { written: 0, refused: batch.size, firstFault: this.refusal };
+      this.stored.push(...batch.hosts);
+      return { written: batch.size, refused: 0, firstFault: undefined };
+    },
+  };
+  const shipper = new SampleShipper(buffer, broker, clock, logger);
+  const close = (): Promise<void> => shipper.close().then(() => buffer.close());
+  onTestFinished(close);
+  const add = (scrape: Scrape): void => {
+    buffer.append(scrape);
+    shipper.pump();
+  };
+  return { folder, clock, logger, buffer, broker, shipper, add, close };
+}
+
+test('samples survive an outage and a restart, and arrive in order in few requests', async () => {
+  const first = setUp();
+  first.broker.failure = new Fault('unavailable', 'cannot connect');
+  for (const timeMs of [1, 2, 3]) first.add(scrapeAt(timeMs));
+  await first.clock.advance(30_000);
+  await first.close();
+
+  const { clock, broker, shipper, buffer, close, folder } = setUp(first.folder);
+  expect(buffer.waiting).toBe(3);
+  shipper.pump();
+  await clock.advance(0);
+  expect(broker.stored.map(({ timesMs }) => timesMs)).toEqual([[1, 2, 3]]);
+  await close();
+  expect(readdirSync(folder)).toEqual([]);
+});
+
+test('a scrape that exceeds one message arrives whole', async () => {
+  const { clock, broker, shipper, add } = setUp();
+  const scrape = scrapeAt(1, 30_000);
+  add(scrape);
+  await clock.advance(0);
+  expect(broker.stored.length).toBeGreaterThan(1);
+  expect(broker.stored.flatMap(({ keys }) => keys)).toEqual(scrape.samples.keys);
+  expect(shipper.counts).toEqual({ stored: 30_000, refused: 0 });
+});
+
+test.each([
+  [
+    new Fault('unavailable', 'run ringwatch finalise', { reason: 'old_cluster_version' }),
+    'ringwatch finalise',
+  ],
+  [new Fault('unimplemented', 'no such method'), 'upgrade all brokers and run ringwatch finalise'],
+  [new Fault('unauthenticated', 'the token has expired'), 'the token has expired'],
+])('samples wait until an operator has repaired %s', async (failure, message) => {
+  const { clock, logger, broker, shipper, add } = setUp();
+  broker.failure = failure;
+  add(scrapeAt(1));
+  await clock.advance(50_000);
+  expect(shipper.problem).toContain(message);
+  expect(logger.lines).toMatchObject([{ level: 'warn', fields: { detail: shipper.problem } }]);
+  broker.failure = undefined;
+  await clock.advance(RETRY_MAX_MS);
+  expect([shipper.counts.stored, shipper.problem]).toEqual([1, undefined]);
+});
+
+test('samples of a host outside the token are dropped, and the log names the remedy', async () => {
+  const { clock, logger, buffer, broker, shipper, add } = setUp();
+  broker.refusal = new Fault('permission_denied', 'for web-2 only', { reason: 'host_not_permitted' });
+  for (const timeMs of [1, 2]) add(scrapeAt(timeMs));
+  await clock.advance(0);
+  expect([shipper.counts.refused, buffer.waiting]).toEqual([2, 0]);
+  expect(shipper.problem).toMatch(/for web-2 only.*allow that host in the agent's token/);
+  expect(logger.lines).toMatchObject([{ fields: { reason: 'host_not_permitted', detail: shipper.problem } }]);
+  await clock.advance(REFUSAL_SHOWN_MS);
+  expect(shipper.problem).toBeUndefined();
+});
+
+test('a batch that keeps failing blocks later samples only until the age limit', async () => {
+  const { clock, buffer, broker, add } = setUp();
+  broker.failure = new Fault('internal', 'a bug');
+  add(scrapeAt(1));
+  await clock.advance(AGE_MAX_MS + 1);
+  expect(buffer.take()).toBeUndefined();
+  add(scrapeAt(2));
+  broker.failure = undefined;
+  await clock.advance(RETRY_MAX_MS);
+  expect([buffer.dropped, broker.stored.map(({ timesMs }) => timesMs)]).toEqual([1, [[2]]]);
+});
+
+test('a segment of version 1 is read', async () => {
+  const folder = freshFolder();
+  const segment = [
+    'UldTTVAAAAEuAAAAuZdzaAAAgFb+vHhCAgAAAGNkAAJGKE5kAjIEgbi0oDozr7gk',
+    'MS851VYpUamWCygGBB/sUWkGBwj/Rz3MBAA=',
+  ].join('');
+  writeFileSync(join(folder, '000000000001.segment'), Buffer.from(segment, 'base64'));
+  const { clock, broker, shipper } = setUp(folder);
+  shipper.pump();
+  await clock.advance(0);
+  expect(broker.stored).toMatchObject([
+    { hostId: 'a', keys: ['up{instance="a"}', 'up{instance="a"}'], timesMs: [1, 2], values: [1, Number.NaN] },
+  ]);
+  expect(broker.stored[0]?.isStaleAt(1)).toBe(true);
+});

@@ -1,0 +1,127 @@
+/** The agent's pipeline for exporters: discover targets, scrape them, buffer the samples and send them. */
+import type { IngestStreamOptions } from '@ringwatch/broker-client';
+import { SampleClient } from '@ringwatch/broker-client/internal';
+import { ConsulWatches, type ConsulOptions } from '@ringwatch/consul-client';
+import { Fault, toFault, type Clock, type Logger } from '@ringwatch/kernel';
+import { discoverConsul, discoverFiles, Scraper, targetOfUrl } from '@ringwatch/scrape';
+import type { Discovery, Scrape, TargetDefaults } from '@ringwatch/scrape';
+import type { Metrics, Readiness } from '@ringwatch/service';
+import type { AgentConfig } from '../config.ts';
+import { SampleBuffer } from './sample-buffer.ts';
+import { SampleShipper } from './sample-shipper.ts';
+import { sampleFolderOf, scrapesConsul } from './scrape-fields.ts';
+
+export interface ScrapingOptions extends Pick<IngestStreamOptions, 'brokers' | 'credentials'> {
+  readonly config: AgentConfig;
+  readonly consul: ConsulOptions | undefined;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+export class Scraping {
+  readonly #logger: Logger;
+  readonly #buffer: SampleBuffer;
+  readonly #client: SampleClient;
+  readonly #shipper: SampleShipper;
+  readonly #scraper: Scraper;
+  readonly #stop = new AbortController();
+  #watches: ConsulWatches | undefined;
+  #lost = 0;
+  #diskFault: string | undefined;
+
+  /** Starts scraping. @throws {Fault} for an invalid flag, or if the buffer's folder cannot be used. */
+  constructor(options: ScrapingOptions) {
+    const { config, consul, brokers, credentials, clock, logger } = options;
+    const { hostId, scrapeIntervalMs: intervalMs, scrapeTimeoutMs: timeoutMs } = config;
+    const defaults = { hostId, intervalMs, timeoutMs };
+    const targets = (config.scrape ?? []).map((text) => targetOfUrl(text, defaults));
+    checkConsulFlags(config, consul);
+    this.#logger = logger;
+    this.#buffer = new SampleBuffer({
+      folder: sampleFolderOf(config.dataDir),
+      bytesMax: config.bufferBytesMax,
+      ageMaxMs: config.bufferAgeMaxMs,
+      clock,
+    });
+    this.#client = new SampleClient({ brokers, credentials, key: hostId });
+    this.#shipper = new SampleShipper(this.#buffer, this.#client, clock, logger);
+    this.#scraper = new Scraper({
+      bytesMax: config.scrapeBytesMax,
+      samplesMax: config.scrapeSamplesMax,
+      onScrape: (scrape) => this.#bufferSamples(scrape),
+      clock,
+      logger,
+    });
+    this.#scraper.setTargets('--scrape', { targets, problems: [] });
+    this.#discover(options, defaults);
+    this.#shipper.pump();
+  }
+
+  /** Registers the metrics and readiness checks of scraping. */
+  publish(metrics: Metrics, readiness: Readiness): void {
+    const [buffer, { counts }] = [this.#buffer, this.#shipper];
+    metrics.gauges('agent_scrape_targets', 'Targets by the result of their last scrape', ['health'], () =>
+      (['up', 'down', 'unknown'] as const).map((health) => [{ health }, this.#scraper.countTargets(health)]),
+    );
+    metrics.gauge(
+      'agent_buffered_samples',
+      'Samples that no broker has acknowledged',
+      [],
+      () => buffer.waiting,
+    );
+    metrics.gauge('agent_sample_buffer_bytes', 'Bytes of the sample buffer on disk', [], () => buffer.bytes);
+    metrics.counter('agent_stored_samples_total', 'Samples that a broker stored', [], () => counts.stored);
+    metrics.counter('agent_refused_samples_total', 'Samples permanently refused', [], () => counts.refused);
+    metrics.counter(
+      'agent_dropped_samples_total',
+      'Samples dropped because of buffer limits or disk errors',
+      [],
+      () => buffer.dropped + this.#lost,
+    );
+    readiness.watchProblem('targets', () => this.#scraper.problems.join('; ') || undefined);
+    readiness.watchProblem('samples', () => this.#diskFault ?? this.#shipper.problem);
+  }
+
+  /** Leaves unacknowledged samples on disk. */
+  async close(): Promise<void> {
+    this.#stop.abort();
+    this.#scraper.close();
+    this.#watches?.close();
+    await this.#shipper.close();
+    this.#client.close();
+    this.#buffer.close();
+  }
+
+  #discover({ config, consul, clock }: ScrapingOptions, defaults: TargetDefaults): void {
+    const { signal } = this.#stop;
+    const listenerOf = (source: string) => (found: Discovery) => this.#scraper.setTargets(source, found);
+    for (const pattern of config.scrapeFile)
+      void discoverFiles({ pattern, defaults, clock, onChange: listenerOf(`file ${pattern}`) }, signal);
+    if (consul === undefined || !scrapesConsul(config)) return;
+    const { scrapeConsulService: services, scrapeConsulTag: tags, scrapeConsulNode: node } = config;
+    const watches = (this.#watches = new ConsulWatches(consul));
+    discoverConsul({ watches, services, tags, node, defaults, onChange: listenerOf('Consul') }, signal);
+  }
+
+  /** On a disk error the samples are dropped and counted, and scraping continues. */
+  #bufferSamples(scrape: Scrape): void {
+    try {
+      this.#buffer.append(scrape);
+      this.#diskFault = undefined;
+    } catch (error) {
+      this.#lost += scrape.samples.size;
+      if (this.#diskFault === undefined) this.#logger.error({ error }, 'cannot buffer samples');
+      this.#diskFault = toFault(error).detail;
+    }
+    this.#shipper.pump();
+  }
+}
+
+function checkConsulFlags(config: AgentConfig, consul: ConsulOptions | undefined): void {
+  if (scrapesConsul(config) && consul === undefined)
+    throw new Fault('invalid_argument', "cannot scrape targets from Consul's catalog: set --consul-url");
+  if (!scrapesConsul(config) && config.scrapeConsulNode !== undefined) {
+    const remedy = 'add --scrape-consul-service or --scrape-consul-tag';
+    throw new Fault('invalid_argument', `--scrape-consul-node selects no service: ${remedy}`);
+  }
+}
