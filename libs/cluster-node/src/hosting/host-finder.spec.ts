@@ -2,6 +2,7 @@ import { Fault, silentLogger } from '@ringwatch/kernel';
 import { FakeClock } from '@ringwatch/kernel/fake';
 import { PartitionState } from '@ringwatch/partition';
 import { loadReport } from '@ringwatch/replica/fake';
+import { MemoryPages, type HostSamples } from '@ringwatch/samples';
 import { expect, test } from 'vitest';
 import { HostFinder } from './host-finder.ts';
 
@@ -24,4 +25,41 @@ test('the hosts of local partitions are found once, although another store is un
   await clock.advance(60_000);
   await finder.stop();
   expect(found).toEqual([3]);
+});
+
+test('the span of stored samples is restored, unless the log knows it or deleted the host', async () => {
+  const clock = new FakeClock();
+  const nowMs = clock.nowMs();
+  const pages = new MemoryPages(clock);
+  const timestamps = Float64Array.from({ length: 200 }, (_, i) => nowMs - (200 - i) * 300_000);
+  const series = [{ key: 'up', timestamps, values: timestamps.map((_, i) => i) }];
+  const hosts = ['lost', 'resumed', 'known', 'deleted'].map((hostId) => ({ hostId, series }));
+  await pages.writeSamples(hosts, { retentionMs: () => 86_400_000 });
+  const state = new PartitionState({ newHostsPerHourMax: 10, newSchemasPerHostHourMax: 10 });
+  state.forgotten.set('deleted', 1);
+  for (const [hostId, firstMs] of [
+    ['resumed', nowMs],
+    ['known', timestamps[0]],
+  ] as const)
+    state.hosts.add({ hostId, firstSeenMs: nowMs, samples: { firstMs } } as never);
+  const found: Record<string, number[]> = {};
+  const submitSamples = async ({ hosts }: { hosts: readonly HostSamples[] }) => {
+    for (const { hostId, values } of hosts) found[hostId] = [Math.min(...values), Math.max(...values)];
+    return { accepted: 1 };
+  };
+  const partitions = {
+    local: new Map([[0, { replica: { isLeading: true, knowsTarget: true, state, submitSamples } }]]),
+    partitionOf: () => 0,
+    writes: { acceptsSamples: true },
+  };
+  const store = {
+    hostIds: async () => [],
+    pageHostIds: async () => pages.hostIds,
+    pages: pages.pages.bind(pages),
+  };
+  const stores = () => [store] as never;
+  const finder = new HostFinder({ partitions: partitions as never, stores, clock, logger: silentLogger });
+  await clock.advance(60_000);
+  await finder.stop();
+  expect(found).toEqual({ lost: [0, 199], resumed: [0, 199] });
 });

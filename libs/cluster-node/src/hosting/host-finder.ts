@@ -1,15 +1,16 @@
 /**
  * Rebuilds the host table after the log was lost. Each host that a store knows and the new log does not is
- * restored by submitting its newest report again.
+ * restored by submitting its newest report again, and its oldest and newest samples.
  */
 import { toFault, type Clock, type Logger } from '@ringwatch/kernel';
 import { Block, encodeBlock } from '@ringwatch/metrics';
 import type { MetricsStore } from '@ringwatch/metrics-store';
 import type { PartitionState } from '@ringwatch/partition';
 import type { Partitions } from './partitions.ts';
+import { readSpan, type PagedStore } from './stored-span.ts';
 
 export interface HostFinderOptions {
-  readonly partitions: Pick<Partitions, 'local' | 'partitionOf' | 'submitHere'>;
+  readonly partitions: Pick<Partitions, 'local' | 'partitionOf' | 'submitHere' | 'writes'>;
   /** Returns the stores to search. */
   readonly stores: () => readonly MetricsStore[];
   readonly clock: Clock;
@@ -74,14 +75,18 @@ export class HostFinder {
 
   /** @returns how many hosts were found. */
   async #search(store: MetricsStore, lost: ReadonlySet<number>): Promise<number> {
-    let found = 0;
-    for (let offset = 0, more = true; more && !this.#isOver; offset += PAGE) {
-      const hostIds = await store.hostIds(offset, PAGE);
-      more = hostIds.length === PAGE;
-      const restored = await Promise.all(hostIds.map((hostId) => this.#find(hostId, store, lost)));
-      found += restored.filter(Boolean).length;
-    }
-    return found;
+    const found = new Set<string>();
+    const search = async (list: MetricsStore['hostIds'], find: (hostId: string) => Promise<boolean>) => {
+      for (let offset = 0, more = true; more && !this.#isOver; offset += PAGE) {
+        const hostIds = await list(offset, PAGE);
+        more = hostIds.length === PAGE;
+        await Promise.all(hostIds.map(async (hostId) => (await find(hostId)) && found.add(hostId)));
+      }
+    };
+    await search(store.hostIds.bind(store), (hostId) => this.#find(hostId, store, lost));
+    if (isPaged(store) && this.#options.partitions.writes.acceptsSamples)
+      await search(store.pageHostIds.bind(store), (hostId) => this.#findSamples(hostId, store, lost));
+    return found.size;
   }
 
   /** Returns true if the whole log was written after this process started. */
@@ -91,13 +96,17 @@ export class HostFinder {
     return true;
   }
 
-  /** Restores one host. Returns false if it is known, deleted, or in a partition that is not searched. */
+  /** Restores a host's newest report. Returns false if the log has one, or the host is not searched. */
   async #find(hostId: string, store: MetricsStore, lost: ReadonlySet<number>): Promise<boolean> {
     const { partitions } = this.#options;
     const partition = partitions.partitionOf(hostId);
     const isMissing = (): boolean => {
       const state = partitions.local.get(partition)?.replica.state;
-      return state !== undefined && state.hosts.get(hostId) === undefined && !state.forgotten.has(hostId);
+      return (
+        state !== undefined &&
+        state.hosts.get(hostId)?.latestSchema === undefined &&
+        !state.forgotten.has(hostId)
+      );
     };
     if (!lost.has(partition) || !isMissing()) return false;
     const latest = (await store.host(hostId))?.latest;
@@ -106,4 +115,20 @@ export class HostFinder {
     await partitions.submitHere(partition, { block, schemas: [latest.schema], records: [block.start] });
     return true;
   }
+
+  /** Restores the time span of a host's samples, even if its sender has already sent newer ones. */
+  async #findSamples(hostId: string, store: PagedStore, lost: ReadonlySet<number>): Promise<boolean> {
+    const { partitions, clock } = this.#options;
+    const partition = partitions.partitionOf(hostId);
+    const replica = lost.has(partition) ? partitions.local.get(partition)?.replica : undefined;
+    if (replica === undefined || replica.state.forgotten.has(hostId)) return false;
+    const knownSinceMs = replica.state.hosts.get(hostId)?.samples?.firstMs ?? Infinity;
+    const span = await readSpan(store, hostId, knownSinceMs, clock.nowMs());
+    if (span === undefined || replica.state.forgotten.has(hostId)) return false;
+    return (await replica.submitSamples({ hosts: [span], metadata: [] })).accepted > 0;
+  }
+}
+
+function isPaged(store: MetricsStore): store is MetricsStore & PagedStore {
+  return 'pageHostIds' in store;
 }
