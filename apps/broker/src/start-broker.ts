@@ -21,6 +21,7 @@ import { acquireFileLock, systemClock } from '@ringwatch/kernel/system';
 import { LIMITS_CEILING } from '@ringwatch/metrics';
 import { hasRawReports } from '@ringwatch/metrics-store/internal';
 import { inspectLegacyFolder, migrationGap, type LegacyFolder, type Migration } from '@ringwatch/migration';
+import { METRICS_SERVICE, otlpDefinition } from '@ringwatch/otlp';
 import { parseRedisUrl } from '@ringwatch/redis-client';
 import {
   Clients,
@@ -72,10 +73,13 @@ function rolesOf(path: string): readonly Role[] {
   return /\/(DeleteHost|GetClientUses)$/.test(path) ? ['gateway', 'operator'] : ROLES;
 }
 
-/** The methods that an agent needs. They apply a certificate's host limit through `Reporters`. */
+/**
+ * The methods that agents and other senders need. They apply a certificate's host limit through `Reporters`.
+ */
 const enforcesHostLimit = (path: string): boolean =>
   /\.(IngestService\/(Push|PushSamples|Upload)|RoutingService\/GetLeaders)$/.test(path) ||
-  /\.MonitorService\/(GetMetrics|GetLatest)$/.test(path);
+  /\.MonitorService\/(GetMetrics|GetLatest)$/.test(path) ||
+  path === `/${METRICS_SERVICE}/Export`;
 
 /** The readiness check that fails until the broker accepts reports. */
 const STARTING = 'start';
@@ -254,7 +258,7 @@ function grpcOf({ access }: ServiceProcess, certificates: Certificates | undefin
   const guests = tokenInterceptor(access, ROUTE_RIGHTS);
   return {
     package: PACKAGE,
-    packageDefinition,
+    packageDefinition: { ...packageDefinition, ...otlpDefinition },
     ...guardedGrpc(certificates, { rolesOf, enforcesHostLimit, guests }),
   };
 }

@@ -8,6 +8,7 @@ import type { RouteRights } from '@ringwatch/service/nest';
 import type { SettingsHolder } from '../settings.ts';
 import { IngestController } from './ingest.controller.ts';
 import { IngestMetrics } from './ingest-metrics.ts';
+import { OtlpController } from './otlp.controller.ts';
 import { RemoteWriteController } from './remote-write.controller.ts';
 import { ReportsController } from './reports.controller.ts';
 import { RoutingController } from './routing.controller.ts';
@@ -18,6 +19,8 @@ import { SelfReportController } from './self-report.controller.ts';
 export const INGEST_RIGHTS: RouteRights = {
   'POST /api/v1/reports': 'report',
   'POST /api/v1/write': 'report',
+  'POST /otlp/v1/metrics': 'report',
+  'CALL /opentelemetry.proto.collector.metrics.v1.MetricsService/Export': 'report',
   'CALL /ringwatch.v1.IngestService/*': 'report',
   'CALL /ringwatch.v1.RoutingService/*': 'report',
   'CALL /ringwatch.v1.SelfReportService/*': 'member',
@@ -55,6 +58,7 @@ export class IngestModule {
       module: IngestModule,
       controllers: [
         IngestController,
+        OtlpController,
         RemoteWriteController,
         ReportsController,
         RoutingController,

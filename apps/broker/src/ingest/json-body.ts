@@ -66,7 +66,8 @@ function jsonLimitsOf({ reportsPerRequestMax, metricsPerReportMax, jsonDepthMax 
   };
 }
 
-async function inflate(body: Buffer, encoding: string | undefined, maxBytes: number): Promise<Buffer> {
+/** @throws {Fault} `invalid_argument`: `unsupported_media_type`, `body_too_large`, `malformed_gzip`. */
+export async function inflate(body: Buffer, encoding: string | undefined, maxBytes: number): Promise<Buffer> {
   // Content codings are case-insensitive, and x-gzip is an alias of gzip (RFC 9110, 8.4.1).
   const coding = (encoding ?? 'identity').trim().toLowerCase();
   if (coding === 'identity' || coding === '') return body;

@@ -7,6 +7,7 @@ import { ClusterController } from '../cluster/cluster.controller.ts';
 import { HostsController } from '../query/hosts.controller.ts';
 import { openApiDocument } from './openapi.ts';
 import { RecoveryController } from '../cluster/recovery.controller.ts';
+import { OtlpController } from '../ingest/otlp.controller.ts';
 import { RemoteWriteController } from '../ingest/remote-write.controller.ts';
 import { ReportsController } from '../ingest/reports.controller.ts';
 import { SnapshotsController } from '../backup/snapshots.controller.ts';
@@ -17,6 +18,7 @@ const CONTROLLERS = [
   BackupController,
   ClusterController,
   HostsController,
+  OtlpController,
   RecoveryController,
   RemoteWriteController,
   ReportsController,

@@ -59,6 +59,12 @@ export function openApiDocument(): object {
           requestBody: { required: true, content: { 'application/x-protobuf': {} } },
         },
       },
+      '/otlp/v1/metrics': {
+        post: {
+          ...operation('exportOtlp', 'Stores samples: OTLP metrics, optionally with gzip', z.looseObject({})),
+          requestBody: { required: true, content: { 'application/x-protobuf': {}, 'application/json': {} } },
+        },
+      },
       '/api/v1/hosts/{hostId}': {
         delete: {
           ...operation('deleteHost', 'Deletes a host with its reports and history'),

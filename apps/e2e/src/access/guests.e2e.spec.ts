@@ -27,6 +27,7 @@ const ALL: readonly Role[] = ['broker', 'gateway', 'config-sync', 'agent', 'oper
 /** The roles whose certificates may call each method. A new method must be added here explicitly. */
 const CALLERS: Readonly<Record<(typeof APPS)[number], Readonly<Record<string, readonly Role[]>>>> = {
   broker: {
+    '/opentelemetry.proto.collector.metrics.v1.MetricsService/Export': ALL,
     'IngestService/Push': ALL,
     'IngestService/PushSamples': ALL,
     'IngestService/Upload': ALL,
@@ -137,6 +138,9 @@ function showing(own?: CertificateTexts): ChannelCredentials {
   return credentials.createSsl(Buffer.from(authority.certificate), key, certificate);
 }
 
+/** `CALLERS` has the full path of a method outside our package. */
+const pathOf = (method: string): string => (method.startsWith('/') ? method : `/ringwatch.v1.${method}`);
+
 const bytes = (value: Buffer): Buffer => value;
 
 function clientOf(app: string, shown: ChannelCredentials): Client {
@@ -188,9 +192,7 @@ test.each(APPS)('%s enforces the role of a certificate', async (name) => {
   expect(methods.toSorted()).toEqual(Object.keys(CALLERS[name]));
   const answersTo = async (own: CertificateTexts): Promise<readonly string[]> => {
     const client = clientOf(name, showing(own));
-    const calls = methods.map(
-      async (method) => `${method}: ${await call(client, `/ringwatch.v1.${method}`)}`,
-    );
+    const calls = methods.map(async (method) => `${method}: ${await call(client, pathOf(method))}`);
     return Promise.all(calls).finally(() => client.close());
   };
   for (const role of ROLES) {
@@ -262,8 +264,8 @@ test('a certificate with a host limit reports and reads only its own hosts', asy
   onTestFinished(() => client.close());
   onTestFinished(() => queries.close());
   for (const method of Object.keys(CALLERS.broker)) {
-    const wanted = /^(Ingest|Routing)Service\//.test(method) ? 'let in' : 'PERMISSION_DENIED';
-    expect([method, await call(client, `/ringwatch.v1.${method}`)]).toEqual([method, wanted]);
+    const wanted = /\b(Ingest|Routing|Metrics)Service\//.test(method) ? 'let in' : 'PERMISSION_DENIED';
+    expect([method, await call(client, pathOf(method))]).toEqual([method, wanted]);
   }
   const timestamp = Date.now() / 1_000;
   const reports = ['edge-1', 'db-9'].map((hostId) => reportOf({ hostId, timestamp, metrics: { load1: 1 } }));

@@ -55,6 +55,7 @@ export const refuseUndecodable: ServerInterceptor = (_method, call) =>
       next({
         onReceiveMessage: (message: unknown, forward) => {
           if (!(message instanceof Undecodable)) return forward(message);
+          if (message.cause instanceof Fault) return call.sendStatus(faultToGrpc(message.cause));
           const detail =
             message.cause instanceof Error ? message.cause.message : 'not a message of this method';
           call.sendStatus(

@@ -23,7 +23,7 @@ export interface GrpcListenerOptions {
   readonly host: string;
   /** Port 0 picks a free port. */
   readonly port: number;
-  /** The protobuf package, `ringwatch.v1`. */
+  /** The protobuf package, `ringwatch.v1`. A handler names a service of another package in full. */
   readonly package: string;
   readonly packageDefinition: PackageDefinition;
   /** Must cover every method that is served. */
@@ -71,7 +71,12 @@ export class GrpcListener extends ServerGrpc {
   /** @throws {Fault} `invalid_argument` for a numeric option that is invalid or out of range. */
   constructor(options: GrpcListenerOptions) {
     checkIntegers(options, RANGES);
-    super({ package: options.package, packageDefinition: decodeStrictly(options.packageDefinition) });
+    const { packageDefinition } = options;
+    const packages = Object.keys(packageDefinition).map((name) => name.slice(0, name.lastIndexOf('.')));
+    super({
+      package: [...new Set([options.package, ...packages])],
+      packageDefinition: decodeStrictly(packageDefinition),
+    });
     this.#options = options;
     this.#routes = new GuardedRoutes(options.rights);
   }
@@ -90,7 +95,8 @@ export class GrpcListener extends ServerGrpc {
   override async createClient(): Promise<Server> {
     for (const pattern of this.messageHandlers.keys()) {
       const { service, rpc } = JSON.parse(pattern) as { readonly service: string; readonly rpc: string };
-      this.#routes.add(CALL, `/${this.#options.package}.${service}/${rpc}`);
+      const isFullName = service in this.#options.packageDefinition;
+      this.#routes.add(CALL, `/${isFullName ? service : `${this.#options.package}.${service}`}/${rpc}`);
     }
     const {
       messageBytesMax = MESSAGE_BYTES_MAX,
