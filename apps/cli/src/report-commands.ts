@@ -22,24 +22,27 @@ export function addReportCommands(store: Command, { api, print }: CommandContext
 
   store
     .command('export <file>')
-    .description('export reports to a file, or to standard output with -')
+    .description('export reports and samples to a file, or to standard output with -')
     .option('--from <time>', 'Unix seconds, ISO 8601 or now-1h; default: the oldest report')
     .option('--to <time>', 'exclusive end of the range; default: after the newest report')
     .option('--hosts <glob>', 'include only hosts that match', '*')
     .option('--metrics <names...>', 'include only these metric names or series keys')
     .option('--format <name>', 'ndjson, csv or parquet; default: from the file extension')
+    .option('--no-samples', 'leave out imported series, which only ndjson can hold')
     .action(async (file: string, options: ExportOptions) => {
       const { exportReports } = await import('./report-transfer.ts');
-      const { hosts, reports, lacking } = await withFailures(exportReports(api(), file, options));
-      process.stderr.write(`${plural(reports, 'report')} of ${plural(hosts, 'host')}\n`);
+      const exported = await withFailures(exportReports(api(), file, options));
+      const { hosts, reports, samples, gaps } = exported;
+      const series = samples === undefined ? '' : `, and ${plural(samples, 'sample')}`;
+      process.stderr.write(`${plural(reports, 'report')} of ${plural(hosts, 'host')}${series}\n`);
       // With `-`, standard output carries the reports themselves.
-      if (file !== '-') print({ file, hosts, reports, gaps: lacking }, '');
-      if (lacking > 0) process.exitCode = EXIT.failed;
+      if (file !== '-') print({ file, ...exported }, '');
+      if (gaps > 0) process.exitCode = EXIT.failed;
     });
 
   store
     .command('import <file>')
-    .description('import reports from a file')
+    .description('import reports and samples from a file')
     .option('--format <name>', 'ndjson, csv or parquet; default: from the file extension')
     .option('--rate <reports>', 'maximum reports per second')
     .option(
@@ -72,11 +75,12 @@ export function rateOf(text: string | undefined): number | undefined {
   throw new Failure(`--rate must be a positive number, got "${text}"`, EXIT.usage);
 }
 
-export function importedText({ accepted, duplicates, late, refused, reasons }: Imported): string {
+export function importedText({ accepted, duplicates, late, samples, refused, reasons }: Imported): string {
   const counts = [
     `${plural(accepted, 'report')} accepted`,
     plural(duplicates, 'duplicate'),
     `${late} late and stored as history`,
+    ...(samples === undefined ? [] : [`${plural(samples, 'sample')} accepted`]),
     `${refused} refused`,
   ];
   const lines = reasons.map(({ reason, count, detail }) => `  ${count} ${reason}: ${detail}`);

@@ -1,16 +1,23 @@
-/** Exports and imports reports through the brokers' gRPC API, so it works with every kind of store. */
+/**
+ * Exports and imports reports and samples through the brokers' gRPC API, which covers every kind of store.
+ */
 import { createWriteStream } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import process from 'node:process';
 import { pipeline } from 'node:stream/promises';
+import { setTimeout as delay } from 'node:timers/promises';
 import { BrokerQueries, IngestStream } from '@ringwatch/broker-client';
-import { silentLogger } from '@ringwatch/kernel';
+import { SampleClient, type PushedSamples } from '@ringwatch/broker-client/internal';
+import { silentLogger, toFault } from '@ringwatch/kernel';
 import { EXIT, Failure, type BrokerApi } from './broker-api.ts';
+import { plural } from './plural.ts';
+import { ndjsonFormat } from './report-files/ndjson-format.ts';
 import { formatOf, readReports } from './report-files/report-format.ts';
 import type { ReadOptions } from './report-files/text-file.ts';
 import { importReports, type Imported } from './store-import.ts';
 import { findDuplicates } from './stored-duplicates.ts';
-import { StoredReports, type ReportSelection } from './stored-reports.ts';
+import { StoredReports } from './stored-reports.ts';
+import { StoredSamples } from './stored-samples.ts';
 import { dataForOutput } from './terminal.ts';
 import { unixSeconds } from './unix-seconds.ts';
 
@@ -22,37 +29,65 @@ export interface ExportOptions {
   readonly hosts: string;
   readonly metrics?: readonly string[];
   readonly format?: string;
+  /** False leaves out imported series. */
+  readonly samples?: boolean;
+}
+
+export interface Exported {
+  readonly hosts: number;
+  readonly reports: number;
+  /** Absent if the export has none. */
+  readonly samples?: number;
+  readonly gaps: number;
 }
 
 /** For a whole call; an attempt gets a third. A broker may take seconds to read a page of the history. */
 const DEADLINE_MS = 60_000;
 /** Unix seconds, after every report. */
 const END_OF_TIME = 1e11;
+const PUSH_RETRY_MS = 1_000;
 
-/**
- * Writes reports to `file`, or to standard output for `-`. The file gets its name only when it is complete.
- * @returns the totals and gaps of the export.
- */
+/** Writes to `file`, or to standard output for `-`. The file gets its name only when it is complete. */
 export async function exportReports(
   broker: BrokerApi,
   file: string,
   { hosts, metrics = [], ...options }: ExportOptions,
-): Promise<StoredReports> {
+): Promise<Exported> {
   const format = formatOf(file, options.format);
   const nowMs = Date.now();
   const from = options.from === undefined ? 0 : unixSeconds(options.from, nowMs);
   const to = options.to === undefined ? END_OF_TIME : unixSeconds(options.to, nowMs);
   if (from >= to) throw new Failure('--from must be earlier than --to', EXIT.usage);
-  return withStored(broker, { hosts, from, to, metrics }, async (stored) => {
-    const content = format.encode(stored.pages());
+  const queries = new BrokerQueries({ ...(await broker.link()), deadlineMs: DEADLINE_MS });
+  const stored = new StoredReports(queries, { hosts, from, to, metrics }, log);
+  const series = new StoredSamples(queries, { hosts, from, to, metrics }, log);
+  async function* parts(): AsyncGenerator<string | Uint8Array> {
+    yield* format.encode(stored.pages());
+    if (options.samples === false) return;
+    if (format !== ndjsonFormat) return noteOmitted(series);
+    for await (const lines of series.lines()) yield `${lines.join('\n')}\n`;
+  }
+  try {
+    const content = parts();
     if (file === '-')
       await pipeline(dataForOutput(content, process.stdout.isTTY), process.stdout, { end: false });
     else {
       await pipeline(content, createWriteStream(`${file}.part`, { flush: true }));
       await rename(`${file}.part`, file);
     }
-    return stored;
-  });
+  } finally {
+    queries.close();
+  }
+  const { samples } = series;
+  const gaps = stored.gaps.count + series.gaps.count;
+  return { hosts: stored.hosts, reports: stored.reports, ...(samples > 0 && { samples }), gaps };
+}
+
+/** A row of CSV or Parquet is imported as part of a report, so these formats cannot hold samples. */
+async function noteOmitted(series: StoredSamples): Promise<void> {
+  const { length } = await series.hosts();
+  if (length > 0)
+    log(`the imported series of ${plural(length, 'host')} are not exported; use --format ndjson`);
 }
 
 export async function importFile(
@@ -68,19 +103,6 @@ export function log(line: string): void {
   process.stderr.write(`${line}\n`);
 }
 
-async function withStored<R>(
-  broker: BrokerApi,
-  wanted: ReportSelection,
-  use: (stored: StoredReports) => Promise<R>,
-): Promise<R> {
-  const queries = new BrokerQueries({ ...(await broker.link()), deadlineMs: DEADLINE_MS });
-  try {
-    return await use(new StoredReports(queries, wanted, log));
-  } finally {
-    queries.close();
-  }
-}
-
 export async function send(
   broker: BrokerApi,
   pages: AsyncIterable<readonly unknown[]>,
@@ -94,9 +116,11 @@ export async function send(
   const link = await broker.link();
   const ingest = new IngestStream({ ...link, key: 'ringwatch', logger: { ...silentLogger, warn } });
   const queries = new BrokerQueries({ ...link, deadlineMs: DEADLINE_MS });
+  const samples = new SampleClient({ ...link, key: 'ringwatch' });
   try {
     return await importReports(pages, {
       ingest,
+      pushSamples: (batch) => pushSamples(samples, batch),
       rate,
       log,
       findDuplicates: (conflicts) => findDuplicates(queries, conflicts),
@@ -104,5 +128,21 @@ export async function send(
   } finally {
     queries.close();
     ingest.close();
+    samples.close();
+  }
+}
+
+/** Retries temporary failures indefinitely, as the stream of reports does. */
+async function pushSamples(client: SampleClient, batch: Buffer): Promise<PushedSamples> {
+  for (;;) {
+    try {
+      return await client.send(batch, new AbortController().signal);
+    } catch (error) {
+      const { code, retryable, reason, detail, retryAfterMs = PUSH_RETRY_MS } = toFault(error);
+      if (code === 'unimplemented') throw new Failure('these brokers cannot store samples; upgrade them');
+      if ((!retryable && code !== 'deadline_exceeded') || reason === 'old_cluster_version') throw error;
+      log(`${detail}; trying again`);
+      await delay(retryAfterMs);
+    }
   }
 }

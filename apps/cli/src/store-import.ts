@@ -1,5 +1,5 @@
 /**
- * `ringwatch store import`: sends the reports of a file to the brokers.
+ * `ringwatch store import`: sends the reports and samples of a file to the brokers.
  *
  * 1. Reports are sent in the order of the pages, and each batch waits for the previous one's acknowledgement.
  * 2. An import is idempotent: it can be interrupted and run again, and stored reports count as duplicates.
@@ -8,15 +8,18 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { BATCH_REPORTS_MAX, type IngestStream } from '@ringwatch/broker-client';
 import { Fault } from '@ringwatch/kernel';
 import { JsonReportDecoder, LIMITS_CEILING, SchemaTable, type Report } from '@ringwatch/metrics';
+import { isSampleLine } from '@ringwatch/samples';
 import { throttleProgress } from './progress.ts';
 import type { FilePage } from './report-files/text-file.ts';
+import { SampleImport, type SampleImportOptions } from './sample-import.ts';
 import { plural } from './plural.ts';
 
 export interface ImportOptions {
   readonly ingest: Pick<IngestStream, 'send'>;
+  readonly pushSamples: SampleImportOptions['push'];
   /** Returns the conflicting reports that count as duplicates, because their values are stored. */
   readonly findDuplicates?: (conflicts: readonly Report[]) => Promise<ReadonlySet<Report>>;
-  /** Maximum reports per second. Default: unlimited. */
+  /** Maximum reports, or lines of samples, per second. Default: unlimited. */
   readonly rate?: number;
   /** Receives a progress line every second, and remedies for refusals. */
   readonly log: (line: string) => void;
@@ -28,6 +31,9 @@ export interface Imported {
   readonly duplicates: number;
   /** Stored in the history only, unless it already had a report with that time. */
   readonly late: number;
+  /** Accepted samples, including those that were already stored. Absent if the input has none. */
+  readonly samples?: number;
+  /** Reports, samples and malformed lines of samples. */
   readonly refused: number;
   /** In order of first occurrence. */
   readonly reasons: readonly RefusalReason[];
@@ -51,17 +57,18 @@ const SETTINGS: Readonly<Record<string, object>> = {
 };
 
 /**
- * @param pages unvalidated reports from a file.
+ * @param pages unvalidated reports and lines of samples from a file.
  * @returns the totals of the import.
  */
 export async function importReports(
   pages: AsyncIterable<FilePage>,
-  { ingest, findDuplicates, rate = Infinity, log }: ImportOptions,
+  { ingest, pushSamples, findDuplicates, rate = Infinity, log }: ImportOptions,
 ): Promise<Imported> {
   const decoder = new JsonReportDecoder(new SchemaTable(), () => LIMITS_CEILING);
   const refusals = new Refusals(log);
   const progress = throttleProgress(log);
   const sum = { accepted: 0, duplicates: 0, late: 0 };
+  const samples = new SampleImport({ push: pushSamples, rate, onRefused: (...all) => refusals.add(...all) });
   const lines = new WeakMap<Report, number | undefined>();
   const send = async (batch: readonly Report[]): Promise<void> => {
     const [result] = await Promise.all([ingest.send(batch), delay((batch.length * 1_000) / rate)]);
@@ -80,6 +87,11 @@ export async function importReports(
   let batch: Report[] = [];
   for await (const page of pages) {
     for (const [i, item] of page.entries()) {
+      if (isSampleLine(item)) {
+        await samples.add(item, page.lines?.[i]);
+        progress(() => plural(samples.accepted ?? 0, 'sample'));
+        continue;
+      }
       const report = decoded(decoder, item);
       if (report instanceof Fault) {
         refusals.add(report, page.lines?.[i]);
@@ -93,7 +105,9 @@ export async function importReports(
     }
   }
   if (batch.length > 0) await send(batch);
-  return { ...sum, refused: refusals.count, reasons: refusals.reasons };
+  await samples.flush();
+  const ofSamples = samples.accepted !== undefined && { samples: samples.accepted };
+  return { ...sum, ...ofSamples, refused: refusals.count, reasons: refusals.reasons };
 }
 
 function decoded(decoder: JsonReportDecoder, item: unknown): Report | Fault {
@@ -119,14 +133,14 @@ class Refusals {
     return Array.from(this.#byReason, ([reason, totals]) => ({ reason, ...totals }));
   }
 
-  add({ reason, detail }: Fault, line: number | undefined): void {
-    this.count++;
+  add({ reason, detail }: Fault, line: number | undefined, count = 1): void {
+    this.count += count;
     const known = this.#byReason.get(reason);
     if (known !== undefined) {
-      known.count++;
+      known.count += count;
       return;
     }
-    this.#byReason.set(reason, { count: 1, detail: line === undefined ? detail : `line ${line}: ${detail}` });
+    this.#byReason.set(reason, { count, detail: line === undefined ? detail : `line ${line}: ${detail}` });
     const settings = SETTINGS[reason];
     if (settings !== undefined) this.#log(`${reason}: ${detail}. ${settingText(settings)}`);
   }

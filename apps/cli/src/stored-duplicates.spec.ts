@@ -1,6 +1,6 @@
 import { Fault } from '@ringwatch/kernel';
 import { packValues, schemaOf, toWire, type Report } from '@ringwatch/metrics';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { importReports } from './store-import.ts';
 import { findDuplicates } from './stored-duplicates.ts';
 
@@ -21,6 +21,7 @@ function importAgain(queries: Queries, values: readonly number[]) {
     yield values.map((a, at) => ({ hostId: 'h', timestamp: at + 1, metrics: { a } }));
   }
   return importReports(pages(), {
+    pushSamples: vi.fn(),
     ingest: { send },
     findDuplicates: (conflicts) => findDuplicates(queries, conflicts),
     log: () => undefined,

@@ -43,7 +43,7 @@ test('hosts are read in sequence, each oldest report first', async () => {
     [0, 1, 2, 3, 4].map((time) => `${hostId}${time}`),
   );
   expect(await read(stored)).toEqual(expected);
-  expect(stored).toMatchObject({ hosts: 4, hostsDone: 4, reports: 20, lacking: 0 });
+  expect(stored).toMatchObject({ hosts: 4, hostsDone: 4, reports: 20, gaps: { count: 0 } });
 });
 
 test('no more than a page of a few hosts is read ahead', async () => {
@@ -65,7 +65,7 @@ test('a gap is reported once per host, and a deleted host is skipped', async () 
   expect(told).toEqual([
     'c lacks history from 1970-01-01T00:00:00.000Z up to 1970-01-01T00:01:00.000Z: the disk is gone',
   ]);
-  expect(stored).toMatchObject({ lacking: 1, lacks: told });
+  expect([stored.gaps.count, stored.gaps.listed]).toEqual([1, told]);
 });
 
 test('a fault that is not retryable ends the read', async () => {

@@ -48,12 +48,9 @@ export class StoredReports {
   hosts = 0;
   hostsDone = 0;
   reports = 0;
-  /** `lacks` describes the first gaps, and `lacking` counts all of them. */
-  readonly lacks: string[] = [];
-  lacking = 0;
+  readonly gaps: GapList;
   readonly #queries: Pick<BrokerQueries, 'getMetrics' | 'listHosts'>;
   readonly #wanted: ReportSelection;
-  readonly #log: (line: string) => void;
   readonly #progress: (line: () => string) => void;
 
   /** @param log receives gaps, and a progress line every second. */
@@ -64,7 +61,7 @@ export class StoredReports {
   ) {
     this.#queries = queries;
     this.#wanted = wanted;
-    this.#log = log;
+    this.gaps = new GapList(log);
     this.#progress = throttleProgress(log);
   }
 
@@ -96,11 +93,10 @@ export class StoredReports {
 
   async #hostIds(): Promise<readonly string[]> {
     const hostIds: string[] = [];
-    const lacks = this.#gapReporter('the list of hosts');
     for (let after: string | undefined = ''; after !== undefined;) {
       const request = { after, limit: 0, labels: {}, status: HostStatus.UNSPECIFIED, includeUnlisted: true };
       const reply: ListHostsReply = await retryQuery(() => this.#queries.listHosts(request));
-      lacks(reply.completeness);
+      this.gaps.add('the list of hosts', reply.completeness);
       hostIds.push(...reply.hosts.map(({ hostId }) => hostId));
       after = reply.nextAfter || undefined;
     }
@@ -109,11 +105,10 @@ export class StoredReports {
 
   async *#pagesOf(hostId: string): AsyncGenerator<readonly Report[]> {
     const { from, to: end, metrics } = this.#wanted;
-    const lacks = this.#gapReporter(hostId);
     for (let start: number | undefined = from; start !== undefined;) {
       const reply = await this.#page(hostId, { start, end });
       if (reply === undefined) return;
-      lacks(reply.completeness);
+      this.gaps.add(hostId, reply.completeness);
       // The `late` flag describes delivery to these brokers, so it is not exported.
       const reports = unpackAnswer(hostId, reply).map((report) => ({ ...report, late: false }));
       yield metrics.length === 0 ? reports : reports.filter(({ schema }) => schema.keys.length > 0);
@@ -132,20 +127,30 @@ export class StoredReports {
       throw error;
     }
   }
+}
 
-  #gapReporter(subject: string): (completeness: Completeness | undefined) => void {
-    const reported = new Set<string>();
-    return (completeness) => {
-      for (const missing of completeness?.missing ?? []) {
-        if (reported.has(missing.why)) continue;
-        reported.add(missing.why);
-        if (this.lacking++ === LACKS_MAX) this.#log('further gaps are only counted');
-        if (this.lacking > LACKS_MAX) continue;
-        const lack = `${subject} lacks ${lackText(missing)}`;
-        this.lacks.push(lack);
-        this.#log(lack);
-      }
-    };
+/** Logs and collects the gaps of responses, once per subject and reason. */
+export class GapList {
+  /** Describes the first gaps. */
+  readonly listed: string[] = [];
+  readonly #seen = new Set<string>();
+
+  constructor(private readonly log: (line: string) => void) {}
+
+  get count(): number {
+    return this.#seen.size;
+  }
+
+  add(subject: string, completeness: Completeness | undefined): void {
+    for (const missing of completeness?.missing ?? []) {
+      const before = this.count;
+      if (this.#seen.add(`${subject}\n${missing.why}`).size === before) continue;
+      if (before === LACKS_MAX) this.log('further gaps are only counted');
+      if (before >= LACKS_MAX) continue;
+      const lack = `${subject} lacks ${lackText(missing)}`;
+      this.listed.push(lack);
+      this.log(lack);
+    }
   }
 }
 

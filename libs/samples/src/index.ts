@@ -7,6 +7,7 @@ export {
   type SampleRequest,
   type UnsupportedKind,
 } from './sample-request.ts';
+export { addSampleLine, hostOfKey, isSampleLine, toSampleLines, type SampleLine } from './sample-line.ts';
 export { inTimeOrder, mergeSeries, type HostSeries, type SampleSeries } from './sample-series.ts';
 export type { PageRange, SampleCounts, StoredPage, StoredPages } from './sample-store.ts';
 export { hostOfSeries, type LabelLookup } from './series-host.ts';

@@ -21,7 +21,7 @@ interface RestoreFlags extends ConfigurationFlags {
 export function addBackupCommands(store: Command, { api, print }: CommandContext): void {
   store
     .command('backup <folder>')
-    .description('write reports, hourly rollups, hosts and configuration to an empty folder')
+    .description('write reports, samples, hourly rollups, hosts and configuration to an empty folder')
     .option('--hosts <glob>', 'include only hosts that match', '*')
     .addOption(configSyncOption())
     .option('--no-configuration', 'leave the configuration out')
@@ -59,20 +59,22 @@ function configSyncOption(): Option {
   );
 }
 
-function backupText({ reports, files, parts, lacks }: Backup): string {
+function backupText({ reports, samples, files, parts, lacks }: Backup): string {
   const count = (part: 'hosts' | 'configuration'): number =>
     (parts?.[part] ?? []).reduce((sum, { lines }) => sum + lines, 0);
   const stored = `${plural(reports, 'report')} in ${plural(files.length, 'file')}`;
   const hosts = plural(count('hosts'), 'host');
   const documents = plural(count('configuration'), 'configuration document');
   const verdict = lacks.length === 0 ? '' : 'the backup is incomplete: see "lacks" in backup.json\n';
-  return `${stored}, ${hosts}, ${documents}\n${verdict}`;
+  const series = samples === undefined ? '' : `, ${plural(samples, 'sample')}`;
+  return `${stored}${series}, ${hosts}, ${documents}\n${verdict}`;
 }
 
 function restoredText(restored: Restored): string {
-  const { expired, configuration, lacks } = restored;
+  const { expired, expiredSamples = 0, configuration, lacks } = restored;
   const lines = [
     ...(expired > 0 ? [`${plural(expired, 'expired report')} kept only as hourly rollups`] : []),
+    ...(expiredSamples > 0 ? [`${plural(expiredSamples, 'expired sample')} skipped`] : []),
     `${plural(configuration.restored.length, 'configuration document')} restored`,
     ...configuration.kept.map((id) => `${id} exists with another value, which was kept`),
     ...lacks,

@@ -13,7 +13,7 @@ import { createGunzip, createGzip } from 'node:zlib';
 import { EXIT, Failure } from '../broker-api.ts';
 import type { Retention } from './backup-routes.ts';
 
-/** The content of `backup.json`. Version 1 has only reports. */
+/** The content of `backup.json`. Version 1 has only reports, and only version 3 has samples. */
 export interface Backup {
   readonly version: number;
   /**
@@ -23,13 +23,16 @@ export interface Backup {
   /** Glob of the host ids that it covers. */
   readonly hosts: string;
   readonly reports: number;
+  readonly samples?: number;
   /** One sentence for each gap. */
   readonly lacks: readonly string[];
   /** The files of reports. */
   readonly files: readonly (BackupFile & { readonly reports: number })[];
   /** The report retention of the system that was backed up. */
   readonly retention?: Retention | undefined;
-  readonly parts?: Readonly<Record<'hosts' | 'rollups' | 'configuration', readonly PartFile[]>>;
+  readonly parts?: Readonly<Record<'hosts' | 'rollups' | 'configuration', readonly PartFile[]>> & {
+    readonly samples?: readonly PartFile[];
+  };
 }
 
 interface BackupFile {
@@ -43,7 +46,9 @@ interface PartFile extends BackupFile {
   readonly lines: number;
 }
 
-export const BACKUP_VERSION = 2;
+/** A reader of version 2 would skip the samples silently, so a backup that has any is of version 3. */
+export const BACKUP_VERSIONS = { withoutSamples: 2, withSamples: 3 };
+const VERSION_MAX = BACKUP_VERSIONS.withSamples;
 const INDEX = 'backup.json';
 /** The uncompressed size of a file, about ten times its size on disk. The last page may exceed it. */
 const FILE_CHARS = 512 * 1024 * 1024;
@@ -163,8 +168,8 @@ async function readIndex(folder: string): Promise<Backup> {
     throw new Failure(`${path} is not JSON: ${(error as Error).message}`);
   }
   const { version, files, lacks, parts = {} } = backup ?? {};
-  if (typeof version === 'number' && version > BACKUP_VERSION)
-    throw new Failure(`${path} has version ${version}, limit ${BACKUP_VERSION}; upgrade ringwatch`);
+  if (typeof version === 'number' && version > VERSION_MAX)
+    throw new Failure(`${path} has version ${version}, limit ${VERSION_MAX}; upgrade ringwatch`);
   if (typeof version !== 'number' || ![files, lacks, ...Object.values(parts)].every(Array.isArray))
     throw new Failure(`${path} is not the index of a backup: it needs "version", "files" and "lacks"`);
   return backup as Backup;

@@ -1,8 +1,9 @@
 /**
- * `ringwatch store restore`. Configuration goes first, since it sets retention and routes; then rollups; then
- * reports. Every step is idempotent, so an interrupted restore can be repeated.
+ * `ringwatch store restore`. Configuration goes first, since it sets retention and routes; then rollups,
+ * reports and samples. Every step is idempotent, so an interrupted restore can be repeated.
  */
 import type { PlainReport } from '@ringwatch/metrics';
+import type { SampleLine } from '@ringwatch/samples';
 import { EXIT, Failure, type BrokerApi } from '../broker-api.ts';
 import type { Imported } from '../store-import.ts';
 import { openBackup, readPart, type Backup } from './backup-folder.ts';
@@ -14,15 +15,18 @@ import {
   type RestoredConfiguration,
 } from './configuration-copy.ts';
 import { ReportReplay } from './report-replay.ts';
+import { SampleReplay } from './sample-replay.ts';
 import { RestoreSession } from './restore-session.ts';
 import { plural } from '../plural.ts';
 import { findConfigSync } from '../config/find-config-sync.ts';
 
+type Pages = AsyncIterable<readonly (PlainReport | SampleLine)[]>;
+
 export interface RestoreOptions extends ConfigurationFlags {
   /** Restores storage clusters even though the brokers use Redis. */
   readonly sameRedis?: boolean;
-  /** Sends reports to the brokers. */
-  readonly send: (pages: AsyncIterable<readonly PlainReport[]>) => Promise<Imported>;
+  /** Sends reports and samples to the brokers. */
+  readonly send: (pages: Pages) => Promise<Imported>;
   /** Receives notes for the operator. */
   readonly log: (line: string) => void;
 }
@@ -30,6 +34,8 @@ export interface RestoreOptions extends ConfigurationFlags {
 export interface Restored extends Imported {
   /** Reports older than the retention. Their hourly rollups are restored. */
   readonly expired: number;
+  /** Samples older than the retention, which are not restored. Absent if the backup has no samples. */
+  readonly expiredSamples?: number;
   readonly configuration: RestoredConfiguration;
   /** One sentence for each part of the backup that was not restored. */
   readonly lacks: readonly string[];
@@ -51,7 +57,7 @@ export async function restoreBackup(
     if (!(error instanceof Failure) || error.exitCode === EXIT.unavailable) throw error;
     return error;
   });
-  if (system instanceof Failure) return restoreReportsOnly(folder, backup, system, options);
+  if (system instanceof Failure) return restoreWithinLimits(folder, backup, system, options);
   const documents = options.configuration
     ? await readAll<ConfigDocument>(folder, backup.parts?.configuration)
     : [];
@@ -62,24 +68,38 @@ export async function restoreBackup(
     for await (const page of readPart<HostRollups>(folder, backup.parts?.rollups))
       for (const rollups of page) await session.mergeRollups(rollups);
     const hosts = await readAll<PlainReport>(folder, backup.parts?.hosts);
+    // Version 1 does not record the retention, so any of its expired reports may have been wanted.
+    const ages = { keptMs, originalKeptMs: retentionOf(backup.retention ?? []), nowMs: () => Date.now() };
     const replay = new ReportReplay({
+      ...ages,
       hosts: new Map(hosts.map((host) => [host.hostId, host])),
-      keptMs,
-      // Version 1 does not record the retention, so any of its expired reports may have been wanted.
-      originalKeptMs: retentionOf(backup.retention ?? []),
-      nowMs: () => Date.now(),
       mergeRollups: (rollups) => session.mergeRollups(rollups),
     });
-    const imported = await options.send(replay.pages(readPart(folder, backup.files)));
+    const samples = new SampleReplay(ages);
+    const sampleFiles = backup.parts?.samples;
+    const imported = await options.send(
+      concat(replay.pages(readPart(folder, backup.files)), samples.pages(readPart(folder, sampleFiles))),
+    );
     const { expired, cutShort } = replay;
-    const remedy = 'to keep older reports, raise historyRetentionMs and restore again';
-    const note = `skipped ${plural(cutShort, 'report')} older than the retention of this system; ${remedy}`;
+    const note = retentionNote(cutShort, 'report');
     if (cutShort > 0 && backup.retention === undefined) options.log(note);
     else if (cutShort > 0) session.gaps.add(note);
-    return { ...imported, expired, configuration, lacks: [...session.gaps] };
+    if (samples.cutShort > 0) session.gaps.add(retentionNote(samples.cutShort, 'sample'));
+    const ofSamples = sampleFiles && { expiredSamples: samples.expired };
+    return { ...imported, expired, ...ofSamples, configuration, lacks: [...session.gaps] };
   } finally {
     await session.close();
   }
+}
+
+function retentionNote(count: number, noun: 'report' | 'sample'): string {
+  const remedy = `to keep older ${noun}s, raise historyRetentionMs and restore again`;
+  return `skipped ${plural(count, noun)} older than the retention of this system; ${remedy}`;
+}
+
+async function* concat(first: Pages, second: Pages): Pages {
+  yield* first;
+  yield* second;
 }
 
 async function restoreDocuments(
@@ -94,16 +114,17 @@ async function restoreDocuments(
 }
 
 /** For a broker of an older release, or a token without the right `operate`: the usual limits apply. */
-async function restoreReportsOnly(
+async function restoreWithinLimits(
   folder: string,
   { files, parts }: Backup,
   cause: Failure,
   { send, log }: RestoreOptions,
 ): Promise<Restored> {
   const needs = 'a full restore needs a current broker and the right "operate"';
-  const gap = `only reports within the ingest limits are restored; ${needs}: ${cause.message}`;
+  const data = parts?.samples === undefined ? 'reports' : 'reports and samples';
+  const gap = `only ${data} within the ingest limits are restored; ${needs}: ${cause.message}`;
   if (parts === undefined) log(gap);
-  const imported = await send(readPart(folder, files));
+  const imported = await send(readPart(folder, [...files, ...(parts?.samples ?? [])]));
   return {
     ...imported,
     expired: 0,

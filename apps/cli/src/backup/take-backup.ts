@@ -4,8 +4,9 @@ import type { GetLatestReply } from '@ringwatch/contracts';
 import { compileGlob } from '@ringwatch/kernel';
 import { answeredReports, encodeJsonReport, type Report } from '@ringwatch/metrics';
 import { Failure, type BrokerApi } from '../broker-api.ts';
-import { retryQuery, StoredReports } from '../stored-reports.ts';
-import { BACKUP_VERSION, createBackupFolder, writeIndex, writePart, type Backup } from './backup-folder.ts';
+import { retryQuery, StoredReports, type GapList } from '../stored-reports.ts';
+import { StoredSamples } from '../stored-samples.ts';
+import { BACKUP_VERSIONS, createBackupFolder, writeIndex, writePart, type Backup } from './backup-folder.ts';
 import { BackupRoutes, type HostRollups, type SystemDescription } from './backup-routes.ts';
 import { readConfiguration, type ConfigurationFlags } from './configuration-copy.ts';
 import { plural } from '../plural.ts';
@@ -39,24 +40,24 @@ export async function takeBackup(broker: BrokerApi, folder: string, options: Bac
     const system = await source.describe();
     const configuration = await writePart(folder, 'configuration', source.configuration(system), OWNER_ONLY);
     const hostFiles = await writePart(folder, 'hosts', source.hosts());
-    const stored = new StoredReports(queries, { hosts, from: 0, to: END_OF_TIME, metrics: [] }, log);
+    const everything = { hosts, from: 0, to: END_OF_TIME, metrics: [] };
+    const stored = new StoredReports(queries, everything, log);
     const reportFiles = await writePart(folder, 'reports', linesOf(stored.pages()));
+    const series = new StoredSamples(queries, everything, log);
+    const samples = await writePart(folder, 'samples', series.lines());
+    const hasSamples = samples.length > 0;
     // Rollups come last, so that they cover the reports that expired during the backup.
     const rollups = system === undefined ? [] : await writePart(folder, 'rollups', source.rollups(system));
-    const unlisted = stored.lacking - stored.lacks.length;
     const backup: Backup = {
-      version: BACKUP_VERSION,
+      version: hasSamples ? BACKUP_VERSIONS.withSamples : BACKUP_VERSIONS.withoutSamples,
       time,
       hosts,
       reports: stored.reports,
-      lacks: [
-        ...source.gaps,
-        ...stored.lacks,
-        ...(unlisted > 0 ? [`${plural(unlisted, 'more gap')} in reports`] : []),
-      ],
+      ...(hasSamples && { samples: series.samples }),
+      lacks: [...source.gaps, ...sentencesOf(stored.gaps, 'reports'), ...sentencesOf(series.gaps, 'samples')],
       files: reportFiles.map(({ lines, ...file }) => ({ ...file, reports: lines })),
       retention: system?.retention,
-      parts: { hosts: hostFiles, rollups, configuration },
+      parts: { hosts: hostFiles, rollups, configuration, ...(hasSamples && { samples }) },
     };
     await writeIndex(folder, backup);
     return backup;
@@ -65,7 +66,7 @@ export async function takeBackup(broker: BrokerApi, folder: string, options: Bac
   }
 }
 
-/** Reads the parts other than reports, and collects their gaps. */
+/** Reads the parts other than reports and samples, and collects their gaps. */
 class BackupSource {
   readonly gaps = new Set<string>();
   readonly #hostIds: string[] = [];
@@ -160,6 +161,12 @@ class BackupSource {
     if (!this.gaps.has(sentence)) this.#options.log(sentence);
     this.gaps.add(sentence);
   }
+}
+
+function sentencesOf({ listed, count }: GapList, part: string): string[] {
+  return count > listed.length
+    ? [...listed, `${plural(count - listed.length, 'more gap')} in ${part}`]
+    : listed;
 }
 
 async function* linesOf(pages: AsyncIterable<readonly Report[]>): AsyncGenerator<string[]> {

@@ -1,0 +1,119 @@
+/**
+ * Reads imported series from the brokers, one host at a time and oldest first.
+ *
+ * 1. Each query covers a time slice of one host. The slice grows while responses are small, and shrinks when
+ *    a response is large or exceeds a query limit. Memory therefore does not grow with the range.
+ * 2. Consecutive slices neither overlap nor leave a gap.
+ */
+import type { BrokerQueries } from '@ringwatch/broker-client';
+import type { QueryRequest } from '@ringwatch/contracts';
+import { compileGlob, toFault } from '@ringwatch/kernel';
+import { metricName } from '@ringwatch/metrics';
+import { SeriesSelector } from '@ringwatch/metrics/internal';
+import type { SampleLine } from '@ringwatch/samples';
+import { plural } from './plural.ts';
+import { throttleProgress } from './progress.ts';
+import { GapList, retryQuery, type ReportSelection } from './stored-reports.ts';
+
+/** An element of the query `sample_hosts`. */
+interface SampleHost {
+  readonly hostId: string;
+  readonly firstMs: number;
+  readonly lastMs: number;
+}
+
+/** The first slice is a window of the store. */
+const SLICE_MS = { first: 600_000, min: 1_000, max: 6 * 3_600_000 };
+const SLICE_SAMPLES = 500_000;
+
+export class StoredSamples {
+  samples = 0;
+  readonly gaps: GapList;
+  readonly #progress: (line: () => string) => void;
+  readonly #selectors: readonly SeriesSelector[];
+
+  /** @param log receives gaps, and a progress line every second. */
+  constructor(
+    private readonly queries: Pick<BrokerQueries, 'query'>,
+    private readonly wanted: ReportSelection,
+    log: (line: string) => void,
+  ) {
+    this.gaps = new GapList(log);
+    this.#progress = throttleProgress(log);
+    this.#selectors = wanted.metrics.map((metric) => new SeriesSelector(metric));
+  }
+
+  /** The selected hosts that have samples in the range, with their timestamps clamped to it. */
+  async hosts(): Promise<SampleHost[]> {
+    const { hosts, from, to } = this.wanted;
+    const isWanted = compileGlob(hosts);
+    const all = await this.#query<SampleHost>(
+      { kind: 'sample_hosts' },
+      'the list of hosts with samples',
+    ).catch((error: unknown) => {
+      // Brokers of earlier releases have no samples.
+      if (toFault(error).code === 'unimplemented') return [];
+      throw error;
+    });
+    return all
+      .map(({ hostId, firstMs, lastMs }) => ({
+        hostId,
+        firstMs: Math.max(firstMs, Math.ceil(from * 1_000)),
+        lastMs: Math.min(lastMs, Math.ceil(to * 1_000) - 1),
+      }))
+      .filter(({ hostId, firstMs, lastMs }) => isWanted(hostId) && firstMs <= lastMs);
+  }
+
+  /** Yields JSON texts without line ends. @throws {Fault} the last attempt's error, if a query fails. */
+  async *lines(): AsyncGenerator<string[]> {
+    const hosts = await this.hosts();
+    for (const [done, host] of hosts.entries())
+      for await (const slice of this.#slicesOf(host)) {
+        const lines = slice.filter(({ series }) => this.#isSelected(series));
+        this.samples += countSamples(lines);
+        this.#progress(() => `${done} of ${plural(hosts.length, 'host')}, ${plural(this.samples, 'sample')}`);
+        if (lines.length > 0) yield lines.map((line) => JSON.stringify(line));
+      }
+  }
+
+  async *#slicesOf({ hostId, firstMs, lastMs }: SampleHost): AsyncGenerator<readonly SampleLine[]> {
+    const pattern = this.#selectors
+      .map(({ name }) => name.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&'))
+      .join('|');
+    const selectors = pattern === '' ? [] : [`{__name__=~${JSON.stringify(pattern)}}`];
+    for (let [startMs, widthMs] = [firstMs, SLICE_MS.first]; startMs <= lastMs;) {
+      const endMs = Math.min(lastMs, startMs + widthMs - 1);
+      let lines: SampleLine[];
+      try {
+        lines = await this.#query({ kind: 'samples', name: hostId, startMs, endMs, selectors }, hostId);
+      } catch (error) {
+        if (toFault(error).code !== 'out_of_range' || widthMs === SLICE_MS.min) throw error;
+        widthMs = clampSlice((endMs - startMs) / 4);
+        continue;
+      }
+      yield lines;
+      startMs = endMs + 1;
+      widthMs = clampSlice(widthMs * Math.min(4, SLICE_SAMPLES / countSamples(lines)));
+    }
+  }
+
+  #isSelected(key: string): boolean {
+    const matches = (one: SeriesSelector): boolean =>
+      one.name === metricName(key) && one.select([key]).length > 0;
+    return this.#selectors.length === 0 || this.#selectors.some(matches);
+  }
+
+  async #query<Item>(request: Partial<QueryRequest>, subject: string): Promise<Item[]> {
+    const result = await retryQuery(() => this.queries.query(request));
+    this.gaps.add(subject, result.completeness);
+    return result.json() as Item[];
+  }
+}
+
+function countSamples(lines: readonly SampleLine[]): number {
+  return lines.reduce((sum, { values }) => sum + values.length, 0);
+}
+
+function clampSlice(widthMs: number): number {
+  return Math.min(SLICE_MS.max, Math.max(SLICE_MS.min, Math.round(widthMs)));
+}
